@@ -45,7 +45,7 @@ func match(certs []*x509.Certificate, key []byte) (pair tls.Certificate, err err
 			case j <= i:
 				at = j - 1
 			}
-			chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certs[at].Raw})...)
+			chain = appendCertificate(chain, certs[at].Raw)
 		}
 		var failed error
 		if pair, failed = tls.X509KeyPair(chain, key); failed == nil {

@@ -110,3 +110,17 @@ func (c *Certs) TLS(withClient bool) (*tls.Config, error) {
 	}
 	return conf, nil
 }
+
+// MarkClientFiles puts a byte-order mark before the files that a client reads, as some editors do.
+func (c *Certs) MarkClientFiles() error {
+	for _, file := range []string{c.CA, c.Client, c.ClientKey} {
+		text, err := os.ReadFile(file)
+		if err == nil {
+			err = os.WriteFile(file, append([]byte("\ufeff"), text...), 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
