@@ -1,7 +1,9 @@
 package consulstore
 
 import (
+	"cmp"
 	"crypto/tls"
+	"net/http"
 	"os"
 	"strings"
 
@@ -29,14 +31,34 @@ func (r *registers) token() string {
 	return strings.TrimSpace(text)
 }
 
-// renewCertificate has each new connection read the certificate of the client.
-func renewCertificate(conf api.Config) {
-	files := conf.TLSConfig
-	if files.CertFile == "" {
-		return
+// newTransport returns the transport that the client would make, with two differences. It reads certificate
+// files as people save them, and each new connection reads the certificate of the client again.
+func newTransport(conf api.TLSConfig) (transport *http.Transport, err error) {
+	defaults := api.DefaultConfig()
+	env := defaults.TLSConfig
+	conf.Address, conf.InsecureSkipVerify = cmp.Or(conf.Address, env.Address), conf.InsecureSkipVerify || env.InsecureSkipVerify
+	conf.CAFile, conf.CAPath = cmp.Or(conf.CAFile, env.CAFile), cmp.Or(conf.CAPath, env.CAPath)
+	conf.CertFile, conf.KeyFile = cmp.Or(conf.CertFile, env.CertFile), cmp.Or(conf.KeyFile, env.KeyFile)
+	authorities, err := credentials.MendAuthorities(conf.CAFile)
+	if err != nil {
+		return nil, err
 	}
-	conf.Transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
-		return &pair, err
+	if authorities != nil {
+		conf.CAFile, conf.CAPem = "", authorities
 	}
+	var current func(*tls.CertificateRequestInfo) (*tls.Certificate, error)
+	if conf.CertFile != "" && conf.KeyFile != "" {
+		pair, err := credentials.Renew(conf.CertFile, conf.KeyFile)
+		if err != nil {
+			return nil, err
+		}
+		current = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.Get(), nil }
+		conf.CertFile, conf.KeyFile = "", ""
+	}
+	transport = defaults.Transport
+	if transport.TLSClientConfig, err = api.SetupTLSConfig(&conf); err != nil {
+		return nil, err
+	}
+	transport.TLSClientConfig.GetClientCertificate = current
+	return transport, nil
 }

@@ -102,3 +102,22 @@ func TestALostConnection(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestCertificatesWithAByteOrderMark(t *testing.T) {
+	url, conf, install := encrypted(t)
+	install(false)
+	files := etcdtest.Certs{CA: conf.TLSConfig.CAFile, Client: conf.TLSConfig.CertFile, ClientKey: conf.TLSConfig.KeyFile}
+	if err := files.MarkClientFiles(); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(api.HTTPCAFile, files.CA)
+	t.Setenv(api.HTTPClientCert, files.Client)
+	t.Setenv(api.HTTPClientKey, files.ClientKey)
+	st, err := Open(t.Context(), url, Options{})
+	if err == nil {
+		err = st.Close()
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

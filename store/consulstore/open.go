@@ -68,16 +68,19 @@ func connect(address string, opts Options) (*registers, error) {
 	if conf.HttpAuth == nil {
 		conf.HttpAuth = api.DefaultConfig().HttpAuth // the only variable that NewClient leaves out
 	}
+	if conf.Transport == nil && conf.HttpClient == nil {
+		var err error
+		if conf.Transport, err = newTransport(conf.TLSConfig); err != nil {
+			return nil, fmt.Errorf("%w: consul: %w", store.ErrInvalid, err)
+		}
+		conf.Transport.ForceAttemptHTTP2 = false // it would send request after request into a lost connection
+	}
 	client, err := api.NewClient(&conf) // which completes conf
 	if err != nil {
 		return nil, fmt.Errorf("%w: consul: %w", store.ErrInvalid, err)
 	}
 	if strings.Contains(conf.Address, "@") { // errors would show a password
 		return nil, fmt.Errorf("%w: consul: the address has a user: give HOST:PORT alone, and USER:PASSWORD in CONSUL_HTTP_AUTH", store.ErrInvalid)
-	}
-	if opts.Config.Transport == nil && opts.Config.HttpClient == nil {
-		conf.Transport.ForceAttemptHTTP2 = false // it would send request after request into a lost connection
-		renewCertificate(conf)
 	}
 	return &registers{client: client, conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/"}, nil
 }

@@ -95,6 +95,9 @@ func newClient(conf *rest.Config) (rest.Interface, error) {
 		conf.BearerTokenFile, conf.BearerToken = "", ""
 		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedFileTokenSource(file)))
 	}
+	if err := mendCertificates(&conf.TLSClientConfig); err != nil {
+		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
+	}
 	client, err := rest.RESTClientFor(conf)
 	if err != nil {
 		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
