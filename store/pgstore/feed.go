@@ -101,8 +101,21 @@ func (f *feed) changed() {
 	f.news = make(chan struct{})
 }
 
+// connect opens a connection outside the pool, and logs in as the pool would.
+func (s *Store) connect(ctx context.Context) (*pgx.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	conf := s.pool.Config() // a copy
+	if conf.BeforeConnect != nil {
+		if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
+			return nil, err
+		}
+	}
+	return pgx.ConnectConfig(ctx, conf.ConnConfig)
+}
+
 func (s *Store) receive(f *feed) error {
-	conn, err := pgx.ConnectConfig(f.ctx, s.pool.Config().ConnConfig.Copy())
+	conn, err := s.connect(f.ctx)
 	if err != nil {
 		return err
 	}

@@ -31,3 +31,16 @@ func FuzzNotifications(f *testing.F) {
 		}
 	})
 }
+
+func FuzzURLParameters(f *testing.F) {
+	f.Add("", "ca.pem")
+	f.Add("u:p?w@a:1,b/db", "/my certs/a+b&c=%.pem")
+	f.Add("h/db?sslrootcert=old&", "")
+	f.Add("h?", "@")
+	f.Fuzz(func(t *testing.T, rest, file string) {
+		address := withParam("postgres://"+rest, "sslrootcert", file)
+		if got := tlsFilesOf(address).authorities; got != file && file != "system" {
+			t.Errorf("%q names %q, want %q", address, got, file)
+		}
+	})
+}

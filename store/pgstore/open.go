@@ -66,16 +66,18 @@ const longIdle = 15 * time.Second
 
 // Open opens the store in a database. url is a URL or a list of settings as libpq understands them; what
 // it leaves out comes from the variables PGHOST, PGUSER and so on, and from the password and service
-// files. The schema is made if it does not exist.
+// files. Each new connection reads the password and the certificates again. The schema is made if it does
+// not exist.
 //
 // Errors: store.ErrInvalid for url and opts; store.ErrDenied for a wrong password and for missing rights;
 // store.ErrUnsupported for a server that is too old; store.ErrUnavailable without an answer; and those of
 // ctx.
 func Open(ctx context.Context, url string, opts Options) (*Store, error) {
-	conf, err := pgxpool.ParseConfig(url)
+	conf, err := parseConfig(url)
 	if err != nil {
 		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err))
 	}
+	conf.BeforeConnect = rereading(url)
 	conf.MaxConns = connections
 	conf.MinConns = 1                  // a store that ends the session of a dead process must not have to log in first
 	conf.MaxConnIdleTime = time.Minute // the second one, after both were needed
@@ -105,17 +107,19 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 // that connection, so each start would cost the server two logins.
 func newLazyPool(ctx context.Context, conf *pgxpool.Config) (*pgxpool.Pool, error) {
 	type atStart struct{}
-	conf.BeforeConnect = func(ctx context.Context, _ *pgx.ConnConfig) error {
+	next := conf.BeforeConnect
+	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
 		if ctx.Value(atStart{}) != nil {
 			return errors.New("the first call connects") // the pool drops this error
 		}
-		return nil
+		return next(ctx, c)
 	}
 	return pgxpool.NewWithConfig(context.WithValue(ctx, atStart{}, true), conf)
 }
 
 // New opens the store with the connections of a pool that the program has. Each store with watches opens
-// one more connection with the settings of the pool. Close leaves the pool open. Errors as of Open.
+// one more connection with the settings and the BeforeConnect of the pool. Close leaves the pool open.
+// Errors as of Open.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

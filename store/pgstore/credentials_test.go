@@ -1,0 +1,135 @@
+//go:build unix
+
+package pgstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/store"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// reconnect makes a call and starts a watch, each on a new connection.
+func reconnect(ctx context.Context, st *Store) error {
+	st.pool.Reset()
+	l, err := st.List(ctx, store.Keys("a"))
+	if err != nil {
+		return err
+	}
+	for _, err := range st.Watch(ctx, "a", l.Revision) {
+		return err
+	}
+	return errors.New("the watch ended without an error")
+}
+
+func TestCertificates(t *testing.T) {
+	t.Parallel()
+	newDatabase(t) // skips without a server
+	srv, err := pgtest.Start(t.Context())
+	must(t, err)
+	t.Cleanup(func() { must(t, srv.Close()) })
+	// replace gives the server a new authority. It returns certificates that the server accepts.
+	replace := func() *etcdtest.Certs {
+		certs, err := etcdtest.NewCerts(t.TempDir())
+		must(t, err)
+		must(t, srv.RequireTLS(t.Context(), certs.CA, certs.Server, certs.ServerKey))
+		return certs
+	}
+	url := func(mode string, c *etcdtest.Certs) string {
+		return fmt.Sprintf("%s&sslmode=%s&sslrootcert=%s&sslcert=%s&sslkey=%s", srv.URL("template1"), mode, c.CA, c.Client, c.ClientKey)
+	}
+	certs := replace()
+	st := open(t, url("verify-full", certs), Options{})
+
+	renewed := replace()
+	must(t, renewed.MarkClientFiles())
+	must(t, certs.MarkClientFiles())
+	for _, mode := range []string{"require", "verify-ca", "verify-full"} {
+		must(t, reconnect(t.Context(), open(t, url(mode, renewed), Options{})))
+		if _, err := Open(t.Context(), url(mode, renewed)+"&sslrootcert="+certs.CA, Options{}); err == nil || !strings.Contains(err.Error(), "unknown authority") {
+			t.Errorf("%s with another authority: %v", mode, err)
+		}
+	}
+	if _, err := Open(t.Context(), url("require", renewed)+"&sslcertmode=disable", Options{}); !errors.Is(err, store.ErrDenied) {
+		t.Errorf("without a client certificate: %v", err)
+	}
+	_, err = Open(t.Context(), url("require", renewed)+"&sslrootcert="+renewed.ClientKey, Options{})
+	if !errors.Is(err, store.ErrInvalid) || !strings.Contains(err.Error(), "has a private key") || strings.Contains(err.Error(), pgtest.Password) {
+		t.Errorf("with a key for an authority: %v", err)
+	}
+
+	if reconnect(t.Context(), st) == nil {
+		t.Error("the old certificates still work")
+	}
+	must(t, errors.Join(os.Rename(renewed.CA, certs.CA), os.Rename(renewed.Client, certs.Client), os.Rename(renewed.ClientKey, certs.ClientKey)))
+	if err := reconnect(t.Context(), st); err != nil {
+		t.Errorf("with the renewed certificates: %v", err)
+	}
+}
+
+func TestAChangedPasswordFile(t *testing.T) {
+	t.Parallel()
+	url, file := newDatabase(t), filepath.Join(t.TempDir(), "pgpass")
+	admin, user := open(t, url, Options{}), fmt.Sprint("user", databases.Add(1))
+	set := func(verb, password string) {
+		_, err := admin.pool.Exec(t.Context(), fmt.Sprintf("%s ROLE %s SUPERUSER LOGIN PASSWORD '%s'", verb, user, password))
+		must(t, errors.Join(err, os.WriteFile(file, []byte("*:*:*:*:"+password+"\n"), 0o600)))
+	}
+	set("CREATE", "old")
+	st := open(t, strings.Replace(url, pgtest.User+":"+pgtest.Password, user, 1)+"&passfile="+file, Options{})
+	must(t, os.Remove(file))
+	if err := reconnect(t.Context(), st); err != nil {
+		t.Errorf("while the file is away: %v", err)
+	}
+	set("ALTER", "new")
+	if err := reconnect(t.Context(), st); err != nil {
+		t.Errorf("with the new password: %v", err)
+	}
+}
+
+func TestAChangedServiceDoesNotMoveOrWeakenAStore(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "services")
+	url := "postgres://?service=s&servicefile=" + file
+	const service = "[s]\nhost=a,b\nsslmode=verify-full\npassword=old\n"
+	for change, want := range map[string]string{"": "new", "host=a,c": "old", "dbname=other": "old", "sslmode=require": "old", "sslmode=disable": "old"} {
+		must(t, os.WriteFile(file, []byte(service), 0o600))
+		conf, err := parseConfig(url)
+		must(t, errors.Join(err, os.WriteFile(file, []byte(service+"password=new\n"+change), 0o600)))
+		must(t, rereading(url)(t.Context(), conf.ConnConfig))
+		if got := conf.ConnConfig.Password; got != want {
+			t.Errorf("after %q, a connection has the %s settings", change, got)
+		}
+	}
+}
+
+// Programs that log in with short-lived tokens get them in the hook of their pool.
+func TestWatchesLogInWithTheHookOfThePool(t *testing.T) {
+	t.Parallel()
+	conf, err := pgxpool.ParseConfig(newDatabase(t) + "&password=wrong")
+	must(t, err)
+	conf.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error { c.Password = pgtest.Password; return nil }
+	pool, err := pgxpool.NewWithConfig(t.Context(), conf)
+	must(t, err)
+	defer pool.Close()
+	st, err := New(t.Context(), pool, Options{})
+	must(t, err)
+	must(t, errors.Join(reconnect(t.Context(), st), st.Close()))
+}
