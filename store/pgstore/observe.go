@@ -83,7 +83,21 @@ func (o *observer) forget(leases []int64) {
 	}
 }
 
-// endDue ends the leases that are over. It reports whether any has ended. What fails is tried again.
+// endPause is how long an observer waits after it has failed to end a lease.
+const endPause = 100 * time.Millisecond
+
+// backOff postpones the leases that are due. It is always safe to end a lease later.
+func (o *observer) backOff(now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for id, l := range o.leases {
+		if !now.Before(l.over) {
+			o.leases[id] = observed{l.pulse, now.Add(endPause)}
+		}
+	}
+}
+
+// endDue ends the leases that are over, and reports whether any has ended. After a failure it backs off.
 func (s database) endDue(ctx context.Context) (ended bool) {
 	leases, pulses := s.observer.due(time.Now())
 	var still []sight
@@ -99,11 +113,13 @@ func (s database) endDue(ctx context.Context) (ended bool) {
 		return rows.Err()
 	}, `SELECT l.id, l.pulse FROM "tenure".leases l JOIN unnest($1::bigint[], $2::bigint[]) AS seen(id, pulse) USING (id, pulse)`, leases, pulses)
 	if err != nil {
+		s.observer.backOff(time.Now())
 		return false
 	}
 	for _, l := range still {
 		outcome, err := s.end(ctx, l.lease, l.pulse)
 		if err != nil {
+			s.observer.backOff(time.Now())
 			return ended
 		}
 		ended = ended || outcome != "alive"
