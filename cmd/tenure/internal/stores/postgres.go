@@ -68,11 +68,11 @@ var postgresFile = regexp.MustCompile(`([?&](?:sslcert|sslkey|sslrootcert|passfi
 func absolutePostgres(rest string) string {
 	return postgresFile.ReplaceAllStringFunc(rest, func(param string) string {
 		name, value, _ := strings.Cut(param, "=")
-		path, err := url.QueryUnescape(value)
+		path, err := url.PathUnescape(value) // to libpq, "+" is no space
 		if err != nil || path == "system" { // the certificate authorities of the system
 			return param
 		}
-		return name + "=" + url.QueryEscape(AbsolutePath(path))
+		return name + "=" + strings.ReplaceAll(url.QueryEscape(AbsolutePath(path)), "+", "%20")
 	})
 }
 

@@ -42,6 +42,9 @@ func TestURLsOfPostgres(t *testing.T) {
 	if !strings.Contains(here, "sslcert=%2F") || !strings.Contains(here, "sslrootcert=system") {
 		t.Errorf("elsewhere it is %q", here)
 	}
+	if got := Absolute("postgres://h/d?sslcert=/my%20certs/a+b"); !strings.HasSuffix(got, "=%2Fmy%20certs%2Fa%2Bb") {
+		t.Errorf("a space and a plus sign become %q", got)
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, _, err := Open(ctx, "postgres:u:secret@h/d", ToRead); err == nil || strings.Contains(err.Error(), "secret") {
