@@ -16,10 +16,6 @@ const (
 	feedRound = time.Second
 	// pollRound is the same where notifications do not arrive, as on a standby or behind a transaction pooler.
 	pollRound = 50 * time.Millisecond
-
-	// A feed keeps the latest changes for its watches. A watch that lags further behind reads the log.
-	maxTail      = 1024
-	maxTailBytes = 8 << 20
 )
 
 // feed is the one goroutine that receives the notifications of a store. It runs while there are watches,
@@ -29,13 +25,10 @@ type feed struct {
 	cancel  context.CancelFunc
 	watches int // under Store.mu
 
+	started chan struct{} // closed when the tail is valid
+
 	// Under Store.mu.
-	news   chan struct{} // closed and replaced when anything below changes
-	ready  bool
-	from   store.Revision // after which the tail begins
-	upto   store.Revision // up to which it is complete
-	tail   []store.Changes
-	bytes  int
+	tail
 	err    error          // why the feed has ended
 	hinted store.Revision // that a reply has shown
 	when   time.Time      // it did
@@ -46,7 +39,7 @@ func (s *Store) join() *feed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.feed == nil {
-		f := &feed{news: make(chan struct{})}
+		f := &feed{started: make(chan struct{})}
 		f.ctx, f.cancel = context.WithCancel(s.ctx)
 		if s.ctx.Err() == nil {
 			s.running.Go(func() { s.run(f) })
@@ -92,13 +85,7 @@ func (s *Store) run(f *feed) {
 	if s.feed == f {
 		s.feed = nil
 	}
-	f.changed()
-}
-
-// changed wakes the watches. Store.mu is held.
-func (f *feed) changed() {
-	close(f.news)
-	f.news = make(chan struct{})
+	f.wakeAll()
 }
 
 // connect opens a connection outside the pool, and logs in as the pool would.
@@ -136,9 +123,9 @@ func (s *Store) receive(f *feed) error {
 		return err
 	}
 	s.mu.Lock()
-	f.ready, f.from, f.upto = true, p.now, p.now
-	f.changed()
+	f.restart(p.now)
 	s.mu.Unlock()
+	close(f.started)
 	for {
 		waiting, cancel := context.WithTimeout(f.ctx, min(round, max(s.observer.next(time.Now()), time.Millisecond)))
 		n, err := conn.WaitForNotification(waiting)
@@ -203,8 +190,7 @@ func (s *Store) catchUp(f *feed) error {
 		if errors.Is(err, store.ErrCompacted) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			f.tail, f.bytes, f.from, f.upto = nil, 0, p.now, p.now // watches read the log, and find that it is gone
-			f.changed()
+			f.restart(p.now) // watches read the log, and find that it is gone
 			return nil
 		}
 		if err != nil {
@@ -217,28 +203,4 @@ func (s *Store) catchUp(f *feed) error {
 			return nil
 		}
 	}
-}
-
-// add adds the next changes to the tail, which is then complete up to a revision. Store.mu is held.
-func (f *feed) add(upto store.Revision, changes ...store.Changes) {
-	if upto <= f.upto {
-		return
-	}
-	f.upto = upto
-	f.tail = append(f.tail, changes...)
-	for _, ch := range changes {
-		f.bytes += size(ch)
-	}
-	for len(f.tail) > maxTail || f.bytes > maxTailBytes {
-		f.bytes -= size(f.tail[0])
-		f.from, f.tail = f.tail[0].Revision, f.tail[1:]
-	}
-	f.changed()
-}
-
-func size(ch store.Changes) (n int) {
-	for _, ev := range ch.Events {
-		n += len(ev.Entry.Key) + len(ev.Entry.Value)
-	}
-	return n
 }

@@ -1,6 +1,7 @@
 package pgstore
 
 import (
+	"cmp"
 	"context"
 	"iter"
 
@@ -25,25 +26,21 @@ func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, t
 	if err := s.settle(ctx, f); err != nil {
 		return err
 	}
-	pos, told := from, store.Revision(-1)
+	w, told := &waiter{prefix: prefix, seen: from, due: from}, store.Revision(-1)
 	for live := false; ; {
-		var steps []store.Changes
-		var upto store.Revision
-		var news <-chan struct{}
+		var p page
 		var err error
 		if live {
-			steps, upto, news, err = s.since(f, pos)
+			p, live, err = s.next(ctx, f, w)
 		}
-		if !live || news == nil && err == nil { // it lags behind the tail
-			var p page
-			p, err = s.page(ctx, pos)
-			steps, upto = p.changes, p.upto
-			live = err == nil && p.upto == p.now
+		if !live && err == nil { // it lags behind the tail
+			p, err = s.page(ctx, w.seen)
+			live = p.upto == p.now
 		}
 		if err != nil {
 			return err
 		}
-		for _, ch := range steps {
+		for _, ch := range p.changes {
 			if ch = changes.Under(ch, prefix); ch.Revision <= from || len(ch.Events) == 0 {
 				continue
 			}
@@ -55,23 +52,14 @@ func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, t
 			}
 			told = ch.Revision
 		}
-		if upto >= from && (told < 0 || upto >= told+progressEvery) {
-			if err := tell(store.Changes{Revision: upto}); err != nil {
+		if p.upto >= from && (told < 0 || p.upto >= told+progressEvery) {
+			if err := tell(store.Changes{Revision: p.upto}); err != nil {
 				return err
 			}
-			told = upto
+			told = p.upto
 		}
-		pos = max(pos, upto)
-		if news == nil {
-			continue
-		}
-		select {
-		case <-news:
-		case <-ctx.Done():
-		case <-s.ctx.Done():
-		}
-		if err := s.going(ctx); err != nil {
-			return err
+		if w.seen = max(w.seen, p.upto); told >= 0 {
+			w.due = told + progressEvery
 		}
 	}
 }
@@ -86,37 +74,33 @@ func (s *Store) going(ctx context.Context) error {
 
 // settle waits until the feed receives notifications.
 func (s *Store) settle(ctx context.Context, f *feed) error {
-	for {
-		s.mu.Lock()
-		ready, news, err := f.ready, f.news, f.err
-		s.mu.Unlock()
-		if going := s.going(ctx); going != nil {
-			return going
-		}
-		if ready || err != nil {
-			return err
-		}
+	select {
+	case <-f.started:
+	case <-f.ctx.Done():
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cmp.Or(s.going(ctx), f.err)
+}
+
+// next waits until the feed has news for a watch, and returns the changes that the watch has not seen.
+// ok is false if the feed no longer has all of them.
+func (s *Store) next(ctx context.Context, f *feed, w *waiter) (p page, ok bool, err error) {
+	s.mu.Lock()
+	waits := f.err == nil && f.park(w)
+	s.mu.Unlock()
+	if waits {
 		select {
-		case <-news:
+		case <-w.woken:
 		case <-ctx.Done():
 		case <-s.ctx.Done():
 		}
 	}
-}
-
-// since returns what the feed has received after a revision, and a channel that is closed when there is
-// more. The channel is nil if the feed no longer has all of that.
-func (s *Store) since(f *feed, pos store.Revision) (steps []store.Changes, upto store.Revision, news <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case f.err != nil:
-		return nil, 0, nil, f.err
-	case pos < f.from:
-		return nil, 0, nil, nil
-	}
-	for i := len(f.tail) - 1; i >= 0 && f.tail[i].Revision > pos; i-- {
-		steps = f.tail[i:]
-	}
-	return steps, f.upto, f.news, nil
+	delete(f.waiters, w)
+	p.changes, ok = f.since(w.seen)
+	p.upto, p.now = f.upto, f.upto
+	return p, ok, cmp.Or(s.going(ctx), f.err)
 }
