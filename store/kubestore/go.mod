@@ -3,7 +3,7 @@ module github.com/tenure-go/tenure/store/kubestore
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261225040100-5523d7632776
+	github.com/tenure-go/tenure v0.0.0-20261225065448-9da35e039801
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
 	k8s.io/client-go v0.37.2
