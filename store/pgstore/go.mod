@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/jackc/pgx/v5 v5.12.0
-	github.com/tenure-go/tenure v0.0.0-20261225040100-5523d7632776
+	github.com/tenure-go/tenure v0.0.0-20261225065448-9da35e039801
 )
 
 require (
