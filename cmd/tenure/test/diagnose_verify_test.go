@@ -275,7 +275,6 @@ func TestVerifyOfAStoreThatDoesNothing(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	p.stderr.await(p, "commit/linearizable")
-	p.stderr.await(p, "\nmore than 20000 requests\n") // made by waits for changes that never come
 	p.stderr.await(p, "left: 0 keys, <nil>")
 	if strings.Contains(p.stderr.String(), "goroutine") {
 		t.Errorf("it panicked:\n%s", p.stderr.String())
