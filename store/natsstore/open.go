@@ -57,7 +57,7 @@ func connect(ctx context.Context, address string, opts Options) (*registers, err
 	if !named.MatchString(opts.Name) {
 		return nil, fmt.Errorf("%w: nats: invalid name of a store %q: use letters, digits, - and _", store.ErrInvalid, opts.Name)
 	}
-	conn, err := nats.Connect(address, append([]nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1)}, opts.Connect...)...)
+	conn, err := nats.Connect(address, append([]nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort()}, opts.Connect...)...)
 	if err != nil {
 		return nil, fail(err)
 	}

@@ -65,6 +65,9 @@ func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Ver
 
 // last also returns the number of the last message, which may have removed the register.
 func (r *registers) last(ctx context.Context, name string) (now regstore.State, sequence uint64, err error) {
+	if err := r.refusal(); err != nil {
+		return now, 0, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	m, err := r.stream.GetLastMsgForSubject(ctx, r.subject+name)
@@ -109,6 +112,9 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 }
 
 func (r *registers) publish(ctx context.Context, m *nats.Msg, last uint64) (sequence uint64, err error) {
+	if err := r.refusal(); err != nil {
+		return 0, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	ack, err := r.client.PublishMsg(ctx, m, jetstream.WithExpectLastSequencePerSubject(last), jetstream.WithRetryAttempts(0))
@@ -129,6 +135,17 @@ func (r *registers) Limit() int { return limit }
 func (r *registers) Close() error {
 	r.Stop()
 	r.conn.Close()
+	return nil
+}
+
+// refusal returns store.ErrDenied while the client reconnects and the server refuses its login. Call it only before
+// a request: one that the client has queued may still take effect.
+func (r *registers) refusal() error {
+	if last := r.conn.LastError(); last != nil && !r.conn.IsConnected() {
+		if err := fail(last); errors.Is(err, store.ErrDenied) {
+			return fmt.Errorf("%w; check the user, the password and the credentials file", err)
+		}
+	}
 	return nil
 }
 
