@@ -31,6 +31,7 @@ type Elector struct {
 	mu        sync.Mutex
 	candidate bool                     // a call campaigns, or has a term that has not drained
 	stalled   map[raft.ServerID]uint64 // for each server, the raft term in which a transfer to it may not be over; see transfer
+	transfers map[uint64]int           // for each raft term, the transfers that raft has not answered
 	closed    chan struct{}
 }
 
@@ -51,7 +52,7 @@ func New(r *raft.Raft, id raft.ServerID, witness *Witness, opts Options) (*Elect
 	if err != nil {
 		return nil, err
 	}
-	e := &Elector{r: r, id: id, witness: witness, opts: opts, stalled: map[raft.ServerID]uint64{}, closed: make(chan struct{})}
+	e := &Elector{r: r, id: id, witness: witness, opts: opts, stalled: map[raft.ServerID]uint64{}, transfers: map[uint64]int{}, closed: make(chan struct{})}
 	e.watch = newWatch(r, id, e.prove)
 	if witness != nil {
 		prove := e.prove
@@ -219,7 +220,13 @@ func (e *Elector) misnamed() (raft.ServerID, bool) {
 }
 
 // barrier applies a barrier in the leadership at, and returns its index.
+//
+// It fails while raft has not answered a transfer. The barrier could overtake that transfer in
+// raft's queues, and then another server would be elected during the new term.
 func (e *Elector) barrier(ctx context.Context, at *place) (uint64, error) {
+	if e.isTransferring(at.Term) {
+		return 0, raft.ErrLeadershipTransferInProgress
+	}
 	f, err := e.ask(ctx, at.gone, func() raft.Future { return e.r.Barrier(e.lease()) })
 	if err != nil {
 		return 0, err

@@ -97,7 +97,13 @@ func (e *Elector) transfer(ctx context.Context, at *place, to raft.Server) error
 	patience := e.r.ReloadableConfig().ElectionTimeout
 	asked := time.Now()
 	e.setStalled(at.Term, to.ID, true)
-	_, err := e.ask(ctx, at.gone, func() raft.Future { return e.r.LeadershipTransferToServer(to.ID, to.Address) })
+	e.countTransfers(at.Term, 1)
+	_, err := e.ask(ctx, at.gone, func() raft.Future {
+		defer e.countTransfers(at.Term, -1)
+		f := e.r.LeadershipTransferToServer(to.ID, to.Address)
+		_ = f.Error() // waits for the answer, which ask reads again
+		return f
+	})
 	if err == nil || errors.Is(err, ErrSteppedDown) {
 		return nil
 	}
@@ -106,6 +112,21 @@ func (e *Elector) transfer(ctx context.Context, at *place, to raft.Server) error
 	}
 	e.opts.Logger.Debug("not transferred", "server", e.id, "raft_term", at.Term, "to", to.ID, "error", err)
 	return fmt.Errorf("to %s: %w", to.ID, err)
+}
+
+// isTransferring reports whether raft has yet to answer a transfer of this raft term.
+func (e *Elector) isTransferring(term uint64) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.transfers[term] > 0
+}
+
+func (e *Elector) countTransfers(term uint64, delta int) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.transfers[term] += delta; e.transfers[term] == 0 {
+		delete(e.transfers, term)
+	}
 }
 
 // hasStalled reports whether raft may still be busy with a transfer to the server in this raft
