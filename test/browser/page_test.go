@@ -249,7 +249,11 @@ func TestThreeHundredElections(t *testing.T) {
 	page.await("300 elections", "document.querySelectorAll('#elections > li').length === 300")
 	page.awaitText("#summary", "300 elections, 5 without a leader")
 	page.awaitText(item(5), "paused by ops@host-a: moves to other disks")
-	page.await("the histories", "document.querySelectorAll('.led time').length === 295 && ![...document.querySelectorAll('.led time')].some(e => e.innerText.startsWith('over'))")
+	// A busy server reads fewer histories in each round, so only a standstill is a failure.
+	const read = "[...document.querySelectorAll('.led time')].filter(e => !e.textContent.startsWith('over')).length"
+	for n := 0; n != 295; n = value[int](page, read) {
+		page.await(fmt.Sprintf("more than %d histories", n), fmt.Sprintf("%s > %d", read, n))
+	}
 	page.do(slash(), chromedp.KeyEvent("Shard-29 HOST-D"))
 	page.await("the elections of one host", "[...document.querySelectorAll('#elections > li:not([hidden]) h2')].map(e => e.innerText).join() === 'shard-290,shard-291,shard-296,shard-297'")
 	page.expectFits(360)
