@@ -69,7 +69,7 @@ func absolutePostgres(rest string) string {
 	return postgresFile.ReplaceAllStringFunc(rest, func(param string) string {
 		name, value, _ := strings.Cut(param, "=")
 		path, err := url.PathUnescape(value) // to libpq, "+" is no space
-		if err != nil || path == "system" { // the certificate authorities of the system
+		if err != nil || path == "system" {  // the certificate authorities of the system
 			return param
 		}
 		return name + "=" + strings.ReplaceAll(url.QueryEscape(AbsolutePath(path)), "+", "%20")
