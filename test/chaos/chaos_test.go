@@ -26,13 +26,24 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// admit begins a test that runs a campaign. Workers make requests at a fixed rate, and under the race
+// detector several campaigns take more than a busy host has. So it then skips the controls, which test
+// the judge and not Tenure. "make test" runs them.
+func admit(t *testing.T, control bool) {
+	t.Helper()
+	if _, err := etcdtest.Binary(); err != nil {
+		requirestore.Skip(t, "etcd", err.Error())
+	}
+	if control && raceDetector {
+		t.Skip("only one campaign runs under the race detector")
+	}
+	t.Parallel()
+}
+
 // TestNegativeControls breaks all workers in one way, and expects that the campaign finds it. It
 // also runs intact workers, for which the campaign must find nothing.
 func TestNegativeControls(t *testing.T) {
 	t.Parallel()
-	if _, err := etcdtest.Binary(); err != nil {
-		requirestore.Skip(t, "etcd", err.Error())
-	}
 	for name, tt := range map[string]struct {
 		broken string
 		rules  []string // one of these must be broken; none: all must hold
@@ -45,7 +56,7 @@ func TestNegativeControls(t *testing.T) {
 		"publishes again what it has taken back": {stale, []string{string(inOrder), string(atItsWord)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			admit(t, tt.broken != "")
 			c, err := run(t.Context(), settings{
 				seed: 1, length: 2 * time.Minute, broken: tt.broken, log: t.Logf,
 				faults: some("worker stopped for longer", "worker cut off"), passes: 1 + 9*len(tt.rules),
@@ -71,10 +82,7 @@ func TestNegativeControls(t *testing.T) {
 
 // A campaign whose faults hit no leader must fail.
 func TestAFaultThatStrikesNoLeaderIsAFailure(t *testing.T) {
-	t.Parallel()
-	if _, err := etcdtest.Binary(); err != nil {
-		requirestore.Skip(t, "etcd", err.Error())
-	}
+	admit(t, true)
 	c, err := run(t.Context(), settings{seed: 1, log: t.Logf, faults: []fault{{
 		name:  "nothing",
 		aim:   func(*campaign) (victim, error) { return victim{election: "of nobody"}, nil },
