@@ -132,7 +132,8 @@ func (p *poll) next(except ...string) (*tenuretest.Node, *tenure.Leadership) {
 				}
 			}
 		case <-timeout:
-			p.t.Fatalf("nobody was elected for %v\n%v", progress, p.Check(tenuretest.Expect{Progress: time.Nanosecond}))
+			_ = p.History().WriteText(p.t.Output(), nil) // the test fails anyway
+			p.t.Fatalf("no member was elected for %v; %d of %d calls of Lead have returned", progress, len(p.done), p.leads)
 		}
 	}
 }
