@@ -37,16 +37,17 @@ type poll struct {
 	stop    context.CancelFunc
 	done    chan error // one result for each node, when its Lead has returned
 	leads   int
+	ttl     time.Duration
 }
 
 func newPoll(t *testing.T, wrap func(store.Store) store.Store) *poll {
 	t.Helper()
-	return newPollOver(t, etcdtest.Options{Members: 3}, wrap)
+	return newPollOver(t, electionTTL, etcdtest.Options{Members: 3}, wrap)
 }
 
-func newPollOver(t *testing.T, opts etcdtest.Options, wrap func(store.Store) store.Store) *poll {
+func newPollOver(t *testing.T, ttl time.Duration, opts etcdtest.Options, wrap func(store.Store) store.Store) *poll {
 	t.Helper()
-	p := &poll{t: t, cluster: newCluster(t, opts), elected: make(chan *tenure.Leadership, 1000), done: make(chan error, 100)}
+	p := &poll{t: t, ttl: ttl, cluster: newCluster(t, opts), elected: make(chan *tenure.Leadership, 1000), done: make(chan error, 100)}
 	p.Arena = tenuretest.NewArenaWith(tenuretest.ArenaOptions{Wrap: wrap, Open: handlesOn(t, configOf(t, p.cluster, opts))})
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	p.stop = stop
@@ -78,7 +79,7 @@ func handlesOn(t *testing.T, conf Config) func() store.Store {
 // join adds a member that leads whenever it can.
 func (p *poll) join(ctx context.Context, id string) {
 	p.t.Helper()
-	n, err := p.Join(ctx, tenure.Options{ID: id, TTL: electionTTL})
+	n, err := p.Join(ctx, tenure.Options{ID: id, TTL: p.ttl})
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -219,7 +220,7 @@ func TestElectionsHandOver(t *testing.T) {
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			mustHandOver(t, newPollOver(t, opts, nil))
+			mustHandOver(t, newPollOver(t, electionTTL, opts, nil))
 		})
 	}
 }
@@ -245,7 +246,7 @@ func TestElectionsFailOver(t *testing.T) {
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			mustFailOver(t, newPollOver(t, opts, nil))
+			mustFailOver(t, newPollOver(t, electionTTL, opts, nil))
 		})
 	}
 }
@@ -347,7 +348,8 @@ func TestElectionsOutliveServers(t *testing.T) {
 // monotonic clock, so this has no effect.
 func TestElectionsWhileTheServersClocksJump(t *testing.T) {
 	t.Parallel()
-	p := newPollOver(t, etcdtest.Options{Members: 3, SettableClocks: true}, nil)
+	// Each jump is far longer than any TTL, so the test needs no short one, which a busy host would miss.
+	p := newPollOver(t, 10*time.Second, etcdtest.Options{Members: 3, SettableClocks: true}, nil)
 	n, l := p.next()
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour, 1000 * 24 * time.Hour, -30 * 24 * time.Hour} {
 		// A busy machine may lose a term, too. But if setting the clock caused the loss, it would happen
@@ -366,12 +368,12 @@ func TestElectionsWhileTheServersClocksJump(t *testing.T) {
 		}
 	}
 	n.Crash()
-	_, next := p.next(n.ID())
 	p.lost(l, tenure.ErrLost) // either its session has expired, or no read has proved the term
+	_, next := p.next(n.ID())
 	if next.Token() <= l.Token() {
 		t.Errorf("token %d after %d", next.Token(), l.Token())
 	}
-	p.mustFinish(tenuretest.Expect{Progress: progress})
+	p.mustFinish(tenuretest.Expect{Progress: p.ttl + progress})
 }
 
 // setClocks sets the wall clocks of all servers. The last one is set half as far.
