@@ -35,7 +35,7 @@ func admit(t *testing.T, control bool) {
 		requirestore.Skip(t, "etcd", err.Error())
 	}
 	if control && raceDetector {
-		t.Skip("only one campaign runs under the race detector")
+		requirestore.Skip(t, "chaos-controls", `only one campaign runs under the race detector; run "make test"`)
 	}
 	t.Parallel()
 }
