@@ -1,15 +1,16 @@
 package credentials
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"os"
 )
 
-// The clients of some stores read certificate files themselves, and understand only plain PEM. The
-// functions in this file convert other files for those clients. They return nil for a file that the
-// client should read itself: one that is plain, missing, or a pipe.
+// The clients of some stores read files themselves, and understand only plain PEM and UTF-8. The
+// functions in this file convert other files for those clients. They return nil for a missing file
+// and for a pipe, which the client should read itself.
 
 // MendAuthorities returns the certificates of a file as plain PEM, or nil if it needs no conversion.
 func MendAuthorities(file string) ([]byte, error) {
@@ -51,6 +52,16 @@ func MendPair(certFile, keyFile string) (cert, key []byte, err error) {
 		return nil, nil, err
 	}
 	return cert, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
+}
+
+// MendText returns the content of a file in UTF-8 without byte-order marks, and whether that took a conversion.
+func MendText(file string) (content []byte, converted bool) {
+	if !regular(file) {
+		return nil, false
+	}
+	data, _ := read(file) // the client reports an error, if it needs the file
+	content = text(data)
+	return content, !bytes.Equal(content, data)
 }
 
 func appendCertificate(text, der []byte) []byte {

@@ -28,3 +28,9 @@ func Password(file string) (string, error) {
 	}
 	return password, nil
 }
+
+// Token returns the token in a file, without the white space around it.
+func Token(file string) (string, error) {
+	data, err := read(file)
+	return strings.TrimSpace(string(text(data))), err
+}
