@@ -7,7 +7,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -39,8 +42,30 @@ func FuzzURLParameters(f *testing.F) {
 	f.Add("h?", "@")
 	f.Fuzz(func(t *testing.T, rest, file string) {
 		address := withParam("postgres://"+rest, "sslrootcert", file)
-		if got := tlsFilesOf(address).authorities; got != file && file != "system" {
+		if got := paramsOf(address)["sslrootcert"]; got != file {
 			t.Errorf("%q names %q, want %q", address, got, file)
+		}
+	})
+}
+
+// paramsOf and withParam agree with pgx, which passes unknown settings on to the server.
+func FuzzListsOfSettings(f *testing.F) {
+	f.Add("", "it's")
+	f.Add(`x=1 y = 'a \' x=2'x=3 z=`, `C:\certs\`)
+	f.Add(`y=a\ b\`, "")
+	only := pgconn.ParseConfigOptions{ConnStringAllowedKeys: []string{"x", "y", "z"}} // none names a file
+	f.Fuzz(func(t *testing.T, list, value string) {
+		before, err := pgconn.ParseConfigWithOptions(list, only)
+		if err != nil || libpqURL.MatchString(list) || strings.Contains(value, "\x00") {
+			return
+		}
+		if got, want := paramsOf(list)["x"], before.RuntimeParams["x"]; got != want {
+			t.Errorf("%q has x=%q, want %q", list, got, want)
+		}
+		before.RuntimeParams["x"] = value
+		changed := withParam(list, "x", value)
+		if after, err := pgconn.ParseConfigWithOptions(changed, only); err != nil || !reflect.DeepEqual(after.RuntimeParams, before.RuntimeParams) {
+			t.Errorf("%q with x=%q is %q: %v", list, value, changed, err)
 		}
 	})
 }
