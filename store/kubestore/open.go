@@ -93,7 +93,7 @@ func newClient(conf *rest.Config) (rest.Interface, error) {
 	if file := conf.BearerTokenFile; file != "" {
 		// By itself, the client reads the file once a minute, even if the API server does not accept the token any more.
 		conf.BearerTokenFile, conf.BearerToken = "", ""
-		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedFileTokenSource(file)))
+		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedTokenSource(tokenFile(file))))
 	}
 	if err := mendCertificates(&conf.TLSClientConfig); err != nil {
 		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
