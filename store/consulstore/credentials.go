@@ -16,6 +16,9 @@ import (
 
 // tokenFile returns the file from which the client has its token, if it has it from a file.
 func tokenFile(conf api.Config) string {
+	if info, err := os.Stat(conf.TokenFile); err != nil || !info.Mode().IsRegular() { // a second read of a pipe would block
+		return ""
+	}
 	if text, err := os.ReadFile(conf.TokenFile); err != nil || strings.TrimSpace(string(text)) != conf.Token {
 		return ""
 	}
