@@ -57,7 +57,9 @@ func connect(ctx context.Context, address string, opts Options) (*registers, err
 	if !named.MatchString(opts.Name) {
 		return nil, fmt.Errorf("%w: nats: invalid name of a store %q: use letters, digits, - and _", store.ErrInvalid, opts.Name)
 	}
-	conn, err := nats.Connect(address, append([]nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort()}, opts.Connect...)...)
+	// The client leaves a silent server after three ping intervals. Its own default would take six minutes.
+	defaults := []nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.PingInterval(requestTime)}
+	conn, err := nats.Connect(address, append(defaults, opts.Connect...)...)
 	if err != nil {
 		return nil, fail(err)
 	}
