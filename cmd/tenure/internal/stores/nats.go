@@ -95,7 +95,7 @@ func natsParams(query string, opts *natsstore.Options) error {
 	}
 	file := func(name string) string { return cmp.Or(params.Get(name), os.Getenv(natsFiles[name])) }
 	if creds := file("creds"); creds != "" {
-		opts.Connect = append(opts.Connect, nats.UserCredentials(creds))
+		opts.Connect = append(opts.Connect, natsCredentials(creds))
 	}
 	if ca, cert, key := file("cacert"), file("cert"), file("key"); ca+cert+key != "" {
 		conf, err := clientTLS(ca, cert, key)
