@@ -3,7 +3,8 @@ module github.com/tenure-go/tenure/store/kubestore
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261225065448-9da35e039801
+	github.com/tenure-go/tenure v0.0.0-20261225105428-60b27e41ce93
+	golang.org/x/oauth2 v0.36.0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
 	k8s.io/client-go v0.37.2
@@ -20,7 +21,6 @@ require (
 	github.com/x448/float16 v0.8.4 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	golang.org/x/net v0.57.0 // indirect
-	golang.org/x/oauth2 v0.36.0 // indirect
 	golang.org/x/sys v0.47.0 // indirect
 	golang.org/x/term v0.45.0 // indirect
 	golang.org/x/text v0.40.0 // indirect
