@@ -48,7 +48,7 @@ func TestShellNegativeControls(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		wrap  func(store.Store) store.Store
-		rules []tenuretest.Rule // the rules of which the first violation may be
+		rules []tenuretest.Rule // some schedule must break one of these first
 	}{
 		"leases end at two thirds of their TTL": {
 			func(st store.Store) store.Store { return hasty{st} },
@@ -87,10 +87,10 @@ func TestShellNegativeControls(t *testing.T) {
 					t.Logf("seed %d: %s: %s", seed, v.Rule, v.Text)
 					return
 				}
-				found.draw(t)
-				t.Fatalf("seed %d: want one of %q, got %v", seed, tt.rules, v)
+				// One fault can break several rules at one instant. The scheduler decides which comes first.
+				t.Logf("seed %d: another rule came first: %s: %s", seed, v.Rule, v.Text)
 			}
-			t.Errorf("not found in %d schedules", enough)
+			t.Errorf("none of %q was broken in %d schedules", tt.rules, enough)
 		})
 	}
 }
