@@ -163,9 +163,9 @@ var port atomic.Int32
 
 // freeAddress returns an address at which no process listens.
 func freeAddress() (string, error) {
-	port.CompareAndSwap(0, 1+rand.Int32N(20_000))
+	port.CompareAndSwap(0, 1+rand.Int32N(5000))
 	for range 100 {
-		address := fmt.Sprintf("127.0.0.1:%d", 10_000+port.Add(1)%20_000)
+		address := fmt.Sprintf("127.0.0.1:%d", 5000+port.Add(1)%5000) // the tests of other packages use 10,000 and up
 		if l, err := net.Listen("tcp", address); err == nil {
 			return address, l.Close()
 		}

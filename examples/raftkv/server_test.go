@@ -14,8 +14,10 @@ import (
 
 // This test uses a single server. It checks the requests of clients, the sweeps, and the state
 // after a restart.
+//
+// It does not run in parallel. Other tests start processes, and between fork and exec a child holds
+// the listeners of this process. A port that was just closed is then still in use.
 func TestServer(t *testing.T) {
-	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	f := newFleet(ctx, t, whole)
