@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -17,19 +18,32 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// fill writes until the store accepts no more, and returns its error.
-func (w *world) fill() (err error) {
+// fill writes until a commit fails or the server has ended. Both happen, because etcd flushes its
+// database in the background: the server can end during a commit, or between two. In the second
+// case the next commit would wait for a connection.
+func (w *world) fill(server *proc) {
 	w.t.Helper()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
+	wg.Go(func() {
+		select {
+		case <-server.ended:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
 	value := bytes.Repeat([]byte("x"), 512<<10)
-	w.look(func(st store.Store) error {
+	w.look(func(st store.Store) (err error) {
 		for err == nil {
 			_, err = st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("data/filler", value, 0)}})
 		}
-		return nil
+		if errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.Canceled) {
+			return nil
+		}
+		return err
 	})
-	return err
 }
 
 // TestServeOnAFullDisk checks that a server reports a full disk and ends, and that it continues
@@ -54,9 +68,7 @@ func TestServeOnAFullDisk(t *testing.T) {
 	if err := os.WriteFile(filler, make([]byte, int64(left.Bavail)*left.Bsize-1<<20), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.fill(); !errors.Is(err, store.ErrUnavailable) {
-		t.Errorf("on a full disk: %v", err)
-	}
+	w.fill(s.procs["a"])
 	p := s.procs["a"].expect(cli.ExitFailed)
 	if got := p.stderr.String(); !strings.Contains(got, "no space left on device") || !strings.Contains(got, "make room on the disk of "+disk) {
 		t.Errorf("stderr: %s", got)
