@@ -73,6 +73,12 @@ var directions = []struct {
 	{unit: "*/*", may: []string{".", "*", "*/*"}}, // commands
 }
 
+// testHelpers are the packages that only tests and other helpers may import.
+var testHelpers = []string{
+	"internal/clustertest", "internal/consultest", "internal/etcdtest", "internal/kubetest", "internal/ledger",
+	"internal/operatetest", "internal/pgtest", "internal/redistest", "internal/registerstest", "internal/requirestore",
+}
+
 // impure is what lets I/O, clocks, goroutines and chance into a package; it
 // includes what lies below each.
 var impure = []string{"context", "crypto", "io", "log", "math/rand", "net", "os", "runtime", "sync", "syscall", "unsafe"}
@@ -113,7 +119,7 @@ func (i imports) refusal() string {
 		return "nothing imports examples/: they are for reading"
 	case to == "cmd" || strings.HasPrefix(to, "cmd/"):
 		return "nothing imports cmd/: it is the top of the house"
-	case slices.Contains([]string{"internal/requirestore", "internal/etcdtest", "internal/pgtest", "internal/redistest", "internal/consultest", "internal/registerstest", "internal/kubetest", "internal/operatetest", "internal/clustertest", "internal/ledger"}, to) && !i.test && from != "test" && from != "internal/kubetest" && from != "internal/redistest" && from != "internal/consultest" && from != "internal/registerstest":
+	case slices.Contains(testHelpers, to) && !i.test && from != "test" && !slices.Contains(testHelpers, from):
 		return "only tests import " + to
 	}
 	matches := func(pattern string) bool { ok, _ := path.Match(pattern, to); return ok }

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -19,6 +17,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/process"
+
+	"github.com/tenure-go/tenure/internal/etcdtest"
 )
 
 // ErrNoBinary is returned by Start if PostgreSQL is not installed.
@@ -105,22 +105,12 @@ func prepare() (*Server, error) {
 	if err := s.own(); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	if s.Port, err = freePort(); err != nil {
+	ports, err := etcdtest.FreePorts(1)
+	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
+	s.Port = ports[0]
 	return s, nil
-}
-
-// freePort returns a port below those that systems give to connections and to listeners on port 0,
-// so that nobody takes it while the server is down.
-func freePort() (int, error) {
-	for range 100 {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 20000+rand.IntN(12000))) //nolint:gosec // a port need not be unpredictable
-		if err == nil {
-			return l.Addr().(*net.TCPAddr).Port, l.Close()
-		}
-	}
-	return 0, errors.New("100 ports between 20000 and 32000 are in use")
 }
 
 // own lets another user have the folder if this one is root, as whom PostgreSQL does not run.
