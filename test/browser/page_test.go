@@ -228,16 +228,16 @@ func TestAHiddenPageAsksNothing(t *testing.T) {
 	w := newWorld(t)
 	page := open(t, w.ui("127.0.0.1:0").url)
 	page.awaitText("#empty", "The store has no election yet.")
-	const requests = "performance.getEntriesByType('resource').length"
 	value[bool](page, "Object.defineProperty(document, 'hidden', {value: true, configurable: true}) && true")
 	page.await("the end of the last request", "!asking")
-	before := value[int](page, requests)
+	// The browser's own list of requests would not do: it can add an earlier request at any time.
+	value[int](page, "{ const real = fetch; window.fetch = (...args) => (requests++, real(...args)); window.requests = 0 }")
 	page.do(chromedp.Evaluate[chromedp.Void]("ask()", chromedp.EvalAwaitPromise))
-	if after := value[int](page, requests); after != before {
-		t.Errorf("%d requests while the page is hidden", after-before)
+	if n := value[int](page, "requests"); n != 0 {
+		t.Errorf("%d requests while the page is hidden", n)
 	}
 	value[bool](page, "delete document.hidden && document.dispatchEvent(new Event('visibilitychange'))")
-	page.await("a request", fmt.Sprintf("%s > %d", requests, before))
+	page.await("a request", "requests > 0")
 }
 
 // With hundreds of elections, those without a leader come first, and a search finds the others.
