@@ -1,21 +1,100 @@
 package kubestore
 
 import (
+	"bytes"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"time"
+
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/transport"
+	"k8s.io/client-go/util/connrotation"
 
 	"github.com/tenure-go/tenure/internal/credentials"
 )
 
-// mendCertificates replaces files that are not plain PEM with their converted content. The client
-// goes on reading plain files itself, and so notices when they are renewed.
-func mendCertificates(conf *rest.TLSClientConfig) (err error) {
-	if len(conf.CAData) == 0 {
-		if conf.CAData, err = credentials.MendAuthorities(conf.CAFile); err != nil {
-			return err
+// newHTTPClient is rest.HTTPClientFor, but also reads certificate files that are not plain PEM.
+func newHTTPClient(conf *rest.Config) (*http.Client, error) {
+	tc, err := conf.TransportConfig()
+	if err != nil {
+		return nil, err
+	}
+	if len(tc.TLS.CAData) == 0 {
+		if tc.TLS.CAData, err = credentials.MendAuthorities(tc.TLS.CAFile); err != nil {
+			return nil, err
 		}
 	}
-	if len(conf.CertData)+len(conf.KeyData) == 0 {
-		conf.CertData, conf.KeyData, err = credentials.MendPair(conf.CertFile, conf.KeyFile)
+	if tc.TLS.CertFile != "" && tc.TLS.KeyFile != "" && len(tc.TLS.CertData)+len(tc.TLS.KeyData) == 0 {
+		if err := followCertificate(tc); err != nil {
+			return nil, err
+		}
 	}
-	return err
+	rt, err := transport.New(tc)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Client{Transport: rt, Timeout: conf.Timeout}, nil
 }
+
+// rereadAfter is the shortest time between two reads of the client certificate.
+const rereadAfter = time.Second
+
+// clientCertificate follows the files of a client certificate. The API server checks the certificate of a connection
+// at each request, so a renewal also closes the open connections.
+type clientCertificate struct {
+	files   *credentials.Renewed
+	conns   *connrotation.Dialer
+	current atomic.Pointer[tls.Certificate]
+	read    atomic.Pointer[time.Time] // nil during a read, so that a hung disk blocks only one request
+}
+
+// followCertificate makes a transport take its client certificate from a clientCertificate.
+func followCertificate(tc *transport.Config) error {
+	files, err := credentials.Renew(tc.TLS.CertFile, tc.TLS.KeyFile)
+	if err != nil {
+		return err
+	}
+	dial := (&net.Dialer{Timeout: 30 * time.Second, KeepAlive: 30 * time.Second}).DialContext // as in client-go
+	if tc.DialHolder != nil {
+		dial = tc.DialHolder.Dial
+	}
+	c := &clientCertificate{files: files, conns: connrotation.NewDialer(dial)}
+	c.current.Store(files.Get())
+	c.read.Store(new(time.Now()))
+
+	tc.TLS.CertFile, tc.TLS.KeyFile = "", ""
+	tc.TLS.GetCertHolder = &transport.GetCertHolder{GetCert: func() (*tls.Certificate, error) { return c.current.Load(), nil }}
+	tc.DialHolder = &transport.DialHolder{Dial: c.conns.DialContext}
+	tc.Wrap(func(next http.RoundTripper) http.RoundTripper { return rereading{c, next} })
+	return nil
+}
+
+// reread reads the files if that is due.
+func (c *clientCertificate) reread() {
+	last := c.read.Load()
+	if last == nil || time.Since(*last) < rereadAfter || !c.read.CompareAndSwap(last, nil) {
+		return
+	}
+	pair := c.files.Get()
+	if old := c.current.Swap(pair); !slices.EqualFunc(old.Certificate, pair.Certificate, bytes.Equal) {
+		c.conns.CloseAll()
+	}
+	c.read.Store(new(time.Now()))
+}
+
+// rereading checks for a renewed certificate before a request.
+type rereading struct {
+	cert *clientCertificate
+	next http.RoundTripper
+}
+
+func (r rereading) RoundTrip(req *http.Request) (*http.Response, error) {
+	r.cert.reread()
+	return r.next.RoundTrip(req)
+}
+
+// WrappedRoundTripper lets client-go reach the transport, for example to cancel a request.
+func (r rereading) WrappedRoundTripper() http.RoundTripper { return r.next }

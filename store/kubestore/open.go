@@ -95,10 +95,11 @@ func newClient(conf *rest.Config) (rest.Interface, error) {
 		conf.BearerTokenFile, conf.BearerToken = "", ""
 		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedTokenSource(tokenFile(file))))
 	}
-	if err := mendCertificates(&conf.TLSClientConfig); err != nil {
+	httpClient, err := newHTTPClient(conf)
+	if err != nil {
 		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
 	}
-	client, err := rest.RESTClientFor(conf)
+	client, err := rest.RESTClientForConfigAndClient(conf, httpClient)
 	if err != nil {
 		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
 	}
