@@ -3,6 +3,7 @@ package tenure_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
@@ -66,6 +68,33 @@ func TestADrainBindsWhoHasNotHeardOfIt(t *testing.T) {
 		w.pass(round + round/2) // until a round shows the change
 		q.leads()
 	})
+}
+
+// A member starts to watch the orders after it has read one. If the order ends in between, the watch
+// reports no deletion.
+func TestAnOrderThatEndsBeforeItsWatchBeginsDelaysNoTerm(t *testing.T) {
+	for _, order := range []string{"pause", "drain"} {
+		t.Run(order, func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				ctx, v := t.Context(), w.view("x")
+				a := w.join("a")
+				w.pass(0) // the first heartbeat
+				resume := a.st.Inject(faultstore.Fault{Kind: faultstore.Partition, Ops: faultstore.OpList, Match: func(c faultstore.Call) bool {
+					return slices.Contains(c.Query.Prefixes, protocol.ControlPrefix)
+				}})
+				if order == "pause" {
+					w.must(v.Pause(ctx, because))
+				} else {
+					w.must(tenure.Drain(ctx, w.st, "a", because))
+				}
+				q := a.queue("x", 0)
+				w.must(errors.Join(v.Unpause(ctx), tenure.Undrain(ctx, w.st, "a")))
+				q.waits()
+				resume()
+				q.leads()
+			})
+		})
+	}
 }
 
 // The successor's candidate key still says that it waits.

@@ -159,15 +159,18 @@ func (s *session) watchOrders(on bool) {
 
 func (s *session) watch(ctx context.Context, prefix string) {
 	s.wg.Go(func() {
-		whole := prefix == protocol.LeadersPrefix // the first batch has all seats
+		first := true // the first batch has all keys
 		s.follow(ctx, prefix, func(b store.Batch) {
 			for _, ev := range b.Events {
 				s.inbox.Put(protocol.Watched{Event: ev})
 			}
-			if whole {
+			switch {
+			case first && prefix == protocol.LeadersPrefix:
 				s.inbox.Put(protocol.Seats{Listing: listing(b)})
-				whole = false
+			case first && prefix == protocol.ControlPrefix:
+				s.inbox.Put(protocol.Orders{Listing: listing(b)})
 			}
+			first = false
 		})
 	})
 }

@@ -67,6 +67,21 @@ func (s *Session) ordered(now Instant, key string, entry *store.Entry, rev store
 	}
 }
 
+// ordersSeen takes the state of all orders at the start of their watch. Without it, an order that
+// ended after our look and before the watch began would apply until the next round.
+func (s *Session) ordersSeen(now Instant, l *store.Listing) {
+	s.drainIs(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
+	s.pausesSeen(now, l)
+}
+
+// pausesSeen takes a listing that has all pauses.
+func (s *Session) pausesSeen(now Instant, l *store.Listing) {
+	for _, e := range slices.Backward(s.order) { // from the end, because reconsider may remove the election
+		key := PauseKey(e.name)
+		s.ordered(now, key, l.Entry(key), l.Revision)
+	}
+}
+
 // pause stores whether the election is paused, and reports whether that has changed.
 func (s *Session) pause(e *election, paused bool, rev store.Revision) bool {
 	if rev < e.pauseAt {

@@ -90,6 +90,9 @@ type (
 	// Seats is the state with which the watch of all seats begins. A seat that is missing there
 	// is free.
 	Seats struct{ Listing store.Listing }
+	// Orders is the state with which the watch of the operators' orders begins. A pause or drain
+	// that is missing there has ended.
+	Orders struct{ Listing store.Listing }
 	// Lined is a batch of events of the watch of an election's candidates. See WatchLine.
 	Lined struct {
 		Election string
@@ -125,6 +128,7 @@ func (Committed) event() {}
 func (Looked) event()    {}
 func (Watched) event()   {}
 func (Seats) event()     {}
+func (Orders) event()    {}
 func (Lined) event()     {}
 func (Proof) event()     {}
 func (Lapsed) event()    {}

@@ -197,6 +197,10 @@ func (w *fuzzWorld) do(a protocol.Action) []protocol.Event {
 			w.watches[1] = protocol.LeadersPrefix
 			return []protocol.Event{protocol.Seats{Listing: w.kv.list(store.Prefix(protocol.LeadersPrefix))}}
 		}
+	case protocol.WatchOrders:
+		if a.On {
+			return []protocol.Event{protocol.Orders{Listing: w.kv.list(store.Prefix(protocol.ControlPrefix))}}
+		}
 	case protocol.WatchLine:
 		w.line = 0
 		if a.On {

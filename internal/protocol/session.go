@@ -150,6 +150,8 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.watched(now, ev.Event)
 	case Seats:
 		s.seatsSeen(now, &ev.Listing)
+	case Orders:
+		s.ordersSeen(now, &ev.Listing)
 	case Lined:
 		s.with(ev.Election, func(e *election) { s.lined(now, e, ev) })
 	case Proof:
@@ -367,10 +369,7 @@ func (s *Session) roundQuery(id uint64) store.Query {
 func (s *Session) ordersListed(now Instant, round uint64, l *store.Listing) {
 	s.drainIs(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
 	if s.pausesFrom != 0 && round >= s.pausesFrom {
-		for _, e := range slices.Backward(s.order) { // from the end, because reconsider may remove the election
-			key := PauseKey(e.name)
-			s.ordered(now, key, l.Entry(key), l.Revision)
-		}
+		s.pausesSeen(now, l)
 	}
 	for i := range l.Entries {
 		if e := &l.Entries[i]; strings.HasPrefix(e.Key, TransferPrefix) {

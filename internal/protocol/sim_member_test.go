@@ -403,6 +403,11 @@ func (m *member) deliver(wt *watch) bool {
 		m.step(protocol.Seats{Listing: m.w.kv.list(store.Prefix(wt.prefix))})
 		return true
 	}
+	if wt.fresh && wt.prefix == protocol.ControlPrefix {
+		wt.fresh = false
+		m.step(protocol.Orders{Listing: m.w.kv.list(store.Prefix(wt.prefix))})
+		return true
+	}
 	if len(wt.queue) == 0 {
 		return false
 	}
