@@ -1,7 +1,9 @@
 package etcdtest
 
 import (
+	"bytes"
 	"context"
+	"slices"
 	"strings"
 )
 
@@ -10,6 +12,9 @@ import (
 func (c *Cluster) AddLearner(ctx context.Context) (*Member, error) {
 	binary, err := BinaryOf(c.opts.Server)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.awaitVersion(ctx); err != nil {
 		return nil, err
 	}
 	ports, err := FreePorts(3)
@@ -34,6 +39,17 @@ func (c *Cluster) AddLearner(ctx context.Context) (*Member, error) {
 		return nil, err
 	}
 	return m, m.learnID(ctx)
+}
+
+// awaitVersion waits until a new cluster has decided its version, which can take 4 s. Until then, a
+// member that joins ends as "incompatible".
+func (c *Cluster) awaitVersion(ctx context.Context) error {
+	return poll(ctx, func() (bool, error) {
+		return slices.ContainsFunc(c.Members, func(m *Member) bool {
+			_, body, err := m.get(ctx, "/metrics")
+			return err == nil && bytes.Contains(body, []byte("\netcd_cluster_version{"))
+		}), nil
+	})
 }
 
 // Promote makes a learner a voting member, once the learner has caught up with the others.
