@@ -20,6 +20,8 @@ const (
 	// server was unreachable, etcd refuses to change its members.
 	joinTimeout = 30 * time.Second
 	joinRetry   = 100 * time.Millisecond
+	// versionRetry is the pause before etcd is launched again. Each launch opens the database.
+	versionRetry = 500 * time.Millisecond
 )
 
 // join makes this server a member of the running cluster. It joins as a learner, which has no
@@ -115,6 +117,27 @@ func (s *Server) insist(ctx context.Context, ask func() error) error {
 		case <-retry.C:
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), err)
+		}
+	}
+}
+
+// awaitVersion repeats launch while the cluster rejects the version of a joining server. A new
+// cluster rejects every version until it has decided its own, which can take 4 s.
+func (s *Server) awaitVersion(ctx context.Context, launch func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	for told := false; ; told = true {
+		err := launch()
+		if err == nil || !strings.Contains(err.Error(), "incompatible with current running cluster") { // etcd has no error value for it
+			return err
+		}
+		if !told {
+			s.conf.Logger.Info("waiting to join", "server", s.conf.Name, "error", err)
+		}
+		select {
+		case <-time.After(versionRetry):
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w; check that the other servers run, and that their etcd is not newer than this one", ctx.Err(), err)
 		}
 	}
 }

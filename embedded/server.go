@@ -126,7 +126,7 @@ func (s *Server) start(ctx context.Context) error {
 		*side.info = files.info()
 	}
 	bypassProxies(initial)
-	if err := s.launch(conf); err != nil {
+	if err := s.awaitVersion(ctx, func() error { return s.launch(conf) }); err != nil {
 		return err
 	}
 	// Etcd waits for this goroutine before it closes its database, also if it stops by itself.
