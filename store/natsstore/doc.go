@@ -15,7 +15,7 @@
 //
 // # Limits
 //
-// NATS 2.9 or later, with JetStream. The stream is KV_NAME, so "nats kv ls NAME" lists its keys. It must keep one value of each key
-// and answer reads by its leader, so let Open make it. All elections of a store together have 512 kB, and every change is sent to all
-// members, so one store suits some dozens of them. See package regstore.
+// NATS 2.9 or later, with JetStream. The stream is KV_NAME, so "nats kv ls NAME" lists its keys. Up to 64 of them, "removed.N", notify
+// members of ended leases. The stream must keep one value of each key and answer reads by its leader, so let Open make it. All elections
+// of a store together have 512 kB, and every change is sent to all members, so one store suits some dozens of them. See package regstore.
 package natsstore

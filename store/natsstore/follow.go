@@ -3,6 +3,7 @@ package natsstore
 import (
 	"context"
 	"errors"
+	"maps"
 	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -31,7 +32,7 @@ func (r *registers) follow(life context.Context) error {
 	all, at := map[string]regstore.State{}, info.State.LastSeq
 	begun := consumer.CachedInfo().NumPending == 0
 	if begun {
-		r.Begin(at, all)
+		r.Begin(at, maps.Clone(all))
 	}
 	for {
 		m, err := messages.Next()
@@ -47,16 +48,23 @@ func (r *registers) follow(life context.Context) error {
 			return errors.New("a message of another stream")
 		}
 		now := stateOf(about.Sequence.Stream, m.Headers(), m.Data())
+		if strings.HasPrefix(name, noticePrefix) {
+			var marker uint64
+			name, marker = readNotice(m.Data())
+			if now = all[name]; number(now.Version) < marker { // otherwise it was made again
+				now = regstore.State{}
+			}
+		}
+		if all[name] = now; now.Version == "" {
+			delete(all, name)
+		}
 		if begun {
 			r.Set(about.Sequence.Stream, name, now)
 			continue
 		}
-		if now.Version != "" {
-			all[name] = now
-		}
 		at = max(at, about.Sequence.Stream)
 		if begun = about.NumPending == 0; begun {
-			r.Begin(at, all)
+			r.Begin(at, maps.Clone(all))
 		}
 	}
 }

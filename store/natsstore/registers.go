@@ -104,10 +104,7 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	if value != nil {
 		return versionOf(sequence), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	// Nothing depends on this. It removes no later message.
-	_ = r.stream.Purge(ctx, jetstream.WithPurgeSubject(m.Subject), jetstream.WithPurgeSequence(sequence+1))
+	r.purge(ctx, name, sequence)
 	return "", nil
 }
 

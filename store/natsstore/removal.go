@@ -1,0 +1,40 @@
+package natsstore
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// A message on the register's own subject removes it. That marker is purged at once, so that the
+// stream does not grow with every lease. A follower that lags would then miss the removal. So a
+// notice repeats it on one of a fixed number of subjects, where a later notice replaces it.
+const (
+	noticePrefix = "removed."
+	notices      = 64
+)
+
+// purge replaces the marker of a removed register by a notice. It ignores failures: a marker that
+// stays only takes space, and a follower without a notice reads the register later.
+func (r *registers) purge(ctx context.Context, name string, marker uint64) {
+	_ = r.conn.Publish(fmt.Sprint(r.subject, noticePrefix, marker%notices), writeNotice(name, marker))
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	_ = r.stream.Purge(ctx, jetstream.WithPurgeSubject(r.subject+name), jetstream.WithPurgeSequence(marker+1)) // no later message
+}
+
+func writeNotice(name string, marker uint64) []byte { return fmt.Appendf(nil, "%d %s", marker, name) }
+
+// readNotice returns the register that a notice names, and the number of its marker. The number is 0 for
+// a notice that cannot be read.
+func readNotice(data []byte) (name string, marker uint64) {
+	text, name, _ := strings.Cut(string(data), " ")
+	marker, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return "", 0
+	}
+	return name, marker
+}
