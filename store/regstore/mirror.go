@@ -145,7 +145,14 @@ func (m *Mirror) Next(ctx context.Context, name string, version Version) ([]byte
 	for {
 		now, known, news := m.get(name, version)
 		if known && now.Version != version {
-			return now.Value, now.Version, now.Err
+			if m.order(now.Version) > m.order(version) {
+				return now.Value, now.Version, now.Err
+			}
+			// The register was removed or restored, or the notifications have skipped the caller's version.
+			if value, now, err := m.load(ctx, name); err != nil || now != version {
+				return value, now, err
+			}
+			known = false
 		}
 		select {
 		case <-news:

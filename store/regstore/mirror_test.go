@@ -38,6 +38,9 @@ func TestMirror(t *testing.T) {
 		"known":              {func(m *Mirror) { m.Begin(5, map[string]State{"x": {Version: "5"}}) }, "3", "5", "5", 0, 0},
 		"removed":            {func(m *Mirror) { m.Begin(5, nil) }, "3", "", "", 0, 0},
 		"the caller's write": {func(m *Mirror) { m.Begin(5, map[string]State{"x": {Version: "5"}}) }, "7", "7", "", time.Minute, time.Minute},
+		// Version 9 has replaced the caller's write, and another register has changed at 8.
+		"the caller's write was skipped":       {func(m *Mirror) { m.Begin(8, map[string]State{"x": {Version: "5"}}) }, "7", "9", "9", 0, 0},
+		"the caller's first write was skipped": {func(m *Mirror) { m.Begin(8, nil) }, "7", "9", "9", 0, 0},
 		"changes later": {func(m *Mirror) {
 			m.Begin(5, map[string]State{"x": {Version: "5"}})
 			time.AfterFunc(3*time.Second, func() { m.Set(6, "x", State{Version: "6"}) })
