@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats-server/v2 v2.15.2
 	github.com/nats-io/nats.go v1.55.0
-	github.com/tenure-go/tenure v0.0.0-20261225040100-5523d7632776
+	github.com/tenure-go/tenure v0.0.0-20261225192620-bd0bf950ebde
 )
 
 require (
