@@ -130,19 +130,20 @@ func TestAHostDiesDuringTheJob(t *testing.T) {
 				ctx, kill := context.WithCancel(t.Context())
 				live.Go(func() { _, _ = a.do(ctx, j.work("a", time.Minute, nil)) })
 				pass(time.Second)
-				results := make(chan error, 2)
+				results := map[*host]chan error{b: make(chan error, 1), c: make(chan error, 1)}
 				for _, h := range []*host{b, c} {
 					if !again {
 						h.opts.Retry = func(once.Record) bool { return false }
 					}
 					live.Go(func() {
 						_, err := h.do(t.Context(), j.work(h.opts.Member.ID, time.Second, nil))
-						results <- err
+						results[h] <- err
 					})
 					pass(time.Second)
 				}
 				a.Inject(faultstore.Fault{Kind: faultstore.Partition}) // for all others it is dead
-				first, second := <-results, <-results
+				// b is first in line. Both return at the same instant, in any order.
+				first, second := <-results[b], <-results[c]
 				if second != nil {
 					t.Errorf("the last host: %v", second)
 				}
