@@ -1,7 +1,7 @@
 # Linters that find mistakes are on; linters that have a taste are off. A finding
 # that is wrong is answered where it stands: //nolint:name // why.
 #
-# The directions of imports are not here but in docs/imports_test.go: it needs nothing
+# The directions of imports are not here but in test/repo/imports_test.go: it needs nothing
 # but Go, and sees the files of all systems.
 version: "2"
 

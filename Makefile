@@ -75,7 +75,7 @@ MODEL ?=
 
 .PHONY: model
 model: ## the protocol in the model checker spin, and what it finds with each rule taken out
-	model/run $(MODEL)
+	test/model/run $(MODEL)
 
 .PHONY: measure
 measure: ## times and idle cost of the command, in real processes; for a quiet machine
@@ -197,8 +197,8 @@ cli: ## write docs/cli.md, which is what the commands say of themselves
 
 # A feature that is gone has to come back: a line is never dropped.
 .PHONY: api
-api: ## add to the files below api/ what is new for users
-	$(GO) test -count=1 ./api -update
+api: ## add to the files in test/api what is new for users
+	$(GO) test -count=1 ./test/api -update
 	$(GO) test -count=1 -run '^TestOffers' ./cmd/tenure/internal/command -update
 
 # For modules whose users must get the newest code, too: make pin ALSO='store/etcdstore embedded'

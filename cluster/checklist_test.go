@@ -20,7 +20,7 @@ import (
 )
 
 // These tests are for the mistakes of gigo-lib's cluster package that neither the cases of
-// internal/clustertest nor the tests of single faults cover. Each test has the number of its
+// internal/suites/clustertest nor the tests of single faults cover. Each test has the number of its
 // row in docs/testing.md.
 //
 // All tests run in virtual time, over one store in memory. Each node has faults of its

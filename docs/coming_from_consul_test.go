@@ -147,39 +147,3 @@ func Example_overrun() {
 	// still at work after 20ms and the seat is of a <nil>
 	// <nil>
 }
-
-// The versions of github.com/hashicorp/consul, and of its module api.
-const (
-	consulVersion    = "v1.21.0"
-	consulAPIVersion = "v1.34.5"
-)
-
-var consulLockNames = []string{
-	"PREFIX CMD", "-child-exit-code", "-monitor-retry", "-n", "-name", "-shell", "-pass-stdin", "-timeout",
-	"-try", "-verbose", "CONSUL_LOCK_HELD",
-}
-
-// Of so large a package these are the names of lock.go, semaphore.go and session.go.
-var consulAPINames = []string{
-	"Client.LockKey", "Client.LockOpts", "Lock", "Lock.Lock", "Lock.Unlock", "Lock.Destroy", "LockOptions",
-	"LockOptions.Key", "LockOptions.Value", "LockOptions.Session", "LockOptions.SessionOpts",
-	"LockOptions.SessionName", "LockOptions.SessionTTL", "LockOptions.MonitorRetries",
-	"LockOptions.MonitorRetryTime", "DefaultMonitorRetryTime", "LockOptions.LockTryOnce",
-	"LockOptions.LockWaitTime", "DefaultLockWaitTime", "LockOptions.LockDelay", "DefaultLockRetryTime",
-	"LockOptions.Namespace", "DefaultLockSessionName", "DefaultLockSessionTTL", "LockFlagValue",
-	"ErrLockConflict", "ErrLockHeld", "ErrLockNotHeld", "ErrLockInUse", "Session", "Client.Session",
-	"Session.Create", "Session.CreateNoChecks", "Session.Renew", "Session.RenewPeriodic", "Session.Destroy",
-	"Session.Info", "Session.Node", "Session.List", "ErrSessionExpired", "SessionEntry", "SessionEntry.Name",
-	"SessionEntry.TTL", "SessionEntry.ID", "SessionEntry.LockDelay", "SessionEntry.Behavior",
-	"SessionBehaviorRelease", "SessionBehaviorDelete", "SessionEntry.Checks", "SessionEntry.NodeChecks",
-	"SessionEntry.ServiceChecks", "ServiceCheck", "ServiceCheck.ID", "ServiceCheck.Namespace",
-	"SessionEntry.Node", "SessionEntry.Namespace", "SessionEntry.CreateIndex", "Semaphore",
-	"Client.SemaphorePrefix", "Client.SemaphoreOpts", "Semaphore.Acquire", "Semaphore.Release",
-	"Semaphore.Destroy", "SemaphoreOptions", "SemaphoreOptions.Prefix", "SemaphoreOptions.Limit",
-	"SemaphoreOptions.Value", "SemaphoreOptions.Session", "SemaphoreOptions.SessionName",
-	"SemaphoreOptions.SessionTTL", "SemaphoreOptions.MonitorRetries", "SemaphoreOptions.MonitorRetryTime",
-	"SemaphoreOptions.SemaphoreWaitTime", "SemaphoreOptions.SemaphoreTryOnce", "SemaphoreOptions.Namespace",
-	"DefaultSemaphoreSessionName", "DefaultSemaphoreSessionTTL", "DefaultSemaphoreWaitTime",
-	"DefaultSemaphoreKey", "SemaphoreFlagValue", "ErrSemaphoreHeld", "ErrSemaphoreNotHeld", "ErrSemaphoreInUse",
-	"ErrSemaphoreConflict",
-}

@@ -140,37 +140,3 @@ func Example_errorsThatPass() {
 	// fatal: observe "service": store: closed
 	// observe "service": store: closed
 }
-
-// doozerVersion is the commit of caoimhechaos/go-doozer-masterelection.
-const doozerVersion = "02eb2cf"
-
-var doozerNames = []string{
-	"MasterElectionClient", "NewMasterElectionClient", "MasterElectionClient.ForceMasterElection",
-	"MasterElectionClient.GetCurrentMaster", "MasterElectionClient.ReadCurrentMaster",
-	"MasterElectionClient.SyncWait", "MasterElectionEventReceiver", "MasterElectionEventReceiver.BecomeMaster",
-	"MasterElectionEventReceiver.BecomeSlave", "MasterElectionEventReceiver.ElectionError",
-	"MasterElectionEventReceiver.ElectionFatal",
-}
-
-// electRunNames are what its commands elect-run-command and testclient take.
-var electRunNames = []string{
-	"-name", "-participate", "-force-election", "-address", "-master-cmd", "-slave-cmd", "-error-cmd",
-	"-doozer-uri", "-doozer-boot-uri", "-wait", "DOOZER_URI", "DOOZER_BOOT_URI", "MASTER",
-}
-
-// flockVersion is the commit of util-linux; the manual page of a release may lack the last
-// options.
-const flockVersion = "04649d5"
-
-var flockNames = []string{
-	"FILE CMD", "FILE -c CMD", "FD", "-s", "--shared", "-x", "-e", "--exclusive", "-u", "--unlock", "-n", "--nb", "--nonblock",
-	"--nonblocking", "-w", "--wait", "--timeout", "-E", "--conflict-exit-code", "-o", "--close", "-F", "--no-fork",
-	"--fcntl", "--start", "--length", "--verbose", "-h", "--help", "-V", "--version",
-}
-
-// etcdctlNames are of "etcdctl lock" and "etcdctl elect", as of concurrencyVersion, and
-// without etcdctl's options of how to reach the servers.
-var etcdctlNames = []string{
-	"lock NAME CMD", "lock NAME", "--ttl", "ETCD_LOCK_KEY", "ETCD_LOCK_REV",
-	"elect NAME PROPOSAL", "elect -l NAME", "--listen",
-}

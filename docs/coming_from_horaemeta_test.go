@@ -171,18 +171,3 @@ func Example_errorsOfARead() {
 	// invalid leader value: true
 	// get leader: read "meta": store: closed
 }
-
-// horaeMetaVersion is the commit of apache/incubator-horaedb-meta: its member package
-// was never in a release of its own.
-const horaeMetaVersion = "3c6b5ab"
-
-var horaeMetaNames = []string{
-	"ErrResetLeader", "ErrGetLeader", "ErrTxnPutLeader", "ErrMultipleLeader", "ErrInvalidLeaderValue",
-	"ErrMarshalMember", "ErrGrantLease", "ErrRevokeLease", "ErrCloseLease", "GetLeaderAddrResp",
-	"GetLeaderAddrResp.LeaderEndpoint", "GetLeaderAddrResp.IsLocal", "LeaderWatcher", "NewLeaderWatcher",
-	"LeaderWatcher.Watch", "LeadershipChecker", "LeadershipChecker.ShouldCampaign",
-	"LeadershipChecker.IsValidLeader", "LeadershipEventCallbacks", "LeadershipEventCallbacks.AfterElected",
-	"LeadershipEventCallbacks.BeforeTransfer", "Member", "Member.ID", "Member.Name", "Member.Endpoint",
-	"Member.CampaignAndKeepLeader", "Member.GetLeaderAddr", "Member.Marshal", "Member.ResetLeader",
-	"Member.WaitForLeaderChange", "WatchContext", "WatchContext.ShouldStop", "WatchContext.EtcdLeaderID",
-}

@@ -227,15 +227,3 @@ func Example_anotherTTL() {
 	// a 3s <nil>
 	// a 5s <nil>
 }
-
-// pdVersion is the line of tikv/pd whose pkg/election has these names.
-const pdVersion = "release-8.5"
-
-var pdNames = []string{
-	"GetLeader", "Leadership", "NewLeadership", "Leadership.AddCampaignTimes", "Leadership.Campaign",
-	"Leadership.Check", "Leadership.DeleteLeaderKey", "Leadership.GetCampaignTimesNum", "Leadership.GetClient",
-	"Leadership.GetLeaderKey", "Leadership.GetLease", "Leadership.IsPrimary", "Leadership.Keep",
-	"Leadership.LeaderTxn", "Leadership.Reset", "Leadership.ResetCampaignTimes", "Leadership.SetLease",
-	"Leadership.SetPrimaryWatch", "Leadership.Watch", "Lease", "Lease.Purpose", "Lease.ID", "NewLease",
-	"Lease.Close", "Lease.Grant", "Lease.IsExpired", "Lease.KeepAlive",
-}

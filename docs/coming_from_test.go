@@ -537,22 +537,3 @@ func Example_readModifyWrite() {
 	fmt.Printf("%s\n", l.Entries[0].Value)
 	// Output: xxx
 }
-
-// concurrencyVersion is that of go.etcd.io/etcd/client/v3.
-const concurrencyVersion = "v3.7.3"
-
-var concurrencyNames = []string{
-	"Session", "NewSession", "Session.Client", "Session.Lease", "Session.Ctx", "Session.Done", "Session.Orphan",
-	"Session.Close", "SessionOption", "WithTTL", "WithLease", "WithContext",
-
-	"Election", "NewElection", "ResumeElection", "Election.Campaign", "Election.Proclaim", "Election.Resign",
-	"Election.Leader", "Election.Observe", "Election.Key", "Election.Rev", "Election.Header",
-	"ErrElectionNotLeader", "ErrElectionNoLeader",
-
-	"Mutex", "NewMutex", "Mutex.Lock", "Mutex.TryLock", "Mutex.Unlock", "Mutex.IsOwner", "Mutex.Key", "Mutex.Header",
-	"NewLocker", "ErrLocked", "ErrSessionExpired", "ErrLockReleased",
-
-	"STM", "STM.Get", "STM.Put", "STM.Rev", "STM.Del", "NewSTM", "NewSTMRepeatable", "NewSTMSerializable",
-	"NewSTMReadCommitted", "STMOption", "WithIsolation", "WithAbortContext", "WithPrefetch", "Isolation",
-	"SerializableSnapshot", "Serializable", "RepeatableReads", "ReadCommitted",
-}

@@ -1,3 +1,3 @@
-// Package docs has the pages about Tenure. Its tests hold them to the code: links, names, the
-// examples of docs/coming-from, and the directions of imports.
+// Package docs has the manual of Tenure, and the Examples that its pages quote. The tests of
+// test/repo compare the pages with the code.
 package docs

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/registerstest"
+	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 

@@ -3,8 +3,8 @@ package etcdstore
 import (
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/clustertest"
 	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 )
 
 func TestClusters(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/registerstest"
+	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 

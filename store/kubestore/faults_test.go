@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/operatetest"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/store"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/clustertest"
-	"github.com/tenure-go/tenure/internal/operatetest"
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/operatetest"
 	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/store"
 )
 

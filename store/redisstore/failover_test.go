@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/operatetest"
 	"github.com/tenure-go/tenure/internal/redistest"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/store"
 )
 

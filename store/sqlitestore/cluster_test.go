@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/clustertest"
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/store"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/rules"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/rules"
 	"github.com/tenure-go/tenure/internal/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )

@@ -30,14 +30,14 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/look"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/serve"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/web"
-	"github.com/tenure-go/tenure/internal/ledger"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/suites/ledger"
 	"github.com/tenure-go/tenure/promtrace"
 )
 
@@ -58,10 +58,10 @@ func TestOffersStay(t *testing.T) {
 			}
 		}
 	}
-	ledger.Check(t, "../../../../api/command.txt", o.lines, *updateFlag)
+	ledger.Check(t, "../../../../test/api/command.txt", o.lines, *updateFlag)
 }
 
-// offers collects the lines of api/command.txt.
+// offers collects the lines of test/api/command.txt.
 type offers struct {
 	lines []string
 	types map[string]bool // types whose fields are listed

@@ -13,7 +13,7 @@ import (
 	terminal "golang.org/x/term"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/measure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 )
 

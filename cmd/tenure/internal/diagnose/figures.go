@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/measure"
 )
 
 // FiguresJSON has the quantiles and the histogram of a sample, in seconds.

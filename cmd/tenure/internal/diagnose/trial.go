@@ -12,7 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/scratch"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/scratch"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
 )

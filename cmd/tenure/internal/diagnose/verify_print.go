@@ -11,8 +11,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/measure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/rules"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/clustertest"
-	"github.com/tenure-go/tenure/internal/operatetest"
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 	"github.com/tenure-go/tenure/store/regstore/registertest"

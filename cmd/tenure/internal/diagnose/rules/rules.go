@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/scratch"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/scratch"
 	"github.com/tenure-go/tenure/store/storetest"
 )
 

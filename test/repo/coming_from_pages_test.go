@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"fmt"
@@ -303,7 +303,7 @@ func inRepository(t *testing.T) *contents {
 		}
 	}
 	c.tests = tests.String()
-	lists, err := filepath.Glob("api/*.txt")
+	lists, err := filepath.Glob("test/api/*.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"fmt"
@@ -63,7 +63,7 @@ func TestThePageOfTestsIsRefusedWhereItIsWrong(t *testing.T) {
 }
 
 // tried returns the names of all Tests and fuzz targets of the repository, and of the cases
-// of internal/clustertest.
+// of internal/suites/clustertest.
 func tried(t *testing.T) map[string]bool {
 	t.Helper()
 	found := testsWritten(t)
@@ -89,12 +89,12 @@ var (
 	fuzzName = regexp.MustCompile("`(Fuzz[A-Z]\\w+)`")
 )
 
-// caseName is that of a case of internal/clustertest.
+// caseName is that of a case of internal/suites/clustertest.
 var caseName = regexp.MustCompile(`\b(one|many)/[\w-]+`)
 
 func casesWritten(t *testing.T) map[string]bool {
 	t.Helper()
-	paths, err := filepath.Glob("internal/clustertest/*.go")
+	paths, err := filepath.Glob("internal/suites/clustertest/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/scratch"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/scratch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"

@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 
 // The tests read files of the whole repository, by their paths from its top.
 func TestMain(m *testing.M) {
-	if err := os.Chdir(".."); err != nil {
+	if err := os.Chdir("../.."); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

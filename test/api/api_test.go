@@ -20,7 +20,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/ledger"
+	"github.com/tenure-go/tenure/internal/suites/ledger"
 )
 
 var updateFlag = flag.Bool("update", false, "add what is new to the files of this folder")
@@ -76,7 +76,7 @@ var forUsersToRun = regexp.MustCompile(`^(cmd|examples|test)/`)
 
 func TestEveryModuleThatUsersImportIsListed(t *testing.T) {
 	t.Parallel()
-	work, err := os.ReadFile("../go.work")
+	work, err := os.ReadFile("../../go.work")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestEveryModuleThatUsersImportIsListed(t *testing.T) {
 	for _, use := range regexp.MustCompile(`(?m)^\s(\.\S*)$`).FindAllSubmatch(work, -1) {
 		module := path.Clean(string(use[1]))
 		if !forUsersToRun.MatchString(module) && !slices.Contains(known, module) {
-			t.Errorf("module %s is in go.work and has no file in api/; name one in modules", module)
+			t.Errorf("module %s is in go.work and has no file in test/api; name one in modules", module)
 		}
 		known = slices.DeleteFunc(known, func(m string) bool { return m == module })
 	}
@@ -110,7 +110,7 @@ func (p listed) offers() bool {
 func exporting(t *testing.T, module string) map[string]listed {
 	t.Helper()
 	list := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Name,Dir,Export,GoFiles,DepOnly", "./...")
-	list.Dir = filepath.Join("..", filepath.FromSlash(module))
+	list.Dir = filepath.Join("../..", filepath.FromSlash(module))
 	// One system's files, so that the lists are the same everywhere; and this repository's
 	// modules together.
 	list.Env = append(os.Environ(), "GOOS=linux", "GOWORK=")
@@ -119,7 +119,7 @@ func exporting(t *testing.T, module string) map[string]listed {
 	if err := list.Run(); err != nil {
 		t.Fatalf("%v: %v\n%s", list, err, &trouble)
 	}
-	root, err := filepath.Abs("..")
+	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/ledger"
+	"github.com/tenure-go/tenure/internal/suites/ledger"
 )
 
 // features lists what a package exports, in the form of the files below api/ of Go itself.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/measure"
 )
 
 func TestQuantilesAreTimesThatWereMeasured(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/scratch"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/scratch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 	"github.com/tenure-go/tenure/store/storetest"

@@ -1,4 +1,4 @@
-// Package ledger keeps the files below api/, which list what users may rely on, one
+// Package ledger keeps the files in test/api, which list what users may rely on, one
 // feature a line. A listed feature that is gone is an error. A new one is added by
 // "make api", which drops none.
 //
@@ -38,7 +38,7 @@ func Check(tb TB, file string, now []string, update bool) {
 			tb.Errorf("%s:%d: %s\n%s", name(file), slices.Index(listed, line)+1, line, became(line, added))
 		}
 		tb.Errorf("%s lists what programs and scripts of users rely on. Bring back each feature above as it was, and deprecate it "+
-			"if another takes its place. \"make api\" drops no line; api/README.md says more", name(file))
+			"if another takes its place. \"make api\" drops no line; test/api/README.md says more", name(file))
 		return
 	}
 	switch {

@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"go/parser"
@@ -45,25 +45,23 @@ var directions = []struct {
 	{unit: "store/internal", may: []string{"store"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "."},
 		why: "what drivers share knows no driver"},
 	{unit: "store/kubestore", may: []string{"store", "store/regstore", "internal/protocol", "internal/credentials"},
-		tests: []string{"store/storetest", "internal/requirestore", "internal/registerstest", "internal/etcdtest", "internal/kubetest", "internal/operatetest", "internal/clustertest", "."},
+		tests: []string{"store/storetest", "internal/suites", "."},
 		why:   "like other drivers, and it reads seats, because kubectl shows the leaders"},
 	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "internal/kernel", "internal/credentials"},
-		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/requirestore", "internal/etcdtest", "internal/pgtest", "internal/redistest", "internal/consultest", "internal/registerstest", "internal/operatetest", "internal/clustertest", ".", "cluster", "fence", "tenuretest"},
+		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/suites", ".", "cluster", "fence", "tenuretest"},
 		why:   "drivers import store and store/regstore only: they translate, and know neither elections nor each other (their tests hold elections)"},
 	{unit: "internal/protocol", may: []string{"store"}, tests: []string{"store/memstore", "store/faultstore", "tenuretest"},
 		why: "the protocol is sans I/O: events in, actions out"},
-	{unit: "internal/operatetest", may: []string{".", "store", "tenuretest"}, tests: []string{"store/memstore"},
-		why: "what tests of several stores share"},
-	{unit: "internal/clustertest", may: []string{".", "cluster", "store", "internal/protocol"},
-		why: "what tests of clusters over several stores share"},
-	{unit: "internal/registerstest", may: []string{"store", "store/*", "internal/operatetest", "internal/clustertest"},
-		why: "what tests of drivers over registers share"},
+	{unit: "internal/suites", may: []string{".", "cluster", "store", "store/*", "tenuretest", "internal/protocol"},
+		why: "the suites that several stores share use the library as programs do"},
+	{unit: "internal/testenv", may: []string{"internal/process"},
+		why: "servers and processes for tests know nothing of the library, so every test can import them"},
 	{unit: "internal/*", may: []string{"store", "internal/*"},
 		why: "tenure -> internal -> store"},
 	{unit: ".", may: []string{"store", "internal/*"},
 		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "tenuretest"},
 		why:   "tenure -> store: the core knows no driver and nothing that is built on it"},
-	{unit: "promtrace", may: []string{".", "store"}, tests: []string{"store/memstore", "store/faultstore", "internal/requirestore"},
+	{unit: "promtrace", may: []string{".", "store"}, tests: []string{"store/memstore", "store/faultstore"},
 		why: "promtrace -> tenure: metrics of any store are the same"},
 	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "store", "store/*", "tenuretest"},
 		why: "examples are copied: they import what their readers can"},
@@ -74,10 +72,7 @@ var directions = []struct {
 }
 
 // testHelpers are the packages that only tests and other helpers may import.
-var testHelpers = []string{
-	"internal/clustertest", "internal/consultest", "internal/etcdtest", "internal/kubetest", "internal/ledger",
-	"internal/operatetest", "internal/pgtest", "internal/redistest", "internal/registerstest", "internal/requirestore",
-}
+var testHelpers = []string{"internal/suites", "internal/testenv"}
 
 // impure is what lets I/O, clocks, goroutines and chance into a package; it
 // includes what lies below each.
@@ -94,7 +89,7 @@ type imports struct {
 // refusal says why the import is against the rules; it is "" if it is not.
 func (i imports) refusal() string {
 	from := unit(i.dir)
-	if under(i.path, "testing") && !i.test && from != "test" {
+	if under(i.path, "testing") && !i.test && from != "test" && from != "internal/testenv" {
 		return "what is no test does not import testing: it would end up in users' programs"
 	}
 	if from == "internal/protocol" && !i.test && slices.ContainsFunc(impure, func(p string) bool { return under(i.path, p) }) {
@@ -121,6 +116,8 @@ func (i imports) refusal() string {
 		return "nothing imports cmd/: it is the top of the house"
 	case slices.Contains(testHelpers, to) && !i.test && from != "test" && !slices.Contains(testHelpers, from):
 		return "only tests import " + to
+	case to == "internal/testenv" && !strings.HasPrefix(from, "examples/"):
+		return ""
 	}
 	matches := func(pattern string) bool { ok, _ := path.Match(pattern, to); return ok }
 	for _, d := range directions {
@@ -190,10 +187,10 @@ func TestImportDirectionsRefuse(t *testing.T) {
 		{imports{dir: "store/sqlitestore", foreign: true, path: rootPath + "/store/etcdstore"}, "drivers import store and store/regstore only"},
 		{imports{dir: "store/dynamostore", foreign: true, path: rootPath + "/store/regstore"}, ""},
 		{imports{dir: "store/dynamostore", foreign: true, test: true, path: rootPath + "/store/regstore/registertest"}, ""},
-		{imports{dir: "store/sqlitestore", foreign: true, path: rootPath + "/internal/requirestore"}, "only tests"},
-		{imports{dir: "store/sqlitestore", foreign: true, test: true, path: rootPath + "/internal/requirestore"}, ""},
-		{imports{dir: "store/etcdstore", foreign: true, path: rootPath + "/internal/etcdtest"}, "only tests"},
-		{imports{dir: "store/etcdstore", foreign: true, test: true, path: rootPath + "/internal/etcdtest"}, ""},
+		{imports{dir: "store/sqlitestore", foreign: true, path: rootPath + "/internal/testenv"}, "only tests"},
+		{imports{dir: "store/sqlitestore", foreign: true, test: true, path: rootPath + "/internal/testenv"}, ""},
+		{imports{dir: "store/etcdstore", foreign: true, path: rootPath + "/internal/testenv/etcdtest"}, "only tests"},
+		{imports{dir: "store/etcdstore", foreign: true, test: true, path: rootPath + "/internal/testenv/etcdtest"}, ""},
 		{imports{dir: "store/sqlitestore/internal/x", foreign: true, path: rootPath + "/store/sqlitestore"}, ""},
 		{imports{dir: ".", path: rootPath + "/store/memstore"}, "tenure -> store"},
 		{imports{dir: ".", path: rootPath + "/cluster"}, "tenure -> store"},
@@ -205,7 +202,7 @@ func TestImportDirectionsRefuse(t *testing.T) {
 		{imports{dir: "cluster", test: true, path: rootPath + "/test"}, "nothing imports test/"},
 		{imports{dir: "cluster", test: true, path: rootPath + "/examples/scheduler"}, "nothing imports examples/"},
 		{imports{dir: "examples/scheduler", foreign: true, path: rootPath + "/internal/inbox"}, "examples are copied"},
-		{imports{dir: "examples/scheduler", foreign: true, test: true, path: rootPath + "/internal/etcdtest"}, "examples are copied"},
+		{imports{dir: "examples/scheduler", foreign: true, test: true, path: rootPath + "/internal/testenv/etcdtest"}, "examples are copied"},
 		{imports{dir: "examples/scheduler", foreign: true, path: rootPath + "/store/etcdstore"}, ""},
 		{imports{dir: "examples/raftkv", foreign: true, path: rootPath + "/raftlead"}, ""},
 		{imports{dir: "examples/raftkv", foreign: true, test: true, path: rootPath + "/examples/scheduler"}, "nothing imports examples/"},
