@@ -13,15 +13,18 @@ goreleaser   := bin/goreleaser-$(GORELEASER_VERSION)/goreleaser
 # Servers that tests run against. Their versions are those of the modules below
 # tools, each of which is there to build one. They are not in go.work: what a
 # server requires would choose the versions that everything else is built with.
-server        = bin/etcd-$(shell sed -n 's|^.*go.etcd.io/etcd/server/v3 \(v[^ ]*\).*|\1|p' tools/$(1)/go.mod)/etcd
+pinned        = $(shell sed -n 's|^.*$(2) \(v[^ ]*\).*|\1|p' tools/$(1)/go.mod)
+server        = bin/etcd-$(call pinned,$(1),go.etcd.io/etcd/server/v3)/etcd
 etcd         := $(call server,etcd)
 etcd-oldest  := $(call server,etcd-oldest)
 etcd-guarded := $(call server,etcd-guarded)
 
-kube-version := $(shell sed -n 's|^.*k8s.io/kubernetes \(v[^ ]*\).*|\1|p' tools/kube/go.mod)
-kube := bin/kube-apiserver-$(kube-version)/kube-apiserver
+kube-version := $(call pinned,kube,k8s.io/kubernetes)
+# conda-forge has this one ready-made.
+KUBE_PACKAGE := kubernetes-server=1.34.3
 
-consul := bin/consul-$(shell sed -n 's|^.*github.com/hashicorp/consul \(v[^ ]*\).*|\1|p' tools/consul/go.mod)/consul
+consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
+nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/nats-server
 
 # The command of each release, which works beside that of today.
 released := $(patsubst %,bin/tenure-%/tenure,$(shell cat tools/released/commits))
@@ -255,12 +258,23 @@ consul: $(consul) ## build the Consul server that tests run against into ./bin; 
 $(consul):
 	cd tools/consul && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/hashicorp/consul
 
-.PHONY: kube
-kube: $(kube) ## build the API server of Kubernetes that tests run against into ./bin; takes minutes
+.PHONY: nats
+nats: $(nats) ## build the NATS server that tests run against into ./bin
 
-$(kube):
-	cd tools/kube && GOWORK=off $(GO) build -ldflags '-s -w -X k8s.io/component-base/version.gitVersion=$(kube-version)' \
-		-o $(CURDIR)/$@ k8s.io/kubernetes/cmd/kube-apiserver
+$(nats):
+	cd tools/nats && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/nats-io/nats-server/v2
+
+.PHONY: kube
+kube: bin/kube-apiserver ## get the API server of Kubernetes into ./bin: in seconds with micromamba, else it is built in minutes
+
+bin/kube-apiserver: tools/kube/go.mod
+	rm -f $@
+	if command -v micromamba >/dev/null && micromamba create -y -q -p $(CURDIR)/bin/conda-kubernetes -c conda-forge $(KUBE_PACKAGE); then \
+		cp bin/conda-kubernetes/bin/kube-apiserver $@ && rm -r bin/conda-kubernetes; \
+	else \
+		cd tools/kube && GOWORK=off $(GO) build -ldflags '-s -w -X k8s.io/component-base/version.gitVersion=$(kube-version)' \
+			-o $(CURDIR)/$@ k8s.io/kubernetes/cmd/kube-apiserver; \
+	fi
 
 .PHONY: released
 released: $(released) ## build the command of each release from git's history into ./bin, for tests of upgrades

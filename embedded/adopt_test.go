@@ -17,29 +17,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // etcd starts plain etcd servers, and returns a configuration that adopts each of them.
 func etcd(t *testing.T, opts etcdtest.Options) (*etcdtest.Cluster, []embedded.Config) {
 	t.Helper()
-	if _, err := etcdtest.BinaryOf(opts.Server); err != nil {
-		requirestore.Skip(t, "etcd", err.Error())
-	}
-	c, err := etcdtest.Start(t.Context(), opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	c := etcdtest.New(t, opts)
 	var confs []embedded.Config
 	for _, m := range c.Members {
 		conf := config(t, m.Name)
-		conf.Dir, conf.Adopt = c.Data(m), true
+		conf.Dir, conf.Adopt = m.Data(), true
 		conf.Client = strings.TrimPrefix(m.Endpoint, "http://")
 		conf.ElectionTimeout = 500 * time.Millisecond // the same as on the other servers
 		confs = append(confs, conf)

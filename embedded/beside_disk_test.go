@@ -23,7 +23,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
@@ -48,7 +48,8 @@ func newDisk(t *testing.T) disk {
 	}
 	for _, command := range [][]string{{"mkfs.ext4", "-q", image}, {"mount", "-o", "loop", image, at}} {
 		if out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput(); err != nil {
-			requirestore.Skip(t, "disk", fmt.Sprintf("%s: %v: %s", strings.Join(command, " "), err, out))
+			t.Logf("%q: %v: %s", command, err, out)
+			testenv.Missing(t, "disk", "run the tests as root, who may mount a small disk")
 		}
 	}
 	keeper := startChild(t, "keeper", at)
@@ -302,7 +303,7 @@ func newScene(t *testing.T, elsewhere bool) *scene {
 // bring makes server a etcd's leader.
 func (sc *scene) bring(t *testing.T) {
 	t.Helper()
-	eventually(t, "etcd's leader is on a", func() bool {
+	testenv.Eventually(t, "etcd's leader is on a", func() bool {
 		for _, s := range []*embedded.Server{sc.b, sc.c} {
 			if s.Leader() == s.Name() {
 				_ = s.MoveLeader(t.Context(), "a") // fails if s is no longer the leader
@@ -320,7 +321,7 @@ func (sc *scene) hang(t *testing.T) int64 {
 	sc.disk.freeze(t)
 	var written sync.WaitGroup
 	written.Go(func() { _ = sc.b.SetPriority(t.Context(), 0) }) // may fail together with the old leader
-	eventually(t, "etcd's leader is on b or c", func() bool {
+	testenv.Eventually(t, "etcd's leader is on b or c", func() bool {
 		lead := sc.b.Leader()
 		return lead == sc.c.Leader() && (lead == "b" || lead == "c")
 	})
@@ -344,7 +345,7 @@ func TestBesideADiskThatHangs(t *testing.T) {
 	if token != sc.token || !lost || deposed {
 		t.Errorf("token %d after %d, lost: %v, deposed: %v; want its own deadline", token, sc.token, lost, deposed)
 	}
-	eventually(t, "a healthy member leads", func() bool {
+	testenv.Eventually(t, "a healthy member leads", func() bool {
 		if now := sc.b.Leader(); now != lead && len(p.all()) == 0 { // on a busy machine, etcd's leader may change again
 			lead, elected = now, monotonic()
 		}
@@ -408,7 +409,7 @@ func TestBesideADiskThatHangsUnseen(t *testing.T) {
 	if token != sc.token || !deposed {
 		t.Errorf("token %d after %d, deposed: %v", token, sc.token, deposed)
 	}
-	eventually(t, "a healthy member leads", func() bool { return p.leads() != "" })
+	testenv.Eventually(t, "a healthy member leads", func() bool { return p.leads() != "" })
 }
 
 // transfers counts how often a server was asked to pass etcd's leadership on.
@@ -439,7 +440,7 @@ func TestBesideADiskThatHangsAttractsNothing(t *testing.T) {
 	t.Cleanup(func() { d.thaw(t) })
 	put(t, servers, "b", nil)
 	d.freeze(t)
-	eventually(t, "a cannot read", func() bool {
+	testenv.Eventually(t, "a cannot read", func() bool {
 		set(t, servers["b"], 0) // the disk hangs only for writes
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
@@ -451,5 +452,5 @@ func TestBesideADiskThatHangsAttractsNothing(t *testing.T) {
 	}
 	d.thaw(t)
 	set(t, servers["a"], 1)
-	eventually(t, "etcd's leader comes to a, by its priority", func() bool { return servers["b"].Leader() == "a" && asked.Load() > 0 })
+	testenv.Eventually(t, "etcd's leader comes to a, by its priority", func() bool { return servers["b"].Leader() == "a" && asked.Load() > 0 })
 }

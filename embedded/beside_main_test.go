@@ -1,11 +1,11 @@
 package embedded_test
 
 import (
-	"flag"
-	"fmt"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // childRole is the environment variable with the role of a process that a test has started.
@@ -19,10 +19,5 @@ func TestMain(m *testing.M) {
 	if role := os.Getenv(childRole); role != "" {
 		os.Exit(child(role))
 	}
-	// These tests mostly wait: for elections, or to see that an event does not happen.
-	if err := flag.Set("test.parallel", "4"); err != nil { // the command line overrides it
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(m.Run())
+	os.Exit(testenv.Main(m, 4))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/embedded"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -22,22 +23,6 @@ const (
 	ttl   = 10 * time.Second
 	short = 5 * time.Second
 )
-
-// eventually polls until a condition holds. It is for conditions without a notification.
-func eventually(t *testing.T, what string, so func() bool) {
-	t.Helper()
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
-	late := time.NewTimer(within)
-	defer late.Stop()
-	for !so() {
-		select {
-		case <-look.C:
-		case <-late.C:
-			t.Fatalf("not within %v: %s", within, what)
-		}
-	}
-}
 
 // calm starts three servers with a longer election timeout. So etcd does not change its leader
 // by itself as soon as the machine is busy.
@@ -62,7 +47,7 @@ func byName(all []*embedded.Server) map[string]*embedded.Server {
 // returns true. On a busy machine, etcd may change its leader in between.
 func put(t *testing.T, servers map[string]*embedded.Server, at string, follows func() bool) {
 	t.Helper()
-	eventually(t, "etcd's leader is on "+at+", and what follows from it", func() bool {
+	testenv.Eventually(t, "etcd's leader is on "+at+", and what follows from it", func() bool {
 		for _, s := range servers {
 			if s.Leader() != at {
 				if lead := servers[s.Leader()]; lead != nil {
@@ -163,14 +148,14 @@ func join(t *testing.T, s *embedded.Server, opts tenure.Options) *tenure.Member 
 		return err == nil
 	}
 	var st store.Store
-	eventually(t, "a store opens", func() bool {
+	testenv.Eventually(t, "a store opens", func() bool {
 		var err error
 		st, err = s.Store(ctx, "")
 		return now(err)
 	})
 	t.Cleanup(func() { _ = st.Close() }) // its server may have stopped before
 	var m *tenure.Member
-	eventually(t, "a member joins", func() bool {
+	testenv.Eventually(t, "a member joins", func() bool {
 		var err error
 		m, err = tenure.Join(ctx, st, opts)
 		return now(err)
@@ -269,7 +254,7 @@ func TestBesideNobodyKnowsAndNothingFollows(t *testing.T) {
 	if err := errors.Join(servers["b"].Close(), servers["c"].Close()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a knows no leader of etcd", func() bool { return a.Leader() == "" })
+	testenv.Eventually(t, "a knows no leader of etcd", func() bool { return a.Leader() == "" })
 	select {
 	case <-policy.said: // drop an earlier answer
 	default:
@@ -302,7 +287,7 @@ func TestBesideALeaderElsewhereIsDeposed(t *testing.T) {
 	servers := calm(t)
 	var p play
 	p.enter(t, join(t, servers["b"], tenure.Options{ID: "elsewhere", TTL: ttl}), "b", tenure.LeadOptions{})
-	eventually(t, "who follows no policy leads", func() bool { return p.leads() == "b" })
+	testenv.Eventually(t, "who follows no policy leads", func() bool { return p.leads() == "b" })
 	p.beside(t, ttl, servers["c"], servers["a"])
 	put(t, servers, "a", func() bool { return p.leads() == "a" })
 	if first := p.all()[0]; !errors.Is(first.cause, tenure.ErrDeposed) {
@@ -316,7 +301,7 @@ func TestBesideWhereNobodyLeadsEtcdsLeaderDoesNotStay(t *testing.T) {
 	put(t, servers, "a", nil)
 	var p play
 	p.beside(t, ttl, servers["b"])
-	eventually(t, "etcd's leader comes to b", func() bool { return p.leads() == "b" && servers["b"].Leader() == "b" })
+	testenv.Eventually(t, "etcd's leader comes to b", func() bool { return p.leads() == "b" && servers["b"].Leader() == "b" })
 	p.handedOver(t)
 }
 
@@ -332,7 +317,7 @@ func TestBesideAMemberGoesWithItsServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	var next string
-	eventually(t, "another leads", func() bool { next = p.leads(); return next == "b" || next == "c" })
+	testenv.Eventually(t, "another leads", func() bool { next = p.leads(); return next == "b" || next == "c" })
 	if of := p.all()[last]; of.at != "a" || !of.over || !errors.Is(of.cause, tenure.ErrLost) {
 		t.Errorf("the term on %s has ended: %v, with %v", of.at, of.over, of.cause)
 	}
@@ -352,9 +337,9 @@ func TestPriorityHasEtcdsLeaderCome(t *testing.T) {
 	isLeader := func(at string) func() bool {
 		return func() bool { return servers["a"].Leader() == at && servers[at].Leader() == at }
 	}
-	eventually(t, "etcd's leader is on b, by its configuration", isLeader("b"))
+	testenv.Eventually(t, "etcd's leader is on b, by its configuration", isLeader("b"))
 	set(t, servers["c"], 2)
-	eventually(t, "etcd's leader is on c, by what was set", isLeader("c"))
+	testenv.Eventually(t, "etcd's leader is on c, by what was set", isLeader("c"))
 
 	set(t, servers["a"], 2)
 	if servers["a"].Outranks() {
@@ -363,17 +348,17 @@ func TestPriorityHasEtcdsLeaderCome(t *testing.T) {
 	// A server that has claimed etcd's leadership and then lost it does not claim it again
 	// until SetPriority is called.
 	put(t, servers, "b", nil)
-	eventually(t, "what has just come and gone does not come back at once", func() bool { return !servers["c"].Outranks() })
+	testenv.Eventually(t, "what has just come and gone does not come back at once", func() bool { return !servers["c"].Outranks() })
 	set(t, servers["c"], 0)
 	set(t, servers["a"], 1)
 	put(t, servers, "b", func() bool { return !servers["a"].Outranks() && !servers["c"].Outranks() }) // once a claim that was under way is over
 	set(t, servers["c"], 3)
-	eventually(t, "etcd's leader is on c again", isLeader("c"))
+	testenv.Eventually(t, "etcd's leader is on c again", isLeader("c"))
 }
 
 func set(t *testing.T, s *embedded.Server, priority int) {
 	t.Helper()
-	eventually(t, "a priority is set", func() bool { return s.SetPriority(t.Context(), priority) == nil })
+	testenv.Eventually(t, "a priority is set", func() bool { return s.SetPriority(t.Context(), priority) == nil })
 }
 
 func TestBesideEtcdsLeaderLeavesWhoFlaps(t *testing.T) {
@@ -381,7 +366,7 @@ func TestBesideEtcdsLeaderLeavesWhoFlaps(t *testing.T) {
 	confs := trio(t)
 	confs[1].Priority = 5
 	servers := byName(startAll(t, confs))
-	eventually(t, "etcd's leader is on b", func() bool { return servers["b"].Leader() == "b" })
+	testenv.Eventually(t, "etcd's leader is on b", func() bool { return servers["b"].Leader() == "b" })
 	b := servers["b"]
 	var p play
 	p.beside(t, ttl, servers["a"], servers["c"])
@@ -406,12 +391,12 @@ func TestBesideEtcdsLeaderLeavesWhoFlaps(t *testing.T) {
 	if n := <-stood; n != 2 { // the caller's trace is called, too
 		t.Errorf("%d flaps", n)
 	}
-	eventually(t, "another leads", func() bool { at := p.leads(); return at != "" && at == servers[at].Leader() })
+	testenv.Eventually(t, "another leads", func() bool { at := p.leads(); return at != "" && at == servers[at].Leader() })
 	if b.Leader() == "b" || b.Outranks() {
 		t.Errorf("etcd's leader is on %q; b claims its priority: %v", b.Leader(), b.Outranks())
 	}
 	set(t, b, 6)
-	eventually(t, "a priority set by hand is claimed", func() bool { return b.Leader() == "b" || b.Outranks() })
+	testenv.Eventually(t, "a priority set by hand is claimed", func() bool { return b.Leader() == "b" || b.Outranks() })
 }
 
 func TestBesideOptionsKeepWhatTheyComplete(t *testing.T) {
@@ -442,7 +427,7 @@ func TestBesidePoliciesAreForgotten(t *testing.T) {
 	for range 100 {
 		_ = s.Policy()
 	}
-	eventually(t, "one policy is left", func() bool {
+	testenv.Eventually(t, "one policy is left", func() bool {
 		runtime.GC()
 		return s.Policies() == 1
 	})

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // refused fails the test unless Start returns the error want, with the given texts in its
@@ -149,7 +149,7 @@ func TestOneOfThreeWaitsForTheOthers(t *testing.T) {
 
 func TestCertificates(t *testing.T) {
 	t.Parallel()
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func TestConfigurationsThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	others, err := etcdtest.NewCerts(t.TempDir())
+	others, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

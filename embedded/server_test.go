@@ -16,14 +16,14 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 // addresses returns addresses of this host that are not in use.
 func addresses(t *testing.T, n int) []string {
 	t.Helper()
-	ports, err := etcdtest.FreePorts(n)
+	ports, err := testenv.FreePorts(n)
 	if err != nil {
 		t.Fatal(err)
 	}

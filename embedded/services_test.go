@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // service returns a function that registers a gRPC service under the given name.
@@ -29,7 +29,7 @@ func service(name string) func(*grpc.Server) {
 
 func TestServicesOfTheProgramAtEtcdsAddress(t *testing.T) {
 	t.Parallel()
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

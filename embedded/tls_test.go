@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/embedded"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // Etcd reads its files itself, and accepts only clean PEM. Files of users are often not clean,
@@ -17,11 +17,11 @@ import (
 func TestCertificatesAsPeopleSaveThem(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	first, err := etcdtest.NewCerts(dir)
+	first, err := testenv.NewCerts(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	renewed, err := etcdtest.NewCerts(t.TempDir())
+	renewed, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

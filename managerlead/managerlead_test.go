@@ -22,41 +22,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/kubestore"
 )
 
-var cluster *kubetest.Server
+var apiServer = testenv.Shared(kubetest.Start)
 
-var start = sync.OnceValue(func() (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
-	defer cancel()
-	cluster, err = kubetest.Start(ctx)
-	return err
-})
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if cluster != nil {
-		if err := cluster.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			code = 1
-		}
-	}
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 8)) }
 
 func config(t *testing.T) *rest.Config {
 	t.Helper()
-	if _, err := kubetest.Binary(); err != nil {
-		requirestore.Skip(t, "kube", err.Error())
-	}
-	if err := start(); err != nil {
-		t.Fatal(err)
-	}
+	cluster := apiServer(t)
 	return &rest.Config{Host: cluster.URL, BearerToken: kubetest.Admin, TLSClientConfig: rest.TLSClientConfig{CAFile: cluster.CA}}
 }
 
@@ -111,14 +89,11 @@ func (always) NeedLeaderElection() bool { return false }
 
 func (p *program) replica(construct maker, name string) *replica {
 	p.Helper()
-	ports, err := etcdtest.FreePorts(1)
-	if err != nil {
-		p.Fatal(err)
-	}
 	r := &replica{
-		health:  fmt.Sprintf("127.0.0.1:%d", ports[0]),
+		health:  testenv.Addresses(p, 1)[0],
 		standby: make(chan struct{}), working: make(chan struct{}), ended: make(chan error, 1),
 	}
+	var err error
 	r.Manager, err = construct(config(p.T), manager.Options{
 		LeaderElection: true, LeaderElectionNamespace: "default", LeaderElectionID: p.id,
 		LeaderElectionReleaseOnCancel: true,
@@ -310,17 +285,16 @@ func TestALossEndsStart(t *testing.T) {
 func TestThePodIsLabeled(t *testing.T) {
 	t.Parallel()
 	p := &program{T: t, id: "labeled"}
-	config(t) // skips without an API server
 	ask := func(method, path, body string) string {
 		t.Helper()
-		answer, err := cluster.Do(t.Context(), method, "/api/v1/namespaces/default"+path, body)
+		answer, err := apiServer(t).Do(t.Context(), method, "/api/v1/namespaces/default"+path, body)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return answer
 	}
 	pod := "pod-" + strings.ToLower(rand.Text())
-	_, _ = cluster.Do(t.Context(), http.MethodPost, "/api/v1/namespaces/default/serviceaccounts", `{"metadata": {"name": "default"}}`) // it may exist
+	_, _ = apiServer(t).Do(t.Context(), http.MethodPost, "/api/v1/namespaces/default/serviceaccounts", `{"metadata": {"name": "default"}}`) // it may exist
 	ask(http.MethodPost, "/pods", `{"metadata": {"name": "`+pod+`"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}`)
 	labeled := func() bool {
 		return strings.Contains(ask(http.MethodGet, "/pods?labelSelector=operator/leader%3Dyes", ""), pod)

@@ -19,7 +19,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -363,9 +363,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 // Prometheus accepts the configuration in the documentation.
 func TestDocumentedConfiguration(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("promtool"); err != nil {
-		requirestore.Skip(t, "prometheus", err.Error())
-	}
+	testenv.Program(t, "promtool", "prometheus")
 	doc, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)

@@ -14,19 +14,19 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // files has certificates, and a folder for files that are made from them.
 type files struct {
-	*etcdtest.Certs
+	*testenv.Certs
 	dir string
 }
 
 func newFiles(t testing.TB) files {
 	t.Helper()
 	dir := t.TempDir()
-	certs, err := etcdtest.NewCerts(dir)
+	certs, err := testenv.NewCerts(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // nameEnv makes this program print its name, and then live until its input ends.
@@ -49,15 +50,6 @@ func another(t *testing.T) (*exec.Cmd, string) {
 	return cmd, name
 }
 
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) { // a process ends without a word
-		if time.Now().After(end) {
-			t.Fatal("not in time: " + what)
-		}
-	}
-}
-
 func TestALivingProcessIsNotDead(t *testing.T) {
 	t.Parallel()
 	if Dead(Name()) {
@@ -70,7 +62,7 @@ func TestALivingProcessIsNotDead(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "it is stopped", func() bool {
+	testenv.Eventually(t, "it is stopped", func() bool {
 		f := fields(fmt.Sprintf("/proc/%d/stat", cmd.Process.Pid))
 		return len(f) > 0 && f[0] == "T"
 	})
@@ -85,7 +77,7 @@ func TestAKilledProcessIsDead(t *testing.T) {
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "it is dead before its parent has waited for it", func() bool { return Dead(name) })
+	testenv.Eventually(t, "it is dead before its parent has waited for it", func() bool { return Dead(name) })
 	_ = cmd.Wait() // it was killed
 	if !Dead(name) {
 		t.Error("it is alive after its parent has waited for it")

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/consultest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,7 +20,7 @@ func TestTheServersGetAnotherLeader(t *testing.T) {
 	t.Parallel()
 	var leader *consultest.Server
 	var others []string
-	for _, s := range cluster(t, 3) {
+	for _, s := range consultest.New(t, 3) {
 		switch leads, err := s.Leads(t.Context()); {
 		case err != nil:
 			t.Fatal(err)
@@ -36,7 +36,7 @@ func TestTheServersGetAnotherLeader(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	opens := 0
-	turns := operatetest.Turns{TTL: 5 * time.Second, Terms: 10, Fault: leader.Stop, Open: func() store.Store {
+	turns := operatetest.Turns{TTL: 5 * time.Second, Terms: 10, Fault: leader.Kill, Open: func() store.Store {
 		opens++
 		return opened(t, others[opens%2], Options{})
 	}}
@@ -48,7 +48,7 @@ func TestTheServersGetAnotherLeader(t *testing.T) {
 // After "consul snapshot restore" a register is at an older version. That is noticed, and the next version is a new one.
 func TestASnapshotIsRestored(t *testing.T) {
 	t.Parallel()
-	own := cluster(t, 1)[0]
+	own := consultest.New(t, 1)[0]
 	r, err := connect(own.Addr(), Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestASnapshotIsRestored(t *testing.T) {
 // A member works again after the server was killed and started. The server has kept everything.
 func TestTheServerIsRestarted(t *testing.T) {
 	t.Parallel()
-	own := cluster(t, 1)[0]
+	own := consultest.New(t, 1)[0]
 	s := opened(t, own.Addr(), Options{})
 	m, err := tenure.Join(t.Context(), s, tenure.Options{ID: "a", TTL: time.Minute})
 	if err != nil {
@@ -104,7 +104,7 @@ func TestTheServerIsRestarted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own.Stop()
+	own.Kill()
 	if err := own.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -10,22 +10,23 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
 )
 
 // encrypted starts a server that wants a client certificate. install writes one, which may have expired, into the files of conf.
 func encrypted(t *testing.T) (url string, conf api.Config, install func(expired bool)) {
 	t.Helper()
 	dir := t.TempDir()
-	certs, err := etcdtest.NewCerts(dir)
+	certs, err := testenv.NewCerts(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ports, err := etcdtest.FreePorts(1)
+	ports, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster(t, 1, "-hcl", fmt.Sprintf(`ports { https = %d }, tls { https { ca_file = %q, cert_file = %q, key_file = %q, verify_incoming = true } }`,
+	consultest.New(t, 1, "-hcl", fmt.Sprintf(`ports { https = %d }, tls { https { ca_file = %q, cert_file = %q, key_file = %q, verify_incoming = true } }`,
 		ports[0], certs.CA, certs.Server, certs.ServerKey))
 	own := api.TLSConfig{CAFile: certs.CA, CertFile: filepath.Join(dir, "own.pem"), KeyFile: filepath.Join(dir, "own-key.pem")}
 	return fmt.Sprintf("https://127.0.0.1:%d", ports[0]), api.Config{TLSConfig: own}, func(expired bool) {
@@ -72,7 +73,7 @@ func TestALostConnection(t *testing.T) {
 	t.Parallel()
 	url, conf, install := encrypted(t)
 	install(false)
-	proxy, err := etcdtest.NewProxy(url)
+	proxy, err := testenv.NewProxy(url)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func TestALostConnection(t *testing.T) {
 func TestCertificatesWithAByteOrderMark(t *testing.T) {
 	url, conf, install := encrypted(t)
 	install(false)
-	files := etcdtest.Certs{CA: conf.TLSConfig.CAFile, Client: conf.TLSConfig.CertFile, ClientKey: conf.TLSConfig.KeyFile}
+	files := testenv.Certs{CA: conf.TLSConfig.CAFile, Client: conf.TLSConfig.CertFile, ClientKey: conf.TLSConfig.KeyFile}
 	if err := files.MarkClientFiles(); err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -21,7 +22,7 @@ const admin = "6d9aa5e1-07b5-4d5c-8e0a-1d6a4ce7b6a4"
 // restricted starts a server that refuses what no token allows.
 func restricted(t *testing.T) (addr string, client *api.Client) {
 	t.Helper()
-	addr = cluster(t, 1, "-hcl", `acl { enabled = true, default_policy = "deny", tokens { initial_management = "`+admin+`" } }`)[0].Addr()
+	addr = consultest.New(t, 1, "-hcl", `acl { enabled = true, default_policy = "deny", tokens { initial_management = "`+admin+`" } }`)[0].Addr()
 	client, err := api.NewClient(&api.Config{Address: addr, Token: admin})
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +78,7 @@ func TestTheRuleIsEnough(t *testing.T) {
 func TestOpenIsRefused(t *testing.T) {
 	t.Parallel()
 	addr, _ := restricted(t)
-	ports, err := etcdtest.FreePorts(1)
+	ports, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestWarnings(t *testing.T) {
 		"runs with -dev":             {1, []string{"-dev", "-hcl", "bootstrap_expect = 0"}},
 		"raft_multiplier is above 1": {3, []string{"-hcl", "performance { raft_multiplier = 2 }"}},
 	} {
-		addr := cluster(t, c.size, c.options...)[0].Addr()
+		addr := consultest.New(t, c.size, c.options...)[0].Addr()
 		if warning := store.Warning(opened(t, addr, Options{})); !strings.Contains(warning, says) {
 			t.Errorf("warning %q, want one that says %q", warning, says)
 		}

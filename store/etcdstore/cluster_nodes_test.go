@@ -11,7 +11,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -98,7 +99,7 @@ func (tr *nodeTrial) ok(err error) {
 func (tr *nodeTrial) leader(of ...*countingNode) *countingNode {
 	tr.t.Helper()
 	var found *countingNode
-	eventually(tr.t, "one leads, the others follow, and all know who it is", func() bool {
+	testenv.Eventually(tr.t, "one leads, the others follow, and all know who it is", func() bool {
 		var leaders []*countingNode
 		following := 0
 		for _, k := range of {
@@ -134,7 +135,7 @@ func (tr *nodeTrial) listed(by ...*countingNode) {
 	}
 	slices.Sort(want)
 	for _, k := range by {
-		eventually(tr.t, fmt.Sprintf("%s lists %q", k.ID(), want), func() bool {
+		testenv.Eventually(tr.t, fmt.Sprintf("%s lists %q", k.ID(), want), func() bool {
 			nodes, err := k.Nodes(tr.t.Context())
 			var got []string
 			leaders := 0
@@ -202,7 +203,7 @@ func TestAClusterOfThreeAndAFourth(t *testing.T) {
 
 	// Roles and routines: the leader leads, the others follow, and each routine runs on its ticks.
 	leader := tr.leader(first...)
-	eventually(t, "five calls of each routine", func() bool {
+	testenv.Eventually(t, "five calls of each routine", func() bool {
 		leader = tr.leader(first...)
 		return !slices.ContainsFunc(first, func(k *countingNode) bool {
 			if k == leader {
@@ -281,7 +282,7 @@ func TestAClusterOfThreeAndAFourth(t *testing.T) {
 		t.Log("the fourth leads: the machine is so busy that the others have lost a session")
 	}
 	tr.listed(left...)
-	eventually(t, "the fourth works", func() bool { return four.following.Load()+four.leading.Load() > 0 })
+	testenv.Eventually(t, "the fourth works", func() bool { return four.following.Load()+four.leading.Load() > 0 })
 
 	// The node that stopped starts again.
 	if n := leader.leading.Load() + leader.following.Load(); n != calls {
@@ -300,10 +301,10 @@ func TestAClusterWhoseLeaderStalls(t *testing.T) {
 	c := plain.cluster(t)
 	tr := newNodeTrial(t, c)
 	var nodes []*countingNode
-	cables := map[*countingNode]*etcdtest.Proxy{}
+	cables := map[*countingNode]*testenv.Proxy{}
 	rejoined := make(chan int, 100)
 	for number := range int64(3) {
-		cable, err := etcdtest.NewProxy(c.Endpoints()[0])
+		cable, err := testenv.NewProxy(c.Endpoints()[0])
 		tr.ok(err)
 		t.Cleanup(func() {
 			if err := cable.Close(); err != nil {
@@ -328,7 +329,7 @@ func TestAClusterWhoseLeaderStalls(t *testing.T) {
 			})
 		}
 	}
-	eventually(t, "all see all", published(nodes[0]))
+	testenv.Eventually(t, "all see all", published(nodes[0]))
 
 	for _, stall := range []struct {
 		what    string
@@ -356,7 +357,7 @@ func TestAClusterWhoseLeaderStalls(t *testing.T) {
 		its := func(kind cluster.EventKind) func(cluster.Event) bool {
 			return func(ev cluster.Event) bool { return ev.Kind == kind && ev.Node == leader.ID() }
 		}
-		eventually(t, "the leader works", func() bool { return leader.term.Load() != nil })
+		testenv.Eventually(t, "the leader works", func() bool { return leader.term.Load() != nil })
 		old := *leader.term.Load()
 		heal := stall.harm(leader)
 		tr.next(changes, its(cluster.Deleted))
@@ -364,7 +365,7 @@ func TestAClusterWhoseLeaderStalls(t *testing.T) {
 			next := tr.leader(others...)
 			t.Logf("%s: %s led, and now %s does", stall.what, leader.ID(), next.ID())
 		}
-		eventually(t, "its term is over", func() bool { return !old.Held() })
+		testenv.Eventually(t, "its term is over", func() bool { return !old.Held() })
 		heal()
 		ev := tr.next(changes, its(cluster.Added))
 		if string(ev.Value) != leader.ID() || ev.Key != "of" {
@@ -378,6 +379,6 @@ func TestAClusterWhoseLeaderStalls(t *testing.T) {
 		}
 		tr.leader(nodes...)
 		tr.listed(nodes...)
-		eventually(t, stall.what+": all see all", published(leader))
+		testenv.Eventually(t, stall.what+": all see all", published(leader))
 	}
 }

@@ -3,8 +3,8 @@ package etcdstore
 import (
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 func TestClusters(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -21,7 +22,7 @@ const cutOffTTL = 5 * time.Second
 
 func TestALeaderThatIsCutOffHoldsNothingWhenTheNextLeads(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, etcdtest.Options{Members: 3})
+	c := etcdtest.New(t, etcdtest.Options{Members: 3})
 	const honest, lying = "honest", "lying"
 	stores := map[string]struct {
 		trials int
@@ -96,7 +97,7 @@ func member(ctx context.Context, id, endpoint string, wrap func(store.Store) sto
 func cutOffLeader(ctx context.Context, c *etcdtest.Cluster, name string, phase time.Duration,
 	wrap func(store.Store) store.Store,
 ) (held bool, err error) {
-	cable, err := etcdtest.NewProxy(c.Endpoints()[0])
+	cable, err := testenv.NewProxy(c.Endpoints()[0])
 	if err != nil {
 		return false, err
 	}

@@ -8,15 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
 // door returns a proxy in front of a cluster of one server, and a configuration that connects
 // through it.
-func door(t *testing.T, conf Config) (*etcdtest.Proxy, Config) {
+func door(t *testing.T, conf Config) (*testenv.Proxy, Config) {
 	t.Helper()
-	p, err := etcdtest.NewProxy(conf.Endpoints[0])
+	p, err := testenv.NewProxy(conf.Endpoints[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,12 +35,12 @@ func door(t *testing.T, conf Config) (*etcdtest.Proxy, Config) {
 func TestAttemptsToConnectStayFrequent(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	p, conf := door(t, configOf(t, c, opts))
 	s := opened(t, conf)
 	c.Members[0].Kill()
 	before := p.Clients()
-	eventually(t, "12 attempts to connect", func() bool { return p.Clients()-before >= 12 })
+	testenv.Eventually(t, "12 attempts to connect", func() bool { return p.Clients()-before >= 12 })
 	if err := c.Members[0].Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/tenuretest"
@@ -47,7 +48,7 @@ func newPoll(t *testing.T, wrap func(store.Store) store.Store) *poll {
 
 func newPollOver(t *testing.T, ttl time.Duration, opts etcdtest.Options, wrap func(store.Store) store.Store) *poll {
 	t.Helper()
-	p := &poll{t: t, ttl: ttl, cluster: newCluster(t, opts), elected: make(chan *tenure.Leadership, 1000), done: make(chan error, 100)}
+	p := &poll{t: t, ttl: ttl, cluster: etcdtest.New(t, opts), elected: make(chan *tenure.Leadership, 1000), done: make(chan error, 100)}
 	p.Arena = tenuretest.NewArenaWith(tenuretest.ArenaOptions{Wrap: wrap, Open: handlesOn(t, configOf(t, p.cluster, opts))})
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	p.stop = stop
@@ -395,7 +396,7 @@ func (p *poll) setClocks(ahead time.Duration) {
 func (p *poll) inOffice() {
 	p.t.Helper()
 	before := p.wrote()
-	eventually(p.t, "a guarded write", func() bool { return p.wrote() > before })
+	testenv.Eventually(p.t, "a guarded write", func() bool { return p.wrote() > before })
 }
 
 // brief grants shorter leases than it reports.
@@ -432,7 +433,7 @@ func TestOperatingOnElections(t *testing.T) {
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			open := handlesOn(t, configOf(t, newCluster(t, opts), opts))
+			open := handlesOn(t, configOf(t, etcdtest.New(t, opts), opts))
 			if err := operatetest.Run(t.Context(), open, electionTTL); err != nil {
 				t.Error(err)
 			}

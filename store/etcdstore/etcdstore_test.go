@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -84,18 +84,6 @@ func put(t testing.TB, s store.Store, key, value string, lease store.LeaseID) st
 		t.Fatalf("Commit: %+v, %v", res, err)
 	}
 	return res.Revision
-}
-
-// eventually polls for a change that causes no event.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s", what)
-		}
-		time.Sleep(10 * time.Millisecond) // between two checks
-	}
 }
 
 // watching is a watch whose changes the test can wait for.

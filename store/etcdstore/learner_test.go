@@ -8,7 +8,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,7 +21,7 @@ func TestALearnerAmongTheEndpointsRefusesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			opts := etcdtest.Options{Server: server}
-			c := newCluster(t, opts)
+			c := etcdtest.New(t, opts)
 			learner, err := c.AddLearner(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -53,7 +54,7 @@ func TestALearnerAmongTheEndpointsRefusesNothing(t *testing.T) {
 			}
 			// gRPC connects to the learner at a time of its own choice. From then on the learner gets
 			// requests.
-			eventually(t, "a learner refuses a request", func() bool { return errors.Is(rpctypes.Error(renewOnce(t, s, lease.ID)), errLearner) })
+			testenv.Eventually(t, "a learner refuses a request", func() bool { return errors.Is(rpctypes.Error(renewOnce(t, s, lease.ID)), errLearner) })
 			all("beside a learner")
 			if err := c.Promote(t.Context(), learner); err != nil {
 				t.Fatal(err)

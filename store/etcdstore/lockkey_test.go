@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -145,7 +146,7 @@ func TestARollingUpdateFromAnOlderElection(t *testing.T) {
 				stops = append(stops, run(func(ctx context.Context) { s.newMember(ctx, client, conf.Prefix, key, name) }))
 			}
 			for range 2 { // by now only new members are left, and they hand over among themselves
-				eventually(t, "a new leader", func() bool {
+				testenv.Eventually(t, "a new leader", func() bool {
 					s.mu.Lock()
 					defer s.mu.Unlock()
 					return s.working != "" && s.working[:3] == "new"
@@ -155,7 +156,7 @@ func TestARollingUpdateFromAnOlderElection(t *testing.T) {
 				s.mu.Unlock()
 				stops[leader]()
 			}
-			eventually(t, "the last leader", func() bool { s.mu.Lock(); defer s.mu.Unlock(); return s.working != "" })
+			testenv.Eventually(t, "the last leader", func() bool { s.mu.Lock(); defer s.mu.Unlock(); return s.working != "" })
 			for _, stop := range stops {
 				stop()
 			}

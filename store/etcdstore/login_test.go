@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -50,7 +51,7 @@ func everyRequest(ctx context.Context, s *Store, lease store.LeaseID, times int)
 func TestOneLoginServesAllRequests(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	root := newClient(t, conf)
 	var current atomic.Value
@@ -86,7 +87,7 @@ func TestOneLoginServesAllRequests(t *testing.T) {
 func TestMembersThatStartTogetherLogInOnceEach(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password, PasswordCost: 10}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	conf.DialTimeout = 0
 	conf, err := conf.complete()
@@ -122,7 +123,7 @@ func TestMembersThatStartTogetherLogInOnceEach(t *testing.T) {
 func TestARefusedLoginIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	s, root := opened(t, conf), newClient(t, conf)
 	lease, err := s.Grant(t.Context(), time.Hour)
@@ -146,14 +147,14 @@ func TestARefusedLoginIsTriedAgain(t *testing.T) {
 	if _, err := root.UserChangePassword(t.Context(), conf.Username, password); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a renewal", func() bool { return second(s.Renew(t.Context(), lease.ID)) == nil })
+	testenv.Eventually(t, "a renewal", func() bool { return second(s.Renew(t.Context(), lease.ID)) == nil })
 }
 
 // If a token is newer than its data, etcd delays the request for as long as the caller waits.
 func TestATokenFromBeforeARestoreIsGivenUp(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	early := opened(t, conf)
 	for range 100 { // the new cluster does not have these revisions
@@ -163,7 +164,7 @@ func TestATokenFromBeforeARestoreIsGivenUp(t *testing.T) {
 	if err := c.StartOver(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a listing", func() bool {
+	testenv.Eventually(t, "a listing", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		return second(s.List(ctx, store.Keys("a"))) == nil

@@ -11,7 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -31,7 +31,7 @@ func TestElectionsGoOnAfterEtcdHasLostCommits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := newCluster(t, etcdtest.Options{Members: 3})
+			cluster := etcdtest.New(t, etcdtest.Options{Members: 3})
 			conf := configOf(t, cluster, etcdtest.Options{})
 			p := newParty(t)
 			first := p.join(conf)

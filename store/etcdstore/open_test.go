@@ -13,7 +13,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -162,7 +163,7 @@ func TestOpenSaysWhatIsWrongWithTLS(t *testing.T) {
 		"no certificate": {func(c *Config) { c.TLS = &tls.Config{RootCAs: c.TLS.RootCAs} },
 			"the server wants a client certificate, and this client has none that the server accepts: give one"},
 		"of another authority": {func(c *Config) {
-			others, err := etcdtest.NewCerts(t.TempDir())
+			others, err := testenv.NewCerts(t.TempDir())
 			if err != nil {
 				t.Error(err)
 				return
@@ -285,7 +286,7 @@ func TestRightsUnderThePrefixAreEnough(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			opts := etcdtest.Options{Server: server, Password: password, TLS: server == etcdtest.Guarded} // the client asks this server for its version over HTTP
-			conf := configOf(t, newCluster(t, opts), opts)
+			conf := configOf(t, etcdtest.New(t, opts), opts)
 			root := newClient(t, conf)
 			conf.Username, conf.Password = "little", "little"
 			addUser(t, root, conf, clientv3.PermissionType(clientv3.PermReadWrite))
@@ -378,7 +379,7 @@ func mayDo(t *testing.T, s *Store, want error) {
 func TestLoginsAreRenewed(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password, TokenTTL: tokenTTL}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	s := opened(t, configOf(t, c, opts))
 	lease, err := s.Grant(t.Context(), time.Hour)
 	if err != nil {
@@ -422,7 +423,7 @@ func TestShortestTTLIsTheServers(t *testing.T) {
 		min  time.Duration
 	}{
 		"500 ms": {plain.config(t), time.Second},
-		"1 s":    {configOf(t, newCluster(t, slow), slow), 2 * time.Second},
+		"1 s":    {configOf(t, etcdtest.New(t, slow), slow), 2 * time.Second},
 	} {
 		s := opened(t, tt.conf)
 		if got := s.Capabilities().MinTTL; got != tt.min {

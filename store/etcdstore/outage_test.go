@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -24,7 +25,7 @@ const backAfter = 3 * time.Second
 // time. All members must work again soon after a new client can.
 func TestElectionsOutliveAnOutage(t *testing.T) {
 	t.Parallel()
-	cluster := newCluster(t, etcdtest.Options{Members: 3})
+	cluster := etcdtest.New(t, etcdtest.Options{Members: 3})
 	conf := configOf(t, cluster, etcdtest.Options{Members: 3})
 	o := &outage{
 		Arena:  tenuretest.NewArenaWith(tenuretest.ArenaOptions{Open: handlesOn(t, conf)}),
@@ -52,7 +53,7 @@ func TestElectionsOutliveAnOutage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "a new client reaches the store", func() bool { return reaches(t.Context(), conf) })
+	testenv.Eventually(t, "a new client reaches the store", func() bool { return reaches(t.Context(), conf) })
 	reached := time.Now()
 	o.join("newcomer", "of newcomer")
 	o.workSince(reached, "of newcomer")
@@ -126,6 +127,6 @@ func (o *outage) join(id string, elections ...string) {
 func (o *outage) workSince(moment time.Time, elections ...string) {
 	o.t.Helper()
 	for _, election := range elections {
-		eventually(o.t, "work in the election "+election, func() bool { return o.worked[election].Load() > moment.UnixNano() })
+		testenv.Eventually(o.t, "work in the election "+election, func() bool { return o.worked[election].Load() > moment.UnixNano() })
 	}
 }

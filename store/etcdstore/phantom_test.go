@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -42,11 +43,11 @@ func TestConcurrencyElectsAPhantom(t *testing.T) {
 		t.Fatal(err)
 	}
 	waiting, _, phantom := campaign()
-	eventually(t, "two candidates", func() bool { return candidates() == 2 })
+	testenv.Eventually(t, "two candidates", func() bool { return candidates() == 2 })
 	if _, err := client.Revoke(t.Context(), waiting.Lease()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of its key", func() bool { return candidates() == 1 })
+	testenv.Eventually(t, "the end of its key", func() bool { return candidates() == 1 })
 	if err := leader.Resign(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func TestACandidateWhoseLeaseEndsIsNoPhantom(t *testing.T) {
 		won <- win{l, err}
 	}()
 	var own store.LeaseID
-	eventually(t, "two candidates", func() bool {
+	testenv.Eventually(t, "two candidates", func() bool {
 		for id := range leases() {
 			if !before[id] {
 				own = id

@@ -12,7 +12,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -22,7 +23,7 @@ func TestAFullDatabase(t *testing.T) {
 	t.Parallel()
 	const quota = 1 << 20
 	opts := etcdtest.Options{Quota: quota}
-	conf := configOf(t, newCluster(t, opts), opts)
+	conf := configOf(t, etcdtest.New(t, opts), opts)
 	st := opened(t, conf)
 	troubles := make(chan error, 1000)
 	join := func(id string) *tenure.Member {
@@ -53,7 +54,7 @@ func TestAFullDatabase(t *testing.T) {
 		}
 		won <- next
 	}()
-	eventually(t, "two candidates", func() bool {
+	testenv.Eventually(t, "two candidates", func() bool {
 		status, err := tenure.NewView(st, election).Status(t.Context())
 		return err == nil && len(status.Candidates) == 2
 	})
@@ -98,7 +99,7 @@ func fill(t *testing.T, s store.Store) error {
 	var err error
 	// A server notices a full database only the next time it writes its database to disk.
 	n := 0
-	eventually(t, "the database is full", func() bool {
+	testenv.Eventually(t, "the database is full", func() bool {
 		n++
 		_, err = s.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(fmt.Sprint("fill/", n), value, store.NoLease)}})
 		return err != nil

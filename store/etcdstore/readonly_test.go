@@ -10,7 +10,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -74,13 +75,13 @@ func leases(t *testing.T, client *clientv3.Client) []clientv3.LeaseStatus {
 func TestTheRightToReadIsEnoughForReading(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Password: password}
-	conf := configOf(t, newCluster(t, opts), opts)
+	conf := configOf(t, etcdtest.New(t, opts), opts)
 	writer, root := opened(t, conf), newClient(t, conf)
 	rev := put(t, writer, "a", "1", store.NoLease)
 	conf.Username, conf.Password = "reader", "little"
 	addUser(t, root, conf, clientv3.PermissionType(clientv3.PermRead))
 	// The writer's leases end by themselves. They must not hide a lease of the reader.
-	eventually(t, "no lease is left", func() bool { return len(leases(t, root)) == 0 })
+	testenv.Eventually(t, "no lease is left", func() bool { return len(leases(t, root)) == 0 })
 	conf, old := readOnly(conf)
 	mayRead(t, opened(t, conf), "a", rev)
 	if left := leases(t, root); len(left) > 0 {
@@ -94,7 +95,7 @@ func TestTheRightToReadIsEnoughForReading(t *testing.T) {
 func TestAFullDatabaseCanBeRead(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Quota: 1 << 20}
-	conf := configOf(t, newCluster(t, opts), opts)
+	conf := configOf(t, etcdtest.New(t, opts), opts)
 	writer := opened(t, conf)
 	rev := put(t, writer, "a", "1", store.NoLease)
 	full := fill(t, writer)
@@ -120,7 +121,7 @@ func TestAFullDatabaseCanBeRead(t *testing.T) {
 func TestWithoutALeaderOneServerAnswers(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Members: 2}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	writer := opened(t, conf)
 	rev := put(t, writer, "a", "1", store.NoLease)
@@ -151,7 +152,7 @@ func TestWithoutALeaderOneServerAnswers(t *testing.T) {
 	if err := c.Await(t.Context(), c.Members...); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "answers are new again", func() bool {
+	testenv.Eventually(t, "answers are new again", func() bool {
 		l, err := before.List(t.Context(), store.Keys("a"))
 		return err == nil && l.Entry("a") != nil && len(early.take()) == 0
 	})
@@ -161,7 +162,7 @@ func TestWithoutALeaderOneServerAnswers(t *testing.T) {
 func TestWithoutALeaderALoginStillCounts(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Members: 2, Password: password}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	conf := configOf(t, c, opts)
 	rev := put(t, opened(t, conf), "a", "1", store.NoLease)
 	conf, old := readOnly(conf)

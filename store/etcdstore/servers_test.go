@@ -7,7 +7,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -32,7 +33,7 @@ func TestReadsThatCouldMissWritesGoThroughTheLog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			opts := etcdtest.Options{Server: server, Quota: 1 << 20}
-			c := newCluster(t, opts)
+			c := etcdtest.New(t, opts)
 			s := opened(t, configOf(t, c, opts))
 			rev := put(t, s, "a", "1", store.NoLease)
 			reads := func(when string) {
@@ -85,12 +86,12 @@ func TestReadsFollowTheVersion(t *testing.T) {
 		t.Errorf("3.5.27: a read did not go through the log, or there is no warning: %q", s.Warning())
 	}
 	f.setVersion("3.5.28")
-	eventually(t, "reads trust 3.5.28", func() bool { return !through() })
+	testenv.Eventually(t, "reads trust 3.5.28", func() bool { return !through() })
 	if w := s.Warning(); w != "" {
 		t.Errorf("3.5.28: %s", w)
 	}
 	f.setVersion("3.5.27")
-	eventually(t, "reads do not trust 3.5.27", through)
+	testenv.Eventually(t, "reads do not trust 3.5.27", through)
 }
 
 // A server that is away may come back with any version.

@@ -11,7 +11,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -93,7 +94,7 @@ func TestCompareFences(t *testing.T) {
 func TestCallsEndWhileTheServerIsStopped(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	s := opened(t, configOf(t, c, opts))
 	s.timeout = 300 * time.Millisecond
 	lease, err := s.Grant(t.Context(), time.Hour)
@@ -134,7 +135,7 @@ func TestCallsEndWhileTheServerIsStopped(t *testing.T) {
 func TestWatchOfAStoppedServerEnds(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	s := opened(t, configOf(t, c, opts))
 	s.quiet = 300 * time.Millisecond
 	w := watch(t, s, "", 0)
@@ -158,7 +159,7 @@ func TestWatchOfAStoppedServerEnds(t *testing.T) {
 func TestIdleWatchesShowSignsOfLife(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{}
-	s := opened(t, configOf(t, newCluster(t, opts), opts)) // no other client writes there
+	s := opened(t, configOf(t, etcdtest.New(t, opts), opts)) // no other client writes there
 	s.quiet = 200 * time.Millisecond
 	rev := put(t, s, "a", "1", store.NoLease)
 	w := watch(t, s, "", rev)
@@ -185,7 +186,7 @@ func TestIdleWatchesShowSignsOfLife(t *testing.T) {
 func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Members: 3}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	s := opened(t, configOf(t, c, opts))
 	s.quiet = 500 * time.Millisecond
 	followers := 0
@@ -214,7 +215,7 @@ func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "a watch with etcd's leader", func() bool {
+		testenv.Eventually(t, "a watch with etcd's leader", func() bool {
 			if leader.Watchers(t.Context()) > 0 {
 				return true
 			}
@@ -226,7 +227,7 @@ func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 	all := func(when string) {
 		t.Helper()
 		var rev store.Revision
-		eventually(t, "a commit, "+when, func() bool {
+		testenv.Eventually(t, "a commit, "+when, func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			res, err := s.Commit(ctx, store.Tx{Then: []store.Op{store.Put("a", []byte(when), store.NoLease)}})
@@ -282,7 +283,7 @@ func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 func TestLeasesOutliveTheLeader(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{Members: 3}
-	c := newCluster(t, opts)
+	c := etcdtest.New(t, opts)
 	s := opened(t, configOf(t, c, opts))
 	const ttl = 4 * time.Second
 	lease, err := s.Grant(t.Context(), ttl)
@@ -293,7 +294,7 @@ func TestLeasesOutliveTheLeader(t *testing.T) {
 	var sent time.Time
 	renew := func() {
 		t.Helper()
-		eventually(t, "a renewal", func() bool {
+		testenv.Eventually(t, "a renewal", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			sent = time.Now()

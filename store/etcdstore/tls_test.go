@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -38,11 +39,11 @@ func TestARenewedCertificateIsShown(t *testing.T) {
 	onDisk.Store(old)
 	p.Break()
 	const says = "the client certificate CN=tenure test of yesterday has expired at "
-	eventually(t, "an error that "+says, func() bool {
+	testenv.Eventually(t, "an error that "+says, func() bool {
 		_, err := s.List(t.Context(), store.Keys("a"))
 		return errors.Is(err, store.ErrDenied) && errors.Is(err, store.ErrUnavailable) && strings.Contains(err.Error(), says)
 	})
 
 	onDisk.Store(good)
-	eventually(t, "a listing", func() bool { return second(s.List(t.Context(), store.Keys("a"))) == nil })
+	testenv.Eventually(t, "a listing", func() bool { return second(s.List(t.Context(), store.Keys("a"))) == nil })
 }

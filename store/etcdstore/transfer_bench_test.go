@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // BenchmarkTransfer measures transfers that a client orders, and plain hand-overs, in turn. It
@@ -18,7 +18,7 @@ import (
 //
 //	go test -run '^$' -bench Transfer -benchtime 100x ./store/etcdstore
 func BenchmarkTransfer(b *testing.B) {
-	cluster := newCluster(b, etcdtest.Options{Members: 3})
+	cluster := etcdtest.New(b, etcdtest.Options{Members: 3})
 	for _, n := range []int{2, 100, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			l := newBenchLine(b, cluster, n)

@@ -10,7 +10,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -39,7 +40,7 @@ func TestWaitingOutlivesWhateverHappensToItsWatch(t *testing.T) {
 		}
 		late := p.Observe(c.name, election, nil) // this observer must begin its watch now
 		next := p.dispossess()
-		eventually(t, c.name+": the observer is told", func() bool {
+		testenv.Eventually(t, c.name+": the observer is told", func() bool {
 			ev, err := late.Last()
 			if err != nil {
 				t.Fatalf("%s: the observer has ended: %v", c.name, err)
@@ -67,7 +68,7 @@ func TestWaitingOutlivesWhateverHappensToItsWatch(t *testing.T) {
 func (p *poll) dispossess() *tenure.Leadership {
 	p.t.Helper()
 	var old tenure.Token
-	eventually(p.t, "a deletion of the leader's key", func() bool {
+	testenv.Eventually(p.t, "a deletion of the leader's key", func() bool {
 		ctx, cancel := context.WithTimeout(p.t.Context(), time.Second)
 		defer cancel()
 		seat := store.Keys("leaders/" + election)
@@ -94,7 +95,7 @@ func (p *poll) dispossess() *tenure.Leadership {
 // moveLeader makes etcd's leader hand over to another server. The connections stay open.
 func (p *poll) moveLeader() {
 	p.t.Helper()
-	eventually(p.t, "a move of etcd's leader", func() bool {
+	testenv.Eventually(p.t, "a move of etcd's leader", func() bool {
 		ctx, cancel := context.WithTimeout(p.t.Context(), 5*time.Second)
 		defer cancel()
 		leader, err := p.cluster.Leader(ctx)
@@ -177,7 +178,7 @@ func TestWaitingEndsWhenItsClientIsClosed(t *testing.T) {
 	}
 	go observe(func() { seen <- struct{}{} })
 	<-seen
-	eventually(t, "two candidates", func() bool {
+	testenv.Eventually(t, "two candidates", func() bool {
 		s, err := tenure.NewView(st, election).Candidates(t.Context())
 		return err == nil && len(s) == 2
 	})

@@ -15,15 +15,15 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 // serveNames starts a server that answers with the name in the client's certificate. Only TLS matters here, so it is
 // not a real API server.
-func serveNames(t *testing.T) (*etcdtest.Certs, *rest.Config) {
+func serveNames(t *testing.T) (*testenv.Certs, *rest.Config) {
 	t.Helper()
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

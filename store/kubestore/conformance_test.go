@@ -6,8 +6,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/kubetest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 

@@ -16,8 +16,9 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/tenure-go/tenure/internal/kubetest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -128,19 +129,10 @@ func TestATokenIsRenewedOnDisk(t *testing.T) {
 
 func TestAnAPIServerIsRestarted(t *testing.T) {
 	t.Parallel()
-	config(t, "") // skips without an API server
-	own, err := kubetest.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := own.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
+	own := testenv.Own(t, kubetest.Start)
 	conf := &rest.Config{Host: own.URL, BearerToken: kubetest.Admin, TLSClientConfig: rest.TLSClientConfig{CAFile: own.CA}}
 	takeTurns(t, 8, conf, Options{}, time.Minute, func() {
-		own.Stop()
+		own.Kill()
 		if err := own.Run(t.Context()); err != nil {
 			t.Error(err)
 		}

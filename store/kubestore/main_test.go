@@ -3,50 +3,25 @@
 package kubestore
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"k8s.io/client-go/rest"
 
-	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 )
 
-// server is the API server of all tests. It is nil before the first test that needs it.
-var server *kubetest.Server
+var apiServer = testenv.Shared(kubetest.Start)
 
-var start = sync.OnceValue(func() (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
-	defer cancel()
-	server, err = kubetest.Start(ctx)
-	return err
-})
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if server != nil {
-		if err := server.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			code = 1
-		}
-	}
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 8)) }
 
 func config(t testing.TB, token string) *rest.Config {
 	t.Helper()
-	if _, err := kubetest.Binary(); err != nil {
-		requirestore.Skip(t, "kube", err.Error())
-	}
-	if err := start(); err != nil {
-		t.Fatal(err)
-	}
+	server := apiServer(t)
 	return &rest.Config{Host: server.URL, BearerToken: token, TLSClientConfig: rest.TLSClientConfig{CAFile: server.CA}}
 }
 
@@ -55,7 +30,7 @@ var namespaces atomic.Int64
 // namespace makes a namespace, in which the user "member" may do with Leases what the verbs say.
 func namespace(t testing.TB, verbs string) string {
 	t.Helper()
-	config(t, "")
+	server := apiServer(t)
 	name := fmt.Sprintf("test-%d", namespaces.Add(1))
 	if _, err := server.Do(t.Context(), http.MethodPost, "/api/v1/namespaces", `{"metadata": {"name": "`+name+`"}}`); err != nil {
 		t.Fatal(err)
@@ -76,15 +51,10 @@ func namespace(t testing.TB, verbs string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for { // the API server needs a moment to notice a role
-		if _, _, err = o.Load(t.Context(), "x"); err == nil {
-			break
-		}
-		time.Sleep(10 * time.Millisecond) // between two tries
-		if t.Context().Err() != nil {
-			t.Fatal(err)
-		}
-	}
+	testenv.Eventually(t, "the API server notices the role", func() bool {
+		_, _, err := o.Load(t.Context(), "x")
+		return err == nil
+	})
 	if err := o.Close(); err != nil {
 		t.Error(err)
 	}

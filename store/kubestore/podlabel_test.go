@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -18,12 +18,12 @@ func pods(t *testing.T, names ...string) (space string) {
 	t.Helper()
 	space = namespace(t, "")
 	at := "/api/v1/namespaces/" + space
-	if _, err := server.Do(t.Context(), http.MethodPost, at+"/serviceaccounts", `{"metadata": {"name": "default"}}`); err != nil {
+	if _, err := apiServer(t).Do(t.Context(), http.MethodPost, at+"/serviceaccounts", `{"metadata": {"name": "default"}}`); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range names {
 		pod := `{"metadata": {"name": "` + name + `"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}`
-		if _, err := server.Do(t.Context(), http.MethodPost, at+"/pods", pod); err != nil {
+		if _, err := apiServer(t).Do(t.Context(), http.MethodPost, at+"/pods", pod); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -29,11 +29,7 @@ func TestDriver(t *testing.T) {
 // An error of Open says what is wrong and what helps, and never has the password.
 func TestOpenIsRefused(t *testing.T) {
 	t.Parallel()
-	locked, err := run(&server.Options{Username: "u", Password: "right"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer locked.Shutdown()
+	locked := natstest.New(t, 1, "authorization {user: u, password: right}")
 	conn, err := nats.Connect(address(t))
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +53,7 @@ func TestOpenIsRefused(t *testing.T) {
 		opts Options
 		is   error
 	}{
-		"Authorization Violation":    {strings.Replace(locked.ClientURL(), "nats://", "nats://u:s3cret@", 1), Options{}, store.ErrDenied},
+		"Authorization Violation":    {strings.Replace(locked.URL(), "nats://", "nats://u:s3cret@", 1), Options{}, store.ErrDenied},
 		"invalid name of a store":    {address(t), Options{Name: "a b"}, store.ErrInvalid},
 		"keeps 5 values of each key": {address(t), Options{Name: "history"}, store.ErrInvalid},
 		"allows direct reads":        {address(t), Options{Name: "direct"}, store.ErrInvalid},

@@ -6,31 +6,27 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/store"
 )
 
 // A store reports a changed password as a refusal, and works again when the server accepts it again.
 func TestAChangedPassword(t *testing.T) {
 	t.Parallel()
-	conf := &server.Options{Username: "u", Password: "old", AuthTimeout: 60}
-	srv, err := run(conf)
-	if err != nil {
-		t.Fatal(err)
+	conf := func(password string) string {
+		return "authorization {user: u, password: " + password + ", timeout: 60}"
 	}
-	defer srv.Shutdown()
-	r, err := connect(t.Context(), srv.ClientURL(), Options{Connect: []nats.Option{nats.UserInfo("u", "old"), nats.ReconnectWait(time.Millisecond)}})
+	srv := natstest.New(t, 1, conf("old"))[0]
+	r, err := connect(t.Context(), srv.URL(), Options{Connect: []nats.Option{nats.UserInfo("u", "old"), nats.ReconnectWait(time.Millisecond)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = r.Close() }() // it cannot fail
 	expect := func(password string, want error) {
 		t.Helper()
-		next := conf.Clone()
-		next.Password = password
-		if err := srv.ReloadOptions(next); err != nil {
+		if err := srv.Reload(conf(password)); err != nil {
 			t.Fatal(err)
 		}
 		for deadline := time.Now().Add(30 * time.Second); ; {

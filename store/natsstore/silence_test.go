@@ -6,14 +6,14 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // A host that loses power closes no connection.
 func TestASilentServerIsLeft(t *testing.T) {
 	t.Parallel()
 	direct := address(t)
-	proxy, err := etcdtest.NewProxy(direct)
+	proxy, err := testenv.NewProxy(direct)
 	if err != nil {
 		t.Fatal(err)
 	}

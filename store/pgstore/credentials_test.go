@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -41,18 +41,15 @@ func reconnect(ctx context.Context, st *Store) error {
 
 func TestCertificates(t *testing.T) {
 	t.Parallel()
-	newDatabase(t) // skips without a server
-	srv, err := pgtest.Start(t.Context())
-	must(t, err)
-	t.Cleanup(func() { must(t, srv.Close()) })
+	srv := pgtest.New(t)
 	// replace gives the server a new authority. It returns certificates that the server accepts.
-	replace := func() *etcdtest.Certs {
-		certs, err := etcdtest.NewCerts(t.TempDir())
+	replace := func() *testenv.Certs {
+		certs, err := testenv.NewCerts(t.TempDir())
 		must(t, err)
 		must(t, srv.RequireTLS(t.Context(), certs.CA, certs.Server, certs.ServerKey))
 		return certs
 	}
-	url := func(mode string, c *etcdtest.Certs) string {
+	url := func(mode string, c *testenv.Certs) string {
 		return fmt.Sprintf("%s&sslmode=%s&sslrootcert=%s&sslcert=%s&sslkey=%s", srv.URL("template1"), mode, c.CA, c.Client, c.ClientKey)
 	}
 	certs := replace()
@@ -70,7 +67,7 @@ func TestCertificates(t *testing.T) {
 	if _, err := Open(t.Context(), url("require", renewed)+"&sslcertmode=disable", Options{}); !errors.Is(err, store.ErrDenied) {
 		t.Errorf("without a client certificate: %v", err)
 	}
-	_, err = Open(t.Context(), url("require", renewed)+"&sslrootcert="+renewed.ClientKey, Options{})
+	_, err := Open(t.Context(), url("require", renewed)+"&sslrootcert="+renewed.ClientKey, Options{})
 	if !errors.Is(err, store.ErrInvalid) || !strings.Contains(err.Error(), "has a private key") || strings.Contains(err.Error(), pgtest.Password) {
 		t.Errorf("with a key for an authority: %v", err)
 	}

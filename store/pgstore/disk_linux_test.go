@@ -9,23 +9,23 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 // smallDisk mounts a disk of 2 MB that belongs to the user of the server.
 func smallDisk(t *testing.T) string {
 	t.Helper()
-	data, err := os.Stat(server.Data())
+	data, err := os.Stat(server(t).Data())
 	if err != nil {
 		t.Fatal(err)
 	}
-	disk := server.Data() + "-" + rand.Text() // removed with the server
+	disk := server(t).Data() + "-" + rand.Text() // removed with the server
 	if err := os.Mkdir(disk, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, fmt.Sprint("size=2m,mode=700,uid=", data.Sys().(*syscall.Stat_t).Uid)); err != nil {
-		requirestore.Skip(t, "disk", "only root can mount a small disk: "+err.Error())
+		testenv.Missing(t, "disk", "run the tests as root, who may mount a small disk")
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(disk, syscall.MNT_DETACH); err != nil {

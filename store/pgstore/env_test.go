@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
 // What the URL leaves out comes from the environment and from a password file, as with psql.

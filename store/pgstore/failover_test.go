@@ -12,25 +12,17 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/pgtest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
 )
 
 // pair starts a primary and a standby, and returns a URL that names both.
 func pair(t *testing.T) (primary, standby *pgtest.Server, url string) {
 	t.Helper()
-	newDatabase(t) // skips without a server
-	ctx := t.Context()
-	primary, err := pgtest.Start(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = primary.Close() })
-	if standby, err = primary.Replicate(ctx); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = standby.Close() })
+	primary = pgtest.New(t)
+	standby = testenv.Own(t, func(ctx context.Context) (*pgtest.Server, error) { return primary.Replicate(ctx) })
 	url = fmt.Sprintf("postgres://%s:%s@127.0.0.1:%d,127.0.0.1:%d/postgres?sslmode=disable&connect_timeout=30",
 		pgtest.User, pgtest.Password, primary.Port, standby.Port)
 	return primary, standby, url
@@ -67,21 +59,11 @@ func set(t *testing.T, srv *pgtest.Server, setting string) {
 	}
 }
 
-// await waits for what no event tells.
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(10 * time.Millisecond) { // between two looks
-		if time.Now().After(end) {
-			t.Fatal("not in time: " + what)
-		}
-	}
-}
-
 // replayed waits until the standby has all commits so far.
 func replayed(t *testing.T, primary, standby *pgtest.Server) {
 	t.Helper()
 	commits := exec1(t, primary.URL("postgres"), "SELECT pg_current_wal_lsn()::text")
-	await(t, "the standby has these commits", func() bool { // until then it may lack the tables
+	testenv.Eventually(t, "the standby has these commits", func() bool { // until then it may lack the tables
 		return exec1(t, standby.URL("postgres"), "SELECT coalesce(pg_last_wal_replay_lsn() >= '"+commits+"', false)::text") == "true"
 	})
 }
@@ -100,7 +82,7 @@ func disconnect(t *testing.T, standby *pgtest.Server) {
 func synchronize(t *testing.T, primary *pgtest.Server) {
 	t.Helper()
 	set(t, primary, "synchronous_standby_names = '*'")
-	await(t, "replication is synchronous", func() bool {
+	testenv.Eventually(t, "replication is synchronous", func() bool {
 		return exec1(t, primary.URL("postgres"), "SELECT sync_state FROM pg_stat_replication") == "sync"
 	})
 }
@@ -177,7 +159,7 @@ func TestASynchronousStandbyIsPromoted(t *testing.T) {
 	if err := standby.Promote(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "a commit of the term", func() bool {
+	testenv.Eventually(t, "a commit of the term", func() bool {
 		_, err := l.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", []byte("1"), store.NoLease)}})
 		return err == nil || l.Cause() != nil
 	})
@@ -218,12 +200,7 @@ func TestAStandbyIsPromotedUnderLoad(t *testing.T) {
 // Servers restart and administrators end connections. Members go on.
 func TestConnectionsThatAreEnded(t *testing.T) {
 	t.Parallel()
-	newDatabase(t)
-	srv, err := pgtest.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = srv.Close() })
+	srv := pgtest.New(t)
 	st := open(t, srv.URL("postgres"), Options{})
 	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", TTL: 30 * time.Second})
 	if err != nil {
@@ -236,7 +213,7 @@ func TestConnectionsThatAreEnded(t *testing.T) {
 	}
 	commit := func(what string) {
 		t.Helper()
-		await(t, "a commit after "+what, func() bool {
+		testenv.Eventually(t, "a commit after "+what, func() bool {
 			_, err := l.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
 			return err == nil
 		})

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence/fencetest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -224,14 +224,16 @@ func TestAFrozenTransactionEndsWithItsTerm(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t)
 	_, read := ledger(t, url)
-	cmd := exec.Command(os.Args[0], "-test.run=^$")
-	cmd.Env = append(os.Environ(), frozenEnv+"="+url)
+	cmd := testenv.Self(t, frozenEnv+"="+url)
 	in, err1 := cmd.StdinPipe()
-	out, err2 := cmd.StdoutPipe()
-	if err := errors.Join(err1, err2, cmd.Start()); err != nil {
+	out, printed, err2 := os.Pipe()
+	cmd.Stdout = printed
+	if err := errors.Join(err1, err2); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	testenv.Run(t, cmd)
+	must(t, printed.Close()) // the process has its own copy
+	defer out.Close()
 	says := bufio.NewScanner(out)
 	if !says.Scan() || says.Text() != "has written <nil>" {
 		t.Fatalf("the leader says %q", says.Text())

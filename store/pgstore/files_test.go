@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // newHome gives the test an empty home folder, and hides the variables of libpq.
@@ -59,7 +59,7 @@ func TestPasswordAndServiceFilesAsPeopleSaveThem(t *testing.T) {
 
 func TestMarkedCertificatesFromEverySource(t *testing.T) {
 	home := newHome(t)
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	must(t, err)
 	must(t, certs.MarkClientFiles())
 	check := func(address string) {

@@ -13,7 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -136,14 +137,14 @@ func TestAnIdleStoreStaysConnected(t *testing.T) {
 	t.Parallel()
 	st := open(t, newDatabase(t)+"&pool_health_check_period=50ms", Options{})
 	st.pool.Reset() // as when connections reach their age limit
-	await(t, "a new connection", func() bool { return st.pool.Stat().IdleConns() > 0 })
+	testenv.Eventually(t, "a new connection", func() bool { return st.pool.Stat().IdleConns() > 0 })
 }
 
 func TestOpenLogsInOnce(t *testing.T) {
 	t.Parallel()
 	st := open(t, newDatabase(t), Options{})
 	var n int32
-	await(t, "the end of all logins", func() bool {
+	testenv.Eventually(t, "the end of all logins", func() bool {
 		stat := st.pool.Stat()
 		n = stat.TotalConns()
 		return stat.ConstructingConns() == 0

@@ -10,39 +10,30 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/redistest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
 	"github.com/tenure-go/tenure/store"
 )
 
 // sentinels starts a master with two replicas and three sentinels. It returns the URL of the store and the master.
 func sentinels(t *testing.T) (url string, master *redistest.Server) {
 	t.Helper()
-	address(t) // skips without Redis
-	keep := func(s *redistest.Server, err error) *redistest.Server {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := s.Close(); err != nil {
-				t.Error(err)
-			}
-		})
-		return s
-	}
-	master = keep(redistest.Start(t.Context()))
+	master = redistest.New(t)
 	for range 2 {
-		keep(master.Replicate(t.Context()))
+		testenv.Own(t, master.Replicate)
 	}
 	var all []string
 	for range 3 {
-		all = append(all, keep(master.Watch(t.Context(), 2)).Addr())
+		all = append(all, testenv.Own(t, func(ctx context.Context) (*redistest.Server, error) { return master.Watch(ctx, 2) }).Addr())
 	}
 	url = fmt.Sprintf("redis://%s/0?master_name=main&addr=%s&addr=%s", all[0], all[1], all[2])
-	for !strings.Contains(store.Warning(opened(t, url, Options{})), "has 2 replicas, which may lack the newest writes") {
-		time.Sleep(50 * time.Millisecond) // until the replicas have connected
-	}
+	testenv.Eventually(t, "the replicas have connected", func() bool {
+		st, err := Open(t.Context(), url, Options{})
+		testenv.Check(t, err)
+		defer st.Close()
+		return strings.Contains(store.Warning(st), "has 2 replicas, which may lack the newest writes")
+	})
 	return url, master
 }
 
@@ -54,7 +45,7 @@ func TestAReplicaIsPromoted(t *testing.T) {
 	defer cancel()
 	turns := operatetest.Turns{
 		Open: func() store.Store { return opened(t, url, Options{Replicas: 1}) }, TTL: 3 * time.Second,
-		Terms: 10, Fault: master.Stop,
+		Terms: 10, Fault: master.Kill,
 	}
 	if err := turns.Run(ctx); err != nil {
 		t.Error(err)

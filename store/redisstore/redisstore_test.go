@@ -5,56 +5,31 @@ package redisstore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/redistest"
-	"github.com/tenure-go/tenure/internal/requirestore"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
-var server *redistest.Server // nil before the first test that needs it
-
-var start = sync.OnceValue(func() (err error) {
-	server, err = redistest.Start(context.Background())
-	return err
-})
+var server = testenv.Shared(func(ctx context.Context) (*redistest.Server, error) { return redistest.Start(ctx) })
 
 func TestMain(m *testing.M) {
 	logging.Disable() // the client logs every failed connection
-	code := m.Run()
-	if server != nil {
-		if err := server.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			code = 1
-		}
-	}
-	os.Exit(code)
-}
-
-func skipWithoutRedis(t *testing.T, err error) {
-	t.Helper()
-	if errors.Is(err, redistest.ErrNoBinary) {
-		requirestore.Skip(t, "redis", err.Error())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	os.Exit(testenv.Main(m, 16))
 }
 
 // address returns the URL of the server that all tests share.
 func address(t *testing.T) string {
 	t.Helper()
-	skipWithoutRedis(t, start())
-	return "redis://" + server.Addr()
+	return "redis://" + server(t).Addr()
 }
 
 func opened(t *testing.T, address string, opts Options) *Store {
@@ -84,30 +59,18 @@ func TestDriver(t *testing.T) {
 // An error of Open says what is wrong and what helps, and never has the password.
 func TestOpenIsRefused(t *testing.T) {
 	t.Parallel()
-	address(t)
-	locked, err := redistest.Start(t.Context(), "--requirepass", "right")
-	if err != nil {
-		t.Fatal(err)
-	}
-	evicting, err := redistest.Start(t.Context(), "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru")
-	if err != nil {
-		t.Fatal(errors.Join(err, locked.Close()))
-	}
-	defer func() {
-		if err := errors.Join(locked.Close(), evicting.Close()); err != nil {
-			t.Error(err)
-		}
-	}()
+	locked := redistest.New(t, "--requirepass", "right")
+	evicting := redistest.New(t, "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru")
 	for url, c := range map[string]struct {
 		is   error
 		says string
 	}{
-		"redis://" + locked.Addr():                  {store.ErrDenied, "NOAUTH"},
-		"redis://:s3cret@" + locked.Addr():          {store.ErrDenied, "WRONGPASS"},
-		"redis://" + evicting.Addr():                {store.ErrInvalid, "set maxmemory-policy to noeviction"},
-		"redis://:s3cret@host:port/0":               {store.ErrInvalid, "invalid"},
-		"redis://:s3cret@" + server.Addr() + "/x":   {store.ErrInvalid, "invalid"},
-		"redis://:s3cret@" + server.Addr() + "?a=b": {store.ErrInvalid, "unexpected option: a"},
+		"redis://" + locked.Addr():                     {store.ErrDenied, "NOAUTH"},
+		"redis://:s3cret@" + locked.Addr():             {store.ErrDenied, "WRONGPASS"},
+		"redis://" + evicting.Addr():                   {store.ErrInvalid, "set maxmemory-policy to noeviction"},
+		"redis://:s3cret@host:port/0":                  {store.ErrInvalid, "invalid"},
+		"redis://:s3cret@" + server(t).Addr() + "/x":   {store.ErrInvalid, "invalid"},
+		"redis://:s3cret@" + server(t).Addr() + "?a=b": {store.ErrInvalid, "unexpected option: a"},
 	} {
 		s, err := Open(t.Context(), url, Options{})
 		if err == nil {
@@ -124,16 +87,7 @@ func TestOpenIsRefused(t *testing.T) {
 // A member works again after the server was killed and started, and after the store was deleted.
 func TestTheServerIsRestarted(t *testing.T) {
 	t.Parallel()
-	address(t)
-	own, err := redistest.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := own.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
+	own := redistest.New(t)
 	m, err := tenure.Join(t.Context(), opened(t, "redis://"+own.Addr(), Options{}), tenure.Options{ID: "a"})
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +102,7 @@ func TestTheServerIsRestarted(t *testing.T) {
 			t.Errorf("token %d after %d", l.Token(), last)
 		}
 		last = l.Token()
-		own.Stop()
+		own.Kill()
 		if err := own.Run(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // plan says how much to measure.

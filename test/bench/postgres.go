@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/pgstore"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/bsm/redislock"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/tenure-go/tenure/internal/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/redisstore"
 )

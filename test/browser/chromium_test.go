@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -18,7 +17,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // patience limits a wait, in case the event never happens. No test depends on its length.
@@ -115,10 +114,7 @@ func open(t testing.TB, url string, first ...chromedp.Action[chromedp.Void]) *ta
 // needChromium skips the test if there is no browser.
 func needChromium(t testing.TB) {
 	t.Helper()
-	path, err := exec.LookPath("chromium")
-	if err != nil {
-		requirestore.Skip(t, "chromium", err.Error())
-	}
+	path := testenv.Program(t, "chromium", "chromium")
 	if browser.once.Do(func() { browser.start(path) }); browser.err != nil {
 		t.Fatal(browser.err)
 	}

@@ -4,6 +4,7 @@ package browser
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/sqlitestore"
 )
@@ -46,7 +48,7 @@ func build(t testing.TB) string {
 			return
 		}
 		command.path = filepath.Join(dir, "tenure")
-		build := exec.Command("go", "build", "-o", command.path, ".")
+		build := exec.CommandContext(context.WithoutCancel(t.Context()), "go", "build", "-o", command.path, ".")
 		build.Dir = "../../cmd/tenure"
 		if out, err := build.CombinedOutput(); err != nil {
 			command.err = fmt.Errorf("%w\n%s", err, out)
@@ -91,35 +93,35 @@ func (w *world) open() store.Store {
 
 // process is one process of the command.
 type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{}
-	url   string // of its page
+	*testenv.Process
+	url string // of its page
 }
 
 // start starts the command. If it serves HTTP, start waits for the URL. A server and "ui" print it to
 // standard output, and a member to standard error.
 func (w *world) start(args ...string) *process {
 	w.t.Helper()
-	p := &process{cmd: exec.Command(command.path, slices.Insert(slices.Clone(args), 1, "--json")...), ended: make(chan struct{})}
+	cmd := testenv.Command(slices.Concat([]string{command.path, args[0], "--json"}, args[1:])...)
 	for _, v := range os.Environ() {
 		if !strings.HasPrefix(v, "TENURE_") && !strings.HasPrefix(v, "XDG_") {
-			p.cmd.Env = append(p.cmd.Env, v)
+			cmd.Env = append(cmd.Env, v)
 		}
 	}
-	p.cmd.Env = append(p.cmd.Env, "TENURE_STORE="+w.store)
+	cmd.Env = append(cmd.Env, "TENURE_STORE="+w.store)
 	read, write, err := os.Pipe()
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	p.cmd.Stdout, p.cmd.Stderr = write, write
-	err = p.cmd.Start()
-	_ = write.Close()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	cmd.Stdout, cmd.Stderr = write, write
 	urls := make(chan string, 1)
-	go func() {
-		defer close(p.ended)
+	var reader sync.WaitGroup
+	w.t.Cleanup(func() {
+		_ = read.Close() // ends the reader
+		reader.Wait()
+	})
+	p := &process{Process: testenv.Run(w.t, cmd)}
+	_ = write.Close() // the process has its own copy
+	reader.Go(func() {
 		defer close(urls)
 		lines := bufio.NewScanner(read)
 		for found := false; lines.Scan(); {
@@ -138,9 +140,7 @@ func (w *world) start(args ...string) *process {
 				urls <- line.URL
 			}
 		}
-		_ = p.cmd.Wait() // signals end it
-	}()
-	w.t.Cleanup(p.kill)
+	})
 	if args[0] == "ui" || slices.Contains(args, "--listen") {
 		if p.url = <-urls; p.url == "" {
 			w.t.Fatalf("%q has ended without a URL", args)
@@ -157,11 +157,6 @@ func (w *world) ui(address string) *process {
 
 // stop asks the process to end, and waits until it has.
 func (p *process) stop() {
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // fails if it has ended
-	<-p.ended
-}
-
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill()
-	<-p.ended
+	_ = p.Signal(syscall.SIGTERM) // fails if it has ended
+	<-p.Ended()
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // item is the selector of the n-th election on the page, from 1.
@@ -112,7 +112,7 @@ func TestTheServerOfThePageIsAway(t *testing.T) {
 	ui := w.ui("127.0.0.1:0")
 	page := open(t, ui.url)
 	page.awaitText("#elections", "nightly")
-	ui.kill()
+	ui.Kill()
 	page.awaitText("#trouble", "This server does not answer.\n\nThis is the state of")
 	page.awaitText("#elections", "nightly")
 	f.stand("host-a", "billing", 0)
@@ -125,7 +125,7 @@ func TestTheServerOfThePageIsAway(t *testing.T) {
 func TestTheStoreIsAway(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	ports, err := etcdtest.FreePorts(1)
+	ports, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,12 +138,12 @@ func TestTheStoreIsAway(t *testing.T) {
 	of.awaitText("footer", "server a")
 	page := open(t, w.ui("127.0.0.1:0").url)
 	page.awaitText("#elections", "host-a")
-	if err := server.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := server.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	page.awaitText("#why", "The store cannot be read: ")
 	page.awaitText("#elections", "host-a")
-	if err := server.cmd.Process.Signal(syscall.SIGCONT); err != nil {
+	if err := server.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
 	page.await("no trouble", "document.querySelector('#trouble').innerText.trim() === ''")
@@ -153,7 +153,7 @@ func TestTheStoreIsAway(t *testing.T) {
 func TestAServerWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	ports, err := etcdtest.FreePorts(4)
+	ports, err := testenv.FreePorts(4)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestAServerWithoutAMajority(t *testing.T) {
 	w.start(append([]string{"run", "nightly", "--id", "host-a", "--ttl", "1h"}, forever...)...)
 	page := open(t, a.url)
 	page.awaitText("#elections", "host-a")
-	b.kill()
+	b.Kill()
 	page.awaitText("#why", "no majority of the servers answers, so this may be an old state")
 	page.awaitText("#elections", "host-a")
 }

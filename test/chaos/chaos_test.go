@@ -13,8 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
@@ -31,11 +30,11 @@ func TestMain(m *testing.M) {
 // the judge and not Tenure. "make test" runs them.
 func admit(t *testing.T, control bool) {
 	t.Helper()
-	if _, err := etcdtest.Binary(); err != nil {
-		requirestore.Skip(t, "etcd", err.Error())
-	}
+	testenv.Slow(t)
+	_, err := testenv.InBin("", "etcd")
+	testenv.Check(t, err)
 	if control && raceDetector {
-		requirestore.Skip(t, "chaos-controls", `only one campaign runs under the race detector; run "make test"`)
+		testenv.Missing(t, "chaos-controls", `only one campaign runs under the race detector; run "make test"`)
 	}
 	t.Parallel()
 }

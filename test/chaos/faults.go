@@ -13,8 +13,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/etcdtest"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -58,8 +59,8 @@ var faults = []fault{
 	{"worker stopped for less than its TTL", true, aWorker, stopWorker, contWorker, moments},
 	{"worker stopped for longer", true, aWorker, stopWorker, contWorker, long},
 	{"worker cut off", true, aWorker, cutWorker(), healWorker, long},
-	{"worker's requests lost", true, aWorker, cutWorker(etcdtest.Requests), healWorker, long},
-	{"replies to a worker lost", true, aWorker, cutWorker(etcdtest.Replies), healWorker, long},
+	{"worker's requests lost", true, aWorker, cutWorker(testenv.Requests), healWorker, long},
+	{"replies to a worker lost", true, aWorker, cutWorker(testenv.Replies), healWorker, long},
 	{"worker's link slow", true, aWorker, slowWorker, healWorker, long},
 	{"history compacted behind a worker's back", true, anOrderlyWorker, compact, nil, moments},
 	{"server killed", false, aServer, killServer, startServers, short},
@@ -143,7 +144,7 @@ func contWorker(_ context.Context, _ *campaign, v victim) error {
 	return v.worker.process.signal(syscall.SIGCONT)
 }
 
-func cutWorker(ways ...etcdtest.Way) func(context.Context, *campaign, victim) error {
+func cutWorker(ways ...testenv.Way) func(context.Context, *campaign, victim) error {
 	return func(_ context.Context, _ *campaign, v victim) error { return v.worker.link.cut(ways...) }
 }
 

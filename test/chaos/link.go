@@ -6,20 +6,21 @@ import (
 	"errors"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // link connects one worker to etcd. It has its own proxy for each server and, if there is a network
 // of namespaces, its own host.
 type link struct {
-	proxies []*etcdtest.Proxy // in the order of the cluster's members
-	host    *host             // nil: this host
+	proxies []*testenv.Proxy // in the order of the cluster's members
+	host    *host            // nil: this host
 }
 
 func newLink(c *etcdtest.Cluster, h *host, address string) (*link, error) {
 	l := &link{host: h}
 	for _, m := range c.Members {
-		p, err := etcdtest.NewProxyAt(address, m.Endpoint)
+		p, err := testenv.NewProxyAt(address, m.Endpoint)
 		if err != nil {
 			return nil, errors.Join(err, l.close())
 		}
@@ -36,7 +37,7 @@ func (l *link) endpoints() (all []string) {
 }
 
 // cut drops what is sent in the given directions.
-func (l *link) cut(ways ...etcdtest.Way) error {
+func (l *link) cut(ways ...testenv.Way) error {
 	if l.host != nil {
 		return l.host.cut(ways...)
 	}

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // enteredEnv is set in a process that has its own namespaces.
@@ -138,12 +139,12 @@ func (h *host) drop(to, from string) error {
 }
 
 // cut drops what the host sends, what it receives, or both.
-func (h *host) cut(ways ...etcdtest.Way) error {
+func (h *host) cut(ways ...testenv.Way) error {
 	to, from := "", ""
-	if len(ways) == 0 || slices.Contains(ways, etcdtest.Requests) {
+	if len(ways) == 0 || slices.Contains(ways, testenv.Requests) {
 		to = "all"
 	}
-	if len(ways) == 0 || slices.Contains(ways, etcdtest.Replies) {
+	if len(ways) == 0 || slices.Contains(ways, testenv.Replies) {
 		from = "all"
 	}
 	return h.drop(to, from)

@@ -5,7 +5,8 @@ package main
 import (
 	"errors"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // Only Linux has network namespaces.
@@ -33,6 +34,6 @@ func (*network) hosts() []etcdtest.Host { return nil }
 
 func (*host) before() []string { return nil }
 
-func (*host) cut(...etcdtest.Way) error { return errNoNamespaces }
+func (*host) cut(...testenv.Way) error { return errNoNamespaces }
 
 func (*host) heal() error { return errNoNamespaces }

@@ -5,21 +5,22 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"slices"
 	"sync"
 	"syscall"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
 // process is one start of a worker.
 type process struct {
 	id    string
-	cmd   *exec.Cmd
+	child *testenv.Process
 	stdin io.WriteCloser
 	ended chan struct{} // closed when the process has ended and all its reports are in the account
 	err   error         // valid once ended is closed
@@ -40,25 +41,25 @@ func start(a *account, o orders, before []string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := append(slices.Clone(before), self)
-	p := &process{id: o.ID, cmd: exec.Command(line[0], line[1:]...), ended: make(chan struct{})}
-	p.cmd.Env = append(os.Environ(), workerEnv+"="+string(text))
-	p.cmd.Stderr = os.Stderr
-	p.cmd.SysProcAttr = attr()
-	out, err := p.cmd.StdoutPipe()
+	p := &process{id: o.ID, ended: make(chan struct{})}
+	cmd := testenv.Command(append(slices.Clone(before), self)...)
+	cmd.Env = append(os.Environ(), workerEnv+"="+string(text))
+	out, reports, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	if p.stdin, err = p.cmd.StdinPipe(); err != nil {
-		return nil, err
+	defer func() { _ = reports.Close() }() // the worker has its own copy
+	cmd.Stdout, cmd.Stderr = reports, os.Stderr
+	if p.stdin, err = cmd.StdinPipe(); err == nil {
+		p.child, err = testenv.Start(cmd)
 	}
-	if err := p.cmd.Start(); err != nil {
-		return nil, err
+	if err != nil {
+		return nil, errors.Join(err, out.Close())
 	}
 	go func() {
 		defer close(p.ended)
 		p.listen(a, out)
-		p.err = p.cmd.Wait()
+		p.err = errors.Join(p.child.Wait(), out.Close())
 	}()
 	return p, nil
 }
@@ -94,7 +95,7 @@ func (p *process) heardUpTo() int64 {
 }
 
 func (p *process) signal(sig syscall.Signal) error {
-	if err := p.cmd.Process.Signal(sig); err != nil {
+	if err := p.child.Signal(sig); err != nil {
 		return fmt.Errorf("%v of worker %s: %w", sig, p.id, err)
 	}
 	return nil
@@ -102,6 +103,6 @@ func (p *process) signal(sig syscall.Signal) error {
 
 // kill kills the process, and waits for its end.
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may have ended already
+	p.child.Kill()
 	<-p.ended
 }

@@ -22,7 +22,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store/kubestore"
 )
 

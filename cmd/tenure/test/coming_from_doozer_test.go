@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // TestOldScriptsOfDoozerKnowTheMaster checks that scripts of elect-run-command run unchanged under
@@ -32,7 +34,7 @@ func TestOldScriptsOfDoozerKnowTheMaster(t *testing.T) {
 	}
 	// master waits until one of the hosts has the address, and the others send requests there.
 	master := func() (id string) {
-		eventually(t, "a master that all know", func() bool {
+		testenv.Eventually(t, "a master that all know", func() bool {
 			id = ""
 			for host := range hosts {
 				if _, err := os.Stat(w.path(host + "/address")); err == nil {

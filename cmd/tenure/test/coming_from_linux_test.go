@@ -1,14 +1,13 @@
 package test
 
 import (
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // These tests check what docs/coming-from/flock.md says about flock(1), and compare it with "tenure
@@ -17,10 +16,7 @@ import (
 // flock runs the flock of this host on a lock file of this world.
 func (w *world) flock(options string, cmd ...string) *proc {
 	w.t.Helper()
-	path, err := exec.LookPath("flock")
-	if err != nil {
-		requirestore.Skip(w.t, "flock", err.Error())
-	}
+	path := testenv.Program(w.t, "flock", "util-linux")
 	p := w.command()
 	p.cmd.Path, p.cmd.Args = path, append(append([]string{"flock"}, strings.Fields(options)...), append([]string{"lock"}, cmd...)...)
 	return p.begin()
@@ -54,7 +50,7 @@ func TestFlockLeavesItsCommandWhenItIsKilled(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			p := w.flock(c.options, "sh", "-c", "echo $$ >new && mv new pid && exec sleep 1000 >/dev/null 2>&1")
-			eventually(t, "the command's id", func() bool { return slices.Contains(w.files(), "pid") })
+			testenv.Eventually(t, "the command's id", func() bool { return slices.Contains(w.files(), "pid") })
 			p.signal(syscall.SIGKILL)
 			p.expect(-1)
 			w.flock("-n", "true").expect(c.free)

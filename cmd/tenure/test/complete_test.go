@@ -150,7 +150,7 @@ func TestCompletionDoesNotWaitForAStoreThatIsAway(t *testing.T) {
 	command := w.start("leader", "n", "--store", url)
 	p := w.start("__complete", "--store", url, "leader", "").expect(0).says(":4\n")
 	select {
-	case <-command.ended:
+	case <-command.process.Ended():
 		t.Error("the command ended first, although it began first")
 	default:
 	}

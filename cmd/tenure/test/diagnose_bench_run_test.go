@@ -9,7 +9,8 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // expectFull fails the test unless there are figures of n measurements, and the histogram has all of
@@ -116,7 +117,7 @@ func TestBenchThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 			p := w.start(args...)
 			p.awaitLong(t, phase)
 			if strings.HasPrefix(phase, "fail") {
-				eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
+				testenv.Eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
 			}
 			p.signal(sig)
 			p.expect(cli.ExitFailed).says("")
@@ -132,7 +133,7 @@ func TestTheLeaderOfABenchEndsWithIt(t *testing.T) {
 	w.inUse()
 	p := w.start("bench", "-n", "0", "--fail-overs", "100", "--ttl", "10s")
 	p.awaitLong(t, "fail-overs: 0 of")
-	eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
+	testenv.Eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
 	p.signal(syscall.SIGKILL)
 	w.expectNoProcess()
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose/rules"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -31,11 +32,11 @@ const trialTime = 4 * time.Minute
 func (p *proc) endWithin(t *testing.T, d time.Duration) int {
 	t.Helper()
 	select {
-	case <-p.ended:
+	case <-p.process.Ended():
 	case <-time.After(d):
 		t.Errorf("%q does not end; stderr:\n%s", p.cmd.Args[1:], p.stderr.String())
 		p.signal(syscall.SIGKILL)
-		<-p.ended
+		<-p.process.Ended()
 	}
 	return p.cmd.ProcessState.ExitCode()
 }
@@ -60,7 +61,7 @@ func (w *world) expectAsBefore(leases func() int) {
 		}
 		return err
 	})
-	eventually(w.t, "no lease is left", func() bool { return leases() == 0 })
+	testenv.Eventually(w.t, "no lease is left", func() bool { return leases() == 0 })
 	w.expectNoProcess()
 }
 
@@ -329,7 +330,7 @@ func (p *proc) awaitLong(t *testing.T, text string) {
 	deadline := time.Now().Add(trialTime)
 	for !strings.Contains(p.stderr.String(), text) {
 		select {
-		case <-p.ended:
+		case <-p.process.Ended():
 			t.Fatalf("ended without %q: %s", text, p.stderr.String())
 		case <-time.After(time.Millisecond):
 		}
@@ -361,10 +362,10 @@ func TestASecondSignalEndsVerifyAtOnce(t *testing.T) {
 	p := w.start("verify", "--ttl", "200ms")
 	p.stderr.await(p, "asked")
 	p.signal(syscall.SIGINT)
-	eventually(t, "the first signal is taken", func() bool {
+	testenv.Eventually(t, "the first signal is taken", func() bool {
 		p.signal(syscall.SIGINT)
 		select {
-		case <-p.ended:
+		case <-p.process.Ended():
 			return true
 		default:
 			return false

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // The README and the pages of docs/guide contain programs and commands to copy. These tests run
@@ -80,7 +80,7 @@ func TestTheGuidesCommandsWork(t *testing.T) {
 				}
 			}
 			// Other tests listen on these ports, too.
-			free, err := etcdtest.FreePorts(2)
+			free, err := testenv.FreePorts(2)
 			if err != nil {
 				t.Fatal(err)
 			}

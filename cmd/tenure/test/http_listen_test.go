@@ -21,22 +21,12 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/serve"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // listening are the flags of a member that serves HTTP on a free port.
 var listening = []string{"--listen", "127.0.0.1:0"}
-
-// need skips a test for which a program is missing.
-func need(t *testing.T, store string, programs ...string) {
-	t.Helper()
-	for _, name := range programs {
-		if _, err := exec.LookPath(name); err != nil {
-			requirestore.Skip(t, store, err.Error())
-		}
-	}
-}
 
 // tool prepares a process of another program. The world ends it with the test.
 func (w *world) tool(name string, args ...string) *proc {
@@ -105,7 +95,7 @@ func read[T any](s site, path string) T {
 
 func (s site) awaitStatus(path string, want int) {
 	s.t.Helper()
-	eventually(s.t, fmt.Sprintf("%d of %s", want, path), func() bool { return s.status(path) == want })
+	testenv.Eventually(s.t, fmt.Sprintf("%d of %s", want, path), func() bool { return s.status(path) == want })
 }
 
 // expectClosed fails the test if the port is open.
@@ -134,7 +124,7 @@ func args(words ...any) []string {
 // hand-over. The name of an election may be any text.
 func TestCurlFollowsAHandOver(t *testing.T) {
 	t.Parallel()
-	need(t, "curl", "curl")
+	testenv.Program(t, "curl", "curl")
 	w := newWorld(t)
 	const name, page = "jobs/größe 7", "/leader/jobs%2Fgr%C3%B6%C3%9Fe%207"
 	a := w.lead("a", args(name, listening, "--endpoint", "10.0.0.1:80", forever)...)
@@ -145,7 +135,7 @@ func TestCurlFollowsAHandOver(t *testing.T) {
 	}
 	const refused = 22 // curl -f ends with it if the status is 400 or higher
 	siteA, siteB := a.site(), b.site()
-	eventually(t, "curl -f succeeds on a", func() bool { return curl(siteA) == 0 })
+	testenv.Eventually(t, "curl -f succeeds on a", func() bool { return curl(siteA) == 0 })
 	if got := curl(siteB); got != refused {
 		t.Errorf("curl -f of b: exit code %d, want %d", got, refused)
 	}
@@ -163,14 +153,14 @@ func TestCurlFollowsAHandOver(t *testing.T) {
 		t.Errorf("an election in which a does not take part: %d", got)
 	}
 	w.do("transfer", name, "--to", "b", "--yes").expect(0)
-	eventually(t, "curl -f succeeds on b", func() bool { return curl(siteB) == 0 })
+	testenv.Eventually(t, "curl -f succeeds on b", func() bool { return curl(siteB) == 0 })
 	if got := curl(siteA); got != refused {
 		t.Errorf("curl -f of a, after the hand-over: exit code %d, want %d", got, refused)
 	}
 	b.signal(syscall.SIGTERM)
 	b.expect(128 + 15)
 	siteB.expectClosed()
-	eventually(t, "curl -f succeeds on a again", func() bool { return curl(siteA) == 0 })
+	testenv.Eventually(t, "curl -f succeeds on a again", func() bool { return curl(siteA) == 0 })
 	a.signal(syscall.SIGTERM)
 	a.expect(128 + 15)
 	w.expectEmpty()
@@ -231,7 +221,7 @@ func TestPagesOfAMember(t *testing.T) {
 	if _, got := s.ask("GET", "/v1/elections"); got != want {
 		t.Errorf("elections: %s, want %s", got, want)
 	}
-	eventually(t, "the history", func() bool {
+	testenv.Eventually(t, "the history", func() bool {
 		want := "{\"terms\":[" + strings.TrimSpace(w.do("history", "n", "--json").expect(0).stdout.String()) + "]}\n"
 		_, got := s.ask("GET", "/v1/elections/n/history")
 		return got == want && strings.Contains(got, `"member":"a"`)
@@ -403,7 +393,7 @@ func (s site) renewals() (n int) {
 func (s site) awaitRenewals() {
 	s.t.Helper()
 	before := s.renewals()
-	eventually(s.t, "renewals", func() bool { return s.renewals() > before+1 })
+	testenv.Eventually(s.t, "renewals", func() bool { return s.renewals() > before+1 })
 }
 
 // Many clients that read pages without a pause do not delay the renewals of the leader's lease.
@@ -448,7 +438,7 @@ func TestManyClientsDoNotDelayRenewals(t *testing.T) {
 // promtool finds no fault in the metrics of a leader and of a waiting member.
 func TestPromtoolChecksTheMetrics(t *testing.T) {
 	t.Parallel()
-	need(t, "prometheus", "promtool")
+	testenv.Program(t, "promtool", "prometheus")
 	w := newWorld(t)
 	a := w.lead("a", args("n", listening, forever)...)
 	b := w.member("b", args("n", listening, forever)...)
@@ -472,11 +462,11 @@ func TestPromtoolChecksTheMetrics(t *testing.T) {
 // Prometheus scrapes two members, and its queries show the leader.
 func TestPrometheusScrapes(t *testing.T) {
 	t.Parallel()
-	need(t, "prometheus", "prometheus")
+	testenv.Program(t, "prometheus", "prometheus")
 	w := newWorld(t)
 	a := w.lead("a", args("n", listening, "--endpoint", "10.0.0.1:80", forever)...)
 	b := w.member("b", args("n", listening, forever)...)
-	ports, err := etcdtest.FreePorts(1)
+	ports, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -496,13 +486,13 @@ func TestPrometheusScrapes(t *testing.T) {
 		`count(tenure_session_remaining_seconds > 0)`:                         `{} 2`,
 		`min by (election) (rate(tenure_leaderless_seconds_total[1m])) < 0.5`: `{election="n"}`,
 	} {
-		eventually(t, query+" is "+want, func() bool { return strings.HasPrefix(prom.query(query), want) })
+		testenv.Eventually(t, query+" is "+want, func() bool { return strings.HasPrefix(prom.query(query), want) })
 	}
 	w.do("transfer", "n", "--to", "b", "--yes").expect(0)
-	eventually(t, "Prometheus sees the hand-over", func() bool {
+	testenv.Eventually(t, "Prometheus sees the hand-over", func() bool {
 		return prom.query("count by (leader) (tenure_leader_info)") == `{leader="b"} 2`
 	})
-	eventually(t, "Prometheus counts it", func() bool {
+	testenv.Eventually(t, "Prometheus counts it", func() bool {
 		return prom.query(`sum by (member) (tenure_terms_ended_total{reason="transferred"} > 0)`) == `{member="a"} 1`
 	})
 	p.signal(syscall.SIGTERM)

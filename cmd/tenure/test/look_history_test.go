@@ -12,7 +12,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -35,7 +36,7 @@ func (w *world) history(election string) []cli.TermJSON {
 // tells waits until the history has exactly these terms, each as "MEMBER: CAUSE".
 func (w *world) tells(election string, want ...string) {
 	w.t.Helper()
-	eventually(w.t, fmt.Sprintf("history %q", want), func() bool {
+	testenv.Eventually(w.t, fmt.Sprintf("history %q", want), func() bool {
 		var got []string
 		for _, term := range w.history(election) {
 			got = append(got, term.Member+": "+term.Cause)
@@ -119,7 +120,7 @@ func TestHistoryAsATable(t *testing.T) {
 	w.do("history", "n").expect(0).says("")
 
 	w.lead("e", append([]string{"n", "--endpoint", "10.0.0.2:80"}, forever...)...)
-	eventually(t, "a term that goes on", func() bool { return !w.history("n")[0].From.IsZero() })
+	testenv.Eventually(t, "a term that goes on", func() bool { return !w.history("n")[0].From.IsZero() })
 	e := w.history("n")[0]
 	w.do("history", "n").expect(0).says(table(rows[0],
 		fmt.Sprintf("%d|e|10.0.0.2:80|%s|-|-|-", e.Token, e.From.Format("2006-01-02 15:04:05Z"))))

@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/look"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // startOf returns when a node was started, as the command prints it.
@@ -26,7 +27,7 @@ func TestNodes(t *testing.T) {
 	b := w.node("b", cluster.Options{NeverLead: true, Tick: time.Minute})
 	a := w.node("a", cluster.Options{Endpoint: "10.0.0.1:80", Version: "v1.2.3", Tags: map[string]string{"zone": "eu 1", "disk": ""}})
 	w.nodeOf("other", "z", follower)
-	eventually(t, "a leads", func() bool { return a.Self().Role == cluster.Leader && b.Self().Role == cluster.Follower })
+	testenv.Eventually(t, "a leads", func() bool { return a.Self().Role == cluster.Leader && b.Self().Role == cluster.Follower })
 	w.do("nodes", "c").expect(0).says(table("NODE|ROLE|ENDPOINT|VERSION|TAGS|STARTED",
 		`a|leader|10.0.0.1:80|v1.2.3|disk="",zone=eu 1|`+startOf(a), "b|follower|-|-|-|"+startOf(b)))
 	got := values[look.NodeJSON](t, w.do("nodes", "c", "--json").expect(0))
@@ -111,7 +112,7 @@ func TestNodesWatchShowsTheLeader(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	a := w.node("a", cluster.Options{})
-	eventually(t, "a leads", func() bool { return a.Self().Role == cluster.Leader })
+	testenv.Eventually(t, "a leads", func() bool { return a.Self().Role == cluster.Leader })
 	watch := w.start("nodes", "c", "--watch")
 	watch.stdout.await(watch, "present\ta\tleader\t")
 	watch.stdout.await(watch, "ready\n")
@@ -122,6 +123,6 @@ func TestNodesWatchShowsTheLeader(t *testing.T) {
 	}
 	watch.stdout.await(watch, "left\ta\t")
 	watch.stdout.await(watch, "changed\tb\tleader\t")
-	eventually(t, "b knows it, too", func() bool { return b.Self().Role == cluster.Leader }) // others may see it before b
+	testenv.Eventually(t, "b knows it, too", func() bool { return b.Self().Role == cluster.Leader }) // others may see it before b
 	watch.stop(syscall.SIGTERM)
 }

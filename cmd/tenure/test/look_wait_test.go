@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 func TestWaitForALeader(t *testing.T) {
@@ -43,7 +43,7 @@ func (w *world) expectNobodyYet(procs ...*proc) {
 	w.do("wait", "n", "--timeout", "300ms").expect(cli.ExitTimeout)
 	for _, p := range procs {
 		select {
-		case <-p.ended:
+		case <-p.process.Ended():
 			w.t.Errorf("%q has ended", p.cmd.Args[1:])
 		default:
 		}

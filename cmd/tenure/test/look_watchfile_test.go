@@ -10,12 +10,13 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // awaitContent waits until a file holds a text.
 func (w *world) awaitContent(name, want string) {
 	w.t.Helper()
-	eventually(w.t, fmt.Sprintf("%q in %s", want, name), func() bool {
+	testenv.Eventually(w.t, fmt.Sprintf("%q in %s", want, name), func() bool {
 		got, err := os.ReadFile(w.path(name))
 		return err == nil && string(got) == want
 	})

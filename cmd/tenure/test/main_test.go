@@ -20,6 +20,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // commandEnv makes the test binary act as the command under test. The race detector and coverage
@@ -40,11 +41,6 @@ var (
 func TestMain(m *testing.M) {
 	if os.Getenv(commandEnv) != "" {
 		actAsCommand()
-	}
-	flag.Parse()
-	// These tests wait for processes far more than they compute.
-	if f := flag.Lookup("test.parallel"); f.Value.String() == f.DefValue {
-		_ = f.Value.Set("6") // a valid number
 	}
 	// Under nohup, and in the background of a script, these signals are ignored. Processes that the
 	// tests start would inherit that.
@@ -102,5 +98,5 @@ func withTools(m *testing.M) int {
 			return 1
 		}
 	}
-	return m.Run()
+	return testenv.Main(m, 6)
 }

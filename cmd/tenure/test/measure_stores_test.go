@@ -7,18 +7,19 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/internal/consultest"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/pgtest"
-	"github.com/tenure-go/tenure/internal/redistest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -35,16 +36,16 @@ func TestMeasureStores(t *testing.T) {
 	}{
 		{"SQLite", func(t *testing.T) *world { return newWorld(t) }},
 		{"PostgreSQL", func(t *testing.T) *world {
-			srv := started(t, func(ctx context.Context) (*pgtest.Server, error) { return pgtest.Start(ctx) })
+			srv := testenv.Own(t, func(ctx context.Context) (*pgtest.Server, error) { return pgtest.Start(ctx) })
 			return newWorldOver(t, t.TempDir(), srv.URL("postgres"))
 		}},
 		{"Redis", func(t *testing.T) *world {
-			srv := started(t, func(ctx context.Context) (*redistest.Server, error) { return redistest.Start(ctx) })
+			srv := testenv.Own(t, func(ctx context.Context) (*redistest.Server, error) { return redistest.Start(ctx) })
 			return newWorldOver(t, t.TempDir(), "redis://"+srv.Addr())
 		}},
-		{"NATS", func(t *testing.T) *world { return newWorldOver(t, t.TempDir(), startNATS(t)) }},
+		{"NATS", func(t *testing.T) *world { return newWorldOver(t, t.TempDir(), testenv.Own(t, natstest.Start).URL()) }},
 		{"Consul", func(t *testing.T) *world {
-			srv := started(t, func(ctx context.Context) (*consultest.Server, error) { return consultest.Start(ctx) })
+			srv := testenv.Own(t, func(ctx context.Context) (*consultest.Server, error) { return consultest.Start(ctx) })
 			return newWorldOver(t, t.TempDir(), "consul://"+srv.Addr())
 		}},
 		{"etcd, three servers", func(t *testing.T) *world {
@@ -52,7 +53,7 @@ func TestMeasureStores(t *testing.T) {
 			return newWorldOver(t, t.TempDir(), "etcd://"+hosts)
 		}},
 		{"Kubernetes", func(t *testing.T) *world {
-			srv := started(t, kubetest.Start)
+			srv := testenv.Own(t, kubetest.Start)
 			w := newWorldOver(t, t.TempDir(), "kube://default/jobs")
 			if err := srv.Config(w.path("config"), kubetest.Admin); err != nil {
 				t.Fatal(err)
@@ -106,7 +107,7 @@ func TestMeasureConsulLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := started(t, func(ctx context.Context) (*consultest.Server, error) { return consultest.Start(ctx) })
+	srv := testenv.Own(t, func(ctx context.Context) (*consultest.Server, error) { return consultest.Start(ctx) })
 	w := newWorldOver(t, t.TempDir(), "consul://"+srv.Addr())
 	for _, tt := range []struct {
 		name   string
@@ -122,56 +123,6 @@ func TestMeasureConsulLock(t *testing.T) {
 		t.Logf("%-12s p50 %8v  max %8v  of %d", tt.name, quantile(sample, 0.5).Round(100*time.Microsecond),
 			quantile(sample, 1).Round(100*time.Microsecond), len(sample))
 	}
-}
-
-// started starts a server that ends with the test.
-func started[S interface{ Close() error }](t *testing.T, start func(context.Context) (S, error)) S {
-	t.Helper()
-	srv, err := start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := srv.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return srv
-}
-
-// startNATS builds and starts the NATS server that the tests of natsstore embed, and returns its URL.
-func startNATS(t *testing.T) string {
-	t.Helper()
-	root, err := etcdtest.Repository()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	binary := filepath.Join(dir, "nats-server")
-	if out, err := exec.Command("go", "-C", filepath.Join(root, "store", "natsstore"), "build", "-o", binary, "github.com/nats-io/nats-server/v2").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	ports, err := etcdtest.FreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(binary, "-a", "127.0.0.1", "-p", fmt.Sprint(ports[0]), "-js", "-sd", filepath.Join(dir, "data"))
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
-	url := fmt.Sprintf("nats://127.0.0.1:%d/", ports[0])
-	err = store.Await(t.Context(), func(ctx context.Context) error {
-		st, err := stores.OpenToWrite(ctx, url)
-		if err == nil {
-			err = st.Close()
-		}
-		return err
-	}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return url
 }
 
 // seen measures the time from a call that writes a key until a watch of another client shows it. No hand-over can

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -43,7 +43,7 @@ func (w *world) stop(works *proc, others ...*proc) {
 	w.t.Helper()
 	stopUnlocked(works)
 	either(w.t, others...)
-	eventually(w.t, "end of the first command", func() bool {
+	testenv.Eventually(w.t, "end of the first command", func() bool {
 		text, err := os.ReadFile(w.path("pid of " + works.waits()))
 		if err != nil {
 			w.t.Fatal(err)
@@ -80,7 +80,7 @@ func either(t testing.TB, procs ...*proc) (works *proc, others []*proc) {
 			}
 		}
 	}()
-	eventually(t, "a host takes over", func() bool {
+	testenv.Eventually(t, "a host takes over", func() bool {
 		works, others = nil, nil
 		for _, p := range procs {
 			if strings.Contains(p.stdout.String(), "works") {
@@ -253,7 +253,7 @@ func TestOnceAtManyTimes(t *testing.T) {
 
 func TestOnceWithoutAStore(t *testing.T) {
 	t.Parallel()
-	free, err := etcdtest.FreePorts(1)
+	free, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,15 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // newTerminal returns a terminal, and the side on which the test types and reads the output.
 func newTerminal(t *testing.T) (tty, keys *os.File) {
 	t.Helper()
+	testenv.Slow(t)
 	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
-		requirestore.Skip(t, "terminal", fmt.Sprintf("no pseudo terminals here: %v", err))
+		testenv.Missing(t, "terminal", "run the tests on a system with pseudo terminals")
 	}
 	keys = os.NewFile(uintptr(fd), "ptmx")
 	t.Cleanup(func() { _ = keys.Close() })
@@ -53,7 +54,7 @@ func (w *world) onTerminal(t *testing.T, args ...string) (*proc, *os.File) {
 // shows waits until the terminal shows a text. Output may arrive only after the process has ended.
 func (p *proc) shows(text string) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprintf("%q on the terminal", text), func() bool { return strings.Contains(p.stderr.String(), text) })
+	testenv.Eventually(p.t, fmt.Sprintf("%q on the terminal", text), func() bool { return strings.Contains(p.stderr.String(), text) })
 }
 
 func types(t *testing.T, keys *os.File, text string) {

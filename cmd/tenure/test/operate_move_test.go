@@ -3,13 +3,11 @@
 package test
 
 import (
-	"errors"
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/pgtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
 // An election moves from SQLite to etcd, to PostgreSQL and back. The members take turns, and each token is
@@ -17,14 +15,7 @@ import (
 func TestElectionsMoveBetweenStores(t *testing.T) {
 	t.Parallel()
 	_, hosts := startEtcd(t, etcdtest.Options{})
-	srv, err := pgtest.Start(t.Context())
-	if errors.Is(err, pgtest.ErrNoBinary) {
-		requirestore.Skip(t, "postgres", err.Error())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = srv.Close() })
+	srv := pgtest.New(t)
 
 	w := newWorld(t)
 	args := append([]string{"n", "--ttl", "1h"}, forever...)

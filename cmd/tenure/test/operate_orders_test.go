@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func (w *world) read(name string) string {
@@ -58,7 +59,7 @@ func TestDeposeOfALeaderThatDoesNotStop(t *testing.T) {
 			c.strike(w, a)
 			w.do("depose", "n", "--yes").expect(0)
 			b.stdout.await(b, "works")
-			eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 3 })
+			testenv.Eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 3 })
 			if first := strings.Index(w.read("lines"), "b"); strings.Contains(w.read("lines")[first:], "a") {
 				t.Error("both work")
 			}
@@ -73,7 +74,7 @@ func TestDeposeOfALeaderThatDoesNotStop(t *testing.T) {
 // would keep every member from being elected.
 func stopUnlocked(p *proc) {
 	p.t.Helper()
-	eventually(p.t, "a stop without a lock", func() bool {
+	testenv.Eventually(p.t, "a stop without a lock", func() bool {
 		p.signal(syscall.SIGSTOP)
 		if holdsLock(p.cmd.Process.Pid) {
 			p.signal(syscall.SIGCONT)

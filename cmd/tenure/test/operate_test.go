@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -224,7 +225,7 @@ func TestTransferThatCannotBe(t *testing.T) {
 func (w *world) awaitState(id, state string) {
 	w.t.Helper()
 	w.look(func(st store.Store) (err error) {
-		eventually(w.t, id+" is "+state, func() bool {
+		testenv.Eventually(w.t, id+" is "+state, func() bool {
 			var s tenure.Status
 			s, err = tenure.NewView(st, "n").Status(w.t.Context())
 			return err != nil || slices.ContainsFunc(s.Candidates, func(c tenure.Candidate) bool {
@@ -282,7 +283,7 @@ func TestDrain(t *testing.T) {
 	a.stderr.await(a, "command ended with exit code 0; waiting to lead again")
 	w.awaitState("a", "draining")
 	if runtime.GOOS == "linux" { // guards reads /proc
-		eventually(t, "a guard for the next term", func() bool { return w.guards() == 1 })
+		testenv.Eventually(t, "a guard for the next term", func() bool { return w.guards() == 1 })
 	}
 	w.do("leader", "n").expect(cli.ExitNobody) // although no other member can lead
 	w.do("status", "n").expect(0).says(table("MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|draining|0|-|-"))

@@ -25,12 +25,11 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
-// patience limits a wait, in case the event never happens. No test depends on its length: a step
-// that takes milliseconds on an idle machine may take many seconds on a busy one.
-const patience = 2 * time.Minute
+const patience = testenv.Patience
 
 // On a busy machine, a process may get no processor time for seconds. A short lease then expires
 // although its holder lives. So members have the default TTL unless a test needs one of these.
@@ -187,7 +186,7 @@ func (w *world) keys() []string {
 func (w *world) awaitCandidate(id string) {
 	w.t.Helper()
 	w.look(func(st store.Store) (err error) {
-		eventually(w.t, "candidate "+id, func() bool {
+		testenv.Eventually(w.t, "candidate "+id, func() bool {
 			var all []tenure.Status
 			all, err = tenure.Survey(w.t.Context(), st)
 			return err != nil || slices.ContainsFunc(all, func(s tenure.Status) bool {
@@ -239,20 +238,18 @@ type proc struct {
 	t              testing.TB
 	cmd            *exec.Cmd
 	stdout, stderr output
-	ended          chan struct{}
-	inside         bool // it ran in this process, and ended with code
+	process        *testenv.Process // nil before begin
+	inside         bool             // it ran in this process, and ended with code
 	code           int
 }
 
 // command prepares a command line; begin starts it.
 func (w *world) command(args ...string) *proc {
-	p := &proc{t: w.t, cmd: exec.Command(cmp.Or(w.binary, self(w.t)), args...), ended: make(chan struct{})}
+	p := &proc{t: w.t, cmd: testenv.Command(append([]string{cmp.Or(w.binary, self(w.t))}, args...)...)}
 	p.cmd.Env = slices.Clone(w.env)
 	p.cmd.Dir = w.dir
 	p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
 	p.cmd.WaitDelay = patience
-	p.stdout.init()
-	p.stderr.init()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.procs = append(w.procs, p)
@@ -272,15 +269,10 @@ func (p *proc) unsetenv(name string) *proc {
 
 func (p *proc) begin() *proc {
 	p.t.Helper()
-	if err := p.cmd.Start(); err != nil {
+	var err error
+	if p.process, err = testenv.Start(p.cmd); err != nil {
 		p.t.Fatal(err)
 	}
-	go func() {
-		defer close(p.ended)
-		_ = p.cmd.Wait() // callers read its state
-		p.stdout.close()
-		p.stderr.close()
-	}()
 	return p
 }
 
@@ -301,9 +293,7 @@ func (w *world) do(args ...string) *proc {
 // store.
 func (w *world) refuse(args ...string) *proc {
 	w.t.Helper()
-	p := &proc{t: w.t, cmd: exec.Command("tenure", args...), inside: true}
-	p.stdout.init()
-	p.stderr.init()
+	p := &proc{t: w.t, cmd: &exec.Cmd{Args: append([]string{"tenure"}, args...)}, inside: true}
 	root := command.NewRoot()
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(&p.stdout)
@@ -341,16 +331,11 @@ func (p *proc) token() (token tenure.Token) {
 	return token
 }
 
-func (p *proc) started() bool { return p.cmd.Process != nil }
+func (p *proc) started() bool { return p.process != nil }
 
 func (p *proc) signal(sig syscall.Signal) {
-	select {
-	case <-p.ended:
-		return
-	default:
-	}
 	if p.started() {
-		_ = p.cmd.Process.Signal(sig) // fails if it has just ended
+		_ = p.process.Signal(sig) // fails if it has ended
 	}
 }
 
@@ -397,11 +382,11 @@ func (p *proc) wait() int {
 		return -1
 	}
 	select {
-	case <-p.ended:
+	case <-p.process.Ended():
 	case <-time.After(patience):
 		p.t.Errorf("%q does not end; stderr:\n%s", p.cmd.Args[1:], p.stderr.String())
 		p.signal(syscall.SIGKILL)
-		<-p.ended
+		<-p.process.Ended()
 	}
 	return p.cmd.ProcessState.ExitCode()
 }
@@ -426,34 +411,7 @@ func (p *proc) says(text string) *proc {
 }
 
 // output collects what a process prints.
-type output struct {
-	mu    sync.Mutex
-	more  *sync.Cond
-	buf   bytes.Buffer
-	ended bool
-}
-
-func (o *output) init() { o.more = sync.NewCond(&o.mu) }
-
-func (o *output) Write(b []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	defer o.more.Broadcast()
-	return o.buf.Write(b)
-}
-
-func (o *output) close() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.ended = true
-	o.more.Broadcast()
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.String()
-}
+type output struct{ testenv.Output }
 
 // await waits until text has been printed.
 func (o *output) await(p *proc, text string) {
@@ -464,33 +422,7 @@ func (o *output) await(p *proc, text string) {
 // awaitTimes waits until text has been printed n times.
 func (o *output) awaitTimes(p *proc, text string, n int) {
 	p.t.Helper()
-	timeout := time.AfterFunc(patience, func() {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.more.Broadcast()
-	})
-	defer timeout.Stop()
-	deadline := time.Now().Add(patience)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for strings.Count(o.buf.String(), text) < n {
-		if o.ended || time.Now().After(deadline) {
-			p.t.Fatalf("%q has not printed %q %d times, but:\n%s", p.cmd.Args[1:], text, n, o.buf.String())
-		}
-		o.more.Wait()
-	}
-}
-
-// eventually polls for a condition that has no event to wait for.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s", what)
-		}
-		time.Sleep(time.Millisecond) // between two checks
-	}
+	o.Await(p.t, p.process, text, n)
 }
 
 // line is a line that a worker has written.

@@ -17,7 +17,8 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -199,7 +200,7 @@ func (w *world) goesOn() {
 		}
 	}
 	const terms = "a b/ü c 1% b/ü"
-	eventually(w.t, "history "+terms, func() bool {
+	testenv.Eventually(w.t, "history "+terms, func() bool {
 		var members []string
 		for _, term := range w.history(dataJobs) {
 			members = append(members, term.Member)

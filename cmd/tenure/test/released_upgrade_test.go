@@ -5,7 +5,6 @@ package test
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,13 +13,14 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // released returns the path of each release's command, by commit.
 func released(t *testing.T) map[string]string {
 	t.Helper()
+	testenv.Slow(t)
 	const list = "../../../tools/released/commits"
 	text, err := os.ReadFile(list)
 	if err != nil {
@@ -28,13 +28,8 @@ func released(t *testing.T) map[string]string {
 	}
 	found := map[string]string{}
 	for commit := range strings.FieldsSeq(string(text)) {
-		file, err := filepath.Abs("../../../bin/tenure-" + commit + "/tenure")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := os.Stat(file); err != nil {
-			requirestore.Skip(t, "released", "no command of release "+commit+"; run \"make released\": "+err.Error())
-		}
+		file, err := testenv.InBin("tenure-"+commit+"/tenure", "released")
+		testenv.Check(t, err)
 		found[commit] = file
 	}
 	if len(found) == 0 {
@@ -132,7 +127,7 @@ func (u *upgrade) stops(p *proc, leader, next string) {
 // of the given member.
 func (u *upgrade) works(member string) {
 	u.t.Helper()
-	eventually(u.t, member+" works", func() bool {
+	testenv.Eventually(u.t, member+" works", func() bool {
 		u.lines = append(u.lines, u.journal.next()...)
 		if len(u.lines) <= 2*len(u.terms) {
 			return false
@@ -181,7 +176,7 @@ func (u *upgrade) renewed(members ...*proc) {
 	for _, p := range members {
 		before[p] = renewals(p)
 	}
-	eventually(u.t, "two renewals of each member", func() bool {
+	testenv.Eventually(u.t, "two renewals of each member", func() bool {
 		time.Sleep(50 * time.Millisecond) // this request costs a member more than a renewal
 		return !slices.ContainsFunc(members, func(p *proc) bool { return renewals(p) < before[p]+2 })
 	})

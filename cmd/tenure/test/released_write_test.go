@@ -19,7 +19,8 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -121,7 +122,7 @@ func (w *world) fillWithData() {
 		lead(dataDrained, "d")
 		await(dataDrained, "e")
 		check(tenure.Drain(ctx, st, "d", order("new kernel")))
-		eventually(w.t, "e leads", func() bool { return leader(dataDrained).Member == "e" })
+		testenv.Eventually(w.t, "e leads", func() bool { return leader(dataDrained).Member == "e" })
 
 		victim := lead(dataDeposed, "v")
 		w.awaitHistory(st, dataDeposed, 1)
@@ -133,7 +134,7 @@ func (w *world) fillWithData() {
 		w.announce()
 		w.awaitHistory(st, dataJobs, 3)
 		w.awaitHistory(st, dataDrained, 2)
-		eventually(w.t, "all are candidates again", func() bool {
+		testenv.Eventually(w.t, "all are candidates again", func() bool {
 			all, err := tenure.Survey(ctx, st)
 			check(err)
 			n := 0
@@ -197,7 +198,7 @@ func (w *world) announce() {
 // awaitHistory waits until the history has this number of terms, and all but the last have ended.
 func (w *world) awaitHistory(st store.Store, election string, terms int) {
 	w.t.Helper()
-	eventually(w.t, "history of "+election, func() bool {
+	testenv.Eventually(w.t, "history of "+election, func() bool {
 		all, err := tenure.NewView(st, election).History(w.t.Context())
 		return err == nil && len(all) == terms && !slices.ContainsFunc(all[:terms-1], func(p tenure.PastTerm) bool { return p.Cause == "" }) &&
 			!all[terms-1].From.IsZero()

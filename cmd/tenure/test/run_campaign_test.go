@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 const campaignSize = 5
@@ -124,7 +126,7 @@ func (c *campaign) round(f fault) {
 func (c *campaign) inOffice() line {
 	c.t.Helper()
 	now := time.Now().UnixNano()
-	eventually(c.t, "a line of the leader in office", func() bool {
+	testenv.Eventually(c.t, "a line of the leader in office", func() bool {
 		c.take()
 		if c.role == "stamp" {
 			return c.last.token > 0 && c.exits[c.last.token].token == 0
@@ -137,7 +139,7 @@ func (c *campaign) inOffice() line {
 // successor waits for a token above the leader's. It returns the first line of the next term.
 func (c *campaign) successor(leader line) line {
 	c.t.Helper()
-	eventually(c.t, fmt.Sprintf("a token above %d", leader.token), func() bool {
+	testenv.Eventually(c.t, fmt.Sprintf("a token above %d", leader.token), func() bool {
 		c.take()
 		return c.last.token > leader.token
 	})
@@ -299,7 +301,7 @@ func (c *campaign) finish(f fault) {
 		late[l.token] = true
 	}
 	// A revoke may take no longer than a TTL, which is short here. If it fails, the lease expires.
-	eventually(c.t, "all sessions have ended", func() bool { return len(c.keys()) == 0 })
+	testenv.Eventually(c.t, "all sessions have ended", func() bool { return len(c.keys()) == 0 })
 	c.expectEmpty()
 	c.t.Logf("%s: %d rounds struck the leader in office; %d terms, %d lines, %d stale of %d terms; checked file: %d lines, %d refused; nobody elected during the stop in %d rounds, in %d of which the victim had the store locked; fault to successor: p50 %v, p99 %v, max %v",
 		f.name, c.passed, len(c.begun), c.lines, len(c.stale), len(late), len(lines), c.refused, c.blocked, c.locked,

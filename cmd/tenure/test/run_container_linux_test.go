@@ -13,7 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // asProcessOne prepares a command line of tenure that runs as process 1 of a PID namespace with its
@@ -28,8 +28,9 @@ func (w *world) asProcessOne(args ...string) *proc {
 
 func requireNamespaces(t *testing.T) {
 	t.Helper()
+	testenv.Slow(t)
 	if os.Geteuid() != 0 {
-		requirestore.Skip(t, "namespace", "a process 1 of a test's own needs root, who may make PID namespaces")
+		testenv.Missing(t, "namespace", "run the tests as root, who may make PID namespaces")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // mount mounts a small disk for this test only.
@@ -17,8 +17,9 @@ func (w *world) mount(path, size string) {
 	if err := os.Mkdir(path, 0o700); err != nil {
 		w.t.Fatal(err)
 	}
+	testenv.Slow(w.t)
 	if err := unix.Mount("tmpfs", path, "tmpfs", 0, "size="+size); err != nil {
-		requirestore.Skip(w.t, "disk", "a small disk needs root, who may mount one: "+err.Error())
+		testenv.Missing(w.t, "disk", "run the tests as root, who may mount a small disk")
 	}
 	w.t.Cleanup(func() {
 		w.end() // the processes that use the disk
@@ -31,6 +32,7 @@ func (w *world) mount(path, size string) {
 // enlarge enlarges the disk.
 func (w *world) enlarge(path, size string) {
 	w.t.Helper()
+	testenv.Slow(w.t)
 	if err := unix.Mount("tmpfs", path, "tmpfs", unix.MS_REMOUNT, "size="+size); err != nil {
 		w.t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // healthTTL gives a check enough time on a busy machine: a third of the TTL.
@@ -32,7 +33,7 @@ func TestUnhealthyLeaderHandsOverAndWaitsUntilItIsWell(t *testing.T) {
 	// The only waiting member is not healthy, so it takes no seat.
 	w.do("drain", "b", "--yes").expect(0)
 	b.stderr.await(b, "command ended with exit code 6; waiting to lead again")
-	eventually(t, "nobody leads", func() bool { return w.do("leader", "n").wait() == cli.ExitNobody })
+	testenv.Eventually(t, "nobody leads", func() bool { return w.do("leader", "n").wait() == cli.ExitNobody })
 	w.remove("sick-a")
 	a.stdout.awaitTimes(a, "works", 2)
 }
@@ -77,7 +78,7 @@ func TestHealthCommandThatHangsIsKilledAndCounts(t *testing.T) {
 	w.write("hang", "")
 	b.stdout.await(b, "works")
 	a.stderr.await(a, "health check: has not ended in time, and was killed: waiting for it")
-	eventually(t, "another check", func() bool { return strings.Count(w.read("hung"), "x") > 1 })
+	testenv.Eventually(t, "another check", func() bool { return strings.Count(w.read("hung"), "x") > 1 })
 	a.signal(syscall.SIGTERM)
 	a.expect(128 + 15) // usually while a check runs
 	b.signal(syscall.SIGTERM)
@@ -89,7 +90,7 @@ func TestHealthCommandEndsWithARunThatIsKilled(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.start("run", "n", "--ttl", keptTTL, "--health-cmd", `trap "" TERM HUP; sleep 1000 & touch hangs; sleep 1000`, "--", "true")
-	eventually(t, "a check", func() bool { return strings.Contains(fmt.Sprint(w.files()), "hangs") })
+	testenv.Eventually(t, "a check", func() bool { return strings.Contains(fmt.Sprint(w.files()), "hangs") })
 	p.signal(syscall.SIGKILL)
 	p.wait()
 	w.expectNoProcess()
@@ -117,6 +118,6 @@ func TestHealthCommandKnowsWhereItStands(t *testing.T) {
 	p.stdout.await(p, "works")
 	for _, token := range []string{"none", fmt.Sprint(w.token("n"))} {
 		want := fmt.Sprintf("n a 10.0.0.1:80 %s %s\n", w.store, token)
-		eventually(t, want, func() bool { return strings.Contains(w.read("seen"), want) })
+		testenv.Eventually(t, want, func() bool { return strings.Contains(w.read("seen"), want) })
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/hook"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -38,7 +39,7 @@ func (w *world) hooked(id string, args ...string) *proc {
 // awaitHooks waits until the hooks have written text.
 func (w *world) awaitHooks(text string) {
 	w.t.Helper()
-	eventually(w.t, fmt.Sprintf("%q from the hooks", text), func() bool {
+	testenv.Eventually(w.t, fmt.Sprintf("%q from the hooks", text), func() bool {
 		all, _ := os.ReadFile(w.path("hooks")) // it may not be there yet
 		return strings.Contains(string(all), text)
 	})
@@ -60,7 +61,7 @@ func TestHooksKnowTheElection(t *testing.T) {
 	stale := []string{"TENURE_TOKEN=999", "TENURE_LEADER=nobody", "TENURE_REASON=none", "TENURE_EVENT=x", "TENURE_MEMBER=other", "TENURE_ELECTION=other"}
 	expect := func(file string, want ...string) {
 		t.Helper()
-		eventually(t, "hook "+file, func() bool { _, err := os.Stat(w.path(file)); return err == nil })
+		testenv.Eventually(t, "hook "+file, func() bool { _, err := os.Stat(w.path(file)); return err == nil })
 		want = append(want, "TENURE_ELECTION=n", "TENURE_STORE="+w.store)
 		slices.Sort(want)
 		if got := w.read(file); got != strings.Join(want, "\n")+"\n" {
@@ -301,7 +302,7 @@ func TestAForcedEndKillsTheElectedHookInTime(t *testing.T) {
 			b := w.hooked("b", args...)
 			c.strike(w, a)
 			b.stdout.await(b, "works")
-			eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 3 })
+			testenv.Eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 3 })
 			if first := strings.Index(w.read("lines"), "b"); strings.Contains(w.read("lines")[first:], "a") {
 				t.Error("both work")
 			}
@@ -413,9 +414,9 @@ func TestACampaignThatIsKilledHandsOverAfterItsHookOfLost(t *testing.T) {
 				return
 			}
 			if lost != "" {
-				eventually(t, "the hook of lost", func() bool { return slices.Contains(w.files(), "lost") })
+				testenv.Eventually(t, "the hook of lost", func() bool { return slices.Contains(w.files(), "lost") })
 			}
-			eventually(t, "the end of the guard", func() bool { return len(marked(w.mark)) == 2 }) // b and its guard are left
+			testenv.Eventually(t, "the end of the guard", func() bool { return len(marked(w.mark)) == 2 }) // b and its guard are left
 			if now := w.token("n"); now != token {
 				t.Errorf("token %d after %d: another leads", now, token)
 			}
@@ -430,7 +431,7 @@ func TestAHookLeavesNothingBehind(t *testing.T) {
 	w := newWorld(t)
 	p := w.hooked("a", "--on-elected", `(trap '' HUP; sleep 1000) & echo works`, "--on-follower", "true")
 	p.stdout.await(p, "works")
-	eventually(t, "the end of the background job", func() bool { return len(marked(w.mark)) == 2 }) // the campaign and its guard
+	testenv.Eventually(t, "the end of the background job", func() bool { return len(marked(w.mark)) == 2 }) // the campaign and its guard
 	p.ends()
 }
 

@@ -13,7 +13,8 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // expectSays fails unless standard error contains all parts.
@@ -83,7 +84,7 @@ func TestWaitTimeoutBoundsEachWait(t *testing.T) {
 	limit := 2 * time.Second
 	for ; ; limit *= 2 { // on a busy machine the first election may take as long
 		p = w.start(append([]string{"run", "n", "--id", "a", "--wait-timeout", limit.String()}, forever...)...)
-		eventually(t, "an election, or the end of the wait", func() bool {
+		testenv.Eventually(t, "an election, or the end of the wait", func() bool {
 			return strings.Contains(p.stdout.String(), "works") || strings.Contains(p.stderr.String(), "gave up waiting")
 		})
 		if strings.Contains(p.stdout.String(), "works") {
@@ -116,7 +117,7 @@ func (w *world) expectLeader(election string) {
 
 func (w *world) awaitFile(name string) {
 	w.t.Helper()
-	eventually(w.t, name, func() bool {
+	testenv.Eventually(w.t, name, func() bool {
 		_, err := os.Stat(w.path(name))
 		return err == nil
 	})
@@ -148,7 +149,7 @@ func TestWaitTimeoutWhileTheStoreIsAway(t *testing.T) {
 			before.signal(syscall.SIGTERM)
 			before.expect(128 + 15)
 			w.store = w.direct
-			eventually(t, "an empty store, after the TTL", func() bool { return len(w.keys()) == 0 })
+			testenv.Eventually(t, "an empty store, after the TTL", func() bool { return len(w.keys()) == 0 })
 			w.expectNoProcess()
 		})
 	}
@@ -160,10 +161,10 @@ type behindProxy struct {
 	direct string // the store without the proxy
 }
 
-func newWorldBehindProxy(t *testing.T) (behindProxy, *etcdtest.Proxy) {
+func newWorldBehindProxy(t *testing.T) (behindProxy, *testenv.Proxy) {
 	t.Helper()
 	c, hosts := startEtcd(t, etcdtest.Options{Members: 1})
-	proxy, err := etcdtest.NewProxy(c.Endpoints()[0])
+	proxy, err := testenv.NewProxy(c.Endpoints()[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +250,7 @@ func TestMaxHoldWithRestartTakesTurns(t *testing.T) {
 	members := map[string]*proc{"a": w.lead("a", cmd...), "b": w.member("b", cmd...), "c": w.member("c", cmd...)}
 	var turns []string
 	for turn := 1; turn <= 7; turn++ {
-		eventually(t, fmt.Sprintf("turn %d", turn), func() bool {
+		testenv.Eventually(t, fmt.Sprintf("turn %d", turn), func() bool {
 			text, _ := os.ReadFile(w.path("turns")) // missing before the first turn
 			turns = strings.Fields(string(text))
 			return len(turns) == turn

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // orderly is a CMD that reports its start, and notes when it gets TERM.
@@ -156,7 +157,7 @@ func TestLossDuringThePreStopKillsIt(t *testing.T) {
 			a.stderr.await(a, "hangs")
 			c.strike(w, a)
 			b.stdout.await(b, "works")
-			eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 20 })
+			testenv.Eventually(t, "work of b", func() bool { return strings.Count(w.read("lines"), "b\n") > 20 })
 			if _, after, _ := strings.Cut(w.read("lines"), "b"); strings.Contains(after, "a") {
 				t.Error("the pre-stop command of one ran while another led")
 			}

@@ -14,7 +14,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // gate is a TLS server in front of an etcd server that speaks plain text. It records the client
@@ -29,7 +30,7 @@ type gate struct {
 	open  []net.Conn
 }
 
-func newGate(t *testing.T, target string, certs *etcdtest.Certs) *gate {
+func newGate(t *testing.T, target string, certs *testenv.Certs) *gate {
 	t.Helper()
 	conf, err := certs.TLS(false)
 	if err != nil {
@@ -123,7 +124,7 @@ func TestAMemberConnectsWithARenewedCertificate(t *testing.T) {
 	t.Parallel()
 	_, host := startEtcd(t, etcdtest.Options{})
 	dir := t.TempDir()
-	certs, err := etcdtest.NewCerts(dir)
+	certs, err := testenv.NewCerts(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,5 +139,5 @@ func TestAMemberConnectsWithARenewedCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.cut()
-	eventually(t, "a connection with the renewed certificate", func() bool { return g.wasShown(renewed) })
+	testenv.Eventually(t, "a connection with the renewed certificate", func() bool { return g.wasShown(renewed) })
 }

@@ -4,24 +4,20 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // interactiveShell starts a shell with job control on its own terminal. Closing keys closes the
 // window of the shell.
 func (w *world) interactiveShell(t *testing.T) (p *proc, keys *os.File) {
 	t.Helper()
-	bash, err := exec.LookPath("bash")
-	if err != nil {
-		requirestore.Skip(t, "shell", "bash, whose job control is part of the test, is not installed")
-	}
+	bash := testenv.Program(t, "bash", "bash")
 	tty, keys := newTerminal(t)
 	p = w.command()
 	p.cmd.Path, p.cmd.Args = bash, []string{"bash", "--norc", "--noprofile", "-i"}

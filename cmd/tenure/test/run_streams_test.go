@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func TestStandardInputAtItsEnd(t *testing.T) {
@@ -95,7 +97,7 @@ func TestOutputThatNobodyReads(t *testing.T) {
 			if err := out.Close(); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, "a command that waits", func() bool { return waits(w) })
+			testenv.Eventually(t, "a command that waits", func() bool { return waits(w) })
 			token := w.token("n")
 			p.site().awaitRenewals()
 			if now := w.token("n"); now != token {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // manager is a service manager that records the notifications it receives.
@@ -72,7 +73,7 @@ func (m *manager) has(text string) bool {
 
 func (m *manager) await(text string) {
 	m.t.Helper()
-	eventually(m.t, fmt.Sprintf("%q told to the manager", text), func() bool { return m.has(text) })
+	testenv.Eventually(m.t, fmt.Sprintf("%q told to the manager", text), func() bool { return m.has(text) })
 }
 
 // forget drops the recorded notifications, so that await waits for new ones.
@@ -140,7 +141,7 @@ func TestManagerIsToldOfTheEndBeforeTheGrace(t *testing.T) {
 	m.await("STOPPING=1")
 	p.stdout.await(p, "no") // a second signal before CMD got the first would end only the run
 	select {
-	case <-p.ended:
+	case <-p.process.Ended():
 		t.Error("it has ended before")
 	default:
 	}
@@ -172,7 +173,7 @@ func TestWatchdogFollowsTheRenewals(t *testing.T) {
 	p.stdout.awaitTimes(p, "works", 2)
 	m.await("STATUS=leads n, token")
 	p.signal(syscall.SIGSTOP)
-	eventually(t, "the process is stopped", func() bool {
+	testenv.Eventually(t, "the process is stopped", func() bool {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
 		return err != nil || strings.Contains(string(status), "\nState:\tT") // where the system shows it
 	})
@@ -247,7 +248,7 @@ func TestManagerIsToldWhenAServerServes(t *testing.T) {
 	p := w.managed(m, "serve", "--name", "a", "--data", w.path("data"), "--client", s.clients["a"]).begin()
 	m.await("READY=1")
 	if !strings.Contains(p.stdout.String(), "serves; use --store") {
-		eventually(t, "its word", func() bool { return strings.Contains(p.stdout.String(), "serves; use --store") })
+		testenv.Eventually(t, "its word", func() bool { return strings.Contains(p.stdout.String(), "serves; use --store") })
 	}
 	p.signal(syscall.SIGTERM)
 	m.await("STOPPING=1")

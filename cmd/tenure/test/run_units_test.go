@@ -17,7 +17,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/run"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 const unitsDir = "../../../examples/systemd"
@@ -149,10 +149,7 @@ func TestUnitOfAServer(t *testing.T) {
 
 func TestUnitsAreVerified(t *testing.T) {
 	t.Parallel()
-	verify, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		requirestore.Skip(t, "systemd", "systemd-analyze, which verifies units, is not installed")
-	}
+	verify := testenv.Program(t, "systemd-analyze", "systemd")
 	dir := t.TempDir()
 	for _, name := range []string{"tenure@.service", "tenure-serve.service"} {
 		text, err := os.ReadFile(filepath.Join(unitsDir, name))

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -29,7 +30,7 @@ func (w *world) fill(server *proc) {
 	defer cancel()
 	wg.Go(func() {
 		select {
-		case <-server.ended:
+		case <-server.process.Ended():
 			cancel()
 		case <-ctx.Done():
 		}
@@ -56,7 +57,7 @@ func TestServeOnAFullDisk(t *testing.T) {
 	w.mount(disk, "200m")
 	s.start("a")
 	before := w.freshToken("n")
-	eventually(t, "etcd has reserved the next file of its log", func() bool { // in the background
+	testenv.Eventually(t, "etcd has reserved the next file of its log", func() bool { // in the background
 		next, err := os.Stat(disk + "/member/wal/0.tmp")
 		return err == nil && next.Size() > 0
 	})

@@ -14,7 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/serve"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // serving is a set of servers of one cluster. Each server is a process.
@@ -47,7 +47,7 @@ func newServing(t *testing.T, names ...string) *serving {
 
 func (s *serving) address(t *testing.T, name string) {
 	t.Helper()
-	ports, err := etcdtest.FreePorts(2)
+	ports, err := testenv.FreePorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func (s *serving) kill(names ...string) {
 func (s *serving) passes(election string) {
 	s.w.t.Helper()
 	for range 2 {
-		eventually(s.w.t, "a term of "+election, func() bool {
+		testenv.Eventually(s.w.t, "a term of "+election, func() bool {
 			return s.w.do("run", election, "--store", s.w.store, "--", "true").cmd.ProcessState.Success()
 		})
 	}
@@ -128,7 +128,7 @@ func TestServe(t *testing.T) {
 	worksOn := func(what string) {
 		t.Helper()
 		since := time.Now().UnixNano()
-		eventually(t, "work after "+what, func() bool {
+		testenv.Eventually(t, "work after "+what, func() bool {
 			lines = append(lines, journal.next()...)
 			return len(lines) > 0 && lines[len(lines)-1].at > since
 		})
@@ -142,7 +142,7 @@ func TestServe(t *testing.T) {
 
 	s.kill("a", "b")
 	killed := time.Now()
-	eventually(t, "the leader steps down", func() bool {
+	testenv.Eventually(t, "the leader steps down", func() bool {
 		more := journal.next()
 		lines = append(lines, more...)
 		return len(more) == 0 && time.Since(time.Unix(0, lines[len(lines)-1].at)) > time.Second

@@ -7,24 +7,13 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/consultest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
 )
 
 func TestConsul(t *testing.T) {
 	t.Parallel()
-	if _, err := consultest.Binary(); err != nil {
-		requirestore.Skip(t, "consul", err.Error())
-	}
-	server, err := consultest.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	server := testenv.Own(t, consultest.Start)
 	w := newWorldOver(t, t.TempDir(), "consul://"+server.Addr()+"/service/jobs")
 	a := w.lead("a", "nightly", "--", "sleep", "1000")
 	b := w.member("b", "nightly", "--", "sleep", "1000")

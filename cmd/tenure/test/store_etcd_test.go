@@ -13,32 +13,15 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/internal/etcdtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 const etcdPassword = "correct horse:battery/staple@?"
 
 func startEtcd(t *testing.T, opts etcdtest.Options) (c *etcdtest.Cluster, hosts string) {
 	t.Helper()
-	if _, err := etcdtest.Binary(); err != nil {
-		requirestore.Skip(t, "etcd", err.Error())
-	}
-	c, err := etcdtest.Start(t.Context(), opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	var all []string
-	for _, endpoint := range c.Endpoints() {
-		_, host, _ := strings.Cut(endpoint, "://")
-		all = append(all, host)
-	}
-	return c, strings.Join(all, ",")
+	c = etcdtest.New(t, opts)
+	return c, c.Hosts()
 }
 
 // TestEtcd runs members over a cluster that loses a server. The members stand for those of many

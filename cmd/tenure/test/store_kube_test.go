@@ -8,24 +8,13 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/kubetest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 )
 
 func TestKubernetes(t *testing.T) {
 	t.Parallel()
-	if _, err := kubetest.Binary(); err != nil {
-		requirestore.Skip(t, "kube", err.Error())
-	}
-	server, err := kubetest.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	server := testenv.Own(t, kubetest.Start)
 	w := newWorldOver(t, t.TempDir(), "kube://default/jobs")
 	if err := server.Config(w.path("config"), kubetest.Admin); err != nil {
 		t.Fatal(err)

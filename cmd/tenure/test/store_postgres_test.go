@@ -3,25 +3,16 @@
 package test
 
 import (
-	"errors"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/pgtest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
 func TestMembersOverPostgres(t *testing.T) {
 	t.Parallel()
-	srv, err := pgtest.Start(t.Context())
-	if errors.Is(err, pgtest.ErrNoBinary) {
-		requirestore.Skip(t, "postgres", err.Error())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = srv.Close() })
+	srv := pgtest.New(t)
 	w := newWorldOver(t, t.TempDir(), srv.URL("postgres")+"&schema=jobs")
 	args := append([]string{"n", "--ttl", "1h"}, forever...)
 	a := w.lead("a", args...)

@@ -3,35 +3,17 @@
 package test
 
 import (
-	"errors"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/redistest"
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
 )
 
 func TestRedis(t *testing.T) {
 	t.Parallel()
-	start := func(options ...string) *redistest.Server {
-		t.Helper()
-		server, err := redistest.Start(t.Context(), options...)
-		if errors.Is(err, redistest.ErrNoBinary) {
-			requirestore.Skip(t, "redis", err.Error())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := server.Close(); err != nil {
-				t.Error(err)
-			}
-		})
-		return server
-	}
-	server := start()
+	server := redistest.New(t)
 	w := newWorldOver(t, t.TempDir(), "redis://"+server.Addr()+"/?key=jobs")
 	a := w.lead("a", "nightly", "--", "sleep", "1000")
 	b := w.member("b", "nightly", "--", "sleep", "1000")
@@ -41,7 +23,7 @@ func TestRedis(t *testing.T) {
 	b.signal(syscall.SIGTERM)
 	b.wait()
 
-	locked := start("--requirepass", "s3cret")
+	locked := redistest.New(t, "--requirepass", "s3cret")
 	w.command("leader", "nightly", "--store", "redis://"+locked.Addr()).setenv("REDISCLI_AUTH=s3cret").begin().expect(cli.ExitNobody)
 	sentinel, err := locked.Watch(t.Context(), 2) // which needs no password itself
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
 // TestEverySpellingHasOneLeader runs members of one cluster whose operators write its URL in

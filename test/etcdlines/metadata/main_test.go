@@ -8,47 +8,34 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// A process that this test starts runs the program, and ends when its standard input does:
-// with the test, whatever happens.
+// A process that this test starts runs the program.
 const asProgram = "METADATA_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) == "" {
 		os.Exit(m.Run())
 	}
-	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		os.Exit(1)
-	}()
 	main()
 }
 
 type process struct {
+	*testenv.Process
 	address string
-	cmd     *exec.Cmd
-	end     io.Closer
 }
 
 // startThree starts three processes, whose etcd servers are one cluster.
 func startThree(t *testing.T) (all []*process) {
 	t.Helper()
-	ports, err := etcdtest.FreePorts(9)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var free []string
-	for _, port := range ports {
-		free = append(free, fmt.Sprint("127.0.0.1:", port))
-	}
+	testenv.Slow(t)
+	free := testenv.Addresses(t, 9)
 	var cluster []string
 	for i := range 3 {
 		cluster = append(cluster, fmt.Sprintf("meta-%d=http://%s", i, free[i]))
@@ -68,24 +55,11 @@ func startThree(t *testing.T) (all []*process) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := &process{address: free[6+i], cmd: exec.CommandContext(t.Context(), os.Args[0], file, free[6+i])}
-		p.cmd.Env = append(os.Environ(), asProgram+"=1")
-		p.cmd.Stdout, p.cmd.Stderr = t.Output(), t.Output()
-		if p.end, err = p.cmd.StdinPipe(); err == nil {
-			err = p.cmd.Start()
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(p.kill)
-		all = append(all, p)
+		cmd := testenv.Self(t, asProgram+"=1", file, free[6+i])
+		cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+		all = append(all, &process{testenv.Run(t, cmd), free[6+i]})
 	}
 	return all
-}
-
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may have ended
-	_ = p.cmd.Wait()
 }
 
 // ask sends a request to an address, and again until a leader answers. It returns the
@@ -124,7 +98,7 @@ func TestPlacesOutliveTheLeader(t *testing.T) {
 	var left []*process
 	for _, p := range all {
 		if p.address == first {
-			p.kill()
+			p.Kill()
 		} else {
 			left = append(left, p)
 		}

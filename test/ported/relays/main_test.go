@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/test/ported/internal/fleet"
 )
@@ -26,15 +28,15 @@ func TestStreamsOutliveTheirLeader(t *testing.T) {
 		_, _ = fmt.Fprint(w, "the stream ", r.URL.Path)
 	}))
 	defer origin.Close()
-	etcd := fleet.Etcd(t)
+	etcd := etcdtest.New(t, etcdtest.Options{})
 	etcd.Members[0].Kill()
 	relays := map[string]*fleet.Process{}
-	for _, address := range fleet.Addresses(t, 3) {
+	for _, address := range testenv.Addresses(t, 3) {
 		relays[address] = fleet.Start(t, "-etcd", etcd.Endpoints()[0], "-listen", address, "-ttl", "2s",
 			"-origin", strings.TrimPrefix(origin.URL, "http://"), "-streams", strings.Join(names, ","))
 	}
 	for _, relay := range relays {
-		relay.Await(ctx, t, "etcd is away")
+		relay.Await(t, "etcd is away")
 	}
 	if err := etcd.Members[0].Start(); err != nil {
 		t.Fatal(err)

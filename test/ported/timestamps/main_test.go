@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/test/ported/internal/fleet"
 )
 
@@ -24,8 +26,8 @@ func TestTimestampsRiseAlthoughLeadersAreKilled(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	etcd := fleet.Etcd(t)
-	addresses, processes := fleet.Addresses(t, 3), map[string]*fleet.Process{}
+	etcd := etcdtest.New(t, etcdtest.Options{})
+	addresses, processes := testenv.Addresses(t, 3), map[string]*fleet.Process{}
 	for _, address := range addresses {
 		processes[address] = fleet.Start(t, "-etcd", etcd.Endpoints()[0], "-listen", address, "-ttl", "3s")
 	}

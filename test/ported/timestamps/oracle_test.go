@@ -6,14 +6,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store/etcdstore"
-	"github.com/tenure-go/tenure/test/ported/internal/fleet"
 )
 
 // A leader that has not noticed the end of its term cannot move the window of the next one.
 func TestNothingIsHandedOutAfterTheTerm(t *testing.T) {
 	t.Parallel()
-	client, err := clientv3.New(clientv3.Config{Endpoints: fleet.Etcd(t).Endpoints()})
+	client, err := clientv3.New(clientv3.Config{Endpoints: etcdtest.New(t, etcdtest.Options{}).Endpoints()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/tenure-go/tenure/internal/requirestore"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // manualFlag names the folder for man pages and completion scripts. Packages contain these files
@@ -90,10 +90,7 @@ func TestManPageShowsTextAsItIs(t *testing.T) {
 // fails the test.
 func showPages(t *testing.T, files ...string) []string {
 	t.Helper()
-	groff, err := exec.LookPath("groff")
-	if err != nil {
-		requirestore.Skip(t, "groff", "groff, with which man shows pages, is not installed")
-	}
+	groff := testenv.Program(t, "groff", "groff-base")
 	c := exec.Command(groff, append([]string{"-man", "-ww", "-Tutf8", "-P-cbou", "-rLL=400n"}, files...)...)
 	var warnings strings.Builder
 	c.Stderr = &warnings

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // slack separates a deadline that is enforced late from one that is not enforced. How late a guard
@@ -81,7 +83,7 @@ func TestCommandsWaitForTheStart(t *testing.T) {
 		_, err := g.Run(Command{Args: []string{"sleep", "1000"}}, in(time.Hour))
 		result <- err
 	}()
-	until(t, func() bool {
+	testenv.Eventually(t, "the expected state", func() bool {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		return g.state == starting
@@ -160,7 +162,7 @@ func TestExtensionsKeepItAlive(t *testing.T) {
 		}
 	}
 	p := s.accept()
-	until(t, func() bool { return bootNow() > first.Boot })
+	testenv.Eventually(t, "the expected state", func() bool { return bootNow() > first.Boot })
 	p.order("exit 5")
 	expect(t, g, Exit{Code: 5})
 }
@@ -257,7 +259,7 @@ func TestOrphansAreReapedWhileTheCommandRuns(t *testing.T) {
 	child.order("exit 0")
 	child.ended()
 	grandchild.order("exit 0")
-	until(t, func() bool { return procState(grandchild.pid) == "" })
+	testenv.Eventually(t, "the expected state", func() bool { return procState(grandchild.pid) == "" })
 	p.order("exit 0")
 	expect(t, g, Exit{})
 }

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func parentOf(t *testing.T, pid int) int {
@@ -61,7 +63,7 @@ func TestParentKilledOnStandby(t *testing.T) {
 	}
 	_ = proc.Process.Kill()
 	_ = proc.Wait()
-	until(t, func() bool { return procState(guardPid) == "" || procState(guardPid) == "Z" })
+	testenv.Eventually(t, "the expected state", func() bool { return procState(guardPid) == "" || procState(guardPid) == "Z" })
 }
 
 func TestParentStoppedPastTheDeadline(t *testing.T) {
@@ -119,9 +121,9 @@ func TestGuardKilledWhileParentStopped(t *testing.T) {
 	kill(t, guardPid, syscall.SIGKILL)
 	cmd.ended()
 	for _, q := range []*puppet{cmd, child} {
-		until(t, func() bool { return parentOf(t, q.pid) == parent.pid })
+		testenv.Eventually(t, "the expected state", func() bool { return parentOf(t, q.pid) == parent.pid })
 	}
-	until(t, func() bool { return procState(cmd.pid) == "Z" })
+	testenv.Eventually(t, "the expected state", func() bool { return procState(cmd.pid) == "Z" })
 	kill(t, parent.pid, syscall.SIGCONT)
 	child.ended()
 	if got := parent.read(); !strings.Contains(got, `"Killed":"guard process lost","Detail":"signal: killed"`) {
@@ -190,7 +192,7 @@ func TestGuardContinuedAfterTheDeadline(t *testing.T) {
 	parent, cmd, guardPid, deadline := runInParent(t, s, 1000)
 	stop(t, parent.pid)
 	stop(t, guardPid)
-	until(t, func() bool { return bootNow() > deadline })
+	testenv.Eventually(t, "the expected state", func() bool { return bootNow() > deadline })
 	kill(t, guardPid, syscall.SIGCONT)
 	cmd.ended()
 	kill(t, parent.pid, syscall.SIGCONT)
@@ -217,7 +219,7 @@ func TestContinuedGuardReadsBeforeItJudges(t *testing.T) {
 	}
 	stop(t, g.proc.Pid)
 	p := s.accept()
-	until(t, func() bool { return bootNow() > first.Boot })
+	testenv.Eventually(t, "the expected state", func() bool { return bootNow() > first.Boot })
 	kill(t, g.proc.Pid, syscall.SIGCONT)
 	if got := p.ask("ignore %d", syscall.SIGUSR1); got != "ok" {
 		t.Errorf("command says %q", got)
@@ -306,7 +308,7 @@ func TestGuardSleeps(t *testing.T) {
 	g := startGuard(t)
 	runPuppet(t, s, g)
 	kill(t, g.proc.Pid, syscall.SIGTERM)
-	until(t, func() bool {
+	testenv.Eventually(t, "the expected state", func() bool {
 		before := switches(t, g.proc.Pid)
 		time.Sleep(300 * time.Millisecond) // count the wake-ups in this time
 		return switches(t, g.proc.Pid)-before < 10

@@ -24,6 +24,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -372,7 +373,7 @@ func kill(t *testing.T, pid int, sig syscall.Signal) {
 func stop(t *testing.T, pid int) {
 	t.Helper()
 	kill(t, pid, syscall.SIGSTOP)
-	until(t, func() bool { return procState(pid) == "T" })
+	testenv.Eventually(t, "the expected state", func() bool { return procState(pid) == "T" })
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGCONT) })
 }
 
@@ -382,16 +383,6 @@ func procState(pid int) string {
 	_, rest, _ := strings.Cut(string(b), ") ")
 	state, _, _ := strings.Cut(rest, " ")
 	return state
-}
-
-// until polls for a condition that no event reports.
-func until(t *testing.T, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !cond(); time.Sleep(2 * time.Millisecond) { // see above
-		if time.Now().After(end) {
-			t.Fatal("condition not met")
-		}
-	}
 }
 
 // lastStamp reads the last time that stamp has written.

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // heir starts a parent that has a session and a guard.
@@ -103,7 +105,7 @@ func TestASessionEndsOnlyAfterTheFirstCommandHasSucceeded(t *testing.T) {
 			kill(t, parent.pid, syscall.SIGKILL)
 			if !tt.released {
 				st.endsSilently()
-				until(t, func() bool { return procState(guardPid) == "" || procState(guardPid) == "Z" })
+				testenv.Eventually(t, "the expected state", func() bool { return procState(guardPid) == "" || procState(guardPid) == "Z" })
 				return
 			}
 			parent.expect(st, "revoke 7", "ok")

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // pty is a pseudo terminal. The parent that runs on it leads its session.
@@ -188,7 +190,7 @@ func TestControlZDoesNotSuspendALeader(t *testing.T) {
 		parent.ask("run 3600000 %s %s", os.Args[0], cmdArg)
 		cmd := s.accept()
 		tty.types("\x1a")
-		until(t, func() bool { return tty.shows("a leader cannot be suspended") })
+		testenv.Eventually(t, "the expected state", func() bool { return tty.shows("a leader cannot be suspended") })
 		if got := cmd.ask("ignore %d", syscall.SIGUSR1); got != "ok" {
 			t.Errorf("command says %q", got)
 		}
@@ -248,7 +250,7 @@ func TestForegroundIsPassedOn(t *testing.T) {
 	parent.ask("front")
 	stop(t, cmd.pid)
 	kill(t, parent.pid, syscall.SIGCONT)
-	until(t, func() bool { return tty.foreground() == cmd.pgid })
+	testenv.Eventually(t, "the expected state", func() bool { return tty.foreground() == cmd.pgid })
 	if got := cmd.ask("ignore %d", syscall.SIGUSR1); got != "ok" {
 		t.Errorf("command says %q", got)
 	}

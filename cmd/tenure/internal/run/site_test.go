@@ -13,7 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/listen"
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -65,7 +65,7 @@ func TestTheLeadersPageIsTrueOnlyWhileTheTermIsHeld(t *testing.T) {
 // process closes all its ports.
 func TestCloseOfAMemberClosesItsPort(t *testing.T) {
 	t.Parallel()
-	ports, err := etcdtest.FreePorts(1)
+	ports, err := testenv.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

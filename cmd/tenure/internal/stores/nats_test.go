@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/tenure-go/tenure/internal/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // natsClient returns the settings of the client for a URL.
@@ -71,7 +71,7 @@ func TestNATSSecretsAreNotShown(t *testing.T) {
 }
 
 func TestNATSCertificatesWithAByteOrderMark(t *testing.T) {
-	certs, err := etcdtest.NewCerts(t.TempDir())
+	certs, err := testenv.NewCerts(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,327 @@
+package etcdtest
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// Options are the settings of a cluster. The zero value is one node without TLS and without a
+// password.
+type Options struct {
+	// Server is the version that the members run: Oldest, Guarded, or the newest if it is empty.
+	Server string
+	// Members is the number of members. The default is 1.
+	Members int
+	// TLS makes clients use TLS. The authority in Cluster.Certs has signed the members'
+	// certificates.
+	TLS bool
+	// ClientCerts makes clients also show the client certificate in Cluster.Certs. It implies TLS.
+	ClientCerts bool
+	// Password is the password of the user root. If it is set, no other user has access.
+	Password string
+	// PasswordCost is etcd's --bcrypt-cost: the logarithm of the cost of a login for a member. The
+	// default is the minimum, 4. Etcd's own default is 10.
+	PasswordCost int
+	// TokenTTL is how long a login lasts, in whole seconds. The default is etcd's.
+	TokenTTL time.Duration
+	// Quota is the size limit of a member's database in bytes. The default is etcd's.
+	Quota int
+	// SnapshotCount is the number of changes after which a member removes them from its log. The
+	// default is etcd's, which no test reaches.
+	SnapshotCount int
+	// SettableClocks enables Member.SetClock.
+	SettableClocks bool
+	// StallableDisks enables Member.StallDisk. It works on Linux only.
+	StallableDisks bool
+	// Partitions enables Cluster.Isolate. It does not work with Hosts.
+	Partitions bool
+	// Hosts are the places where the members run. By default, all run on this host.
+	Hosts []Host
+	// ElectionTimeout is the timeout of etcd's own elections. The default of 500 ms makes the
+	// shortest TTL of a lease 1 s. Etcd's default of 1 s makes it 2 s.
+	ElectionTimeout time.Duration
+}
+
+// Host is a place where one member runs, for example a network namespace.
+type Host struct {
+	Address string   // IPv4
+	Command []string // runs the command that follows it there, with exec
+}
+
+// Cluster is a number of etcd processes on this host.
+type Cluster struct {
+	Members []*Member
+	Certs   *testenv.Certs // nil without TLS
+	opts    Options
+	dir     string
+}
+
+// attempts is how often Start tries to start a cluster. An attempt fails if another program takes
+// a port before etcd listens on it.
+const attempts = 3
+
+// New starts a cluster for one test.
+func New(tb testing.TB, opts Options) *Cluster {
+	tb.Helper()
+	return testenv.Own(tb, opts.Start)
+}
+
+// Start is the function Start, in the form that testenv.Shared takes.
+func (o Options) Start(ctx context.Context) (*Cluster, error) { return Start(ctx, o) }
+
+// Start starts a cluster and waits until all of its members serve. Close ends it.
+func Start(ctx context.Context, opts Options) (*Cluster, error) {
+	binary, err := opts.binary()
+	if err != nil {
+		return nil, err
+	}
+	opts.Members = max(opts.Members, 1)
+	if opts.ElectionTimeout == 0 {
+		opts.ElectionTimeout = 500 * time.Millisecond
+	}
+	for try := 1; ; try++ {
+		c, err := start(ctx, binary, opts)
+		if err == nil {
+			return c, nil
+		}
+		err = errors.Join(err, c.Close())
+		if try == attempts || ctx.Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+func start(ctx context.Context, binary string, opts Options) (c *Cluster, err error) {
+	c = &Cluster{opts: opts}
+	if c.dir, err = os.MkdirTemp("", "tenure-etcd-cluster-"); err != nil {
+		return c, err
+	}
+	if opts.TLS || opts.ClientCerts {
+		if c.Certs, err = testenv.NewCerts(c.dir); err != nil {
+			return c, err
+		}
+	}
+	ports, err := testenv.FreePorts(3 * opts.Members)
+	if err != nil {
+		return c, err
+	}
+	var peers []string
+	for i := range opts.Members {
+		host := Host{Address: "127.0.0.1"}
+		if opts.Hosts != nil {
+			host = opts.Hosts[i]
+		}
+		m, err := c.addMember(host, ports[3*i:], binary)
+		if err != nil {
+			return c, err
+		}
+		if opts.Partitions {
+			if m.peers, err = testenv.NewProxyByClient(m.peer, sender); err != nil {
+				return c, err
+			}
+			m.advertised = m.peers.Endpoint
+		}
+		peers = append(peers, m.Name+"="+m.advertised)
+	}
+	for _, m := range c.Members {
+		m.command = append(m.command, c.args(m, strings.Join(peers, ","))...)
+	}
+	if err := c.Run(ctx); err != nil {
+		return c, err
+	}
+	for _, m := range c.Members {
+		if err := m.learnID(ctx); err != nil {
+			return c, err
+		}
+	}
+	if opts.Password != "" {
+		return c, c.enableAuth(ctx)
+	}
+	return c, nil
+}
+
+// addMember adds a member, and does not start it. It needs three ports.
+func (c *Cluster) addMember(host Host, ports []int, binary string) (*Member, error) {
+	name := fmt.Sprintf("e%d", len(c.Members)+1)
+	server, err := testenv.NewServer("etcd-" + name)
+	if err != nil {
+		return nil, err
+	}
+	m := &Member{
+		Server:   server,
+		Name:     name,
+		Endpoint: fmt.Sprintf("%s://%s:%d", c.scheme(), host.Address, ports[0]),
+		peer:     fmt.Sprintf("http://%s:%d", host.Address, ports[1]),
+		metrics:  fmt.Sprintf("http://%s:%d", host.Address, ports[2]),
+		command:  append(slices.Clone(host.Command), binary),
+	}
+	m.advertised = m.peer
+	c.Members = append(c.Members, m)
+	return m, nil
+}
+
+func (c *Cluster) scheme() string {
+	if c.Certs != nil {
+		return "https"
+	}
+	return "http"
+}
+
+func (c *Cluster) args(m *Member, peers string) []string {
+	args := []string{
+		"--name=" + m.Name,
+		"--data-dir=" + m.Data(),
+		"--listen-client-urls=" + m.Endpoint, "--advertise-client-urls=" + m.Endpoint,
+		"--listen-peer-urls=" + m.peer, "--initial-advertise-peer-urls=" + m.advertised,
+		"--listen-metrics-urls=" + m.metrics,
+		"--initial-cluster=" + peers,
+		fmt.Sprintf("--election-timeout=%d", c.opts.ElectionTimeout.Milliseconds()),
+		fmt.Sprintf("--heartbeat-interval=%d", c.opts.ElectionTimeout.Milliseconds()/10),
+		"--log-level=error",
+	}
+	if !c.opts.StallableDisks {
+		args = append(args, "--unsafe-no-fsync") // no test cuts the power
+	}
+	if c.Certs != nil {
+		args = append(args, "--cert-file="+c.Certs.Server, "--key-file="+c.Certs.ServerKey)
+	}
+	if c.opts.ClientCerts {
+		args = append(args, "--client-cert-auth", "--trusted-ca-file="+c.Certs.CA)
+	}
+	if c.opts.Password != "" {
+		args = append(args, fmt.Sprintf("--bcrypt-cost=%d", cmp.Or(c.opts.PasswordCost, 4))) // enough for tests
+	}
+	if c.opts.Quota > 0 {
+		args = append(args, fmt.Sprintf("--quota-backend-bytes=%d", c.opts.Quota))
+	}
+	if c.opts.SnapshotCount > 0 {
+		args = append(args, fmt.Sprintf("--snapshot-count=%d", c.opts.SnapshotCount))
+	}
+	if c.opts.TokenTTL > 0 {
+		args = append(args, fmt.Sprintf("--auth-token-ttl=%d", c.opts.TokenTTL/time.Second))
+	}
+	return args
+}
+
+// Endpoints returns the URLs of all members.
+func (c *Cluster) Endpoints() []string {
+	var all []string
+	for _, m := range c.Members {
+		all = append(all, m.Endpoint)
+	}
+	return all
+}
+
+// Hosts returns the addresses of all members with commas between them, as in the URL of a store.
+func (c *Cluster) Hosts() string {
+	return strings.ReplaceAll(strings.Join(c.Endpoints(), ","), c.scheme()+"://", "")
+}
+
+// TLS returns the configuration that clients need, or nil if the cluster does not use TLS.
+func (c *Cluster) TLS() (*tls.Config, error) {
+	if c.Certs == nil {
+		return nil, nil
+	}
+	return c.Certs.TLS(c.opts.ClientCerts)
+}
+
+// Run starts the members that are not running, and waits until all serve.
+func (c *Cluster) Run(ctx context.Context) error {
+	for _, m := range c.Members {
+		if err := m.Start(); err != nil {
+			return err
+		}
+	}
+	return c.Await(ctx, c.Members...)
+}
+
+// Await waits until each of the members serves.
+func (c *Cluster) Await(ctx context.Context, members ...*Member) error {
+	for _, m := range members {
+		if err := m.Await(ctx, m.healthy); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Leader waits until a member that is not in except is etcd's leader, and returns it.
+func (c *Cluster) Leader(ctx context.Context, except ...*Member) (leader *Member, err error) {
+	err = testenv.Poll(ctx, func() (bool, error) {
+		for _, m := range c.Members {
+			if !slices.Contains(except, m) && m.leads(ctx) {
+				leader = m
+				return true, nil
+			}
+		}
+		return false, nil
+	})
+	return leader, err
+}
+
+// Kill kills all members at the same time. Their data stay.
+func (c *Cluster) Kill() {
+	var all sync.WaitGroup
+	for _, m := range c.Members {
+		all.Go(m.Kill)
+	}
+	all.Wait()
+}
+
+// Close kills all members and removes their files.
+func (c *Cluster) Close() error {
+	c.Kill()
+	errs := []error{os.RemoveAll(c.dir)}
+	for _, m := range c.Members {
+		errs = append(errs, m.Close())
+		if m.peers != nil {
+			errs = append(errs, m.peers.Close())
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// enableAuth makes root the only user.
+func (c *Cluster) enableAuth(ctx context.Context) error {
+	for _, step := range []struct {
+		path string
+		body map[string]string
+	}{
+		{"/v3/auth/user/add", map[string]string{"name": "root", "password": c.opts.Password}},
+		{"/v3/auth/role/add", map[string]string{"name": "root"}},
+		{"/v3/auth/user/grant", map[string]string{"user": "root", "role": "root"}},
+		{"/v3/auth/enable", map[string]string{}},
+	} {
+		if err := c.post(ctx, step.path, step.body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// post calls etcd through its HTTP gateway.
+func (c *Cluster) post(ctx context.Context, path string, body any) error {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	conf, err := c.TLS()
+	if err != nil {
+		return err
+	}
+	_, err = testenv.Request{Method: http.MethodPost, URL: c.Members[0].Endpoint + path, Body: string(text), TLS: conf}.Do(ctx)
+	return err
+}

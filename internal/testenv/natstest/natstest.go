@@ -1,0 +1,139 @@
+// Package natstest runs real NATS servers with JetStream for tests. They listen on loopback.
+package natstest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// Server is one NATS server.
+type Server struct {
+	*testenv.Server
+	Name string
+
+	binary          string
+	client, monitor int    // ports
+	cluster         string // part of the configuration
+}
+
+// Cluster is a number of servers that know each other.
+type Cluster []*Server
+
+// New starts servers for one test.
+func New(tb testing.TB, size int, conf string) Cluster {
+	tb.Helper()
+	return testenv.Own(tb, func(ctx context.Context) (Cluster, error) { return StartCluster(ctx, size, conf) })
+}
+
+// Start starts one server, and returns when it answers.
+func Start(ctx context.Context) (*Server, error) {
+	all, err := StartCluster(ctx, 1, "")
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// StartCluster starts servers, and returns when JetStream works on all of them. conf is a part of their configuration
+// file, such as "authorization {user: u, password: p}".
+func StartCluster(ctx context.Context, size int, conf string) (all Cluster, err error) {
+	binary, err := testenv.Built{Target: "nats", Program: "nats-server", Tool: "nats", Module: "github.com/nats-io/nats-server/v2"}.Path()
+	if err != nil {
+		return nil, err
+	}
+	ports, err := testenv.FreePorts(3 * size)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			all, err = nil, errors.Join(err, all.Close())
+		}
+	}()
+	var routes []string
+	for _, port := range ports[2*size:] {
+		routes = append(routes, `"nats://`+testenv.Address(port)+`"`)
+	}
+	for i := range size {
+		s := &Server{Name: fmt.Sprint("s", i), binary: binary, client: ports[i], monitor: ports[size+i]}
+		if size > 1 {
+			s.cluster = fmt.Sprintf("cluster {name: test, listen: %q, routes: [%s]}", testenv.Address(ports[2*size+i]), strings.Join(routes, ", "))
+		}
+		if s.Server, err = testenv.NewServer("nats"); err != nil {
+			return all, err
+		}
+		all = append(all, s)
+		if err := s.configure(conf); err != nil {
+			return all, err
+		}
+		if err := s.launch(); err != nil {
+			return all, err
+		}
+	}
+	for _, s := range all {
+		if err := s.Await(ctx, s.ready); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+// Close ends all servers, and removes their files.
+func (c Cluster) Close() (err error) {
+	for _, s := range c {
+		err = errors.Join(err, s.Close())
+	}
+	return err
+}
+
+// URL returns the URLs of all servers, with commas between them.
+func (c Cluster) URL() string {
+	var all []string
+	for _, s := range c {
+		all = append(all, s.URL())
+	}
+	return strings.Join(all, ",")
+}
+
+func (s *Server) configure(conf string) error {
+	return os.WriteFile(s.File("nats.conf"), fmt.Appendf(nil, "server_name: %s\nlisten: %q\nhttp: %q\njetstream {store_dir: %q}\n%s\n%s\n",
+		s.Name, s.Addr(), testenv.Address(s.monitor), s.Data(), s.cluster, conf), 0o600)
+}
+
+// Reload replaces the conf of StartCluster, and tells the server to read it. It does not wait for that.
+func (s *Server) Reload(conf string) error {
+	if err := s.configure(conf); err != nil {
+		return err
+	}
+	return s.Process().Signal(syscall.SIGHUP)
+}
+
+// Run starts the process again after Kill, and waits until it answers.
+func (s *Server) Run(ctx context.Context) error {
+	if err := s.launch(); err != nil {
+		return err
+	}
+	return s.Await(ctx, s.ready)
+}
+
+func (s *Server) launch() error {
+	return s.Launch(testenv.Command(s.binary, "-c", s.File("nats.conf")))
+}
+
+func (s *Server) ready(ctx context.Context) error {
+	_, err := testenv.Request{URL: "http://" + testenv.Address(s.monitor) + "/healthz"}.Do(ctx)
+	return err
+}
+
+// Addr returns the address for clients.
+func (s *Server) Addr() string { return testenv.Address(s.client) }
+
+// URL returns the URL for clients.
+func (s *Server) URL() string { return "nats://" + s.Addr() }

@@ -1,0 +1,260 @@
+package testenv
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"sync"
+	"time"
+)
+
+// Proxy stands between clients and a server. It can be cut: then no data passes, but all
+// connections stay open, as if a cable had been pulled. A cut can also block one direction only,
+// like a firewall rule.
+type Proxy struct {
+	Endpoint string // for the clients: the scheme of the server's URL, and Addr
+	Addr     string
+
+	target   string
+	identify func([]byte) string // returns the client that a request names, or ""; may be nil
+	listener net.Listener
+	closed   chan struct{}
+	all      sync.WaitGroup
+
+	mu      sync.Mutex
+	held    map[gate]bool
+	delay   time.Duration
+	changed chan struct{} // closed when held or delay changes
+	conns   map[net.Conn]bool
+	clients int
+}
+
+// Way is a direction of messages.
+type Way int
+
+// The directions through a proxy.
+const (
+	Requests Way = iota // from clients
+	Replies             // to them
+)
+
+// gate is a direction that can be cut: for one known client, or for all if client is empty.
+type gate struct {
+	client string
+	way    Way
+}
+
+// NewProxy starts a proxy on this host for the server at a URL. Close ends it.
+func NewProxy(endpoint string) (*Proxy, error) { return newProxy("127.0.0.1", endpoint, nil) }
+
+// NewProxyAt is NewProxy at another address of this host.
+func NewProxyAt(address, endpoint string) (*Proxy, error) { return newProxy(address, endpoint, nil) }
+
+// NewProxyByClient starts a proxy that can cut single clients. identify returns the client that a
+// request names, or "".
+func NewProxyByClient(endpoint string, identify func(request []byte) string) (*Proxy, error) {
+	return newProxy("127.0.0.1", endpoint, identify)
+}
+
+func newProxy(address, endpoint string, identify func([]byte) string) (*Proxy, error) {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", net.JoinHostPort(address, "0"))
+	if err != nil {
+		return nil, err
+	}
+	p := &Proxy{
+		Endpoint: u.Scheme + "://" + l.Addr().String(),
+		Addr:     l.Addr().String(),
+		target:   u.Host,
+		identify: identify,
+		listener: l,
+		closed:   make(chan struct{}),
+		held:     map[gate]bool{},
+		changed:  make(chan struct{}),
+		conns:    map[net.Conn]bool{},
+	}
+	p.all.Go(p.accept)
+	return p, nil
+}
+
+// Cut blocks the given directions, or both if none is given.
+func (p *Proxy) Cut(ways ...Way) { p.CutClient("", ways...) }
+
+// CutClient is Cut for one client of NewProxyByClient, or for all if client is empty.
+func (p *Proxy) CutClient(client string, ways ...Way) {
+	if len(ways) == 0 {
+		ways = []Way{Requests, Replies}
+	}
+	p.change(func() {
+		for _, way := range ways {
+			p.held[gate{client, way}] = true
+		}
+	})
+}
+
+// Heal opens all directions again. Data that was held back then arrives.
+func (p *Proxy) Heal() { p.change(func() { clear(p.held) }) }
+
+// Delay delays every message by d, in each direction. Zero ends the delay.
+func (p *Proxy) Delay(d time.Duration) { p.change(func() { p.delay = d }) }
+
+// Break closes all connections, and loses the data on its way. Clients can connect again.
+func (p *Proxy) Break() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for c := range p.conns {
+		_ = c.Close() // this ends the goroutine that reads from it
+	}
+}
+
+// Connected reports whether a client is connected.
+func (p *Proxy) Connected() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.conns) > 0
+}
+
+// Clients returns the number of connections that clients have made so far. It includes those made
+// while the server was down.
+func (p *Proxy) Clients() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.clients
+}
+
+// Close closes all connections, and waits until all goroutines of the proxy have ended.
+func (p *Proxy) Close() error {
+	close(p.closed)
+	err := p.listener.Close()
+	p.Break()
+	p.all.Wait()
+	return err
+}
+
+func (p *Proxy) change(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f()
+	close(p.changed)
+	p.changed = make(chan struct{})
+}
+
+func (p *Proxy) accept() {
+	for {
+		client, err := p.listener.Accept()
+		if err != nil {
+			return // closed
+		}
+		p.mu.Lock()
+		p.clients++
+		p.mu.Unlock()
+		p.all.Go(func() { p.serve(client) })
+	}
+}
+
+func (p *Proxy) serve(client net.Conn) {
+	defer p.forget(client)
+	if !p.keep(client) {
+		return
+	}
+	server, err := (&net.Dialer{Timeout: Patience}).Dial("tcp", p.target)
+	if err != nil {
+		return // the server is down: close the client's connection
+	}
+	defer p.forget(server)
+	if !p.keep(server) {
+		return
+	}
+	c := &connection{}
+	ended := make(chan struct{}, 2)
+	for _, s := range []stream{{c, client, server, Requests}, {c, server, client, Replies}} {
+		p.all.Go(func() {
+			defer func() { ended <- struct{}{} }()
+			p.pass(s)
+		})
+	}
+	<-ended
+}
+
+// connection is a client's connection, with the client's name once that is known.
+type connection struct {
+	mu     sync.Mutex
+	client string
+}
+
+// stream is one direction of a connection.
+type stream struct {
+	*connection
+	from, to net.Conn
+	way      Way
+}
+
+func (p *Proxy) pass(s stream) {
+	buf := make([]byte, 32<<10)
+	for {
+		n, err := s.from.Read(buf)
+		if s.way == Requests && p.identify != nil {
+			if client := p.identify(buf[:n]); client != "" {
+				s.mu.Lock()
+				s.client = client
+				s.mu.Unlock()
+			}
+		}
+		if !p.through(s) {
+			return
+		}
+		if _, failed := s.to.Write(buf[:n]); failed != nil || err != nil {
+			return
+		}
+	}
+}
+
+// through waits until the messages of a stream may pass. It returns false if the proxy is closed
+// first.
+func (p *Proxy) through(s stream) bool {
+	s.mu.Lock()
+	client := s.client
+	s.mu.Unlock()
+	for {
+		p.mu.Lock()
+		held := p.held[gate{"", s.way}] || p.held[gate{client, s.way}]
+		changed, delay := p.changed, p.delay
+		p.mu.Unlock()
+		if !held && delay == 0 {
+			return true
+		}
+		var late <-chan time.Time // never
+		if !held {
+			late = time.After(delay)
+		}
+		select {
+		case <-late:
+			return true
+		case <-changed:
+		case <-p.closed:
+			return false
+		}
+	}
+}
+
+func (p *Proxy) keep(c net.Conn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	select {
+	case <-p.closed:
+		return false
+	default:
+	}
+	p.conns[c] = true
+	return true
+}
+
+func (p *Proxy) forget(c net.Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_ = c.Close() // may be closed already
+	delete(p.conns, c)
+}

@@ -1,0 +1,76 @@
+//go:build unix
+
+package storeenv
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
+)
+
+// start starts a server of this kind, with its default settings.
+func (k Kind) start(ctx context.Context) (Server, error) {
+	switch k {
+	case Etcd:
+		return etcdtest.Start(ctx, etcdtest.Options{})
+	case Postgres:
+		return pgtest.Start(ctx)
+	case Redis:
+		return redistest.Start(ctx)
+	case NATS:
+		return natstest.Start(ctx)
+	case Consul:
+		return consultest.Start(ctx)
+	case Kube:
+		return kubetest.Start(ctx)
+	}
+	return nil, fmt.Errorf("%q has no server", k)
+}
+
+// run starts a server again after Kill or Erase.
+func run(ctx context.Context, s Server) error {
+	if s, ok := s.(*pgtest.Server); ok {
+		return s.Run(ctx)
+	}
+	return s.(interface{ Run(context.Context) error }).Run(ctx)
+}
+
+// addr returns the address of the server, or the path of the file.
+func (s *Store) addr() string {
+	switch server := s.Server.(type) {
+	case *File:
+		return server.Path
+	case *etcdtest.Cluster:
+		return server.Hosts()
+	case *kubetest.Server:
+		return strings.TrimPrefix(server.URL, "https://")
+	}
+	return s.Server.(interface{ Addr() string }).Addr()
+}
+
+// urlAt returns the URL of the store for clients that reach its server at addr.
+func (s *Store) urlAt(addr string) string {
+	switch s.Kind {
+	case SQLite:
+		return "sqlite:" + addr
+	case Postgres:
+		return fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable&schema=%s", pgtest.User, pgtest.Password, addr, s.Name)
+	case Redis:
+		return "redis://" + addr + "/?key=" + s.Name
+	case Kube:
+		config := filepath.Join(s.tb.TempDir(), "kubeconfig")
+		testenv.Check(s.tb, s.Server.(*kubetest.Server).ConfigAt("https://"+addr, config, kubetest.Admin))
+		return "kube://default/" + s.Name + "?kubeconfig=" + url.QueryEscape(config)
+	}
+	return fmt.Sprintf("%s://%s/%s", s.Kind, addr, s.Name)
+}

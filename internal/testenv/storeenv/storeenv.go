@@ -1,0 +1,169 @@
+//go:build unix
+
+// Package storeenv gives a test any of the seven stores, with a real server:
+//
+//	storeenv.Each(t, storeenv.Own, func(t *testing.T, s *storeenv.Store) {
+//		start("tenure", "run", "--store", s.URL, ...)
+//		s.Stop()
+//		...
+//	})
+//
+// A package that calls Shared needs testenv.Main.
+package storeenv
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// Kind is a kind of store. Its value is the scheme of its URLs.
+type Kind string
+
+// The seven stores.
+const (
+	SQLite   Kind = "sqlite"
+	Etcd     Kind = "etcd"
+	Postgres Kind = "postgres"
+	Redis    Kind = "redis"
+	NATS     Kind = "nats"
+	Consul   Kind = "consul"
+	Kube     Kind = "kube"
+)
+
+// Kinds lists all stores.
+var Kinds = []Kind{SQLite, Etcd, Postgres, Redis, NATS, Consul, Kube}
+
+// Server is a server that can lose its process and its data. Its type is *Server or *Cluster of
+// the package of its kind, such as *pgtest.Server.
+type Server interface {
+	Kill()
+	Erase() error
+	Close() error
+}
+
+// Store is an empty store. Its methods fail the test if they fail.
+type Store struct {
+	Kind   Kind
+	Name   string // of the store in its server: the prefix, schema, key or object
+	Server Server
+	// URL is for the command. It leads straight to the server. Link returns one that can be cut.
+	URL string
+
+	tb     testing.TB
+	shared bool
+}
+
+// Each runs a test over each kind of store, in parallel. start is Own or Shared.
+func Each(t *testing.T, start func(testing.TB, Kind) *Store, test func(*testing.T, *Store)) {
+	t.Helper()
+	for _, kind := range Kinds {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			test(t, start(t, kind))
+		})
+	}
+}
+
+// Own returns a store with the name "tenure", on a server that ends with the test.
+func Own(tb testing.TB, kind Kind) *Store {
+	tb.Helper()
+	s := &Store{Kind: kind, Name: "tenure", tb: tb}
+	if kind == SQLite {
+		s.Server = newFile(tb) // needs Go alone
+	} else {
+		s.Server = testenv.Own(tb, kind.start)
+	}
+	s.URL = s.urlAt(s.addr())
+	return s
+}
+
+// Shared returns a store with a name of its own, on a server that all tests of the package share.
+// The test may cut its links, and must not stop or empty the server.
+func Shared(tb testing.TB, kind Kind) *Store {
+	tb.Helper()
+	if kind == SQLite {
+		return Own(tb, kind)
+	}
+	s := &Store{Kind: kind, Name: "t" + strings.ToLower(rand.Text()[:12]), Server: sharedServers[kind](tb), tb: tb, shared: true}
+	s.URL = s.urlAt(s.addr())
+	return s
+}
+
+var sharedServers = func() map[Kind]func(testing.TB) Server {
+	all := map[Kind]func(testing.TB) Server{}
+	for _, kind := range Kinds {
+		all[kind] = testenv.Shared(kind.start)
+	}
+	return all
+}()
+
+// Stop kills the server. Its data stay. SQLite has no server: there Stop blocks all writers, as a
+// process does that hangs in a transaction.
+func (s *Store) Stop() {
+	s.tb.Helper()
+	s.owned().Kill()
+}
+
+// Restart kills the server if it runs, starts it at the same address, and waits until it answers.
+func (s *Store) Restart() {
+	s.tb.Helper()
+	s.Stop()
+	testenv.Check(s.tb, run(s.tb.Context(), s.Server))
+}
+
+// Empty is Restart, but the server comes back without its data. SQLite loses its file.
+func (s *Store) Empty() {
+	s.tb.Helper()
+	testenv.Check(s.tb, s.owned().Erase())
+	testenv.Check(s.tb, run(s.tb.Context(), s.Server))
+}
+
+func (s *Store) owned() Server {
+	s.tb.Helper()
+	if s.shared {
+		s.tb.Fatalf("other tests share this server of %s; use storeenv.Own", s.Kind)
+	}
+	return s.Server
+}
+
+// Link is a way to a store that can be cut.
+type Link struct {
+	URL string
+	// Proxy can also cut one direction, delay messages and break connections. It is nil for SQLite.
+	Proxy *testenv.Proxy
+
+	store *Store
+}
+
+// Link returns a new way to the store, through a proxy that ends with the test.
+func (s *Store) Link() *Link {
+	s.tb.Helper()
+	if s.Kind == SQLite {
+		return &Link{URL: s.URL, store: s}
+	}
+	proxy := testenv.Own(s.tb, func(context.Context) (*testenv.Proxy, error) { return testenv.NewProxy("tcp://" + s.addr()) })
+	return &Link{URL: s.urlAt(proxy.Addr), Proxy: proxy, store: s}
+}
+
+// Cut lets no data pass, and closes no connection, like a pulled cable. Over SQLite it is Stop, so it
+// affects all links.
+func (l *Link) Cut() {
+	if l.Proxy == nil {
+		l.store.Stop()
+		return
+	}
+	l.Proxy.Cut()
+}
+
+// Heal ends a cut.
+func (l *Link) Heal() {
+	if l.Proxy == nil {
+		l.store.Restart()
+		return
+	}
+	l.Proxy.Heal()
+}

@@ -1,0 +1,39 @@
+package testenv
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+)
+
+// Slow skips a test under "make test". "make test-all" runs it.
+func Slow(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip(`"make test-all" runs this test`)
+	}
+}
+
+// Main runs the tests of a package, closes its shared servers, and returns the exit code.
+//
+// By default Go runs one test for each core. Tests with servers mostly wait, so Main runs up to
+// parallel of them at a time, unless -parallel is given.
+func Main(m *testing.M, parallel int) int {
+	flag.Parse()
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
+	if !given && !fuzzing() {
+		_ = flag.Set("test.parallel", strconv.Itoa(parallel)) // a valid number
+	}
+	code := m.Run()
+	if err := closeShared(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return code
+}
+
+// fuzzing reports whether this process belongs to a fuzzer.
+func fuzzing() bool { return flag.Lookup("test.fuzz").Value.String() != "" }
