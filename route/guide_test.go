@@ -38,11 +38,20 @@ func serveLeader(ctx context.Context, st store.Store, app http.Handler) error {
 	return m.Lead(ctx, "web", r.Serve, tenure.LeadOptions{})
 }
 
-func useTerm(w http.ResponseWriter, r *http.Request, write func(context.Context, tenure.Token) error) {
-	term, _ := route.TermOf(r.Context())
-	if err := write(r.Context(), term.Token()); err != nil {
-		http.Error(w, "not written", http.StatusInternalServerError)
-	}
+func useTerm(write func(context.Context, tenure.Token) error) http.Handler {
+	app := http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		term, ok := route.TermOf(req.Context())
+		if !ok { // the request has not passed r.Handler
+			http.Error(w, "no term", http.StatusInternalServerError)
+			return
+		}
+		if err := write(req.Context(), term.Token()); err != nil {
+			http.Error(w, "not written", http.StatusInternalServerError)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+	})
+	return app
 }
 
 func loadFirst(ctx context.Context, m *tenure.Member, r *route.Router, load func(context.Context) error) error {
