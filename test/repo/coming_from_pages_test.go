@@ -101,6 +101,7 @@ func TestComingFromRefusesAPageThatIsWrong(t *testing.T) {
 		"a command of Tenure that is not": {"doozer", "`tenure depose NAME`", "`tenure dispose NAME`", "Tenure has no tenure dispose"},
 		"a variable that is not":          {"etcdctl", "| `TENURE_TOKEN` |", "| `TENURE_TOKENS` |", "Tenure has no TENURE_TOKENS"},
 		"code that no test compiles":      {"doozer", "compat.Doozer(m, receiver)", "compat.Doozer(ctx, m, receiver)", "no test compiles"},
+		"code that stops inside a block":  {"consul", "\treturn work(ctx.Done())\n})\n", "", "not whole"},
 		"a flag in a command line":        {"doozer", "--on-elected ./master", "--on-master ./master", "Tenure has no --on-master"},
 		"a page that does not exist":      {"controller-runtime", "(client-go.md#", "(client.md#", "client.md"},
 		"a heading that does not exist":   {"client-go", "(#callbacks)", "(#callback)", "#callback"},
@@ -125,7 +126,7 @@ func TestComingFromLeadsToEachPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, wrong := range slices.Concat(wrongLinks("docs", string(index)), wrongCode(string(index), inRepository(t))) {
+	for _, wrong := range wrongCode(string(index), inRepository(t)) {
 		t.Error(wrong)
 	}
 	for name := range comingFrom(t) {
@@ -210,8 +211,8 @@ func wrongInComingFrom(name, page string, repo *contents) (wrong []string) {
 	return slices.Concat(wrong, wrongCode(page, repo), wrongLinks("docs/coming-from", page))
 }
 
-// wrongCode says which Go code of a page is in no test, so that no compiler has seen it, and
-// what Tenure lacks of the command lines.
+// wrongCode says which Go code of a page is in no test, so that no compiler has seen it, or is
+// not whole, and what Tenure lacks of the command lines.
 func wrongCode(page string, repo *contents) (wrong []string) {
 	for _, m := range codeBlock.FindAllStringSubmatch(page, -1) {
 		exempt, language, code := m[1] != "", m[2], m[3]
@@ -219,6 +220,9 @@ func wrongCode(page string, repo *contents) (wrong []string) {
 			wrong = append(wrong, "no test compiles this code:\n"+code)
 		}
 		if language == "go" {
+			if !whole(code) {
+				wrong = append(wrong, "this code is not whole:\n"+code)
+			}
 			continue
 		}
 		for line := range strings.Lines(code) {
@@ -232,6 +236,13 @@ func wrongCode(page string, repo *contents) (wrong []string) {
 	return wrong
 }
 
+// whole reports whether code is a sequence of statements. A part of a test can stop anywhere, also
+// inside a block.
+func whole(code string) bool {
+	_, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {\n"+code+"}", 0)
+	return err == nil
+}
+
 // trimmed is code without its indentation.
 func trimmed(code string) string {
 	var b strings.Builder
@@ -239,45 +250,6 @@ func trimmed(code string) string {
 		b.WriteString(strings.TrimSpace(line) + "\n")
 	}
 	return b.String()
-}
-
-var (
-	link        = regexp.MustCompile(`\]\(([^)#\s]*)(#[^)\s]+)?\)`)
-	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	notInAnchor = regexp.MustCompile(`[^\w\- ]`)
-)
-
-// wrongLinks says which links of a page in the folder lead nowhere.
-func wrongLinks(folder, page string) (wrong []string) {
-	for _, m := range link.FindAllStringSubmatch(page, -1) {
-		target, anchor := m[1], m[2]
-		if strings.Contains(target, "://") {
-			continue
-		}
-		text := page
-		if target != "" {
-			file := path.Join(folder, target)
-			if _, err := os.Stat(file); err != nil {
-				wrong = append(wrong, fmt.Sprintf("a link leads nowhere: %v", err))
-				continue
-			}
-			if anchor != "" {
-				b, err := os.ReadFile(file)
-				if err != nil {
-					wrong = append(wrong, err.Error())
-				}
-				text = string(b)
-			}
-		}
-		leads := anchor == ""
-		for _, h := range heading.FindAllStringSubmatch(text, -1) {
-			leads = leads || anchor == "#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")
-		}
-		if !leads {
-			wrong = append(wrong, fmt.Sprintf("%s has no heading %s", target, anchor))
-		}
-	}
-	return wrong
 }
 
 // contents is what pages may name or show.

@@ -15,17 +15,13 @@ func TestTheGuideIsRight(t *testing.T) {
 		t.Fatal("no pages", err)
 	}
 	repo := inRepository(t)
-	for _, page := range append(pages, "README.md") {
+	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wrong := wrongLinks(filepath.Dir(page), string(text))
-		if page != "README.md" { // whose program is compiled as a whole
-			wrong = append(wrong, wrongCode(string(text), repo)...)
-		}
-		for _, w := range wrong {
-			t.Errorf("%s: %s", page, w)
+		for _, wrong := range wrongCode(string(text), repo) {
+			t.Errorf("%s: %s", page, wrong)
 		}
 	}
 }
