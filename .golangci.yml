@@ -10,6 +10,7 @@ linters:
   enable:
     # mistakes
     - bidichk
+    - bodyclose
     - durationcheck
     - errcheck
     - errorlint # errors are joined and wrapped, so == and type switches miss them
@@ -21,11 +22,12 @@ linters:
     - makezero
     - nilerr
     - nilnesserr
+    - noctx
     - predeclared
     - reassign
     - rowserrcheck
     - sqlclosecheck
-    - staticcheck # also run by itself, on every system: see .ci/run
+    - staticcheck
     - unparam
     - unused
     - usetesting
@@ -52,7 +54,6 @@ linters:
   #   gosec          jitter needs no cryptography, and users name the files opened
   #   perfsprint     saves nanoseconds where nothing is hot, and reads worse
   #   thelper        wants t.Helper() in functions that are cases of a table
-  #   bodyclose, noctx   there is no HTTP client yet
   settings:
     depguard:
       rules:
@@ -73,6 +74,8 @@ linters:
           msg: the protocol is sans I/O, the time comes with the event
         - pattern: ^time\.Sleep$
           msg: a test waits for what it needs, or says on the line why it sleeps
+        - pattern: ^testing\.Short$
+          msg: call testenv.Slow, by which tools/tiers finds the packages of make test-all
         - pattern: ^(fmt\.Print(|f|ln)|print|println)$
           msg: a library prints nothing
     gocritic:
@@ -108,6 +111,7 @@ linters:
       - {linters: [forbidigo], text: sans I/O, path-except: 'internal/protocol/[a-z]+\.go$'}
       - {linters: [forbidigo], text: a test waits, path-except: '_test\.go$'}
       - {linters: [forbidigo], text: a test waits, source: 'time\.Sleep\(.*//'}
+      - {linters: [forbidigo], text: call testenv.Slow, path: '^(internal/testenv|examples|cmd/tenure/test)/'}
       # The broken stores sleep in order to be broken.
       - {linters: [forbidigo], text: a test waits, path: 'store/storetest/flaws_'}
       # Examples have an output, and so have the processes that tests start.

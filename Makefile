@@ -1,12 +1,12 @@
 GO ?= go
 
 # The versions of the tools, here and nowhere else.
-STATICCHECK_VERSION  := v0.8.2
+ACTIONLINT_VERSION   := v1.7.12
 GOLANGCILINT_VERSION := v2.15.0
 # Newer ones want a newer Go.
 GORELEASER_VERSION   := v2.14.0
 
-staticcheck  := bin/staticcheck-$(STATICCHECK_VERSION)/staticcheck
+actionlint   := bin/actionlint-$(ACTIONLINT_VERSION)/actionlint
 golangcilint := bin/golangci-lint-$(GOLANGCILINT_VERSION)/golangci-lint
 goreleaser   := bin/goreleaser-$(GORELEASER_VERSION)/goreleaser
 
@@ -29,11 +29,11 @@ nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/
 # The command of each release, which works beside that of today.
 released := $(patsubst %,bin/tenure-%/tenure,$(shell cat tools/released/commits))
 
-# "work" is every module of go.work; "./..." would be the root module alone.
-# Tests that skip a store write it to $TENURE_SKIPPED, because go test hides what
-# a package prints when it passes.
-# The limit only ends what hangs: a busy machine may take long.
-gotest = log=$$(mktemp) || exit; TENURE_SKIPPED=$$log $(GO) test -timeout 20m $(1); \
+# gotest FLAGS,TIER runs the packages that tools/tiers lists. The timeout only ends what hangs.
+# "make check" vets, so go test does not. Tests that lack a server write a line to
+# $TENURE_SKIPPED, because go test hides the output of a package that passes.
+gotest = packages=$$(GO="$(GO)" tools/tiers $(2)) && log=$$(mktemp) || exit; \
+	TENURE_SKIPPED=$$log $(GO) test -vet=off -timeout 20m $(1) $$packages; \
 	status=$$?; sort -u $$log >&2; rm -f $$log; exit $$status
 
 # SQLite in Go is C that was translated. The race detector finds nothing of ours in it, and
@@ -47,20 +47,33 @@ help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1	/p' $(MAKEFILE_LIST) | expand -t 12
 
 .PHONY: test
-test: ## test every module; needs Go alone, and skips what needs a server that is not built
-	@$(call gotest,work)
+test: ## virtual time, and the command over SQLite; needs Go alone, and a minute
+	@$(call gotest,-short -p 3,quick)
 
-# internal/protocol has no goroutines.
+# Most of these tests wait, so more packages run at a time than there are cores.
+.PHONY: test-all
+test-all: ## the rest: real servers, processes and the browser; "make servers" builds what they need
+	@$(call gotest,-p 4,slow)
+
 .PHONY: race
-race: ## the same under the race detector; needs a C compiler
-	@$(call gotest,-race -parallel 3 $(uninstrumented) $$($(GO) list work | grep -v '/internal/protocol$$'))
+race: ## the race detector on the library, the drivers and the command's main job; needs a C compiler
+	@$(call gotest,-race $(uninstrumented) -p 4,race)
+	@$(call gotest,-race $(uninstrumented) -short,command)
 
 .PHONY: bench
 bench: ## run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchmem -p 1 work
 
+# A failure of one campaign does not end the others with "make -k long".
 .PHONY: long
-long: simulate model ## the long campaigns: random schedules; the whole model; processes killed, stopped and told to stop
+long: simulate model campaigns race-all chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about three hours
+
+.PHONY: race-all
+race-all: servers ## the race detector on all tests, also those that only wait for processes
+	@$(call gotest,-race $(uninstrumented) -timeout 60m -parallel 3,all)
+
+.PHONY: campaigns
+campaigns: ## processes that are killed, stopped and told to stop; random schedules of the library
 	$(GO) test -count=1 -v -timeout 60m -run '^TestCampaign$$' ./cmd/tenure/test -rounds 200
 	$(GO) test -count=1 -v -timeout 60m -run '^TestShell' . -shell.schedules 20000
 	$(GO) test -count=1 -v -timeout 60m -run '^TestNoLeaseEndsEarly$$' ./store/sqlitestore -sqlitestore.deaths 1000
@@ -128,32 +141,31 @@ raft: ## the leadership of raft clusters, beside raft alone; for a quiet machine
 	cd test/bench && GOWORK=off $(GO) run . -only raft
 
 .PHONY: interop
-interop: tools ## with what others have: managers of controller-runtime, and what docs/coming-from says of others
-	cd test/interop && export GOWORK=off && $(GO) mod tidy -diff && $(GO) vet ./... && \
-	../../$(staticcheck) ./... && ../../$(golangcilint) run ./... && $(GO) test -count=1 -timeout 4m ./...
+interop: ## with what others have: managers of controller-runtime, and what docs/coming-from says of others
+	cd test/interop && GOWORK=off $(GO) test -vet=off -timeout 20m ./...
 
-# "make test" has run the tests of 3.7.
+# "make test-all" runs the tests of 3.7.
 .PHONY: etcdlines
 etcdlines: ## in programs that embed an etcd server of 3.5 or 3.6
 	@cd test/etcdlines && export GOWORK=off && for line in 3.5 3.6; do \
 		$(GO) list -modfile=$$line.mod -m go.etcd.io/etcd/server/v3 go.etcd.io/etcd/client/v3 && \
 		$(GO) mod tidy -modfile=$$line.mod -diff && \
-		$(GO) test -modfile=$$line.mod -count=1 -timeout 4m ./... || exit; \
+		$(GO) test -modfile=$$line.mod -vet=off -timeout 20m ./... || exit; \
 	done
 
 # Each for so long, or for so many inputs: make fuzz FUZZTIME=5m, FUZZTIME=1000x. One that fails with
 # "context deadline exceeded" and nothing else has met go.dev/issue/75804, which Go 1.27 has mended.
-# FUZZ picks some, by an extended regular expression over "PACKAGE TARGET".
+# FUZZ names the packages.
 FUZZTIME ?= 1m
-FUZZ     ?= .
+FUZZ     ?= work
 
 .PHONY: fuzz
 fuzz: ## every fuzz target of every module, one after the other
-	@list=$$($(GO) test -list '^Fuzz' work) || { echo "$$list"; exit 1; }; \
-	echo "$$list" | awk '/^Fuzz/ { f[n++] = $$1 } /^ok/ { while (n) print $$2, f[--n] }' | grep -E -e '$(FUZZ)' | \
+	@list=$$($(GO) test -vet=off -list '^Fuzz' $(FUZZ)) || { echo "$$list"; exit 1; }; \
+	echo "$$list" | awk '/^Fuzz/ { f[n++] = $$1 } /^ok/ { while (n) print $$2, f[--n] }' | \
 	while read -r package target; do \
 		echo "--- $$target"; \
-		$(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s -parallel 1 $$package </dev/null || exit; \
+		$(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s -parallel 1 $$package </dev/null || exit; \
 	done
 
 # For so long: make chaos CHAOS=3m
@@ -212,35 +224,52 @@ pin: ## after the last commit of a change: require the other modules at commits 
 	$(GO) run ./tools/pin $(ALSO)
 
 .PHONY: check
-check: fmt vet staticcheck lint ## all that reads code without running it
+check: fmt lint workflows ## all that reads code without running it
 
 .PHONY: fmt
 fmt: ## fail if gofmt would change a file
 	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then printf 'not formatted:\n%s\n' "$$files" >&2; exit 1; fi
 
-.PHONY: vet
-vet: ## go vet
-	$(GO) vet work
-
-.PHONY: staticcheck
-staticcheck: $(staticcheck) ## staticcheck
-	$(staticcheck) work
+# These modules have code, and are not in go.work.
+outside := test/bench test/interop tools/packages
 
 .PHONY: lint
-lint: $(golangcilint) ## golangci-lint
+lint: $(golangcilint) ## golangci-lint on every module; it includes go vet and staticcheck
 	$(golangcilint) run $$($(GO) list -m -f '{{.Dir}}/...')
+	@for module in $(outside); do \
+		echo "--- $$module"; (cd $$module && export GOWORK=off && $(GO) mod tidy -diff && $(CURDIR)/$(golangcilint) run ./...) || exit; \
+	done
+
+.PHONY: workflows
+workflows: $(actionlint) ## actionlint on the workflows of GitHub
+	$(actionlint) .github/workflows/*.yml
+
+.PHONY: systems
+systems: ## go vet for macOS and Windows, on the packages with files for those systems that link no server
+	@for system in darwin windows; do \
+		echo "--- $$system"; packages=$$(GO="$(GO)" tools/tiers systems) && GOOS=$$system $(GO) vet $$packages || exit; \
+	done
+
+.PHONY: systems-all
+systems-all: $(golangcilint) ## go vet and staticcheck for macOS and Windows, on all packages
+	@for system in darwin windows; do \
+		echo "--- $$system"; GOOS=$$system $(golangcilint) run --enable-only govet,staticcheck $$($(GO) list -m -f '{{.Dir}}/...') || exit; \
+	done
 
 .PHONY: tools
-tools: $(staticcheck) $(golangcilint) ## install the tools into ./bin
+tools: $(golangcilint) $(actionlint) ## install the linters into ./bin
 
-$(staticcheck):
-	GOBIN=$(CURDIR)/$(@D) $(GO) install honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK_VERSION)
+$(actionlint):
+	GOBIN=$(CURDIR)/$(@D) $(GO) install github.com/rhysd/actionlint/cmd/actionlint@$(ACTIONLINT_VERSION)
 
 $(golangcilint):
 	GOBIN=$(CURDIR)/$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCILINT_VERSION)
 
 $(goreleaser):
 	GOBIN=$(CURDIR)/$(@D) $(GO) install github.com/goreleaser/goreleaser/v2@$(GORELEASER_VERSION)
+
+.PHONY: servers
+servers: etcd nats consul kube released ## build all servers and earlier releases that tests need into ./bin
 
 .PHONY: etcd
 etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) ## build the etcd servers that tests run against into ./bin

@@ -11,7 +11,7 @@ import (
 )
 
 // CreateTable makes the table in which Tx and SQLMarks keep the highest token of each election. Run it once
-// in your database. It is plain SQL, and tested with SQLite, PostgreSQL and MariaDB.
+// in your database. It is plain SQL, and tested with SQLite and PostgreSQL.
 const CreateTable = `CREATE TABLE tenure_fences (
 	election VARCHAR(200) NOT NULL PRIMARY KEY,
 	token    DECIMAL(19)  NOT NULL,

@@ -136,16 +136,11 @@ func lostWithin(at *place, d time.Duration) bool {
 	}
 }
 
-func flaps() int {
-	if testing.Short() {
-		return 100
-	}
-	return 1000
-}
+const flaps = 1000
 
 // Functions are slow to return, and readers are slow to read.
 func TestAThousandFlapsLoseNoTransitionAndNoTwoTermsOverlap(t *testing.T) {
-	bubble(t, func(t *testing.T) { flapAndCheck(t, flaps(), time.Second) })
+	bubble(t, func(t *testing.T) { flapAndCheck(t, flaps, time.Second) })
 }
 
 func TestFlapsInRealTime(t *testing.T) {
@@ -288,7 +283,7 @@ func TestAThousandFlapsWhileReadersFunctionsAndLogAreStuckNeverBlockRaft(t *test
 			}))
 		}
 		granted := 0
-		for n := 0; n < flaps(); {
+		for n := 0; n < flaps; {
 			s := c.leader()
 			at := s.elector.watch.now.Load()
 			if !at.Leading {
@@ -305,8 +300,8 @@ func TestAThousandFlapsWhileReadersFunctionsAndLogAreStuckNeverBlockRaft(t *test
 				n++
 			}
 		}
-		if granted < 2*flaps() {
-			t.Errorf("raft granted %d of the %d things it was asked for", granted, 3*flaps())
+		if granted < 2*flaps {
+			t.Errorf("raft granted %d of the %d things it was asked for", granted, 3*flaps)
 		}
 		release()
 		cancel()

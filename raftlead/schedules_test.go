@@ -32,9 +32,6 @@ var (
 // goroutines differ each time.
 func TestSchedules(t *testing.T) {
 	n := *schedules
-	if testing.Short() {
-		n /= 10
-	}
 	first := *seed
 	if first == 0 {
 		first = rand.Uint64() >> 32

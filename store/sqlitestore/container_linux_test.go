@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -27,6 +28,7 @@ func enterContainer() error {
 // A process in a container with its own boot ID, and a process of the host, write to one file in
 // turn. Neither may take the file over.
 func TestContainerAndHostShareAFile(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f := newFile(t)
 	s := f.open(t, Options{})
@@ -40,7 +42,7 @@ func TestContainerAndHostShareAFile(t *testing.T) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	p, err := begin(t, cmd)
 	if errors.Is(err, fs.ErrPermission) {
-		t.Skipf("NO CONTAINER (%v): TestClocksOfOneKernelShareAFile stands in for it", err)
+		testenv.Missing(t, "namespace", "run the tests as root, who may make namespaces")
 	}
 	if err != nil {
 		t.Fatal(err)

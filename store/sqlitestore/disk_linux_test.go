@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -40,6 +41,7 @@ func TestFullDisk(t *testing.T) {
 		fillDisk(t)
 		return
 	}
+	testenv.Slow(t)
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFullDisk$", "-test.v")
 	cmd.Env = append(os.Environ(), ownMounts+"=1")
@@ -47,7 +49,7 @@ func TestFullDisk(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		t.Skipf("NO DISK TO FILL (%v): TestFailedStatementUndoesAll stands in for it", err)
+		testenv.Missing(t, "disk", "run the tests as root, who may mount a small disk")
 	case err != nil || !strings.Contains(string(out), "--- PASS: TestFullDisk"):
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -21,6 +21,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/suites/ledger"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 var updateFlag = flag.Bool("update", false, "add what is new to the files of this folder")
@@ -49,6 +50,9 @@ func TestExportedFeaturesStay(t *testing.T) {
 	for file, module := range modules {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
+			if module != "." {
+				testenv.Slow(t) // compiles the clients of all stores
+			}
 			packages := exporting(t, module)
 			from := importer.ForCompiler(token.NewFileSet(), "gc", func(imported string) (io.ReadCloser, error) {
 				if packages[imported].Export == "" {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
@@ -27,14 +28,14 @@ func TestMain(m *testing.M) {
 
 // admit begins a test that runs a campaign. Workers make requests at a fixed rate, and under the race
 // detector several campaigns take more than a busy host has. So it then skips the controls, which test
-// the judge and not Tenure. "make test" runs them.
+// the judge and not Tenure. "make test-all" runs them.
 func admit(t *testing.T, control bool) {
 	t.Helper()
 	testenv.Slow(t)
-	_, err := testenv.InBin("", "etcd")
+	_, err := etcdtest.Options{}.Binary()
 	testenv.Check(t, err)
 	if control && raceDetector {
-		testenv.Missing(t, "chaos-controls", `only one campaign runs under the race detector; run "make test"`)
+		t.Skip("only one campaign runs under the race detector")
 	}
 	t.Parallel()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // completed returns the suggestions for the last of args, without their descriptions.
@@ -188,10 +189,7 @@ printf '%s\n' "${COMPREPLY[@]}"
 
 func TestCompletionWorksInBash(t *testing.T) {
 	t.Parallel()
-	bash, err := exec.LookPath("bash")
-	if err != nil {
-		t.Skip("no bash")
-	}
+	bash := testenv.Program(t, "bash", "bash")
 	w := newWorld(t)
 	if err := os.Symlink(self(t), w.path("tenure")); err != nil {
 		t.Fatal(err)

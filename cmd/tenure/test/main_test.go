@@ -42,6 +42,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(commandEnv) != "" {
 		actAsCommand()
 	}
+	flag.Parse()
+	keepToTheMainJob()
 	// Under nohup, and in the background of a script, these signals are ignored. Processes that the
 	// tests start would inherit that.
 	for _, sig := range []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT} {

@@ -66,9 +66,6 @@ func newWorld(t testing.TB) *world {
 // newWorldOver returns a world in the folder dir, with the store at url.
 func newWorldOver(t testing.TB, dir, url string) *world {
 	t.Helper()
-	if raceDetector && hash([]byte(t.Name()))%4 != 0 {
-		t.Skip("one test in four runs under the race detector: it makes a start four times as slow, and there are thousands")
-	}
 	w := &world{t: t, dir: dir, store: url}
 	w.mark = "TENURE_TEST_WORLD=" + dir
 	for _, v := range os.Environ() {

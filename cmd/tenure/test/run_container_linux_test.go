@@ -30,7 +30,7 @@ func requireNamespaces(t *testing.T) {
 	t.Helper()
 	testenv.Slow(t)
 	if os.Geteuid() != 0 {
-		testenv.Missing(t, "namespace", "run the tests as root, who may make PID namespaces")
+		testenv.Missing(t, "namespace", "run the tests as root, who may make namespaces")
 	}
 }
 

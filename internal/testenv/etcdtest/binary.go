@@ -20,8 +20,8 @@ const (
 	Guarded = "etcd-guarded"
 )
 
-// binary returns the path of the server that the options need.
-func (o Options) binary() (string, error) {
+// Binary returns the path of the server that the options need.
+func (o Options) Binary() (string, error) {
 	path, err := testenv.Built{Target: "etcd", Program: "etcd", Tool: cmp.Or(o.Server, newest), Module: "go.etcd.io/etcd/server/v3"}.Path()
 	if err != nil || !o.SettableClocks && !o.StallableDisks {
 		return path, err

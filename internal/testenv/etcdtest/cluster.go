@@ -84,7 +84,7 @@ func (o Options) Start(ctx context.Context) (*Cluster, error) { return Start(ctx
 
 // Start starts a cluster and waits until all of its members serve. Close ends it.
 func Start(ctx context.Context, opts Options) (*Cluster, error) {
-	binary, err := opts.binary()
+	binary, err := opts.Binary()
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 // AddLearner starts one more member, as a learner. A learner has all data, but does not vote, and
 // rejects most client requests. AddLearner does not work with Options.Partitions.
 func (c *Cluster) AddLearner(ctx context.Context) (*Member, error) {
-	binary, err := c.opts.binary()
+	binary, err := c.opts.Binary()
 	if err != nil {
 		return nil, err
 	}

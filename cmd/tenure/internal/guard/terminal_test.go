@@ -29,9 +29,10 @@ type pty struct {
 
 func newPTY(t *testing.T) *pty {
 	t.Helper()
+	testenv.Slow(t)
 	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
-		t.Skipf("SKIPPED: no pseudo terminals here: %v", err)
+		testenv.Missing(t, "terminal", "run the tests on a system with pseudo terminals")
 	}
 	master := os.NewFile(uintptr(fd), "ptmx")
 	t.Cleanup(func() { _ = master.Close() })

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // The test binary plays process 1, and runs itself again as its child.
@@ -98,9 +100,10 @@ func process1(t *testing.T, role string) *exec.Cmd {
 // permitted.
 func startProcess1(t *testing.T, c *exec.Cmd) {
 	t.Helper()
+	testenv.Slow(t)
 	err := c.Start()
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EINVAL) {
-		t.Skipf("SKIPPED: no process namespaces here: %v", err)
+		testenv.Missing(t, "namespace", "run the tests as root, who may make namespaces")
 	}
 	if err != nil {
 		t.Fatal(err)

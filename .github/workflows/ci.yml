@@ -1,0 +1,54 @@
+# Each stage of .ci/run in a job of its own.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  stages:
+    runs-on: ubuntu-latest
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "names=$(.ci/run --list | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+
+  stage:
+    name: ${{ matrix.stage }}
+    needs: stages
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # The stages install Debian's packages. Tests mount disks and make namespaces, which needs a privileged container.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.stages.outputs.names) }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # pins and earlier releases are commits
+          ref: ${{ github.event.pull_request.head.sha }} # a merge commit would have old pins
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache
+            /go/pkg/mod
+          key: ${{ matrix.stage }}-${{ hashFiles('**/go.sum', 'Makefile') }}
+          restore-keys: ${{ matrix.stage }}-
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run "$STAGE"
+        env:
+          STAGE: ${{ matrix.stage }}

@@ -1,0 +1,24 @@
+# The long campaigns.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 350
+    container: # as in ci.yml
+      image: golang:1.26-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # earlier releases are commits
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run long
