@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -86,7 +86,8 @@ func (l *Leadership) holdsAll(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
 	round := roundOf(l.s.lease.TTL)
-	for pause := min(reopenMin, round); ; pause = min(2*pause, round) {
+	pauses := retry.Backoff{Min: reopenMin, Max: round, Jitter: retry.Around}
+	for {
 		err := l.check(asking, round)
 		if err == nil || errors.Is(err, ErrConditionFailed) {
 			return err
@@ -98,10 +99,7 @@ func (l *Leadership) holdsAll(ctx context.Context) error {
 			return err
 		}
 		l.s.m.trouble(l.c.election, "check conditions", err)
-		select {
-		case <-time.After(pause/2 + rand.N(pause)):
-		case <-asking.Done():
-		}
+		retry.Sleep(asking, pauses.Next())
 	}
 }
 

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -182,14 +182,15 @@ func (h *historian) run(over <-chan struct{}) {
 	defer cancel()
 	defer context.AfterFunc(h.m.ctx, func() { time.AfterFunc(h.m.farewell(), cancel) })()
 	for h.await(over) {
-		for pause := reopenMin; len(h.queue) > 0; h.take() {
+		pauses := retry.Backoff{Min: reopenMin, Max: historyRest, Jitter: retry.Around}
+		for ; len(h.queue) > 0; h.take() {
 			election := h.queue[0]
 			h.queue = h.queue[1:]
 			err := h.write(ctx, election)
 			switch {
 			case err == nil:
 				delete(h.pending, election)
-				pause = reopenMin
+				pauses.Reset()
 			case ctx.Err() != nil || final(err):
 				delete(h.pending, election)
 				if ctx.Err() != nil {
@@ -199,28 +200,27 @@ func (h *historian) run(over <-chan struct{}) {
 			default:
 				h.m.trouble(election, "write history", err)
 				h.queue = append(h.queue, election)
-				pause = h.rest(ctx, pause)
+				h.backOff(ctx, &pauses)
 			}
 		}
 	}
 }
 
-// rest waits before the next attempt, and returns the pause for the attempt after it. It is
-// short while the member is being closed.
-func (h *historian) rest(ctx context.Context, pause time.Duration) time.Duration {
+// backOff waits before the next attempt. The pause is short while the member is being closed.
+func (h *historian) backOff(ctx context.Context, pauses *retry.Backoff) {
 	if h.m.ctx.Err() == nil {
-		wait(h.m.ctx, pause/2+rand.N(pause))
-		return min(2*pause, historyRest)
+		retry.Sleep(h.m.ctx, pauses.Next())
+		return
 	}
-	wait(ctx, reopenMin)
-	return reopenMin
+	retry.Sleep(ctx, reopenMin)
+	pauses.Reset()
 }
 
 // await waits for something to write. It returns false when there will be nothing more.
 func (h *historian) await(over <-chan struct{}) bool {
 	select {
 	case <-h.news.Ready():
-		wait(h.m.ctx, historyDelay) // ends early when every seat has been passed on
+		retry.Sleep(h.m.ctx, historyDelay) // ends early when every seat has been passed on
 	case <-over:
 	}
 	h.take()
@@ -299,14 +299,4 @@ func final(err error) bool {
 	return slices.ContainsFunc([]error{
 		ErrCorrupt, store.ErrTooLarge, store.ErrInvalid, store.ErrUnsupported, store.ErrClosed,
 	}, func(target error) bool { return errors.Is(err, target) })
-}
-
-// wait waits for d, or for the end of ctx.
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

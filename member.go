@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -291,7 +291,8 @@ func (m *Member) clearUp() {
 // reopen makes a new session, however long that takes. It returns nil if the member is closed,
 // or if another process has its ID by now.
 func (m *Member) reopen() *session {
-	for pause := reopenMin; ; pause = min(2*pause, reopenMax) {
+	pauses := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}
+	for {
 		s, err := m.openSession(m.ctx)
 		switch {
 		case err == nil:
@@ -303,11 +304,7 @@ func (m *Member) reopen() *session {
 			return nil
 		}
 		m.trouble("", "open session", err)
-		timer := time.NewTimer(pause/2 + rand.N(pause))
-		select {
-		case <-timer.C:
-		case <-m.ctx.Done():
-			timer.Stop()
+		if !retry.Sleep(m.ctx, pauses.Next()) {
 			return nil
 		}
 	}

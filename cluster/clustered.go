@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -134,7 +135,7 @@ func (m *membership) observe() {
 				m.r.roles.sees("", 0)
 			}
 		}
-		m.pause()
+		retry.Sleep(m.r.ctx, retryMax)
 	}
 }
 
@@ -162,16 +163,6 @@ func (m *membership) follow() {
 				m.r.notes.tickDiffers(r.info(e.Modified))
 			}
 		}
-	}
-}
-
-// pause waits for retryMax, or for the end of the run.
-func (m *membership) pause() {
-	timer := time.NewTimer(retryMax)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-m.r.ctx.Done():
 	}
 }
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -52,7 +52,6 @@ type publisher struct {
 
 	// Owned by run.
 	guard []store.Cond // conditions of the next commit; nil: read first
-	pause time.Duration
 }
 
 // change is a queued change of one key.
@@ -95,23 +94,23 @@ func (p *publisher) serve(ctx context.Context, s *tenure.Session) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.Context(), cancel)()
-	p.guard, p.pause = nil, retryMin
+	p.guard = nil
+	pauses := retry.Backoff{Min: retryMin, Max: retryMax, Jitter: retry.Around}
 	for ctx.Err() == nil {
 		idle, err := p.step(ctx, s)
-		wake, retry := p.wake, (<-chan time.Time)(nil)
+		wake, again := p.wake, (<-chan time.Time)(nil)
 		switch {
 		case err != nil && ctx.Err() == nil:
 			p.failed(err)
 			// Ignore new changes: they do not bring the store back.
-			wake, retry = nil, time.After(p.pause/2+rand.N(p.pause))
-			p.pause = min(2*p.pause, retryMax)
+			wake, again = nil, time.After(pauses.Next())
 		case err == nil && !idle:
-			p.pause = retryMin
+			pauses.Reset()
 			continue
 		}
 		select {
 		case <-wake:
-		case <-retry:
+		case <-again:
 		case <-ctx.Done():
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	etcderrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
 	"go.uber.org/zap"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 const (
@@ -134,9 +136,7 @@ func (s *Server) awaitVersion(ctx context.Context, launch func() error) error {
 		if !told {
 			s.conf.Logger.Info("waiting to join", "server", s.conf.Name, "error", err)
 		}
-		select {
-		case <-time.After(versionRetry):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, versionRetry) {
 			return fmt.Errorf("%w: %w; check that the other servers run, and that their etcd is not newer than this one", ctx.Err(), err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // Handler returns a handler that calls h while this member leads, and otherwise passes the request
@@ -19,6 +21,7 @@ func (r *Router) Handler(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		req, m := unmark(req)
 		p := passage{r: r, h: h, w: w, req: req, mark: m}
+		p.pauses = retry.Backoff{Min: 5 * time.Millisecond, Max: 250 * time.Millisecond}
 		p.run()
 	})
 }
@@ -35,7 +38,7 @@ type passage struct {
 	body     *payload      // nil: the request was not forwarded yet
 	lost     bool          // it was sent once, and the reply was lost
 	failed   string        // why the last leader did not take it
-	pause    time.Duration // before the same leader is asked again
+	pauses   retry.Backoff // before the same leader is asked again
 }
 
 // run tries until somebody has answered the request.
@@ -111,8 +114,7 @@ func (p *passage) wait(was *situation) bool {
 	defer left.Stop()
 	var again <-chan time.Time
 	if p.failed != "" && was.leader != nil {
-		p.pause = min(max(2*p.pause, 5*time.Millisecond), 250*time.Millisecond)
-		timer := time.NewTimer(p.pause)
+		timer := time.NewTimer(p.pauses.Next())
 		defer timer.Stop()
 		again = timer.C
 	}

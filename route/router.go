@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/route/internal/endpoint"
 	"github.com/tenure-go/tenure/store"
 )
@@ -157,9 +158,7 @@ func (r *Router) observe(view *tenure.View) {
 			}
 			r.take(ev)
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-r.ctx.Done():
+		if !retry.Sleep(r.ctx, time.Second) {
 			return
 		}
 	}

@@ -3,8 +3,9 @@ package store
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // awaitMin and awaitMax are the shortest and the longest time between the starts of two tries.
@@ -30,8 +31,9 @@ const (
 //
 // It returns the result of the last try, or the cause of the end of ctx.
 func Await(ctx context.Context, try func(context.Context) error, report func(error)) error {
-	for pause := awaitMin; ; pause = min(2*pause, awaitMax) {
-		next := time.NewTimer(pause/2 + rand.N(pause/2)) // a try that took as long needs no pause after it
+	pauses := retry.Backoff{Min: awaitMin, Max: awaitMax, Jitter: retry.Below}
+	for {
+		next := time.NewTimer(pauses.Next()) // a try that took as long needs no pause after it
 		err := try(ctx)
 		away := errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) // of the try, not of ctx
 		if !away || ctx.Err() != nil {

@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // Batch is one step of Follow.
@@ -37,7 +38,8 @@ const (
 // report, which may be nil and must not block.
 func Follow(ctx context.Context, st Store, prefix string, report func(error)) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		f := follower{st: st, prefix: prefix, known: map[string]Revision{}, backoff: followBackoffMin}
+		f := follower{st: st, prefix: prefix, known: map[string]Revision{}}
+		f.pauses = retry.Backoff{Min: followBackoffMin, Max: followBackoffMax, Jitter: retry.Around}
 		for {
 			err := f.run(ctx, yield)
 			switch {
@@ -55,7 +57,7 @@ func Follow(ctx context.Context, st Store, prefix string, report func(error)) it
 			if report != nil {
 				report(err)
 			}
-			if !f.pause(ctx) {
+			if !retry.Sleep(ctx, f.pauses.Next()) {
 				yield(Batch{}, ctx.Err())
 				return
 			}
@@ -64,12 +66,12 @@ func Follow(ctx context.Context, st Store, prefix string, report func(error)) it
 }
 
 type follower struct {
-	st      Store
-	prefix  string
-	listed  bool     // known is complete as of revision
-	rev     Revision // up to which everything has been seen
-	known   map[string]Revision
-	backoff time.Duration
+	st     Store
+	prefix string
+	listed bool     // known is complete as of revision
+	rev    Revision // up to which everything has been seen
+	known  map[string]Revision
+	pauses retry.Backoff
 }
 
 // run lists if necessary, and then watches. It returns nil when the consumer has stopped.
@@ -88,7 +90,7 @@ func (f *follower) run(ctx context.Context, yield func(Batch, error) bool) error
 		if err != nil {
 			return err
 		}
-		f.backoff = followBackoffMin
+		f.pauses.Reset()
 		for _, ev := range ch.Events {
 			if ev.Deleted {
 				delete(f.known, ev.Entry.Key)
@@ -128,17 +130,4 @@ func (f *follower) list(ctx context.Context) (Batch, error) {
 	slices.SortFunc(batch.Events, func(a, b Event) int { return strings.Compare(a.Entry.Key, b.Entry.Key) })
 	f.known, f.rev = now, l.Revision
 	return batch, nil
-}
-
-func (f *follower) pause(ctx context.Context) bool {
-	d := f.backoff/2 + rand.N(f.backoff)
-	f.backoff = min(2*f.backoff, followBackoffMax)
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/route"
 )
 
@@ -31,7 +32,8 @@ func UnaryClientInterceptor(ctx context.Context, method string, req, reply any, 
 		last = timer.C
 	}
 	var why error // nobody has taken the call so far
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 250*time.Millisecond) {
+	pauses := retry.Backoff{Min: 5 * time.Millisecond, Max: 250 * time.Millisecond}
+	for {
 		var sentTo peer.Peer
 		var trailer metadata.MD
 		err := invoke(ctx, method, req, reply, cc, append(slices.Clip(opts), grpc.Peer(&sentTo), grpc.Trailer(&trailer))...)
@@ -44,7 +46,7 @@ func UnaryClientInterceptor(ctx context.Context, method string, req, reply any, 
 			return err
 		}
 		why = err
-		again := time.NewTimer(pause)
+		again := time.NewTimer(pauses.Next())
 		select {
 		case <-again.C:
 		case <-last:

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/resolver"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/route/internal/endpoint"
 	"github.com/tenure-go/tenure/store"
 )
@@ -72,10 +73,7 @@ func (f *follower) follow(ctx context.Context, view *tenure.View) {
 				f.none(fmt.Errorf("the election %q has no leader", f.election))
 			}
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, time.Second)
 	}
 }
 

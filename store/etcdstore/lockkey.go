@@ -8,6 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -67,10 +68,7 @@ func LockKey(ctx context.Context, client *clientv3.Client, key, value string, le
 		case !errors.Is(err, store.ErrUnavailable):
 			return nil, err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, pause)
 	}
 }
 
@@ -145,10 +143,7 @@ func (l *KeyLock) follow() {
 		default:
 			pause = min(2*pause, lockPauseMax)
 		}
-		select {
-		case <-time.After(pause): // also if each watch ends at once
-		case <-l.ctx.Done():
-		}
+		retry.Sleep(l.ctx, pause) // also if each watch ends at once
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -67,10 +68,7 @@ func (r *reader) current(ctx context.Context, s *Store, q store.Query) (store.Li
 		default:
 			return l, err
 		}
-		select {
-		case <-within.Done():
-		case <-time.After(askAgain):
-		}
+		retry.Sleep(within, askAgain)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -53,10 +54,7 @@ func (o *objects) follow(ctx context.Context) error {
 	}
 	o.denied.Store(apierrors.IsForbidden(err))
 	if o.denied.Load() {
-		select {
-		case <-time.After(readTimeout): // the role may be extended
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, readTimeout) // the role may be extended
 	}
 	if err != nil {
 		return err

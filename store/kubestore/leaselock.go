@@ -14,6 +14,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -139,10 +140,7 @@ func (l *LeaseLock) acquire(ctx context.Context) error {
 		if err == nil || errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid) {
 			return err
 		}
-		select {
-		case <-time.After(l.old.RetryPeriod):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, l.old.RetryPeriod)
 	}
 	// The last request may have taken effect.
 	return errors.Join(context.Cause(ctx), l.release(ctx))
@@ -242,9 +240,7 @@ func (l *LeaseLock) follow() {
 	var err error
 	for {
 		deadline := l.sent.Add(l.old.RenewDeadline)
-		select {
-		case <-time.After(min(l.old.RetryPeriod, time.Until(deadline))):
-		case <-l.renewing.Done():
+		if !retry.Sleep(l.renewing, min(l.old.RetryPeriod, time.Until(deadline))) {
 			return
 		}
 		if !time.Now().Before(deadline) {

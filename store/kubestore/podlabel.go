@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -94,13 +95,8 @@ func LabelPod(ctx context.Context, conf *rest.Config, label PodLabel) (*LabeledP
 // keep checks the label now and then: a request of an earlier leader may have been late.
 func (p *LabeledPod) keep() {
 	defer close(p.done)
-	for {
-		select {
-		case <-time.After(labelPause):
-			_ = p.move(p.ctx) // tried again
-		case <-p.ctx.Done():
-			return
-		}
+	for retry.Sleep(p.ctx, labelPause) {
+		_ = p.move(p.ctx) // tried again
 	}
 }
 

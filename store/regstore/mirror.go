@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 const (
@@ -74,17 +76,15 @@ func (m *Mirror) start() {
 	}
 	m.started = true
 	m.running.Go(func() {
-		for wait := shortestWait; m.ctx.Err() == nil; wait = min(2*wait, longestWait) {
+		pauses := retry.Backoff{Min: shortestWait, Max: longestWait}
+		for m.ctx.Err() == nil {
 			began := time.Now()
 			_ = m.follow(m.ctx) // tried again
 			m.change(func() { m.live = false })
 			if time.Since(began) > longestWait {
-				wait = shortestWait
+				pauses.Reset()
 			}
-			select {
-			case <-time.After(wait):
-			case <-m.ctx.Done():
-			}
+			retry.Sleep(m.ctx, pauses.Next())
 		}
 	})
 }

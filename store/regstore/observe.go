@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -78,14 +79,14 @@ const (
 )
 
 func (s *Store) followBook() {
-	for pause := failPause; s.ctx.Err() == nil; {
+	pauses := retry.Backoff{Min: failPause, Max: longestPause}
+	for s.ctx.Err() == nil {
 		err := s.next()
 		if err == nil {
-			pause = failPause
+			pauses.Reset()
 			continue
 		}
-		_ = s.pause(s.ctx, pause) // the loop ends with the store
-		pause = min(2*pause, longestPause)
+		retry.Sleep(s.ctx, pauses.Next())
 	}
 }
 

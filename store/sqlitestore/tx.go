@@ -5,9 +5,9 @@ import (
 	"database/sql/driver"
 	"errors"
 	"math"
-	"math/rand/v2"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -30,20 +30,15 @@ var errAgain = errors.New("the files are being changed")
 // persist repeats try while it fails because another process is in the way. SQLite's own
 // waiting knows no context, and sleeps in long steps.
 func (s *Store) persist(ctx context.Context, try func() error) error {
-	for pause := pauseMin; ; pause = min(2*pause, pauseMax) {
+	pauses := retry.Backoff{Min: pauseMin, Max: pauseMax, Jitter: retry.Around}
+	for {
 		if err := s.open(ctx); err != nil {
 			return err
 		}
 		if err := try(); !busy(err) && !errors.Is(err, errAgain) {
 			return s.fail(err)
 		}
-		timer := time.NewTimer(pause/2 + rand.N(pause))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-		case <-s.done:
-		}
-		timer.Stop()
+		_ = s.wait(ctx, pauses.Next()) // the next attempt returns the error
 	}
 }
 

@@ -40,14 +40,16 @@ var directions = []struct {
 	tests []string // and what its tests may import as well
 	why   string
 }{
-	{unit: "store", tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
-		why: "the contract stands on nothing, so that everything can stand on it"},
+	{unit: "internal/retry",
+		why: "the contract and the drivers pause with it, so it imports only the standard library"},
+	{unit: "store", may: []string{"internal/retry"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
+		why: "the contract stands on nothing but the pauses of Await and Follow, so that everything can stand on it"},
 	{unit: "store/internal", may: []string{"store"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "."},
 		why: "what drivers share knows no driver"},
-	{unit: "store/kubestore", may: []string{"store", "store/regstore", "internal/protocol", "internal/credentials"},
+	{unit: "store/kubestore", may: []string{"store", "store/regstore", "internal/protocol", "internal/credentials", "internal/retry"},
 		tests: []string{"store/storetest", "internal/suites", "."},
 		why:   "like other drivers, and it reads seats, because kubectl shows the leaders"},
-	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "internal/kernel", "internal/credentials"},
+	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "internal/kernel", "internal/credentials", "internal/retry"},
 		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/suites", ".", "cluster", "fence", "tenuretest"},
 		why:   "drivers import store and store/regstore only: they translate, and know neither elections nor each other (their tests hold elections)"},
 	{unit: "internal/protocol", may: []string{"store"}, tests: []string{"store/memstore", "store/faultstore", "tenuretest"},
@@ -65,7 +67,7 @@ var directions = []struct {
 		why: "promtrace -> tenure: metrics of any store are the same"},
 	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "store", "store/*", "tenuretest"},
 		why: "examples are copied: they import what their readers can"},
-	{unit: "route", may: []string{".", "store", "internal/name"}, tests: []string{"store/memstore"},
+	{unit: "route", may: []string{".", "store", "internal/name", "internal/retry"}, tests: []string{"store/memstore"},
 		why: "route -> tenure: requests reach the leader over any store"},
 	{unit: "*", may: []string{".", "*", "*/*"}},   // cluster and its like
 	{unit: "*/*", may: []string{".", "*", "*/*"}}, // commands
@@ -179,6 +181,8 @@ func TestImportDirectionsRefuse(t *testing.T) {
 		{imports{dir: "internal/protocol", path: "time"}, ""},
 		{imports{dir: "internal/protocol", test: true, path: "math/rand/v2"}, ""},
 		{imports{dir: "internal/protocol", test: true, path: rootPath + "/store/memstore"}, ""},
+		{imports{dir: "internal/protocol", path: rootPath + "/internal/retry"}, "sans I/O"},
+		{imports{dir: "internal/retry", path: rootPath + "/store"}, "only the standard library"},
 		{imports{dir: "store", path: rootPath}, "stands on nothing"},
 		{imports{dir: "store/internal/beat", path: rootPath + "/store/memstore"}, "knows no driver"},
 		{imports{dir: "store/sqlitestore", foreign: true, path: rootPath}, "drivers import store and store/regstore only"},

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // leaderFile is a file that names the present leader, for programs that can only read files.
@@ -132,7 +133,7 @@ func (f *leaderFile) write(ctx context.Context, latest <-chan []byte) error {
 		return fmt.Errorf("--write: %w", err)
 	}
 	var again <-chan time.Time
-	pause := writeMin
+	pauses := retry.Backoff{Min: writeMin, Max: writeMax}
 	for {
 		select {
 		case text, ok = <-latest:
@@ -146,11 +147,11 @@ func (f *leaderFile) write(ctx context.Context, latest <-chan []byte) error {
 		again = nil
 		if err := replaceFile(f.path, text); err != nil {
 			f.trouble(err)
-			again = time.After(pause)
-			pause = min(2*pause, writeMax)
+			again = time.After(pauses.Next())
 			continue
 		}
-		f.told, pause = "", writeMin
+		f.told = ""
+		pauses.Reset()
 	}
 }
 

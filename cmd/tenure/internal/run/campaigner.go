@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/hook"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -180,9 +181,7 @@ func (c *campaigner) observe(ctx context.Context) error {
 				c.hooks.Error(err)
 			}
 		}
-		select {
-		case <-time.After(observePause):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, observePause) {
 			return nil
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/guard"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // KillGrace is the time that the system gets to end killed processes.
@@ -146,7 +146,7 @@ func (r *runner) sessionStarted(info tenure.SessionInfo) { r.session.Started(r.u
 
 // lead campaigns and leads until CMD has ended for good or a signal ends the run.
 func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
-	pause := RestartMin
+	pauses := retry.Backoff{Min: RestartMin, Max: restartMax, Jitter: retry.Below}
 	for ; ; r.wait.again() {
 		if err := r.ready(ctx); err != nil {
 			return r.signals.code(), quietWhenStopped(ctx, err)
@@ -168,22 +168,19 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 		case r.heldOut && ctx.Err() == nil && r.flags.restart == restartNo:
 			return cli.ExitRunTimeout, err
 		case r.heldOut && ctx.Err() == nil && err == nil:
-			pause = RestartMin
+			pauses.Reset()
 			continue // now last in line
 		case ctx.Err() != nil || !r.flags.restart.again(r.exit.ShellCode()):
 			return r.exit.ShellCode(), err
 		}
 		if time.Since(began) > restartMax {
-			pause = RestartMin
+			pauses.Reset()
 		}
-		wait := pause/2 + rand.N(pause/2) // so that members do not retry together
+		wait := pauses.Next()
 		r.tell.tell("restart", "command ended with exit code %d; campaigning again in %v", r.exit.ShellCode(), wait.Round(time.Millisecond))
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, wait) {
 			return r.exit.ShellCode(), nil
 		}
-		pause = min(2*pause, restartMax)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/web"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -90,9 +91,7 @@ func (s *memberSite) observe(ctx context.Context) {
 			return
 		}
 		s.tell.tell("trouble", "%v; trying again in %v", err, s.opts.TTL)
-		select {
-		case <-time.After(s.opts.TTL):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, s.opts.TTL) {
 			return
 		}
 	}

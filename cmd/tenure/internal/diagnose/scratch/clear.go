@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -33,10 +34,7 @@ func (s *Space) Clear(ctx context.Context) (err error) {
 		if left, err = s.sweep(ctx, st); err == nil && left == 0 {
 			return nil
 		}
-		select {
-		case <-time.After(sweepWait):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, sweepWait)
 	}
 	l, listed := st.List(ctx, store.Prefix(s.prefix))
 	if err = errors.Join(err, listed); err != nil {
