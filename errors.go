@@ -3,8 +3,8 @@ package tenure
 import (
 	"errors"
 	"fmt"
-	"runtime/debug"
 
+	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
 )
 
@@ -117,14 +117,8 @@ func (e *PanicError) Unwrap() error {
 }
 
 // guarded calls a user's function and returns its panic as an error.
-func guarded(f func()) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = &PanicError{Value: v, Stack: debug.Stack()}
-		}
-	}()
-	f()
-	return nil
+func guarded(f func()) error {
+	return panics.Catch[PanicError](func() error { f(); return nil })
 }
 
 func invalid(format string, args ...any) error {

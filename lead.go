@@ -3,10 +3,10 @@ package tenure
 import (
 	"context"
 	"errors"
-	"runtime/debug"
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -191,16 +191,7 @@ func (l *Leadership) stop(cause error) outcome {
 // call calls f, and then calls then with the error of f. A panic or a Goexit also becomes an
 // error.
 func call(ctx context.Context, t Term, f func(context.Context, Term) error, then func(error)) {
-	var err error
-	ended := false
-	defer func() {
-		if !ended {
-			err = &PanicError{Value: recover(), Stack: debug.Stack()}
-		}
-		then(err)
-	}()
-	err = f(ctx, t)
-	ended = true
+	panics.Report[PanicError](func() error { return f(ctx, t) }, then)
 }
 
 // failed reports that a function has failed and will be called again.

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/panics"
 )
 
 // maxBackoff is the longest pause after routines that failed, unless the tick is longer.
@@ -267,11 +267,4 @@ func backoff(tick time.Duration, failures int) time.Duration {
 }
 
 // guarded calls a function of the user, and turns a panic into an error.
-func guarded(f func() error) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = &tenure.PanicError{Value: v, Stack: debug.Stack()}
-		}
-	}()
-	return f()
-}
+func guarded(f func() error) error { return panics.Catch[tenure.PanicError](f) }

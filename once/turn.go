@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -116,13 +116,8 @@ func (c *call) run(ctx context.Context, t tenure.Term, p page) error {
 func (c *call) now() time.Time { return c.opts.Clock().UTC().Truncate(time.Millisecond) }
 
 // perform calls the user's function. A panic is a failure, and not a lost run.
-func (c *call) perform(ctx context.Context, r Run) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = &tenure.PanicError{Value: v, Stack: debug.Stack()}
-		}
-	}()
-	return c.work(ctx, r)
+func (c *call) perform(ctx context.Context, r Run) error {
+	return panics.Catch[tenure.PanicError](func() error { return c.work(ctx, r) })
 }
 
 // settle replaces the record of a run with its outcome, also if the term has just ended. If it

@@ -3,10 +3,10 @@ package raftlead
 import (
 	"context"
 	"errors"
-	"runtime/debug"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/panics"
 )
 
 // Lead calls work whenever this server leads and has applied a barrier. See Campaign. The
@@ -117,14 +117,5 @@ func (l *Leadership) outcome(result <-chan error) error {
 // call calls work, and returns an error however work ends: by returning, by a panic, or by the
 // end of its goroutine.
 func call(l *Leadership, work func(context.Context, tenure.Term) error, result chan<- error) {
-	var err error
-	ended := false
-	defer func() {
-		if !ended {
-			err = &tenure.PanicError{Value: recover(), Stack: debug.Stack()}
-		}
-		result <- err
-	}()
-	err = work(l.ctx, l)
-	ended = true
+	panics.Report[tenure.PanicError](func() error { return work(l.ctx, l) }, func(err error) { result <- err })
 }

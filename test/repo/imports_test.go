@@ -42,6 +42,8 @@ var directions = []struct {
 }{
 	{unit: "internal/retry",
 		why: "the contract and the drivers pause with it, so it imports only the standard library"},
+	{unit: "internal/panics",
+		why: "the root and the packages above it catch panics with it, so it imports only the standard library"},
 	{unit: "store", may: []string{"internal/retry"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
 		why: "the contract stands on nothing but the pauses of Await and Follow, so that everything can stand on it"},
 	{unit: "store/internal", may: []string{"store"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "."},
