@@ -38,14 +38,14 @@ func (m *Member) startCampaign(ctx context.Context, election string, opts Campai
 		if ctx.Err() != nil {
 			cause = ErrResigned
 		}
-		m.leaves(ctx, func(ctx context.Context) { _ = l.leave(ctx, cause, protocol.Nominee{}) }) // goes on anyway
+		m.cleanUp(ctx, func(ctx context.Context) { _ = l.leave(ctx, cause, protocol.Nominee{}) }) // goes on anyway
 		return nil, err
 	}
 	return l, nil // it may have ended already; see Cause
 }
 
-// leaves gives wait a third of the TTL to clear up after a candidacy.
-func (m *Member) leaves(ctx context.Context, wait func(context.Context)) {
+// cleanUp calls wait after a candidacy has ended, with a timeout of a third of the TTL.
+func (m *Member) cleanUp(ctx context.Context, wait func(context.Context)) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.opts.TTL/3)
 	defer cancel()
 	wait(ctx)
@@ -57,27 +57,27 @@ type candidacy struct {
 	ctx      context.Context // for its values only
 	election string
 	opts     CampaignOptions
-	attended bool             // by Lead, which reports when the work of a term has stopped
+	attended bool             // Lead runs the campaign, and reports when the work of a term has stopped
 	drain    time.Duration    // how long its function may take to return
-	won      chan *Leadership // holds one
+	won      chan *Leadership // buffers one term
 	done     chan struct{}
 	err      error // valid once done is closed
 
 	// ---
 	priority     int
 	preemptAfter time.Duration
-	unwell       error // by its health check: why it must not lead
-	ineligible   error // the same, by its policy
+	unhealthy    error // why its health check forbids it to lead
+	ineligible   error // why its policy forbids it to lead
 
-	term      *Leadership // the present one, until its work has stopped
-	dismissed bool        // it is to end
+	term      *Leadership // the current term, until its work has stopped
+	dismissed bool        // the candidacy must end
 	finished  bool
 }
 
-// waiting reports whether it is to be elected and has no term.
+// waiting reports whether the candidacy waits to be elected.
 func (c *candidacy) waiting() bool { return c.term == nil && !c.dismissed }
 
-// leaving reports whether only its keys in the store are still to be deleted.
+// leaving reports whether the candidacy has ended, except that its keys are still in the store.
 func (c *candidacy) leaving() bool { return c.term == nil && c.dismissed }
 
 // bar records why a candidacy must not lead, in one of its fields for such reasons, and informs
@@ -93,10 +93,10 @@ func (m *Member) bar(c *candidacy, reason *error, err error) {
 	m.tell(c)
 }
 
-// wish returns the event that tells the protocol what a candidacy wants. Member.mu is held.
-func (m *Member) wish(c *candidacy) protocol.Campaign {
+// campaignEvent returns the event that tells the protocol what a candidacy wants. Member.mu is held.
+func (m *Member) campaignEvent(c *candidacy) protocol.Campaign {
 	ev := protocol.Campaign{Election: c.election, Priority: c.priority, Yield: c.preemptAfter}
-	for _, reason := range []error{m.unwell, c.unwell, c.ineligible} {
+	for _, reason := range []error{m.unhealthy, c.unhealthy, c.ineligible} {
 		if ev.Barred == nil {
 			ev.Barred = reason
 		}
@@ -124,7 +124,7 @@ func (m *Member) SetPriority(election string, priority int) error {
 // older session still runs, the protocol is informed when it has returned. Member.mu is held.
 func (m *Member) tell(c *candidacy) {
 	if c.term == nil || c.term.s == m.session {
-		ev := m.wish(c)
+		ev := m.campaignEvent(c)
 		ev.Amend = true
 		m.post(ev)
 	}
@@ -163,14 +163,14 @@ func (m *Member) enter(ctx context.Context, c *candidacy) (*candidacy, error) {
 		return nil, ErrAlreadyCandidate
 	}
 	m.candidates[c.election] = c
-	m.attend(c)
-	m.post(m.wish(c))
+	m.startChecks(c)
+	m.post(m.campaignEvent(c))
 	return c, nil
 }
 
-// attend starts the health check and the policy of a candidacy, which run until it ends.
+// startChecks starts the health check and the policy of a candidacy, which run until it ends.
 // Member.mu is held.
-func (m *Member) attend(c *candidacy) {
+func (m *Member) startChecks(c *candidacy) {
 	if c.opts.Health == nil && c.opts.Policy == nil {
 		return
 	}
@@ -184,7 +184,7 @@ func (m *Member) attend(c *candidacy) {
 	})
 	if check := c.opts.Health; check != nil {
 		m.live.Go(func() {
-			m.watchHealth(ctx, c.election, check, func(err error) { m.bar(c, &c.unwell, err) })
+			m.watchHealth(ctx, c.election, check, func(err error) { m.bar(c, &c.unhealthy, err) })
 		})
 	}
 	if policy := c.opts.Policy; policy != nil {
@@ -217,7 +217,7 @@ func (m *Member) await(ctx context.Context, c *candidacy) (*Leadership, error) {
 	m.mu.Lock()
 	m.dismiss(c)
 	m.mu.Unlock()
-	m.leaves(ctx, func(leave context.Context) {
+	m.cleanUp(ctx, func(leave context.Context) {
 		select {
 		case <-c.done:
 		case <-leave.Done():

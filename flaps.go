@@ -44,7 +44,7 @@ func (m *Member) ResetFlaps(election string) {
 	defer m.mu.Unlock()
 	delete(m.flaps, election)
 	if c := m.candidates[election]; c != nil && c.waiting() {
-		ev := m.wish(c)
+		ev := m.campaignEvent(c)
 		ev.Aside, ev.Amend = -1, true
 		m.post(ev)
 	}

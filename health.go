@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// watchHealth calls a health check until ctx ends, and passes the result to follows: nil, or an
+// watchHealth calls a health check until ctx ends, and passes each result to report: nil, or an
 // ErrUnhealthy.
-func (m *Member) watchHealth(ctx context.Context, election string, check func(context.Context) error, follows func(error)) {
+func (m *Member) watchHealth(ctx context.Context, election string, check func(context.Context) error, report func(error)) {
 	pause := roundOf(m.opts.TTL)
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
@@ -22,14 +22,14 @@ func (m *Member) watchHealth(ctx context.Context, election string, check func(co
 			return
 		case err == nil:
 			failing = time.Time{}
-			follows(nil)
+			report(nil)
 		case failing.IsZero():
 			failing = began
 			fallthrough
 		default:
 			m.trouble(election, "health check", err)
 			if time.Since(failing) >= m.opts.HealthGrace {
-				follows(fmt.Errorf("%w: %w", ErrUnhealthy, err))
+				report(fmt.Errorf("%w: %w", ErrUnhealthy, err))
 			}
 		}
 		select {

@@ -133,7 +133,7 @@ const (
 	// historyDelay is the wait before the beginning or end of a term is recorded. Most often a
 	// hand-over needs one commit at the same time, and must not wait for this one.
 	historyDelay = 20 * time.Millisecond
-	historyRest  = 5 * time.Second // the longest pause between attempts to write
+	historyPause = 5 * time.Second // the longest pause between attempts to write
 	// historyRefusals is how many writes of others in between make it try again later.
 	historyRefusals = 10
 	// historyShares divides a store of limited size: the history of an election gets one share.
@@ -180,9 +180,9 @@ func (h *historian) run(over <-chan struct{}) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	defer context.AfterFunc(h.m.ctx, func() { time.AfterFunc(h.m.farewell(), cancel) })()
+	defer context.AfterFunc(h.m.ctx, func() { time.AfterFunc(h.m.cleanupTimeout(), cancel) })()
 	for h.await(over) {
-		pauses := retry.Backoff{Min: reopenMin, Max: historyRest, Jitter: retry.Around}
+		pauses := retry.Backoff{Min: reopenMin, Max: historyPause, Jitter: retry.Around}
 		for ; len(h.queue) > 0; h.take() {
 			election := h.queue[0]
 			h.queue = h.queue[1:]

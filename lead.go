@@ -57,7 +57,7 @@ func (m *Member) Lead(ctx context.Context, election string, work func(context.Co
 		if err != nil {
 			return &Error{Op: "lead", Election: election, Err: err}
 		}
-		end, err := l.attend(ctx, work, opts)
+		end, err := l.runWork(ctx, work, opts)
 		if !m.leadAgain(ctx, c, l, end, err, opts) {
 			return err
 		}
@@ -100,7 +100,7 @@ func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end
 	case end != abandoned && m.session == l.s:
 		m.post(protocol.Stopped{Election: c.election, Token: l.token, Again: again, Aside: m.aside(c.election)})
 	case again && m.err == nil:
-		m.post(m.wish(c))
+		m.post(m.campaignEvent(c))
 	default:
 		m.finish(c, m.err)
 	}
@@ -111,8 +111,8 @@ func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end
 	return again
 }
 
-// attend calls work and waits for its end. It returns the error of work, or ErrDrainTimeout.
-func (l *Leadership) attend(ctx context.Context, work func(context.Context, Term) error, opts LeadOptions) (outcome, error) {
+// runWork calls work and waits for its end. It returns the error of work, or ErrDrainTimeout.
+func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Term) error, opts LeadOptions) (outcome, error) {
 	stop := context.AfterFunc(ctx, func() { l.resign(context.Cause(ctx)) })
 	defer stop()
 	result := make(chan ending, 1)

@@ -8,10 +8,10 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// heldHere has the terms that members of this process hold. With it a View knows them before
+// localTerms has the terms that members of this process hold. With it a View knows them before
 // its Observe does, so a program that asks "do I lead?" at the start of its function gets the
 // right answer.
-var heldHere sync.Map // seat -> *Leadership
+var localTerms sync.Map // seat -> *Leadership
 
 // seat is an election over one store.
 type seat struct {
@@ -25,25 +25,25 @@ func seatOf(st store.Store, election string) (seat, bool) {
 	return seat{st, election}, reflect.ValueOf(st).Comparable()
 }
 
-func (l *Leadership) show() {
+func (l *Leadership) addLocal() {
 	if at, ok := seatOf(l.s.m.st, l.c.election); ok {
-		heldHere.Store(at, l)
+		localTerms.Store(at, l)
 	}
 }
 
-func (l *Leadership) hide() {
+func (l *Leadership) removeLocal() {
 	if at, ok := seatOf(l.s.m.st, l.c.election); ok {
-		heldHere.CompareAndDelete(at, l)
+		localTerms.CompareAndDelete(at, l)
 	}
 }
 
-// ledHere returns the leader if it is a member of this process.
-func (v *View) ledHere() (Leader, bool) {
+// localLeader returns the leader if it is a member of this process.
+func (v *View) localLeader() (Leader, bool) {
 	at, ok := seatOf(v.st, v.election)
 	if !ok {
 		return Leader{}, false
 	}
-	found, ok := heldHere.Load(at)
+	found, ok := localTerms.Load(at)
 	if !ok {
 		return Leader{}, false
 	}

@@ -18,7 +18,7 @@ import (
 const (
 	revokeTimeout = 5 * time.Second
 	reopenMin     = 50 * time.Millisecond // between attempts to remake a session
-	reopenMax     = time.Second           // up to half as much again with jitter
+	reopenMax     = time.Second           // jitter adds up to half of this
 )
 
 // Member is a process that may lead: it has an identity and a session. It renews the session,
@@ -39,7 +39,7 @@ type Member struct {
 	changed    chan struct{} // closed and replaced with each change of session
 	candidates map[string]*candidacy
 	flaps      map[string]*flaps // by election
-	unwell     error             // why the member must not lead any election; nil: it may
+	unhealthy  error             // why the member must not lead any election; nil: it may
 	closing    bool
 	err        error // why the member can have no more sessions
 
@@ -123,7 +123,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		m.history.run(over)
 	})
 	if check := m.opts.Health; check != nil {
-		m.live.Go(func() { m.watchHealth(m.ctx, "", check, m.setUnwell) })
+		m.live.Go(func() { m.watchHealth(m.ctx, "", check, m.setUnhealthy) })
 	}
 	return m, nil
 }
@@ -148,12 +148,12 @@ func (m *Member) Healthy() error {
 	return nil
 }
 
-// setUnwell records why the member must not lead any election; nil: it may.
-func (m *Member) setUnwell(err error) {
+// setUnhealthy records why the member must not lead any election; nil: it may.
+func (m *Member) setUnhealthy(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	news := (m.unwell == nil) != (err == nil)
-	m.unwell = err
+	news := (m.unhealthy == nil) != (err == nil)
+	m.unhealthy = err
 	for _, c := range m.candidates {
 		if news && !c.dismissed {
 			m.tell(c)
@@ -190,9 +190,10 @@ func (m *Member) run(s *session) {
 			close(s.stop)
 			<-done
 			m.sessionOver(s, ErrClosed)
+			// If a function is still running, do not revoke: let the lease expire.
 			if m.closeErr == nil {
 				m.revoke(s.lease.ID)
-			} // else a function that overran may still work, so the lease ends by itself
+			}
 			m.end(ErrClosed)
 			return
 		}
@@ -223,7 +224,7 @@ func (m *Member) began(s *session) {
 	m.clearUp()
 	for _, c := range m.candidates {
 		if c.waiting() {
-			s.inbox.Put(m.wish(c))
+			s.inbox.Put(m.campaignEvent(c))
 		}
 	}
 	info := s.info()

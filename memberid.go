@@ -41,7 +41,7 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 // Otherwise that ends within its TTL. If the owner is still there after that, it is alive.
 func (m *Member) awaitID(ctx context.Context) error {
 	owner, err := m.owner(ctx)
-	if err != nil || owner == nil || m.succeed(ctx, owner) {
+	if err != nil || owner == nil || m.endDeadSession(ctx, owner) {
 		return err
 	}
 	atMost := owner.TTL + time.Duration(float64(owner.TTL)*m.opts.Drift) + idSlack(owner.TTL)
@@ -67,14 +67,14 @@ func (m *Member) awaitID(ctx context.Context) error {
 	return nil
 }
 
-// succeed ends the session of an earlier start of this member if its process is dead. It reports
+// endDeadSession ends the session of an earlier start of this member if its process is dead. It reports
 // whether it has.
-func (m *Member) succeed(ctx context.Context, owner *protocol.Member) bool {
+func (m *Member) endDeadSession(ctx context.Context, owner *protocol.Member) bool {
 	lease, ok := protocol.LeaseOf(owner.Session)
 	if !ok || !m.st.Capabilities().ForeignRevoke || !process.Dead(owner.Process) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.farewell())
+	ctx, cancel := context.WithTimeout(ctx, m.cleanupTimeout())
 	defer cancel()
 	if err := m.st.Revoke(ctx, lease); err != nil && !errors.Is(err, store.ErrLeaseNotFound) {
 		m.trouble("", "end the session of a dead process", err)
@@ -151,15 +151,15 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 // revoke ends a lease on which no needed keys are left. It takes a limited time. If it fails,
 // the lease ends by itself.
 func (m *Member) revoke(id store.LeaseID) {
-	ctx, cancel := context.WithTimeout(context.Background(), m.farewell())
+	ctx, cancel := context.WithTimeout(context.Background(), m.cleanupTimeout())
 	defer cancel()
 	if err := m.st.Revoke(ctx, id); err != nil {
 		m.trouble("", "revoke", err)
 	}
 }
 
-// farewell is the time limit for the last requests of a member, after all seats were passed on.
-func (m *Member) farewell() time.Duration { return min(m.opts.TTL, revokeTimeout) }
+// cleanupTimeout is the time limit for the last requests of a member, after all seats were passed on.
+func (m *Member) cleanupTimeout() time.Duration { return min(m.opts.TTL, revokeTimeout) }
 
 func duplicate(owner protocol.Member) error {
 	where := ""

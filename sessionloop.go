@@ -101,7 +101,7 @@ func (s *session) run() {
 	s.due = s.clock.Now()
 	s.loop()
 	for _, l := range s.terms {
-		l.hide()
+		l.removeLocal()
 	}
 	s.commits.drop()
 	s.looks.drop()
@@ -262,7 +262,7 @@ func (s *session) begin(a protocol.Begin) {
 	}
 	l := newLeadership(s, c, a.Token, a.Until)
 	s.terms[a.Election] = l
-	l.show()
+	l.addLocal()
 	if a.Named {
 		s.m.forgetFlaps(a.Election)
 	}
@@ -275,7 +275,7 @@ func (s *session) end(a protocol.End) {
 		return
 	}
 	l.end(a.Cause)
-	l.hide()
+	l.removeLocal()
 	s.m.termEnded(l)
 	switch {
 	case l.c.attended: // Lead reports when its work has stopped

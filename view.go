@@ -120,7 +120,7 @@ func NewView(st store.Store, election string) *View {
 // then.
 func (v *View) Leader() (Leader, bool) {
 	s := v.last.Load()
-	if l, ok := v.ledHere(); ok && (s == nil || s.rev < l.Token) {
+	if l, ok := v.localLeader(); ok && (s == nil || s.rev < l.Token) {
 		return l, true
 	}
 	if s != nil && s.leader != nil {

@@ -417,7 +417,7 @@ func (p *publisher) set(ctx context.Context, key string, value []byte) error {
 	} else {
 		p.enqueue(&change{key: key, value: value, waiters: []chan<- error{done}})
 	}
-	p.rouse()
+	p.wakeUp()
 	p.mu.Unlock()
 	return p.await(ctx, done)
 }
@@ -452,7 +452,7 @@ func (p *publisher) write(ctx context.Context, f func(*record)) error {
 	f(&p.record)
 	p.tell = true
 	p.told = append(p.told, done)
-	p.rouse()
+	p.wakeUp()
 	p.mu.Unlock()
 	return p.await(ctx, done)
 }
@@ -463,11 +463,11 @@ func (p *publisher) saw(rev store.Revision) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.seen = max(p.seen, rev)
-	p.rouse()
+	p.wakeUp()
 }
 
-// rouse wakes run.
-func (p *publisher) rouse() {
+// wakeUp wakes run.
+func (p *publisher) wakeUp() {
 	select {
 	case p.wake <- struct{}{}:
 	default: // it is already awake

@@ -83,7 +83,7 @@ func (s *Server) enter(ctx context.Context, cluster clientv3.Cluster) ([]*pb.Mem
 		if i < 0 {
 			return nil, fmt.Errorf("%w: %q, which is to be replaced; there are %s; if it was removed already, leave that out", ErrNoServer, s.conf.Replaces, names(now.Members))
 		}
-		err := s.insist(ctx, func() error {
+		err := s.retryChange(ctx, func() error {
 			_, err := cluster.MemberRemove(ctx, now.Members[i].ID)
 			return err
 		})
@@ -93,7 +93,7 @@ func (s *Server) enter(ctx context.Context, cluster clientv3.Cluster) ([]*pb.Mem
 		s.conf.Logger.Info("removed from the cluster", "server", s.conf.Replaces)
 	}
 	var added *clientv3.MemberAddResponse
-	err = s.insist(ctx, func() (err error) {
+	err = s.retryChange(ctx, func() (err error) {
 		added, err = cluster.MemberAddAsLearner(ctx, []string{own})
 		return err
 	})
@@ -103,8 +103,8 @@ func (s *Server) enter(ctx context.Context, cluster clientv3.Cluster) ([]*pb.Mem
 	return added.Members, nil
 }
 
-// insist repeats a request for as long as the cluster cannot change its members.
-func (s *Server) insist(ctx context.Context, ask func() error) error {
+// retryChange repeats a request for as long as the cluster cannot change its members.
+func (s *Server) retryChange(ctx context.Context, ask func() error) error {
 	retry := time.NewTicker(joinRetry)
 	defer retry.Stop()
 	for told := false; ; told = true {

@@ -13,9 +13,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// lastWords is how long a run may take to record its outcome after its term has ended. The seat
+// recordTimeout is how long a run may take to record its outcome after its term has ended. The seat
 // stays taken for that time.
-const lastWords = tenure.DefaultDrainTimeout
+const recordTimeout = tenure.DefaultDrainTimeout
 
 // errChanged: the record is not as it was read.
 var errChanged = errors.New("the record has changed")
@@ -101,7 +101,7 @@ func (c *call) run(ctx context.Context, t tenure.Term, p page) error {
 		err = context.Cause(ctx)
 		fallthrough
 	case ctx.Err() != nil, errors.Is(err, ErrLost):
-		c.last.State = Lost // whoever has the seat next finds a run without an end
+		c.last.State = Lost // the next leader finds a run without an end
 		return err
 	case err != nil:
 		r.State, r.Error = Failed, shorten(err.Error())
@@ -126,7 +126,7 @@ func (c *call) settle(ctx context.Context, t tenure.Term, run *store.Entry) erro
 	o := c.ours
 	until, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(lastWords, cancel) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(recordTimeout, cancel) })()
 	_, err := c.write(until, t, run, o.value, nil)
 	switch {
 	case err == nil:

@@ -24,7 +24,7 @@ func (r *Router) AwaitLeader(t *testing.T) {
 }
 
 // Patiently makes the router wait for what is late on a busy machine. Call it before requests come.
-func (r *Router) Patiently() { r.farewell, r.transit = time.Minute, time.Minute }
+func (r *Router) Patiently() { r.disconnectDelay, r.transit = time.Minute, time.Minute }
 
 // Take takes an event, as if the router had observed it.
 func (r *Router) Take(ev tenure.Event) { r.take(ev) }

@@ -65,7 +65,8 @@ type Router struct {
 	cancel    context.CancelFunc
 	observer  sync.WaitGroup
 
-	farewell, transit time.Duration // see serving and attempt
+	disconnectDelay time.Duration // see serving
+	transit         time.Duration // see attempt
 
 	waiting chan struct{} // requests that wait
 	passed  chan struct{} // requests that wait, and were passed on to this member by another
@@ -118,7 +119,7 @@ func New(st store.Store, election string, opts Options) (*Router, error) {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	r := &Router{
-		election: election, opts: opts, farewell: 500 * time.Millisecond, transit: 2 * time.Second,
+		election: election, opts: opts, disconnectDelay: 500 * time.Millisecond, transit: 2 * time.Second,
 		waiting: make(chan struct{}, opts.MaxWaiting), passed: make(chan struct{}, opts.MaxWaiting),
 	}
 	if r.transport = opts.Transport; r.transport == nil {

@@ -17,8 +17,8 @@ var errClosed = errors.New("route: the router is closed")
 
 // serving is a term in which this member answers requests.
 type serving struct {
-	term     tenure.Term
-	farewell time.Duration // between the end of a call's context and the end of its connection
+	term            tenure.Term
+	disconnectDelay time.Duration // between the end of a call's context and the end of its connection
 
 	mu     sync.Mutex
 	closed bool
@@ -82,7 +82,7 @@ func (r *Router) open(t tenure.Term) (*serving, error) {
 	if l, ok := t.(interface{ Election() string }); ok && l.Election() != r.election {
 		return nil, fmt.Errorf("%w: a term of election %q; make a router for that", tenure.ErrInvalid, l.Election())
 	}
-	s := &serving{term: t, farewell: r.farewell, calls: map[*call]bool{}, idle: make(chan struct{})}
+	s := &serving{term: t, disconnectDelay: r.disconnectDelay, calls: map[*call]bool{}, idle: make(chan struct{})}
 	var other *serving
 	r.become(func(now *situation) {
 		if other = now.here; other == nil {
@@ -123,7 +123,7 @@ func (s *serving) dismiss(cause error, which func(*call) bool) {
 	for _, c := range s.underWay(which) {
 		c.cancel(cause)
 	}
-	if s.isIdleIn(s.farewell) {
+	if s.isIdleIn(s.disconnectDelay) {
 		return
 	}
 	late := s.underWay(func(c *call) bool {

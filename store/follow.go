@@ -25,7 +25,7 @@ type Batch struct {
 const (
 	followListTimeout = 10 * time.Second
 	followBackoffMin  = 20 * time.Millisecond
-	followBackoffMax  = time.Second // up to half as much again with jitter
+	followBackoffMax  = time.Second // jitter adds up to half of this
 )
 
 // Follow yields the state under prefix, and then every change of it, until ctx ends. It lists

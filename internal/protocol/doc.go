@@ -12,12 +12,13 @@
 //
 // # Words
 //
-//	round      a heartbeat: one renewal of the session, and one read that proves its terms
+//	round      a heartbeat, as the manual calls it: one renewal of the session, and one read
+//	           that proves its terms
 //	look       one read of an election: its seat, all candidates, pauses and drains
 //	move       a transaction or read of the protocol
 //	near, far  whether a session is among the first in line (Config.Near)
 //	witness    the candidate half-way between a far session and the head of the line
-//	mirror     a copy of the seat under the leader's session (TermKey)
+//	copy       a copy of the seat under the leader's session (TermKey); "mirror" in test/model
 //	vacancy    the record in the seat of a deposed leader
 //
 // # What one Session knows
@@ -44,7 +45,7 @@
 //
 // The leader and the first in line (Config.Near) watch all seats (WatchSeats), which also shows
 // offers, and the operators' orders (WatchOrders). Drained members watch the orders, too. The
-// other candidates watch their own mirrors, for offers. In each round they read the key of
+// other candidates watch their own copies, for offers. In each round they read the key of
 // their witness, and when it has gone, they look again.
 //
 // A leader also watches the line (WatchLine) if its term lasts, for a few elections at a time.

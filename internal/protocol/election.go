@@ -65,9 +65,9 @@ type election struct {
 	proof    proof          // of the last look or enrolment
 	lookedAt int64          // Mono
 
-	// The revision of our mirror, and that of the last round that showed it.
-	mirrored, mirroredAt store.Revision
-	askedFrom            uint64 // the first round that read the seat; 0: none yet
+	// The revision of our copy of the seat, and that of the last round that showed it.
+	copyRev, copySeenAt store.Revision
+	askedFrom           uint64 // the first round that read the seat; 0: none yet
 
 	term struct {
 		token  Token
@@ -538,11 +538,11 @@ func (s *Session) resolve(ev Committed) {
 // withoutEffect reports whether an error promises that a commit has not taken effect and never
 // will. After any other error the outcome is unknown.
 func withoutEffect(err error) bool {
-	return errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrDenied) || hopeless(err)
+	return errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrDenied) || permanent(err)
 }
 
-// hopeless reports whether another attempt cannot succeed.
-func hopeless(err error) bool {
+// permanent reports whether another attempt cannot succeed.
+func permanent(err error) bool {
 	return errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge) ||
 		errors.Is(err, store.ErrUnsupported) || errors.Is(err, store.ErrClosed)
 }
@@ -613,7 +613,7 @@ func (s *Session) applied(now Instant, e *election, at proof) {
 // failed handles a failed request. If the error promises that there was no effect, the facts
 // stay. Otherwise they are unknown.
 func (s *Session) failed(now Instant, e *election, move Move, err error) {
-	if hopeless(err) && e.phase == outside {
+	if permanent(err) && e.phase == outside {
 		s.remove(e)
 		s.do(Done{Election: e.name, Err: err})
 		return

@@ -84,7 +84,7 @@ type (
 		Listing  store.Listing
 		Err      error
 	}
-	// Watched is one event of the session's watches: of its own mirrors (TermsOf) or of all
+	// Watched is one event of the session's watches: of its own copies (TermsOf) or of all
 	// seats, see WatchSeats, and of the operators' orders, see WatchOrders.
 	Watched struct{ Event store.Event }
 	// Seats is the state with which the watch of all seats begins. A seat that is missing there
@@ -165,7 +165,7 @@ type (
 )
 
 // WatchSeats switches the session's watch between all seats (LeadersPrefix), which include its
-// own, and only its own mirrors. The watch begins with the state.
+// own, and only its own copies of seats. The watch begins with the state.
 type WatchSeats struct{ On bool }
 
 // WatchOrders begins or ends the watch of the operators' orders (ControlPrefix). The watch

@@ -28,8 +28,8 @@ func (s *Session) putCandidate(e *election, state CandidateState) store.Op {
 	return store.Put(CandidateKey(e.name, s.cfg.Session), Encode(record), s.cfg.Lease)
 }
 
-// enrolTx and withdrawTx also delete the mirror that may be left if another client has ended
-// our term. A mirror without its seat would cost a look in every round.
+// enrolTx and withdrawTx also delete the copy of the seat that may be left if another client
+// has ended our term. A copy without its seat would cost a look in every round.
 func (s *Session) enrolTx(e *election, as CandidateState) store.Tx {
 	return store.Tx{
 		If:   []store.Cond{s.candidateAsKnown(e)},
@@ -131,8 +131,8 @@ func (s *Session) leaving(now Instant, e *election) CandidateState {
 
 // Depose returns the transaction that forces an election. It puts a vacancy into a seat, on the
 // condition that the seat is as it was read. longest is the longest TTL that a session can
-// have. The vacancy gets it if the seat is unreadable or has no lease. The victim's mirror
-// stays. If the victim has seen neither its offer nor the vacancy, the mirror makes it look.
+// have. The vacancy gets it if the seat is unreadable or has no lease. The victim's copy
+// stays. If the victim has seen neither its offer nor the vacancy, the copy makes it look.
 func Depose(election string, seat *store.Entry, longest time.Duration, order Order) store.Tx {
 	victim, err := DecodeSeat(seat.Value)
 	if err != nil {

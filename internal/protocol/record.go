@@ -16,7 +16,7 @@ var ErrCorrupt = errors.New("tenure: corrupt record")
 // guesses the meaning of a newer program.
 const format = 1
 
-// Seat is the value of a seat and of its mirror. It names the leader, or, in a vacancy, the
+// Seat is the value of a seat and of its copy. It names the leader, or, in a vacancy, the
 // deposed leader.
 type Seat struct {
 	Format   int           `json:"v"`
@@ -131,7 +131,7 @@ func Encode(record any) []byte {
 	return b
 }
 
-// DecodeSeat reads a seat or its mirror.
+// DecodeSeat reads a seat or its copy.
 func DecodeSeat(b []byte) (Seat, error) { return decode(b, (*Seat).check) }
 
 // DecodeCandidate reads a candidate's key.

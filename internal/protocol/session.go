@@ -259,7 +259,7 @@ func (s *Session) attend(now Instant) {
 			}
 		}
 	}
-	s.letGo(now)
+	s.endIdleWatch(now)
 	s.followOrders(now)
 	if now.Mono < s.nextRound {
 		return
@@ -274,9 +274,9 @@ func (s *Session) attend(now Instant) {
 	}
 }
 
-// letGo ends the watch of the seats when it has not been needed for a while. So members that
+// endIdleWatch ends the watch of the seats when it has not been needed for a while. So members that
 // come and go keep it.
-func (s *Session) letGo(now Instant) {
+func (s *Session) endIdleWatch(now Instant) {
 	switch {
 	case !s.watching || s.near > 0:
 		s.unneeded = 0
@@ -325,7 +325,7 @@ func (s *Session) followOrders(now Instant) {
 // steady is how long a state must last before a watch begins or ends because of it.
 func (s *Session) steady() int64 { return int64(min(steady, s.cfg.Round)) }
 
-// roundQuery returns the read of a round. It has the session's own mirrors, which show every
+// roundQuery returns the read of a round. It has the session's own copies, which show every
 // offer, and the seat of each of its elections. These prove the terms, and show within a round
 // everything that a watch has missed. It also has the operators' orders: drains, the end of
 // pauses, and transfer orders to leaders.
@@ -422,7 +422,7 @@ func (s *Session) listed(now Instant, ev Listed) {
 	for i := range l.Entries {
 		if name, ok := strings.CutPrefix(l.Entries[i].Key, terms); ok {
 			e := s.election(Unescape(name))
-			e.mirrored, e.mirroredAt = l.Entries[i].Modified, l.Revision
+			e.copyRev, e.copySeenAt = l.Entries[i].Modified, l.Revision
 		}
 	}
 	// From the end, because settle may remove the election.
@@ -435,31 +435,31 @@ func (s *Session) listed(now Instant, ev Listed) {
 
 // settle applies the result of a round to one election.
 func (s *Session) settle(now Instant, e *election, at proof, round uint64, l *store.Listing) {
-	mirrored := e.mirroredAt == at.rev
+	hasCopy := e.copySeenAt == at.rev
 	if e.phase == outside {
-		s.settleOutside(now, e, at, round, mirrored, l)
+		s.settleOutside(now, e, at, round, hasCopy, l)
 		return
 	}
 	if at.rev < e.term.token || !e.askedIn(round) {
 		return // the read is older than the term, or did not include its seat
 	}
 	seat := l.Entry(SeatKey(e.name))
-	if mirrored && e.mirrored == e.term.token && seat != nil && seat.Modified == e.term.token {
+	if hasCopy && e.copyRev == e.term.token && seat != nil && seat.Modified == e.term.token {
 		s.extend(e, at.sent)
 	} else {
 		s.missing(now, e, seat, at.rev)
 	}
 }
 
-// settleOutside is settle for an election outside a term. A mirror alone is not an offer,
+// settleOutside is settle for an election outside a term. A copy alone is not an offer,
 // because the seat may have been taken away since.
-func (s *Session) settleOutside(now Instant, e *election, at proof, round uint64, mirrored bool, l *store.Listing) {
+func (s *Session) settleOutside(now Instant, e *election, at proof, round uint64, hasCopy bool, l *store.Listing) {
 	seat := l.Entry(SeatKey(e.name)) // nil also if the round has not read it
-	if mirrored && seat != nil && seat.Modified == e.mirrored && !e.void(e.mirrored) {
+	if hasCopy && seat != nil && seat.Modified == e.copyRev && !e.void(e.copyRev) {
 		s.sighted(now, e, s.sightOf(seat), at)
 		return
 	}
-	unknown := mirrored && e.seat.holder != ours // a seat of ours that this session does not know, or the mirror of a former one
+	unknown := hasCopy && e.seat.holder != ours // a seat of ours that this session does not know, or the copy of a former one
 	if unknown {
 		e.known = false
 	}

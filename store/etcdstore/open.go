@@ -16,7 +16,7 @@ import (
 
 // Store is the part of an etcd cluster under one prefix. It implements store.Store.
 type Store struct {
-	*rises
+	*risingStore
 	client  *clientv3.Client
 	owned   bool      // Close closes the client
 	reader  *reader   // not nil: the store is read-only
@@ -39,9 +39,9 @@ type Store struct {
 
 var _ store.Store = (*Store)(nil)
 
-// rises has the methods of store.Store that callers use. It turns etcd's revisions into ones
+// risingStore has the methods of store.Store that callers use. It turns etcd's revisions into ones
 // that never go back, and calls the methods of type etcd.
-type rises = rising.Store
+type risingStore = rising.Store
 
 // etcd is the store with etcd's own revisions.
 type etcd struct{ *Store }
@@ -142,7 +142,7 @@ func connect(ctx context.Context, client *clientv3.Client, conf Config) (*Store,
 		kv: pb.NewKVClient(conn), leases: pb.NewLeaseClient(conn), watches: pb.NewWatchClient(conn),
 	}
 	s.ctx, s.close = context.WithCancelCause(context.Background())
-	s.rises = rising.New(etcd{s}, conf.ReadOnly)
+	s.risingStore = rising.New(etcd{s}, conf.ReadOnly)
 	if conf.ReadOnly {
 		s.reader = newReader(conf)
 		return s, nil

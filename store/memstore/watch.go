@@ -126,10 +126,10 @@ func (w *watcher) push(rev store.Revision, ev store.Event, limit int) {
 	default:
 		w.pending = append(w.pending, store.Changes{Revision: rev, Events: []store.Event{ev}})
 	}
-	w.rouse()
+	w.wakeUp()
 }
 
-func (w *watcher) rouse() {
+func (w *watcher) wakeUp() {
 	select {
 	case w.wake <- struct{}{}:
 	default:
@@ -141,7 +141,7 @@ func (ws *watchers) fail(err error) {
 	for _, same := range ws.byPrefix {
 		for w := range same {
 			w.pending, w.lost = nil, err
-			w.rouse()
+			w.wakeUp()
 		}
 	}
 }

@@ -48,14 +48,14 @@ func (s *Store) call(ctx context.Context, read func(pgx.Rows) error, sql string,
 	}
 }
 
-// patience is how long a call waits for others before it opens a connection of its own. To open one takes
-// longer, and a server has few.
-const patience = 5 * time.Millisecond
+// turnTimeout is how long a call waits for other calls before it opens a second connection. Opening one
+// takes longer, and a server allows few connections.
+const turnTimeout = 5 * time.Millisecond
 
-// await waits until no other call uses the connection, or for its patience. It returns what lets the next one
-// go on.
+// await waits until no other call uses the connection, for at most turnTimeout. The caller calls done to
+// let the next call in.
 func (s *Store) await(ctx context.Context) (done func()) {
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(turnTimeout)
 	defer timer.Stop()
 	select {
 	case s.turn <- struct{}{}:
@@ -99,7 +99,7 @@ func (s *Store) fail(ctx context.Context, err error) error {
 		return err
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		remedy, kind := meaning(e, s.schema)
+		remedy, kind := explain(e, s.schema)
 		return fmt.Errorf("%w: postgres: %s (SQLSTATE %s)%s", kind, e.Message, e.Code, remedy)
 	}
 	return fmt.Errorf("%w: postgres: %s", store.ErrUnavailable, withoutSecrets(err))
@@ -114,8 +114,8 @@ func isContract(err error) bool {
 	return false
 }
 
-// meaning returns what to do about an error of the server, and the contract's error for it.
-func meaning(e *pgconn.PgError, schema string) (remedy string, kind error) {
+// explain returns the remedy for an error of the server, and the matching error of the contract.
+func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	switch e.Code {
 	case "28P01", "28000":
 		return "; check the user, the password and pg_hba.conf", store.ErrDenied

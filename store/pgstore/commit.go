@@ -55,7 +55,7 @@ var errReadOnly = fmt.Errorf("%w: postgres: the store was opened for reading", s
 
 func notFound(id store.LeaseID) error { return fmt.Errorf("%w: lease %d", store.ErrLeaseNotFound, id) }
 
-// arguments are those of commit_1.
+// arguments are the arguments of the SQL function commit_1.
 func arguments(tx store.Tx) []any {
 	kinds, ifs, revisions := []int32{}, [][]byte{}, []int64{}
 	for _, c := range tx.If {
@@ -83,7 +83,7 @@ func keysOf(ops []store.Op) [][]byte {
 	return keys
 }
 
-// prepareAgain does what a call that had no effect needs before it can be repeated.
+// prepareAgain removes the reason why a call had no effect, so that the call can be repeated.
 func (s database) prepareAgain(ctx context.Context, outcome string, keys [][]byte) error {
 	nothing := func(rows pgx.Rows) error {
 		for rows.Next() { // the result does not matter
@@ -98,8 +98,8 @@ func (s database) prepareAgain(ctx context.Context, outcome string, keys [][]byt
 		}
 		return s.call(ctx, nothing, `SELECT "tenure".promoted_1($1, $2, $3)`, []byte(rising.RecordKey), []byte(rising.HoldKey), lease)
 	case "busy":
-		// A transaction that is fenced by a term holds an entry. It is waited for without the lock on
-		// which other commits would wait.
+		// A transaction that is fenced by a term holds an entry. Wait for that transaction without the
+		// lock that would block other commits.
 		return s.call(ctx, nothing, `SELECT FROM "tenure".entries e JOIN unnest($1::bytea[]) k
 			ON substr(e.key, 1, 1000) = substr(k, 1, 1000) AND e.key = k FOR UPDATE OF e`, keys)
 	}
@@ -158,7 +158,7 @@ func (s database) Revoke(ctx context.Context, id store.LeaseID) error {
 	return err
 }
 
-// end ends a lease if its pulse is still the one that was seen; 0: whatever it is.
+// end ends a lease if its pulse has not changed. A pulse of 0 matches any pulse.
 func (s database) end(ctx context.Context, id store.LeaseID, pulse int64) (outcome string, err error) {
 	for {
 		err := s.call(ctx, func(rows pgx.Rows) error {

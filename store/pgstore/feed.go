@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// feedRound is how often a feed checks what no notification tells.
-	feedRound = time.Second
-	// pollRound is the same where notifications do not arrive, as on a standby or behind a transaction pooler.
-	pollRound = 50 * time.Millisecond
+	// checkInterval is how often a feed checks for expired leases and missed notifications.
+	checkInterval = time.Second
+	// pollInterval replaces checkInterval where notifications do not arrive, as on a standby or behind a transaction pooler.
+	pollInterval = 50 * time.Millisecond
 )
 
 // feed is the one goroutine that receives the notifications of a store. It runs while there are watches,
@@ -29,12 +29,12 @@ type feed struct {
 
 	// Under Store.mu.
 	tail
-	err    error          // why the feed has ended
-	hinted store.Revision // that a reply has shown
-	when   time.Time      // it did
+	err      error          // why the feed has ended
+	hinted   store.Revision // the highest revision that a reply has shown
+	hintedAt time.Time      // when a reply first showed a revision that the tail lacks
 }
 
-// join returns the feed, which it starts if there is none.
+// join returns the feed for a new watch, and starts the feed if necessary.
 func (s *Store) join() *feed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,13 +63,14 @@ func (s *Store) leave(f *feed) {
 	}
 }
 
-// hint tells the feed of a revision that a reply has shown. If no notification comes, they do not work.
+// hint tells the feed of a revision that a reply has shown. If no notification follows, LISTEN is broken
+// and the feed starts to poll.
 func (s *Store) hint(rev store.Revision) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.feed; f != nil && rev > f.upto && rev > f.hinted {
 		if f.hinted <= f.upto {
-			f.when = time.Now()
+			f.hintedAt = time.Now()
 		}
 		f.hinted = rev
 	}
@@ -107,14 +108,14 @@ func (s *Store) receive(f *feed) error {
 		return err
 	}
 	defer func() {
-		closing, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), feedRound)
+		closing, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), checkInterval)
 		defer cancel()
 		_ = conn.Close(closing) // nothing was written
 	}()
-	round := feedRound
+	interval := checkInterval
 	_, err = conn.Exec(f.ctx, "LISTEN "+pgx.Identifier{channel(s.schema)}.Sanitize())
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "25006" { // a standby has no notifications
-		round = pollRound
+		interval = pollInterval
 	} else if err != nil {
 		return err
 	}
@@ -127,7 +128,7 @@ func (s *Store) receive(f *feed) error {
 	s.mu.Unlock()
 	close(f.started)
 	for {
-		waiting, cancel := context.WithTimeout(f.ctx, min(round, max(s.observer.next(time.Now()), time.Millisecond)))
+		waiting, cancel := context.WithTimeout(f.ctx, min(interval, max(s.observer.next(time.Now()), time.Millisecond)))
 		n, err := conn.WaitForNotification(waiting)
 		late := waiting.Err() != nil
 		cancel()
@@ -137,7 +138,7 @@ func (s *Store) receive(f *feed) error {
 		case err == nil:
 			err = s.notified(f, n.Payload)
 		case late && !conn.IsClosed():
-			round, err = s.look(f, round)
+			interval, err = s.onTimeout(f, interval)
 		}
 		if err != nil {
 			return err
@@ -145,26 +146,26 @@ func (s *Store) receive(f *feed) error {
 	}
 }
 
-// look does what is due without a notification. It returns when to do it again.
-func (s *Store) look(f *feed, round time.Duration) (time.Duration, error) {
+// onTimeout ends expired leases, and polls the log if notifications do not arrive. It returns the next interval.
+func (s *Store) onTimeout(f *feed, interval time.Duration) (time.Duration, error) {
 	if s.observer.anyDue(time.Now()) {
-		ending, cancel := context.WithTimeout(f.ctx, feedRound)
+		ending, cancel := context.WithTimeout(f.ctx, checkInterval)
 		defer cancel()
 		(database{s}).endDue(ending)
 	}
 	s.mu.Lock()
-	missed := f.hinted > f.upto && time.Since(f.when) >= feedRound
+	missed := f.hinted > f.upto && time.Since(f.hintedAt) >= checkInterval
 	s.mu.Unlock()
 	if missed {
-		round = pollRound
+		interval = pollInterval
 	}
-	if round == pollRound {
-		return round, s.catchUp(f)
+	if interval == pollInterval {
+		return interval, s.catchUp(f)
 	}
-	return round, nil
+	return interval, nil
 }
 
-// notified takes the changes of one commit. If the notification does not contain them, or an earlier one
+// notified adds the changes of one commit to the tail. If the notification does not contain them, or an earlier one
 // is missing, the feed reads the log.
 func (s *Store) notified(f *feed, payload string) error {
 	change, ok := decode(payload)

@@ -65,7 +65,7 @@ const (
 )
 
 func (s *Store) fence(guard store.Cond, until time.Time, query func(string, ...any) error) error {
-	guard = rising.Own(s.rises, guard)
+	guard = rising.Own(s.risingStore, guard)
 	rest := time.Until(until).Milliseconds()
 	if guard.Kind != store.CondModifiedAt || guard.Revision <= 0 || rest <= 0 {
 		return errOver

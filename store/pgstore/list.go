@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/selection"
 )
 
-// entries are as a function returns them.
+// entries are entries as the SQL functions return them: one array for each field.
 type entries struct {
 	keys, values              [][]byte
 	created, modified, leases []int64
@@ -51,10 +51,10 @@ func (s database) List(ctx context.Context, q store.Query) (store.Listing, error
 	}
 }
 
-// list also reports whether the server is the one that has written last.
+// list reads the entries. same is false if another server made the last write, as after a failover.
 func (s database) list(ctx context.Context, q store.Query) (l store.Listing, same bool, err error) {
 	low, high := spans(q)
-	var seen []sight
+	var seen []leaseState
 	err = s.call(ctx, func(rows pgx.Rows) error {
 		l, seen = store.Listing{}, nil
 		for rows.Next() {
@@ -64,14 +64,14 @@ func (s database) list(ctx context.Context, q store.Query) (l store.Listing, sam
 				return err
 			}
 			if created == nil {
-				continue // the state alone
+				continue // a row without an entry
 			}
 			l.Entries = append(l.Entries, store.Entry{
 				Key: string(key), Value: value,
 				Created: store.Revision(*created), Modified: store.Revision(*modified), Lease: store.LeaseID(*lease),
 			})
 			if pulse != nil {
-				seen = append(seen, sight{store.LeaseID(*lease), *pulse, time.Duration(*ttl)})
+				seen = append(seen, leaseState{store.LeaseID(*lease), *pulse, time.Duration(*ttl)})
 			}
 		}
 		return rows.Err()
@@ -80,7 +80,7 @@ func (s database) list(ctx context.Context, q store.Query) (l store.Listing, sam
 		return l, false, err
 	}
 	if !s.readOnly { // a reader cannot end leases
-		s.observer.saw(time.Now(), seen) // the reply has arrived
+		s.observer.record(time.Now(), seen) // the reply has arrived
 	}
 	s.hint(l.Revision)
 	slices.SortFunc(l.Entries, func(a, b store.Entry) int { return strings.Compare(a.Key, b.Key) })

@@ -17,8 +17,8 @@ import (
 // page is a part of the log.
 type page struct {
 	changes []store.Changes
-	upto    store.Revision // up to which it is complete
-	now     store.Revision // the present one
+	upto    store.Revision // the page is complete up to this revision
+	now     store.Revision // the current revision of the store
 }
 
 const (
@@ -29,7 +29,7 @@ const (
 		ORDER BY l.revision`
 )
 
-// page reads the log after a revision; after -1, only the present revision.
+// page reads the log after a revision. After -1 it reads only the current revision.
 func (s *Store) page(ctx context.Context, from store.Revision) (p page, err error) {
 	var compacted store.Revision
 	err = s.call(ctx, func(rows pgx.Rows) error {
@@ -40,7 +40,7 @@ func (s *Store) page(ctx context.Context, from store.Revision) (p page, err erro
 				return err
 			}
 			if commit == nil {
-				continue // the state alone
+				continue // a row without a commit
 			}
 			ch, ok := decode(*commit)
 			if !ok {

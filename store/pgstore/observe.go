@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Leases need no clock of the server, because that can be set. A renewal replaces the pulse of a lease.
+// Leases need no clock of the server, because somebody may set that clock. A renewal replaces the pulse of a lease.
 // A process that receives a pulse for the first time knows that the renewal was sent before. If the same
 // pulse is still there after the TTL, on the clock of this process, the lease is over. The process then
 // ends it, on the condition that the pulse is still the same.
@@ -18,8 +18,8 @@ import (
 // Members read the seats that they wait for in each heartbeat, and so observe the leases of the leaders
 // without any request of their own. A process that connects later waits for the whole TTL.
 
-// sight is what a reply has shown of a lease.
-type sight struct {
+// leaseState is a lease as a reply has shown it.
+type leaseState struct {
 	lease store.LeaseID
 	pulse int64
 	ttl   time.Duration
@@ -32,14 +32,14 @@ type observer struct {
 }
 
 type observed struct {
-	pulse int64
-	over  time.Time // the lease, if the pulse is still the same
+	pulse   int64
+	expires time.Time // when the lease expires, unless its pulse changes
 }
 
 func newObserver() observer { return observer{leases: map[store.LeaseID]observed{}} }
 
-// saw takes what a reply has shown that arrived at a time.
-func (o *observer) saw(arrived time.Time, seen []sight) {
+// record notes the leases of a reply. A new pulse starts its TTL when the reply has arrived.
+func (o *observer) record(arrived time.Time, seen []leaseState) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, s := range seen {
@@ -49,12 +49,12 @@ func (o *observer) saw(arrived time.Time, seen []sight) {
 	}
 }
 
-// due returns the leases that are over unless they were renewed unseen.
+// due returns the leases that have expired, unless the observer has missed a renewal.
 func (o *observer) due(now time.Time) (leases, pulses []int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for id, l := range o.leases {
-		if !now.Before(l.over) {
+		if !now.Before(l.expires) {
 			leases, pulses = append(leases, int64(id)), append(pulses, l.pulse)
 		}
 	}
@@ -69,12 +69,12 @@ func (o *observer) next(now time.Time) time.Duration {
 	defer o.mu.Unlock()
 	wait := time.Hour
 	for _, l := range o.leases {
-		wait = min(wait, l.over.Sub(now))
+		wait = min(wait, l.expires.Sub(now))
 	}
 	return wait
 }
 
-// forget drops leases that have ended, or that were renewed. What is read again is observed again.
+// forget drops leases that have ended, or that were renewed. A later read observes them again.
 func (o *observer) forget(leases []int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -91,7 +91,7 @@ func (o *observer) backOff(now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for id, l := range o.leases {
-		if !now.Before(l.over) {
+		if !now.Before(l.expires) {
 			o.leases[id] = observed{l.pulse, now.Add(endPause)}
 		}
 	}
@@ -100,11 +100,11 @@ func (o *observer) backOff(now time.Time) {
 // endDue ends the leases that are over, and reports whether any has ended. After a failure it backs off.
 func (s database) endDue(ctx context.Context) (ended bool) {
 	leases, pulses := s.observer.due(time.Now())
-	var still []sight
+	var still []leaseState
 	err := s.call(ctx, func(rows pgx.Rows) error {
 		still = nil
 		for rows.Next() {
-			var l sight
+			var l leaseState
 			if err := rows.Scan((*int64)(&l.lease), &l.pulse); err != nil {
 				return err
 			}

@@ -13,7 +13,7 @@ func TestAnObserverBacksOffIfItCannotEndALease(t *testing.T) {
 	st := open(t, newDatabase(t), Options{})
 	lease, err := st.Grant(t.Context(), time.Minute)
 	must(t, err)
-	st.observer.saw(time.Now().Add(-time.Hour), []sight{{lease.ID, 1, lease.TTL}})
+	st.observer.record(time.Now().Add(-time.Hour), []leaseState{{lease.ID, 1, lease.TTL}})
 	_, err = st.pool.Exec(t.Context(), "DROP FUNCTION tenure.end_1")
 	must(t, err)
 	before := time.Now()

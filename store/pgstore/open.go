@@ -29,14 +29,14 @@ type Options struct {
 
 // Store is a store in one schema of a PostgreSQL database. It implements store.Store.
 type Store struct {
-	*rises
+	*risingStore
 	pool        *pgxpool.Pool
 	owned       bool // Close closes the pool
 	schema      string
 	readOnly    bool
 	synchronous bool
 	observer    observer
-	turn        chan struct{} // holds one: a call uses the connection
+	turn        chan struct{} // holds a token while a call uses the connection
 
 	// All goroutines and calls of the store end with this context.
 	ctx     context.Context
@@ -45,23 +45,23 @@ type Store struct {
 	running sync.WaitGroup
 
 	mu   sync.Mutex
-	feed *feed // while there are watches
+	feed *feed // nil while there are no watches
 }
 
 var _ store.Store = (*Store)(nil)
 
-// rises has the methods of store.Store that callers use. It turns the revisions of the database into
+// risingStore has the methods of store.Store that callers use. It turns the revisions of the database into
 // ones that never go back, and calls the methods of type database.
-type rises = rising.Store
+type risingStore = rising.Store
 
 // database is the store with its own revisions.
 type database struct{ *Store }
 
-// connections is how many a store opens for its calls at most. Most of the time it has one, and another one
-// while there are watches.
+// connections is the largest number of connections for the calls of a store. Most of the time a store has
+// one, and a second one while there are watches.
 const connections = 4
 
-// longIdle is after how long a connection is checked before it is used.
+// longIdle is the idle time after which a connection is checked before its use.
 const longIdle = 15 * time.Second
 
 // Open opens the store in a database. url is a URL or a list of settings as libpq understands them; what
@@ -80,7 +80,7 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	conf.BeforeConnect = rereading(url)
 	conf.MaxConns = connections
 	conf.MinConns = 1                  // a store that ends the session of a dead process must not have to log in first
-	conf.MaxConnIdleTime = time.Minute // the second one, after both were needed
+	conf.MaxConnIdleTime = time.Minute // closes extra connections after a busy time
 	conf.ShouldPing = func(_ context.Context, p pgxpool.ShouldPingParams) bool {
 		return p.IdleDuration > longIdle // heartbeats come sooner, and are repeated if a connection has died
 	}
@@ -119,7 +119,7 @@ func newLazyPool(ctx context.Context, conf *pgxpool.Config) (*pgxpool.Pool, erro
 
 // New opens the store with the connections of a pool that the program has. Each store with watches opens
 // one more connection with the settings and the BeforeConnect of the pool. Close leaves the pool open.
-// Errors as of Open.
+// It returns the same errors as Open.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) 
 		return nil, fmt.Errorf("%w: postgres: schema %q has %d bytes; the limit is %d", store.ErrInvalid, s.schema, len(s.schema), longest)
 	}
 	s.ctx, s.close = context.WithCancelCause(context.Background())
-	s.rises = rising.New(database{s}, opts.ReadOnly)
+	s.risingStore = rising.New(database{s}, opts.ReadOnly)
 	if err := s.prepare(ctx); err != nil {
 		s.close(err)
 		return nil, err

@@ -57,7 +57,7 @@ func within(sql, schema string) string {
 
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// channel is what notifications of a schema are sent to.
+// channel returns the channel for the notifications of a schema.
 func channel(schema string) string {
 	if schema == DefaultSchema {
 		return schema
@@ -69,7 +69,7 @@ func channel(schema string) string {
 
 // prepare makes the tables unless they are there, and checks that this program can use them.
 func (s *Store) prepare(ctx context.Context) error {
-	for range 10 { // others may make them at the same time
+	for range 10 { // other processes may make the tables at the same time
 		var version, found int
 		var exists bool
 		err := s.pool.QueryRow(ctx, "SELECT current_setting('server_version_num')::int, to_regclass($1) IS NOT NULL",
@@ -102,7 +102,7 @@ func (s *Store) prepare(ctx context.Context) error {
 	return fmt.Errorf("%w: schema %q: others make and drop its tables all the time", store.ErrUnavailable, s.schema)
 }
 
-// madeByAnother reports whether an object exists that did not a moment ago.
+// madeByAnother reports whether err means that another process has just made the same object.
 func madeByAnother(err error) bool {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {

@@ -24,8 +24,8 @@ const (
 //	its progress report is due            is woken
 //	the tail restarts, or the feed ends   is woken
 type tail struct {
-	from    store.Revision // after which it begins
-	upto    store.Revision // up to which it is complete
+	from    store.Revision // the tail begins after this revision
+	upto    store.Revision // the tail is complete up to this revision
 	changes []store.Changes
 	bytes   int
 	waiters map[*waiter]struct{}
@@ -35,7 +35,7 @@ type tail struct {
 type waiter struct {
 	prefix string
 	seen   store.Revision // the watch has all changes under its prefix up to here
-	due    store.Revision // at which it reports progress
+	due    store.Revision // the watch reports progress at this revision
 	woken  chan struct{}
 }
 

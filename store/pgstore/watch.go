@@ -9,7 +9,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/changes"
 )
 
-// progressEvery is after how many revisions without a change a watch reports its revision.
+// progressEvery is the number of revisions without a change after which a watch reports its revision.
 const progressEvery = 1000
 
 // Watch implements store.Store.
@@ -19,11 +19,11 @@ func (s database) Watch(ctx context.Context, prefix string, after store.Revision
 	})
 }
 
-// watch first reads the log, and then what the feed receives.
+// watch first reads the log, and then the changes that the feed receives.
 func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, tell func(store.Changes) error) error {
 	f := s.join()
 	defer s.leave(f)
-	if err := s.settle(ctx, f); err != nil {
+	if err := s.awaitFeed(ctx, f); err != nil {
 		return err
 	}
 	w, told := &waiter{prefix: prefix, seen: from, due: from}, store.Revision(-1)
@@ -33,7 +33,7 @@ func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, t
 		if live {
 			p, live, err = s.next(ctx, f, w)
 		}
-		if !live && err == nil { // it lags behind the tail
+		if !live && err == nil { // the watch lags behind the tail
 			p, err = s.page(ctx, w.seen)
 			live = p.upto == p.now
 		}
@@ -44,7 +44,7 @@ func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, t
 			if ch = changes.Under(ch, prefix); ch.Revision <= from || len(ch.Events) == 0 {
 				continue
 			}
-			if err := s.going(ctx); err != nil {
+			if err := s.checkOpen(ctx); err != nil {
 				return err
 			}
 			if err := tell(ch); err != nil {
@@ -64,16 +64,16 @@ func (s *Store) watch(ctx context.Context, prefix string, from store.Revision, t
 	}
 }
 
-// going returns why a watch must not go on.
-func (s *Store) going(ctx context.Context) error {
+// checkOpen returns an error if the store is closed or ctx has ended.
+func (s *Store) checkOpen(ctx context.Context) error {
 	if s.ctx.Err() != nil {
 		return store.ErrClosed
 	}
 	return ctx.Err()
 }
 
-// settle waits until the feed receives notifications.
-func (s *Store) settle(ctx context.Context, f *feed) error {
+// awaitFeed waits until the feed receives notifications.
+func (s *Store) awaitFeed(ctx context.Context, f *feed) error {
 	select {
 	case <-f.started:
 	case <-f.ctx.Done():
@@ -81,7 +81,7 @@ func (s *Store) settle(ctx context.Context, f *feed) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return cmp.Or(s.going(ctx), f.err)
+	return cmp.Or(s.checkOpen(ctx), f.err)
 }
 
 // next waits until the feed has news for a watch, and returns the changes that the watch has not seen.
@@ -102,5 +102,5 @@ func (s *Store) next(ctx context.Context, f *feed, w *waiter) (p page, ok bool, 
 	delete(f.waiters, w)
 	p.changes, ok = f.since(w.seen)
 	p.upto, p.now = f.upto, f.upto
-	return p, ok, cmp.Or(s.going(ctx), f.err)
+	return p, ok, cmp.Or(s.checkOpen(ctx), f.err)
 }

@@ -17,12 +17,12 @@ const (
 	keepWrites = 64
 )
 
-// book is the whole state of a store. A book that others can see is never changed.
+// book is the whole state of a store. A book never changes once it is cached.
 type book struct {
 	revision  store.Revision
 	leases    map[store.LeaseID]time.Duration // with their TTLs
 	entries   map[string]store.Entry
-	deletions []deletion     // of keys that are absent now, the oldest first
+	deletions []deletion     // the deletions of keys that are absent now, the oldest first
 	compacted store.Revision // deletions up to here are forgotten
 	writes    []string       // random IDs of the latest swaps, the oldest first
 }
@@ -123,7 +123,7 @@ func (b *book) end(id store.LeaseID) {
 	_ = b.apply(ops) // deletions name no lease
 }
 
-// since returns what has changed under prefix after a revision, with the last change of each key. Each
+// since returns the changes under prefix after a revision, with the last change of each key. Each
 // element has the events of one revision.
 func (b *book) since(prefix string, rev store.Revision) []store.Changes {
 	at := map[store.Revision][]store.Event{}

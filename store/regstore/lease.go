@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// ended is the pulse of a lease that no renewal can save any more.
+// ended is the pulse of a lease that can no longer be renewed.
 const ended = "ended"
 
 // renewed is the pulse of a lease after its last renewal by this handle.
@@ -25,13 +25,13 @@ func pulse(id store.LeaseID) string { return fmt.Sprintf("lease-%016x", uint64(i
 
 // Grant implements store.Store.
 func (s raw) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) {
-	if err := s.going(ctx); err != nil {
+	if err := s.checkOpen(ctx); err != nil {
 		return store.Lease{}, err
 	}
 	ttl = max(ttl, s.opts.MinTTL)
-	id := store.LeaseID(1 + mathrand.Int64N(1<<62)) // no other lease has had it
+	id := store.LeaseID(1 + mathrand.Int64N(1<<62)) // random, so that no ID is used twice
 	// The pulse comes first: a late write of it must not save a lease that has ended.
-	version, err := s.beat(ctx, id, "")
+	version, err := s.renewPulse(ctx, id, "")
 	if err != nil {
 		return store.Lease{}, err
 	}
@@ -48,12 +48,13 @@ func (s raw) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) 
 	return store.Lease{ID: id, TTL: ttl}, nil
 }
 
-// beat changes the pulse of a lease.
-func (s *Store) beat(ctx context.Context, id store.LeaseID, at Version) (Version, error) {
-	return s.mark(ctx, id, at, []byte(rand.Text()))
+// renewPulse changes the pulse of a lease.
+func (s *Store) renewPulse(ctx context.Context, id store.LeaseID, at Version) (Version, error) {
+	return s.swapPulse(ctx, id, at, []byte(rand.Text()))
 }
 
-func (s *Store) mark(ctx context.Context, id store.LeaseID, at Version, value []byte) (Version, error) {
+// swapPulse writes the pulse of a lease if the pulse is still at a version. A nil value removes the pulse.
+func (s *Store) swapPulse(ctx context.Context, id store.LeaseID, at Version, value []byte) (Version, error) {
 	bounded, done := s.bound(ctx)
 	defer done()
 	version, err := s.registers.Swap(bounded, pulse(id), at, value)
@@ -70,12 +71,12 @@ func (s *Store) pulseOf(ctx context.Context, id store.LeaseID) (value string, ve
 
 // Renew implements store.Store.
 func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
-	if err := s.going(ctx); err != nil {
+	if err := s.checkOpen(ctx); err != nil {
 		return 0, err
 	}
 	s.mu.Lock()
 	last, known := s.pulses[id]
-	ttl, listed := s.seen.book.leases[id]
+	ttl, listed := s.cached.book.leases[id]
 	s.mu.Unlock()
 	for at := last.version; ; {
 		if !known || !listed {
@@ -95,13 +96,13 @@ func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error)
 			}
 			at = version
 		}
-		next, err := s.beat(ctx, id, at)
+		next, err := s.renewPulse(ctx, id, at)
 		if errors.Is(err, ErrRefused) {
 			known = false // renewed elsewhere, or by a swap whose reply was lost, or ended
 			continue
 		}
 		if err != nil {
-			s.unsure(id)
+			s.forgetRenewal(id)
 			return 0, err
 		}
 		s.mu.Lock()
@@ -111,22 +112,22 @@ func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error)
 	}
 }
 
-// unsure forgets when this handle has renewed a lease, because a reply was lost. From now on it looks at the pulse like
-// any other handle: it may be the only one that watches the lease.
-func (s *Store) unsure(id store.LeaseID) {
+// forgetRenewal forgets when this handle has renewed a lease, because a reply was lost. From now on the
+// handle checks the pulse like any other handle, because it may be the only one that watches the lease.
+func (s *Store) forgetRenewal(id store.LeaseID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.pulses, id)
 	if o := s.observed[id]; o != nil {
 		o.next = time.Now()
-		s.observeAgain()
+		s.wakeChecker()
 	}
 }
 
 // Revoke implements store.Store.
 func (s raw) Revoke(ctx context.Context, id store.LeaseID) error {
 	for {
-		if err := s.going(ctx); err != nil {
+		if err := s.checkOpen(ctx); err != nil {
 			return err
 		}
 		now, err := s.load(ctx)
@@ -148,15 +149,15 @@ func (s raw) Revoke(ctx context.Context, id store.LeaseID) error {
 
 // end ends a lease whose pulse is still at a version. It returns ErrRefused if the lease was renewed.
 func (s *Store) end(ctx context.Context, id store.LeaseID, at Version) error {
-	at, err := s.mark(ctx, id, at, []byte(ended))
+	at, err := s.swapPulse(ctx, id, at, []byte(ended))
 	if err != nil {
 		return err
 	}
-	return s.bury(ctx, id, at)
+	return s.deleteLease(ctx, id, at)
 }
 
-// bury deletes a lease whose pulse is marked, and the entries on it.
-func (s *Store) bury(ctx context.Context, id store.LeaseID, at Version) error {
+// deleteLease deletes a lease whose pulse is marked, and the entries on it.
+func (s *Store) deleteLease(ctx context.Context, id store.LeaseID, at Version) error {
 	err := s.change(ctx, func(b *book, fresh bool) (bool, error) {
 		if _, listed := b.leases[id]; !listed {
 			if !fresh {
@@ -172,7 +173,7 @@ func (s *Store) bury(ctx context.Context, id store.LeaseID, at Version) error {
 	delete(s.observed, id)
 	s.mu.Unlock()
 	if err == nil && at != "" {
-		_, _ = s.mark(ctx, id, at, nil) // a pulse that is left over harms nobody
+		_, _ = s.swapPulse(ctx, id, at, nil) // a leftover pulse is harmless
 	}
 	return err
 }

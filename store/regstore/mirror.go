@@ -11,7 +11,7 @@ import (
 const (
 	// pollPause is the time between two reads while a mirror gets no notifications.
 	pollPause = 500 * time.Millisecond
-	// checkPause is the time between two reads while it gets them. A notification may be missing, and after a restore
+	// checkPause is the time between two reads while notifications arrive. A notification may be missing, and after a restore
 	// the versions may be lower than before.
 	checkPause = 10 * time.Second
 )
@@ -34,7 +34,7 @@ type Mirror struct {
 
 	mu      sync.Mutex
 	started bool
-	live    bool             // there are notifications
+	live    bool             // notifications arrive
 	at      uint64           // the order of the newest change
 	states  map[string]State // a register that is not here does not exist
 	news    chan struct{}    // closed and replaced when anything above changes
@@ -44,7 +44,7 @@ type Mirror struct {
 type State struct {
 	Version Version // empty: it does not exist
 	Value   []byte
-	Err     error // of the value
+	Err     error // why the value cannot be read
 }
 
 // NewMirror returns a mirror without notifications.
@@ -89,7 +89,8 @@ func (m *Mirror) start() {
 	})
 }
 
-// Begin says that from now on Set is called for each change. all has all registers, as of the change with the order at.
+// Begin replaces the registers with all, their state as of the change with the order at. The driver then calls Set
+// for each later change.
 func (m *Mirror) Begin(at uint64, all map[string]State) {
 	if all == nil {
 		all = map[string]State{}
@@ -97,8 +98,8 @@ func (m *Mirror) Begin(at uint64, all map[string]State) {
 	m.change(func() { m.live, m.at, m.states = true, at, all })
 }
 
-// Set says that a register has changed. The calls are in the order of the changes; one that Begin has shown already is
-// ignored.
+// Set records a change of a register. The driver calls it in the order of the changes. Set ignores a change that
+// Begin has already included.
 func (m *Mirror) Set(at uint64, name string, now State) {
 	m.change(func() {
 		if at <= m.at {
@@ -119,7 +120,7 @@ func (m *Mirror) change(f func()) {
 	m.news = make(chan struct{})
 }
 
-// get returns a register if it is known at a version, or later.
+// get returns a register. known is true if notifications arrive and have reached the version since.
 func (m *Mirror) get(name string, since Version) (now State, known bool, news <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -9,18 +9,18 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// looks is how often the pulse of a lease is read in its TTL.
-const looks = 4
+// checksPerTTL is how often the pulse of a lease is read in its TTL.
+const checksPerTTL = 4
 
 // observed is a lease that this handle watches, because its user has read an entry on it.
 type observed struct {
 	ttl   time.Duration
-	until time.Time // when nobody has read such an entry for a while
-	next  time.Time // look
+	until time.Time // the observation ends then, unless the user reads such an entry again
+	next  time.Time // the time of the next check
 
-	// Of the goroutine that looks.
+	// Owned by checkLeases.
 	version Version
-	since   time.Time // the version was received
+	since   time.Time // when this version of the pulse was first received
 }
 
 // observe watches the leases of entries that were read.
@@ -51,31 +51,31 @@ func (s *Store) observe(b *book, entries []store.Entry) {
 	if len(s.observed) == 1 || !s.following {
 		s.follow()
 	}
-	s.observeAgain()
+	s.wakeChecker()
 }
 
-// observeAgain wakes followPulses, because a look is due earlier than it knows.
-func (s *Store) observeAgain() {
+// wakeChecker wakes checkLeases, because a check is due earlier than planned.
+func (s *Store) wakeChecker() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-// follow starts what a handle does in the background: it reads the book when that changes, and looks at
-// pulses. Store.mu is held.
+// follow starts the two goroutines of a handle: one reads the book when it changes, and one checks
+// the leases. Store.mu is held.
 func (s *Store) follow() {
 	if s.following || s.ctx.Err() != nil {
 		return
 	}
 	s.following = true
 	s.running.Go(s.followBook)
-	s.running.Go(s.followPulses)
+	s.running.Go(s.checkLeases)
 }
 
 const (
-	failPause    = 50 * time.Millisecond // after a failure, doubled ...
-	longestPause = 2 * time.Second       // ... up to this
+	failPause    = 50 * time.Millisecond // the first pause after a failure
+	longestPause = 2 * time.Second       // the pause doubles up to this limit
 )
 
 func (s *Store) followBook() {
@@ -90,7 +90,7 @@ func (s *Store) followBook() {
 	}
 }
 
-// next waits for a book after the known one, and adopts it.
+// next waits for a newer book than the cached one, and caches it.
 func (s *Store) next() error {
 	at, _ := s.latest()
 	n, ok := s.registers.(Notifier)
@@ -107,14 +107,14 @@ func (s *Store) next() error {
 	}
 	b, err := decode(value)
 	if err == nil {
-		s.adopt(b, version, at)
+		s.cache(b, version, at)
 	}
 	return err
 }
 
-func (s *Store) followPulses() {
+func (s *Store) checkLeases() {
 	for s.ctx.Err() == nil {
-		id, o, wait := s.nextLook()
+		id, o, wait := s.nextCheck()
 		if wait > 0 {
 			timer := time.NewTimer(wait)
 			select {
@@ -125,24 +125,24 @@ func (s *Store) followPulses() {
 			timer.Stop()
 			continue
 		}
-		looking, cancel := context.WithTimeout(s.ctx, o.ttl/looks)
-		s.look(looking, id, o)
+		checking, cancel := context.WithTimeout(s.ctx, o.ttl/checksPerTTL)
+		s.checkLease(checking, id, o)
 		cancel()
 	}
 }
 
-// nextLook returns the lease to look at, or how long to wait.
-func (s *Store) nextLook() (id store.LeaseID, first *observed, wait time.Duration) {
+// nextCheck returns the lease to check, or how long to wait.
+func (s *Store) nextCheck() (id store.LeaseID, first *observed, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
 	for lease, o := range s.observed {
-		if _, alive := s.seen.book.leases[lease]; !alive || now.After(o.until) {
+		if _, alive := s.cached.book.leases[lease]; !alive || now.After(o.until) {
 			delete(s.observed, lease)
 			continue
 		}
 		if own, ok := s.pulses[lease]; ok && own.at.Add(o.ttl).After(o.next) {
-			o.next = own.at.Add(o.ttl) // until then no look is needed
+			o.next = own.at.Add(o.ttl) // until then no check is needed
 		}
 		if first == nil || o.next.Before(first.next) {
 			id, first = lease, o
@@ -152,13 +152,13 @@ func (s *Store) nextLook() (id store.LeaseID, first *observed, wait time.Duratio
 		return 0, nil, time.Hour
 	}
 	if wait = time.Until(first.next); wait <= 0 {
-		first.next = now.Add(first.ttl / looks)
+		first.next = now.Add(first.ttl / checksPerTTL)
 	}
 	return id, first, wait
 }
 
-// glance returns a pulse, which may be old: the lease ends only if the pulse is still the same.
-func (s *Store) glance(ctx context.Context, id store.LeaseID) (value string, version Version, err error) {
+// peekPulse returns a pulse, which may be outdated. That is safe: a lease ends only if its pulse is unchanged.
+func (s *Store) peekPulse(ctx context.Context, id store.LeaseID) (value string, version Version, err error) {
 	if n, ok := s.registers.(Notifier); ok {
 		if value, version, ok := n.Peek(pulse(id)); ok {
 			return string(value), version, nil
@@ -167,36 +167,36 @@ func (s *Store) glance(ctx context.Context, id store.LeaseID) (value string, ver
 	return s.pulseOf(ctx, id)
 }
 
-// look reads the pulse of a lease, and ends the lease if that has not changed for the TTL.
-func (s *Store) look(ctx context.Context, id store.LeaseID, o *observed) {
-	value, version, err := s.glance(ctx, id)
+// checkLease reads the pulse of a lease, and ends the lease if the pulse has not changed for the TTL.
+func (s *Store) checkLease(ctx context.Context, id store.LeaseID, o *observed) {
+	value, version, err := s.peekPulse(ctx, id)
 	arrived := time.Now()
 	switch {
 	case err != nil:
-		return // the next look tries again
+		return // the next check tries again
 	case value == ended:
-		_ = s.bury(ctx, id, version) // the handle that has marked it may be dead
+		_ = s.deleteLease(ctx, id, version) // the handle that has marked it may be dead
 		return
 	case version != o.version || o.since.IsZero():
 		o.version, o.since = version, arrived
 		s.mu.Lock()
 		if own := s.pulses[id]; own.version == version {
-			o.since = own.at // nobody has renewed it since this handle has
+			o.since = own.at // this handle made the last renewal
 		}
 		s.mu.Unlock()
 	case arrived.Sub(o.since) >= o.ttl:
 		err := s.end(ctx, id, version)
 		if errors.Is(err, ErrRefused) {
-			o.since = time.Time{} // it was renewed
+			o.since = time.Time{} // the lease was renewed
 		}
-		if err != nil { // it may be marked, so look again soon
+		if err != nil { // the pulse may be marked already, so check again soon
 			s.mu.Lock()
-			o.next = arrived.Add(o.ttl / (5 * looks))
+			o.next = arrived.Add(o.ttl / (5 * checksPerTTL))
 			s.mu.Unlock()
 		}
 		return
 	}
-	// Look again at the moment when the lease is over, if that comes first.
+	// If the lease expires before the next check, check at that moment.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if over := o.since.Add(o.ttl); over.Before(o.next) {

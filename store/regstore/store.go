@@ -29,7 +29,7 @@ type Options struct {
 
 // Store is a store over registers. It implements store.Store.
 type Store struct {
-	*rises
+	*risingStore
 	registers Registers
 	opts      Options
 
@@ -40,27 +40,27 @@ type Store struct {
 	running sync.WaitGroup
 
 	mu        sync.Mutex
-	seen      seen
-	news      chan struct{}             // closed and replaced when seen changes
+	cached    cached
+	news      chan struct{}             // closed and replaced when cached changes
 	following bool                      // a goroutine reads the book when it changes
-	pulses    map[store.LeaseID]renewed // of the leases that this handle renews
+	pulses    map[store.LeaseID]renewed // the last renewal of each lease that this handle renews
 	observed  map[store.LeaseID]*observed
-	wake      chan struct{} // holds one: there are more leases to observe
+	wake      chan struct{} // wakes checkLeases
 }
 
-// seen is the newest book that the handle has seen.
-type seen struct {
-	book    *book
-	version Version
-	order   int64 // rises with each book that was adopted
-	back    int64 // how often the registers have gone back to an older state
+// cached is the newest book that the handle has seen.
+type cached struct {
+	book      *book
+	version   Version
+	order     int64 // counts the books that were cached
+	rollbacks int64 // how often the registers have gone back to an older state
 }
 
 var _ store.Store = (*Store)(nil)
 
-// rises has the methods of store.Store that callers use. It turns the book's revisions into ones that never
+// risingStore has the methods of store.Store that callers use. It turns the book's revisions into ones that never
 // go back, and calls the methods of type raw.
-type rises = rising.Store
+type risingStore = rising.Store
 
 // raw is the store with the book's own revisions.
 type raw struct{ *Store }
@@ -74,9 +74,9 @@ func New(registers Registers, opts Options) *Store {
 		registers: registers, opts: opts, news: make(chan struct{}), pulses: map[store.LeaseID]renewed{},
 		observed: map[store.LeaseID]*observed{}, wake: make(chan struct{}, 1),
 	}
-	s.seen.book, _ = decode(nil) // an empty book has no error
+	s.cached.book, _ = decode(nil) // an empty book has no error
 	s.ctx, s.close = context.WithCancelCause(context.Background())
-	s.rises = rising.New(raw{s}, false)
+	s.risingStore = rising.New(raw{s}, false)
 	return s
 }
 
@@ -87,7 +87,7 @@ func (s *Store) Capabilities() store.Capabilities {
 		MultiKey:      true,
 		ForeignLease:  true,
 		ForeignRevoke: true,
-		MaxOps:        128, // the book has to hold them
+		MaxOps:        128, // the book must have room for them
 		MaxValue:      64 << 10,
 		MaxTotal:      s.registers.Limit(),
 		MinTTL:        s.opts.MinTTL,
@@ -108,8 +108,8 @@ func (s *Store) Close() error {
 	return err
 }
 
-// going returns why a call must not go on.
-func (s *Store) going(ctx context.Context) error {
+// checkOpen returns an error if the store is closed or ctx has ended.
+func (s *Store) checkOpen(ctx context.Context) error {
 	if s.ctx.Err() != nil {
 		return store.ErrClosed
 	}
@@ -118,8 +118,8 @@ func (s *Store) going(ctx context.Context) error {
 
 // fail maps an error of the registers to those of the contract.
 func (s *Store) fail(ctx context.Context, err error) error {
-	if going := s.going(ctx); err == nil || errors.Is(err, ErrRefused) || going != nil {
-		return errors.Join(going, err)
+	if stopped := s.checkOpen(ctx); err == nil || errors.Is(err, ErrRefused) || stopped != nil {
+		return errors.Join(stopped, err)
 	}
 	for _, own := range []error{store.ErrUnavailable, store.ErrDenied, store.ErrInvalid, store.ErrTooLarge, store.ErrUnsupported} {
 		if errors.Is(err, own) {
@@ -136,58 +136,59 @@ func (s *Store) bound(ctx context.Context) (context.Context, func()) {
 	return ctx, func() { stop(); cancel() }
 }
 
-func (s *Store) latest() (seen, <-chan struct{}) {
+func (s *Store) latest() (cached, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.seen, s.news
+	return s.cached, s.news
 }
 
 // load reads the book.
-func (s *Store) load(ctx context.Context) (seen, error) {
+func (s *Store) load(ctx context.Context) (cached, error) {
 	before, _ := s.latest()
 	bounded, done := s.bound(ctx)
 	defer done()
 	value, version, err := s.registers.Load(bounded, Book)
 	if err != nil {
-		return seen{}, s.fail(ctx, err)
+		return cached{}, s.fail(ctx, err)
 	}
 	if version == before.version && version != "" {
-		return before, s.going(ctx)
+		return before, s.checkOpen(ctx)
 	}
 	b, err := decode(value)
 	if err != nil {
-		return seen{}, err
+		return cached{}, err
 	}
-	return s.adopt(b, version, before), s.going(ctx)
+	return s.cache(b, version, before), s.checkOpen(ctx)
 }
 
-// adopt takes a book that was read or written after the one before was known. A book with a lower revision
-// is the answer to an earlier request, if another one was adopted in between. Otherwise the registers have
-// gone back.
-func (s *Store) adopt(b *book, version Version, before seen) seen {
+// cache caches b. before is the book that was cached when the request started.
+//
+// b may have a lower revision than the cached book. If the cache has changed during the request, b is only a
+// late reply. Otherwise the registers have gone back.
+func (s *Store) cache(b *book, version Version, before cached) cached {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := seen{b, version, s.seen.order + 1, s.seen.back}
-	older := b.revision < s.seen.book.revision
-	if older && s.seen.order != before.order {
-		return now // which is true, but not the newest
+	now := cached{b, version, s.cached.order + 1, s.cached.rollbacks}
+	older := b.revision < s.cached.book.revision
+	if older && s.cached.order != before.order {
+		return now // a valid but outdated reply: return it without caching it
 	}
 	if older {
-		now.back++
+		now.rollbacks++
 	}
-	s.seen = now
+	s.cached = now
 	close(s.news)
 	s.news = make(chan struct{})
 	return now
 }
 
-// errStale makes change read the book, because the known one may be old.
+// errStale makes change read the book, because the cached book may be outdated.
 var errStale = errors.New("stale")
 
-// change applies f to the newest book, and writes the result if f wants that. f gets a copy, and is called
-// again with a newer book if another handle was first. fresh: the book was read during this call.
+// change calls f with a copy of the cached book, and writes the copy if f returns true. If another handle
+// has written first, change reads the book and calls f again. fresh is true if the book was read during this call.
 func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write bool, err error)) error {
-	if err := s.going(ctx); err != nil {
+	if err := s.checkOpen(ctx); err != nil {
 		return err
 	}
 	at, _ := s.latest()
@@ -209,7 +210,7 @@ func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write b
 		if !errors.Is(err, errStale) && !errors.Is(err, ErrRefused) {
 			return err
 		}
-		if try > 0 { // others are at it, too
+		if try > 0 { // other handles are writing, too
 			if err := s.pause(ctx, mathrand.N(time.Duration(min(try, 20))*time.Millisecond)); err != nil {
 				return err
 			}
@@ -225,7 +226,7 @@ func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write b
 	}
 }
 
-func (s *Store) swap(ctx context.Context, next *book, at seen) error {
+func (s *Store) swap(ctx context.Context, next *book, at cached) error {
 	value, err := s.fit(next)
 	if err != nil {
 		return err
@@ -236,7 +237,7 @@ func (s *Store) swap(ctx context.Context, next *book, at seen) error {
 	if err != nil {
 		return s.fail(ctx, err)
 	}
-	s.adopt(next, version, at)
+	s.cache(next, version, at)
 	return nil
 }
 
@@ -248,7 +249,7 @@ func (s *Store) pause(ctx context.Context, d time.Duration) error {
 	case <-ctx.Done():
 	case <-s.ctx.Done():
 	}
-	return s.going(ctx)
+	return s.checkOpen(ctx)
 }
 
 // Commit implements store.Store.
@@ -284,7 +285,7 @@ func (s raw) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 
 // List implements store.Store.
 func (s raw) List(ctx context.Context, q store.Query) (store.Listing, error) {
-	if err := s.going(ctx); err != nil {
+	if err := s.checkOpen(ctx); err != nil {
 		return store.Listing{}, err
 	}
 	at, err := s.load(ctx)

@@ -13,7 +13,7 @@ import (
 func (s raw) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
 	return changes.Sequence(func(tell func(store.Changes) error) error {
 		return s.watch(ctx, prefix, max(after, 0), func(ch store.Changes) error {
-			if err := s.going(ctx); err != nil {
+			if err := s.checkOpen(ctx); err != nil {
 				return err
 			}
 			return tell(ch)
@@ -22,7 +22,7 @@ func (s raw) Watch(ctx context.Context, prefix string, after store.Revision) ite
 }
 
 func (s *Store) watch(ctx context.Context, prefix string, after store.Revision, tell func(store.Changes) error) error {
-	if err := s.going(ctx); err != nil {
+	if err := s.checkOpen(ctx); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -32,8 +32,8 @@ func (s *Store) watch(ctx context.Context, prefix string, after store.Revision, 
 	if err != nil {
 		return err
 	}
-	for back, told := at.back, false; ; {
-		if after < at.book.compacted || at.back != back {
+	for rollbacks, told := at.rollbacks, false; ; {
+		if after < at.book.compacted || at.rollbacks != rollbacks {
 			return fmt.Errorf("%w: %s: the changes after revision %d are not known any more; list again", store.ErrCompacted, s.opts.Name, after)
 		}
 		for _, ch := range at.book.since(prefix, after) {
@@ -60,7 +60,7 @@ func (s *Store) watch(ctx context.Context, prefix string, after store.Revision, 
 			case <-ctx.Done():
 			case <-s.ctx.Done():
 			}
-			if err := s.going(ctx); err != nil {
+			if err := s.checkOpen(ctx); err != nil {
 				return err
 			}
 		}

@@ -25,15 +25,15 @@ func (s *Store) ring() {
 	_ = f.Close()
 }
 
-// ear receives the notifications of the bell.
-type ear struct {
+// listener receives the notifications of the bell.
+type listener struct {
 	s  *Store
 	fs *fsnotify.Watcher
 	ok bool // false: there will be no notifications
 }
 
-func (s *Store) listen() *ear {
-	e := &ear{s: s}
+func (s *Store) listen() *listener {
+	e := &listener{s: s}
 	e.fs, _ = s.newWatcher()
 	e.attach()
 	return e
@@ -41,7 +41,7 @@ func (s *Store) listen() *ear {
 
 // attach follows a bell that was removed or replaced. It costs little if the bell is still
 // there.
-func (e *ear) attach() {
+func (e *listener) attach() {
 	if e.fs == nil {
 		return
 	}
@@ -53,7 +53,7 @@ func (e *ear) attach() {
 	e.ok = e.fs.Add(e.s.bell) == nil
 }
 
-func (e *ear) events() <-chan fsnotify.Event {
+func (e *listener) events() <-chan fsnotify.Event {
 	if e.fs == nil {
 		return nil
 	}
@@ -61,14 +61,14 @@ func (e *ear) events() <-chan fsnotify.Event {
 }
 
 // errors yields errors of the notifications, such as lost ones.
-func (e *ear) errors() <-chan error {
+func (e *listener) errors() <-chan error {
 	if e.fs == nil {
 		return nil
 	}
 	return e.fs.Errors
 }
 
-func (e *ear) close() {
+func (e *listener) close() {
 	if e.fs != nil {
 		_ = e.fs.Close()
 	}

@@ -62,39 +62,39 @@ func (f *feed) wake() {
 func (s *Store) run(f *feed) {
 	defer f.cancel()
 	if s.readOnly {
-		defer s.letGo(s.feeder)
+		defer s.closeFeedConn(s.feeder)
 	}
-	ear := s.listen()
-	defer ear.close()
+	bell := s.listen()
+	defer bell.close()
 	deaths := s.watchDeaths()
 	defer func() { deaths.close() }()
-	checked := time.Now()  // for dead holders of leases
-	var patience time.Time // no lease is ended again before this time
-	var barren int         // rounds in a row without changes for the watches of this handle
+	checked := time.Now()     // for dead holders of leases
+	var expireAfter time.Time // no lease is ended again before this time
+	var idleRounds int        // rounds in a row without changes for the watches of this handle
 	for {
 		// The first round comes after listen, so no change is missed in between.
 		began := time.Now()
-		wait, fruit, err := s.round(f)
+		wait, delivered, err := s.round(f)
 		if err != nil {
 			s.abort(f, err)
 			return
 		}
-		if wait <= 0 && !s.readOnly && time.Now().After(patience) {
+		if wait <= 0 && !s.readOnly && time.Now().After(expireAfter) {
 			if s.endLeases(f.ctx) == nil {
 				continue
 			}
-			patience = time.Now().Add(expireTimeout)
+			expireAfter = time.Now().Add(expireTimeout)
 		}
 		if wait > 0 {
 			wait += rand.N(spread)
 		} else {
-			wait = time.Until(patience)
+			wait = time.Until(expireAfter)
 		}
-		if barren++; fruit {
-			barren = 0
+		if idleRounds++; delivered {
+			idleRounds = 0
 		}
-		died, ok := f.sleep(s, ear, deaths, wait)
-		if !ok || !f.rest(s, barren, began) {
+		died, ok := f.sleep(s, bell, deaths, wait)
+		if !ok || !f.throttle(s, idleRounds, began) {
 			return
 		}
 		if died || time.Since(checked) >= slowRound {
@@ -106,7 +106,7 @@ func (s *Store) run(f *feed) {
 
 // sleep waits until there may be changes, and reports whether the holder of a lease may have died.
 // It returns false when the feed ends.
-func (f *feed) sleep(s *Store, e *ear, d *deaths, lease time.Duration) (died, ok bool) {
+func (f *feed) sleep(s *Store, e *listener, d *deaths, lease time.Duration) (died, ok bool) {
 	interval := slowRound
 	if !e.ok {
 		interval = fastRound
@@ -135,14 +135,14 @@ func (f *feed) sleep(s *Store, e *ear, d *deaths, lease time.Duration) (died, ok
 	return false, true
 }
 
-// rest keeps a handle from reading the log after each commit to a busy file that has nothing
+// throttle keeps a handle from reading the log after each commit to a busy file that has nothing
 // for it. With as many processes as commits, that would cost the square of their number. So there
 // is a pause from the last round, and none after a quiet time.
-func (f *feed) rest(s *Store, barren int, last time.Time) bool {
-	if barren <= 4 {
+func (f *feed) throttle(s *Store, idleRounds int, last time.Time) bool {
+	if idleRounds <= 4 {
 		return true
 	}
-	pause := time.Millisecond<<min(barren-5, 4) - time.Since(last) // from 1 ms to 16 ms
+	pause := time.Millisecond<<min(idleRounds-5, 4) - time.Since(last) // from 1 ms to 16 ms
 	if pause <= 0 {
 		return true
 	}
@@ -165,7 +165,7 @@ func (s *Store) endLeases(ctx context.Context) error {
 
 // round passes new changes to the watches. It returns how long the next lease still lives, and
 // whether any watch has got a change.
-func (s *Store) round(f *feed) (wait time.Duration, fruit bool, err error) {
+func (s *Store) round(f *feed) (wait time.Duration, delivered bool, err error) {
 	for more := true; more; {
 		var p page
 		err := s.read(f.ctx, s.feeder, func(c *conn, st state) error {
@@ -181,7 +181,7 @@ func (s *Store) round(f *feed) (wait time.Duration, fruit bool, err error) {
 			p, err = changesAfter(c, st, "", f.pos)
 			if errors.Is(err, store.ErrCompacted) {
 				p, err = page{upto: store.Revision(st.revision), from: c.database}, nil
-				s.outrun()
+				s.resyncWatches()
 			}
 			more = err == nil && p.upto < store.Revision(st.revision)
 			return err
@@ -189,7 +189,7 @@ func (s *Store) round(f *feed) (wait time.Duration, fruit bool, err error) {
 		if err != nil {
 			return 0, false, s.cutOff(f.from, err)
 		}
-		fruit = s.deliver(f, p) || fruit
+		delivered = s.deliver(f, p) || delivered
 	}
-	return wait, fruit, nil
+	return wait, delivered, nil
 }

@@ -36,7 +36,7 @@ type Options struct {
 
 // Store is a store in a file. It implements store.Store.
 type Store struct {
-	*rises
+	*risingStore
 	path, bell string
 	history    int64
 	readOnly   bool
@@ -66,9 +66,9 @@ type Store struct {
 
 var _ store.Store = (*Store)(nil)
 
-// rises has the methods of store.Store that callers use. It turns the file's revisions into
+// risingStore has the methods of store.Store that callers use. It turns the file's revisions into
 // ones that never go back, and calls the methods of type database.
-type rises = rising.Store
+type risingStore = rising.Store
 
 // database is the store with the file's own revisions.
 type database struct{ *Store }
@@ -94,7 +94,7 @@ func Open(ctx context.Context, path string, opts Options) (*Store, error) {
 		done:       make(chan struct{}),
 		watchers:   map[*watcher]struct{}{},
 	}
-	s.rises = rising.New(database{s}, opts.ReadOnly)
+	s.risingStore = rising.New(database{s}, opts.ReadOnly)
 	if err := s.fillIn(); err != nil {
 		return nil, err
 	}

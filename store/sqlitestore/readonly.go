@@ -87,10 +87,10 @@ func (s *Store) peek(ctx context.Context, pool chan *conn, fn func(c *conn, st s
 	})
 }
 
-// letGo closes the connection that a feed has used. SQLite keeps a lock on the database while a
+// closeFeedConn closes the connection that a feed has used. SQLite keeps a lock on the database while a
 // connection is open, and that prevents a repair after its log was removed. For the same reason
 // peek keeps no connection: a handle that only reads may not use it again for a long time.
-func (s *Store) letGo(pool chan *conn) {
+func (s *Store) closeFeedConn(pool chan *conn) {
 	select {
 	case c := <-pool:
 		if c != nil {
@@ -126,7 +126,7 @@ func (s *Store) call(former *conn, found presence, fn func(c *conn, st state) er
 // connection to a database in use lasts for more than one read.
 func (s *Store) visit(p presence) (*conn, error) {
 	if p.site[0] == nil {
-		return s.imagine()
+		return s.emptyDatabase()
 	}
 	query := "mode=ro"
 	if p.atRest {
@@ -141,7 +141,7 @@ func (s *Store) visit(p presence) (*conn, error) {
 		if err = errors.Join(err, c.close()); err != nil {
 			return nil, err
 		}
-		return s.imagine()
+		return s.emptyDatabase()
 	}
 	c.found, c.lasts = p, !p.atRest
 	c.site = p.site
@@ -149,7 +149,8 @@ func (s *Store) visit(p presence) (*conn, error) {
 	return c, nil
 }
 
-func (s *Store) imagine() (*conn, error) {
+// emptyDatabase returns a connection to an empty database in memory.
+func (s *Store) emptyDatabase() (*conn, error) {
 	c, err := dialAs("", "mode=memory")
 	if err != nil {
 		return nil, err

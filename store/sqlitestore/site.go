@@ -115,7 +115,7 @@ func (s *Store) tryConnect() (*conn, error) {
 	}
 	if err != nil {
 		err = errors.Join(err, s.part(c))
-		_ = s.rally() // if it fails, the next attempt does it
+		_ = s.checkIdleConns() // if it fails, the next attempt does it
 		return nil, err
 	}
 	s.number(c)
@@ -234,11 +234,11 @@ func (s *Store) abandon(c *conn) error {
 	return s.fail(s.part(c))
 }
 
-// rally makes the idle connections of the handle check their files. If the log is removed while
+// checkIdleConns makes the idle connections of the handle check their files. If the log is removed while
 // a connection opens, SQLite makes an empty log, but the index still describes the former one.
 // The next connection then finds all three files, and fails with a read beyond the end of the
 // log. A connection that still has the former log replaces the database by a copy.
-func (s *Store) rally() (err error) {
+func (s *Store) checkIdleConns() (err error) {
 	for _, pool := range s.pools() {
 		for range cap(pool) {
 			select {

@@ -147,7 +147,7 @@ func (s *Store) use(ctx context.Context, pool chan *conn, try func(c *conn, move
 			// SQLite's data in memory may be wrong, too. The next call begins with a new
 			// connection.
 			err, c = errors.Join(s.fail(err), s.part(c)), nil
-			_ = s.persist(ctx, s.rally) // return err in any case
+			_ = s.persist(ctx, s.checkIdleConns) // return err in any case
 			return err
 		}
 		if !errors.Is(err, errMoved) && (err == nil || isOurs(err) || s.inPlace(c) == nil) {

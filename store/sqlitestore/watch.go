@@ -219,9 +219,9 @@ func (w *watcher) wake() {
 	}
 }
 
-// outrun makes live watches read the log, after history was dropped faster than the feed could
+// resyncWatches makes live watches read the log, after history was dropped faster than the feed could
 // read it. There they find that it is gone.
-func (s *Store) outrun() {
+func (s *Store) resyncWatches() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for w := range s.watchers {

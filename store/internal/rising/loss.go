@@ -10,9 +10,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// leap is added to a raised base, so that it also exceeds the revisions that other handles
+// baseMargin is added to a raised base, so that it also exceeds the revisions that other handles
 // remember. They may have seen a few revisions more than this one.
-const leap = 1 << 20
+const baseMargin = 1 << 20
 
 // steady returns the record under which requests are to be sent. It reads the record if the
 // handle does not know it or knows of a hold.
@@ -49,7 +49,7 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 	if err != nil {
 		return k, err
 	}
-	if !s.adopt(k, l.Revision+k.Base, high) {
+	if !s.cache(k, l.Revision+k.Base, high) {
 		return k, s.repair(ctx)
 	}
 	if k.held && !s.readOnly {
@@ -58,9 +58,9 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 	return k, nil
 }
 
-// adopt stores a record that was read at revision rev. It returns false if the record shows that
+// cache caches a record that was read at revision rev. It returns false if the record shows that
 // the store has gone back. Then the handle has to raise the base.
-func (s *Store) adopt(k known, rev, high store.Revision) bool {
+func (s *Store) cache(k known, rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	lost := rev < high || s.otherLife(k) && (k.Base < high || k.TTL < s.known.TTL)
@@ -68,16 +68,16 @@ func (s *Store) adopt(k known, rev, high store.Revision) bool {
 		return false
 	}
 	if lost { // a reader has nothing to protect: show the store as it is
-		s.gone, s.high, s.from = s.high, 0, 0
+		s.highBeforeLoss, s.high, s.from = s.high, 0, 0
 	}
 	if rev >= s.from { // otherwise this reply belongs to an earlier request
 		if s.from > 0 && k.Base != s.known.Base || lost {
-			s.move()
-			s.epoch, s.move = context.WithCancel(context.Background())
+			s.endEpoch()
+			s.epoch, s.endEpoch = context.WithCancel(context.Background())
 		}
 		s.known, s.fresh, s.from = k, true, rev
 	}
-	s.high, s.doubt = max(s.high, rev), false
+	s.high, s.requestFailed = max(s.high, rev), false
 	return true
 }
 
@@ -91,12 +91,12 @@ func (s *Store) highest() store.Revision {
 	return s.high
 }
 
-// saw records the revision of a reply. high is the highest revision that was seen before the
+// noteRevision records the revision of a reply. high is the highest revision that was seen before the
 // request was sent. saw returns false if the store has gone back.
-func (s *Store) saw(rev, high store.Revision) bool {
+func (s *Store) noteRevision(rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.high, s.doubt = max(s.high, rev), false
+	s.high, s.requestFailed = max(s.high, rev), false
 	return rev >= high
 }
 
@@ -105,7 +105,7 @@ func (s *Store) failed(err error) error {
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.doubt = true
+		s.requestFailed = true
 	}
 	return err
 }
@@ -129,8 +129,8 @@ var errOlder = fmt.Errorf("%w: its answer was older than an earlier one; ask aga
 // loss.
 func (s *Store) repair(ctx context.Context) error {
 	select {
-	case s.mending <- struct{}{}:
-		defer func() { <-s.mending }()
+	case s.repairing <- struct{}{}:
+		defer func() { <-s.repairing }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -144,7 +144,7 @@ func (s *Store) repair(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if s.adopt(k, l.Revision+k.Base, high) {
+		if s.cache(k, l.Revision+k.Base, high) {
 			if raised || k.held {
 				return wentBack(k.TTL)
 			}
@@ -181,7 +181,7 @@ func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 		}
 		hold = append(hold, store.Put(HoldKey, nil, lease.ID))
 	}
-	return s.write(ctx, k, record{Life: rand.Text(), Base: high + leap, TTL: ttl}, hold...)
+	return s.write(ctx, k, record{Life: rand.Text(), Base: high + baseMargin, TTL: ttl}, hold...)
 }
 
 // Raise makes every later revision higher than the given one; see store.Raise. Nothing is lost, so no hold
@@ -199,7 +199,7 @@ func (s *Store) Raise(ctx context.Context, above store.Revision) error {
 		if l.Revision < k.Base {
 			continue // another handle has raised the base since
 		}
-		if err := s.write(ctx, k, record{Life: rand.Text(), Base: above + leap, TTL: k.TTL}); err != nil {
+		if err := s.write(ctx, k, record{Life: rand.Text(), Base: above + baseMargin, TTL: k.TTL}); err != nil {
 			return err
 		}
 	}

@@ -51,7 +51,7 @@ func decode(value []byte) (record, error) {
 	return r, nil
 }
 
-// known is a record together with what its read has shown.
+// known is a record with its revision and the state of the hold, as one read has shown them.
 type known struct {
 	record
 	at   store.Revision // the store's own revision of the record's last Put; 0: there is no record

@@ -12,19 +12,19 @@ import (
 
 // Store is a store whose revisions never go back. It implements store.Store.
 type Store struct {
-	raw      store.Store
-	readOnly bool
-	mending  chan struct{} // holds one token while a handle checks and repairs a loss
+	raw       store.Store
+	readOnly  bool
+	repairing chan struct{} // holds one token while a handle checks and repairs a loss
 
-	mu    sync.Mutex
-	known known
-	fresh bool           // known can be used without another read
-	from  store.Revision // the revision at which known was read; 0: never
-	high  store.Revision // the highest revision seen
-	gone  store.Revision // read-only handles: the highest revision from before a loss
-	doubt bool           // a request has failed since the last reply
-	epoch context.Context
-	move  context.CancelFunc // ends the epoch, and so all watches
+	mu             sync.Mutex
+	known          known
+	fresh          bool           // known can be used without another read
+	from           store.Revision // the revision at which known was read; 0: never
+	high           store.Revision // the highest revision seen
+	highBeforeLoss store.Revision // read-only handles: the highest revision from before a loss
+	requestFailed  bool           // a request has failed since the last reply
+	epoch          context.Context
+	endEpoch       context.CancelFunc // ends the epoch, and so all watches
 }
 
 var _ store.Store = (*Store)(nil)
@@ -32,8 +32,8 @@ var _ store.Store = (*Store)(nil)
 // New returns a store that wraps raw and closes it. A read-only store adopts the bases that
 // others raise, never raises one itself, and answers requests during a hold.
 func New(raw store.Store, readOnly bool) *Store {
-	s := &Store{raw: raw, readOnly: readOnly, mending: make(chan struct{}, 1)}
-	s.epoch, s.move = context.WithCancel(context.Background())
+	s := &Store{raw: raw, readOnly: readOnly, repairing: make(chan struct{}, 1)}
+	s.epoch, s.endEpoch = context.WithCancel(context.Background())
 	return s
 }
 
@@ -48,7 +48,7 @@ func (s *Store) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 			return store.Result{}, err
 		}
 		high := s.highest()
-		res, err := s.raw.Commit(ctx, s.under(k, tx))
+		res, err := s.raw.Commit(ctx, s.translate(k, tx))
 		if err != nil {
 			return store.Result{}, s.failed(err)
 		}
@@ -63,7 +63,7 @@ func (s *Store) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 		}
 		res.Revision += k.Base
 		res.Entries = k.visible(res.Entries)
-		if !s.saw(res.Revision, high) {
+		if !s.noteRevision(res.Revision, high) {
 			return store.Result{}, s.repair(ctx)
 		}
 		return res, nil
@@ -83,26 +83,26 @@ func (s *Store) validate(tx store.Tx) error {
 	return nil
 }
 
-// under translates tx into the store's own revisions, and adds the condition that the record has
+// translate translates tx into the store's own revisions, and adds the condition that the record has
 // not changed. If the transaction has no room for one more condition, it is sent without. Then
 // only the revision of its result can show a loss.
-func (s *Store) under(k known, tx store.Tx) store.Tx {
+func (s *Store) translate(k known, tx store.Tx) store.Tx {
 	own := store.Tx{Then: tx.Then, Else: slices.Clip(tx.Else)}
 	for _, c := range tx.If {
 		c.Revision = k.own(c.Revision)
 		own.If = append(own.If, c)
 	}
-	if s.room(len(tx.If)) {
+	if s.hasRoom(len(tx.If)) {
 		own.If = append(own.If, k.unchanged())
 	}
-	if s.room(len(tx.Else)) {
+	if s.hasRoom(len(tx.Else)) {
 		own.Else = append(own.Else, RecordKey)
 	}
 	return own
 }
 
-// room reports whether a transaction with n operations of one kind can have one more.
-func (s *Store) room(n int) bool {
+// hasRoom reports whether a transaction with n operations of one kind can have one more.
+func (s *Store) hasRoom(n int) bool {
 	most := s.raw.Capabilities().MaxOps
 	return most == 0 || n < most
 }
@@ -187,7 +187,7 @@ func (s *Store) Close() error {
 	err := s.raw.Close() // first, because it ends the watches with the right error
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.move()
+	s.endEpoch()
 	return err
 }
 

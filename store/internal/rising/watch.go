@@ -26,7 +26,7 @@ func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) 
 			switch {
 			case err == nil:
 				ch = k.changes(ch)
-				s.saw(ch.Revision, 0)
+				s.noteRevision(ch.Revision, 0)
 			case ctx.Err() == nil && errors.Is(context.Cause(watching), errMoved) && errors.Is(err, context.Canceled):
 				err = store.ErrCompacted
 			default:
@@ -44,7 +44,7 @@ func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) 
 // starts at a revision in the store's future would report nothing.
 func (s *Store) begin(ctx context.Context, after store.Revision) (known, context.Context, error) {
 	s.mu.Lock()
-	if s.doubt {
+	if s.requestFailed {
 		s.fresh = false
 	}
 	s.mu.Unlock()
@@ -53,7 +53,7 @@ func (s *Store) begin(ctx context.Context, after store.Revision) (known, context
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if after != 0 && after < s.known.Base || after > s.high && after <= s.gone {
+	if after != 0 && after < s.known.Base || after > s.high && after <= s.highBeforeLoss {
 		return known{}, nil, store.ErrCompacted // from before a loss
 	}
 	return s.known, s.epoch, nil

@@ -194,7 +194,7 @@ func (r *Runner) run() {
 		switch {
 		case j != nil:
 			if j.kind == Elected {
-				r.bequeath(j.term)
+				r.armGuard(j.term)
 			}
 			err := r.execute(j)
 			r.mu.Lock()
@@ -225,10 +225,10 @@ func (r *Runner) run() {
 	}
 }
 
-// bequeath makes the guard run the hook of lost if this process dies during the term. Without a
+// armGuard makes the guard run the hook of lost if this process dies during the term. Without a
 // hook of lost, the guard leaves the session to its TTL if there is a hook of elected, because a
 // process that this hook started may still run.
-func (r *Runner) bequeath(t tenure.Term) {
+func (r *Runner) armGuard(t tenure.Term) {
 	text := r.conf.Commands[Lost]
 	if text == "" {
 		r.session.Keep(r.conf.Commands[Elected] != "")

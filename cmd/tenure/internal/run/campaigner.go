@@ -42,7 +42,7 @@ func (f *campaignFlags) run(ctx context.Context, election string) error {
 	c.hooks = c.startHooks() // early, so that hooks can report an unreachable store
 	stop.second(c.hooks.Kill)
 	if f.observe {
-		err = c.lookOn(stop.ctx)
+		err = c.observeOnly(stop.ctx)
 	} else {
 		err = c.campaign(stop.ctx)
 	}
@@ -53,7 +53,7 @@ func (f *campaignFlags) run(ctx context.Context, election string) error {
 	case f.observe:
 		c.tell.tell("ended", "stopped by a signal; no longer watches")
 	default:
-		c.tell.tell("ended", "%s", farewell(c.gaveUp))
+		c.tell.tell("ended", "%s", stopMessage(c.gaveUp))
 	}
 	return err
 }
@@ -66,8 +66,8 @@ func (c *campaigner) reach(ctx context.Context, trace *tenure.Trace) (err error)
 	return err
 }
 
-// lookOn observes the election without being a member, until ctx ends.
-func (c *campaigner) lookOn(ctx context.Context) error {
+// observeOnly observes the election without being a member, until ctx ends.
+func (c *campaigner) observeOnly(ctx context.Context) error {
 	if err := c.reach(ctx, c.trace()); err != nil {
 		return err
 	}

@@ -82,13 +82,13 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 	case notElected(ctx):
 		return cli.ExitRunTimeout, errors.Join(r.notElected(), err)
 	case sig.ending() && err == nil:
-		r.tell.tell("ended", "%s", farewell(r.gaveUp))
+		r.tell.tell("ended", "%s", stopMessage(r.gaveUp))
 	}
 	return code, err
 }
 
-// farewell returns the last log message of a member that a signal has ended.
-func farewell(gaveUp bool) string {
+// stopMessage returns the last log message of a member that a signal has ended.
+func stopMessage(gaveUp bool) string {
 	if gaveUp {
 		return "stopped by a signal; gave up the leadership"
 	}
