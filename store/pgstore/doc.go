@@ -3,7 +3,7 @@
 //
 //	st, err := pgstore.Open(ctx, "postgres://app@db-1,db-2/app", pgstore.Options{})
 //
-// The URL means what it means to psql, with all its parameters, several hosts, the variables PGHOST, PGUSER
+// The URL means what it means to psql, with the parameters that pgx knows, several hosts, the variables PGHOST, PGUSER
 // and so on, and password and service files. New uses a pool that the program has.
 //
 // # Fencing

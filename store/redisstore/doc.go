@@ -17,7 +17,7 @@
 // its replicas, it still answers the members on its side, and members on the other side may elect another leader. To prevent
 // that, set Options.Replicas: each write then has to reach so many replicas. With it, a master that is cut off confirms no
 // renewals, and its leader stops in time. Use a majority: one replica of two, or two of four. Even so, the sentinels may promote
-// a replica that lacks a write, if it is the only one that they reach. If that must never happen, use etcd or PostgreSQL.
+// a replica that lacks a write, if it is the only one that they reach. If that must never happen, use etcd.
 //
 // Open refuses a server that may evict keys (maxmemory-policy). store.Warning reports replicas without Options.Replicas.
 //
