@@ -216,12 +216,10 @@ api: ## add to the files in test/api what is new for users
 	$(GO) test -count=1 ./test/api -update
 	$(GO) test -count=1 -run '^TestOffers' ./cmd/tenure/internal/command -update
 
-# For modules whose users must get the newest code, too: make pin ALSO='store/etcdstore embedded'
-ALSO ?=
-
+# Without go.work, because Go cannot load a workspace whose pins are wrong.
 .PHONY: pin
-pin: ## after the last commit of a change: require the other modules at commits that have what is needed; commits
-	$(GO) run ./tools/pin $(ALSO)
+pin: ## after the last commit of a piece of work: one commit that makes all modules require each other at it
+	GOWORK=off $(GO) run ./tools/pin
 
 .PHONY: check
 check: fmt lint workflows ## all that reads code without running it

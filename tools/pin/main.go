@@ -1,16 +1,12 @@
 // Command pin keeps the modules of this repository installable from plain git.
 //
-// Each module requires the others at commits of main: these are its pins. The command cmd/tenure
-// always gets the newest code. Any other module keeps its pins for as long as it compiles with
-// them, because newer pins would force its users to take the newer code, too.
+// Each module of go.work requires the others at one commit of main: these versions are the pins.
+// When the pins are old, pin moves all of them to HEAD, tidies the modules, and makes one commit.
+// It also writes the replace lines of go.work. Without them, a clone would fetch the pinned
+// versions from the repository's URL, even for modules that are in the workspace.
 //
-// Pin visits the modules in the order in which they require each other. It commits each module
-// whose pins it moves, so that the next module can require this commit. A clone builds without
-// access to the repository's URL, because go.work replaces the pinned versions with the folders of
-// the clone. Pin writes these lines.
-//
-//	pin [DIR...]   move the pins that must move, and all pins of the modules in DIR
-//	pin -check     fail if "pin" would move a pin; does not check that every module compiles
+//	pin          move the pins if they are old
+//	pin -check   fail if the pins are old
 package main
 
 import (
@@ -20,78 +16,131 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// newest is the module that always requires the newest code.
-const newest = "cmd/tenure"
-
 func main() {
-	check := flag.Bool("check", false, "fail if a pin must move")
+	check := flag.Bool("check", false, "fail if the pins are old")
 	flag.Parse()
+	if flag.NArg() > 0 {
+		fmt.Fprintln(os.Stderr, "pin: give no arguments: all modules move together")
+		os.Exit(2)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, *check, flag.Args()); err != nil {
+	if err := run(ctx, *check); err != nil {
 		fmt.Fprintln(os.Stderr, "pin:", err)
 		stop()
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, check bool, always []string) error {
-	top, err := output(ctx, ".", "git", "rev-parse", "--show-toplevel")
+func run(ctx context.Context, check bool) error {
+	r, err := load(ctx)
 	if err != nil {
 		return err
 	}
-	r := &repository{top: top, newest: map[string]string{}}
-	if err := r.load(ctx); err != nil {
+	if !check {
+		if changed, err := r.output(ctx, "git", "status", "--porcelain"); err != nil || changed != "" {
+			return errors.Join(err, errors.New("commit your changes first: a pin names a commit"))
+		}
+	}
+	why, err := r.outdated(ctx)
+	if err != nil || why == "" {
 		return err
 	}
-	for _, dir := range always {
-		if !slices.ContainsFunc(r.modules, func(m *module) bool { return m.dir == dir }) {
-			return fmt.Errorf("%s has no module of go.work", dir)
-		}
-	}
 	if check {
-		return r.check(ctx)
+		return fmt.Errorf("%s\nrun \"make pin\" after the last commit of a piece of work, and share the commit that it makes", why)
 	}
-	if changed, err := output(ctx, top, "git", "status", "--porcelain"); err != nil || changed != "" {
-		return errors.Join(err, errors.New("commit your changes first: a pin names a commit"))
-	}
-	for _, m := range r.modules {
-		why, err := r.outdated(ctx, m, m.dir == newest || slices.Contains(always, m.dir))
-		if err != nil {
-			return err
-		}
-		if why == "" && len(m.pins) > 0 && !r.compiles(ctx, m) {
-			why = "it does not compile with its pins"
-		}
-		if why == "" {
-			continue
-		}
-		fmt.Fprintln(os.Stderr, m.dir+":", why)
-		if err := r.move(ctx, m); err != nil {
-			return fmt.Errorf("%s: %w", m.dir, err)
-		}
+	fmt.Fprintln(os.Stderr, "pin:", why)
+	if err := r.move(ctx); err != nil {
+		return errors.Join(err, r.undo(context.WithoutCancel(ctx)))
 	}
 	return nil
 }
 
-// check reports every pin that must move.
-func (r *repository) check(ctx context.Context) error {
-	var all []string
+// move makes every module require the others at HEAD, and commits this change.
+func (r *repository) move(ctx context.Context) error {
+	versions, err := r.versionsOfHead(ctx)
+	if err != nil {
+		return err
+	}
 	for _, m := range r.modules {
-		why, err := r.outdated(ctx, m, m.dir == newest)
-		if err != nil {
+		if len(m.pins) == 0 {
+			continue
+		}
+		edit := []string{"go", "-C", m.dir, "mod", "edit"}
+		for _, p := range m.pins {
+			edit = append(edit, "-dropreplace="+p.Path, "-require="+p.Path+"@"+versions[p.Path])
+		}
+		if _, err := r.output(ctx, edit...); err != nil {
 			return err
 		}
-		if why != "" {
-			all = append(all, m.dir+": "+why)
+	}
+	// The order does not matter: each module reads the others from HEAD, not from their folders.
+	tidy := []string{"sh", "-ec", `for dir; do go -C "$dir" mod tidy; done`, "sh"}
+	for _, m := range r.modules {
+		tidy = append(tidy, m.dir)
+	}
+	if _, err := r.published(ctx, tidy...); err != nil {
+		return err
+	}
+	if r, err = load(ctx); err != nil { // tidy adds and drops pins
+		return err
+	}
+	edit := []string{"go", "work", "edit"}
+	for _, p := range r.replaced {
+		edit = append(edit, "-dropreplace="+p.String())
+	}
+	for _, p := range r.pins() {
+		if p.Version != versions[p.Path] {
+			return fmt.Errorf("go mod tidy chose %v instead of %s: a go.mod of HEAD lacks this module, or requires it at a version that sorts higher; require it at %s, and commit", p, versions[p.Path], placeholder)
 		}
+		edit = append(edit, "-replace="+p.String()+"="+p.folder())
 	}
-	if len(all) > 0 {
-		return fmt.Errorf("run \"make pin\" after the last commit of a change, and share the commits that it makes:\n\t%s", strings.Join(all, "\n\t"))
+	if _, err := r.output(ctx, append(edit, "go.work")...); err != nil {
+		return err
 	}
-	return r.checkWorkspace(ctx)
+	if _, err := r.output(ctx, "git", "add", "--", "go.work", "*go.mod", "*go.sum"); err != nil {
+		return err
+	}
+	_, err = r.output(ctx, "git", "commit", "-q", "-m", "Pin the modules to each other",
+		"-m", "Users get the modules of this repository at the commit that go.mod names.")
+	return err
+}
+
+// undo restores the files that a failed move has written. They were all committed before.
+func (r *repository) undo(ctx context.Context) error {
+	_, err := r.output(ctx, "sh", "-ec", `git checkout -q --no-overlay HEAD -- go.work $(git ls-files '*go.mod' '*go.sum'); git clean -fq -- '*go.sum'`)
+	return err
+}
+
+// versionsOfHead returns the version of each module at HEAD, by module path. Only Go can compute
+// the version of a commit, because it depends on earlier tags.
+func (r *repository) versionsOfHead(ctx context.Context) (map[string]string, error) {
+	head, err := r.output(ctx, "git", "rev-parse", "HEAD")
+	if err != nil {
+		return nil, err
+	}
+	list := []string{"go", "list", "-m"}
+	for _, m := range r.modules {
+		list = append(list, m.path+"@"+head)
+	}
+	out, err := r.published(ctx, list...)
+	if err != nil {
+		return nil, err
+	}
+	versions := map[string]string{}
+	for line := range strings.Lines(out) {
+		path, version, _ := strings.Cut(strings.TrimSpace(line), " ")
+		versions[path] = version
+	}
+	return versions, nil
+}
+
+// published runs a program without go.work, as if HEAD had been pushed.
+func (r *repository) published(ctx context.Context, args ...string) (string, error) {
+	return r.output(ctx, slices.Concat([]string{filepath.Join(r.top, "tools/published"), "env", "GOWORK=off"}, args)...)
 }

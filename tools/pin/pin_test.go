@@ -1,18 +1,22 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// clone creates a small repository like this one. It has the root module, a driver that requires
-// it, and the command, which requires both. Users cannot install these modules while their go.mod
-// files replace each other with folders.
+// clone creates a small repository like this one, without pins. The command requires embedded,
+// which requires a driver, which requires the root module.
 func clone(t *testing.T) {
-	script, err := filepath.Abs("../published")
+	testenv.Slow(t)
+	script, err := os.ReadFile("../published")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,21 +29,22 @@ func clone(t *testing.T) {
 	}
 	write(t, "go.mod", "module "+rootPath+"\n\ngo 1.26\n")
 	write(t, "tenure.go", "package tenure\n\nconst A = 1\n")
-	write(t, "tenure_test.go", "package tenure\n")
-	write(t, "store/etcdstore/go.mod", "module "+rootPath+"/store/etcdstore\n\ngo 1.26\n\n"+
-		"require "+rootPath+" v0.0.0\n\nreplace "+rootPath+" => ../..\n")
-	write(t, "store/etcdstore/store.go", "package etcdstore\n\nimport \""+rootPath+"\"\n\nconst B = tenure.A\n")
-	write(t, "cmd/tenure/go.mod", "module "+rootPath+"/cmd/tenure\n\ngo 1.26\n\n"+
-		"require (\n\t"+rootPath+" v0.0.0\n\t"+rootPath+"/store/etcdstore v0.0.0\n)\n\n"+
-		"replace (\n\t"+rootPath+" => ../..\n\t"+rootPath+"/store/etcdstore => ../../store/etcdstore\n)\n")
-	write(t, "cmd/tenure/main.go", "package main\n\nimport (\n\t\""+rootPath+"\"\n\t\""+rootPath+"/store/etcdstore\"\n)\n\n"+
-		"func main() { println(tenure.A, etcdstore.B) }\n")
-	write(t, "go.work", "go 1.26\n\nuse (\n\t.\n\t./cmd/tenure\n\t./store/etcdstore\n)\n")
-	text, err := os.ReadFile(script)
-	if err != nil {
-		t.Fatal(err)
+	write(t, "store/etcdstore/store.go", "package etcdstore\n\nimport (\n\t_ \"embed\"\n\n\t\""+rootPath+"\"\n)\n\n"+
+		"//go:embed schema.sql\nvar Schema string\n\nconst A = tenure.A\n")
+	write(t, "store/etcdstore/schema.sql", "one\n")
+	write(t, "embedded/embedded.go", "package embedded\n\nimport \""+rootPath+"/store/etcdstore\"\n\nconst A = etcdstore.A\n")
+	write(t, "cmd/tenure/main.go", "package main\n\nimport \""+rootPath+"/embedded\"\n\nfunc main() { print(embedded.A) }\n")
+	required := []string{rootPath}
+	for _, dir := range []string{"store/etcdstore", "embedded", "cmd/tenure"} {
+		text := "module " + rootPath + "/" + dir + "\n\ngo 1.26\n"
+		for _, path := range required {
+			text += "\nrequire " + path + " " + placeholder + "\n"
+		}
+		write(t, dir+"/go.mod", text)
+		required = append(required, rootPath+"/"+dir)
 	}
-	write(t, "tools/published", string(text))
+	write(t, "go.work", "go 1.26\n\nuse (\n\t.\n\t./cmd/tenure\n\t./embedded\n\t./store/etcdstore\n)\n")
+	write(t, "tools/published", string(script))
 	do(t, "chmod", "+x", "tools/published")
 	do(t, "git", "init", "-q", "-b", "main")
 	commit(t, "begin")
@@ -60,70 +65,160 @@ func do(t *testing.T, name string, args ...string) string {
 	if err != nil {
 		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
 	}
-	return string(out)
+	return strings.TrimSpace(string(out))
+}
+
+// tick dates the next commit one second after HEAD, because Go sorts pins by the times of their
+// commits.
+func tick(t *testing.T) {
+	t.Helper()
+	seconds, _ := strconv.Atoi(do(t, "git", "log", "--all", "-1", "--format=%ct")) // 0 without commits
+	t.Setenv("GIT_COMMITTER_DATE", fmt.Sprintf("%d +0000", max(seconds, 1_700_000_000)+1))
 }
 
 func commit(t *testing.T, subject string) {
 	t.Helper()
+	tick(t)
 	do(t, "git", "add", "-A")
 	do(t, "git", "commit", "-q", "-m", subject)
 }
 
-// expect runs pin, and checks which modules it commits.
-func expect(t *testing.T, moved ...string) {
+// expectMove expects that the check fails for the reason, and that pin mends this with one commit.
+func expectMove(t *testing.T, reason string) {
 	t.Helper()
-	before := strings.TrimSpace(do(t, "git", "rev-parse", "HEAD"))
-	if err := run(t.Context(), false, nil); err != nil {
+	if err := run(t.Context(), true); err == nil || !strings.Contains(err.Error(), reason) {
+		t.Fatalf("the check says %v, want %q", err, reason)
+	}
+	before := do(t, "git", "rev-parse", "HEAD")
+	tick(t)
+	if err := run(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
-	subjects := strings.Fields(strings.ReplaceAll(do(t, "git", "log", "--reverse", "--format=%s", before+".."), ": pin the newest of its siblings", ""))
-	if strings.Join(subjects, " ") != strings.Join(moved, " ") {
-		t.Errorf("moved the pins of %q, want %q", subjects, moved)
+	if parent := do(t, "git", "rev-parse", "HEAD~"); parent != before {
+		t.Fatalf("the parent of HEAD is %s, want %s", parent, before)
 	}
-	expectCheck(t, "")
-	do(t, "go", "build", "-o", os.DevNull, "./cmd/tenure") // only the clone is available
-	do(t, "tools/published", "sh", "-c", "cd cmd/tenure && GOWORK=off go build -o /dev/null")
+	r, err := load(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(r.replaced) != 3 {
+		t.Errorf("go.work replaces %v, want one version of each module that is required", r.replaced)
+	}
+	for _, p := range r.pins() {
+		if at := do(t, "git", "rev-parse", p.revision()+"^{commit}"); at != before {
+			t.Errorf("%v is not the commit %s", p, before)
+		}
+	}
+	expectNoMove(t)
 }
 
-func expectCheck(t *testing.T, want string) {
+func expectNoMove(t *testing.T) {
 	t.Helper()
-	if err := run(t.Context(), true, nil); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-		t.Errorf("the check says %v, want %q", err, want)
+	before := do(t, "git", "rev-parse", "HEAD")
+	for _, check := range []bool{true, false} {
+		if err := run(t.Context(), check); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if do(t, "git", "rev-parse", "HEAD") != before {
+		t.Error("pin made a commit although no pin was old")
 	}
 }
 
-func TestPinsMoveWhenTheyMust(t *testing.T) {
-	clone(t)
-	expectCheck(t, "v0.0.0 is no commit")
-	expect(t, "store/etcdstore", "cmd/tenure")
+// expectUsersGet installs HEAD with an empty module cache, and checks the constant of the root
+// module that the command prints. Go may fetch HEAD and the pinned commit, and no older one.
+func expectUsersGet(t *testing.T, want string) {
+	t.Helper()
+	cache, dir, head := t.TempDir(), t.TempDir(), do(t, "git", "rev-parse", "HEAD")
+	do(t, "tools/published", "env", "GOWORK=off", "GOMODCACHE="+cache, "GOBIN="+dir, "sh", "-ec", `cd "$GOBIN"
+		go install "$1/cmd/tenure@$2"
+		go mod init example.com/user
+		printf 'package user\nimport _ "%s"\n' "$1/embedded" >user.go
+		go get "$1/embedded@$2"
+		go mod tidy`, "sh", rootPath, head)
+	if got := do(t, filepath.Join(dir, "tenure")); got != want {
+		t.Errorf("the installed command prints %s, want %s", got, want)
+	}
+	pinned := do(t, "git", "rev-parse", "HEAD~")
+	for file := range strings.FieldsSeq(do(t, "find", cache+"/cache/download", "-name", "*.zip")) {
+		if !strings.Contains(file, head[:12]) && !strings.Contains(file, pinned[:12]) {
+			t.Errorf("a user fetches %s", file)
+		}
+	}
+}
 
-	write(t, "tenure_test.go", "package tenure\n\n// another test\n")
-	commit(t, "a test")
-	expect(t)
+func TestOneCommitMovesAllPins(t *testing.T) {
+	clone(t)
+	expectMove(t, "is no commit of this clone")
+	do(t, "go", "vet", "./cmd/tenure") // only the clone is available
+
+	write(t, "README.md", "a page\n")
+	write(t, "tenure_test.go", "package tenure\n")
+	write(t, "store/etcdstore/testdata/old.go", "package old\n")
+	write(t, "cmd/tenure/doc.go", "package main\n")
+	commit(t, "nothing that another module compiles")
+	expectNoMove(t)
+
+	write(t, "store/etcdstore/schema.sql", "two\n")
+	commit(t, "an embedded file")
+	expectMove(t, "is older than store/etcdstore/schema.sql")
+
+	do(t, "go", "mod", "edit", "-godebug=panicnil=1", "embedded/go.mod")
+	commit(t, "a go.mod")
+	expectMove(t, "is older than embedded/go.mod")
 
 	write(t, "tenure.go", "package tenure\n\nconst A = 2\n")
-	commit(t, "newer code, which only the command has to get")
-	expectCheck(t, "is older than tenure.go")
-	expect(t, "cmd/tenure")
-
-	write(t, "tenure.go", "package tenure\n\nconst (\n\tA = 2\n\tC = 3\n)\n")
-	write(t, "store/etcdstore/store.go", "package etcdstore\n\nimport \""+rootPath+"\"\n\nconst B = tenure.C\n")
-	commit(t, "newer code that the driver needs")
-	expect(t, "store/etcdstore", "cmd/tenure")
-
-	do(t, "git", "reset", "-q", "--soft", "HEAD~2")
-	commit(t, "squashed")
-	expectCheck(t, "never squash or rebase a pinned commit")
-	expect(t, "cmd/tenure")
+	commit(t, "newer code")
+	expectMove(t, "is older than tenure.go")
+	expectUsersGet(t, "2")
 }
 
-func TestPinWantsCommits(t *testing.T) {
+func TestPinMendsWrongPins(t *testing.T) {
 	clone(t)
-	write(t, "tenure.go", "package tenure\n")
-	if err := run(t.Context(), false, nil); err == nil || !strings.Contains(err.Error(), "commit your changes first") {
+	expectMove(t, "is no commit of this clone")
+
+	do(t, "go", "work", "edit", "-replace="+rootPath+"@v0.0.1=.")
+	commit(t, "a line too many")
+	expectMove(t, "go.work replaces")
+
+	do(t, "git", "checkout", "HEAD~", "--", "embedded")
+	commit(t, "one module with older pins")
+	expectMove(t, "are different commits")
+
+	do(t, "git", "reset", "-q", "--soft", "HEAD~2")
+	write(t, "tenure.go", "package tenure\n\nconst A = 2\n")
+	commit(t, "squashed")
+	write(t, "README.md", "a page\n")
+	commit(t, "later than the commit that is lost")
+	expectMove(t, "never squash or rebase a pinned commit")
+	expectUsersGet(t, "2")
+}
+
+func TestPinsFollowTags(t *testing.T) {
+	clone(t)
+	for _, tag := range []string{"v0.5.0", "embedded/v0.5.0", "store/etcdstore/v0.5.0"} {
+		do(t, "git", "tag", tag)
+	}
+	expectMove(t, "is no commit of this clone")
+	write(t, "tenure.go", "package tenure\n\nconst A = 2\n")
+	commit(t, "newer code")
+	expectMove(t, "@v0.5.0 is older than tenure.go")
+	expectUsersGet(t, "2")
+}
+
+func TestFailedPinChangesNothing(t *testing.T) {
+	clone(t)
+	write(t, "embedded/more.go", "package embedded\n")
+	if err := run(t.Context(), false); err == nil || !strings.Contains(err.Error(), "commit your changes first") {
 		t.Errorf("got %v", err)
 	}
-	if err := run(t.Context(), false, []string{"store"}); err == nil || !strings.Contains(err.Error(), "store has no module") {
+	write(t, "store/etcdstore/more_test.go", "package etcdstore\n\nimport _ \""+rootPath+"/missing\"\n")
+	commit(t, "a test that does not compile")
+	before := do(t, "git", "rev-parse", "HEAD")
+	if err := run(t.Context(), false); err == nil || !strings.Contains(err.Error(), rootPath+"/missing") {
 		t.Errorf("got %v", err)
+	}
+	if left := do(t, "git", "status", "--porcelain"); left != "" || do(t, "git", "rev-parse", "HEAD") != before {
+		t.Errorf("pin made a commit, or left behind:\n%s", left)
 	}
 }

@@ -8,19 +8,21 @@ import (
 	"fmt"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 )
 
 const rootPath = "github.com/tenure-go/tenure"
 
+// placeholder is the version for a module that has no pin yet. Every real version sorts higher.
+const placeholder = "v0.0.0-00010101000000-000000000000"
+
 // repository is the clone that pin works on.
 type repository struct {
-	top     string
-	modules []*module         // modules of go.work, each after the modules that it requires
-	others  []string          // directories of modules that are not in go.work
-	newest  map[string]string // version with the code of HEAD by module path, once it is known
+	top      string
+	modules  []module // the modules of go.work
+	replaced []pin    // the versions that go.work replaces, sorted
+	goMods   []string // every go.mod, also of modules that are not in go.work
 }
 
 // module is one module of go.work.
@@ -34,13 +36,11 @@ type pin struct{ Path, Version string }
 
 func (p pin) String() string { return p.Path + "@" + p.Version }
 
-// dir returns the folder of the module, from the top of the repository.
-func (p pin) dir() string {
-	if p.Path == rootPath {
-		return "."
-	}
-	return strings.TrimPrefix(p.Path, rootPath+"/")
-}
+// folder returns the folder of the module as go.work names it: "." or "./store/etcdstore".
+func (p pin) folder() string { return "." + strings.TrimPrefix(p.Path, rootPath) }
+
+// dir returns the folder of the module as git names it: "." or "store/etcdstore".
+func (p pin) dir() string { return path.Clean(p.folder()) }
 
 // revision returns the name of the version in git. For a pseudo-version this is the commit at its
 // end. Any other version is a tag.
@@ -48,107 +48,94 @@ func (p pin) revision() string {
 	if parts := strings.Split(p.Version, "-"); len(parts) > 2 {
 		return parts[len(parts)-1]
 	}
-	if p.dir() == "." {
-		return p.Version
-	}
-	return p.dir() + "/" + p.Version
+	return path.Join(p.dir(), p.Version)
 }
 
-// load reads go.work and the go.mod files.
-func (r *repository) load(ctx context.Context) error {
-	var work struct{ Use []struct{ DiskPath string } }
-	if err := decode(ctx, r.top, &work, "go", "work", "edit", "-json"); err != nil {
-		return err
-	}
-	found := map[string]*module{}
-	for _, use := range work.Use {
-		m, err := readModule(ctx, r.top, path.Clean(use.DiskPath))
-		if err != nil {
-			return err
-		}
-		found[m.path] = m
-	}
-	var visit func(m *module)
-	visit = func(m *module) {
-		if m == nil || slices.Contains(r.modules, m) {
-			return
-		}
-		for _, p := range m.pins {
-			visit(found[p.Path])
-		}
-		r.modules = append(r.modules, m)
-	}
-	for _, use := range work.Use { // not in the random order of a map
-		for _, m := range found {
-			if m.dir == path.Clean(use.DiskPath) {
-				visit(m)
-			}
-		}
-	}
-	files, err := output(ctx, r.top, "git", "ls-files", "--", "go.mod", "*/go.mod")
-	if err != nil {
-		return err
-	}
-	for file := range strings.FieldsSeq(files) {
-		if dir := path.Dir(file); !slices.ContainsFunc(r.modules, func(m *module) bool { return m.dir == dir }) {
-			r.others = append(r.others, dir)
-		}
-	}
-	return nil
-}
-
-func readModule(ctx context.Context, top, dir string) (*module, error) {
-	var mod struct {
-		Module  struct{ Path string }
-		Require []pin
-	}
-	if err := decode(ctx, filepath.Join(top, dir), &mod, "go", "mod", "edit", "-json"); err != nil {
+// load reads go.work and the go.mod files of the clone that holds the working directory.
+func load(ctx context.Context) (*repository, error) {
+	r := &repository{}
+	var err error
+	if r.top, err = r.output(ctx, "git", "rev-parse", "--show-toplevel"); err != nil {
 		return nil, err
 	}
-	m := &module{dir: dir, path: mod.Module.Path}
-	for _, p := range mod.Require {
-		if p.Path == rootPath || strings.HasPrefix(p.Path, rootPath+"/") {
-			m.pins = append(m.pins, p)
-		}
+	var work struct {
+		Use     []struct{ DiskPath string }
+		Replace []struct{ Old pin }
 	}
-	return m, nil
+	if err := r.decode(ctx, &work, "go", "work", "edit", "-json", "go.work"); err != nil {
+		return nil, err
+	}
+	for _, replace := range work.Replace {
+		r.replaced = append(r.replaced, replace.Old)
+	}
+	r.replaced = sorted(r.replaced)
+	for _, use := range work.Use {
+		var mod struct {
+			Module  struct{ Path string }
+			Require []pin
+		}
+		if err := r.decode(ctx, &mod, "go", "mod", "edit", "-json", use.DiskPath+"/go.mod"); err != nil {
+			return nil, err
+		}
+		pins := slices.DeleteFunc(mod.Require, func(p pin) bool { return !strings.HasPrefix(p.Path+"/", rootPath+"/") })
+		r.modules = append(r.modules, module{dir: use.DiskPath, path: mod.Module.Path, pins: pins})
+	}
+	r.goMods, err = r.lines(ctx, "git", "ls-files", "--", "*/go.mod")
+	return r, err
+}
+
+// pins returns the pins of all modules, sorted.
+func (r *repository) pins() []pin {
+	var all []pin
+	for _, m := range r.modules {
+		all = append(all, m.pins...)
+	}
+	return sorted(all)
+}
+
+func sorted(pins []pin) []pin {
+	slices.SortFunc(pins, func(a, b pin) int { return strings.Compare(a.String(), b.String()) })
+	return slices.Compact(pins)
 }
 
 // moduleOf returns the directory of the innermost module that holds the file.
 func (r *repository) moduleOf(file string) string {
-	for dir := path.Dir(file); dir != "."; dir = path.Dir(dir) {
-		if slices.Contains(r.others, dir) || slices.ContainsFunc(r.modules, func(m *module) bool { return m.dir == dir }) {
-			return dir
-		}
+	dir := path.Dir(file)
+	for dir != "." && !slices.Contains(r.goMods, dir+"/go.mod") {
+		dir = path.Dir(dir)
 	}
-	return "."
+	return dir
 }
 
-// output runs a program and returns its standard output, without spaces at the ends.
-func output(ctx context.Context, dir, name string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir = dir
+// output runs a program at the top of the clone. It returns the standard output, without spaces at
+// the ends.
+func (r *repository) output(ctx context.Context, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Dir = r.top
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		err = fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args, " "), err, bytes.TrimSpace(stderr.Bytes()))
+		err = fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return strings.TrimSpace(string(out)), err
 }
 
-func decode(ctx context.Context, dir string, v any, name string, args ...string) error {
-	out, err := output(ctx, dir, name, args...)
+func (r *repository) lines(ctx context.Context, args ...string) ([]string, error) {
+	out, err := r.output(ctx, args...)
+	return strings.FieldsFunc(out, func(c rune) bool { return c == '\n' }), err
+}
+
+func (r *repository) decode(ctx context.Context, v any, args ...string) error {
+	out, err := r.output(ctx, args...)
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal([]byte(out), v)
 }
 
-// exitCode returns the exit code of a program that failed by itself, or -1.
-func exitCode(err error) int {
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return exit.ExitCode()
-	}
-	return -1
+// answeredNo reports whether git ended with exit code 1, which is its answer "no" to a question.
+func answeredNo(err error) bool {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	return ok && exit.ExitCode() == 1
 }
