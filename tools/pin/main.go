@@ -103,7 +103,11 @@ func (r *repository) move(ctx context.Context) error {
 	if _, err := r.output(ctx, append(edit, "go.work")...); err != nil {
 		return err
 	}
-	if _, err := r.output(ctx, "git", "add", "--", "go.work", "*go.mod", "*go.sum"); err != nil {
+	// Go updates go.work.sum when it loads the workspace. Otherwise the next build would change it.
+	if _, err := r.output(ctx, "env", "-u", "GOWORK", "go", "list", "-deps", "-test", "work"); err != nil {
+		return err
+	}
+	if _, err := r.output(ctx, "git", "add", "--", "go.work*", "*go.mod", "*go.sum"); err != nil {
 		return err
 	}
 	_, err = r.output(ctx, "git", "commit", "-q", "-m", "Pin the modules to each other",
@@ -113,7 +117,8 @@ func (r *repository) move(ctx context.Context) error {
 
 // undo restores the files that a failed move has written. They were all committed before.
 func (r *repository) undo(ctx context.Context) error {
-	_, err := r.output(ctx, "sh", "-ec", `git checkout -q --no-overlay HEAD -- go.work $(git ls-files '*go.mod' '*go.sum'); git clean -fq -- '*go.sum'`)
+	_, err := r.output(ctx, "sh", "-ec", `git checkout -q --no-overlay HEAD -- $(git ls-files "$@"); git clean -fq -- go.work.sum '*go.sum'`,
+		"sh", "go.work*", "*go.mod", "*go.sum")
 	return err
 }
 
