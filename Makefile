@@ -46,11 +46,11 @@ uninstrumented = -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.or
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1	/p' $(MAKEFILE_LIST) | expand -t 12
 
+# Many tests wait, so more of them run at a time than there are cores.
 .PHONY: test
 test: ## virtual time, and the command over SQLite; needs Go alone, and a minute
-	@$(call gotest,-short -p 3,quick)
+	@$(call gotest,-short -p 6 -parallel 8,quick)
 
-# Most of these tests wait, so more packages run at a time than there are cores.
 .PHONY: test-all
 test-all: ## the rest: real servers, processes and the browser; "make servers" builds what they need
 	@$(call gotest,-p 4,slow)

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence"
 	"github.com/tenure-go/tenure/fence/internal/paused"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func newGate(t testing.TB, marks fence.Marks, opts fence.GateOptions) *fence.Gate {
@@ -54,6 +55,7 @@ func (b *body) Read(p []byte) (int, error) {
 }
 
 func TestPausedLeadersDoNotReachHandlers(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	for _, version := range []int{1, 2} {
 		t.Run(fmt.Sprint("HTTP", version), func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence/internal/paused"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // stepped calls step before each call that a leader makes to the disk.
@@ -84,6 +85,7 @@ func put(ctx context.Context, disk disk, token tenure.Token) error {
 }
 
 func TestPausedLeadersDoNotReplaceFiles(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	root := folder(t)
 	place := paused.Place{
@@ -136,6 +138,7 @@ func begin(ctx context.Context, root *os.Root, token tenure.Token) *walk {
 // Leaders write at the same time, and take turns at each call to the disk. Some are killed. Whatever the order, a newer
 // leader's content stays, and no leader stands in the way of a newer one.
 func TestLeadersTakeTurnsAtTheDisk(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	root := folder(t)
 	var written, refused, killed int

@@ -18,6 +18,7 @@ import (
 // The leader is killed and told to stop in turn. Another server must take over its work, no
 // answered write may be lost, and the old leader must come back as a follower.
 func TestWorkMoves(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

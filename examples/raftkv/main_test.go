@@ -39,6 +39,14 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// slow skips a test of processes under -short.
+func slow(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts processes, and waits for their elections")
+	}
+}
+
 // serveRecorded is like run, but records the server's work.
 func serveRecorded(what string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -25,6 +25,7 @@ type network interface {
 
 // A leader that is cut off must stop working before another one begins.
 func TestPartitions(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	namespaces(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*rounds)*20*time.Second)
@@ -55,6 +56,7 @@ func TestPartitions(t *testing.T) {
 
 // The test must find a leader that does not stop.
 func TestPartitionOfStubborn(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	namespaces(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

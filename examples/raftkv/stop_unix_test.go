@@ -17,6 +17,7 @@ import (
 // If a leader's process is stopped for longer than its term, it must not begin any work when it
 // continues.
 func TestStopped(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	f, leader, token, on := stopped(t, whole)
 	f.agreed() // it knows the new leader
@@ -29,6 +30,7 @@ func TestStopped(t *testing.T) {
 
 // The test must find a leader that does not check its term.
 func TestStoppedStubborn(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	f, leader, token, on := stopped(t, stubborn)
 	f.until("it begins something", func() bool {

@@ -22,6 +22,7 @@ import (
 	"github.com/tenure-go/tenure/fence"
 	"github.com/tenure-go/tenure/fence/fencegrpc"
 	"github.com/tenure-go/tenure/fence/internal/paused"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // place is a service to which leaders write their tokens, in a call or in a stream.
@@ -149,6 +150,7 @@ func putInStream(ctx context.Context, conn grpc.ClientConnInterface, token tenur
 }
 
 func TestPausedLeadersDoNotReachHandlers(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	refusal := errors.New("refused")
 	for _, c := range []struct {

@@ -71,6 +71,7 @@ func TestOpenSaysWhoDoesNotAnswer(t *testing.T) {
 
 // A busy server may accept a connection long before it answers. Then this side hangs up.
 func TestASlowServerIsNotTakenForOneThatSpeaksTLS(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := Config{Endpoints: []string{deaf(t)}, DialTimeout: attemptTimeout + time.Second} // long enough for one attempt to fail
 	_, err := Open(t.Context(), conf)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -121,6 +122,7 @@ const openEnv = "TENURE_TEST_OPEN"
 // them, a cluster might become unreachable without a visible reason. A process reads these
 // variables only once, so each attempt runs in its own process.
 func TestTheEnvironmentsProxiesAreNotUsed(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	p := newHTTPProxy(t, httptest.NewServer)
 	for _, endpoint := range []string{"http://etcd.invalid:2379", "https://etcd.invalid:2379"} {

@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 func TestClusters(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	for _, c := range clustertest.Clustered() {
 		t.Run(c.Name, func(t *testing.T) {

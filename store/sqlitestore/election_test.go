@@ -11,11 +11,13 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 func TestOperatingOnElections(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f := newFile(t)
 	err := operatetest.Run(t.Context(), func() store.Store {

@@ -13,11 +13,13 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence"
 	"github.com/tenure-go/tenure/fence/fencetest"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // Package fence needs a real database, and the root module requires none.
 
 func TestFencesHoldOverSQLite(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	// A transaction that waits for another one waits for as long as it takes. It is no matter what a power failure does.
 	db, err := sql.Open("sqlite", "file:"+filepath.Join(t.TempDir(), "app.db")+"?_pragma=busy_timeout(600000)&_pragma=synchronous(off)")

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -139,6 +140,7 @@ func ends(t *testing.T, gone <-chan struct{}, after string) {
 }
 
 func TestALeaseEndsWithItsProcess(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f, p, gone := heldBy(t)
 	f.stays(t, gone, "its holder works")
@@ -190,6 +192,7 @@ func TestNoLeaseEndsEarly(t *testing.T) {
 }
 
 func TestALeaseOutlivesItsHandle(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f, p, gone := heldBy(t)
 	p.tell("close")
@@ -200,6 +203,7 @@ func TestALeaseOutlivesItsHandle(t *testing.T) {
 }
 
 func TestALeaseEndsAfterTheChildrenThatHaveTheDescriptor(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f, p, gone := heldBy(t)
 	p.tell("child")
@@ -219,6 +223,7 @@ func TestALeaseEndsAfterTheChildrenThatHaveTheDescriptor(t *testing.T) {
 
 // A new holders file cannot show whether the holder is alive or dead.
 func TestALeaseWithoutItsHoldersFileIsLeftToItsTTL(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f, _, gone := heldBy(t)
 	if err := os.Remove(string(f) + holdersSuffix); err != nil {

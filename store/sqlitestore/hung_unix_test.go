@@ -7,11 +7,14 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // A process whose main goroutine hangs, but that still renews its session, is deposed. The next
 // leader follows within its TTL and a margin, and never before the old one has stopped.
 func TestAHungProcessIsDeposed(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		id     string

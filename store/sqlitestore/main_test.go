@@ -12,5 +12,5 @@ func TestMain(m *testing.M) {
 	if role := os.Getenv(childRole); role != "" {
 		os.Exit(child(role))
 	}
-	os.Exit(testenv.WithoutLeaks(m.Run))
+	os.Exit(testenv.WithoutLeaks(func() int { return testenv.Main(m, 8) }))
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -281,6 +282,7 @@ func TestCommitOfAnotherProcessIsSeenPromptly(t *testing.T) {
 }
 
 func TestLeaseOfKilledProcessEndsAfterItsTTL(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f := newFile(t)
 	s := f.open(t, Options{})
@@ -316,6 +318,7 @@ func TestLeaseOfKilledProcessEndsAfterItsTTL(t *testing.T) {
 }
 
 func TestKilledWritersRepeatNothing(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f := newFile(t)
 	s := f.open(t, Options{}) // so that the next process does not have to recover the file

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -147,6 +148,7 @@ func TestWatchWithoutNotification(t *testing.T) {
 
 // If a consumer is slow, its watch gets all changes later from the log, and delays no other watch.
 func TestSlowWatch(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	f := newFile(t)
 	a, b := f.open(t, Options{}), f.open(t, Options{})
@@ -246,6 +248,7 @@ func TestHistoryIsTrimmed(t *testing.T) {
 }
 
 func TestHistoryOfLargeValuesIsTrimmed(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := newFile(t).open(t, Options{})
 	value := strings.Repeat("v", 1<<20)

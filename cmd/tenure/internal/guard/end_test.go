@@ -152,6 +152,7 @@ func late(t *testing.T, file string, deadline int64) {
 }
 
 func TestExtensionsKeepItAlive(t *testing.T) {
+	testenv.Slow(t)
 	s := newStage(t)
 	g := startGuard(t)
 	first := in(2 * time.Second)
@@ -195,6 +196,7 @@ func TestWallClockCountsToo(t *testing.T) {
 }
 
 func TestBackgroundJobsEndWithTheCommand(t *testing.T) {
+	testenv.Slow(t)
 	for _, obeys := range []bool{true, false} {
 		s := newStage(t)
 		g := startGuard(t)

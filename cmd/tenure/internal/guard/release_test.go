@@ -153,6 +153,7 @@ func TestTheSessionOfAStoppedParentDoesNotEnd(t *testing.T) {
 
 // A guard waits only for a limited time for a store that it cannot reach.
 func TestAGuardGivesUpOnAStoreThatIsAway(t *testing.T) {
+	testenv.Slow(t)
 	s, parent, guardPid := heir(t)
 	kill(t, parent.pid, syscall.SIGKILL)
 	began := time.Now()

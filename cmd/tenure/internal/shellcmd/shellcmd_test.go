@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/guard"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // The test binary is also the guard.
@@ -133,6 +134,7 @@ func TestADaemonThatKeepsTheOutputOpenIsNotWaitedFor(t *testing.T) {
 }
 
 func TestADeadlineThatMovesLetsACommandGoOn(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	fifo := filepath.Join(t.TempDir(), "go")
 	mkfifo(t, fifo)
