@@ -20,7 +20,10 @@ type File struct {
 	Path string
 
 	tb     testing.TB
-	locked *os.File // nil unless writers are blocked
+	locked []*os.File // empty unless writers are blocked
+	// opened stay open until the test ends. A process that closes a file loses the locks that its own
+	// connections to SQLite have on that file.
+	opened []*os.File
 }
 
 func newFile(tb testing.TB) *File {
@@ -29,9 +32,12 @@ func newFile(tb testing.TB) *File {
 	return f
 }
 
+// The locks of SQLite; see its wal.c and os.h.
 const (
-	walWriteLock = 120 // the byte in the shared-memory file; see SQLite's wal.c
-	ofdSetLockW  = 38  // F_OFD_SETLKW of Linux, which package syscall lacks
+	walWriteLock = 120        // byte in the shared-memory file
+	walInUseLock = 128        // byte in the same file
+	sharedLock   = 0x40000002 // first byte of the readers' range in the database
+	ofdSetLockW  = 38         // F_OFD_SETLKW of Linux, which package syscall lacks
 )
 
 // Kill takes SQLite's write lock. The lock belongs to the open file: one that belongs to the
@@ -41,21 +47,40 @@ func (f *File) Kill() {
 	if runtime.GOOS != "linux" {
 		testenv.Missing(f.tb, "linux", "only Linux has the locks that block the writers of SQLite")
 	}
-	if f.locked != nil {
+	if len(f.locked) > 0 {
 		return
 	}
-	var err error
-	f.locked, err = os.OpenFile(f.Path+"-shm", os.O_RDWR|os.O_CREATE, 0o600)
-	testenv.Check(f.tb, err)
-	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Start: walWriteLock, Len: 1}
-	for err = syscall.EINTR; errors.Is(err, syscall.EINTR); {
-		err = syscall.FcntlFlock(f.locked.Fd(), ofdSetLockW, &lock)
-	}
-	testenv.Check(f.tb, err)
+	// Every connection has the two read locks. Without them, the last connection would remove the
+	// shared-memory file with the write lock, and the first one would clear the file.
+	f.lock(f.Path, syscall.Flock_t{Type: syscall.F_RDLCK, Start: sharedLock, Len: 1})
+	f.lock(f.Path+"-shm", syscall.Flock_t{Type: syscall.F_RDLCK, Start: walInUseLock, Len: 1})
+	f.lock(f.Path+"-shm", syscall.Flock_t{Type: syscall.F_WRLCK, Start: walWriteLock, Len: 1})
 }
 
-// Run releases the lock of Kill.
-func (f *File) Run(context.Context) error { return f.Close() }
+func (f *File) lock(path string, lock syscall.Flock_t) {
+	f.tb.Helper()
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	testenv.Check(f.tb, err)
+	f.opened, f.locked = append(f.opened, file), append(f.locked, file)
+	testenv.Check(f.tb, setLock(file, lock))
+}
+
+func setLock(file *os.File, lock syscall.Flock_t) error {
+	for {
+		if err := syscall.FcntlFlock(file.Fd(), ofdSetLockW, &lock); !errors.Is(err, syscall.EINTR) {
+			return err
+		}
+	}
+}
+
+// Run releases the locks of Kill.
+func (f *File) Run(context.Context) (err error) {
+	for _, file := range f.locked {
+		err = errors.Join(err, setLock(file, syscall.Flock_t{Type: syscall.F_UNLCK}))
+	}
+	f.locked = nil
+	return err
+}
 
 // Erase removes the database with its log.
 func (f *File) Erase() (err error) {
@@ -67,11 +92,11 @@ func (f *File) Erase() (err error) {
 	return err
 }
 
-// Close releases the lock of Kill.
-func (f *File) Close() error {
-	if f.locked == nil {
-		return nil
+// Close releases the locks of Kill, and closes their files.
+func (f *File) Close() (err error) {
+	for _, file := range f.opened {
+		err = errors.Join(err, file.Close())
 	}
-	defer func() { f.locked = nil }()
-	return f.locked.Close()
+	f.locked, f.opened = nil, nil
+	return err
 }
