@@ -3,8 +3,6 @@
 package test
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -18,69 +16,85 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 const releasedData = "testdata/released"
 
+// firstRelease had only SQLite and etcd, and neither "tenure once" nor "tenure move".
+const firstRelease = "d408144"
+
+// releases returns the released commits.
+func releases(t *testing.T) []string {
+	t.Helper()
+	const list = "../../../tools/released/commits"
+	commits := strings.Fields(string(readFile(t, list)))
+	if len(commits) == 0 {
+		t.Fatalf("%s names no release", list)
+	}
+	return commits
+}
+
+// eachReleasedStore runs a test for each store of each release, in parallel.
+func eachReleasedStore(t *testing.T, test func(t *testing.T, commit string, kind storeenv.Kind)) {
+	t.Helper()
+	for _, commit := range releases(t) {
+		kinds := storeenv.Kinds
+		if commit == firstRelease {
+			kinds = []storeenv.Kind{storeenv.SQLite, storeenv.Etcd}
+		}
+		for _, kind := range kinds {
+			t.Run(commit+"/"+string(kind), func(t *testing.T) {
+				t.Parallel()
+				test(t, commit, kind)
+			})
+		}
+	}
+}
+
 // TestDataOfEveryReleaseOpens checks that this release reads all data of each earlier release, and
 // continues its elections.
 func TestDataOfEveryReleaseOpens(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob(releasedData + "/*/sqlite.db")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no data sets in %s: %v", releasedData, err)
-	}
-	for _, file := range files {
-		dir := filepath.Dir(file)
-		t.Run(filepath.Base(dir), func(t *testing.T) {
-			t.Parallel()
-			t.Run("sqlite", func(t *testing.T) {
-				t.Parallel()
-				w := newWorld(t)
-				if err := os.WriteFile(w.path("tenure.db"), readFile(t, dir, "sqlite.db"), 0o600); err != nil {
-					t.Fatal(err)
-				}
-				w.opens(readFile(t, dir, "sqlite.printed.json"))
-			})
-			t.Run("etcd", func(t *testing.T) {
-				t.Parallel()
-				c, hosts := startEtcd(t, etcdtest.Options{})
-				var d etcdDump
-				if err := json.Unmarshal(readFile(t, dir, "etcd.json"), &d); err != nil {
-					t.Fatal(err)
-				}
-				etcdGateway{t, c.Endpoints()[0]}.restore(d)
-				newWorldOver(t, t.TempDir(), "etcd://"+hosts).opens(readFile(t, dir, "etcd.printed.json"))
-			})
-		})
-	}
+	eachReleasedStore(t, func(t *testing.T, commit string, kind storeenv.Kind) {
+		format := dumpFormats[kind]
+		w := newWorldOver(t, t.TempDir(), format.restore(t, readFile(t, releasedData, commit, format.file)))
+		defer func() {
+			if t.Failed() {
+				t.Log("Users have such data. Keep reading it as it is, or change it into the new form when it is opened; see " + releasedData + "/README.md")
+			}
+		}()
+		w.printsTheSame(readFile(t, releasedData, commit, string(kind)+".printed.json"))
+		st := w.openStore(w.store)
+		w.expectOldValues(st)
+		if commit != firstRelease {
+			w.expectOldRuns(st)
+		}
+		if t.Failed() {
+			return
+		}
+		w.joinsOldNodes()
+		w.goesOn(st)
+		if commit != firstRelease {
+			w.continuesOldRuns(st)
+			w.continuesOldMoves()
+		}
+	})
 }
 
-func readFile(t *testing.T, dir, name string) []byte {
+func readFile(t *testing.T, path ...string) []byte {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(dir, name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	data, err := os.ReadFile(filepath.Join(path...))
+	testenv.Check(t, err)
 	return data
 }
 
-// opens checks that this release prints everything that the earlier release has printed about its
-// data, and that the elections continue.
-func (w *world) opens(said []byte) {
+// printsTheSame checks that this release prints everything that the earlier release has printed
+// about its data.
+func (w *world) printsTheSame(printed []byte) {
 	w.t.Helper()
-	defer func() {
-		if w.t.Failed() {
-			w.t.Log("Users have such data. Keep reading it as it is, or change it into the new form when it is opened; see " + releasedData + "/README.md")
-		}
-	}()
-	var all []answer
-	if err := json.Unmarshal(said, &all); err != nil {
-		w.t.Fatal(err)
-	}
-	for _, then := range all {
+	for _, then := range parseJSON[[]answer](w.t, printed) {
 		now := w.prints(then.Args)
 		if len(now) != len(then.Values) {
 			w.t.Errorf("tenure %q prints %d values of this data; the release that wrote it printed %d:\n%s", then.Args, len(now), len(then.Values), now)
@@ -92,22 +106,19 @@ func (w *world) opens(said []byte) {
 			}
 		}
 	}
-	w.look(func(st store.Store) error {
-		a, ok, err := tenure.NewView(st, dataAnnounced).Announcement(w.t.Context())
-		if string(a.Data) != dataAnnouncement || !ok {
-			w.t.Errorf("the announcement is %q, %v", a.Data, ok)
-		}
-		l, dataErr := tenure.Data(st).List(w.t.Context(), store.Keys(dataKey))
-		if e := l.Entry(dataKey); e == nil || string(e.Value) != dataValue {
-			w.t.Errorf("under %q there is %v", dataKey, e)
-		}
-		return errors.Join(err, dataErr)
-	})
-	if w.t.Failed() {
-		return
+}
+
+// expectOldValues checks the data that no command prints.
+func (w *world) expectOldValues(st store.Store) {
+	w.t.Helper()
+	a, ok, err := tenure.NewView(st, dataAnnounced).Announcement(w.t.Context())
+	if string(a.Data) != dataAnnouncement || !ok || err != nil {
+		w.t.Errorf("the announcement is %q, %v, %v", a.Data, ok, err)
 	}
-	w.joinsOldNodes()
-	w.goesOn()
+	l, err := tenure.Data(st).List(w.t.Context(), store.Keys(dataKey))
+	if e := l.Entry(dataKey); e == nil || string(e.Value) != dataValue || err != nil {
+		w.t.Errorf("under %q there is %v, %v", dataKey, e, err)
+	}
 }
 
 // differing lists the values that are missing or different now. Additional values are allowed.
@@ -160,31 +171,34 @@ func (w *world) joinsOldNodes() {
 	}
 }
 
-// goesOn ends the sessions in the data, as time would. Then members of this release take over each
-// election.
-func (w *world) goesOn() {
+// follow starts a member, and does not wait for it.
+func (w *world) follow(election, id string) *proc {
 	w.t.Helper()
-	before := map[string]tenure.Token{} // the last term of each election
-	w.look(func(st store.Store) error {
-		all, err := tenure.Survey(w.t.Context(), st)
-		for _, s := range all {
-			if s.Leader != nil {
-				before[s.Election] = s.Leader.Token
-			} else {
-				before[s.Election] = s.Vacancy.Victim.Token
-			}
-		}
-		l, listErr := st.List(w.t.Context(), store.Prefix("members/"))
-		for _, e := range l.Entries {
-			err = errors.Join(err, st.Revoke(w.t.Context(), e.Lease))
-		}
-		return errors.Join(err, listErr)
-	})
+	return w.start("run", election, "--id", id, "--ttl", keptTTL, "--", "sleep", "3600")
+}
 
-	follow := func(election, id string) *proc {
-		return w.start("run", election, "--id", id, "--ttl", time.Hour.String(), "--", "sleep", "3600")
+// goesOn ends the sessions in the data, as time would. Then members of this release take over the
+// elections.
+func (w *world) goesOn(st store.Store) {
+	w.t.Helper()
+	all, err := tenure.Survey(w.t.Context(), st)
+	testenv.Check(w.t, err)
+	highest := tenure.Token(0) // printsTheSame has compared the tokens
+	for _, s := range all {
+		if s.Leader != nil {
+			highest = max(highest, s.Leader.Token)
+		}
 	}
-	paused, drained := follow(dataPaused, "x"), follow(dataDrained, "d")
+	l, err := st.List(w.t.Context(), store.Prefix("members/"))
+	testenv.Check(w.t, err)
+	for _, e := range l.Entries {
+		if ttl, err := st.Renew(w.t.Context(), e.Lease); ttl != time.Hour || err != nil {
+			w.t.Errorf("the lease of %s is renewed for %v, %v; want 1h", e.Key, ttl, err)
+		}
+		testenv.Check(w.t, st.Revoke(w.t.Context(), e.Lease))
+	}
+
+	paused, drained := w.follow(dataPaused, "x"), w.follow(dataDrained, "d")
 	w.awaitCandidate("x")
 	w.awaitCandidate("d")
 	for _, election := range []string{dataPaused, dataDrained} {
@@ -193,10 +207,11 @@ func (w *world) goesOn() {
 	w.do("unpause", dataPaused).expect(0)
 	w.do("undrain", "d").expect(0)
 	for election, p := range map[string]*proc{
-		dataPaused: paused, dataDrained: drained, dataJobs: follow(dataJobs, "b/ü"), dataDeposed: follow(dataDeposed, "v"),
+		dataPaused: paused, dataDrained: drained, dataJobs: w.follow(dataJobs, "b/ü"), dataDeposed: w.follow(dataDeposed, "v"),
 	} {
-		if token := p.token(); token <= before[election] || before[election] == 0 {
-			w.t.Errorf("%s: token %d comes after %d; want it to rise", election, token, before[election])
+		// A store that seems to have lost commits would leap far ahead.
+		if token := p.token(); token <= highest || token > highest+1000 {
+			w.t.Errorf("%s: token %d comes after %d; want it to rise, without a leap", election, token, highest)
 		}
 	}
 	const terms = "a b/ü c 1% b/ü"

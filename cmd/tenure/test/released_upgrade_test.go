@@ -4,7 +4,6 @@ package test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,44 +13,26 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
-
-// released returns the path of each release's command, by commit.
-func released(t *testing.T) map[string]string {
-	t.Helper()
-	testenv.Slow(t)
-	const list = "../../../tools/released/commits"
-	text, err := os.ReadFile(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := map[string]string{}
-	for commit := range strings.FieldsSeq(string(text)) {
-		file, err := testenv.InBin("tenure-"+commit+"/tenure", "released")
-		testenv.Check(t, err)
-		found[commit] = file
-	}
-	if len(found) == 0 {
-		t.Fatalf("%s names no release", list)
-	}
-	return found
-}
 
 // TestARollingUpgrade replaces members one by one, so that two releases share a store for a while.
 func TestARollingUpgrade(t *testing.T) {
 	t.Parallel()
-	for commit, binary := range released(t) {
-		t.Run(commit+"/sqlite", func(t *testing.T) {
-			t.Parallel()
-			newUpgrade(newWorld(t), binary).roll()
+	testenv.Slow(t)
+	eachReleasedStore(t, func(t *testing.T, commit string, kind storeenv.Kind) {
+		binary, err := testenv.InBin("tenure-"+commit+"/tenure", "released")
+		testenv.Check(t, err)
+		fresh := func() *upgrade {
+			return newUpgrade(newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL), binary)
+		}
+		fresh().roll(func() {
+			if commit != firstRelease {
+				fresh().sharesJob("old", "new")
+				fresh().sharesJob("new", "old")
+			}
 		})
-		t.Run(commit+"/etcd", func(t *testing.T) {
-			t.Parallel()
-			_, hosts := startEtcd(t, etcdtest.Options{})
-			newUpgrade(newWorldOver(t, t.TempDir(), "etcd://"+hosts), binary).roll()
-		})
-	}
+	})
 }
 
 // upgrade is an election among members of two releases.
@@ -85,20 +66,20 @@ func (u *upgrade) joins(id string) *proc {
 	return p
 }
 
-func (u *upgrade) roll() {
+// roll replaces the members. It calls meanwhile when it has to wait for their renewals anyway.
+func (u *upgrade) roll(meanwhile func()) {
 	u.t.Helper()
 	old1 := u.joins("old1")
 	u.works("old1")
 	new1 := u.joins("new1")
-	u.renewed(old1, new1)
+	u.renewed(meanwhile, old1, new1)
 
 	u.stops(old1, "old1", "new1")
 	old2 := u.joins("old2")
 	u.transfers("new", "new1", "old2")
 	new2 := u.joins("new2")
 	u.transfers("old", "old2", "new2")
-	u.renewed(new1, old2, new2)
-	u.readEachOther()
+	u.renewed(u.readEachOther, new1, old2, new2)
 
 	u.transfers("old", "new2", "old2")
 	u.stops(old2, "old2", "new1")
@@ -156,9 +137,9 @@ func (u *upgrade) transfers(release, from, to string) {
 	u.works(to)
 }
 
-// renewed waits until the store has answered two more renewals of each member. If one member
-// hindered another, it would show by then.
-func (u *upgrade) renewed(members ...*proc) {
+// renewed calls meanwhile, and waits until the store has answered two more renewals of each member.
+// If one member hindered another, it would show by then.
+func (u *upgrade) renewed(meanwhile func(), members ...*proc) {
 	u.t.Helper()
 	renewals := func(p *proc) (n int) {
 		_, metrics := p.site().ask("GET", "/metrics")
@@ -176,6 +157,7 @@ func (u *upgrade) renewed(members ...*proc) {
 	for _, p := range members {
 		before[p] = renewals(p)
 	}
+	meanwhile()
 	testenv.Eventually(u.t, "two renewals of each member", func() bool {
 		time.Sleep(50 * time.Millisecond) // this request costs a member more than a renewal
 		return !slices.ContainsFunc(members, func(p *proc) bool { return renewals(p) < before[p]+2 })
@@ -208,6 +190,21 @@ func (u *upgrade) readEachOther() {
 	u.as("old").do("undrain", "y").expect(0)
 	if err := node.Stop(u.t.Context()); err != nil {
 		u.t.Fatal(err)
+	}
+}
+
+// sharesJob runs a job on a host of one release. Two hosts of the other release do not run it again:
+// one waits for the end of the run, and one comes late.
+func (u *upgrade) sharesJob(release, other string) {
+	u.t.Helper()
+	first := u.as(release).once(patientJob)
+	first.stdout.await(first, "works")
+	waiting := u.as(other).once(patientJob)
+	waiting.waits()
+	u.letGo()
+	first.expect(0)
+	for _, p := range []*proc{waiting, u.as(other).once(patientJob)} {
+		p.expect(0).says("").expectSays("was done by " + first.waits())
 	}
 }
 

@@ -3,12 +3,10 @@
 package test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,7 +18,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -40,44 +38,38 @@ const (
 	dataValue        = "done"
 )
 
-// TestWriteReleased writes the files that testdata/released/README.md describes. It must compile in
-// the tree of the release that writes them, so it depends on little other code.
+// TestWriteReleased writes the files that testdata/released/README.md describes.
 func TestWriteReleased(t *testing.T) {
 	if *releasedFlag == "" {
 		t.Skip("writes files that are kept; see testdata/released/README.md")
 	}
-	dir, err := filepath.Abs(*releasedFlag)
-	if err != nil {
-		t.Fatal(err)
+	dir := *releasedFlag
+	testenv.Check(t, os.MkdirAll(filepath.Dir(dir), 0o755))
+	testenv.Check(t, os.Mkdir(dir, 0o755)) // the folder of a release is written only once
+	for _, kind := range storeenv.Kinds {
+		t.Run(string(kind), func(t *testing.T) {
+			s, format := storeenv.Own(t, kind), dumpFormats[kind]
+			w := newWorldOver(t, t.TempDir(), s.URL)
+			w.fillWithMoves()
+			w.fillWithRuns()
+			w.fillWithData()
+			testenv.Check(t, os.WriteFile(filepath.Join(dir, string(kind)+".printed.json"), w.printed(), 0o644))
+			testenv.Check(t, os.WriteFile(filepath.Join(dir, format.file), format.dump(t, s), 0o644))
+		})
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Run("sqlite", func(t *testing.T) {
-		w := newWorldOver(t, t.TempDir(), "")
-		w.over("sqlite:" + w.path("tenure.db"))
-		w.fillWithData()
-		w.writePrinted(filepath.Join(dir, "sqlite.printed.json"))
-		w.copyFile(filepath.Join(dir, "sqlite.db"))
-	})
-	t.Run("etcd", func(t *testing.T) {
-		c, hosts := startEtcd(t, etcdtest.Options{Members: 1})
-		w := newWorldOver(t, t.TempDir(), "")
-		w.over("etcd://" + hosts)
-		w.fillWithData()
-		w.writePrinted(filepath.Join(dir, "etcd.printed.json"))
-		writeJSON(t, filepath.Join(dir, "etcd.json"), etcdGateway{t, c.Endpoints()[0]}.dump())
-	})
 }
 
-// over sets the store of a world.
-func (w *world) over(url string) {
-	w.store = url
-	w.env = append(w.env, "TENURE_STORE="+url)
+// openStore returns a handle that stays open until the test ends.
+func (w *world) openStore(url string) store.Store {
+	w.t.Helper()
+	st, err := stores.OpenToWrite(context.WithoutCancel(w.t.Context()), url)
+	testenv.Check(w.t, err)
+	testenv.CloseAtEnd(w.t, st)
+	return st
 }
 
-// fillWithData creates every kind of stored data. When it returns, all members are alive, and
-// nobody writes any more.
+// fillWithData creates the stored data of elections and clusters. When it returns, all members are
+// alive, and nobody writes any more.
 func (w *world) fillWithData() {
 	w.t.Helper()
 	run := func(election, id string, args ...string) *proc {
@@ -141,7 +133,7 @@ func (w *world) fillWithData() {
 			for _, s := range all {
 				n += len(s.Candidates)
 			}
-			return n == 3+1+2+2+1+1
+			return n == 3+1+2+2+1+1+3 // the last three are those of the moves and the job
 		})
 		return nil
 	})
@@ -173,12 +165,7 @@ func (w *world) nodes() {
 // announce starts a leader that publishes an announcement, and writes a value under its term.
 func (w *world) announce() {
 	w.t.Helper()
-	st, err := stores.OpenToWrite(context.WithoutCancel(w.t.Context()), w.store)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(func() { _ = st.Close() }) // all data is written
-	m, err := tenure.Join(w.t.Context(), st, tenure.Options{ID: "l", TTL: time.Hour})
+	m, err := tenure.Join(w.t.Context(), w.openStore(w.store), tenure.Options{ID: "l", TTL: time.Hour})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -211,17 +198,18 @@ type answer struct {
 	Values []json.RawMessage `json:"values"`
 }
 
-// writePrinted saves the output of the reading commands for the data.
-func (w *world) writePrinted(file string) {
+// printed returns the output of the reading commands for the data.
+func (w *world) printed() []byte {
 	w.t.Helper()
 	var all []answer
 	for _, args := range [][]string{
 		{"status"}, {"leader", dataJobs}, {"history", dataJobs}, {"history", dataDrained}, {"history", dataDeposed},
+		{"history", dataArrived}, {"history", dataLeft}, {"history", dataJob},
 		{"nodes", dataCluster}, {"state", "list", dataCluster}, {"state", "get", dataCluster, "n/1", "shards/1 100%"},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}
-	writeJSON(w.t, file, all)
+	return indentedJSON(w.t, all)
 }
 
 func (w *world) prints(args []string) (values []json.RawMessage) {
@@ -230,58 +218,4 @@ func (w *world) prints(args []string) (values []json.RawMessage) {
 		values = append(values, json.RawMessage(line))
 	}
 	return values
-}
-
-func writeJSON(t testing.TB, file string, value any) {
-	t.Helper()
-	var text bytes.Buffer
-	enc := json.NewEncoder(&text)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(value); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, text.Bytes(), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// copyFile copies the file of an SQLite store that is in use. It changes the copy so that another
-// host seems to have written it. Otherwise the leases would expire by this host's clock before a
-// test opens the copy.
-func (w *world) copyFile(to string) {
-	w.t.Helper()
-	for _, suffix := range []string{"", "-wal"} {
-		// This process must open the file only through SQLite.
-		if out, err := exec.CommandContext(w.t.Context(), "cp", w.path("tenure.db"+suffix), to+suffix).CombinedOutput(); err != nil {
-			w.t.Fatalf("%v: %s", err, out)
-		}
-	}
-	st, err := stores.OpenToWrite(w.t.Context(), "sqlite:"+to)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	if err := st.Close(); err != nil { // the last close writes the log into the file
-		w.t.Fatal(err)
-	}
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	data, err := os.ReadFile(to)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	boot = bytes.TrimSpace(boot)
-	for digit := byte('0'); bytes.Contains(data, boot); digit++ { // a different host each time
-		data = bytes.Replace(data, boot, bytes.Repeat([]byte{digit}, len(boot)), 1)
-	}
-	if err := os.WriteFile(to, data, 0o644); err != nil {
-		w.t.Fatal(err)
-	}
-	for _, beside := range []string{"-wal", "-shm", "-bell"} {
-		if err := os.RemoveAll(to + beside); err != nil {
-			w.t.Fatal(err)
-		}
-	}
 }

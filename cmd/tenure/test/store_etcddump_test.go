@@ -3,14 +3,13 @@
 package test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"testing"
-	"unicode/utf8"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // etcdDump is the content of an etcd server, in a form that people can read and that restore can
@@ -26,9 +25,8 @@ type etcdLease struct {
 }
 
 type etcdKey struct {
-	Key      string `json:"key"`
-	Value    string `json:"value,omitempty"`
-	Base64   []byte `json:"base64,omitempty"` // instead of a value that is not UTF-8
+	Key string `json:"key"`
+	rawValue
 	Created  int64  `json:"created"`
 	Modified int64  `json:"modified"`
 	Lease    string `json:"lease,omitempty"`
@@ -54,17 +52,12 @@ func (g etcdGateway) ask(path string, question any) (answer struct {
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	r, err := http.NewRequestWithContext(g.t.Context(), http.MethodPost, g.endpoint+path, bytes.NewReader(body))
-	if err != nil {
-		g.t.Fatal(err)
+	res, err := testenv.Request{Method: http.MethodPost, URL: g.endpoint + path, Body: string(body)}.Do(g.t.Context())
+	if err == nil {
+		err = json.Unmarshal([]byte(res.Body), &answer)
 	}
-	res, err := http.DefaultClient.Do(r)
 	if err != nil {
-		g.t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil || res.StatusCode != http.StatusOK {
-		g.t.Fatalf("etcd %s %s: %s, %v", path, body, res.Status, err)
+		g.t.Fatalf("etcd %s %s: %v", path, body, err)
 	}
 	return answer
 }
@@ -83,12 +76,7 @@ func (g etcdGateway) dump() (d etcdDump) {
 	g.t.Helper()
 	leases := map[int64]bool{0: true}
 	for _, kv := range g.ask("/v3/kv/range", everyKey).KeyValues {
-		key := etcdKey{Key: string(kv.Key), Created: kv.Create, Modified: kv.Mod}
-		if utf8.Valid(kv.Value) {
-			key.Value = string(kv.Value)
-		} else {
-			key.Base64 = kv.Value
-		}
+		key := etcdKey{Key: string(kv.Key), rawValue: rawValueOf(kv.Value), Created: kv.Create, Modified: kv.Mod}
 		if kv.Lease != 0 {
 			key.Lease = fmt.Sprintf("%016x", uint64(kv.Lease))
 		}
@@ -123,8 +111,7 @@ func (g etcdGateway) restore(d etcdDump) {
 		var puts []request
 		for _, key := range d.Keys {
 			if key.Created == revision || key.Modified == revision {
-				value := slices.Concat([]byte(key.Value), key.Base64)
-				puts = append(puts, request{"requestPut": request{"key": []byte(key.Key), "value": value, "lease": leases[key.Lease]}})
+				puts = append(puts, request{"requestPut": request{"key": []byte(key.Key), "value": key.bytes(), "lease": leases[key.Lease]}})
 			}
 		}
 		if puts == nil { // its key was deleted, or written again later

@@ -1,0 +1,285 @@
+//go:build unix
+
+package test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+)
+
+// dumpFormats says how the raw content of each kind of server gets into a file and back. No restore
+// uses Tenure's code, so a change of a driver cannot hide a change of its format.
+var dumpFormats = map[storeenv.Kind]struct {
+	file    string
+	dump    func(t *testing.T, s *storeenv.Store) []byte
+	restore func(t *testing.T, dump []byte) (url string)
+}{
+	storeenv.SQLite:   {"sqlite.db", dumpSQLite, restoreSQLite},
+	storeenv.Etcd:     {"etcd.json", dumpEtcd, restoreEtcd},
+	storeenv.Postgres: {"postgres.sql", dumpPostgres, restorePostgres},
+	storeenv.Redis:    {"redis.json", dumpRedis, restoreRedis},
+	storeenv.NATS:     {"nats.json", dumpNATS, restoreNATS},
+	storeenv.Consul:   {"consul.json", dumpConsul, restoreConsul},
+	storeenv.Kube:     {"kube.json", dumpKube, restoreKube},
+}
+
+// rawValue is a value in a dump.
+type rawValue struct {
+	Value  string `json:"value,omitempty"`
+	Base64 []byte `json:"base64,omitempty"` // instead of a value that is not UTF-8
+}
+
+func rawValueOf(b []byte) rawValue {
+	if utf8.Valid(b) {
+		return rawValue{Value: string(b)}
+	}
+	return rawValue{Base64: b}
+}
+
+func (v rawValue) bytes() []byte { return slices.Concat([]byte(v.Value), v.Base64) }
+
+func indentedJSON(t testing.TB, value any) []byte {
+	t.Helper()
+	var text bytes.Buffer
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", "  ")
+	testenv.Check(t, enc.Encode(value))
+	return text.Bytes()
+}
+
+func parseJSON[T any](t testing.TB, text []byte) (value T) {
+	t.Helper()
+	testenv.Check(t, json.Unmarshal(text, &value))
+	return value
+}
+
+// dumpSQLite copies a file that is in use. It changes the copy so that another host seems to have
+// written it. Otherwise the leases would expire by this host's clock before a test opens the copy.
+func dumpSQLite(t *testing.T, s *storeenv.Store) []byte {
+	file := filepath.Join(t.TempDir(), "copy.db")
+	sqlite := testenv.Program(t, "sqlite3", "sqlite3")
+	for _, args := range [][]string{
+		{sqlite, s.Server.(*storeenv.File).Path, ".backup " + file},
+		{sqlite, file, "UPDATE state SET clock = 'another host'; UPDATE clocks SET name = 'another host', kernel = 'another kernel'; VACUUM"},
+	} {
+		if out, err := testenv.Command(args...).CombinedOutput(); err != nil {
+			t.Fatalf("%q: %v: %s", args, err, out)
+		}
+	}
+	return readFile(t, file)
+}
+
+func restoreSQLite(t *testing.T, dump []byte) string {
+	s := storeenv.Own(t, storeenv.SQLite)
+	testenv.Check(t, os.WriteFile(s.Server.(*storeenv.File).Path, dump, 0o600))
+	return s.URL
+}
+
+func dumpEtcd(t *testing.T, s *storeenv.Store) []byte {
+	return indentedJSON(t, etcdGateway{t, s.Server.(*etcdtest.Cluster).Endpoints()[0]}.dump())
+}
+
+func restoreEtcd(t *testing.T, dump []byte) string {
+	s := storeenv.Own(t, storeenv.Etcd)
+	etcdGateway{t, s.Server.(*etcdtest.Cluster).Endpoints()[0]}.restore(parseJSON[etcdDump](t, dump))
+	return s.URL
+}
+
+// versionLines matches the lines of pg_dump that depend on its version: settings that other servers
+// may lack, commands that other versions of psql may lack, and comments.
+var versionLines = regexp.MustCompile(`(?m)^(SET |\\restrict |\\unrestrict |--).*\n+`)
+
+func dumpPostgres(t *testing.T, s *storeenv.Store) []byte {
+	server := s.Server.(*pgtest.Server)
+	cmd := server.Tool(t.Context(), "pg_dump", "--no-owner", "--no-privileges", "--schema", s.Name, server.URL("postgres"))
+	cmd.Env = append(os.Environ(), "PGOPTIONS=-c bytea_output=escape") // for people to read
+	cmd.Stderr = t.Output()
+	dump, err := cmd.Output()
+	testenv.Check(t, err)
+	return versionLines.ReplaceAll(dump, nil)
+}
+
+// restorePostgres uses a new database, because the dump names its schema.
+func restorePostgres(t *testing.T, dump []byte) string {
+	s := storeenv.Shared(t, storeenv.Postgres)
+	server := s.Server.(*pgtest.Server)
+	psql := func(database string, script []byte) {
+		cmd := server.Tool(t.Context(), "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", server.URL(database))
+		cmd.Stdin = bytes.NewReader(script)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("psql: %v: %s", err, out)
+		}
+	}
+	psql("postgres", []byte("CREATE DATABASE "+s.Name))
+	psql(s.Name, dump)
+	return server.URL(s.Name)
+}
+
+// redisDump has the fields of each hash.
+type redisDump map[string]map[string]rawValue
+
+func redisClient(t *testing.T, s *storeenv.Store) *redis.Client {
+	client := redis.NewClient(&redis.Options{Addr: s.Server.(*redistest.Server).Addr(), ReadTimeout: patience})
+	testenv.CloseAtEnd(t, client)
+	return client
+}
+
+func dumpRedis(t *testing.T, s *storeenv.Store) []byte {
+	client, d := redisClient(t, s), redisDump{}
+	keys, err := client.Keys(t.Context(), "*").Result()
+	testenv.Check(t, err)
+	for _, key := range keys {
+		fields, err := client.HGetAll(t.Context(), key).Result()
+		testenv.Check(t, err)
+		d[key] = map[string]rawValue{}
+		for name, value := range fields {
+			d[key][name] = rawValueOf([]byte(value))
+		}
+	}
+	return indentedJSON(t, d)
+}
+
+func restoreRedis(t *testing.T, dump []byte) string {
+	s := storeenv.Own(t, storeenv.Redis)
+	client := redisClient(t, s)
+	for key, fields := range parseJSON[redisDump](t, dump) {
+		for name, value := range fields {
+			testenv.Check(t, client.HSet(t.Context(), key, name, value.bytes()).Err())
+		}
+	}
+	return s.URL
+}
+
+// natsDump is a stream with its messages, the oldest first.
+type natsDump struct {
+	Stream   jetstream.StreamConfig `json:"stream"`
+	Messages []natsMessage          `json:"messages"`
+}
+
+type natsMessage struct {
+	Subject string      `json:"subject"`
+	Header  nats.Header `json:"header,omitempty"`
+	rawValue
+}
+
+func natsClient(t *testing.T, s *storeenv.Store) jetstream.JetStream {
+	conn, err := nats.Connect(s.Server.(*natstest.Server).URL(), nats.Timeout(patience))
+	testenv.Check(t, err)
+	t.Cleanup(conn.Close)
+	client, err := jetstream.New(conn, jetstream.WithDefaultTimeout(patience))
+	testenv.Check(t, err)
+	return client
+}
+
+func dumpNATS(t *testing.T, s *storeenv.Store) []byte {
+	stream, err := natsClient(t, s).Stream(t.Context(), "KV_"+s.Name)
+	testenv.Check(t, err)
+	info := stream.CachedInfo()
+	d := natsDump{Stream: info.Config}
+	d.Stream.Metadata = nil // the version of the server
+	for next := info.State.FirstSeq; uint64(len(d.Messages)) < info.State.Msgs; {
+		m, err := stream.GetMsg(t.Context(), next, jetstream.WithGetMsgSubject(">")) // or the first one after next
+		testenv.Check(t, err)
+		// These headers were the conditions of the write.
+		maps.DeleteFunc(m.Header, func(name string, _ []string) bool { return strings.HasPrefix(name, "Nats-Expected-") })
+		d.Messages = append(d.Messages, natsMessage{m.Subject, m.Header, rawValueOf(m.Data)})
+		next = m.Sequence + 1
+	}
+	return indentedJSON(t, d)
+}
+
+func restoreNATS(t *testing.T, dump []byte) string {
+	s := storeenv.Own(t, storeenv.NATS)
+	client, d := natsClient(t, s), parseJSON[natsDump](t, dump)
+	_, err := client.CreateStream(t.Context(), d.Stream)
+	testenv.Check(t, err)
+	for _, m := range d.Messages {
+		_, err := client.PublishMsg(t.Context(), &nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.bytes()})
+		testenv.Check(t, err)
+	}
+	return s.URL
+}
+
+// consulKey is a key as "consul kv export" prints it.
+type consulKey struct {
+	Key   string `json:"key"`
+	Flags uint64 `json:"flags"`
+	Value []byte `json:"value"`
+}
+
+func consulKV(t *testing.T, s *storeenv.Store, method, path string, body []byte) []byte {
+	url := "http://" + s.Server.(*consultest.Server).Addr() + "/v1/kv/" + path
+	answer, err := testenv.Request{Method: method, URL: url, Body: string(body)}.Do(t.Context())
+	testenv.Check(t, err)
+	return []byte(answer.Body)
+}
+
+func dumpConsul(t *testing.T, s *storeenv.Store) []byte {
+	return indentedJSON(t, parseJSON[[]consulKey](t, consulKV(t, s, http.MethodGet, "?recurse&consistent", nil)))
+}
+
+func restoreConsul(t *testing.T, dump []byte) string {
+	s := storeenv.Own(t, storeenv.Consul)
+	for _, key := range parseJSON[[]consulKey](t, dump) {
+		consulKV(t, s, http.MethodPut, fmt.Sprintf("%s?flags=%d", key.Key, key.Flags), key.Value)
+	}
+	return s.URL
+}
+
+// kubeLease is a Lease without the fields that the API server sets.
+type kubeLease struct {
+	Metadata struct {
+		Name        string            `json:"name"`
+		Labels      map[string]string `json:"labels"`
+		Annotations map[string]string `json:"annotations"`
+	} `json:"metadata"`
+	Spec json.RawMessage `json:"spec"`
+}
+
+func kubeLeases(namespace string) string {
+	return "/apis/coordination.k8s.io/v1/namespaces/" + namespace + "/leases"
+}
+
+func dumpKube(t *testing.T, s *storeenv.Store) []byte {
+	list, err := s.Server.(*kubetest.Server).Do(t.Context(), http.MethodGet, kubeLeases("default"), "")
+	testenv.Check(t, err)
+	return indentedJSON(t, parseJSON[struct{ Items []kubeLease }](t, []byte(list)).Items)
+}
+
+// restoreKube uses a new namespace, because the dump names its objects.
+func restoreKube(t *testing.T, dump []byte) string {
+	s := storeenv.Shared(t, storeenv.Kube)
+	create := func(path, object string) {
+		_, err := s.Server.(*kubetest.Server).Do(t.Context(), http.MethodPost, path, object)
+		testenv.Check(t, err)
+	}
+	create("/api/v1/namespaces", fmt.Sprintf(`{"metadata": {"name": %q}}`, s.Name))
+	for _, lease := range parseJSON[[]json.RawMessage](t, dump) {
+		create(kubeLeases(s.Name), string(lease))
+	}
+	return strings.Replace(s.URL, "default/"+s.Name, s.Name+"/tenure", 1)
+}

@@ -1,0 +1,448 @@
+SELECT pg_catalog.set_config('search_path', '', false);
+CREATE SCHEMA tenure;
+
+
+CREATE FUNCTION tenure.commit_1(if_kind integer[], if_key bytea[], if_revision bigint[], deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[], else_key bytea[], OUT outcome text, OUT revision bigint, OUT found_key bytea[], OUT found_value bytea[], OUT found_created bigint[], OUT found_modified bigint[], OUT found_lease bigint[]) RETURNS record
+    LANGUAGE plpgsql
+    SET plan_cache_mode TO 'force_generic_plan'
+    AS $$
+DECLARE
+	was    bigint;
+	here   text;
+	wanted bigint;
+	alive  bigint; -- the lease that was found last
+BEGIN
+	SELECT s.revision, s.timeline INTO revision, here FROM "tenure".state s FOR UPDATE;
+	IF here <> substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) THEN
+		outcome := 'promoted';
+		RETURN;
+	END IF;
+	FOR i IN 1 .. cardinality(if_key) LOOP
+		SELECT modified INTO was FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(if_key[i], 1, 1000) AND key = if_key[i];
+		CONTINUE WHEN CASE if_kind[i] WHEN 1 THEN NOT FOUND WHEN 2 THEN FOUND ELSE FOUND AND was = if_revision[i] END;
+		outcome := 'refused';
+		SELECT array_agg(e.key), array_agg(e.value), array_agg(e.created), array_agg(e.modified), array_agg(e.lease)
+			INTO found_key, found_value, found_created, found_modified, found_lease
+			FROM "tenure".entries e JOIN unnest(else_key) k ON substr(e.key, 1, 1000) = substr(k, 1, 1000) AND e.key = k;
+		RETURN;
+	END LOOP;
+	FOREACH wanted IN ARRAY on_lease LOOP
+		CONTINUE WHEN wanted = 0 OR wanted = alive;
+		SELECT id INTO alive FROM "tenure".leases WHERE id = wanted;
+		IF NOT FOUND THEN
+			outcome := 'lease';
+			revision := wanted;
+			RETURN;
+		END IF;
+	END LOOP;
+	IF NOT "tenure".free_1(keys) THEN
+		outcome := 'busy';
+		RETURN;
+	END IF;
+	outcome := 'committed';
+	revision := "tenure".write_1(revision, deletes, keys, vals, on_lease);
+END $$;
+
+
+CREATE FUNCTION tenure.compact_1(upto bigint) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+	UPDATE "tenure".state SET compacted = upto WHERE compacted < upto;
+	IF FOUND THEN
+		DELETE FROM "tenure".log WHERE revision <= upto;
+	END IF;
+END $$;
+
+
+CREATE FUNCTION tenure.end_1(ends bigint, seen bigint) RETURNS text
+    LANGUAGE plpgsql
+    SET plan_cache_mode TO 'force_generic_plan'
+    AS $$
+DECLARE
+	rev  bigint;
+	here text;
+	now_ bigint;
+	gone bytea[];
+BEGIN
+	SELECT s.revision, s.timeline INTO rev, here FROM "tenure".state s FOR UPDATE;
+	IF here <> substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) THEN
+		RETURN 'promoted';
+	END IF;
+	SELECT l.pulse INTO now_ FROM "tenure".leases l WHERE l.id = ends FOR UPDATE;
+	IF NOT FOUND THEN
+		RETURN 'lease';
+	ELSIF seen <> 0 AND now_ <> seen THEN
+		RETURN 'alive';
+	END IF;
+	SELECT coalesce(array_agg(e.key), '{}') INTO gone FROM "tenure".entries e WHERE e.lease = ends AND e.lease <> 0;
+	IF NOT "tenure".free_1(gone) THEN
+		RETURN 'busy';
+	END IF;
+	DELETE FROM "tenure".leases l WHERE l.id = ends;
+	PERFORM "tenure".write_1(rev, array_fill(true, ARRAY[cardinality(gone)]), gone, '{}', '{}');
+	RETURN 'ended';
+END $$;
+
+
+CREATE FUNCTION tenure.free_1(keys bytea[]) RETURNS boolean
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+	k bytea;
+BEGIN
+	FOREACH k IN ARRAY keys LOOP
+		PERFORM FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k FOR UPDATE SKIP LOCKED;
+		CONTINUE WHEN FOUND;
+		PERFORM FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k;
+		IF FOUND THEN
+			RETURN false;
+		END IF;
+	END LOOP;
+	RETURN true;
+END $$;
+
+
+CREATE FUNCTION tenure.grant_1(lease bigint, ttl bigint) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+	INSERT INTO "tenure".leases VALUES (lease, ttl, 1);
+	UPDATE "tenure".state SET longest = ttl WHERE longest < ttl;
+END $$;
+
+
+CREATE FUNCTION tenure.list_1(low bytea[], high bytea[], standby boolean) RETURNS TABLE(revision bigint, same boolean, key bytea, value bytea, created bigint, modified bigint, lease bigint, pulse bigint, ttl bigint)
+    LANGUAGE plpgsql
+    SET plan_cache_mode TO 'force_generic_plan'
+    AS $$
+BEGIN
+	RETURN QUERY SELECT s.revision, CASE WHEN standby THEN true ELSE s.timeline = substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) END,
+		e.key, e.value, e.created, e.modified, e.lease, l.pulse, l.ttl
+	FROM "tenure".state s
+	LEFT JOIN (
+		SELECT e.* FROM unnest(low, high) AS span(first, last) JOIN "tenure".entries e
+		ON substr(e.key, 1, 1000) BETWEEN substr(first, 1, 1000) AND substr(last, 1, 1000) AND e.key >= first AND e.key < last
+	) e ON true
+	LEFT JOIN "tenure".leases l ON l.id = e.lease AND e.lease <> 0;
+END $$;
+
+
+CREATE FUNCTION tenure.promoted_1(record bytea, hold bytea, lease bigint) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+	rev  bigint;
+	here text;
+	ttl  bigint;
+BEGIN
+	SELECT s.revision, s.timeline, s.longest INTO rev, here, ttl FROM "tenure".state s FOR UPDATE;
+	IF here = substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) THEN
+		RETURN;
+	END IF;
+	UPDATE "tenure".state SET timeline = substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8);
+	IF lease <> 0 AND ttl > 0 THEN
+		INSERT INTO "tenure".leases VALUES (lease, ttl, 1);
+		PERFORM "tenure".write_1(rev + 1048576, '{true,false}', ARRAY[record, hold], ARRAY[''::bytea, ''::bytea], ARRAY[0, lease]);
+	END IF;
+END $$;
+
+
+CREATE FUNCTION tenure.write_1(rev bigint, deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[]) RETURNS bigint
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+	k      bytea;
+	i      integer := 0;
+	was    bigint;
+	lines  text[];
+	events text;
+BEGIN
+	FOREACH k IN ARRAY keys LOOP
+		i := i + 1;
+		IF deletes[i] THEN
+			DELETE FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k;
+			IF FOUND THEN
+				lines[i] := encode(k, 'hex') || ' 0 0 ';
+			END IF;
+			CONTINUE;
+		END IF;
+		UPDATE "tenure".entries SET value = vals[i], modified = rev + 1, lease = on_lease[i]
+			WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k RETURNING created INTO was;
+		IF NOT FOUND THEN
+			was := rev + 1;
+			INSERT INTO "tenure".entries VALUES (k, vals[i], was, was, on_lease[i]);
+		END IF;
+		lines[i] := concat_ws(' ', encode(k, 'hex'), was, on_lease[i], replace(encode(vals[i], 'base64'), E'\n', ''));
+	END LOOP;
+	IF lines IS NULL THEN
+		RETURN rev;
+	END IF;
+	events := array_to_string(lines, E'\n');
+	INSERT INTO "tenure".log VALUES (rev + 1, events);
+	UPDATE "tenure".state SET revision = rev + 1;
+	-- A notification takes 8000 bytes. Without the events, watches read the log.
+	PERFORM pg_notify('tenure', concat_ws(E'\n', rev + 1, CASE WHEN octet_length(events) < 7900 THEN events END));
+	IF (rev + 1) % 256 = 0 THEN
+		PERFORM "tenure".compact_1(rev + 1 - 10000);
+	END IF;
+	RETURN rev + 1;
+END $$;
+
+
+CREATE TABLE tenure.entries (
+    key bytea NOT NULL,
+    value bytea NOT NULL,
+    created bigint NOT NULL,
+    modified bigint NOT NULL,
+    lease bigint NOT NULL
+)
+WITH (fillfactor='50');
+
+
+CREATE TABLE tenure.leases (
+    id bigint NOT NULL,
+    ttl bigint NOT NULL,
+    pulse bigint NOT NULL
+)
+WITH (fillfactor='50');
+
+
+CREATE TABLE tenure.log (
+    revision bigint NOT NULL,
+    events text NOT NULL
+);
+
+
+CREATE TABLE tenure.state (
+    id integer NOT NULL,
+    format integer NOT NULL,
+    revision bigint NOT NULL,
+    compacted bigint NOT NULL,
+    longest bigint NOT NULL,
+    timeline text NOT NULL,
+    CONSTRAINT state_id_check CHECK ((id = 1))
+)
+WITH (fillfactor='10');
+
+
+COPY tenure.entries (key, value, created, modified, lease) FROM stdin;
+data/once/arrived/2026-03-01T00:00:00Z	{"v":1,"state":"done","member":"h0","token":3,"began":"2026-03-01T00:01:00Z","ended":"2026-03-01T00:01:00Z"}	3	3	0
+.tenure/base	{"v":1,"life":"AMH5PX6NR7F6COKWZ4L7CPVOSA","base":1048584,"ttl":3600000000000}	2	5	0
+members/m-arrived	{"v":1,"id":"m-arrived","session":"0ac2c8d84d891b83","instance":"gnv4qubszm","ttl":3600000000000}	6	6	775402917200468867
+leaders/arrived	{"v":1,"session":"0ac2c8d84d891b83","member":"m-arrived","ttl":3600000000000}	7	7	775402917200468867
+sessions/0ac2c8d84d891b83/terms/arrived	{"v":1,"session":"0ac2c8d84d891b83","member":"m-arrived","ttl":3600000000000}	7	7	775402917200468867
+candidates/arrived/0ac2c8d84d891b83	{"v":1,"session":"0ac2c8d84d891b83","member":"m-arrived","ttl":3600000000000,"state":"leading"}	7	7	775402917200468867
+history/arrived	{"v":1,"terms":[{"token":3,"member":"h0","from":"2026-12-26T01:21:51.376Z","to":"2026-12-26T01:21:51.386Z","cause":"tenure: resigned"},{"token":1048591,"member":"m-arrived","from":"2026-12-26T01:21:51.602Z"}]}	3	8	0
+control/elections/arriving	{"v":1,"by":"operations","why":"moves here from another store: new servers","move":"in"}	9	9	0
+members/m-left	{"v":1,"id":"m-left","session":"3c660b4d3afc1675","instance":"xw72yyl7kv","ttl":3600000000000}	10	10	4352178516230149749
+history/left	{"v":1,"terms":[{"token":1048595,"member":"m-left","from":"2026-12-26T01:21:51.927Z","to":"2026-12-26T01:21:51.952Z","cause":"tenure: transferred to another store by operations: new servers"}]}	12	14	0
+candidates/left/3c660b4d3afc1675	{"v":1,"session":"3c660b4d3afc1675","member":"m-left","ttl":3600000000000,"state":"waiting"}	11	15	4352178516230149749
+control/elections/left	{"v":1,"by":"operations","why":"moved to another store: new servers","move":"out"}	13	16	0
+data/once/backup%2F\\303\\274 1%25/2026-03-01T00:00:00Z	{"v":1,"state":"done","member":"h1","token":1048602,"began":"2026-03-01T00:01:00Z","ended":"2026-03-01T00:01:00Z"}	19	20	0
+data/once/backup%2F\\303\\274 1%25/2026-03-02T00:00:00Z	{"v":1,"state":"failed","member":"h2","token":1048609,"began":"2026-03-02T00:01:00Z","ended":"2026-03-02T00:01:00Z","error":"the disk is 100% full"}	26	27	0
+data/once/backup%2F\\303\\274 1%25/2026-03-03T00:00:00Z	{"v":1,"state":"lost","member":"h3","token":1048616,"began":"2026-03-03T00:01:00Z"}	33	39	0
+history/backup%2F\\303\\274 1%25	{"v":1,"terms":[{"token":1048602,"member":"h1","from":"2026-12-26T01:21:52.254Z","to":"2026-12-26T01:21:52.261Z","cause":"tenure: resigned"},{"token":1048609,"member":"h2","from":"2026-12-26T01:21:52.281Z","to":"2026-12-26T01:21:52.292Z","cause":"tenure: resigned"},{"token":1048616,"member":"h3","from":"2026-12-26T01:21:52.311Z","to":"2026-12-26T01:21:52.313Z","cause":"tenure: resigned"},{"token":1048622,"member":"witness","from":"2026-12-26T01:21:52.329Z","to":"2026-12-26T01:21:52.33Z","cause":"tenure: resigned"},{"token":1048628,"member":"h4","from":"2026-12-26T01:21:52.352Z","to":"2026-12-26T01:21:52.417Z","cause":"tenure: resigned"},{"token":1048635,"member":"h5","from":"2026-12-26T01:21:52.488Z"}]}	23	53	0
+data/once/backup%2F\\303\\274 1%25/2026-03-04T00:00:00Z	{"v":1,"state":"running","member":"h4","token":1048628,"began":"2026-03-04T00:01:00Z"}	46	46	0
+members/h5	{"v":1,"id":"h5","session":"27af8d5b3093efeb","instance":"ww3uk2a3mj","ttl":3600000000000,"process":"a2983ce132ec602f pid:[4026531836] 30295 554144"}	50	50	2859659711200096235
+leaders/backup%2F\\303\\274 1%25	{"v":1,"session":"27af8d5b3093efeb","member":"h5","ttl":3600000000000}	51	51	2859659711200096235
+sessions/27af8d5b3093efeb/terms/backup%2F\\303\\274 1%25	{"v":1,"session":"27af8d5b3093efeb","member":"h5","ttl":3600000000000}	51	51	2859659711200096235
+candidates/backup%2F\\303\\274 1%25/27af8d5b3093efeb	{"v":1,"session":"27af8d5b3093efeb","member":"h5","ttl":3600000000000,"state":"leading"}	51	51	2859659711200096235
+data/once/backup%2F\\303\\274 1%25/2026-03-05T00:00:00Z	{"v":1,"state":"running","member":"h5","token":1048635,"began":"2026-03-05T00:01:00Z"}	52	52	0
+members/a	{"v":1,"id":"a","session":"2fad97733bac4711","instance":"b67573exxi","endpoint":"10.0.0.1:80","ttl":3600000000000}	54	54	3435568611931735825
+members/b%2F\\303\\274	{"v":1,"id":"b/\\303\\274","session":"229fb71d577e1fd4","instance":"pkda3qtppq","endpoint":"10.0.0.1:80","ttl":3600000000000}	57	57	2494914055236362196
+candidates/jobs%2FK\\303\\266ln 100%25/229fb71d577e1fd4	{"v":1,"session":"229fb71d577e1fd4","member":"b/\\303\\274","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"waiting"}	58	66	2494914055236362196
+candidates/jobs%2FK\\303\\266ln 100%25/2fad97733bac4711	{"v":1,"session":"2fad97733bac4711","member":"a","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"waiting"}	55	63	3435568611931735825
+leaders/jobs%2FK\\303\\266ln 100%25	{"v":1,"session":"01e92716063a816c","member":"c 1%","endpoint":"10.0.0.1:80","ttl":3600000000000,"transfer":true}	55	66	137684239158772076
+history/jobs%2FK\\303\\266ln 100%25	{"v":1,"terms":[{"token":1048639,"member":"a","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:52.864Z","to":"2026-12-26T01:21:53.488Z","cause":"tenure: transferred to b/\\303\\274 by operations: its host is 100% ready"},{"token":1048647,"member":"b/\\303\\274","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:53.574Z","to":"2026-12-26T01:21:53.582Z","cause":"tenure: transferred to c 1% by operations: its host is 100% ready"},{"token":1048650,"member":"c 1%","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:53.688Z"}]}	56	67	0
+members/c 1%25	{"v":1,"id":"c 1%","session":"01e92716063a816c","instance":"uyc6zk4aob","endpoint":"10.0.0.1:80","ttl":3600000000000}	59	59	137684239158772076
+candidates/jobs%2FK\\303\\266ln 100%25/01e92716063a816c	{"v":1,"session":"01e92716063a816c","member":"c 1%","endpoint":"10.0.0.1:80","ttl":3600000000000,"transfer":true,"priority":-1,"state":"offered"}	60	66	137684239158772076
+control/elections/paused	{"v":1,"by":"operations","why":"until Monday: \\302\\275 of the disks"}	70	70	0
+control/members/d	{"v":1,"by":"operations","why":"new kernel"}	77	77	0
+sessions/01e92716063a816c/terms/jobs%2FK\\303\\266ln 100%25	{"v":1,"session":"01e92716063a816c","member":"c 1%","endpoint":"10.0.0.1:80","ttl":3600000000000,"transfer":true}	66	66	137684239158772076
+members/p	{"v":1,"id":"p","session":"1cfa85c4d92050e0","instance":"se5jte7dm7","endpoint":"10.0.0.1:80","ttl":3600000000000}	68	68	2088128457742504160
+leaders/paused	{"v":1,"session":"1cfa85c4d92050e0","member":"p","endpoint":"10.0.0.1:80","ttl":3600000000000}	69	69	2088128457742504160
+sessions/1cfa85c4d92050e0/terms/paused	{"v":1,"session":"1cfa85c4d92050e0","member":"p","endpoint":"10.0.0.1:80","ttl":3600000000000}	69	69	2088128457742504160
+candidates/paused/1cfa85c4d92050e0	{"v":1,"session":"1cfa85c4d92050e0","member":"p","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"leading"}	69	69	2088128457742504160
+history/paused	{"v":1,"terms":[{"token":1048653,"member":"p","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:53.903Z"}]}	71	71	0
+members/d	{"v":1,"id":"d","session":"0f9af916c5b23fc6","instance":"vxfti3chgs","endpoint":"10.0.0.1:80","ttl":3600000000000}	72	72	1124484933183750086
+members/e	{"v":1,"id":"e","session":"21935ec40b0315e8","instance":"2ezchbhnzc","endpoint":"10.0.0.1:80","ttl":3600000000000}	75	75	2419381620919440872
+leaders/drained	{"v":1,"session":"21935ec40b0315e8","member":"e","endpoint":"10.0.0.1:80","ttl":3600000000000}	73	79	2419381620919440872
+sessions/21935ec40b0315e8/terms/drained	{"v":1,"session":"21935ec40b0315e8","member":"e","endpoint":"10.0.0.1:80","ttl":3600000000000}	79	79	2419381620919440872
+candidates/drained/21935ec40b0315e8	{"v":1,"session":"21935ec40b0315e8","member":"e","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"offered"}	76	79	2419381620919440872
+candidates/drained/0f9af916c5b23fc6	{"v":1,"session":"0f9af916c5b23fc6","member":"d","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"draining"}	73	79	1124484933183750086
+history/drained	{"v":1,"terms":[{"token":1048657,"member":"d","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:54.18Z","to":"2026-12-26T01:21:54.469Z","cause":"tenure: member drained by operations: new kernel"},{"token":1048663,"member":"e","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:54.554Z"}]}	74	80	0
+members/v	{"v":1,"id":"v","session":"2248c7d3f55c5792","instance":"eruktr3oxv","endpoint":"10.0.0.1:80","ttl":3600000000000}	81	81	2470444108781213586
+sessions/2248c7d3f55c5792/terms/deposed	{"v":1,"session":"2248c7d3f55c5792","member":"v","endpoint":"10.0.0.1:80","ttl":3600000000000}	82	82	2470444108781213586
+candidates/deposed/2248c7d3f55c5792	{"v":1,"session":"2248c7d3f55c5792","member":"v","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"leading"}	82	82	2470444108781213586
+history/deposed	{"v":1,"terms":[{"token":1048666,"member":"v","endpoint":"10.0.0.1:80","from":"2026-12-26T01:21:54.804Z"}]}	83	83	0
+members/w	{"v":1,"id":"w","session":"140fe8d4763a89db","instance":"q42k7sk4f6","endpoint":"10.0.0.1:80","ttl":3600000000000}	84	84	1445630004623477211
+candidates/deposed/140fe8d4763a89db	{"v":1,"session":"140fe8d4763a89db","member":"w","endpoint":"10.0.0.1:80","ttl":3600000000000,"state":"waiting"}	85	85	1445630004623477211
+leaders/deposed	{"v":1,"session":"2248c7d3f55c5792","member":"v","endpoint":"10.0.0.1:80","ttl":3600000000000,"vacancy":{"token":1048666,"by":"operations","why":"hangs"}}	82	86	0
+clusters/fleet%2F\\303\\274 50%25/members/n 2	{"v":1,"id":"n 2","session":"07584d5175cf68b1","instance":"cxnjghic66","endpoint":"10.0.0.2:80","ttl":3600000000000,"process":"a2983ce132ec602f pid:[4026531836] 30295 554144"}	87	87	529257968480250033
+clusters/fleet%2F\\303\\274 50%25/nodes/n 2	{"v":1,"id":"n 2","incarnation":"ADORUIRJ2N","endpoint":"10.0.0.2:80","version":"1.2","tags":{"zone":"b/\\303\\274"},"started":"2026-12-26T01:21:55.176977546Z","tick":3600000000000}	88	88	529257968480250033
+clusters/fleet%2F\\303\\274 50%25/state/load/n 2	\\000\\377	89	89	529257968480250033
+clusters/fleet%2F\\303\\274 50%25/members/n%2F1	{"v":1,"id":"n/1","session":"3d1eb72fb4ed2f08","instance":"mg727yrgh7","endpoint":"10.0.0.2:80","ttl":3600000000000,"process":"a2983ce132ec602f pid:[4026531836] 30295 554144"}	90	90	4404158901141712648
+clusters/fleet%2F\\303\\274 50%25/nodes/n%2F1	{"v":1,"id":"n/1","incarnation":"5DVH7LTFMI","endpoint":"10.0.0.2:80","version":"1.2","tags":{"zone":"b/\\303\\274"},"started":"2026-12-26T01:21:55.28014809Z","tick":3600000000000}	91	91	4404158901141712648
+members/fleet%2F\\303\\274 50%25%2Fn%2F1	{"v":1,"id":"fleet/\\303\\274 50%/n/1","session":"032187cac845c2b4","instance":"icm5p3qljm","endpoint":"10.0.0.2:80","ttl":3600000000000,"process":"a2983ce132ec602f pid:[4026531836] 30295 554144"}	92	92	225610761358394036
+clusters/fleet%2F\\303\\274 50%25/state/load/n%2F1	0.3	93	93	4404158901141712648
+clusters/fleet%2F\\303\\274 50%25/state/shards%2F1 100%25/n%2F1	\\303\\274	94	94	4404158901141712648
+clusters/fleet%2F\\303\\274 50%25/state/empty/n%2F1		95	95	4404158901141712648
+leaders/fleet%2F\\303\\274 50%25	{"v":1,"session":"032187cac845c2b4","member":"fleet/\\303\\274 50%/n/1","endpoint":"10.0.0.2:80","ttl":3600000000000}	96	96	225610761358394036
+sessions/032187cac845c2b4/terms/fleet%2F\\303\\274 50%25	{"v":1,"session":"032187cac845c2b4","member":"fleet/\\303\\274 50%/n/1","endpoint":"10.0.0.2:80","ttl":3600000000000}	96	96	225610761358394036
+candidates/fleet%2F\\303\\274 50%25/032187cac845c2b4	{"v":1,"session":"032187cac845c2b4","member":"fleet/\\303\\274 50%/n/1","endpoint":"10.0.0.2:80","ttl":3600000000000,"state":"leading"}	96	96	225610761358394036
+members/l	{"v":1,"id":"l","session":"3618e97e37aa7e49","instance":"mtelsyq766","ttl":3600000000000,"process":"a2983ce132ec602f pid:[4026531836] 30295 554144"}	97	97	3898122205798235721
+leaders/announced	{"v":1,"session":"3618e97e37aa7e49","member":"l","ttl":3600000000000}	98	98	3898122205798235721
+sessions/3618e97e37aa7e49/terms/announced	{"v":1,"session":"3618e97e37aa7e49","member":"l","ttl":3600000000000}	98	98	3898122205798235721
+candidates/announced/3618e97e37aa7e49	{"v":1,"session":"3618e97e37aa7e49","member":"l","ttl":3600000000000,"state":"leading"}	98	98	3898122205798235721
+announce/announced	{"v":1,"member":"l","token":1048682,"data":"c2hhcmRzOgD/"}	99	99	3898122205798235721
+data/jobs/1 \\303\\274%	done	100	100	0
+\.
+
+
+COPY tenure.leases (id, ttl, pulse) FROM stdin;
+775402917200468867	3600000000000	2
+4352178516230149749	3600000000000	2
+2859659711200096235	3600000000000	2
+3435568611931735825	3600000000000	2
+2494914055236362196	3600000000000	2
+137684239158772076	3600000000000	2
+2088128457742504160	3600000000000	2
+1124484933183750086	3600000000000	2
+2419381620919440872	3600000000000	2
+2470444108781213586	3600000000000	2
+1445630004623477211	3600000000000	2
+529257968480250033	3600000000000	2
+4404158901141712648	3600000000000	2
+225610761358394036	3600000000000	2
+3898122205798235721	3600000000000	2
+\.
+
+
+COPY tenure.log (revision, events) FROM stdin;
+1	636f6e74726f6c2f656c656374696f6e732f61727269766564 1 0 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJtb3ZlcyBoZXJlIGZyb20gYW5vdGhlciBzdG9yZTogbmV3IHNlcnZlcnMiLCJtb3ZlIjoiaW4ifQ==
+2	2e74656e7572652f62617365 2 0 eyJ2IjoxLCJsaWZlIjoiQU1INVBYNk5SN0Y2Q09LV1o0TDdDUFZPU0EiLCJiYXNlIjoxMDQ4NTg0LCJ0dGwiOjB9
+3	646174612f6f6e63652f617272697665642f323032362d30332d30315430303a30303a30305a 3 0 eyJ2IjoxLCJzdGF0ZSI6ImRvbmUiLCJtZW1iZXIiOiJoMCIsInRva2VuIjozLCJiZWdhbiI6IjIwMjYtMDMtMDFUMDA6MDE6MDBaIiwiZW5kZWQiOiIyMDI2LTAzLTAxVDAwOjAxOjAwWiJ9\n686973746f72792f61727269766564 3 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjMsIm1lbWJlciI6ImgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTEuMzc2WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1MS4zODZaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn1dfQ==
+4	636f6e74726f6c2f656c656374696f6e732f61727269766564 0 0 
+5	2e74656e7572652f62617365 2 0 eyJ2IjoxLCJsaWZlIjoiQU1INVBYNk5SN0Y2Q09LV1o0TDdDUFZPU0EiLCJiYXNlIjoxMDQ4NTg0LCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+6	6d656d626572732f6d2d61727269766564 6 775402917200468867 eyJ2IjoxLCJpZCI6Im0tYXJyaXZlZCIsInNlc3Npb24iOiIwYWMyYzhkODRkODkxYjgzIiwiaW5zdGFuY2UiOiJnbnY0cXVic3ptIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==
+7	6c6561646572732f61727269766564 7 775402917200468867 eyJ2IjoxLCJzZXNzaW9uIjoiMGFjMmM4ZDg0ZDg5MWI4MyIsIm1lbWJlciI6Im0tYXJyaXZlZCIsInR0bCI6MzYwMDAwMDAwMDAwMH0=\n73657373696f6e732f306163326338643834643839316238332f7465726d732f61727269766564 7 775402917200468867 eyJ2IjoxLCJzZXNzaW9uIjoiMGFjMmM4ZDg0ZDg5MWI4MyIsIm1lbWJlciI6Im0tYXJyaXZlZCIsInR0bCI6MzYwMDAwMDAwMDAwMH0=\n63616e646964617465732f617272697665642f30616332633864383464383931623833 7 775402917200468867 eyJ2IjoxLCJzZXNzaW9uIjoiMGFjMmM4ZDg0ZDg5MWI4MyIsIm1lbWJlciI6Im0tYXJyaXZlZCIsInR0bCI6MzYwMDAwMDAwMDAwMCwic3RhdGUiOiJsZWFkaW5nIn0=
+8	686973746f72792f61727269766564 3 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjMsIm1lbWJlciI6ImgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTEuMzc2WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1MS4zODZaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODU5MSwibWVtYmVyIjoibS1hcnJpdmVkIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTEuNjAyWiJ9XX0=
+9	636f6e74726f6c2f656c656374696f6e732f6172726976696e67 9 0 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJtb3ZlcyBoZXJlIGZyb20gYW5vdGhlciBzdG9yZTogbmV3IHNlcnZlcnMiLCJtb3ZlIjoiaW4ifQ==
+10	6d656d626572732f6d2d6c656674 10 4352178516230149749 eyJ2IjoxLCJpZCI6Im0tbGVmdCIsInNlc3Npb24iOiIzYzY2MGI0ZDNhZmMxNjc1IiwiaW5zdGFuY2UiOiJ4dzcyeXlsN2t2IiwidHRsIjozNjAwMDAwMDAwMDAwfQ==
+11	6c6561646572732f6c656674 11 4352178516230149749 eyJ2IjoxLCJzZXNzaW9uIjoiM2M2NjBiNGQzYWZjMTY3NSIsIm1lbWJlciI6Im0tbGVmdCIsInR0bCI6MzYwMDAwMDAwMDAwMH0=\n73657373696f6e732f336336363062346433616663313637352f7465726d732f6c656674 11 4352178516230149749 eyJ2IjoxLCJzZXNzaW9uIjoiM2M2NjBiNGQzYWZjMTY3NSIsIm1lbWJlciI6Im0tbGVmdCIsInR0bCI6MzYwMDAwMDAwMDAwMH0=\n63616e646964617465732f6c6566742f33633636306234643361666331363735 11 4352178516230149749 eyJ2IjoxLCJzZXNzaW9uIjoiM2M2NjBiNGQzYWZjMTY3NSIsIm1lbWJlciI6Im0tbGVmdCIsInR0bCI6MzYwMDAwMDAwMDAwMCwic3RhdGUiOiJsZWFkaW5nIn0=
+12	686973746f72792f6c656674 12 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg1OTUsIm1lbWJlciI6Im0tbGVmdCIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUxLjkyN1oifV19
+13	636f6e74726f6c2f656c656374696f6e732f6c656674 13 3370758266827066104 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJtb3ZlcyB0byBhbm90aGVyIHN0b3JlOiBuZXcgc2VydmVycyIsIm1vdmUiOiJvdXQifQ==\n636f6e74726f6c2f7472616e73666572732f6c656674 13 4352178516230149749 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJuZXcgc2VydmVycyIsInRva2VuIjoxMDQ4NTk1LCJ0byI6ImFub3RoZXIgc3RvcmUifQ==
+14	686973746f72792f6c656674 12 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg1OTUsIm1lbWJlciI6Im0tbGVmdCIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUxLjkyN1oiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTEuOTUyWiIsImNhdXNlIjoidGVudXJlOiB0cmFuc2ZlcnJlZCB0byBhbm90aGVyIHN0b3JlIGJ5IG9wZXJhdGlvbnM6IG5ldyBzZXJ2ZXJzIn1dfQ==
+15	6c6561646572732f6c656674 0 0 \n73657373696f6e732f336336363062346433616663313637352f7465726d732f6c656674 0 0 \n63616e646964617465732f6c6566742f33633636306234643361666331363735 11 4352178516230149749 eyJ2IjoxLCJzZXNzaW9uIjoiM2M2NjBiNGQzYWZjMTY3NSIsIm1lbWJlciI6Im0tbGVmdCIsInR0bCI6MzYwMDAwMDAwMDAwMCwic3RhdGUiOiJ3YWl0aW5nIn0=\n636f6e74726f6c2f7472616e73666572732f6c656674 0 0 
+16	636f6e74726f6c2f656c656374696f6e732f6c656674 13 0 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJtb3ZlZCB0byBhbm90aGVyIHN0b3JlOiBuZXcgc2VydmVycyIsIm1vdmUiOiJvdXQifQ==
+17	6d656d626572732f6831 17 2122766777903068501 eyJ2IjoxLCJpZCI6ImgxIiwic2Vzc2lvbiI6IjFkNzU5NTIzMzllOWI1NTUiLCJpbnN0YW5jZSI6InllbWFkYmhjMmEiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+18	6c6561646572732f6261636b7570253246c3bc2031253235 18 2122766777903068501 eyJ2IjoxLCJzZXNzaW9uIjoiMWQ3NTk1MjMzOWU5YjU1NSIsIm1lbWJlciI6ImgxIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f316437353935323333396539623535352f7465726d732f6261636b7570253246c3bc2031253235 18 2122766777903068501 eyJ2IjoxLCJzZXNzaW9uIjoiMWQ3NTk1MjMzOWU5YjU1NSIsIm1lbWJlciI6ImgxIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6261636b7570253246c3bc20312532352f31643735393532333339653962353535 18 2122766777903068501 eyJ2IjoxLCJzZXNzaW9uIjoiMWQ3NTk1MjMzOWU5YjU1NSIsIm1lbWJlciI6ImgxIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+19	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30315430303a30303a30305a 19 0 eyJ2IjoxLCJzdGF0ZSI6InJ1bm5pbmciLCJtZW1iZXIiOiJoMSIsInRva2VuIjoxMDQ4NjAyLCJiZWdhbiI6IjIwMjYtMDMtMDFUMDA6MDE6MDBaIn0=
+20	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30315430303a30303a30305a 19 0 eyJ2IjoxLCJzdGF0ZSI6ImRvbmUiLCJtZW1iZXIiOiJoMSIsInRva2VuIjoxMDQ4NjAyLCJiZWdhbiI6IjIwMjYtMDMtMDFUMDA6MDE6MDBaIiwiZW5kZWQiOiIyMDI2LTAzLTAxVDAwOjAxOjAwWiJ9
+21	6c6561646572732f6261636b7570253246c3bc2031253235 0 0 \n73657373696f6e732f316437353935323333396539623535352f7465726d732f6261636b7570253246c3bc2031253235 0 0 \n63616e646964617465732f6261636b7570253246c3bc20312532352f31643735393532333339653962353535 0 0 
+22	6d656d626572732f6831 0 0 
+23	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn1dfQ==
+24	6d656d626572732f6832 24 1674872664489423672 eyJ2IjoxLCJpZCI6ImgyIiwic2Vzc2lvbiI6IjE3M2U1N2QwODJlNzczMzgiLCJpbnN0YW5jZSI6InZ0dzZ6bGFidTUiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+25	6c6561646572732f6261636b7570253246c3bc2031253235 25 1674872664489423672 eyJ2IjoxLCJzZXNzaW9uIjoiMTczZTU3ZDA4MmU3NzMzOCIsIm1lbWJlciI6ImgyIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f313733653537643038326537373333382f7465726d732f6261636b7570253246c3bc2031253235 25 1674872664489423672 eyJ2IjoxLCJzZXNzaW9uIjoiMTczZTU3ZDA4MmU3NzMzOCIsIm1lbWJlciI6ImgyIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6261636b7570253246c3bc20312532352f31373365353764303832653737333338 25 1674872664489423672 eyJ2IjoxLCJzZXNzaW9uIjoiMTczZTU3ZDA4MmU3NzMzOCIsIm1lbWJlciI6ImgyIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+26	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30325430303a30303a30305a 26 0 eyJ2IjoxLCJzdGF0ZSI6InJ1bm5pbmciLCJtZW1iZXIiOiJoMiIsInRva2VuIjoxMDQ4NjA5LCJiZWdhbiI6IjIwMjYtMDMtMDJUMDA6MDE6MDBaIn0=
+27	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30325430303a30303a30305a 26 0 eyJ2IjoxLCJzdGF0ZSI6ImZhaWxlZCIsIm1lbWJlciI6ImgyIiwidG9rZW4iOjEwNDg2MDksImJlZ2FuIjoiMjAyNi0wMy0wMlQwMDowMTowMFoiLCJlbmRlZCI6IjIwMjYtMDMtMDJUMDA6MDE6MDBaIiwiZXJyb3IiOiJ0aGUgZGlzayBpcyAxMDAlIGZ1bGwifQ==
+28	6c6561646572732f6261636b7570253246c3bc2031253235 0 0 \n73657373696f6e732f313733653537643038326537373333382f7465726d732f6261636b7570253246c3bc2031253235 0 0 \n63616e646964617465732f6261636b7570253246c3bc20312532352f31373365353764303832653737333338 0 0 
+29	6d656d626572732f6832 0 0 
+30	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifV19
+31	6d656d626572732f6833 31 2011402888791898054 eyJ2IjoxLCJpZCI6ImgzIiwic2Vzc2lvbiI6IjFiZTlmMDQ1M2VhMmI3YzYiLCJpbnN0YW5jZSI6IjYyeGJ5amV1Z3UiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+32	6c6561646572732f6261636b7570253246c3bc2031253235 32 2011402888791898054 eyJ2IjoxLCJzZXNzaW9uIjoiMWJlOWYwNDUzZWEyYjdjNiIsIm1lbWJlciI6ImgzIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f316265396630343533656132623763362f7465726d732f6261636b7570253246c3bc2031253235 32 2011402888791898054 eyJ2IjoxLCJzZXNzaW9uIjoiMWJlOWYwNDUzZWEyYjdjNiIsIm1lbWJlciI6ImgzIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6261636b7570253246c3bc20312532352f31626539663034353365613262376336 32 2011402888791898054 eyJ2IjoxLCJzZXNzaW9uIjoiMWJlOWYwNDUzZWEyYjdjNiIsIm1lbWJlciI6ImgzIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+33	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30335430303a30303a30305a 33 0 eyJ2IjoxLCJzdGF0ZSI6InJ1bm5pbmciLCJtZW1iZXIiOiJoMyIsInRva2VuIjoxMDQ4NjE2LCJiZWdhbiI6IjIwMjYtMDMtMDNUMDA6MDE6MDBaIn0=
+34	6c6561646572732f6261636b7570253246c3bc2031253235 0 0 \n73657373696f6e732f316265396630343533656132623763362f7465726d732f6261636b7570253246c3bc2031253235 0 0 \n63616e646964617465732f6261636b7570253246c3bc20312532352f31626539663034353365613262376336 0 0 
+35	6d656d626572732f6833 0 0 
+36	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifSx7InRva2VuIjoxMDQ4NjE2LCJtZW1iZXIiOiJoMyIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMxMVoiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzEzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9XX0=
+37	6d656d626572732f7769746e657373 37 1454110621002839579 eyJ2IjoxLCJpZCI6IndpdG5lc3MiLCJzZXNzaW9uIjoiMTQyZTA5ZTdkNGZmMzYxYiIsImluc3RhbmNlIjoieXA3c3hxNXRmaCIsInR0bCI6MzYwMDAwMDAwMDAwMCwicHJvY2VzcyI6ImEyOTgzY2UxMzJlYzYwMmYgcGlkOls0MDI2NTMxODM2XSAzMDI5NSA1NTQxNDQifQ==
+38	6c6561646572732f6261636b7570253246c3bc2031253235 38 1454110621002839579 eyJ2IjoxLCJzZXNzaW9uIjoiMTQyZTA5ZTdkNGZmMzYxYiIsIm1lbWJlciI6IndpdG5lc3MiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9\n73657373696f6e732f313432653039653764346666333631622f7465726d732f6261636b7570253246c3bc2031253235 38 1454110621002839579 eyJ2IjoxLCJzZXNzaW9uIjoiMTQyZTA5ZTdkNGZmMzYxYiIsIm1lbWJlciI6IndpdG5lc3MiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9\n63616e646964617465732f6261636b7570253246c3bc20312532352f31343265303965376434666633363162 38 1454110621002839579 eyJ2IjoxLCJzZXNzaW9uIjoiMTQyZTA5ZTdkNGZmMzYxYiIsIm1lbWJlciI6IndpdG5lc3MiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInN0YXRlIjoibGVhZGluZyJ9
+39	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30335430303a30303a30305a 33 0 eyJ2IjoxLCJzdGF0ZSI6Imxvc3QiLCJtZW1iZXIiOiJoMyIsInRva2VuIjoxMDQ4NjE2LCJiZWdhbiI6IjIwMjYtMDMtMDNUMDA6MDE6MDBaIn0=
+40	6c6561646572732f6261636b7570253246c3bc2031253235 0 0 \n73657373696f6e732f313432653039653764346666333631622f7465726d732f6261636b7570253246c3bc2031253235 0 0 \n63616e646964617465732f6261636b7570253246c3bc20312532352f31343265303965376434666633363162 0 0 
+41	6d656d626572732f7769746e657373 0 0 
+42	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifSx7InRva2VuIjoxMDQ4NjE2LCJtZW1iZXIiOiJoMyIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMxMVoiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzEzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjIsIm1lbWJlciI6IndpdG5lc3MiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4zMjlaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9XX0=
+43	6d656d626572732f6834 43 3898339133369066409 eyJ2IjoxLCJpZCI6Img0Iiwic2Vzc2lvbiI6IjM2MTlhZWM5OWE3N2EzYTkiLCJpbnN0YW5jZSI6InRkaDJ6dGlmZ24iLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+44	6c6561646572732f6261636b7570253246c3bc2031253235 44 3898339133369066409 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOWFlYzk5YTc3YTNhOSIsIm1lbWJlciI6Img0IiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f333631396165633939613737613361392f7465726d732f6261636b7570253246c3bc2031253235 44 3898339133369066409 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOWFlYzk5YTc3YTNhOSIsIm1lbWJlciI6Img0IiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6261636b7570253246c3bc20312532352f33363139616563393961373761336139 44 3898339133369066409 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOWFlYzk5YTc3YTNhOSIsIm1lbWJlciI6Img0IiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+45	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifSx7InRva2VuIjoxMDQ4NjE2LCJtZW1iZXIiOiJoMyIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMxMVoiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzEzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjIsIm1lbWJlciI6IndpdG5lc3MiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4zMjlaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjgsIm1lbWJlciI6Img0IiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzUyWiJ9XX0=
+46	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30345430303a30303a30305a 46 0 eyJ2IjoxLCJzdGF0ZSI6InJ1bm5pbmciLCJtZW1iZXIiOiJoNCIsInRva2VuIjoxMDQ4NjI4LCJiZWdhbiI6IjIwMjYtMDMtMDRUMDA6MDE6MDBaIn0=
+47	6c6561646572732f6261636b7570253246c3bc2031253235 0 0 \n73657373696f6e732f333631396165633939613737613361392f7465726d732f6261636b7570253246c3bc2031253235 0 0 \n63616e646964617465732f6261636b7570253246c3bc20312532352f33363139616563393961373761336139 0 0 
+48	6d656d626572732f6834 0 0 
+49	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifSx7InRva2VuIjoxMDQ4NjE2LCJtZW1iZXIiOiJoMyIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMxMVoiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzEzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjIsIm1lbWJlciI6IndpdG5lc3MiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4zMjlaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjgsIm1lbWJlciI6Img0IiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzUyWiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi40MTdaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn1dfQ==
+50	6d656d626572732f6835 50 2859659711200096235 eyJ2IjoxLCJpZCI6Img1Iiwic2Vzc2lvbiI6IjI3YWY4ZDViMzA5M2VmZWIiLCJpbnN0YW5jZSI6Ind3M3VrMmEzbWoiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+51	6c6561646572732f6261636b7570253246c3bc2031253235 51 2859659711200096235 eyJ2IjoxLCJzZXNzaW9uIjoiMjdhZjhkNWIzMDkzZWZlYiIsIm1lbWJlciI6Img1IiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f323761663864356233303933656665622f7465726d732f6261636b7570253246c3bc2031253235 51 2859659711200096235 eyJ2IjoxLCJzZXNzaW9uIjoiMjdhZjhkNWIzMDkzZWZlYiIsIm1lbWJlciI6Img1IiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6261636b7570253246c3bc20312532352f32376166386435623330393365666562 51 2859659711200096235 eyJ2IjoxLCJzZXNzaW9uIjoiMjdhZjhkNWIzMDkzZWZlYiIsIm1lbWJlciI6Img1IiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+52	646174612f6f6e63652f6261636b7570253246c3bc20312532352f323032362d30332d30355430303a30303a30305a 52 0 eyJ2IjoxLCJzdGF0ZSI6InJ1bm5pbmciLCJtZW1iZXIiOiJoNSIsInRva2VuIjoxMDQ4NjM1LCJiZWdhbiI6IjIwMjYtMDMtMDVUMDA6MDE6MDBaIn0=
+53	686973746f72792f6261636b7570253246c3bc2031253235 23 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MDIsIm1lbWJlciI6ImgxIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMjU0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yNjFaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYwOSwibWVtYmVyIjoiaDIiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4yODFaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjI5MloiLCJjYXVzZSI6InRlbnVyZTogcmVzaWduZWQifSx7InRva2VuIjoxMDQ4NjE2LCJtZW1iZXIiOiJoMyIsImZyb20iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMxMVoiLCJ0byI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzEzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjIsIm1lbWJlciI6IndpdG5lc3MiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi4zMjlaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjUyLjMzWiIsImNhdXNlIjoidGVudXJlOiByZXNpZ25lZCJ9LHsidG9rZW4iOjEwNDg2MjgsIm1lbWJlciI6Img0IiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuMzUyWiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi40MTdaIiwiY2F1c2UiOiJ0ZW51cmU6IHJlc2lnbmVkIn0seyJ0b2tlbiI6MTA0ODYzNSwibWVtYmVyIjoiaDUiLCJmcm9tIjoiMjAyNi0xMi0yNlQwMToyMTo1Mi40ODhaIn1dfQ==
+54	6d656d626572732f61 54 3435568611931735825 eyJ2IjoxLCJpZCI6ImEiLCJzZXNzaW9uIjoiMmZhZDk3NzMzYmFjNDcxMSIsImluc3RhbmNlIjoiYjY3NTczZXh4aSIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+55	6c6561646572732f6a6f62732532464bc3b66c6e20313030253235 55 3435568611931735825 eyJ2IjoxLCJzZXNzaW9uIjoiMmZhZDk3NzMzYmFjNDcxMSIsIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f326661643937373333626163343731312f7465726d732f6a6f62732532464bc3b66c6e20313030253235 55 3435568611931735825 eyJ2IjoxLCJzZXNzaW9uIjoiMmZhZDk3NzMzYmFjNDcxMSIsIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f32666164393737333362616334373131 55 3435568611931735825 eyJ2IjoxLCJzZXNzaW9uIjoiMmZhZDk3NzMzYmFjNDcxMSIsIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+56	686973746f72792f6a6f62732532464bc3b66c6e20313030253235 56 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MzksIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuODY0WiJ9XX0=
+57	6d656d626572732f62253246c3bc 57 2494914055236362196 eyJ2IjoxLCJpZCI6ImIvw7wiLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsImluc3RhbmNlIjoicGtkYTNxdHBwcSIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+58	63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f32323966623731643537376531666434 58 2494914055236362196 eyJ2IjoxLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6IndhaXRpbmcifQ==
+59	6d656d626572732f632031253235 59 137684239158772076 eyJ2IjoxLCJpZCI6ImMgMSUiLCJzZXNzaW9uIjoiMDFlOTI3MTYwNjNhODE2YyIsImluc3RhbmNlIjoidXljNnprNGFvYiIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+60	63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f30316539323731363036336138313663 60 137684239158772076 eyJ2IjoxLCJzZXNzaW9uIjoiMDFlOTI3MTYwNjNhODE2YyIsIm1lbWJlciI6ImMgMSUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJwcmlvcml0eSI6LTEsInN0YXRlIjoid2FpdGluZyJ9
+61	636f6e74726f6c2f7472616e73666572732f6a6f62732532464bc3b66c6e20313030253235 61 3435568611931735825 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJpdHMgaG9zdCBpcyAxMDAlIHJlYWR5IiwidG9rZW4iOjEwNDg2MzksInRvIjoiYi/DvCIsInNlc3Npb24iOiIyMjlmYjcxZDU3N2UxZmQ0In0=
+62	686973746f72792f6a6f62732532464bc3b66c6e20313030253235 56 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MzksIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuODY0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1My40ODhaIiwiY2F1c2UiOiJ0ZW51cmU6IHRyYW5zZmVycmVkIHRvIGIvw7wgYnkgb3BlcmF0aW9uczogaXRzIGhvc3QgaXMgMTAwJSByZWFkeSJ9XX0=
+63	6c6561646572732f6a6f62732532464bc3b66c6e20313030253235 55 2494914055236362196 eyJ2IjoxLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZX0=\n73657373696f6e732f323239666237316435373765316664342f7465726d732f6a6f62732532464bc3b66c6e20313030253235 63 2494914055236362196 eyJ2IjoxLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZX0=\n63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f32323966623731643537376531666434 58 2494914055236362196 eyJ2IjoxLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZSwic3RhdGUiOiJvZmZlcmVkIn0=\n73657373696f6e732f326661643937373333626163343731312f7465726d732f6a6f62732532464bc3b66c6e20313030253235 0 0 \n63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f32666164393737333362616334373131 55 3435568611931735825 eyJ2IjoxLCJzZXNzaW9uIjoiMmZhZDk3NzMzYmFjNDcxMSIsIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6IndhaXRpbmcifQ==\n636f6e74726f6c2f7472616e73666572732f6a6f62732532464bc3b66c6e20313030253235 0 0 
+64	636f6e74726f6c2f7472616e73666572732f6a6f62732532464bc3b66c6e20313030253235 64 2494914055236362196 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJpdHMgaG9zdCBpcyAxMDAlIHJlYWR5IiwidG9rZW4iOjEwNDg2NDcsInRvIjoiYyAxJSIsInNlc3Npb24iOiIwMWU5MjcxNjA2M2E4MTZjIn0=
+70	636f6e74726f6c2f656c656374696f6e732f706175736564 70 0 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJ1bnRpbCBNb25kYXk6IMK9IG9mIHRoZSBkaXNrcyJ9
+77	636f6e74726f6c2f6d656d626572732f64 77 0 eyJ2IjoxLCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJuZXcga2VybmVsIn0=
+86	6c6561646572732f6465706f736564 82 0 eyJ2IjoxLCJzZXNzaW9uIjoiMjI0OGM3ZDNmNTVjNTc5MiIsIm1lbWJlciI6InYiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ2YWNhbmN5Ijp7InRva2VuIjoxMDQ4NjY2LCJieSI6Im9wZXJhdGlvbnMiLCJ3aHkiOiJoYW5ncyJ9fQ==
+65	686973746f72792f6a6f62732532464bc3b66c6e20313030253235 56 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MzksIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuODY0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1My40ODhaIiwiY2F1c2UiOiJ0ZW51cmU6IHRyYW5zZmVycmVkIHRvIGIvw7wgYnkgb3BlcmF0aW9uczogaXRzIGhvc3QgaXMgMTAwJSByZWFkeSJ9LHsidG9rZW4iOjEwNDg2NDcsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTMuNTc0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1My41ODJaIiwiY2F1c2UiOiJ0ZW51cmU6IHRyYW5zZmVycmVkIHRvIGMgMSUgYnkgb3BlcmF0aW9uczogaXRzIGhvc3QgaXMgMTAwJSByZWFkeSJ9XX0=
+66	6c6561646572732f6a6f62732532464bc3b66c6e20313030253235 55 137684239158772076 eyJ2IjoxLCJzZXNzaW9uIjoiMDFlOTI3MTYwNjNhODE2YyIsIm1lbWJlciI6ImMgMSUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZX0=\n73657373696f6e732f303165393237313630363361383136632f7465726d732f6a6f62732532464bc3b66c6e20313030253235 66 137684239158772076 eyJ2IjoxLCJzZXNzaW9uIjoiMDFlOTI3MTYwNjNhODE2YyIsIm1lbWJlciI6ImMgMSUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZX0=\n63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f30316539323731363036336138313663 60 137684239158772076 eyJ2IjoxLCJzZXNzaW9uIjoiMDFlOTI3MTYwNjNhODE2YyIsIm1lbWJlciI6ImMgMSUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJ0cmFuc2ZlciI6dHJ1ZSwicHJpb3JpdHkiOi0xLCJzdGF0ZSI6Im9mZmVyZWQifQ==\n73657373696f6e732f323239666237316435373765316664342f7465726d732f6a6f62732532464bc3b66c6e20313030253235 0 0 \n63616e646964617465732f6a6f62732532464bc3b66c6e203130302532352f32323966623731643537376531666434 58 2494914055236362196 eyJ2IjoxLCJzZXNzaW9uIjoiMjI5ZmI3MWQ1NzdlMWZkNCIsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6IndhaXRpbmcifQ==\n636f6e74726f6c2f7472616e73666572732f6a6f62732532464bc3b66c6e20313030253235 0 0 
+67	686973746f72792f6a6f62732532464bc3b66c6e20313030253235 56 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2MzksIm1lbWJlciI6ImEiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTIuODY0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1My40ODhaIiwiY2F1c2UiOiJ0ZW51cmU6IHRyYW5zZmVycmVkIHRvIGIvw7wgYnkgb3BlcmF0aW9uczogaXRzIGhvc3QgaXMgMTAwJSByZWFkeSJ9LHsidG9rZW4iOjEwNDg2NDcsIm1lbWJlciI6ImIvw7wiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTMuNTc0WiIsInRvIjoiMjAyNi0xMi0yNlQwMToyMTo1My41ODJaIiwiY2F1c2UiOiJ0ZW51cmU6IHRyYW5zZmVycmVkIHRvIGMgMSUgYnkgb3BlcmF0aW9uczogaXRzIGhvc3QgaXMgMTAwJSByZWFkeSJ9LHsidG9rZW4iOjEwNDg2NTAsIm1lbWJlciI6ImMgMSUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTMuNjg4WiJ9XX0=
+68	6d656d626572732f70 68 2088128457742504160 eyJ2IjoxLCJpZCI6InAiLCJzZXNzaW9uIjoiMWNmYTg1YzRkOTIwNTBlMCIsImluc3RhbmNlIjoic2U1anRlN2RtNyIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+69	6c6561646572732f706175736564 69 2088128457742504160 eyJ2IjoxLCJzZXNzaW9uIjoiMWNmYTg1YzRkOTIwNTBlMCIsIm1lbWJlciI6InAiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f316366613835633464393230353065302f7465726d732f706175736564 69 2088128457742504160 eyJ2IjoxLCJzZXNzaW9uIjoiMWNmYTg1YzRkOTIwNTBlMCIsIm1lbWJlciI6InAiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f7061757365642f31636661383563346439323035306530 69 2088128457742504160 eyJ2IjoxLCJzZXNzaW9uIjoiMWNmYTg1YzRkOTIwNTBlMCIsIm1lbWJlciI6InAiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+71	686973746f72792f706175736564 71 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2NTMsIm1lbWJlciI6InAiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTMuOTAzWiJ9XX0=
+72	6d656d626572732f64 72 1124484933183750086 eyJ2IjoxLCJpZCI6ImQiLCJzZXNzaW9uIjoiMGY5YWY5MTZjNWIyM2ZjNiIsImluc3RhbmNlIjoidnhmdGkzY2hncyIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+73	6c6561646572732f647261696e6564 73 1124484933183750086 eyJ2IjoxLCJzZXNzaW9uIjoiMGY5YWY5MTZjNWIyM2ZjNiIsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f306639616639313663356232336663362f7465726d732f647261696e6564 73 1124484933183750086 eyJ2IjoxLCJzZXNzaW9uIjoiMGY5YWY5MTZjNWIyM2ZjNiIsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f647261696e65642f30663961663931366335623233666336 73 1124484933183750086 eyJ2IjoxLCJzZXNzaW9uIjoiMGY5YWY5MTZjNWIyM2ZjNiIsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+74	686973746f72792f647261696e6564 74 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2NTcsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTQuMThaIn1dfQ==
+75	6d656d626572732f65 75 2419381620919440872 eyJ2IjoxLCJpZCI6ImUiLCJzZXNzaW9uIjoiMjE5MzVlYzQwYjAzMTVlOCIsImluc3RhbmNlIjoiMmV6Y2hiaG56YyIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+76	63616e646964617465732f647261696e65642f32313933356563343062303331356538 76 2419381620919440872 eyJ2IjoxLCJzZXNzaW9uIjoiMjE5MzVlYzQwYjAzMTVlOCIsIm1lbWJlciI6ImUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6IndhaXRpbmcifQ==
+78	686973746f72792f647261696e6564 74 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2NTcsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTQuMThaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjU0LjQ2OVoiLCJjYXVzZSI6InRlbnVyZTogbWVtYmVyIGRyYWluZWQgYnkgb3BlcmF0aW9uczogbmV3IGtlcm5lbCJ9XX0=
+79	6c6561646572732f647261696e6564 73 2419381620919440872 eyJ2IjoxLCJzZXNzaW9uIjoiMjE5MzVlYzQwYjAzMTVlOCIsIm1lbWJlciI6ImUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f323139333565633430623033313565382f7465726d732f647261696e6564 79 2419381620919440872 eyJ2IjoxLCJzZXNzaW9uIjoiMjE5MzVlYzQwYjAzMTVlOCIsIm1lbWJlciI6ImUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f647261696e65642f32313933356563343062303331356538 76 2419381620919440872 eyJ2IjoxLCJzZXNzaW9uIjoiMjE5MzVlYzQwYjAzMTVlOCIsIm1lbWJlciI6ImUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6Im9mZmVyZWQifQ==\n73657373696f6e732f306639616639313663356232336663362f7465726d732f647261696e6564 0 0 \n63616e646964617465732f647261696e65642f30663961663931366335623233666336 73 1124484933183750086 eyJ2IjoxLCJzZXNzaW9uIjoiMGY5YWY5MTZjNWIyM2ZjNiIsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImRyYWluaW5nIn0=
+80	686973746f72792f647261696e6564 74 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2NTcsIm1lbWJlciI6ImQiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTQuMThaIiwidG8iOiIyMDI2LTEyLTI2VDAxOjIxOjU0LjQ2OVoiLCJjYXVzZSI6InRlbnVyZTogbWVtYmVyIGRyYWluZWQgYnkgb3BlcmF0aW9uczogbmV3IGtlcm5lbCJ9LHsidG9rZW4iOjEwNDg2NjMsIm1lbWJlciI6ImUiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTQuNTU0WiJ9XX0=
+81	6d656d626572732f76 81 2470444108781213586 eyJ2IjoxLCJpZCI6InYiLCJzZXNzaW9uIjoiMjI0OGM3ZDNmNTVjNTc5MiIsImluc3RhbmNlIjoiZXJ1a3RyM294diIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+82	6c6561646572732f6465706f736564 82 2470444108781213586 eyJ2IjoxLCJzZXNzaW9uIjoiMjI0OGM3ZDNmNTVjNTc5MiIsIm1lbWJlciI6InYiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f323234386337643366353563353739322f7465726d732f6465706f736564 82 2470444108781213586 eyJ2IjoxLCJzZXNzaW9uIjoiMjI0OGM3ZDNmNTVjNTc5MiIsIm1lbWJlciI6InYiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f6465706f7365642f32323438633764336635356335373932 82 2470444108781213586 eyJ2IjoxLCJzZXNzaW9uIjoiMjI0OGM3ZDNmNTVjNTc5MiIsIm1lbWJlciI6InYiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+83	686973746f72792f6465706f736564 83 0 eyJ2IjoxLCJ0ZXJtcyI6W3sidG9rZW4iOjEwNDg2NjYsIm1lbWJlciI6InYiLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwiZnJvbSI6IjIwMjYtMTItMjZUMDE6MjE6NTQuODA0WiJ9XX0=
+84	6d656d626572732f77 84 1445630004623477211 eyJ2IjoxLCJpZCI6InciLCJzZXNzaW9uIjoiMTQwZmU4ZDQ3NjNhODlkYiIsImluc3RhbmNlIjoicTQyazdzazRmNiIsImVuZHBvaW50IjoiMTAuMC4wLjE6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9
+85	63616e646964617465732f6465706f7365642f31343066653864343736336138396462 85 1445630004623477211 eyJ2IjoxLCJzZXNzaW9uIjoiMTQwZmU4ZDQ3NjNhODlkYiIsIm1lbWJlciI6InciLCJlbmRwb2ludCI6IjEwLjAuMC4xOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6IndhaXRpbmcifQ==
+87	636c7573746572732f666c656574253246c3bc2035302532352f6d656d626572732f6e2032 87 529257968480250033 eyJ2IjoxLCJpZCI6Im4gMiIsInNlc3Npb24iOiIwNzU4NGQ1MTc1Y2Y2OGIxIiwiaW5zdGFuY2UiOiJjeG5qZ2hpYzY2IiwiZW5kcG9pbnQiOiIxMC4wLjAuMjo4MCIsInR0bCI6MzYwMDAwMDAwMDAwMCwicHJvY2VzcyI6ImEyOTgzY2UxMzJlYzYwMmYgcGlkOls0MDI2NTMxODM2XSAzMDI5NSA1NTQxNDQifQ==
+88	636c7573746572732f666c656574253246c3bc2035302532352f6e6f6465732f6e2032 88 529257968480250033 eyJ2IjoxLCJpZCI6Im4gMiIsImluY2FybmF0aW9uIjoiQURPUlVJUkoyTiIsImVuZHBvaW50IjoiMTAuMC4wLjI6ODAiLCJ2ZXJzaW9uIjoiMS4yIiwidGFncyI6eyJ6b25lIjoiYi/DvCJ9LCJzdGFydGVkIjoiMjAyNi0xMi0yNlQwMToyMTo1NS4xNzY5Nzc1NDZaIiwidGljayI6MzYwMDAwMDAwMDAwMH0=
+89	636c7573746572732f666c656574253246c3bc2035302532352f73746174652f6c6f61642f6e2032 89 529257968480250033 AP8=
+90	636c7573746572732f666c656574253246c3bc2035302532352f6d656d626572732f6e25324631 90 4404158901141712648 eyJ2IjoxLCJpZCI6Im4vMSIsInNlc3Npb24iOiIzZDFlYjcyZmI0ZWQyZjA4IiwiaW5zdGFuY2UiOiJtZzcyN3lyZ2g3IiwiZW5kcG9pbnQiOiIxMC4wLjAuMjo4MCIsInR0bCI6MzYwMDAwMDAwMDAwMCwicHJvY2VzcyI6ImEyOTgzY2UxMzJlYzYwMmYgcGlkOls0MDI2NTMxODM2XSAzMDI5NSA1NTQxNDQifQ==
+91	636c7573746572732f666c656574253246c3bc2035302532352f6e6f6465732f6e25324631 91 4404158901141712648 eyJ2IjoxLCJpZCI6Im4vMSIsImluY2FybmF0aW9uIjoiNURWSDdMVEZNSSIsImVuZHBvaW50IjoiMTAuMC4wLjI6ODAiLCJ2ZXJzaW9uIjoiMS4yIiwidGFncyI6eyJ6b25lIjoiYi/DvCJ9LCJzdGFydGVkIjoiMjAyNi0xMi0yNlQwMToyMTo1NS4yODAxNDgwOVoiLCJ0aWNrIjozNjAwMDAwMDAwMDAwfQ==
+92	6d656d626572732f666c656574253246c3bc2035302532352532466e25324631 92 225610761358394036 eyJ2IjoxLCJpZCI6ImZsZWV0L8O8IDUwJS9uLzEiLCJzZXNzaW9uIjoiMDMyMTg3Y2FjODQ1YzJiNCIsImluc3RhbmNlIjoiaWNtNXAzcWxqbSIsImVuZHBvaW50IjoiMTAuMC4wLjI6ODAiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInByb2Nlc3MiOiJhMjk4M2NlMTMyZWM2MDJmIHBpZDpbNDAyNjUzMTgzNl0gMzAyOTUgNTU0MTQ0In0=
+93	636c7573746572732f666c656574253246c3bc2035302532352f73746174652f6c6f61642f6e25324631 93 4404158901141712648 MC4z
+94	636c7573746572732f666c656574253246c3bc2035302532352f73746174652f73686172647325324631203130302532352f6e25324631 94 4404158901141712648 w7w=
+95	636c7573746572732f666c656574253246c3bc2035302532352f73746174652f656d7074792f6e25324631 95 4404158901141712648 
+96	6c6561646572732f666c656574253246c3bc203530253235 96 225610761358394036 eyJ2IjoxLCJzZXNzaW9uIjoiMDMyMTg3Y2FjODQ1YzJiNCIsIm1lbWJlciI6ImZsZWV0L8O8IDUwJS9uLzEiLCJlbmRwb2ludCI6IjEwLjAuMC4yOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n73657373696f6e732f303332313837636163383435633262342f7465726d732f666c656574253246c3bc203530253235 96 225610761358394036 eyJ2IjoxLCJzZXNzaW9uIjoiMDMyMTg3Y2FjODQ1YzJiNCIsIm1lbWJlciI6ImZsZWV0L8O8IDUwJS9uLzEiLCJlbmRwb2ludCI6IjEwLjAuMC4yOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwfQ==\n63616e646964617465732f666c656574253246c3bc2035302532352f30333231383763616338343563326234 96 225610761358394036 eyJ2IjoxLCJzZXNzaW9uIjoiMDMyMTg3Y2FjODQ1YzJiNCIsIm1lbWJlciI6ImZsZWV0L8O8IDUwJS9uLzEiLCJlbmRwb2ludCI6IjEwLjAuMC4yOjgwIiwidHRsIjozNjAwMDAwMDAwMDAwLCJzdGF0ZSI6ImxlYWRpbmcifQ==
+97	6d656d626572732f6c 97 3898122205798235721 eyJ2IjoxLCJpZCI6ImwiLCJzZXNzaW9uIjoiMzYxOGU5N2UzN2FhN2U0OSIsImluc3RhbmNlIjoibXRlbHN5cTc2NiIsInR0bCI6MzYwMDAwMDAwMDAwMCwicHJvY2VzcyI6ImEyOTgzY2UxMzJlYzYwMmYgcGlkOls0MDI2NTMxODM2XSAzMDI5NSA1NTQxNDQifQ==
+98	6c6561646572732f616e6e6f756e636564 98 3898122205798235721 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOGU5N2UzN2FhN2U0OSIsIm1lbWJlciI6ImwiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9\n73657373696f6e732f333631386539376533376161376534392f7465726d732f616e6e6f756e636564 98 3898122205798235721 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOGU5N2UzN2FhN2U0OSIsIm1lbWJlciI6ImwiLCJ0dGwiOjM2MDAwMDAwMDAwMDB9\n63616e646964617465732f616e6e6f756e6365642f33363138653937653337616137653439 98 3898122205798235721 eyJ2IjoxLCJzZXNzaW9uIjoiMzYxOGU5N2UzN2FhN2U0OSIsIm1lbWJlciI6ImwiLCJ0dGwiOjM2MDAwMDAwMDAwMDAsInN0YXRlIjoibGVhZGluZyJ9
+99	616e6e6f756e63652f616e6e6f756e636564 99 3898122205798235721 eyJ2IjoxLCJtZW1iZXIiOiJsIiwidG9rZW4iOjEwNDg2ODIsImRhdGEiOiJjMmhoY21Sek9nRC8ifQ==
+100	646174612f6a6f62732f3120c3bc25 100 0 ZG9uZQ==
+\.
+
+
+COPY tenure.state (id, format, revision, compacted, longest, timeline) FROM stdin;
+1	1	100	0	3600000000000	00000001
+\.
+
+
+ALTER TABLE ONLY tenure.leases
+    ADD CONSTRAINT leases_pkey PRIMARY KEY (id);
+
+
+ALTER TABLE ONLY tenure.log
+    ADD CONSTRAINT log_pkey PRIMARY KEY (revision);
+
+
+ALTER TABLE ONLY tenure.state
+    ADD CONSTRAINT state_pkey PRIMARY KEY (id);
+
+
+CREATE INDEX entries_key ON tenure.entries USING btree (substr(key, 1, 1000));
+
+
+CREATE INDEX entries_lease ON tenure.entries USING btree (lease) WHERE (lease <> 0);
+
+
