@@ -93,17 +93,14 @@ MODEL ?=
 model: ## the protocol in the model checker spin, and what it finds with each rule taken out
 	test/model/run $(MODEL)
 
-.PHONY: measure
-measure: ## times and idle cost of the command, in real processes; for a quiet machine
-	$(GO) test -count=1 -v -timeout 20m -run '^TestMeasure' -skip '^TestMeasure(Stores|ConsulLock)$$' ./cmd/tenure/test -measure
+# One table, by the name in its marker: make benchmarks ONLY=stores
+# Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'
+ONLY ?=
+PAGE ?= docs/benchmarks.md
 
-.PHONY: stores
-stores: etcd kube consul ## hand-overs and fail-overs over every store, on real servers; for a quiet machine
-	$(GO) test -count=1 -v -timeout 40m -run '^TestMeasure(Stores|ConsulLock)$$' ./cmd/tenure/test -measure
-
-.PHONY: costs
-costs: etcd ## what each store adds to the build, the binary, the start and the memory; for a quiet machine
-	tools/costs
+.PHONY: benchmarks
+benchmarks: etcd kube consul nats ## measure, and write the tables of docs/benchmarks.md; for a quiet machine with Linux
+	cd test/bench && GOWORK=off $(GO) test -count=1 -v -timeout 60m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
 
 .PHONY: year
 year: ## the hand-overs of a year over an embedded server, compressed into minutes
@@ -115,30 +112,6 @@ OUTAGE ?= 60s
 .PHONY: outage
 outage: etcd ## all etcd servers killed for a minute; nobody leads twice, and all work again soon after
 	$(GO) test -count=1 -v -timeout 60m -run '^TestElectionsOutliveAnOutage$$' ./store/etcdstore -etcdstore.outage $(OUTAGE)
-
-.PHONY: compare
-compare: etcd ## beside the packages of others over a real etcd; for a quiet machine
-	cd test/bench && GOWORK=off $(GO) run . -draw ../../docs/pictures
-
-.PHONY: nodes
-nodes: etcd ## clusters of 50 nodes, over etcd and SQLite; for a quiet machine
-	cd test/bench && GOWORK=off $(GO) run . -only nodes
-
-.PHONY: postgres
-postgres: ## elections over PostgreSQL, beside River and advisory locks; for a quiet machine
-	cd test/bench && GOWORK=off $(GO) run . -only postgres && GOWORK=off $(GO) run . -only postgres-rest
-
-.PHONY: redis
-redis: ## elections over Redis, beside redislock; for a quiet machine
-	cd test/bench && GOWORK=off $(GO) run . -only redis
-
-.PHONY: kubernetes
-kubernetes: etcd kube ## elections over a real API server of Kubernetes, beside client-go; for a quiet machine
-	cd test/interop && GOWORK=off $(GO) test -run '^$$' -bench Kubernetes -benchtime 1x .
-
-.PHONY: raft
-raft: ## the leadership of raft clusters, beside raft alone; for a quiet machine
-	cd test/bench && GOWORK=off $(GO) run . -only raft
 
 .PHONY: interop
 interop: ## with what others have: managers of controller-runtime, and what docs/coming-from says of others

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -7,13 +7,6 @@ import (
 	"slices"
 	"time"
 )
-
-// contender is an implementation of elections.
-type contender interface {
-	String() string
-	// enrol makes the candidates of an election. It returns when one leads and the others are in line.
-	enrol(ctx context.Context, election string, n int) (field, error)
-}
 
 // field has the candidates of one election.
 type field interface {
@@ -39,7 +32,6 @@ type line struct {
 	leave   []chan chan time.Time // by candidate; it answers with the time when its work has ended
 	failed  chan error
 	leader  int
-	ended   time.Time // the end of the work of the last leader that stepped down
 }
 
 func newLine(n int) *line {
@@ -80,8 +72,7 @@ func (l *line) handOver(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	l.ended = <-ended
-	return w.at.Sub(l.ended), nil
+	return w.at.Sub(<-ended), nil
 }
 
 // replaced waits for the leader that follows a crashed one.

@@ -1,94 +1,55 @@
-package main
+package bench
 
 import (
-	"context"
-	"sync/atomic"
+	"errors"
+	"fmt"
+	"testing"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
-	"google.golang.org/grpc"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-func newClient(endpoints []string, opts ...grpc.DialOption) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{
-		Endpoints: endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop(), DialOptions: opts,
-	})
-}
-
-// traffic counts the messages between clients and etcd.
-type traffic struct{ requests, events, upkeep atomic.Int64 }
-
-// counts has the number of messages in both directions.
-type counts struct {
-	requests int64 // reads, transactions, leases, and watches that begin or end
-	events   int64 // messages of watches that have events
-	upkeep   int64 // renewals, signs of life of watches, and all other messages on streams
-}
-
-func (t *traffic) now() counts {
-	return counts{t.requests.Load(), t.events.Load(), t.upkeep.Load()}
-}
-
-func (c counts) since(before counts) counts {
-	return counts{c.requests - before.requests, c.events - before.events, c.upkeep - before.upkeep}
-}
-
-func (t *traffic) options() []grpc.DialOption {
-	return tapped(tap{
-		call: func(*grpc.ClientConn, any) { t.requests.Add(1) },
-		sent: func(_ *grpc.ClientConn, m any) {
-			if w, ok := m.(*pb.WatchRequest); ok && w.GetProgressRequest() == nil {
-				t.requests.Add(1)
-			} else {
-				t.upkeep.Add(1)
-			}
-		},
-		received: func(_ *grpc.ClientConn, m any) {
-			if w, ok := m.(*pb.WatchResponse); ok && len(w.Events) > 0 {
-				t.events.Add(1)
-			} else {
-				t.upkeep.Add(1)
-			}
-		},
-	})
-}
-
-// tap has functions that are called for each message. Calls and sent messages are reported before
-// they are sent, and received messages after they have arrived.
-type tap struct {
-	call, sent, received func(cc *grpc.ClientConn, m any)
-}
-
-func tapped(t tap) []grpc.DialOption {
-	return []grpc.DialOption{
-		grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-			t.call(cc, req)
-			return invoke(ctx, method, req, reply, cc, opts...)
-		}),
-		grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-			s, err := open(ctx, desc, cc, method, opts...)
-			return tappedStream{s, t, cc}, err
-		}),
+// etcd compares hand-overs with those of etcd's own election package.
+func (b *bench) etcd(t *testing.T) *table {
+	s := b.store(t, storeenv.Etcd)
+	tab := newTable(spread(b.samples)+".", "candidates", "floor", "Tenure", "times the floor", "etcd's package")
+	floor := put(t, endpointsOf(s), b.samples)
+	for _, n := range b.sizes(2, 100) {
+		ours := b.handOvers(t, s, n)
+		tab.row(n, floor, ours, ours.times(floor), handOvers(t, b.samples, func() (field, error) {
+			return concurrencyPackage{endpointsOf(s), handOverTTL, nil}.enrol(t.Context(), n)
+		}))
 	}
+	return tab
 }
 
-type tappedStream struct {
-	grpc.ClientStream
-	tap tap
-	cc  *grpc.ClientConn
-}
-
-func (s tappedStream) SendMsg(m any) error {
-	s.tap.sent(s.cc, m)
-	return s.ClientStream.SendMsg(m)
-}
-
-func (s tappedStream) RecvMsg(m any) error {
-	err := s.ClientStream.RecvMsg(m)
-	if err == nil {
-		s.tap.received(s.cc, m)
+// put measures the time from a call that writes a key until a watch through another server shows
+// it. It uses the servers in turn, because some are nearer to etcd's leader.
+func put(t *testing.T, endpoints []string, rounds int) (s sample) {
+	ctx, key := t.Context(), newName()
+	var closers []func() error
+	defer func() { testenv.Check(t, closeAll(closers)) }()
+	clients, err := openClients(endpoints, 3, &closers)
+	testenv.Check(t, err)
+	var watches []clientv3.WatchChan
+	for i, c := range clients {
+		watches = append(watches, c.Watch(ctx, fmt.Sprint(key, i), clientv3.WithCreatedNotify()))
+		receive(t, watches[i], "the watch begins")
 	}
-	return err
+	for i := range rounds {
+		drain(ctx, term)
+		from, to := i%len(clients), (i+1)%len(clients)
+		began, replied := time.Now(), make(chan error, 1)
+		go func() {
+			_, err := clients[from].Put(ctx, fmt.Sprint(key, to), "x")
+			replied <- err
+		}()
+		shown := receive(t, watches[to], "the watch shows the put")
+		s.add(time.Since(began))
+		testenv.Check(t, errors.Join(shown.Err(), <-replied))
+	}
+	return s
 }

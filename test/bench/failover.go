@@ -1,54 +1,46 @@
-package main
+package bench
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-// shortestTTL is the shortest TTL that the servers grant: one and a half times their election
-// timeout, in whole seconds.
-const shortestTTL = time.Second
-
-// failOvers measures how long after a leader's crash the next of three candidates leads.
-func (b *bench) failOvers(ctx context.Context) error {
-	t := newTable(fmt.Sprintf("Fail-over: from the leader's crash to the next leader, TTL %v", shortestTTL),
-		"what", "n", "p50", "p90", "p99")
-	contenders := []contender{
-		ourselves{endpoints: b.endpoints, ttl: shortestTTL, drain: work},
-		concurrencyPackage{b.endpoints, shortestTTL, work, nil},
+// failOver compares how long after the failure of a leader's host the next of three candidates leads.
+func (b *bench) failOver(t *testing.T) *table {
+	ours := func(kind storeenv.Kind) job {
+		return job{string(kind), func(t *testing.T) []any {
+			found := b.run(t, storeenv.Shared(t, kind), 3, 0, b.failOvers, b.ttl)
+			return []any{titles[kind], "Tenure", b.ttl, inSeconds(found.FailOver.P50)}
+		}}
 	}
-	var samples []*sample
-	for _, c := range contenders {
-		samples = append(samples, &sample{what: c.String()})
+	theirs := func(kind storeenv.Kind, name string, ttl time.Duration, enrol func(*testing.T, *storeenv.Store) (field, error)) job {
+		return job{name, func(t *testing.T) []any {
+			s, times := storeenv.Shared(t, kind), make(sample, b.failOvers)
+			testenv.Check(t, each(b.failOvers, func(i int) error {
+				f, err := enrol(t, s)
+				if err != nil {
+					return err
+				}
+				drain(t.Context(), b.ttl/3*time.Duration(i)/time.Duration(b.failOvers)) // as in "tenure bench"
+				times[i], err = f.crash(t.Context())
+				return errors.Join(err, f.close())
+			}))
+			return []any{titles[kind], name, ttl, inSeconds(times.p(50).Seconds())}
+		}}
 	}
-	for range b.plan.failOvers {
-		for i, c := range contenders {
-			took, err := b.failOver(ctx, c)
-			if err != nil {
-				return fmt.Errorf("%v: %w", c, err)
-			}
-			samples[i].add(took)
-		}
-	}
-	peer, err := clientGo(ctx, b.plan.failOvers)
-	if err != nil {
-		return fmt.Errorf("client-go: %w", err)
-	}
-	for _, s := range append(samples, peer) {
-		t.row(s.what, len(s.times), s.p(50), s.p(90), s.p(99))
-	}
-	t.print()
-	return nil
-}
-
-func (b *bench) failOver(ctx context.Context, c contender) (_ time.Duration, err error) {
-	f, err := c.enrol(ctx, b.election(), 3)
-	if err != nil {
-		return 0, err
-	}
-	defer func() { err = errors.Join(err, f.close()) }()
-	drain(ctx, time.Duration(b.elections%10)*shortestTTL/10) // another moment between renewals
-	return f.crash(ctx)
+	return newTable(fmt.Sprintf("Median of %d.", b.failOvers), "store", "election", "TTL", "fail-over").fill(t, true, []job{
+		ours(storeenv.Etcd),
+		theirs(storeenv.Etcd, "etcd's package", b.ttl, func(t *testing.T, s *storeenv.Store) (field, error) {
+			return concurrencyPackage{endpointsOf(s), b.ttl, nil}.enrol(t.Context(), 3)
+		}),
+		ours(storeenv.Kube),
+		theirs(storeenv.Kube, "client-go", b.leaseDuration(), func(t *testing.T, s *storeenv.Store) (field, error) {
+			return b.enrolClientGo(t.Context(), kubeConfig(s, addrOf(s)), 3)
+		}),
+	})
 }

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -10,9 +10,6 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
 )
-
-// sharedStores is the largest number of stores that the candidates share. Each store has its own connections.
-const sharedStores = 20
 
 // loops has candidates that campaign in loops.
 type loops struct {
@@ -36,20 +33,11 @@ func (f *loops) close() error {
 	return closeAll(f.closers)
 }
 
-// enrolOver makes members over the stores that open returns.
-func enrolOver(ctx context.Context, open func(context.Context) (store.Store, error), n int) (field, error) {
+// enrolOver makes members of Tenure, whose requests are to be counted. They use the stores in turn.
+func enrolOver(ctx context.Context, stores []store.Store, n int, ttl time.Duration) (*loops, error) {
 	f, life := newLoops(n)
-	var stores []store.Store
-	for range min(n, sharedStores) {
-		st, err := open(ctx)
-		if err != nil {
-			return nil, errors.Join(err, f.close())
-		}
-		f.closers = append(f.closers, st.Close)
-		stores = append(stores, st)
-	}
 	for i := range n {
-		m, err := tenure.Join(ctx, stores[i%len(stores)], tenure.Options{ID: fmt.Sprint("m", i), TTL: handOverTTL})
+		m, err := tenure.Join(ctx, stores[i%len(stores)], tenure.Options{ID: fmt.Sprint("m", i), TTL: ttl})
 		if err != nil {
 			return nil, errors.Join(err, f.close())
 		}
@@ -70,39 +58,5 @@ func enrolOver(ctx context.Context, open func(context.Context) (store.Store, err
 			}
 		}
 	}
-	drain(ctx, time.Second) // until all are in line
 	return f, nil
-}
-
-// handOver measures hand-overs of a field, each after a term.
-func handOver(ctx context.Context, f field, rounds int, s *sample) error {
-	for range rounds {
-		drain(ctx, term)
-		took, err := f.handOver(ctx)
-		if err != nil {
-			return err
-		}
-		s.add(took)
-	}
-	return nil
-}
-
-// besideFloor prints what a function has measured for each size up to the largest. Its first sample is the floor.
-func (b *bench) besideFloor(ctx context.Context, system string, largest int, measure func(context.Context, int) ([]*sample, error)) error {
-	t := newTable("Hand-over over "+system+": from the end of the leader's work to the next leader's",
-		"candidates", "what", "n", "p50", "p90", "p99", "p50 / floor")
-	for _, n := range b.sizes {
-		if n > largest {
-			continue
-		}
-		samples, err := measure(ctx, n)
-		if err != nil {
-			return fmt.Errorf("%d candidates: %w", n, err)
-		}
-		for _, s := range samples {
-			t.row(n, s.what, len(s.times), s.p(50), s.p(90), s.p(99), ratio(s.p(50), samples[0].p(50)))
-		}
-	}
-	t.print()
-	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -13,30 +13,6 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
-
-// memory measures how much a process needs for many elections on one session: first while one
-// member holds them, and then while another member waits for them.
-func (b *bench) memory(ctx context.Context) error {
-	t := newTable(fmt.Sprintf("%d elections on one session, in one process", b.many),
-		"what", "goroutines, each held", "bytes, each held", "goroutines, each waited for", "bytes, each waited for")
-	for _, c := range []struct {
-		what string
-		run  func(ctx context.Context, base string, n int, held, waited *usage) error
-	}{
-		{"Tenure", b.fillTenure},
-		{"concurrency.Election", b.fillConcurrency},
-	} {
-		var held, waited usage
-		if err := c.run(ctx, b.election(), b.many, &held, &waited); err != nil {
-			return fmt.Errorf("%s: %w", c.what, err)
-		}
-		n := float64(b.many)
-		t.row(c.what, fmt.Sprintf("%.2f", held.goroutines/n), fmt.Sprintf("%.0f", held.bytes/n),
-			fmt.Sprintf("%.2f", waited.goroutines/n), fmt.Sprintf("%.0f", waited.bytes/n))
-	}
-	t.print()
-	return nil
-}
 
 // usage is the increase in what a process uses.
 type usage struct{ goroutines, bytes float64 }
@@ -54,10 +30,14 @@ func (u *usage) since(before usage) {
 	u.goroutines, u.bytes = now.goroutines-before.goroutines, now.bytes-before.bytes
 }
 
+func (u *usage) per(n int) string {
+	return fmt.Sprintf("%.1f kB, %.1f goroutines", u.bytes/1e3/float64(n), u.goroutines/float64(n))
+}
+
 // enrolAtOnce is how many campaigns begin at the same time.
 const enrolAtOnce = 64
 
-// each calls f for all elections, up to enrolAtOnce at a time.
+// each calls f for the numbers below n, up to enrolAtOnce at a time.
 func each(n int, f func(i int) error) error {
 	next := make(chan int)
 	errs := make(chan error, enrolAtOnce)
@@ -83,7 +63,7 @@ func each(n int, f func(i int) error) error {
 	return errors.Join(all...)
 }
 
-func (b *bench) fillTenure(ctx context.Context, base string, n int, held, waited *usage) (err error) {
+func (b *sessions) fillTenure(ctx context.Context, base string, n int, held, waited *usage) (err error) {
 	var closers []func() error
 	life, stop := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
@@ -92,7 +72,7 @@ func (b *bench) fillTenure(ctx context.Context, base string, n int, held, waited
 		waiting.Wait()
 		err = errors.Join(err, closeAll(closers))
 	}()
-	stores, err := openStores(ctx, b.endpoints, 2, &closers)
+	stores, err := openStores(ctx, b.endpoints, "", 2, &closers)
 	if err != nil {
 		return err
 	}
@@ -129,7 +109,7 @@ func (b *bench) fillTenure(ctx context.Context, base string, n int, held, waited
 	return nil
 }
 
-func (b *bench) fillConcurrency(ctx context.Context, base string, n int, held, waited *usage) (err error) {
+func (b *sessions) fillConcurrency(ctx context.Context, base string, n int, held, waited *usage) (err error) {
 	var closers []func() error
 	life, stop := context.WithCancel(ctx)
 	var waiting sync.WaitGroup

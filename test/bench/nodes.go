@@ -1,118 +1,104 @@
-package main
+package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
+	"sync"
+	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+	"github.com/tenure-go/tenure/store"
 )
 
-// nodesPlan says how much to measure for clusters of nodes.
-type nodesPlan struct {
-	nodes, keys    int
-	joins, changes int // for each contender
-	idle           time.Duration
+// nodes measures a cluster whose nodes are all in this process, each with its own handle.
+func (b *bench) nodes(t *testing.T) *table {
+	var jobs []job
+	for _, kind := range []storeenv.Kind{storeenv.Etcd, storeenv.SQLite} {
+		jobs = append(jobs, job{string(kind), func(t *testing.T) []any {
+			return append([]any{titles[kind]}, b.nodesOver(t, b.store(t, kind))...)
+		}})
+	}
+	return newTable(fmt.Sprintf("%s, among %d nodes.", spread(b.samples), b.crowd),
+		"store", "all have seen a new node", "all have seen that it left", "all have seen a `Put`", "`GetAll` of one key").fill(t, !b.timed, jobs)
 }
 
-// nodes measures clusters of nodes over etcd and over SQLite. All nodes are in this process, each
-// with its own handle. It measures four things: how soon all nodes know of a node that joins or
-// leaves, and of a changed value; how long one read of a key of all nodes takes; and what the nodes
-// use while nothing happens. The same actions with the store alone are shown for comparison.
-func (b *bench) nodes(ctx context.Context) (err error) {
-	dir, err := os.MkdirTemp("", "tenure-nodes")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	p := b.cluster
-	times := newTable(fmt.Sprintf("%d nodes, %d keys of 100 bytes each, each with a watch of all nodes and of one key of all", p.nodes, p.keys),
-		"store", "what", "by", "n", "the call returns, p50", "p99", "all have seen it, p50", "p99", "p50 / floor")
-	var figures figures
-	places := []place{{"etcd", strings.Join(b.endpoints, ",")}, {"SQLite", filepath.Join(dir, "nodes.db")}}
-	for _, pl := range places {
-		if err := b.nodesOver(ctx, pl, times, &figures); err != nil {
-			return fmt.Errorf("%s: %w", pl.kind, err)
+func (b *bench) nodesOver(t *testing.T, s *storeenv.Store) []any {
+	ctx, cancel := context.WithCancel(t.Context())
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	// All nodes watch the nodes and the key, and report each change that the measurement makes.
+	reports := make(chan time.Time, 2*b.crowd)
+	report := func(wanted bool) {
+		if wanted {
+			select {
+			case reports <- time.Now():
+			case <-ctx.Done():
+			}
 		}
 	}
-	times.print()
-	figures.print(fmt.Sprintf("The same nodes: how they came to be, and %v in which nothing happens", p.idle), places)
-	return nil
-}
-
-func (b *bench) nodesOver(ctx context.Context, pl place, times *table, figures *figures) (err error) {
-	var closers []func() error
-	defer func() { err = errors.Join(err, closeAll(closers)) }()
-	w := &wide{bench: b, place: pl, name: b.election(), asked: newTally(), wire: &traffic{}, figures: figures}
-	handles, err := pl.openAll(ctx, b.cluster.nodes+1, w.asked, &closers, append(w.wire.options(), countMarked())...)
-	if err != nil {
-		return err
-	}
-	before := measure()
-	ours, err := newTenureNodes(w.name, handles)
-	if err != nil {
-		return err
-	}
-	closers = append(closers, ours.close)
-	if err := w.begin(ctx, ours); err != nil {
-		return err
-	}
-	w.took.since(before)
-	if err := w.rest(ctx); err != nil {
-		return fmt.Errorf("idle: %w", err)
-	}
-	all := []peers{ours}
-	alone, err := newBare(ctx, "the store alone", viaStore(handles), b.election(), b.cluster.nodes)
-	if err != nil {
-		return err
-	}
-	closers = append(closers, alone.close)
-	all = append(all, alone)
-	if handles[0].client != nil {
-		floor, err := newBare(ctx, "etcd's client", viaClient(handles), b.election(), b.cluster.nodes)
-		if err != nil {
-			return err
+	lastOf := func(n int) (at time.Time) {
+		for range n {
+			at = receive(t, reports, "all nodes see the change")
 		}
-		closers = append(closers, floor.close)
-		all = append(all, floor)
+		return at
 	}
-	return w.turns(ctx, ours, all, times)
-}
-
-// wide is the measurement of one cluster.
-type wide struct {
-	*bench
-	place
-	name    string
-	asked   *tally   // the requests of all its nodes to the store
-	wire    *traffic // their messages to and from etcd
-	took    usage    // what all its nodes use in this process
-	figures *figures
-}
-
-func (w *wide) figure(what, value, wanted string) { w.figures.add(w.kind, what, value, wanted) }
-
-// begin lets the nodes join, publish and watch.
-func (w *wide) begin(ctx context.Context, ours *tenureNodes) error {
-	p := w.cluster
-	for _, step := range []struct {
-		what string
-		do   func(context.Context) error
-	}{
-		{fmt.Sprintf("all %d nodes started at once, until the last has joined", p.nodes), ours.start},
-		{fmt.Sprintf("all of them publish %d keys each, until the last is there", p.keys), func(ctx context.Context) error { return ours.publish(ctx, p.keys) }},
-		{"all of them begin to watch, until each knows what is there", ours.watchAll},
-	} {
-		before, _ := w.asked.now()
+	var nodes []*cluster.Clustered
+	for i := range b.crowd {
+		n := newNode(t, open(t, s, addrOf(s)), fmt.Sprint("node-", i))
+		testenv.Check(t, n.Start(ctx))
+		testenv.Check(t, n.Put(ctx, "key", []byte("first")))
+		nodes = append(nodes, n)
+	}
+	for _, n := range nodes {
+		watching.Go(func() {
+			for ev, err := range n.WatchNodes(ctx) {
+				changed := ev.Kind == cluster.NodeJoined || ev.Kind == cluster.NodeLeft
+				report(err == nil && (ev.Kind == cluster.NodesReady || changed && strings.HasPrefix(ev.Node.ID, "extra")))
+			}
+		})
+		watching.Go(func() {
+			for ev, err := range n.Watch(ctx, "key") {
+				report(err == nil && (ev.Kind == cluster.Ready || ev.Kind == cluster.Modified && string(ev.Value) != "first"))
+			}
+		})
+	}
+	lastOf(2 * b.crowd)
+	shown := func(into *sample, change func(context.Context) error) {
+		drain(ctx, 20*time.Millisecond) // until the store is idle
 		began := time.Now()
-		if err := step.do(ctx); err != nil {
-			return fmt.Errorf("%s: %w", step.what, err)
-		}
-		took := time.Since(began)
-		after, _ := w.asked.now()
-		w.figure(step.what, fmt.Sprintf("%.2f s, %.1f requests each", took.Seconds(), float64(requests(after)-requests(before))/float64(p.nodes)), "")
+		testenv.Check(t, change(ctx))
+		into.add(lastOf(b.crowd).Sub(began))
 	}
-	return nil
+	var joined, left, put, read sample
+	st := open(t, s, addrOf(s))
+	for i := range b.samples {
+		extra, n := newNode(t, st, fmt.Sprint("extra-", i)), nodes[i%len(nodes)]
+		shown(&joined, extra.Start)
+		shown(&left, extra.Stop)
+		shown(&put, func(ctx context.Context) error { return n.Put(ctx, "key", fmt.Appendf(nil, "%0100d", i)) })
+		began := time.Now()
+		all, err := n.GetAll(ctx, "key")
+		read.add(time.Since(began))
+		if err != nil || len(all) != b.crowd {
+			t.Fatalf("GetAll: the values of %d nodes, %v", len(all), err)
+		}
+	}
+	return []any{joined, left, put, read}
+}
+
+// newNode makes a node with default options, and with routines that do nothing.
+func newNode(t *testing.T, st store.Store, id string) *cluster.Clustered {
+	n, err := cluster.New(st, "nodes", id, cluster.Options{
+		Leader:   func(context.Context, tenure.Term) error { return nil },
+		Follower: func(context.Context) error { return nil },
+	})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, n)
+	return n
 }

@@ -1,80 +1,40 @@
-package main
+package bench
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
-	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/pgstore"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-const (
-	postgresPart = "postgres"
-	postgresRest = "postgres-rest"
-	// settled is when all members are in line, and the server has counted the requests for that.
-	settled = 20 * time.Second
-)
-
-// postgres measures hand-overs over one PostgreSQL server, in comparison with other solutions
-// there.
-func (b *bench) postgres(ctx context.Context) error {
-	const largest = 100 // a server does not have enough connections for more
-	for _, setting := range []string{"fsync=on", "fsync=off"} {
-		measure := func(ctx context.Context, n int) ([]*sample, error) { return b.postgresOf(ctx, n, setting) }
-		if err := b.besideFloor(ctx, "PostgreSQL with "+setting, largest, measure); err != nil || b.idle < settled { // -short: one table
-			return err
-		}
+// postgres compares hand-overs with those of other solutions over PostgreSQL.
+func (b *bench) postgres(t *testing.T) *table {
+	ctx, s := t.Context(), b.store(t, storeenv.Postgres)
+	url, slow := s.Server.(*pgtest.Server).URL("postgres"), b.few()/2+1
+	tab := newTable(fmt.Sprintf("%s, and of %d for River and the advisory lock.", spread(b.samples), slow),
+		"candidates", "floor, with as many listeners", "Tenure", "times the floor", "River", "`pg_try_advisory_lock` every second")
+	for _, n := range b.sizes(2, 100) {
+		var floor sample
+		testenv.Check(t, notified(ctx, url, n, b.samples, &floor))
+		ours := b.handOvers(t, s, n)
+		tab.row(n, floor, ours, ours.times(floor),
+			handOvers(t, slow, func() (field, error) { return enrolRiver(ctx, url, n) }),
+			handOvers(t, slow, func() (field, error) { return enrolAdvisory(ctx, url, n) }))
 	}
-	return nil
-}
-
-func (b *bench) postgresOf(ctx context.Context, n int, setting string) (_ []*sample, err error) {
-	srv, err := pgtest.Start(ctx, "-c", setting)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, srv.Close()) }()
-	url := srv.URL("postgres")
-	listeners := min(n, sharedStores) // as many as Tenure has
-	floor := &sample{what: "floor: a row updated, to its notification"}
-	crowded := &sample{what: fmt.Sprintf("the same, to one of %d listeners", listeners)}
-	if err := errors.Join(notified(ctx, url, 1, b.plan.handOvers, floor), notified(ctx, url, listeners, b.plan.handOvers, crowded)); err != nil {
-		return nil, err
-	}
-	samples := []*sample{floor, crowded}
-	for _, c := range []struct {
-		what   string
-		rounds int
-		enrol  func(ctx context.Context, url string, n int) (field, error)
-	}{
-		{"Tenure", b.plan.handOvers, enrolTenure},
-		{"River", max(b.plan.handOvers/10, 2), enrolRiver},
-		{"pg_try_advisory_lock every second", max(b.plan.handOvers/10, 2), enrolAdvisory},
-	} {
-		s := &sample{what: c.what}
-		samples = append(samples, s)
-		f, err := c.enrol(ctx, url, n)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.what, err)
-		}
-		if err := errors.Join(handOver(ctx, f, c.rounds, s), f.close()); err != nil {
-			return nil, fmt.Errorf("%s: %w", c.what, err)
-		}
-	}
-	return samples, nil
+	return tab
 }
 
 // notified measures the time from a call that updates one row to the notification of another
-// client. The server notifies all listeners, and each round measures the next one.
+// client. The server notifies all listeners, and each round measures another one.
 func notified(ctx context.Context, url string, listeners, rounds int, s *sample) error {
 	var conns []*pgx.Conn
 	defer func() {
@@ -103,7 +63,7 @@ func notified(ctx context.Context, url string, listeners, rounds int, s *sample)
 		if err != nil {
 			return err
 		}
-		s.add(took[round%listeners])
+		s.add(took[round*max(listeners/rounds, 1)%listeners])
 	}
 	return nil
 }
@@ -128,10 +88,6 @@ func notifyOnce(ctx context.Context, writer *pgx.Conn, readers []*pgx.Conn) (too
 		took = append(took, at.Sub(began))
 	}
 	return took, errors.Join(err, errors.Join(errs...))
-}
-
-func enrolTenure(ctx context.Context, url string, n int) (field, error) {
-	return enrolOver(ctx, func(ctx context.Context) (store.Store, error) { return pgstore.Open(ctx, url, pgstore.Options{}) }, n)
 }
 
 // enrolAdvisory makes candidates that try to get a lock every second, as many self-written
@@ -174,86 +130,4 @@ func (f *loops) tryLock(life context.Context, pool *pgxpool.Pool, who int) error
 		}
 		drain(life, time.Second)
 	}
-}
-
-// postgresIdle measures the requests of members while nothing happens, and what the server uses for
-// them.
-func (b *bench) postgresIdle(ctx context.Context) error {
-	t := newTable("Members over PostgreSQL that wait, with a TTL of 10 s", "members", "transactions a minute", "CPU of the server", "connections")
-	sizes := []int{3, 30, 100}
-	if b.idle < settled { // a little of everything
-		sizes = sizes[:1]
-	}
-	for _, n := range sizes {
-		if err := b.postgresRestOf(ctx, t, n); err != nil {
-			return fmt.Errorf("%d members: %w", n, err)
-		}
-	}
-	t.print()
-	return nil
-}
-
-func (b *bench) postgresRestOf(ctx context.Context, t *table, n int) (err error) {
-	srv, err := pgtest.Start(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, srv.Close()) }()
-	life, cancel := context.WithCancel(ctx)
-	var closers []func() error
-	var running sync.WaitGroup
-	defer func() { cancel(); running.Wait(); err = errors.Join(err, closeAll(closers)) }()
-	for i := range n {
-		st, err := pgstore.Open(ctx, srv.URL("postgres"), pgstore.Options{}) // a store for each member, because usually each member is a separate process
-		if err != nil {
-			return err
-		}
-		closers = append(closers, st.Close)
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprint("m", i)})
-		if err != nil {
-			return err
-		}
-		closers = append(closers, m.Close)
-		running.Go(func() {
-			_ = m.Lead(life, "x", func(ctx context.Context, _ tenure.Term) error { <-ctx.Done(); return nil }, tenure.LeadOptions{}) // ends with life
-		})
-	}
-	drain(ctx, min(settled, 2*b.idle))
-	conn, err := pgx.Connect(ctx, srv.URL("postgres"))
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
-	count := func() (done, open int, err error) {
-		_, err = conn.Exec(ctx, "SELECT pg_stat_clear_snapshot()")
-		if err == nil {
-			err = conn.QueryRow(ctx, "SELECT xact_commit + xact_rollback, numbackends FROM pg_stat_database WHERE datname = 'postgres'").Scan(&done, &open)
-		}
-		return done, open, err
-	}
-	before, _, err1 := count()
-	cpu := cpuOf(srv.Processes())
-	began := time.Now()
-	drain(ctx, b.idle)
-	after, open, err2 := count()
-	now := cpuOf(srv.Processes())
-	if err := errors.Join(err1, err2); err != nil {
-		return err
-	}
-	took := time.Since(began)
-	t.row(n, int(float64(after-before)/took.Minutes()), fmt.Sprintf("%.2f %% of a core", 100*(now-cpu).Seconds()/took.Seconds()), open-1)
-	return nil
-}
-
-// cpuOf returns the CPU time that processes have used, without those that have ended. It reads the
-// scheduler's nanoseconds: an idle backend uses less than one of the ticks that takenBy counts.
-func cpuOf(pids []int) (sum time.Duration) {
-	for _, pid := range pids {
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", pid)) // empty if the process has ended
-		var used time.Duration
-		if _, err := fmt.Sscan(string(text), &used); err == nil {
-			sum += used
-		}
-	}
-	return sum
 }

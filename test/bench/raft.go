@@ -1,46 +1,19 @@
-package main
+package bench
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
-
-// raftPlan says how much to measure for the leadership of raft clusters.
-type raftPlan struct {
-	failOvers, moves int
-	clusters         int // idle clusters at the same time
-	idle             time.Duration
-	looks            int // calls of Held
-}
-
-// raftPart is the part that needs no etcd.
-const raftPart = "raft"
 
 // raftBeat is raft's timeout for heartbeats and elections, and its lease.
 const raftBeat = 50 * time.Millisecond
-
-// raftClusters measures clusters of three servers with a log in memory, all in this process. It
-// compares raft alone with raft and an Elector on each server.
-func (b *bench) raftClusters(ctx context.Context) error {
-	for _, part := range []func(context.Context) error{b.raftFailOvers, b.raftMoves, b.raftRest, b.raftHeld} {
-		if err := part(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// raftKinds returns the contenders over a transport.
-func raftKinds(transport string) []raftKind {
-	return []raftKind{{transport: transport, beat: raftBeat}, {transport: transport, beat: raftBeat, electors: true}}
-}
-
-var raftTransports = []string{"memory", "TCP"}
 
 // raftEnd is a way in which a leader ends.
 type raftEnd struct {
@@ -53,36 +26,26 @@ var raftEnds = []raftEnd{
 	{"cut off", func(s *raftServer) { s.wire.cut() }},
 }
 
-// raftFailOvers measures how soon the next server leads, and how soon it works.
-func (b *bench) raftFailOvers(ctx context.Context) error {
-	t := newTable(fmt.Sprintf("Fail-over of a raft cluster of %d, heartbeats, elections and lease %v: from the leader's end", raftServers, raftBeat),
-		"transport", "the leader is", "by", "until", "n", "p50", "p90", "max")
-	for _, transport := range raftTransports {
-		for _, end := range raftEnds {
-			led, applied := &sample{what: "raft leads"}, &sample{what: "a first Apply is committed"}
-			ledToo, works, after := &sample{what: "raft leads"}, &sample{what: "Lead calls the next function"}, &sample{what: "of that: after raft leads"}
-			for range b.raft.failOvers {
-				if err := raftFailOver(ctx, transport, end, led, applied); err != nil {
-					return fmt.Errorf("%s, %s, raft alone: %w", transport, end.what, err)
-				}
-				if err := leadFailOver(ctx, transport, end, ledToo, works, after); err != nil {
-					return fmt.Errorf("%s, %s, raftlead: %w", transport, end.what, err)
-				}
-			}
-			kinds := raftKinds(transport)
-			for i, samples := range [][]*sample{{led, applied}, {ledToo, works, after}} {
-				for _, s := range samples {
-					t.row(transport, end.what, kinds[i], s.what, len(s.times), s.p(50), s.p(90), s.p(100))
-				}
-			}
+// raft measures how soon the next server can work, with raft alone and with an Elector on each server.
+func (b *bench) raft(t *testing.T) *table {
+	tab := newTable(fmt.Sprintf("%s fail-overs, and of up to %d transfers.", spread(b.few()), b.samples),
+		"the leader", "raft alone", "`raftlead`", "of that, after raft's election")
+	for _, end := range raftEnds {
+		var applied, works, after sample
+		for range b.few() {
+			testenv.Check(t, raftFailOver(t.Context(), end, &applied))
+			testenv.Check(t, leadFailOver(t.Context(), end, &works, &after))
 		}
+		tab.row("is "+end.what, applied, works, after)
 	}
-	t.print()
-	return nil
+	var barrier, works sample
+	testenv.Check(t, raftMoves(t.Context(), b.samples, &barrier, &works))
+	tab.row("transfers", barrier, works, "")
+	return tab
 }
 
-func raftFailOver(ctx context.Context, transport string, end raftEnd, led, applied *sample) (err error) {
-	c, err := newRaftCluster(raftKinds(transport)[0])
+func raftFailOver(ctx context.Context, end raftEnd, applied *sample) (err error) {
+	c, err := newRaftCluster(false)
 	if err != nil {
 		return err
 	}
@@ -94,17 +57,13 @@ func raftFailOver(ctx context.Context, transport string, end raftEnd, led, appli
 	drain(ctx, rand.N(raftBeat)) // each time at another moment between two heartbeats
 	began := time.Now()
 	end.do(leader)
-	for first := true; ; {
+	for {
 		next, err := c.next(ctx)
 		if err != nil {
 			return err
 		}
 		if next.by == leader {
 			continue // elected before the old leader's end
-		}
-		if first {
-			led.add(next.at.Sub(began))
-			first = false
 		}
 		if next.by.raft.Apply(nil, raftPatience).Error() == nil {
 			applied.add(time.Since(began))
@@ -159,8 +118,8 @@ func nextCall(ctx context.Context, calls <-chan called) (called, error) {
 	}
 }
 
-func leadFailOver(ctx context.Context, transport string, end raftEnd, led, works, after *sample) (err error) {
-	c, err := newRaftCluster(raftKinds(transport)[1])
+func leadFailOver(ctx context.Context, end raftEnd, works, after *sample) (err error) {
+	c, err := newRaftCluster(true)
 	if err != nil {
 		return err
 	}
@@ -186,7 +145,6 @@ func leadFailOver(ctx context.Context, transport string, end raftEnd, led, works
 			return err
 		}
 		if e.at.After(began) && e.by != leader.by {
-			led.add(e.at.Sub(began))
 			after.add(next.at.Sub(e.at))
 			return nil
 		}

@@ -1,9 +1,8 @@
-package main
+package bench
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/tenure-go/tenure/raftlead"
@@ -12,28 +11,15 @@ import (
 // raftMoves measures how soon a named server leads and works after a transfer was requested. For
 // raft alone, it does what programs that read NotifyCh do: they wait for a barrier before they
 // work.
-func (b *bench) raftMoves(ctx context.Context) error {
-	t := newTable(fmt.Sprintf("A leadership passed on to a named server of %d, heartbeats %v: from the call", raftServers, raftBeat),
-		"transport", "by", "until", "n", "p50", "p90", "max")
-	for _, transport := range raftTransports {
-		if err := b.movesOver(ctx, transport, t); err != nil {
-			return fmt.Errorf("%s: %w", transport, err)
-		}
-	}
-	t.print()
-	return nil
-}
-
-func (b *bench) movesOver(ctx context.Context, transport string, t *table) (err error) {
-	kinds := raftKinds(transport)
+func raftMoves(ctx context.Context, rounds int, barrier, works *sample) (err error) {
 	var clusters []*raftCluster
 	defer func() {
 		for _, c := range clusters {
 			err = errors.Join(err, c.close())
 		}
 	}()
-	for _, k := range kinds {
-		c, err := newRaftCluster(k)
+	for _, electors := range []bool{false, true} {
+		c, err := newRaftCluster(electors)
 		if err != nil {
 			return err
 		}
@@ -48,24 +34,14 @@ func (b *bench) movesOver(ctx context.Context, transport string, t *table) (err 
 	if err != nil {
 		return err
 	}
-	told := &sample{what: "NotifyCh says so"}
-	barrier := &sample{what: "NotifyCh says so, and a barrier is applied"}
-	works := &sample{what: "Lead calls the next function"}
-	err = inTurns(b.raft.moves, len(kinds), func(i, _ int) (err error) {
+	for range rounds {
 		drain(ctx, raftBeat/5)
-		if i == 0 {
-			leader, err = clusters[0].move(ctx, leader, told, barrier)
-		} else {
-			term, err = clusters[1].moveTerm(ctx, term, calls, works)
+		if leader, err = clusters[0].move(ctx, leader, barrier); err != nil {
+			return err
 		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for i, samples := range [][]*sample{{told, barrier}, {works}} {
-		for _, s := range samples {
-			t.row(transport, kinds[i], s.what, len(s.times), s.p(50), s.p(90), s.p(100))
+		drain(ctx, raftBeat/5)
+		if term, err = clusters[1].moveTerm(ctx, term, calls, works); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -83,7 +59,7 @@ func (c *raftCluster) after(s *raftServer) *raftServer {
 
 // move makes raft transfer the leadership. A transfer that failed or went to another server is not
 // counted.
-func (c *raftCluster) move(ctx context.Context, from *raftServer, told, barrier *sample) (*raftServer, error) {
+func (c *raftCluster) move(ctx context.Context, from *raftServer, barrier *sample) (*raftServer, error) {
 	to := c.after(from)
 	for len(to.notify) > 0 {
 		<-to.notify
@@ -95,9 +71,7 @@ func (c *raftCluster) move(ctx context.Context, from *raftServer, told, barrier 
 	transfer := from.raft.LeadershipTransferToServer(to.id, to.addr)
 	select {
 	case leads := <-to.notify:
-		heard := time.Since(began)
 		if leads && to.raft.Barrier(raftPatience).Error() == nil {
-			told.add(heard)
 			barrier.add(time.Since(began))
 			return to, transfer.Error()
 		}

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -21,7 +21,7 @@ const raftServers = 3
 type raftServer struct {
 	id      raft.ServerID
 	addr    raft.ServerAddress
-	wire    raftWire
+	wire    tcpWire
 	raft    *raft.Raft
 	notify  chan bool         // Config.NotifyCh; nil with an Elector
 	elector *raftlead.Elector // nil: raft alone
@@ -40,56 +40,38 @@ type elected struct {
 	at time.Time
 }
 
-// raftKind says how a cluster is built.
-type raftKind struct {
-	transport string // "memory" or "TCP"
-	electors  bool
-	beat      time.Duration // the timeout for heartbeats and elections, and raft's lease
-	wires     func(raftWire) raftWire
-}
-
-func (k raftKind) String() string {
-	if k.electors {
-		return "raftlead"
-	}
-	return "raft alone"
-}
-
-func newRaftCluster(k raftKind) (_ *raftCluster, err error) {
+func newRaftCluster(electors bool) (_ *raftCluster, err error) {
 	c := &raftCluster{elected: make(chan elected, 100)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.close())
 		}
 	}()
-	wires, err := newWires(k.transport)
+	wires, err := newWires()
 	if err != nil {
 		return nil, err
 	}
 	var members raft.Configuration
 	for i, wire := range wires {
-		if k.wires != nil {
-			wire = k.wires(wire)
-		}
 		s := &raftServer{id: raft.ServerID(fmt.Sprint(i)), addr: wire.LocalAddr(), wire: wire}
 		members.Servers = append(members.Servers, raft.Server{ID: s.id, Address: s.addr})
 		c.servers = append(c.servers, s)
 	}
 	for _, s := range c.servers {
-		if err := c.start(s, k, members); err != nil {
+		if err := c.start(s, electors, members); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
 }
 
-func (c *raftCluster) start(s *raftServer, k raftKind, members raft.Configuration) (err error) {
+func (c *raftCluster) start(s *raftServer, electors bool, members raft.Configuration) (err error) {
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.Logger = s.id, hclog.NewNullLogger()
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = k.beat, k.beat, k.beat
+	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = raftBeat, raftBeat, raftBeat
 	var transport raft.Transport = s.wire
 	var witness *raftlead.Witness
-	if k.electors {
+	if electors {
 		witness = raftlead.NewWitness(s.wire)
 		transport = witness.Transport()
 	} else {
@@ -112,7 +94,7 @@ func (c *raftCluster) start(s *raftServer, k raftKind, members raft.Configuratio
 		}
 		return false
 	}))
-	if k.electors {
+	if electors {
 		s.elector, err = raftlead.New(s.raft, s.id, witness, raftlead.Options{})
 	}
 	return err

@@ -1,62 +1,34 @@
-package main
+package bench
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/bsm/redislock"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/tenure-go/tenure/internal/testenv/redistest"
-	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/redisstore"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
-
-const redisPart = "redis"
 
 // lockRetry is the time between two attempts in redislock's own examples.
 const lockRetry = 100 * time.Millisecond
 
-// redis measures hand-overs over one Redis server that writes each change to its disk.
-func (b *bench) redis(ctx context.Context) error {
-	return b.besideFloor(ctx, "Redis", 10, b.redisOf) // a store over registers suits some dozens of members
-}
-
-func (b *bench) redisOf(ctx context.Context, n int) (_ []*sample, err error) {
-	srv, err := redistest.Start(ctx)
-	if err != nil {
-		return nil, err
+// redis compares hand-overs with those of redislock.
+func (b *bench) redis(t *testing.T) *table {
+	ctx, s := t.Context(), b.store(t, storeenv.Redis)
+	tab := newTable(fmt.Sprintf("%s, and of %d for redislock.", spread(b.samples), b.few()),
+		"candidates", "floor", "Tenure", "times the floor", "redislock, which tries every 100 ms")
+	var floor sample
+	testenv.Check(t, published(ctx, addrOf(s), b.samples, &floor))
+	for _, n := range b.sizes(2, 10) { // the store suits some dozens of members
+		ours := b.handOvers(t, s, n)
+		tab.row(n, floor, ours, ours.times(floor), handOvers(t, b.few(), func() (field, error) { return enrolLock(ctx, addrOf(s), n) }))
 	}
-	defer func() { err = errors.Join(err, srv.Close()) }()
-	floor := &sample{what: "floor: a value set and published, to its subscriber"}
-	if err := published(ctx, srv.Addr(), b.plan.handOvers, floor); err != nil {
-		return nil, err
-	}
-	ours := func(ctx context.Context) (store.Store, error) {
-		return redisstore.Open(ctx, "redis://"+srv.Addr(), redisstore.Options{})
-	}
-	samples := []*sample{floor}
-	for _, c := range []struct {
-		what   string
-		rounds int
-		enrol  func() (field, error)
-	}{
-		{"Tenure", b.plan.handOvers, func() (field, error) { return enrolOver(ctx, ours, n) }},
-		{"redislock, a try every " + lockRetry.String(), max(b.plan.handOvers/2, 2), func() (field, error) { return enrolLock(ctx, srv.Addr(), n) }},
-	} {
-		s := &sample{what: c.what}
-		samples = append(samples, s)
-		f, err := c.enrol()
-		if err == nil {
-			err = errors.Join(handOver(ctx, f, c.rounds, s), f.close())
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.what, err)
-		}
-	}
-	return samples, nil
+	return tab
 }
 
 // published measures the time from a call that sets a value and publishes it until another client receives it.

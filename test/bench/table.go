@@ -1,72 +1,64 @@
-package main
+package bench
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 )
 
-// sample has several measurements of one thing.
-type sample struct {
-	what  string
-	times []time.Duration
+// sample has several measurements of one time.
+type sample []time.Duration
+
+func (s *sample) add(d time.Duration) { *s = append(*s, d) }
+
+// p returns a percentile, by nearest rank. The sample must not be empty.
+func (s sample) p(percent int) time.Duration {
+	return slices.Sorted(slices.Values(s))[(len(s)*percent+99)/100-1]
 }
 
-func (s *sample) add(d time.Duration) { s.times = append(s.times, d) }
-
-// p returns a percentile of the times.
-func (s *sample) p(percent int) time.Duration {
-	if len(s.times) == 0 {
-		return 0
+// String returns the median and the 90th percentile.
+func (s sample) String() string {
+	if len(s) == 0 {
+		return "no sample"
 	}
-	sorted := slices.Sorted(slices.Values(s.times))
-	return sorted[max(0, (len(sorted)*percent+99)/100-1)]
+	return figures{s.p(50).Seconds(), s.p(90).Seconds()}.String()
 }
 
-func ratio(a, b time.Duration) string {
-	if b == 0 {
-		return "-"
-	}
-	return fmt.Sprintf("%.2f", float64(a)/float64(b))
-}
+// figures are percentiles in seconds, as "tenure bench --json" prints them.
+type figures struct{ P50, P90 float64 }
 
-// table is printed as Markdown, and is aligned so that it can also be read as text.
+func (f figures) String() string { return fmt.Sprintf("%.1f / %.1f ms", 1000*f.P50, 1000*f.P90) }
+
+// times returns the median as a multiple of the floor's.
+func (f figures) times(floor sample) string { return fmt.Sprintf("%.1f", f.P50/floor.p(50).Seconds()) }
+
+// table is a table of the page.
 type table struct {
-	title string
-	lines [][]string
+	method  string // the sample sizes, in sentences
+	columns []string
+	rows    [][]string
 }
 
-func newTable(title string, columns ...string) *table {
-	rule := make([]string, len(columns))
-	for i, c := range columns {
-		rule[i] = strings.Repeat("-", max(3, len(c)))
-	}
-	return &table{title, [][]string{columns, rule}}
+func newTable(method string, columns ...string) *table {
+	return &table{method: method, columns: columns}
 }
 
-func (t *table) row(cells ...any) {
-	var line []string
+func (tab *table) row(cells ...any) {
+	var row []string
 	for _, c := range cells {
-		if d, ok := c.(time.Duration); ok {
-			c = inMs(d)
-		}
-		line = append(line, fmt.Sprint(c))
+		row = append(row, fmt.Sprint(c))
 	}
-	t.lines = append(t.lines, line)
+	tab.rows = append(tab.rows, row)
 }
 
-func inMs(d time.Duration) string { return fmt.Sprintf("%.2f ms", ms(d)) }
-
-func (t *table) print() {
-	fmt.Printf("\n%s\n\n", t.title)
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 1, ' ', 0)
-	for _, line := range t.lines {
-		_, _ = fmt.Fprintf(w, "| %s\t|\n", strings.Join(line, "\t| ")) // Flush reports any error
+// markdown returns the table, and below it the method and when and where it was measured.
+func (tab *table) markdown(origin string) string {
+	var s strings.Builder
+	fmt.Fprintf(&s, "| %s |\n|%s\n", strings.Join(tab.columns, " | "), strings.Repeat("---|", len(tab.columns)))
+	for _, row := range tab.rows {
+		fmt.Fprintf(&s, "| %s |\n", strings.Join(row, " | "))
 	}
-	if err := w.Flush(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-	}
+	fmt.Fprintf(&s, "\n*%s\n%s.*\n", tab.method, origin)
+	return s.String()
 }

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -6,38 +6,50 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // sharing is the number of members that have a candidate in each election.
 const sharing = 3
 
-// throughput counts the hand-overs of many elections on a few sessions. Each leader steps down at
-// once, and queues again.
-func (b *bench) throughput(ctx context.Context) error {
-	t := newTable(fmt.Sprintf("Hand-overs a second of %d elections, each with %d candidates on %d sessions", b.shared, sharing, sharing),
-		"run", "Tenure", "concurrency.Election", "ratio")
-	for i := range b.runs {
-		ours, err := b.rate(ctx, b.rotateTenure)
-		if err != nil {
-			return fmt.Errorf("ourselves: %w", err)
-		}
-		theirs, err := b.rate(ctx, b.rotateConcurrency)
-		if err != nil {
-			return fmt.Errorf("concurrency: %w", err)
-		}
-		t.row(i+1, fmt.Sprintf("%.0f", ours), fmt.Sprintf("%.0f", theirs), fmt.Sprintf("%.2f", ours/theirs))
+// sessions measures many elections on a few sessions over etcd.
+type sessions struct {
+	plan
+	endpoints []string
+}
+
+// many compares the memory of such elections, and their hand-overs a second if each leader steps
+// down at once and queues again.
+func (b *bench) many(t *testing.T) *table {
+	s := &sessions{b.plan, endpointsOf(b.store(t, storeenv.Etcd))}
+	tab := newTable(fmt.Sprintf("%d elections. Hand-overs are counted for %v.", b.elections, b.busy),
+		"election", "hand-overs a second", "memory of an election that is held", "of one that is waited for")
+	for _, c := range []struct {
+		name   string
+		fill   func(ctx context.Context, base string, n int, held, waited *usage) error
+		rotate func(context.Context, *atomic.Int64) error
+	}{
+		{"Tenure", s.fillTenure, s.rotateTenure},
+		{"etcd's package", s.fillConcurrency, s.rotateConcurrency},
+	} {
+		var held, waited usage
+		testenv.Check(t, c.fill(t.Context(), newName(), b.elections, &held, &waited))
+		rate, err := s.rate(t.Context(), c.rotate)
+		testenv.Check(t, err)
+		tab.row(c.name, fmt.Sprintf("%.0f", rate), held.per(b.elections), waited.per(b.elections))
 	}
-	t.print()
-	return nil
+	return tab
 }
 
 // rate returns the number of hand-overs per second, once all candidates are in line.
-func (b *bench) rate(ctx context.Context, run func(context.Context, *atomic.Int64) error) (float64, error) {
+func (b *sessions) rate(ctx context.Context, run func(context.Context, *atomic.Int64) error) (float64, error) {
 	var count atomic.Int64
 	life, stop := context.WithCancel(ctx)
 	defer stop()
@@ -51,25 +63,25 @@ func (b *bench) rate(ctx context.Context, run func(context.Context, *atomic.Int6
 	return float64(n) / took.Seconds(), <-done
 }
 
-func (b *bench) rotateTenure(ctx context.Context, count *atomic.Int64) (err error) {
+func (b *sessions) rotateTenure(ctx context.Context, count *atomic.Int64) (err error) {
 	var closers []func() error
 	var loops sync.WaitGroup
 	defer func() {
 		loops.Wait()
 		err = errors.Join(err, closeAll(closers))
 	}()
-	stores, err := openStores(ctx, b.endpoints, sharing, &closers)
+	stores, err := openStores(ctx, b.endpoints, "", sharing, &closers)
 	if err != nil {
 		return err
 	}
-	base := b.election()
+	base := newName()
 	for i, st := range stores {
 		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprint(base, "-", i), TTL: handOverTTL})
 		if err != nil {
 			return err
 		}
 		closers = append(closers, m.Close)
-		for e := range b.shared {
+		for e := range b.elections {
 			loops.Go(func() {
 				_ = m.Lead(ctx, fmt.Sprint(base, "-", e), func(context.Context, tenure.Term) error {
 					count.Add(1)
@@ -81,7 +93,7 @@ func (b *bench) rotateTenure(ctx context.Context, count *atomic.Int64) (err erro
 	return nil
 }
 
-func (b *bench) rotateConcurrency(ctx context.Context, count *atomic.Int64) (err error) {
+func (b *sessions) rotateConcurrency(ctx context.Context, count *atomic.Int64) (err error) {
 	var closers []func() error
 	var loops sync.WaitGroup
 	defer func() {
@@ -92,14 +104,14 @@ func (b *bench) rotateConcurrency(ctx context.Context, count *atomic.Int64) (err
 	if err != nil {
 		return err
 	}
-	base := b.election()
+	base := newName()
 	for _, client := range clients {
 		s, err := concurrency.NewSession(client, concurrency.WithTTL(int(handOverTTL/time.Second)))
 		if err != nil {
 			return err
 		}
 		closers = append(closers, s.Close)
-		for e := range b.shared {
+		for e := range b.elections {
 			loops.Go(func() {
 				election := concurrency.NewElection(s, fmt.Sprint("concurrency/", base, "-", e))
 				for ctx.Err() == nil {

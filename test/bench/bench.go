@@ -1,0 +1,109 @@
+// Package bench writes the tables of docs/benchmarks.md. It needs Linux.
+//
+// "tenure bench" times Tenure's hand-overs and fail-overs. This package runs that command, and adds
+// the floor of each store, the same times for other systems, and the cost of idle members.
+//
+// "make benchmarks" measures and writes the page. A plain "go test" takes a few samples of
+// everything at once and writes a copy of the page, to see that the measurements still work.
+package bench
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// plan says how much to measure.
+type plan struct {
+	timed      bool // times count, so each table has the machine and its servers to itself
+	samples    int  // of a time that is cheap to measure
+	failOvers  int
+	candidates int           // the only size of an election in the comparisons; 0: their own sizes
+	crowd      int           // the members of a large election, and the nodes of a cluster
+	elections  int           // on one session
+	ttl        time.Duration // of idle members, and of the fail-overs that are compared
+	busy       time.Duration // how long a rate is measured
+}
+
+var (
+	full  = plan{timed: true, samples: 30, failOvers: 3, crowd: 50, elections: 1000, ttl: 10 * time.Second, busy: 3 * time.Second}
+	short = plan{samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, ttl: 3 * time.Second, busy: time.Second}
+)
+
+// few is the number of samples of a time that is expensive to measure.
+func (p plan) few() int { return max(p.samples/3, 1) }
+
+// sizes returns the sizes of an election to compare.
+func (p plan) sizes(usual ...int) []int {
+	if p.candidates != 0 {
+		return []int{p.candidates}
+	}
+	return usual
+}
+
+// bench has what all tables need.
+type bench struct {
+	plan
+	tenure string // the path of the command
+}
+
+// part measures one table of the page.
+type part struct {
+	name    string
+	measure func(*bench, *testing.T) *table
+	// patient says that the table has counts or whole seconds. Load does not change them, so such
+	// tables are measured together, after the others.
+	patient bool
+}
+
+var parts = []part{
+	{"stores", (*bench).stores, false},
+	{"commands", (*bench).commands, false},
+	{"etcd", (*bench).etcd, false},
+	{"postgres", (*bench).postgres, false},
+	{"redis", (*bench).redis, false},
+	{"kubernetes", (*bench).kubernetes, false},
+	{"many", (*bench).many, false},
+	{"programs", (*bench).programs, false},
+	{"nodes", (*bench).nodes, false},
+	{"raft", (*bench).raft, false},
+	{"serve", (*bench).serve, false},
+	{"fail-over", (*bench).failOver, true},
+	{"idle", (*bench).idle, true},
+	{"requests", (*bench).requests, true},
+}
+
+// newName returns a name that nothing else on a server has.
+func newName() string { return "b" + strings.ToLower(rand.Text()[:12]) }
+
+// job measures one row of a table.
+type job struct {
+	name string
+	row  func(*testing.T) []any
+}
+
+// fill runs jobs as subtests, at the same time or in turn, and adds their rows in order. A job whose
+// server is missing adds none.
+func (tab *table) fill(t *testing.T, together bool, jobs []job) *table {
+	rows := make([][]any, len(jobs))
+	var running sync.WaitGroup
+	for i, j := range jobs {
+		running.Go(func() { t.Run(j.name, func(t *testing.T) { rows[i] = j.row(t) }) })
+		if !together {
+			running.Wait()
+		}
+	}
+	running.Wait()
+	for _, cells := range rows {
+		if cells != nil {
+			tab.row(cells...)
+		}
+	}
+	return tab
+}
+
+// spread describes the cells that show a sample.
+func spread(n int) string { return fmt.Sprintf("Median / 90th percentile of %d", n) }

@@ -1,0 +1,62 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// origin returns the date and the hardware.
+func origin(t *testing.T) string {
+	return fmt.Sprintf("%s, %d cores of %s, %.0f GiB, Linux %s, %s", time.Now().Format(time.DateOnly), runtime.NumCPU(),
+		fromProc(t, "cpuinfo", `(?:model name|CPU part)\s*: (.+)`), kilobytes(t, "meminfo", "MemTotal")/(1<<20),
+		fromProc(t, "sys/kernel/osrelease", `^(\d+\.\d+)`), runtime.Version())
+}
+
+// fromProc returns what the group of a pattern matches in a file below /proc.
+func fromProc(t *testing.T, file, pattern string) string {
+	text, err := os.ReadFile("/proc/" + file)
+	testenv.Check(t, err)
+	found := regexp.MustCompile(pattern).FindSubmatch(text)
+	if found == nil {
+		t.Fatalf("/proc/%s has no %s", file, pattern)
+	}
+	return string(found[1])
+}
+
+func kilobytes(t *testing.T, file, field string) float64 {
+	n, err := strconv.ParseFloat(fromProc(t, file, field+`:\s*(\d+) kB`), 64)
+	testenv.Check(t, err)
+	return n
+}
+
+// resident returns the memory of a process.
+func resident(t *testing.T, p *testenv.Process) string {
+	return fmt.Sprintf("%.1f MB", kilobytes(t, fmt.Sprint(p.Cmd.Process.Pid, "/status"), "VmRSS")*1024/1e6)
+}
+
+// cpuOf returns the processor time of a process and its descendants, without threads that have ended.
+// It reads the scheduler's nanoseconds, because an idle process uses few whole ticks.
+func cpuOf(pid string) (sum time.Duration) {
+	threads, _ := filepath.Glob("/proc/" + pid + "/task/*") // the pattern is valid
+	for _, thread := range threads {
+		stat, _ := os.ReadFile(thread + "/schedstat") // empty if the thread has ended
+		var used time.Duration
+		if _, err := fmt.Sscan(string(stat), &used); err == nil {
+			sum += used
+		}
+		children, _ := os.ReadFile(thread + "/children")
+		for child := range strings.FieldsSeq(string(children)) {
+			sum += cpuOf(child)
+		}
+	}
+	return sum
+}
