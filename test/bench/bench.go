@@ -25,12 +25,13 @@ type plan struct {
 	crowd      int           // the members of a large election, and the nodes of a cluster
 	elections  int           // on one session
 	ttl        time.Duration // of idle members, and of the fail-overs that are compared
+	window     time.Duration // how long idle members are counted
 	busy       time.Duration // how long a rate is measured
 }
 
 var (
-	full  = plan{timed: true, samples: 30, failOvers: 3, crowd: 50, elections: 1000, ttl: 10 * time.Second, busy: 3 * time.Second}
-	short = plan{samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, ttl: 3 * time.Second, busy: time.Second}
+	full  = plan{timed: true, samples: 24, failOvers: 3, crowd: 50, elections: 1000, ttl: 10 * time.Second, window: 20 * time.Second, busy: 3 * time.Second}
+	short = plan{samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, ttl: 6 * time.Second, window: 4 * time.Second, busy: time.Second}
 )
 
 // few is the number of samples of a time that is expensive to measure.

@@ -47,10 +47,10 @@ func TestTables(t *testing.T) {
 		running.Go(func() {
 			t.Run(p.name, func(t *testing.T) {
 				text := p.measure(b, t).markdown(origin)
+				t.Log("\n" + text)
 				if t.Failed() {
 					return // the page keeps the old table
 				}
-				t.Log("\n" + text)
 				writing.Lock()
 				defer writing.Unlock()
 				testenv.Check(t, rewrite(page, p.name, text))

@@ -67,14 +67,14 @@ func (b *bench) idle(t *testing.T) *table {
 		f, err := b.enrolClientGo(t.Context(), w.kubeConfig(), n)
 		keep(t, f, err)
 	})
-	method := fmt.Sprintf("Counted for %v, with a TTL of %v.", 2*b.ttl, b.ttl)
+	method := fmt.Sprintf("Counted for %v, with a TTL of %v.", b.window, b.ttl)
 	return newTable(method, "store", "election", "members", "requests of a member in a minute", "its bytes in a minute").fill(t, true, jobs)
 }
 
 func (b *bench) idleOf(t *testing.T, w *watched, n int) []any {
 	drain(t.Context(), b.ttl/3) // until all have found their places
 	requests, bytes, began := w.requests.Load(), w.bytes.Load(), time.Now()
-	drain(t.Context(), 2*b.ttl)
+	drain(t.Context(), b.window)
 	requests, bytes = w.requests.Load()-requests, w.bytes.Load()-bytes
 	minutes := time.Since(began).Minutes() * float64(n)
 	if requests == 0 {

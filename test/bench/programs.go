@@ -38,7 +38,7 @@ func (b *bench) programs(t *testing.T) *table {
 	}
 	add("`tenure run` over SQLite", b.runLine(file), b.tenure, "version")
 	add("`tenure run` over etcd", b.runLine(etcd), b.tenure, "version")
-	method := fmt.Sprintf("%s starts. CPU over %v, as a share of one core.", spread(b.few()), b.ttl)
+	method := fmt.Sprintf("%s starts. CPU over %v, as a share of one core.", spread(b.few()), b.window/2)
 	return newTable(method, "program", "binary", "start", "memory, waiting", "CPU, waiting", "CPU, leading").fill(t, true, jobs)
 }
 
@@ -51,11 +51,12 @@ func (b *bench) resting(t *testing.T, line func() []string) []any {
 	drain(t.Context(), 2*time.Second) // the start is not idle time
 	cpu := func(p *process) time.Duration { return cpuOf(strconv.Itoa(p.Cmd.Process.Pid)) }
 	waited, led := cpu(waiting), cpu(leader)
-	drain(t.Context(), b.ttl)
+	span := b.window / 2
+	drain(t.Context(), span)
 	if waiting.HasEnded() || leader.HasEnded() {
 		t.Fatal("a process has ended")
 	}
-	share := func(used time.Duration) string { return fmt.Sprintf("%.2f %%", 100*used.Seconds()/b.ttl.Seconds()) }
+	share := func(used time.Duration) string { return fmt.Sprintf("%.2f %%", 100*used.Seconds()/span.Seconds()) }
 	return []any{resident(t, waiting.Process), share(cpu(waiting) - waited), share(cpu(leader) - led)}
 }
 

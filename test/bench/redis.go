@@ -66,10 +66,11 @@ func published(ctx context.Context, addr string, rounds int, s *sample) (err err
 // enrolLock makes candidates that wait for a lock of redislock.
 func enrolLock(ctx context.Context, addr string, n int) (field, error) {
 	f, life := newLoops(n)
+	key := newName() // the last leader keeps its lock
 	for i := range n {
 		client := redis.NewClient(&redis.Options{Addr: addr})
 		f.closers = append(f.closers, client.Close)
-		f.running.Go(func() { f.fail(life, f.waitForLock(life, redislock.New(client), i)) })
+		f.running.Go(func() { f.fail(life, f.waitForLock(life, redislock.New(client), key, i)) })
 	}
 	if _, err := f.next(ctx); err != nil {
 		return nil, errors.Join(err, f.close())
@@ -77,9 +78,9 @@ func enrolLock(ctx context.Context, addr string, n int) (field, error) {
 	return f, nil
 }
 
-func (f *loops) waitForLock(life context.Context, locks *redislock.Client, who int) error {
+func (f *loops) waitForLock(life context.Context, locks *redislock.Client, key string, who int) error {
 	for {
-		lock, err := locks.Obtain(life, "nightly", time.Minute, &redislock.Options{RetryStrategy: redislock.LinearBackoff(lockRetry)})
+		lock, err := locks.Obtain(life, key, time.Minute, &redislock.Options{RetryStrategy: redislock.LinearBackoff(lockRetry)})
 		if errors.Is(err, redislock.ErrNotObtained) {
 			continue
 		}

@@ -34,7 +34,7 @@ func (b *bench) requests(t *testing.T) *table {
 			return concurrencyPackage{endpoints, ttl, tr.options()}.enrol(ctx, n)
 		})
 	}
-	method := fmt.Sprintf("Mean of %d hand-overs. Idle for %v, with a TTL of %v.", b.few(), 2*b.ttl, b.ttl)
+	method := fmt.Sprintf("Mean of %d hand-overs. Idle for %v, with a TTL of %v.", b.few(), b.window, b.ttl)
 	return newTable(method, "candidates", "election", "one more candidate, with its session", "a hand-over, and back in line", "an idle minute, each candidate").fill(t, true, jobs)
 }
 
@@ -53,7 +53,7 @@ func (b *bench) requestsOf(t *testing.T, n int, enrol contender) []any {
 			return nil
 		}},
 		{b.ttl, func(_ field, tr *traffic) error {
-			idle = idleRates(ctx, tr, 2*b.ttl)
+			idle = idleRates(ctx, tr, b.window)
 			return nil
 		}},
 		{shortTTL, func(f field, tr *traffic) error {

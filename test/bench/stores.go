@@ -17,12 +17,16 @@ import (
 
 // stores measures the same over every store.
 func (b *bench) stores(t *testing.T) *table {
+	ttl := b.ttl // long enough for a busy machine
+	if b.timed {
+		ttl = 0 // the shortest, because the time beyond the TTL counts
+	}
 	var jobs []job
 	for _, kind := range storeenv.Kinds {
 		jobs = append(jobs, job{string(kind), func(t *testing.T) []any {
 			s := b.store(t, kind)
 			floor := seen(t, s, b.samples)
-			found := b.run(t, s, 3, b.samples, b.failOvers, 0)
+			found := b.run(t, s, 3, b.samples, b.failOvers, ttl)
 			killed := successions(t, syscall.SIGKILL, b.few(), b.runLine(s))
 			return []any{titles[kind], floor, found.HandOver, killed, fmt.Sprintf("TTL + %.0f ms", 1000*found.BeyondTTL.P50)}
 		}})

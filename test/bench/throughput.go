@@ -55,7 +55,7 @@ func (b *sessions) rate(ctx context.Context, run func(context.Context, *atomic.I
 	defer stop()
 	done := make(chan error, 1)
 	go func() { done <- run(life, &count) }()
-	drain(ctx, b.busy/2)
+	drain(ctx, b.busy) // until all are in line
 	before, began := count.Load(), time.Now()
 	drain(ctx, b.busy)
 	n, took := count.Load()-before, time.Since(began)
