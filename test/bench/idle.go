@@ -53,19 +53,23 @@ func (b *bench) idle(t *testing.T) *table {
 			}})
 		}
 	}
-	keep := func(t *testing.T, f field, err error) {
-		testenv.Check(t, err)
-		t.Cleanup(func() { _ = f.close() }) // many members that leave at once may not all say goodbye
-	}
 	for _, kind := range storeenv.Kinds {
 		add(kind, "Tenure", func(t *testing.T, w *watched, n int) {
-			f, err := enrolOver(t.Context(), w.open(t, n), n, b.ttl)
-			keep(t, f, err)
+			stores := w.open(t, n)
+			f, err := enrolOver(t.Context(), stores, n, b.ttl)
+			testenv.Check(t, err)
+			t.Cleanup(func() { // without goodbye, which takes long if many leave at once
+				for _, st := range stores {
+					_ = st.Close() // the counts are complete
+				}
+				_ = f.close() // reports the closed stores
+			})
 		})
 	}
 	add(storeenv.Kube, "client-go", func(t *testing.T, w *watched, n int) {
 		f, err := b.enrolClientGo(t.Context(), w.kubeConfig(), n)
-		keep(t, f, err)
+		testenv.Check(t, err)
+		t.Cleanup(func() { testenv.Check(t, f.close()) })
 	})
 	method := fmt.Sprintf("Counted for %v, with a TTL of %v.", b.window, b.ttl)
 	return newTable(method, "store", "election", "members", "requests of a member in a minute", "its bytes in a minute").fill(t, true, jobs)
