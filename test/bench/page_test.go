@@ -13,8 +13,8 @@ func TestPageChangesOnlyBetweenTheMarkersOfOneTable(t *testing.T) {
 	const before = "# Title\n<!-- table ab -->\nother\n<!-- end -->\nprose\n<!-- table a -->\n"
 	const after = "<!-- end -->\nmore\n<!-- table b -->\nlast\n<!-- end -->\n"
 	var s sample
-	for ms := range time.Duration(10) {
-		s.add((10 - ms) * time.Millisecond)
+	for ms := range 10 {
+		s.add(time.Duration(10-ms) * time.Millisecond)
 	}
 	tab := newTable("Ten times.", "store", "time")
 	tab.row("SQLite", s)

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -13,7 +14,7 @@ import (
 func newWires() ([]tcpWire, error) {
 	var wires []tcpWire
 	for range raftServers {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
 		if err != nil {
 			for _, w := range wires {
 				err = errors.Join(err, w.Close())
@@ -45,7 +46,7 @@ type tcpLayer struct {
 var errCut = errors.New("cut off")
 
 func (l *tcpLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	c, err := net.DialTimeout("tcp", string(addr), timeout)
+	c, err := (&net.Dialer{Timeout: timeout}).DialContext(context.Background(), "tcp", string(addr))
 	if err != nil {
 		return nil, err
 	}
