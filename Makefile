@@ -1,4 +1,4 @@
-GO ?= go
+export GO ?= go
 
 # The versions of the tools, here and nowhere else.
 ACTIONLINT_VERSION   := v1.7.12
@@ -29,36 +29,23 @@ nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/
 # The command of each release, which works beside that of today.
 released := $(patsubst %,bin/tenure-%/tenure,$(shell cat tools/released/commits))
 
-# gotest FLAGS,TIER runs the packages that tools/tiers lists. The timeout only ends what hangs.
-# "make check" vets, so go test does not. Tests that lack a server write a line to
-# $TENURE_SKIPPED, because go test hides the output of a package that passes.
-gotest = packages=$$(GO="$(GO)" tools/tiers $(2)) && log=$$(mktemp) || exit; \
-	TENURE_SKIPPED=$$log $(GO) test -vet=off -timeout 20m $(1) $$packages; \
-	status=$$?; sort -u $$log >&2; rm -f $$log; exit $$status
-
-# SQLite in Go is C that was translated. The race detector finds nothing of ours in it, and
-# makes it several times as slow.
-uninstrumented = -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/libc/...=-race=false
-
 .DEFAULT_GOAL := help
 
 .PHONY: help
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1	/p' $(MAKEFILE_LIST) | expand -t 12
 
-# Many tests wait, so more of them run at a time than there are cores.
 .PHONY: test
 test: ## virtual time, and the command over SQLite; needs Go alone, and a minute
-	@$(call gotest,-short -p 6 -parallel 8,quick)
+	@tools/test quick
 
 .PHONY: test-all
 test-all: ## the rest: real servers, processes and the browser; "make servers" builds what they need
-	@$(call gotest,-p 4,slow)
+	@tools/test slow
 
 .PHONY: race
 race: ## the race detector on the library, the drivers and the command's main job; needs a C compiler
-	@$(call gotest,-race $(uninstrumented) -p 4,race)
-	@$(call gotest,-race $(uninstrumented) -short,command)
+	@tools/test race
 
 .PHONY: bench
 bench: ## run every benchmark once
@@ -70,7 +57,7 @@ long: simulate model campaigns race-all chaos outage scheduler raftkv fuzz syste
 
 .PHONY: race-all
 race-all: servers ## the race detector on all tests, also those that only wait for processes
-	@$(call gotest,-race $(uninstrumented) -timeout 60m -parallel 3,all)
+	@tools/test race-all
 
 .PHONY: campaigns
 campaigns: ## processes that are killed, stopped and told to stop; random schedules of the library
@@ -217,9 +204,9 @@ workflows: $(actionlint) ## actionlint on the workflows of GitHub
 
 .PHONY: systems
 systems: ## go vet for macOS and Windows, on the packages with files for those systems that link no server
-	@for system in darwin windows; do \
-		echo "--- $$system"; packages=$$(GO="$(GO)" tools/tiers systems) && GOOS=$$system $(GO) vet $$packages || exit; \
-	done
+	@packages=$$($(GO) list -f '{{if .IgnoredGoFiles}}{{.ImportPath}} {{.Deps}} {{.TestImports}}{{end}}' work | \
+		grep -vE 'k8s\.io/|etcd/server/|/cmd/tenure/test |/test/browser ' | cut -d' ' -f1) && \
+	for system in darwin windows; do echo "--- $$system"; GOOS=$$system $(GO) vet $$packages || exit; done
 
 .PHONY: systems-all
 systems-all: $(golangcilint) ## go vet and staticcheck for macOS and Windows, on all packages
@@ -280,7 +267,7 @@ bin/kube-apiserver: tools/kube/go.mod
 released: $(released) ## build the command of each release from git's history into ./bin, for tests of upgrades
 
 bin/tenure-%/tenure:
-	GO="$(GO)" tools/released/build $* $@
+	tools/released/build $* $@
 
 $(etcd)-faulty: tools/etcd/faulty tools/etcd/testdata/skew.go tools/etcd/testdata/stall.go
 	tools/etcd/faulty $@

@@ -17,7 +17,7 @@ import (
 
 var apiServer = testenv.Shared(kubetest.Start)
 
-func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 8)) }
+func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 3)) }
 
 func config(t testing.TB, token string) *rest.Config {
 	t.Helper()

@@ -13,7 +13,7 @@ import (
 // TestStoresThatAreNotUsedCostNothing limits the memory that packages allocate before main runs.
 // Every store is linked into the command, and a member uses only one of them. But each process pays
 // in time and memory for the initialization of all. The test checks the memory as Go counts it,
-// because that does not depend on the machine, except for the race detector's part. "make costs"
+// because that does not depend on the machine, except for the race detector's part. "make benchmarks ONLY=programs"
 // measures both.
 func TestStoresThatAreNotUsedCostNothing(t *testing.T) {
 	t.Parallel()
