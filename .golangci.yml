@@ -118,6 +118,12 @@ linters:
       - {linters: [forbidigo], text: a library prints, path: '^(cmd|examples|test)/|_test\.go$'}
       # What a deferred Close in a test returns, the test has seen by other means.
       - {linters: [errcheck], source: 'defer ', path: '_test\.go$'}
+      # noctx is for remote calls. A listener does not block, a process ends through its owner, and
+      # LookupPort reads a file. Tests call only their own servers, within the timeout of go test.
+      - {linters: [noctx], text: '(net\.Listen|net\.LookupPort|os/exec\.Command) must not'}
+      - {linters: [noctx], path: '_test\.go$'}
+      # The helper do of these tests has read and closed the body.
+      - {linters: [bodyclose], source: ' do\(t, ', path: '^route/.*_test\.go$'}
       # One comment often stands for a group, or for the way things go together.
       - {linters: [revive], text: should be of the form}
       # The same argument at every call is often there for the reader.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -61,10 +62,7 @@ func (c Config) checkHandlers() error {
 			return invalid("UserHandlers: %w", err)
 		}
 		for _, taken := range etcdPaths {
-			req, err := http.NewRequest(http.MethodGet, taken, http.NoBody)
-			if err != nil {
-				return err
-			}
+			req := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: taken}}
 			if _, pattern := mux.Handler(req); pattern != "/" {
 				return invalid("UserHandlers has a handler for %s, which would hide %s of etcd; choose another path", path, taken)
 			}

@@ -227,7 +227,7 @@ func TestTransportSendsTheTerm(t *testing.T) {
 			t.Errorf("sent %q: %v, %v", r.Header, got, err)
 		}
 		return httptest.NewRecorder().Result(), nil
-	}), term).RoundTrip(given); err != nil {
+	}), term).RoundTrip(given); err != nil { //nolint:bodyclose // a recorder has no connection
 		t.Error(err)
 	}
 	if given.Header != nil {
@@ -242,7 +242,7 @@ func TestTransportSendsNothingWithoutATerm(t *testing.T) {
 	_, err := fence.Transport(sender(func(*http.Request) (*http.Response, error) {
 		t.Error("the request was sent")
 		return nil, errors.ErrUnsupported
-	}), fence.Term{Election: "nightly"}).RoundTrip(r)
+	}), fence.Term{Election: "nightly"}).RoundTrip(r) //nolint:bodyclose // there is no response
 	if !errors.Is(err, tenure.ErrInvalid) || !body.closed {
 		t.Errorf("got %v, body closed: %v", err, body.closed)
 	}

@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"context"
 	"errors"
 	"math/rand/v2"
 	"net"
@@ -81,5 +80,5 @@ func takeBlock() (err error) {
 }
 
 func listen(port int) (net.Listener, error) {
-	return new(net.ListenConfig).Listen(context.Background(), "tcp", Address(port))
+	return net.Listen("tcp", Address(port))
 }

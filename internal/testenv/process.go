@@ -48,10 +48,8 @@ func Run(tb testing.TB, cmd *exec.Cmd) *Process {
 	return p
 }
 
-// Command returns a command for Start or Run. It has no context, because they end the process.
-func Command(line ...string) *exec.Cmd {
-	return exec.Command(line[0], line[1:]...) //nolint:noctx // see above
-}
+// Command returns the command for a whole command line.
+func Command(line ...string) *exec.Cmd { return exec.Command(line[0], line[1:]...) }
 
 // Self returns a command that runs the binary of the tests again, with one more variable such as
 // "ROLE=server". TestMain looks for that variable, and then acts as a program.

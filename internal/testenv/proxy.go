@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"context"
 	"net"
 	"net/url"
 	"sync"
@@ -61,7 +60,7 @@ func newProxy(address, endpoint string, identify func([]byte) string) (*Proxy, e
 	if err != nil {
 		return nil, err
 	}
-	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", net.JoinHostPort(address, "0"))
+	l, err := net.Listen("tcp", net.JoinHostPort(address, "0"))
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func ask200(conn net.Conn, proxy *url.URL, address string) (net.Conn, error) {
 		return nil, err
 	}
 	in := bufio.NewReader(conn)
-	res, err := http.ReadResponse(in, req)
+	res, err := http.ReadResponse(in, req) //nolint:bodyclose // the body is the tunnel
 	if err != nil {
 		return nil, err
 	}

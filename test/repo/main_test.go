@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 // wrong page would pass from the cache. This test puts the folder on record. It is not parallel,
 // so it runs before the tests of the pages. With -run, add -count=1.
 func TestTheWorkingFolderIsTheTop(t *testing.T) {
-	if err := os.Chdir("."); err != nil {
+	if err := os.Chdir("."); err != nil { //nolint:usetesting // the folder stays the same
 		t.Fatal(err)
 	}
 	if _, err := os.Stat("go.work"); err != nil {
