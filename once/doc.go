@@ -31,6 +31,9 @@
 //	failed, or lost                 Options.Retry: run the job again. Otherwise end
 //	done                            end
 //
+// A call remembers the last record that it has written or seen, and watches the record while it waits.
+// If the store has lost that record, the remembered one counts, and the call writes it again.
+//
 // Then the seat goes to the next call, which reads the record in its turn. A call that finds "done"
 // at its start ends at once.
 //
@@ -41,6 +44,7 @@
 //     host that was paused cannot record a run that another has done.
 //   - The function is called only after "running" was written, and in the same term. So no two runs
 //     overlap, whatever their scheduled times, if the guarantees of package tenure hold.
+//   - "running" takes as much room as any end, so a full store still records the end.
 //   - "done" is final. So there is one recorded success for each scheduled time.
 //   - A function that returns after the end of its context has not done the job. Nothing is written,
 //     and the next leader finds a run that was lost.
@@ -71,6 +75,8 @@
 //	interval                         passed by then are missed, except for the last one
 //	operator transfers or drains     the run is lost, as if its host had died
 //	the leader
-//	store is restored from a backup  times since the backup have no record; a late host runs the
-//	                                 job again
+//	store is away while the job      the call waits on. It gives up if a read at the end of its
+//	runs on another host             wait timeout still fails after 10 minutes
+//	store is restored from a backup  times since the backup have no record. Calls that have seen a
+//	or emptied                       run count it; a host that comes later can run the job again
 package once

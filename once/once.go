@@ -89,6 +89,8 @@ type call struct {
 	limit  time.Duration // for the job to begin; 0: none
 	end    context.CancelFunc
 
+	seen memory
+
 	last Record   // as far as this call knows
 	ours *outcome // not recorded yet
 
@@ -150,17 +152,19 @@ func (c *call) do(ctx context.Context) error {
 
 // take waits for the seat, and takes its turns.
 func (c *call) take(ctx context.Context) error {
-	var p page
-	if err := store.Await(ctx, func(ctx context.Context) (err error) {
-		p, err = c.read(ctx)
-		return err
-	}, c.trouble("read runs")); err != nil {
+	p, err := c.await(ctx, c.trouble("read runs"))
+	if err != nil {
 		return err
 	}
 	if c.settled(p) {
 		c.last = p.record
 		return nil
 	}
+	ctx, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stop()
+	watching.Go(func() { c.watch(ctx) })
 	var m *tenure.Member
 	if err := store.Await(ctx, func(ctx context.Context) (err error) {
 		m, err = tenure.Join(ctx, c.st, c.opts.Member)
@@ -168,7 +172,7 @@ func (c *call) take(ctx context.Context) error {
 	}, c.trouble("join")); err != nil {
 		return err
 	}
-	err := m.Lead(ctx, c.job, c.takeTurn, tenure.LeadOptions{})
+	err = m.Lead(ctx, c.job, c.takeTurn, tenure.LeadOptions{})
 	if late := m.Close(); late != nil {
 		err = errors.Join(err, late)
 	}

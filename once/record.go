@@ -120,6 +120,22 @@ func (r Record) encode() []byte {
 	return b
 }
 
+// reserve encodes a running record, with spaces after it that keep room for its end. A full store
+// still accepts a value that is no longer than the one before.
+func (r Record) reserve() []byte {
+	const room = len(`,"ended":"2006-01-02T15:04:05.000Z","error":""`) + maxError
+	return append(r.encode(), strings.Repeat(" ", room)...)
+}
+
+// encodeWithin shortens the error until the record has at most size bytes. JSON needs up to six
+// bytes for one of the error.
+func (r Record) encodeWithin(size int) []byte {
+	for r.Error != "" && len(r.encode()) > size {
+		r.Error = strings.ToValidUTF8(r.Error[:len(r.Error)-1], "")
+	}
+	return r.encode()
+}
+
 // decode reads a record. A record with a state that this version does not know is corrupt.
 func decode(job string, e store.Entry) (Record, error) {
 	corrupt := func(why string) (Record, error) {

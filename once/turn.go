@@ -35,11 +35,8 @@ func (c *call) takeTurn(ctx context.Context, t tenure.Term) error {
 	}
 	defer c.rest()
 	for {
-		var p page
-		if err := store.Await(ctx, func(ctx context.Context) (err error) {
-			p, err = c.read(ctx)
-			return err
-		}, nil); err != nil {
+		p, err := c.await(ctx, nil)
+		if err != nil {
 			return err
 		}
 		if err := c.act(ctx, t, p); !errors.Is(err, errChanged) {
@@ -50,15 +47,22 @@ func (c *call) takeTurn(ctx context.Context, t tenure.Term) error {
 
 // act takes the step that follows from the record. doc.go has the table.
 func (c *call) act(ctx context.Context, t tenure.Term, p page) error {
-	r, running := p.record, p.record.State == Running
-	switch {
-	case c.ours != nil && (p.entry == nil || running && r.Token == c.ours.token):
+	if c.ours != nil && (p.entry == nil || p.record.State == Running && p.record.Token == c.ours.token) {
 		return c.settle(ctx, t, p.entry)
+	}
+	r, forgotten, err := c.forgotten(ctx, p)
+	switch {
+	case err != nil:
+		return err
+	case forgotten:
 	case p.entry == nil && c.late():
 		return c.missed(p)
 	case p.entry == nil:
 		return c.run(ctx, t, p)
+	default:
+		r = p.record
 	}
+	running := r.State == Running
 	if running { // in a term that is over
 		r.State = Lost
 	}
@@ -67,6 +71,9 @@ func (c *call) act(ctx context.Context, t tenure.Term, p page) error {
 		return c.run(ctx, t, p)
 	case running:
 		c.ours = &outcome{r.Token, r, r.encode(), fmt.Errorf("%w on %s, and may have done its work; the job does not run again for %s", ErrLost, r.Member, stamp(c.at))}
+		return c.settle(ctx, t, p.entry)
+	case forgotten: // for hosts that come later
+		c.ours = &outcome{r.Token, r, r.encode(), nil}
 		return c.settle(ctx, t, p.entry)
 	}
 	c.last = r
@@ -79,11 +86,12 @@ func (c *call) run(ctx context.Context, t tenure.Term, p page) error {
 	if l, ok := t.(*tenure.Leadership); ok {
 		r.Member = l.Member()
 	}
-	begun, err := c.write(ctx, t, p.entry, r.encode(), p.old())
+	begun, err := c.write(ctx, t, p.entry, r.reserve(), p.old())
 	if err != nil {
 		return err
 	}
 	c.last, c.ours = r, nil
+	c.seen.note(r, begun.Modified)
 	if err = context.Cause(ctx); err != nil {
 		err = fmt.Errorf("%w: the term has ended: %w", ErrUnable, err)
 	} else {
@@ -128,6 +136,9 @@ func (c *call) settle(ctx context.Context, t tenure.Term, run *store.Entry) erro
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(recordTimeout, cancel) })()
 	_, err := c.write(until, t, run, o.value, nil)
+	if errors.Is(err, store.ErrTooLarge) && run != nil && o.record.Error != "" {
+		_, err = c.write(until, t, run, o.record.encodeWithin(len(run.Value)), nil)
+	}
 	switch {
 	case err == nil:
 		c.last, c.ours = o.record, nil
@@ -152,7 +163,7 @@ func (c *call) unrecorded(why error) error {
 // write repeats the request while the store does not answer. A request that takes effect late does
 // no harm, because it requires the record to be as read.
 func (c *call) write(ctx context.Context, t tenure.Term, from *store.Entry, value []byte, old []string) (*store.Entry, error) {
-	key, seat := protocol.DataPrefix+keyOf(c.job, c.at), protocol.SeatKey(c.job)
+	key, seat := c.key(), protocol.SeatKey(c.job)
 	tx := store.Tx{If: []store.Cond{store.Absent(key), store.ModifiedAt(seat, t.Token())}, Else: []string{key, seat}}
 	if from != nil {
 		tx.If[0] = store.ModifiedAt(key, from.Modified)

@@ -14,9 +14,10 @@ import (
 
 // page is what the store has about a job.
 type page struct {
-	entry  *store.Entry // of the scheduled time; nil: there is none
-	record Record
-	others []store.Entry // of other scheduled times
+	revision store.Revision
+	entry    *store.Entry // of the scheduled time; nil: there is none
+	record   Record
+	others   []store.Entry // of other scheduled times
 }
 
 func (c *call) read(ctx context.Context) (page, error) {
@@ -27,16 +28,26 @@ func (c *call) read(ctx context.Context) (page, error) {
 		return page{}, err
 	}
 	key := keyOf(c.job, c.at)
-	p := page{entry: l.Entry(key)}
+	p := page{revision: l.Revision, entry: l.Entry(key)}
 	if p.entry != nil {
 		e := *p.entry
 		p.entry = &e
 		if p.record, err = decode(c.job, e); err != nil {
 			return page{}, err
 		}
+		c.seen.note(p.record, e.Modified)
 	}
 	p.others = slices.DeleteFunc(l.Entries, func(e store.Entry) bool { return e.Key == key })
 	return p, nil
+}
+
+// await is read, and retries while the store does not answer.
+func (c *call) await(ctx context.Context, report func(error)) (p page, err error) {
+	err = store.Await(ctx, func(ctx context.Context) (err error) {
+		p, err = c.read(ctx)
+		return err
+	}, report)
+	return p, err
 }
 
 // maxDeletes is how many old records a new one replaces at most.
@@ -71,7 +82,7 @@ func (c *call) patience(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		p, err := c.read(ctx)
+		p, err := c.check(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -93,6 +104,21 @@ func (c *call) patience(ctx context.Context) {
 		}
 		timer.Reset(c.limit)
 	}
+}
+
+// outageTimeout is how long a waiting call retries a read, if it knows that the job has begun.
+const outageTimeout = 10 * time.Minute
+
+// check reads the record at the end of the wait. If the job has begun, this host may have to take
+// over, so it retries.
+func (c *call) check(ctx context.Context) (page, error) {
+	p, err := c.read(ctx)
+	if _, seen := c.seen.get(); err == nil || seen == 0 {
+		return p, err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, outageTimeout, err)
+	defer cancel()
+	return c.await(ctx, c.trouble("read runs"))
 }
 
 // late reports whether the job may not begin any more. Either clock of the host may say so, because
