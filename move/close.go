@@ -16,8 +16,8 @@ const holdTTL = 15 * time.Second
 const drift = 0.1
 
 // close closes the election in the old store. The leader stops, however long its function takes. Meanwhile the
-// pause is on a lease, so that the members go on if the caller dies.
-func (m *mover) close(ctx context.Context, from *side) error {
+// pause is on a lease, so that the members go on if the caller dies or fails. to is the ID of the new store.
+func (m *mover) close(ctx context.Context, from *side, to string) error {
 	lease, err := m.grant(ctx)
 	if err != nil {
 		return err
@@ -29,7 +29,7 @@ func (m *mover) close(ctx context.Context, from *side) error {
 	}()
 	tx := store.Tx{
 		If:   []store.Cond{as(from.seatKey, from.seat), store.Absent(from.pauseKey)},
-		Then: []store.Op{store.Put(from.pauseKey, m.mark("out", "moves to another store"), lease.ID)},
+		Then: []store.Op{store.Put(from.pauseKey, m.mark("out", to, "moves to another store"), lease.ID)},
 	}
 	if from.taken() && from.leader.Vacancy == nil {
 		tx.Then = append(tx.Then, store.Put(protocol.TransferKey(m.election), m.stop(from), from.seat.Lease))
@@ -70,7 +70,7 @@ func (m *mover) await(ctx context.Context, lease store.Lease) error {
 		tx := store.Tx{
 			If: []store.Cond{as(from.seatKey, from.seat), as(from.pauseKey, from.pause)},
 			Then: []store.Op{
-				store.Put(from.pauseKey, m.mark("out", "moved to another store"), store.NoLease),
+				store.Put(from.pauseKey, m.mark("out", from.went, "moved to another store"), store.NoLease),
 				store.Delete(from.seatKey), store.Delete(protocol.TransferKey(m.election)),
 			},
 		}
@@ -88,14 +88,28 @@ func (m *mover) await(ctx context.Context, lease store.Lease) error {
 			left = min(left, time.Until(vacated.Add(time.Duration(float64(from.leader.TTL)*(1+drift)))))
 		}
 		if left <= 0 {
-			_, err := m.commit(ctx, m.from, tx)
-			return err
+			return m.handOver(ctx, from, tx)
 		}
 		err = m.wait(ctx, m.from, from.seatKey, left, changed(from.seat))
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// handOver carries the election to the new store, closes the old one with tx, and opens the new one. The conditions
+// of tx show that nobody has led since from was read.
+func (m *mover) handOver(ctx context.Context, from *side, tx store.Tx) error {
+	to, err := m.carry(ctx, from)
+	if err != nil || to.closed != prepared || to.id != from.went {
+		return err
+	}
+	ctx = context.WithoutCancel(ctx) // between these two commits neither store elects
+	m.between = true
+	if committed, err := m.commit(ctx, m.from, tx); err != nil || !committed {
+		return err
+	}
+	return m.open(ctx, to)
 }
 
 func (m *mover) grant(ctx context.Context) (store.Lease, error) {

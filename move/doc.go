@@ -20,10 +20,10 @@
 //	            a lease
 //	moved       closed for good      open, has a leader
 //
-//	running  -> prepared  at once, if the new store has no leader
+//	running  -> prepared  at once, unless both stores have a leader
 //	prepared -> handing   when a member waits in the new store; the leader is asked to stop
 //	handing  -> prepared  when the caller ends or dies: the old store elects again
-//	handing  -> moved     when the seat in the old store is gone
+//	handing  -> moved     when the seat in the old store is gone, and the new store has the copies
 //
 // # Invariants
 //
@@ -31,6 +31,8 @@
 //   - It is opened in the new store only after it was closed in the old one, for good, at a revision at which
 //     nobody had the seat there.
 //   - Before that, the revisions of the new store are raised above those of the old one. So are the tokens.
+//   - Raising and copying come before the old store is closed for good, so the old store goes on if they fail.
+//   - The mark in the old store has the ID of the new one. A move from there to a third store is refused.
 //
 // Each step is one commit with conditions on the state that it replaces. The state is in the stores alone, so a
 // call that was interrupted can be repeated, also by another process.
@@ -39,6 +41,7 @@
 //
 // A member that leads in the new store before the first step is not known to the old one. So call Election
 // before you start any member with the new store. Data that programs have written with tenure.Commit and the
-// state of clusters stay in the old store. Members of releases before the base of revisions (see
+// state of clusters stay in the old store. If the old store forgets the mark, its members lead again.
+// Members of releases before the base of revisions (see
 // docs/design.md) see lower tokens in the new store: upgrade them first.
 package move

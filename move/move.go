@@ -47,9 +47,11 @@ type Options struct {
 // elect. If the old store has no leader, it does not wait.
 //
 // It returns nil if the election has moved, also if an earlier call has done it. If it returns an error, the
-// members of the old store go on, and the new store elects nobody until another call.
+// members of the old store go on, and the new store elects nobody until another call. The one exception is a
+// store that fails between the last two commits: then neither store elects, and the error says so.
 //
-// Errors: tenure.ErrPaused if an operator has paused the election in one of the stores; ErrTwoLeaders;
+// Errors: tenure.ErrPaused if an operator has paused the election in one of the stores, or if it has moved from
+// the old store to another one; ErrTwoLeaders;
 // tenure.ErrInvalid; tenure.ErrCorrupt; and those of the stores and of ctx.
 func Election(ctx context.Context, from, to store.Store, election string, opts Options) error {
 	err := name.Check("election name", election, tenure.MaxName)
@@ -65,6 +67,9 @@ func Election(ctx context.Context, from, to store.Store, election string, opts O
 	}
 	m := &mover{election: election, from: from, to: to, opts: opts}
 	if err := store.Await(ctx, m.run, opts.Trouble); err != nil {
+		if m.between {
+			err = fmt.Errorf("%w; the election may be paused in both stores: repeat the move", err)
+		}
 		return &tenure.Error{Op: "move", Election: election, Err: err}
 	}
 	return nil
@@ -75,6 +80,7 @@ type mover struct {
 	from, to store.Store
 	opts     Options
 	last     Step
+	between  bool // the old store may be closed for good, and the new one is not open yet
 }
 
 func (m *mover) report(s Step) {
@@ -103,11 +109,15 @@ func (m *mover) run(ctx context.Context) error {
 }
 
 func (m *mover) step(ctx context.Context, from, to *side) (done bool, err error) {
+	strayed := from.closed == moved && from.went != "" && from.went != to.id
+	m.between = from.closed == moved && to.closed == prepared && !strayed
 	switch {
 	case from.closed == prepared:
 		return false, m.refuse(ctx, from, to)
 	case from.closed == elsewhere:
 		return false, fmt.Errorf("%w in the old store%v; unpause it first", tenure.ErrPaused, from.order)
+	case strayed:
+		return false, fmt.Errorf("%w: it has moved to another store; name that one as the old store", tenure.ErrPaused)
 	case to.closed == elsewhere:
 		return false, fmt.Errorf("%w in the new store%v; unpause it first", tenure.ErrPaused, to.order)
 	case from.closed == moved && to.closed == open:
@@ -116,20 +126,20 @@ func (m *mover) step(ctx context.Context, from, to *side) (done bool, err error)
 	case from.closed == moved && to.closed == moved:
 		return false, fmt.Errorf("%w: it has moved to a third store; name that one as the new store", tenure.ErrPaused)
 	case from.closed == moved:
-		return false, m.open(ctx)
+		return false, m.finish(ctx, from)
 	case from.closed == handing: // another call is at work, or has died
 		return false, m.wait(ctx, m.from, from.pauseKey, recheck, changed(from.pause))
 	case from.taken() && to.taken():
 		return false, ErrTwoLeaders
-	case to.closed == moved || to.closed == open && !to.taken():
-		return false, m.prepare(ctx, to)
+	case to.closed != prepared || to.id == "":
+		return false, m.prepare(ctx, from, to)
 	}
 	if from.taken() && !to.waiting && !m.opts.Now {
 		m.report(Prepared)
 		return false, m.wait(ctx, m.to, protocol.CandidatesOf(m.election), recheck, waits)
 	}
 	m.report(Handing)
-	return false, m.close(ctx, from)
+	return false, m.close(ctx, from, to.id)
 }
 
 // refuse returns why an election cannot move away from a store that it is being moved to.
@@ -143,69 +153,48 @@ func (m *mover) refuse(ctx context.Context, from, to *side) error {
 
 // prepare closes the election in the new store. Then it raises the revisions there, which takes some of the time
 // of a hand-over.
-func (m *mover) prepare(ctx context.Context, to *side) error {
+func (m *mover) prepare(ctx context.Context, from, to *side) error {
+	if _, err := m.identify(ctx, m.to); err != nil {
+		return err
+	}
 	committed, err := m.commit(ctx, m.to, store.Tx{
-		If:   []store.Cond{store.Absent(to.seatKey), as(to.pauseKey, to.pause)},
-		Then: []store.Op{store.Put(to.pauseKey, m.mark("in", "moves here from another store"), store.NoLease)},
+		If:   []store.Cond{as(to.seatKey, to.seat), as(to.pauseKey, to.pause)},
+		Then: []store.Op{store.Put(to.pauseKey, m.mark("in", "", "moves here from another store"), store.NoLease)},
 	})
 	if err != nil || !committed {
 		return err
 	}
-	return m.raise(ctx)
+	return m.raise(ctx, from.revision)
 }
 
-// raise raises the revisions of the new store above those of the old one.
-func (m *mover) raise(ctx context.Context) error {
-	from, err := m.look(ctx, m.from)
-	if err != nil {
-		return err
-	}
+// raise raises the revisions of the new store above one of the old store.
+func (m *mover) raise(ctx context.Context, above store.Revision) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	return store.Raise(ctx, m.to, from.revision)
+	return store.Raise(ctx, m.to, above)
 }
 
-// open lets the new store elect. The election is closed in the old one.
-func (m *mover) open(ctx context.Context) error {
-	if err := m.raise(ctx); err != nil {
-		return err
+// finish ends a move whose call has stopped after it had closed the old store for good.
+func (m *mover) finish(ctx context.Context, from *side) error {
+	if from.went == "" { // old clients close first, and carry afterwards
+		if _, err := m.carry(ctx, from); err != nil {
+			return err
+		}
 	}
-	if err := m.copy(ctx); err != nil {
-		return err
-	}
-	to, err := m.look(ctx, m.to) // raising the revisions has changed that of the pause
+	to, err := m.look(ctx, m.to) // raising the revisions may have changed that of the pause
 	if err != nil || to.closed != prepared {
 		return err
 	}
-	_, err = m.commit(ctx, m.to, store.Tx{
+	return m.open(ctx, to)
+}
+
+// open lets the new store elect. The election is closed for good in the old one.
+func (m *mover) open(ctx context.Context, to *side) error {
+	_, err := m.commit(ctx, m.to, store.Tx{
 		If:   []store.Cond{as(to.pauseKey, to.pause)},
 		Then: []store.Op{store.Delete(to.pauseKey)},
 	})
 	return err
-}
-
-// copied is how many keys one transaction copies.
-const copied = 32
-
-// copy copies the drains of members, and the history and the records of runs (package once) of the election.
-func (m *mover) copy(ctx context.Context) error {
-	runs := protocol.DataPrefix + "once/" + protocol.Escape(m.election) + "/"
-	l, err := list(ctx, m.from, store.Query{Prefixes: []string{protocol.DrainPrefix, runs}, Keys: []string{protocol.HistoryKey(m.election)}})
-	if err != nil {
-		return err
-	}
-	for some := range slices.Chunk(l.Entries, copied) {
-		var tx store.Tx
-		for _, e := range some {
-			tx.Then = append(tx.Then, store.Put(e.Key, e.Value, store.NoLease))
-		}
-		if committed, err := m.commit(ctx, m.to, tx); err != nil {
-			return err
-		} else if !committed {
-			return fmt.Errorf("%w: others write to the new store", store.ErrUnavailable)
-		}
-	}
-	return nil
 }
 
 // wait returns after a change for which until returns true, and after the given time at the latest.

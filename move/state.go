@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"time"
 
@@ -12,6 +13,12 @@ import (
 const (
 	requestTimeout = 10 * time.Second
 	recheck        = 5 * time.Second // how often a waiting call reads both stores again
+)
+
+// Keys of this package, outside the keys of any election.
+const (
+	idKey        = "moves/id"      // a random ID of the store
+	drainsPrefix = "moves/drains/" // before the ID of an old store: its revision up to which its drains were copied
 )
 
 // closed says whether and why a store elects nobody.
@@ -28,6 +35,8 @@ const (
 // side is the state of the election in one store.
 type side struct {
 	revision          store.Revision
+	id                string // of the store; empty before its first move
+	went              string // the ID of the new store, if the mark has one
 	seatKey, pauseKey string
 	seat, pause       *store.Entry
 	leader            protocol.Seat // of the seat
@@ -43,17 +52,20 @@ func (s *side) taken() bool { return s.seat != nil }
 func (m *mover) look(ctx context.Context, st store.Store) (*side, error) {
 	s := &side{seatKey: protocol.SeatKey(m.election), pauseKey: protocol.PauseKey(m.election)}
 	line := protocol.CandidatesOf(m.election)
-	l, err := list(ctx, st, store.Query{Keys: []string{s.seatKey, s.pauseKey}, Prefixes: []string{line}})
+	l, err := list(ctx, st, store.Query{Keys: []string{s.seatKey, s.pauseKey, idKey}, Prefixes: []string{line}})
 	if err != nil {
 		return nil, err
 	}
 	s.revision, s.seat, s.pause = l.Revision, l.Entry(s.seatKey), l.Entry(s.pauseKey)
+	if e := l.Entry(idKey); e != nil {
+		s.id = string(e.Value)
+	}
 	if s.pause != nil {
 		c, err := protocol.DecodeControl(s.pause.Value)
 		if err != nil {
 			return nil, err
 		}
-		s.order = c.Order
+		s.order, s.went = c.Order, c.Store
 		switch {
 		case c.Move == "in":
 			s.closed = prepared
@@ -84,13 +96,30 @@ func inLine(e *store.Entry) bool {
 	return err == nil && c.State == protocol.Waiting
 }
 
-// mark is the value of a pause that belongs to the move.
-func (m *mover) mark(side, why string) []byte {
+// identify returns the ID of a store, and gives it one if it has none.
+func (m *mover) identify(ctx context.Context, st store.Store) (string, error) {
+	for {
+		l, err := list(ctx, st, store.Keys(idKey))
+		if err != nil {
+			return "", err
+		}
+		if e := l.Entry(idKey); e != nil {
+			return string(e.Value), nil
+		}
+		tx := store.Tx{If: []store.Cond{store.Absent(idKey)}, Then: []store.Op{store.Put(idKey, []byte(rand.Text()), store.NoLease)}}
+		if _, err := m.commit(ctx, st, tx); err != nil {
+			return "", err
+		}
+	}
+}
+
+// mark is the value of a pause that belongs to the move. to is the ID of the new store.
+func (m *mover) mark(side, to, why string) []byte {
 	if m.opts.Reason.Why != "" {
 		why += ": " + m.opts.Reason.Why
 	}
 	c := protocol.NewControl(protocol.Order{By: m.opts.Reason.By, Why: why})
-	c.Move = side
+	c.Move, c.Store = side, to
 	return protocol.Encode(c)
 }
 

@@ -69,6 +69,8 @@ type Control struct {
 	Session string `json:"session,omitempty"`
 	// Move marks the pauses of package move: "in" in the new store, "out" in the old one.
 	Move string `json:"move,omitempty"`
+	// Store is the ID of the new store, in a mark "out". Old clients leave it out.
+	Store string `json:"store,omitempty"`
 }
 
 // NewControl returns an order in the present format.

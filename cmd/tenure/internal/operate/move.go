@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/move"
@@ -24,7 +23,7 @@ never two leaders, and fencing tokens go on rising.
 
 Start this command first. Then restart the members one by one, with the new store. An election moves
 as soon as a member waits for it there: its leader ends its work cleanly, and the waiting member
-takes over. Without names, all elections of the old store move. Asks first.`
+takes over. Without names, all elections and jobs of the old store move, also idle ones. Asks first.`
 
 type moveFlags struct {
 	*cli.Flags
@@ -99,12 +98,8 @@ func (f *moveFlags) move(cmd *cobra.Command, names []string) error {
 		return fmt.Errorf("%s is both the old store and the new one", stores.Redacted(toURL))
 	}
 	if len(names) == 0 {
-		all, err := tenure.Survey(ctx, from)
-		if err != nil {
+		if names, err = move.Elections(ctx, from); err != nil {
 			return err
-		}
-		for _, s := range all {
-			names = append(names, s.Election)
 		}
 		if len(names) == 0 {
 			return fmt.Errorf("%s has no elections", stores.Redacted(fromURL))
@@ -159,7 +154,7 @@ func (f *moveFlags) all(ctx context.Context, cmd *cobra.Command, from, to store.
 		}
 	}
 	if len(failed) > 0 && ctx.Err() != nil {
-		failed = append(failed, errors.New("the members in the old store go on; run the command again to move the rest"))
+		failed = append(failed, errors.New("run the command again to move the rest"))
 	}
 	return errors.Join(failed...)
 }

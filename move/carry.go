@@ -1,0 +1,100 @@
+package move
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// copied is how many keys one transaction copies.
+const copied = 32
+
+// carry raises the revisions of the new store above all tokens of the old one, and copies the drains, the history and
+// the records of runs. It returns the state of the new store. It copies only while the election is prepared there.
+func (m *mover) carry(ctx context.Context, from *side) (*side, error) {
+	if err := m.raise(ctx, from.revision); err != nil {
+		return nil, err
+	}
+	to, err := m.look(ctx, m.to)
+	if err != nil || to.closed != prepared {
+		return to, err
+	}
+	stillPrepared := as(to.pauseKey, to.pause)
+	if err := m.copyDrains(ctx, stillPrepared); err != nil {
+		return nil, err
+	}
+	return to, m.copyPast(ctx, stillPrepared)
+}
+
+// copyDrains copies the drains that no earlier move from the same store has copied. An operator may have ended those in
+// the new store.
+func (m *mover) copyDrains(ctx context.Context, cond store.Cond) error {
+	drains, err := list(ctx, m.from, store.Prefix(protocol.DrainPrefix))
+	if err != nil || len(drains.Entries) == 0 {
+		return err
+	}
+	id, err := m.identify(ctx, m.from)
+	if errors.Is(err, store.ErrTooLarge) { // a full store must still be left
+		return m.put(ctx, drains.Entries, cond)
+	}
+	if err != nil {
+		return err
+	}
+	key := drainsPrefix + id
+	l, err := list(ctx, m.to, store.Keys(key))
+	if err != nil {
+		return err
+	}
+	var upTo int64
+	if e := l.Entry(key); e != nil {
+		upTo, _ = strconv.ParseInt(string(e.Value), 10, 64) // 0 copies all
+	}
+	fresh := slices.DeleteFunc(drains.Entries, func(e store.Entry) bool { return int64(e.Modified) <= upTo })
+	if len(fresh) == 0 {
+		return nil
+	}
+	fresh = append(fresh, store.Entry{Key: key, Value: strconv.AppendInt(nil, int64(drains.Revision), 10)})
+	return m.put(ctx, fresh, cond, as(key, l.Entry(key)))
+}
+
+// copyPast copies the history and the records of runs. A success in the new store stays, or its job could run again.
+func (m *mover) copyPast(ctx context.Context, cond store.Cond) error {
+	runs := runsPrefix + protocol.Escape(m.election) + "/"
+	old, err := list(ctx, m.from, store.Query{Prefixes: []string{runs}, Keys: []string{protocol.HistoryKey(m.election)}})
+	if err != nil || len(old.Entries) == 0 {
+		return err
+	}
+	there, err := list(ctx, m.to, store.Prefix(runs))
+	if err != nil {
+		return err
+	}
+	return m.put(ctx, slices.DeleteFunc(old.Entries, func(e store.Entry) bool { return isDone(there.Entry(e.Key)) }), cond)
+}
+
+// isDone reports whether e is the record of a run that has succeeded.
+func isDone(e *store.Entry) bool {
+	var record struct{ State string }
+	return e != nil && json.Unmarshal(e.Value, &record) == nil && record.State == "done"
+}
+
+// put writes entries to the new store in their order, as long as the conditions hold.
+func (m *mover) put(ctx context.Context, entries []store.Entry, conds ...store.Cond) error {
+	for some := range slices.Chunk(entries, copied) {
+		tx := store.Tx{If: conds}
+		for _, e := range some {
+			tx.Then = append(tx.Then, store.Put(e.Key, e.Value, store.NoLease))
+		}
+		if committed, err := m.commit(ctx, m.to, tx); err != nil {
+			return fmt.Errorf("new store: %w", err)
+		} else if !committed {
+			return fmt.Errorf("%w: others write to the new store", store.ErrUnavailable)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,39 @@
+package move
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// runsPrefix is the prefix of the records of package once. The name of the job follows.
+const runsPrefix = protocol.DataPrefix + "once/"
+
+// Elections returns the sorted names of all elections that a store knows of. Unlike [tenure.Survey], it includes those
+// without members that have a history or records of runs. A job that stays behind would run in both stores.
+func Elections(ctx context.Context, st store.Store) ([]string, error) {
+	all, err := tenure.Survey(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, s := range all {
+		names = append(names, s.Election)
+	}
+	for _, prefix := range []string{protocol.HistoryPrefix, runsPrefix} {
+		l, err := list(ctx, st, store.Prefix(prefix))
+		if err != nil {
+			return nil, &tenure.Error{Op: "survey", Err: err}
+		}
+		for _, e := range l.Entries {
+			name, _, _ := strings.Cut(strings.TrimPrefix(e.Key, prefix), "/")
+			names = append(names, protocol.Unescape(name))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
