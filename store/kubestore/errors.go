@@ -18,12 +18,21 @@ func (o *objects) refusal(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case apierrors.IsUnexpectedServerError(err): // of a proxy, which may have passed the request on
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
 		return regstore.ErrRefused
-	case apierrors.IsNotFound(err) && !o.namespaceMissing(err):
+	case objectMissing(err) && !o.namespaceMissing(err):
 		return regstore.ErrRefused
 	}
 	return o.fail(err)
+}
+
+// objectMissing reports whether the API server says that an object does not exist. It names the object in a Status. Any other 404
+// comes from a proxy that has lost its route.
+func objectMissing(err error) bool {
+	var status apierrors.APIStatus
+	return apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) &&
+		errors.As(err, &status) && status.Status().Details != nil && status.Status().Details.Name != ""
 }
 
 // namespaceMissing reports whether an object cannot be made because its namespace does not exist.

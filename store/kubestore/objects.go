@@ -97,7 +97,7 @@ func (o *objects) leases(r *rest.Request) *rest.Request {
 func (o *objects) lease(ctx context.Context, name string) (*coordination.Lease, error) {
 	l := &coordination.Lease{}
 	err := o.do(ctx, func() *rest.Request { return o.client.Get().Name(name) }).Into(l)
-	if apierrors.IsNotFound(err) {
+	if objectMissing(err) {
 		return nil, nil
 	}
 	if err != nil {

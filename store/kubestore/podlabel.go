@@ -154,7 +154,7 @@ func (p *LabeledPod) set(ctx context.Context, pod string, value *string) error {
 		return err
 	}
 	err = p.client.Patch(types.MergePatchType).AbsPath("/api/v1/namespaces", p.label.Namespace, "pods", pod).Body(patch).Do(ctx).Error()
-	if apierrors.IsNotFound(err) {
+	if objectMissing(err) {
 		return fmt.Errorf("%w: %q in the namespace %q; set PodLabel.Pod to the name of this pod", errNoPod, pod, p.label.Namespace)
 	}
 	return p.fail("label the pod "+pod, err)
