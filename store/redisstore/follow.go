@@ -49,19 +49,34 @@ func (r *registers) follow(ctx context.Context) (err error) {
 			}
 			known = true
 		case *redis.Message:
-			text, rest, _ := strings.Cut(message.Payload, " ")
-			name, state, _ := strings.Cut(rest, " ")
-			n, err := strconv.ParseUint(text, 10, 64)
-			if err != nil || n > at+1 || n == 1 && at > 1 { // the last: somebody has deleted the store
-				return errAgain
+			if at, err = r.apply(ctx, at, message.Payload); err != nil {
+				return err
 			}
-			if n <= at {
-				continue // list has shown it
-			}
-			at = n
-			r.Set(n, name, split(state))
 		}
 	}
+}
+
+// apply takes a message into the mirror. It gets and returns the number of the newest change that the mirror has.
+func (r *registers) apply(ctx context.Context, at uint64, message string) (uint64, error) {
+	text, rest, _ := strings.Cut(message, " ")
+	name, rest, _ := strings.Cut(rest, " ")
+	state := split(rest)
+	n, err := strconv.ParseUint(text, 10, 64)
+	deleted := n == 1 && at > 1 // somebody has deleted the store
+	switch tag := tagOf(state); {
+	case err != nil:
+		return at, errAgain
+	case tag != "" && tag != r.tag():
+		return at, nil
+	case n <= at && !deleted:
+		return at, nil // list has shown it
+	case tag == "": // it may be of another database
+		return r.list(ctx)
+	case n != at+1:
+		return at, errAgain
+	}
+	r.Set(n, name, state)
+	return n, nil
 }
 
 // list reads all registers, and the number of their newest change.

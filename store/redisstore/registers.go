@@ -23,6 +23,9 @@ const counter = "#"
 
 // swap changes a register if it has the expected version. The store is one hash, and each register a field of it, with
 // its version before the first space. The change is also published, with its number.
+//
+// The databases of a server share their channels. So each message has the tag of its database: in the version, or as the value
+// of a removal. Members of the release d661af1 send no tag, and ignore it.
 const swap = `
 local now = redis.call('HGET', KEYS[1], ARGV[1])
 local version = now and string.match(now, '^[^ ]*') or ''
@@ -30,10 +33,10 @@ if version ~= ARGV[2] then return 'refused' end
 local number = redis.call('HINCRBY', KEYS[1], '` + counter + `', 1)
 if ARGV[3] == '' then
 	redis.call('HDEL', KEYS[1], ARGV[1])
-	redis.call('PUBLISH', KEYS[1], number .. ' ' .. ARGV[1])
+	redis.call('PUBLISH', KEYS[1], number .. ' ' .. ARGV[1] .. '  ' .. ARGV[5])
 	return ''
 end
-version = number .. '-' .. ARGV[3]
+version = number .. '-' .. ARGV[5] .. ARGV[3]
 redis.call('HSET', KEYS[1], ARGV[1], version .. ' ' .. ARGV[4])
 redis.call('PUBLISH', KEYS[1], number .. ' ' .. ARGV[1] .. ' ' .. version .. ' ' .. ARGV[4])
 return version`
@@ -55,6 +58,18 @@ var _ interface {
 func split(text string) regstore.State {
 	version, value, _ := strings.Cut(text, " ")
 	return regstore.State{Version: regstore.Version(version), Value: []byte(value)}
+}
+
+// tag names the database of the store.
+func (r *registers) tag() string { return strconv.Itoa(r.client.Options().DB) + "." }
+
+// tagOf returns the tag of a message, or "".
+func tagOf(s regstore.State) string {
+	if s.Version == "" {
+		return string(s.Value)
+	}
+	_, unique, _ := strings.Cut(string(s.Version), "-")
+	return unique[:strings.IndexByte(unique, '.')+1]
 }
 
 // number returns the number of the change that made a version.
@@ -89,7 +104,7 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	var done *redis.Cmd
 	var copies *redis.Cmd
 	_, err := r.client.Pipelined(ctx, func(p redis.Pipeliner) error {
-		done = p.Eval(ctx, swap, []string{r.key}, name, string(old), unique, value)
+		done = p.Eval(ctx, swap, []string{r.key}, name, string(old), unique, value, r.tag())
 		if r.replicas > 0 {
 			copies = p.Do(ctx, "WAIT", r.replicas, max(1, time.Until(deadline(ctx)).Milliseconds()))
 		}

@@ -1,0 +1,58 @@
+package redisstore
+
+import (
+	"crypto/rand"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// The databases of a server share their channels.
+func TestAStoreIgnoresTheChangesOfAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	put := func(t *testing.T, r *registers, name string, old regstore.Version, value []byte) regstore.Version {
+		t.Helper()
+		version, err := r.Swap(t.Context(), name, old, value)
+		testenv.Check(t, err)
+		return version
+	}
+	for name, disturb := range map[string]func(t *testing.T, other *registers){
+		"a write": func(t *testing.T, other *registers) {
+			put(t, other, "a", put(t, other, "a", "", []byte("other")), []byte("other"))
+		},
+		"a removal": func(t *testing.T, other *registers) {
+			put(t, other, "a", put(t, other, "a", "", []byte("other")), nil)
+		},
+		"a message that names no database": func(t *testing.T, other *registers) {
+			testenv.Check(t, other.client.Publish(t.Context(), other.key, "2 a 2-ABCDEFGH other").Err())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			key := rand.Text()
+			var databases []*registers
+			for _, path := range []string{"/0", "/1"} {
+				r, err := connect(address(t)+path, Options{Key: key})
+				testenv.Check(t, err)
+				testenv.CloseAtEnd(t, r)
+				databases = append(databases, r)
+			}
+			own, other := databases[0], databases[1]
+			shows := func(name string) func() bool {
+				return func() bool { value, _, _ := own.Peek(name); return string(value) == "own" }
+			}
+			put(t, own, "a", "", []byte("own"))
+			testenv.Check(t, own.Changed(t.Context(), "a", "")) // subscribes
+			testenv.Eventually(t, "notifications arrive", shows("a"))
+
+			disturb(t, other)
+			put(t, own, "b", "", []byte("own"))
+			put(t, own, "c", "", []byte("own"))
+			testenv.Eventually(t, "the last change has arrived", shows("c"))
+			if !shows("a")() || !shows("b")() {
+				t.Error("the store has taken a change of the other database for its own")
+			}
+		})
+	}
+}
