@@ -83,20 +83,18 @@ func keysOf(ops []store.Op) [][]byte {
 	return keys
 }
 
+// nothing reads the rows of a statement whose result does not matter.
+func nothing(rows pgx.Rows) error {
+	for rows.Next() {
+	}
+	return rows.Err()
+}
+
 // prepareAgain removes the reason why a call had no effect, so that the call can be repeated.
 func (s database) prepareAgain(ctx context.Context, outcome string, keys [][]byte) error {
-	nothing := func(rows pgx.Rows) error {
-		for rows.Next() { // the result does not matter
-		}
-		return rows.Err()
-	}
 	switch outcome {
 	case "promoted":
-		lease := int64(0)
-		if !s.synchronous {
-			lease = randomLease()
-		}
-		return s.call(ctx, nothing, `SELECT "tenure".promoted_1($1, $2, $3)`, []byte(rising.RecordKey), []byte(rising.HoldKey), lease)
+		return s.promoted(ctx)
 	case "busy":
 		// A transaction that is fenced by a term holds an entry. Wait for that transaction without the
 		// lock that would block other commits.
@@ -106,9 +104,34 @@ func (s database) prepareAgain(ctx context.Context, outcome string, keys [][]byt
 	return fmt.Errorf("%w: postgres: unknown outcome %q; upgrade this program", store.ErrUnsupported, outcome)
 }
 
+// promoted takes note that a standby was promoted. Unless replication is synchronous, promoted_1 deletes the record of the base, so
+// that every handle notices. Tokens would fall without the base, so the same statement writes the record again, with a new life.
+// No commit can change the record before promoted_1 has run.
+func (s database) promoted(ctx context.Context) error {
+	var again store.Tx
+	err := s.call(ctx, func(rows pgx.Rows) error {
+		values, err := pgx.CollectRows(rows, pgx.RowTo[[]byte])
+		if err != nil || len(values) == 0 {
+			return err
+		}
+		value, err := rising.NewLife(values[0])
+		again = store.Tx{If: []store.Cond{store.Absent(rising.RecordKey)}, Then: []store.Op{store.Put(rising.RecordKey, value, store.NoLease)}}
+		return err
+	}, `SELECT value FROM "tenure".entries WHERE substr(key, 1, 1000) = $1 AND key = $1`, []byte(rising.RecordKey))
+	if err != nil {
+		return err
+	}
+	hold := int64(0)
+	if !s.synchronous {
+		hold = randomLease()
+	}
+	return s.call(ctx, nothing, `SELECT "tenure".commit_1($1, $2, $3, $4, $5, $6, $7, $8) FROM "tenure".promoted_1($9, $10, $11)`,
+		append(arguments(again), []byte(rising.RecordKey), []byte(rising.HoldKey), hold)...)
+}
+
 // Compact drops the history for watches.
 func (s *Store) Compact(ctx context.Context) error {
-	return s.call(ctx, func(rows pgx.Rows) error { rows.Next(); return rows.Err() },
+	return s.call(ctx, nothing,
 		`SELECT "tenure".compact_1(revision) FROM "tenure".state`)
 }
 
@@ -119,7 +142,7 @@ func (s database) Grant(ctx context.Context, ttl time.Duration) (store.Lease, er
 	}
 	ttl = max(ttl, s.Capabilities().MinTTL)
 	id := randomLease()
-	err := s.call(ctx, func(rows pgx.Rows) error { rows.Next(); return rows.Err() }, `SELECT "tenure".grant_1($1, $2)`, id, int64(ttl))
+	err := s.call(ctx, nothing, `SELECT "tenure".grant_1($1, $2)`, id, int64(ttl))
 	if err != nil {
 		return store.Lease{}, err
 	}
@@ -129,7 +152,8 @@ func (s database) Grant(ctx context.Context, ttl time.Duration) (store.Lease, er
 // randomLease returns an ID that no other lease has had, also not in an older copy of the database.
 func randomLease() int64 { return 1 + rand.Int64N(1<<62) }
 
-// Renew implements store.Store.
+// Renew implements store.Store. The pulse takes a random step, so that it does not repeat after the server has lost renewals. It is
+// never 0, which end_1 reads as "any".
 func (s database) Renew(ctx context.Context, id store.LeaseID) (ttl time.Duration, err error) {
 	if s.readOnly {
 		return 0, errReadOnly
@@ -139,7 +163,7 @@ func (s database) Renew(ctx context.Context, id store.LeaseID) (ttl time.Duratio
 			return rows.Err()
 		}
 		return rows.Scan((*int64)(&ttl))
-	}, `UPDATE "tenure".leases SET pulse = pulse + 1 WHERE id = $1 RETURNING ttl`, int64(id))
+	}, `UPDATE "tenure".leases SET pulse = 1 + (pulse + $2) % (1::bigint << 61) WHERE id = $1 RETURNING ttl`, int64(id), rand.Int64N(1<<60))
 	if err == nil && ttl == 0 {
 		err = notFound(id)
 	}

@@ -1,6 +1,7 @@
 package rising
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -49,6 +50,15 @@ func decode(value []byte) (record, error) {
 		return r, fmt.Errorf("%w: key %q is corrupt: impossible values; restore or delete it", store.ErrUnavailable, RecordKey)
 	}
 	return r, nil
+}
+
+// NewLife returns the value of RecordKey with another life, and the same base and TTL. A driver
+// writes it when it knows that the store may have lost commits: each running handle then raises
+// the base, and a new handle goes on from the old base.
+func NewLife(value []byte) ([]byte, error) {
+	r, err := decode(value)
+	r.Life = rand.Text()
+	return r.encode(), err
 }
 
 // known is a record with its revision and the state of the hold, as one read has shown them.
