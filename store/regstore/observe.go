@@ -19,8 +19,10 @@ type observed struct {
 	next  time.Time // the time of the next check
 
 	// Owned by checkLeases.
-	version Version
-	since   time.Time // when this version of the pulse was first received
+	version  Version
+	since    time.Time // when this version of the pulse was first received
+	peeked   Version   // the version that notifications have shown last
+	peekedAt time.Time // when they first showed it
 }
 
 // observe watches the leases of entries that were read.
@@ -125,7 +127,7 @@ func (s *Store) checkLeases() {
 			timer.Stop()
 			continue
 		}
-		checking, cancel := context.WithTimeout(s.ctx, o.ttl/checksPerTTL)
+		checking, cancel := context.WithTimeout(s.ctx, o.ttl) // to end a lease takes two writes, which may be slow
 		s.checkLease(checking, id, o)
 		cancel()
 	}
@@ -157,19 +159,29 @@ func (s *Store) nextCheck() (id store.LeaseID, first *observed, wait time.Durati
 	return id, first, wait
 }
 
-// peekPulse returns a pulse, which may be outdated. That is safe: a lease ends only if its pulse is unchanged.
-func (s *Store) peekPulse(ctx context.Context, id store.LeaseID) (value string, version Version, err error) {
+// readPulse returns a pulse, which may be outdated. That is safe: a lease ends only if its pulse is unchanged.
+//
+// Notifications save a request for as long as they show the pulse changing. If it stands still for half the TTL, they may be
+// silent or stale, so the server is asked.
+func (s *Store) readPulse(ctx context.Context, id store.LeaseID, o *observed) (value string, version Version, err error) {
 	if n, ok := s.registers.(Notifier); ok {
 		if value, version, ok := n.Peek(pulse(id)); ok {
-			return string(value), version, nil
+			if version != o.peeked || o.peekedAt.IsZero() {
+				o.peeked, o.peekedAt = version, time.Now()
+			}
+			if time.Since(o.peekedAt) < o.ttl/2 {
+				return string(value), version, nil
+			}
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, o.ttl/checksPerTTL)
+	defer cancel()
 	return s.pulseOf(ctx, id)
 }
 
 // checkLease reads the pulse of a lease, and ends the lease if the pulse has not changed for the TTL.
 func (s *Store) checkLease(ctx context.Context, id store.LeaseID, o *observed) {
-	value, version, err := s.peekPulse(ctx, id)
+	value, version, err := s.readPulse(ctx, id, o)
 	arrived := time.Now()
 	switch {
 	case err != nil:
