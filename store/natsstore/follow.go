@@ -5,14 +5,36 @@ import (
 	"errors"
 	"maps"
 	"strings"
+	"sync"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 // follow first receives the last message of each register, and then the changes.
+//
+// It ends when the client loses its connection. The server may come back with older files, and give out the same numbers again.
+// The consumer would then wait for the numbers after its last one.
 func (r *registers) follow(life context.Context) error {
+	life, end := context.WithCancel(life)
+	lost := r.conn.StatusChanged(nats.RECONNECTING)
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		select {
+		case <-lost:
+			end()
+		case <-life.Done():
+		}
+	})
+	defer r.conn.RemoveStatusListener(lost)
+	defer waiting.Wait()
+	defer end()
+	return r.receive(life)
+}
+
+func (r *registers) receive(life context.Context) error {
 	ctx, cancel := context.WithTimeout(life, requestTime)
 	defer cancel()
 	info, err := r.stream.Info(ctx)

@@ -45,7 +45,7 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	s := &Store{Store: regstore.New(r, regstore.Options{
 		Name: "nats", PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers`,
 	})}
-	conf := r.stream.CachedInfo().Config
+	conf := r.conf
 	if name := r.conn.ConnectedClusterName(); name != "" && conf.Replicas == 1 {
 		s.warning = fmt.Sprintf("nats: one server of the cluster %q has the stream %s alone: run \"nats stream edit %s --replicas 3\"", name, conf.Name, conf.Name)
 	}
@@ -98,7 +98,8 @@ func (r *registers) open(ctx context.Context, opts Options) (err error) {
 	if err != nil {
 		return fail(err)
 	}
-	switch found := r.stream.CachedInfo().Config; {
+	r.conf = r.stream.CachedInfo().Config
+	switch found := r.conf; {
 	case found.MaxMsgsPerSubject != 1:
 		return fmt.Errorf("%w: nats: the stream %s keeps %d values of each key, so old ones can come back: choose another name, and let Tenure make the stream",
 			store.ErrInvalid, found.Name, found.MaxMsgsPerSubject)

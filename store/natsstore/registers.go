@@ -31,7 +31,8 @@ type registers struct {
 	conn    *nats.Conn
 	client  jetstream.JetStream
 	stream  jetstream.Stream
-	subject string // before the name of a register
+	conf    jetstream.StreamConfig // of the stream, as Open has found it
+	subject string                 // before the name of a register
 	*regstore.Mirror
 }
 
@@ -71,6 +72,11 @@ func (r *registers) last(ctx context.Context, name string) (now regstore.State, 
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	m, err := r.stream.GetLastMsgForSubject(ctx, r.subject+name)
+	if errors.Is(err, jetstream.ErrStreamNotFound) { // the server has lost its data
+		if _, err = r.client.CreateStream(ctx, r.conf); err == nil {
+			m, err = r.stream.GetLastMsgForSubject(ctx, r.subject+name)
+		}
+	}
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
 		return now, 0, nil
 	}

@@ -1,0 +1,59 @@
+package natsstore
+
+import (
+	"os"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/natstest"
+)
+
+func TestAMemberLeadsAgainAfterTheServerWasEmptied(t *testing.T) {
+	t.Parallel()
+	srv := testenv.Own(t, natstest.Start)
+	st, err := Open(t.Context(), srv.URL(), Options{})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+	testenv.Check(t, operatetest.LeadsAgain(t.Context(), st, func() {
+		testenv.Check(t, srv.Erase())
+		testenv.Check(t, srv.Run(t.Context()))
+	}))
+}
+
+// A server with older files gives out the same numbers again.
+func TestNotificationsGoOnAfterARestore(t *testing.T) {
+	t.Parallel()
+	srv := testenv.Own(t, natstest.Start)
+	r, err := connect(t.Context(), srv.URL(), Options{})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, r)
+	put := func(value string) {
+		testenv.Eventually(t, "a write", func() bool { // the client may be reconnecting
+			_, version, err := r.Load(t.Context(), "k")
+			if err == nil {
+				_, err = r.Swap(t.Context(), "k", version, []byte(value))
+			}
+			return err == nil
+		})
+	}
+	awaitNotice := func(want string) {
+		testenv.Eventually(t, "a notification of "+want, func() bool { value, _, _ := r.Peek("k"); return string(value) == want })
+	}
+	put("kept")
+	backup := t.TempDir()
+	testenv.Check(t, srv.Process().Freeze(t.Context()))
+	testenv.Check(t, os.CopyFS(backup, os.DirFS(srv.Data())))
+	testenv.Check(t, srv.Process().Thaw())
+	for range 10 {
+		put("lost")
+	}
+	testenv.Check(t, r.Changed(t.Context(), "k", "")) // starts to follow
+	awaitNotice("lost")
+
+	testenv.Check(t, srv.Erase())
+	testenv.Check(t, os.CopyFS(srv.Data(), os.DirFS(backup)))
+	testenv.Check(t, srv.Run(t.Context()))
+	put("new")
+	awaitNotice("new")
+}
