@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,18 +35,51 @@ func (s *Store) call(ctx context.Context, read func(pgx.Rows) error, sql string,
 	defer context.AfterFunc(s.ctx, cancel)()
 	defer s.await(bounded)()
 	for attempt := 0; ; attempt++ {
-		rows, err := s.pool.Query(bounded, s.sql(sql), args...)
-		answer := &answer{Rows: rows}
-		if err == nil {
-			err = read(answer)
-			rows.Close()
-			err = errors.Join(err, rows.Err())
+		begun, err := s.query(bounded, read, sql, args)
+		if attempt > connections || err == nil || bounded.Err() != nil {
+			return s.fail(ctx, err)
 		}
-		if attempt <= connections && err != nil && (pgconn.SafeToRetry(err) || ended(err) && !answer.begun) && bounded.Err() == nil {
-			continue
+		// Tables are gone after a restore from before the first start. Package rising notices the loss in the new ones.
+		remade := hasCode(err, noSchema, noTable) && !s.readOnly && s.prepare(bounded) == nil
+		if !remade && !pgconn.SafeToRetry(err) && (begun || !ended(err)) {
+			return s.fail(ctx, err)
 		}
-		return s.fail(ctx, err)
 	}
+}
+
+// query runs a statement once. begun is true if a row has arrived.
+func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string, args []any) (begun bool, err error) {
+	conn, err := s.pool.Acquire(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer conn.Release()
+	rows, err := conn.Query(ctx, s.sql(sql), args...)
+	answer := &answer{Rows: rows}
+	if err == nil {
+		err = read(answer)
+		rows.Close()
+		err = errors.Join(err, rows.Err())
+	}
+	if hasCode(err, readOnlyServer) { // a demoted primary keeps its connections; a new one finds the new primary
+		_ = conn.Conn().Close(ctx) // the pool drops it in any case
+		if s.owned {
+			s.pool.Reset()
+		}
+	}
+	return answer.begun, err
+}
+
+// Codes of the server's errors.
+const (
+	noSchema       = "3F000"
+	noTable        = "42P01"
+	readOnlyServer = "25006"
+)
+
+func hasCode(err error, codes ...string) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains(codes, e.Code)
 }
 
 // turnTimeout is how long a call waits for other calls before it opens a second connection. Opening one
@@ -123,9 +157,9 @@ func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 		return fmt.Sprintf("; let an administrator run the output of \"tenure schema postgres\", and grant the rights that it names on schema %q", schema), store.ErrDenied
 	case "3D000":
 		return "; create the database, or name another one", store.ErrInvalid
-	case "3F000", "42P01", "42883":
+	case noSchema, noTable, "42883":
 		return fmt.Sprintf("; the tables in schema %q are gone, or not complete: run \"tenure schema postgres\"", schema), store.ErrUnavailable
-	case "25006", "55000":
+	case readOnlyServer, "55000":
 		return "; this server is a standby: name all servers in the URL, and add target_session_attrs=read-write", store.ErrUnavailable
 	case "26000", "08P01", "42P05":
 		return "; is this a transaction pooler? Connect to the server, or add default_query_exec_mode=exec to the URL", store.ErrUnavailable

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -31,6 +30,7 @@ type feed struct {
 	tail
 	err      error          // why the feed has ended
 	hinted   store.Revision // the highest revision that a reply has shown
+	ahead    bool           // the tail has revisions that the database has lost
 	hintedAt time.Time      // when a reply first showed a revision that the tail lacks
 }
 
@@ -76,6 +76,25 @@ func (s *Store) hint(rev store.Revision) {
 	}
 }
 
+// expectRevision is called before a read. The caller passes the revision of the reply to check. If the feed had seen a higher
+// one before, the database has lost commits, and the feed would ignore the new ones.
+func (s *Store) expectRevision() (check func(store.Revision)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.feed
+	if f == nil {
+		return func(store.Revision) {}
+	}
+	upto := f.upto
+	return func(rev store.Revision) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		f.ahead = f.ahead || rev < upto
+	}
+}
+
+var errAhead = errors.New("the database has lost commits")
+
 // run receives notifications until the feed ends.
 func (s *Store) run(f *feed) {
 	defer f.cancel()
@@ -114,7 +133,7 @@ func (s *Store) receive(f *feed) error {
 	}()
 	interval := checkInterval
 	_, err = conn.Exec(f.ctx, "LISTEN "+pgx.Identifier{channel(s.schema)}.Sanitize())
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "25006" { // a standby has no notifications
+	if hasCode(err, readOnlyServer) { // a standby has no notifications
 		interval = pollInterval
 	} else if err != nil {
 		return err
@@ -132,9 +151,14 @@ func (s *Store) receive(f *feed) error {
 		n, err := conn.WaitForNotification(waiting)
 		late := waiting.Err() != nil
 		cancel()
+		s.mu.Lock()
+		ahead := f.ahead
+		s.mu.Unlock()
 		switch {
 		case f.ctx.Err() != nil:
 			return f.ctx.Err()
+		case ahead:
+			return errAhead
 		case err == nil:
 			err = s.notified(f, n.Payload)
 		case late && !conn.IsClosed():

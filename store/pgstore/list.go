@@ -54,6 +54,7 @@ func (s database) List(ctx context.Context, q store.Query) (store.Listing, error
 // list reads the entries. same is false if another server made the last write, as after a failover.
 func (s database) list(ctx context.Context, q store.Query) (l store.Listing, same bool, err error) {
 	low, high := spans(q)
+	check := s.expectRevision()
 	var seen []leaseState
 	err = s.call(ctx, func(rows pgx.Rows) error {
 		l, seen = store.Listing{}, nil
@@ -82,6 +83,7 @@ func (s database) list(ctx context.Context, q store.Query) (l store.Listing, sam
 	if !s.readOnly { // a reader cannot end leases
 		s.observer.record(time.Now(), seen) // the reply has arrived
 	}
+	check(l.Revision)
 	s.hint(l.Revision)
 	slices.SortFunc(l.Entries, func(a, b store.Entry) int { return strings.Compare(a.Key, b.Key) })
 	return l, same, nil

@@ -4,9 +4,12 @@ package pgstore
 
 import (
 	"context"
+	"net"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -29,6 +32,61 @@ func TestAPulseDoesNotRepeatAfterALostRenewal(t *testing.T) {
 	if next := renew(); next == lost || next == kept {
 		t.Errorf("pulses %s and %s; after the loss of the second one, %s", kept, lost, next)
 	}
+}
+
+func TestAMemberLeadsAgainAfterTheSchemaWasDropped(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	testenv.Check(t, operatetest.LeadsAgain(t.Context(), open(t, url, Options{}), func() {
+		testenv.Eventually(t, "the schema is dropped", func() bool { // a deadlock with a commit can end the attempt
+			return server(t).Tool(t.Context(), "psql", url, "-c", "DROP SCHEMA tenure CASCADE").Run() == nil
+		})
+	}))
+}
+
+// The former primary becomes read-only, and keeps its connections open.
+func TestADemotedPrimaryIsLeft(t *testing.T) {
+	t.Parallel()
+	primary, standby, url := pair(t)
+	testenv.Check(t, operatetest.LeadsAgain(t.Context(), open(t, url, Options{}), func() {
+		replayed(t, primary, standby)
+		set(t, primary, "default_transaction_read_only = on")
+		testenv.Check(t, standby.Promote(t.Context()))
+	}))
+}
+
+func TestASilentFirstHostIsPassedBy(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, and nobody answers
+	testenv.Check(t, err)
+	defer silent.Close()
+	url = strings.Replace(url, "@", "@"+silent.Addr().String()+",", 1)
+	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second) // the pool's own timeout is two minutes
+	defer cancel()
+	testenv.Check(t, store.Await(ctx, func(ctx context.Context) error {
+		st, err := Open(ctx, url, Options{})
+		if err == nil {
+			err = st.Close()
+		}
+		return err
+	}, nil))
+}
+
+func TestSynchronousIsComparedWithTheServer(t *testing.T) {
+	t.Parallel()
+	primary, _, url := pair(t)
+	warns := func(url string, opts Options, want string) {
+		t.Helper()
+		if got := store.Warning(open(t, url, opts)); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("warning %q, want %q", got, want)
+		}
+	}
+	warns(url, Options{}, "")
+	warns(url, Options{Synchronous: true}, "synchronous_standby_names is empty")
+	synchronize(t, primary)
+	warns(url, Options{Synchronous: true}, "")
+	warns(url+"&synchronous_commit=local", Options{Synchronous: true}, "synchronous_commit is local")
 }
 
 // No process remembers the base when the standby is promoted, as between two runs of a nightly job.

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/store"
@@ -23,7 +25,8 @@ type Options struct {
 	ReadOnly bool
 	// Synchronous says that the servers replicate synchronously, so that a standby which is
 	// promoted has every commit. Elections then go on at once after a failover. By default they
-	// wait for the longest TTL, because the commit that elected a leader may be lost.
+	// wait for the longest TTL, because the commit that elected a leader may be lost. If the server's
+	// settings say otherwise, the store has a Warning.
 	Synchronous bool
 }
 
@@ -35,6 +38,7 @@ type Store struct {
 	schema      string
 	readOnly    bool
 	synchronous bool
+	warning     string
 	observer    observer
 	turn        chan struct{} // holds a token while a call uses the connection
 
@@ -64,6 +68,15 @@ const connections = 4
 // longIdle is the idle time after which a connection is checked before its use.
 const longIdle = 15 * time.Second
 
+// hostTimeout is how long one of several hosts may take to accept a connection, unless the URL has connect_timeout. The pool
+// would wait two minutes for a host that has failed.
+const hostTimeout = 3 * time.Second
+
+// severalHosts reports whether there is another host to try. Each host may be listed twice, with and without TLS.
+func severalHosts(conf *pgconn.Config) bool {
+	return slices.ContainsFunc(conf.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.Host != conf.Host || f.Port != conf.Port })
+}
+
 // Open opens the store in a database. url is a URL or a list of settings as libpq understands them; what
 // it leaves out comes from the variables PGHOST, PGUSER and so on, and from the password and service
 // files. Each new connection reads the password and the certificates again. The schema is made if it does
@@ -83,6 +96,9 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	conf.MaxConnIdleTime = time.Minute // closes extra connections after a busy time
 	conf.ShouldPing = func(_ context.Context, p pgxpool.ShouldPingParams) bool {
 		return p.IdleDuration > longIdle // heartbeats come sooner, and are repeated if a connection has died
+	}
+	if conf.ConnConfig.ConnectTimeout == 0 && severalHosts(&conf.ConnConfig.Config) {
+		conf.ConnConfig.ConnectTimeout = hostTimeout
 	}
 	if conf.ConnConfig.RuntimeParams["application_name"] == "" {
 		conf.ConnConfig.RuntimeParams["application_name"] = "tenure"
@@ -134,12 +150,42 @@ func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) 
 	}
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.risingStore = rising.New(database{s}, opts.ReadOnly)
-	if err := s.prepare(ctx); err != nil {
+	err := s.prepare(ctx)
+	if err == nil && s.synchronous && !s.readOnly {
+		s.warning, err = s.checkReplication(ctx)
+	}
+	if err != nil {
 		s.close(err)
 		return nil, err
 	}
 	return s, nil
 }
+
+// checkReplication returns a warning if the server does not replicate as Options.Synchronous says.
+func (s *Store) checkReplication(ctx context.Context) (warning string, err error) {
+	var standbys, commit string
+	err = s.call(ctx, func(rows pgx.Rows) error {
+		if !rows.Next() {
+			return rows.Err()
+		}
+		return rows.Scan(&standbys, &commit)
+	}, "SELECT current_setting('synchronous_standby_names'), current_setting('synchronous_commit')")
+	switch {
+	case err != nil:
+		return "", err
+	case standbys == "":
+		warning = "synchronous_standby_names is empty"
+	case commit == "off" || commit == "local":
+		warning = "synchronous_commit is " + commit
+	default:
+		return "", nil
+	}
+	return "postgres: synchronous=on is set, but " + warning + ", so two members may lead after a failover: " +
+		"remove synchronous=on, unless the storage itself replicates each commit", nil
+}
+
+// Warning says if the server does not replicate as Options.Synchronous says; see store.Warning.
+func (s *Store) Warning() string { return s.warning }
 
 // Capabilities implements store.Store.
 func (s *Store) Capabilities() store.Capabilities {
