@@ -44,7 +44,7 @@ test-all: ## the rest: real servers, processes and the browser; "make servers" b
 	@tools/test slow
 
 .PHONY: race
-race: ## the race detector on the library, the drivers and the command's main job; needs a C compiler
+race: ## the race detector on the library, the drivers' conformance and the command's main job; needs a C compiler
 	@tools/test race
 
 .PHONY: bench
