@@ -37,7 +37,10 @@ func (c *call) key() string { return protocol.DataPrefix + keyOf(c.job, c.at) }
 
 // watch notes each record that other hosts write, until ctx ends.
 func (c *call) watch(ctx context.Context) {
-	for batch := range store.Follow(ctx, c.st, c.key(), nil) { // the member reports errors
+	for batch, err := range store.Follow(ctx, c.st, c.key(), nil) {
+		if err != nil {
+			return // ctx has ended, or the member reports the same error
+		}
 		for _, ev := range batch.Events {
 			e := store.Entry{Key: keyOf(c.job, c.at), Value: ev.Entry.Value}
 			if r, err := decode(c.job, e); err == nil && !ev.Deleted && ev.Entry.Key == c.key() {
