@@ -3,9 +3,9 @@ module github.com/tenure-go/tenure/examples/scheduler
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261218175347-2193c4abd2c0
-	github.com/tenure-go/tenure/embedded v0.0.0-20261218175617-213a21ab675c
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261218175558-cbb56ca69575
+	github.com/tenure-go/tenure v0.0.0-20261226025932-67de4148e7d0
+	github.com/tenure-go/tenure/embedded v0.0.0-20261226025932-67de4148e7d0
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261226025932-67de4148e7d0
 )
 
 require (
