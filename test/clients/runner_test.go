@@ -24,6 +24,7 @@ import (
 type protocolCase struct {
 	Name  string
 	Args  string
+	Old   bool // hello has no ops
 	Steps []step
 }
 
@@ -82,6 +83,7 @@ func check(probe []string, c protocolCase) (err error) {
 // a *net.UnixConn for a new connection.
 type stage struct {
 	scale   int
+	hello   map[string]any
 	events  chan any
 	over    chan struct{}
 	readers sync.WaitGroup
@@ -108,6 +110,9 @@ func play(probe []string, c protocolCase, scale int) error {
 	defer listener.Close()
 
 	s := &stage{scale: scale, events: make(chan any), over: make(chan struct{})}
+	if s.hello = map[string]any{"ev": "hello", "v": 1, "agent": "cases"}; !c.Old {
+		s.hello["ops"] = []string{"lead", "ask", "done", "share", "try", "once", "trouble"}
+	}
 	var stderr testenv.Output
 	cmd := testenv.Command(slices.Concat(probe, strings.Fields(c.Args))...)
 	cmd.Env = append(os.Environ(), "TENURE_AGENT="+socket, "PYTHONDONTWRITEBYTECODE=1")
@@ -225,7 +230,7 @@ func (s *stage) next(timeout <-chan time.Time, want []any) ([]any, error) {
 	if conn, ok := event.(*net.UnixConn); ok {
 		s.conns, s.asks, event = append(s.conns, conn), nil, "connect"
 		s.readers.Go(func() { s.read(conn) })
-		defer s.send(map[string]any{"ev": "hello", "v": 1, "agent": "cases"})
+		defer s.send(s.hello)
 	}
 	s.log = append(s.log, "> "+text(event))
 	if line, ok := event.(map[string]any); ok && line["op"] == "ask" {
