@@ -8,4 +8,5 @@ export default [
     languageOptions: { globals: Object.fromEntries(globals.map((name) => [name, "readonly"])) },
     rules: { eqeqeq: "error", "no-var": "error", "prefer-const": "error" },
   },
+  { files: ["lib/*.js"], languageOptions: { sourceType: "commonjs" } },
 ];

@@ -1,9 +1,9 @@
 // The probe for the table of cases. ../README.md has its contract.
 
 import { createInterface } from "node:readline";
-import { lead, shards } from "tenure-client";
+import { lead, once, shards, TenureError } from "tenure-client";
 
-const [mode, name, count] = process.argv.slice(2);
+const [mode, name, argument] = process.argv.slice(2);
 const quit = new AbortController();
 /** @type {Map<string, {term: import("tenure-client").Term & {epoch?: number}, finish: () => void, fail: (error: Error) => void}>} */
 const terms = new Map();
@@ -34,10 +34,20 @@ input.on("line", (line) => {
   if (command === "block" || command === "held") console.log(`held ${key} ${terms.get(key)?.term.held()}`);
 });
 
+/** @param {unknown} error */
+function onError(error) {
+  const trouble = error instanceof TenureError && error.name === "TenureWarning" && !["overdue", "lost"].includes(error.code);
+  if (trouble) console.log(`trouble ${error.message}`);
+  else console.error(error);
+}
+
 try {
-  const { signal } = quit;
-  await (mode === "shards" ? shards(name, Number(count), work, { signal }) : lead(name, work, { signal, requeue: true }));
+  const options = { signal: quit.signal, onError };
+  if (mode === "shards") await shards(name, Number(argument), work, options);
+  else if (mode === "once") await once(name, argument, work, options).then(({ state, here }) => console.log(`finished ${state} ${here}`));
+  else await lead(name, work, { ...options, ...(mode === "try" ? { timeoutMs: 0 } : { requeue: true }) });
 } catch (error) {
-  if (error !== quit.signal.reason) console.log(`error ${error instanceof Error ? error.message : error}`);
+  if (mode === "try" && error instanceof TenureError && ["taken", "unreachable"].includes(error.code)) console.log(error.code);
+  else if (error !== quit.signal.reason) console.log(`error ${error instanceof Error ? error.message : error}`);
 }
 input.close();

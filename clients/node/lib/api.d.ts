@@ -22,6 +22,12 @@ export interface ShardTerm extends Term {
   readonly epoch: number;
 }
 
+/** One run of a job. */
+export interface JobTerm extends Term {
+  /** The scheduled time. */
+  readonly at: Date;
+}
+
 export interface Options {
   /** Ends the call. Running work is told to stop, and the call waits for it. */
   signal?: AbortSignal;
@@ -31,13 +37,16 @@ export interface Options {
   endpoint?: string;
   /** The TTL of the lease, in milliseconds. */
   ttlMs?: number;
-  /** The socket of a running agent. Default: TENURE_AGENT. Without a socket, the client starts an agent. */
+  /** The socket of a running agent. Default: TENURE_AGENT. Without a socket, the calls of a thread start and share an agent. */
   socket?: string;
-  /** The program to start as the agent. Default: TENURE_BIN, or `tenure` on the PATH. */
+  /** The program to start as the agent. Default: TENURE_BIN, the packaged command, or `tenure` on the PATH. */
   program?: string;
   /** The URL of the store, for an agent that the client starts. Default: TENURE_STORE. */
   store?: string;
-  /** Gets the errors after which the call goes on. Default: process.emitWarning. */
+  /**
+   * Gets the errors after which the call goes on. Default: process.emitWarning. If it throws, the call ends with that error.
+   * Warnings have the name "TenureWarning", and a code such as "private", "unreachable", "back", "overdue" or "option".
+   */
   onError?: (error: unknown) => void;
 }
 
@@ -46,6 +55,63 @@ export interface LeadOptions extends Options {
   priority?: number;
   /** Campaign again when the work returns without an error. */
   requeue?: boolean;
+  /**
+   * Wait only this long, and lead for one term at most. With 0, lead only if the election is free. The call rejects with the
+   * code "taken", "unreachable" (it cannot tell), or "interrupted" (the term has ended before the work).
+   */
+  timeoutMs?: number;
+}
+
+export interface StartOptions extends Options {
+  /** A candidate with a higher priority goes first. */
+  priority?: number;
+}
+
+export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
+  /** The zone of the schedule, such as "Asia/Tokyo". Default: the agent's. */
+  timeZone?: string;
+  /** The name of this host in records, and for "tenure drain". */
+  host?: string;
+  /** Which runs are repeated. Default: "lost". */
+  retry?: "never" | "lost" | "failed";
+  /** The most further runs for one time. */
+  retries?: number;
+  /** The time between two runs. */
+  retryDelayMs?: number;
+  /** Ends the term after this time, and fails the run. */
+  maxRuntimeMs?: number;
+  /** Gives up if the job has not begun anywhere by then. Default: the next time. */
+  waitTimeoutMs?: number;
+}
+
+/** How a scheduled time has ended. */
+export interface OnceResult<T> {
+  /** "pending" means that the next time is near, and no run has ended. */
+  readonly state: "done" | "failed" | "lost" | "missed" | "pending";
+  /** Whether this call made the last run. */
+  readonly here: boolean;
+  /** The scheduled time. */
+  readonly at: Date | undefined;
+  /** The result of the work, if it has succeeded here. */
+  readonly value: T | undefined;
+  /** Explains a failure. */
+  readonly message: string | undefined;
+}
+
+export interface Leader {
+  readonly member: string;
+  readonly endpoint: string | undefined;
+  readonly token: number;
+}
+
+/** A campaign in the background. It keeps the program alive until stop. */
+export interface Election {
+  /** Reports whether this process leads now. It reads the clocks and sends nothing. */
+  held(): boolean;
+  /** The last known leader, or undefined. It is news, and no right to work. */
+  leader(): Leader | undefined;
+  /** Ends the term, waits for the work, and leaves. So the work itself must not await it. */
+  stop(): Promise<void>;
 }
 
 export interface ShardOptions extends Options {
@@ -58,7 +124,7 @@ export interface ShardOptions extends Options {
 /** An error of the agent or of the connection to it. */
 export class TenureError extends Error {
   constructor(code: string, message: string, options?: { cause?: unknown });
-  /** The agent's code, such as "invalid", or one of the client's: "install", "unreachable", "protocol". */
+  /** The agent's code, such as "invalid", or one of the client's: "install", "unreachable", "protocol", "taken". */
   readonly code: string;
 }
 
@@ -79,3 +145,20 @@ export function lead<T>(election: string, work: (term: Term) => T | PromiseLike<
  * waits for it, and rejects with the signal's reason or the error. "tenure shards" shows the error as that shard's failure.
  */
 export function shards(group: string, count: number, work: (term: ShardTerm) => unknown, options?: ShardOptions): Promise<never>;
+
+/**
+ * Runs work once for the present scheduled time, in one of the processes that call it. Call it from the scheduler of each
+ * process, with that scheduler's schedule: a cron expression (of six fields, the first is the second), or a period in
+ * milliseconds. "tenure jobs" shows the records.
+ *
+ * If the process dies during the work, a waiting one runs it again. The promise rejects if the last run has thrown here, or
+ * if the agent or the store cannot be reached.
+ */
+export function once<T>(job: string, schedule: string | number, work: (term: JobTerm) => T | PromiseLike<T>, options?: OnceOptions): Promise<OnceResult<T>>;
+
+/**
+ * Campaigns in the background until stop, and calls work in each term. When work returns or throws, the seat goes to the next
+ * candidate. Without work, it holds each term to its end. All errors go to options.onError, and the campaign begins again.
+ */
+export function start(election: string, work?: (term: Term) => unknown, options?: StartOptions): Election;
+export function start(election: string, options: StartOptions): Election;

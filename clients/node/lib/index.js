@@ -1,87 +1,180 @@
 // The public functions. api.d.ts documents them.
+//
+// This folder is CommonJS, so that import, require and test runners load one copy of the code.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import { TenureError, VERSION } from "./link.js";
-import { session } from "./session.js";
+"use strict";
 
-export { TenureError };
+const { performance } = require("node:perf_hooks");
+const { clearTimeout, setTimeout } = require("node:timers");
+const { Call, isAbort } = require("./call.js");
+const { TenureError, warning } = require("./error.js");
+const { MAX_TIMER_MS } = require("./seat.js");
 
-const FIRST_PAUSE_MS = 50;
-const LAST_PAUSE_MS = 2000;
-/** The codes of errors that another try cannot fix. */
-const FATAL = ["invalid", "version", "duplicate", "store"];
+/** The pause of a background campaign after an error that would end lead. */
+const RESTART_MS = 10_000;
 
 /** @type {typeof import("./api.js").lead} */
-export async function lead(election, work, options = {}) {
-  return campaign({ election, priority: options.priority }, work, options, options.requeue ?? false);
-}
-
-/** @type {typeof import("./api.js").shards} */
-export async function shards(group, count, work, options = {}) {
-  if (!Number.isInteger(count) || count < 1) throw new TypeError("tenure: the count of shards must be an integer of at least 1");
-  const request = { election: group, shards: count, max: options.max, weight: options.weight };
-  return /** @type {Promise<never>} */ (campaign(request, work, options, true));
+async function lead(election, work, options = {}) {
+  const call = new Call("lead", election, work, options, ["id", "endpoint", "priority", "requeue", "timeoutMs"]);
+  const { id, endpoint, priority, requeue = false, timeoutMs } = options;
+  const fields = { election, id, endpoint, priority };
+  if (timeoutMs === undefined) return call.run(() => call.campaign(fields, call.settle(requeue)));
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0 && timeoutMs <= MAX_TIMER_MS)) {
+    throw new TypeError(`tenure: timeoutMs must be a number from 0 to ${MAX_TIMER_MS}; leave it out to wait for ever`);
+  }
+  if (requeue) throw new TypeError("tenure: timeoutMs allows one term, and requeue asks for more; leave one of them out");
+  return call.run(() => leadOneTerm(call, fields, timeoutMs));
 }
 
 /**
- * Connects again and again, until the work or the caller ends the call.
+ * Tries first, because only a try can tell a free election from a slow start. Then it waits in line for the rest of the time.
  *
- * @param {import("./session.js").Call["request"]} fields
- * @param {import("./session.js").Call["work"]} work
- * @param {import("./api.js").Options} options
- * @param {boolean} requeue
+ * @param {Call} call @param {Record<string, unknown>} fields @param {number} timeoutMs
  */
-async function campaign(fields, work, options, requeue) {
-  if (typeof fields.election !== "string") throw new TypeError("tenure: the name must be a string");
-  if (typeof work !== "function") throw new TypeError("tenure: work must be a function; the options come after it");
-  const { signal, id, endpoint, ttlMs, onError = warn } = options;
-  const request = { op: "lead", v: VERSION, ...fields, id, endpoint, ttl_ms: ttlMs };
-  /** @type {import("./session.js").Outcome | undefined} */
-  let result;
+async function leadOneTerm(call, fields, timeoutMs) {
+  const deadline = performance.now() + timeoutMs;
+  const settle = call.settle(false);
 
-  /** @param {unknown} error */
-  function report(error) {
-    try {
-      onError(error);
-    } catch (error) {
-      result ??= { error };
-    }
+  /** @type {import("./session.js").Call["settled"]} */
+  function settled(outcome, interrupted) {
+    settle(outcome, interrupted);
+    if (interrupted) call.result ??= { error: new TenureError("interrupted", `the term of "${fields.election}" has ended before its work`) };
+    return true;
+  }
+
+  // A try stays until the agent has freed the seat.
+  const { greeted, error, verdict } = await call.connect({ ...fields, try: true }, (...args) => !settled(...args));
+  if (call.result || call.signal.aborted) return;
+  const unknown = new TenureError("unreachable", `cannot tell whether "${fields.election}" is free; try again`);
+  let refusal = verdict ? new TenureError("taken", String(verdict.message)) : (error ?? unknown);
+  const left = deadline - performance.now();
+  if (left <= 0 || !greeted || !["taken", "unreachable"].includes(refusal.code)) throw refusal;
+
+  const timer = setTimeout(() => call.end({ error: refusal }), left);
+  const { work } = call;
+  call.work = (term) => (clearTimeout(timer), work(term));
+  try {
+    await call.campaign(fields, settled, ({ ev, member }) => {
+      if (ev === "leader" && member) refusal = new TenureError("taken", `"${fields.election}" is still taken by ${member} after ${timeoutMs} ms`);
+    });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** @type {typeof import("./api.js").shards} */
+async function shards(group, count, work, options = {}) {
+  if (!Number.isInteger(count) || count < 1) throw new TypeError("tenure: the count of shards must be an integer of at least 1");
+  const call = new Call("shards", group, work, options, ["id", "endpoint", "max", "weight"]);
+  const { id, endpoint, max, weight } = options;
+  const fields = { election: group, shards: count, id, endpoint, max, weight };
+  return /** @type {Promise<never>} */ (call.run(() => call.campaign(fields, call.settle(true))));
+}
+
+/**
+ * Node's schedulers put the second in front of six fields. The agent reads a second only if a year follows.
+ *
+ * @param {string} schedule
+ */
+function withYear(schedule) {
+  const fields = schedule.trim().split(/\s+/);
+  return fields.length === 6 && /^[\d*]/.test(fields[0]) && !/\d{4}/.test(fields[5]) ? `${fields.join(" ")} *` : schedule;
+}
+
+/** @type {typeof import("./api.js").once} */
+async function once(job, schedule, work, options = {}) {
+  if (typeof schedule !== "string" && !Number.isSafeInteger(schedule)) {
+    throw new TypeError('tenure: the schedule must be a cron expression such as "0 3 * * *", or a whole number of milliseconds');
+  }
+  const call = new Call("once", job, work, options, ["timeZone", "host", "retry", "retries", "retryDelayMs", "maxRuntimeMs", "waitTimeoutMs"]);
+  const fields = {
+    op: "once",
+    job,
+    ...(typeof schedule === "string" ? { schedule: withYear(schedule) } : { every_ms: schedule }),
+    time_zone: options.timeZone,
+    host: options.host,
+    retry: options.retry,
+    retries: options.retries,
+    retry_delay_ms: options.retryDelayMs,
+    max_runtime_ms: options.maxRuntimeMs,
+    wait_timeout_ms: options.waitTimeoutMs,
+  };
+  /** @type {{value?: unknown, error?: unknown}} of the last run of this call */
+  let last = {};
+  const reportLast = () => "error" in last && call.report(last.error);
+
+  // It never connects again: a second request could mean the next scheduled time.
+  return call.run(async () => {
+    const { error, verdict } = await call.connect(fields, (outcome, interrupted) => {
+      reportLast();
+      last = "error" in outcome && isAbort(outcome.error) && (interrupted || call.signal.aborted) ? {} : outcome;
+      return false;
+    });
+    if (verdict?.here && "error" in last) throw last.error;
+    reportLast();
+    if (!verdict) return error && !call.signal.aborted ? call.end({ error }) : undefined;
+    const { state, message } = verdict;
+    const here = verdict.here === true;
+    // Few callers read the result.
+    if (state === "missed" || (here && state !== "done")) call.report(warning(state, `job "${job}" is ${state}${message ? `: ${message}` : ""}`));
+    const at = verdict.at ? new Date(verdict.at) : undefined;
+    call.end({ value: { state, here, at, value: here && state === "done" ? last.value : undefined, message } });
+  });
+}
+
+/** @param {import("./api.js").Term} term */
+const hold = ({ signal }) => signal.aborted || new Promise((resolve) => signal.addEventListener("abort", resolve));
+
+/**
+ * @param {string} election
+ * @param {((term: import("./api.js").Term) => unknown) | import("./api.js").StartOptions} [work]
+ * @param {import("./api.js").StartOptions} [options]
+ * @returns {import("./api.js").Election}
+ */
+function start(election, work = hold, options = {}) {
+  if (typeof work === "object" && work !== null) {
+    if ("then" in work) throw new TypeError("tenure: work must be a function; pass it without calling it");
+    return start(election, hold, work);
+  }
+  const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
+  const { id, endpoint, priority } = options;
+  /** @type {import("./api.js").Term | undefined} */
+  let term;
+  /** @type {import("./api.js").Leader | undefined} */
+  let leader;
+  let member = "";
+  call.work = (next) => work((term = next));
+
+  /** @param {Record<string, any>} event */
+  function news(event) {
+    if (event.ev === "joined") member = event.member;
+    else leader = event.member ? Object.freeze({ member: event.member, endpoint: event.endpoint, token: event.token }) : undefined;
   }
 
   /** @type {import("./session.js").Call["settled"]} */
   function settled(outcome, interrupted) {
-    if (!("error" in outcome)) {
-      if (!interrupted && !requeue) result ??= outcome;
-    } else if (outcome.error instanceof Error && outcome.error.name === "AbortError" && (interrupted || result || signal?.aborted)) {
-      // The work has obeyed its signal.
-    } else if (interrupted || result) {
-      report(outcome.error);
-    } else {
-      result = outcome;
-    }
-    return result !== undefined;
+    if ("error" in outcome && !(isAbort(outcome.error) && (interrupted || call.signal.aborted))) call.report(outcome.error);
+    return false;
   }
 
-  let reached = false;
-  let pause = FIRST_PAUSE_MS;
-  while (!result) {
-    signal?.throwIfAborted();
-    const began = performance.now();
-    const { greeted, error } = await session({ request, options, work, settled });
-    if (result || !error || signal?.aborted) continue;
-    reached ||= greeted || error.code === "busy";
-    // A wrong setup fails at once. An agent that has answered before may be restarting.
-    if (!reached || FATAL.includes(error.code)) throw error;
-    report(error);
-    if (performance.now() - began > LAST_PAUSE_MS) pause = FIRST_PAUSE_MS;
-    await sleep(pause * (0.5 + Math.random() / 2), undefined, { signal }).catch(() => {});
-    pause = Math.min(2 * pause, LAST_PAUSE_MS);
-  }
-  if ("error" in result) throw result.error;
-  return result.value;
+  // Only an error of onError rejects. Nobody may be waiting for it, and then Node ends the program.
+  const ended = call
+    .run(async () => {
+      while (!call.signal.aborted) {
+        await call.campaign({ election, id, endpoint, priority }, settled, news).catch(call.report);
+        await call.pause(RESTART_MS);
+      }
+    })
+    .catch((error) => {
+      if (call.result || !options.signal?.aborted) throw error;
+    });
+
+  return {
+    held: () => term?.held() ?? false,
+    // The news of this process's own term can come after its beginning, and after its end.
+    leader: () => (term?.held() ? { member, endpoint, token: term.token } : leader?.member === member ? undefined : leader),
+    stop: () => (call.leave(), ended),
+  };
 }
 
-/** @param {unknown} error */
-function warn(error) {
-  process.emitWarning(error instanceof Error ? error : String(error));
-}
+module.exports = { lead, once, shards, start, TenureError };

@@ -6,89 +6,30 @@
 //   - At most one ask is unanswered.
 //   - "done" and the close come only after the work has settled.
 
-import { inspect } from "node:util";
-import { open, TenureError } from "./link.js";
+"use strict";
 
-const MAX_TIMER_MS = 2 ** 31 - 1;
+const { performance } = require("node:perf_hooks");
+const { clearTimeout, setTimeout } = require("node:timers");
+const { inspect } = require("node:util");
+const { connect } = require("./connect.js");
+const { installError, isError, TenureError, warning } = require("./error.js");
+const { RELEASE_MS } = require("./peer.js");
+const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
+
 const MAX_ERROR = 1000;
 
-/** The monotonic clock can stand still while the machine sleeps, and the wall clock can be set back. */
-const now = () => ({ mono: performance.now(), wall: Date.now() });
-
 /** String() would throw for some values. @param {unknown} error */
-const describe = (error) => (error instanceof Error ? `${error.name}: ${error.message}` : inspect(error)).slice(0, MAX_ERROR);
-
-class Seat {
-  controller = new AbortController();
-  /** @type {string | undefined} */
-  cause;
-  /** @type {ReturnType<typeof now> | undefined} */
-  deadline;
-  /** @type {NodeJS.Timeout | undefined} */
-  timer;
-  /** @type {string | undefined} the error of a shard's work, for "done" */
-  failure;
-  working = false;
-  lost = false;
-
-  /** @param {Record<string, any>} elected */
-  constructor({ token, shard, index, count, epoch = 0 }) {
-    const cause = () => (this.promised(), this.cause);
-    /** @type {import("./api.js").ShardTerm} */
-    this.term = Object.freeze({
-      token,
-      .../** @type {{shard: string, index: number, count: number, epoch: number}} */ (
-        shard === undefined ? {} : { shard, index, count, epoch }
-      ),
-      signal: this.controller.signal,
-      held: () => cause() === undefined,
-      get cause() {
-        return cause();
-      },
-    });
-  }
-
-  /** The milliseconds until the deadline, on the clock that is closer to it. */
-  left() {
-    const { mono, wall } = now();
-    return this.deadline ? Math.min(this.deadline.mono - mono, this.deadline.wall - wall) : 0;
-  }
-
-  /** Reports whether the agent's promise still stands. In a clean stop it outlasts the term, and the client goes on asking. */
-  promised() {
-    if (this.left() <= 0) this.stop("expired", true);
-    return !this.lost;
-  }
-
-  /** @param {ReturnType<typeof now>} asked @param {number} ms */
-  extend(asked, ms) {
-    if (this.working && !this.promised()) return;
-    this.deadline = { mono: asked.mono + ms, wall: asked.wall + ms };
-    this.watch();
-  }
-
-  /** Aborts the signal at the deadline, for work that never calls held(). */
-  watch() {
-    clearTimeout(this.timer);
-    if (this.promised()) this.timer = setTimeout(() => this.watch(), Math.min(this.left(), MAX_TIMER_MS));
-  }
-
-  /** @param {string} cause @param {boolean} lost */
-  stop(cause, lost) {
-    this.lost ||= lost;
-    if (this.lost) clearTimeout(this.timer);
-    if (this.cause !== undefined) return;
-    this.cause = cause;
-    this.controller.abort(Object.assign(new Error(`tenure: the term has ended: ${cause}`), { name: "AbortError" }));
-  }
-}
+const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` : inspect(error)).slice(0, MAX_ERROR);
 
 /**
  * @typedef {{value: any} | {error: unknown}} Outcome
  * @typedef {object} Call
- * @property {{election: string, shards?: number} & Record<string, unknown>} request the first line
+ * @property {Record<string, unknown>} request the first line
  * @property {import("./api.js").Options} options
- * @property {(term: import("./api.js").ShardTerm) => unknown} work
+ * @property {AbortSignal} signal tells the call to leave
+ * @property {(term: import("./seat.js").AnyTerm) => unknown} work
+ * @property {(error: unknown) => void} report
+ * @property {(event: Record<string, any>) => void} [news] gets "joined" and "leader", and "gone" at the end
  * @property {(outcome: Outcome, interrupted: boolean) => boolean} settled returns true to leave the election;
  *   interrupted means that something other than the caller ended the term first
  */
@@ -97,9 +38,10 @@ class Seat {
  * Serves one connection until the caller leaves or the agent goes away. It returns after all work has settled.
  *
  * @param {Call} call
- * @returns {Promise<{greeted: boolean, error?: TenureError}>}
+ * @returns {Promise<{greeted: boolean, error?: TenureError, verdict?: Record<string, any>}>} verdict is "taken" or "finished"
  */
-export async function session({ request, options, work, settled }) {
+async function session({ request, options, signal, work, report, news, settled }) {
+  const isJob = request.op === "once";
   /** @type {Map<string | undefined, Seat>} by shard */
   const seats = new Map();
   /** @type {Map<string | undefined, Record<string, any>>} offers that wait for the work of a lost term, by shard */
@@ -110,6 +52,10 @@ export async function session({ request, options, work, settled }) {
   let nextAsk;
   /** @type {TenureError | undefined} */
   let error;
+  /** @type {Record<string, any> | undefined} */
+  let verdict;
+  /** @type {NodeJS.Timeout | undefined} */
+  let release;
   /** @type {Set<Seat>} the seats that this side told to stop */
   const cancelled = new Set();
   let greeted = false;
@@ -150,15 +96,11 @@ export async function session({ request, options, work, settled }) {
     // Lines that came with the answer go first: one of them may end the term.
     await undefined;
     if (seat.term.cause === undefined) {
-      /** @type {Outcome} */
-      let outcome;
-      try {
-        outcome = { value: await work(seat.term) };
-      } catch (error) {
-        outcome = { error };
-      }
+      const outcome = await seat.run(work, (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`)));
       const interrupted = seat.term.cause !== undefined && !cancelled.has(seat);
-      if ("error" in outcome && seat.term.shard !== undefined && seat.term.cause === undefined) seat.failure = describe(outcome.error);
+      const recorded = isJob || seat.term.shard !== undefined;
+      if (recorded && "error" in outcome && seat.term.cause === undefined) seat.failure = describe(outcome.error);
+      seat.cutOff = seat.lost || cancelled.has(seat);
       seat.stop("resigned", true);
       if (settled(outcome, interrupted)) leave();
     }
@@ -172,8 +114,11 @@ export async function session({ request, options, work, settled }) {
     seats.delete(shard);
     // After "done" the client is in line again, so the last term of a call ends with the close alone, unless it has failed.
     const last = leaving && seats.size === 0;
-    if (!last || seat.failure) link.send({ op: "done", token, shard, error: seat.failure });
+    const lost = (isJob && seat.cutOff) || undefined;
+    if (!last || seat.failure || isJob) link.send({ op: "done", token, shard, error: seat.failure, lost });
     if (last) return idle();
+    // The agent closes after the only term of a try, when the seat is free for the caller's next try.
+    if (request.try) release = setTimeout(leave, RELEASE_MS);
     const next = deferred.get(shard);
     deferred.delete(shard);
     if (next) receive(next);
@@ -195,6 +140,7 @@ export async function session({ request, options, work, settled }) {
   function gone(why) {
     error ??= why;
     leaving = true;
+    news?.({ ev: "gone" });
     for (const seat of seats.values()) seat.stop("disconnected", true);
     leave();
   }
@@ -203,9 +149,22 @@ export async function session({ request, options, work, settled }) {
   function receive(event) {
     const seat = seats.get(event.shard);
     switch (event.ev) {
-      case "hello":
+      case "hello": {
         greeted = true;
+        // An older agent would ignore "try", and put the client in line.
+        const [op, feature] = isJob ? ["once", "once()"] : request.try ? ["try", "the option timeoutMs"] : [];
+        if (op && !event.ops?.includes(op)) return gone(installError(`tenure ${event.agent} is too old for ${feature}`));
         return link.send(request);
+      }
+      case "joined":
+      case "leader":
+        return news?.(event);
+      case "trouble":
+        return report(warning(String(event.code), String(event.message)));
+      case "taken":
+      case "finished":
+        verdict = event;
+        return gone(new TenureError("protocol", `the agent has ended the call with "${event.ev}"`));
       case "valid":
         return answered(event);
       case "elected":
@@ -231,11 +190,15 @@ export async function session({ request, options, work, settled }) {
     }
   }
 
-  const link = open(options, receive, gone);
-  options.signal?.addEventListener("abort", leave);
+  const link = connect(options, receive, gone);
+  signal.addEventListener("abort", leave);
   await new Promise((resolve) => (idle = () => resolve(undefined)));
-  options.signal?.removeEventListener("abort", leave);
+  signal.removeEventListener("abort", leave);
   clearTimeout(nextAsk);
+  clearTimeout(release);
+  news?.({ ev: "gone" });
   await link.close();
-  return { greeted, error };
+  return { greeted, error, verdict };
 }
+
+module.exports = { session };

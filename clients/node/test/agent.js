@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { EventEmitter, on, once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ export async function listen(t) {
   t.after(() => server.close());
   await once(server, "listening");
 
-  async function accept() {
+  async function accept(ops = ["try", "once"]) {
     const [conn] = (await connections.next()).value;
     t.after(() => conn.destroy());
     const lines = createInterface({ input: conn })[Symbol.asyncIterator]();
@@ -43,7 +43,7 @@ export async function listen(t) {
         agent.send({ ev: "valid", token: ask.token, left_ms: HOUR });
       },
     };
-    agent.send({ ev: "hello", v: 1 });
+    agent.send({ ev: "hello", v: 1, ops });
     agent.request = await agent.next();
     return agent;
   }
@@ -66,6 +66,14 @@ export function manual() {
       return calls.shift();
     },
   };
+}
+
+export const sqlite = (t) => `sqlite:${join(tempDir(t), "tenure.db")}`;
+
+export function script(t, text) {
+  const path = join(tempDir(t), "tenure");
+  writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  return path;
 }
 
 export const aborted = (signal) => signal.aborted || once(signal, "abort");

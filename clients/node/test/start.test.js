@@ -3,19 +3,10 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { lead, shards } from "tenure-client";
-import { aborted, manual, tempDir } from "./agent.js";
-
-const sqlite = (t) => `sqlite:${join(tempDir(t), "tenure.db")}`;
-
-function script(t, text) {
-  const path = join(tempDir(t), "tenure");
-  writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  return path;
-}
+import { aborted, manual, script, sqlite, tempDir } from "./agent.js";
 
 test("a missing or too old tenure gives an error that says what to install", async (t) => {
   for (const [program, message] of [

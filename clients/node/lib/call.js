@@ -1,0 +1,166 @@
+// What all calls have in common: their arguments, their log, their result, and connecting again.
+
+"use strict";
+
+const { performance } = require("node:perf_hooks");
+const { setTimeout: sleep } = require("node:timers/promises");
+const { types } = require("node:util");
+const { isError, warning } = require("./error.js");
+const { VERSION } = require("./link.js");
+const { session } = require("./session.js");
+
+const FIRST_PAUSE_MS = 50;
+const LAST_PAUSE_MS = 2000;
+/** The codes of errors that another try cannot fix. */
+const FATAL = ["invalid", "version", "duplicate", "store", "client"];
+const COMMON = ["signal", "ttlMs", "socket", "program", "store", "onError"];
+
+/** @type {Set<string>} A scheduler repeats its call each second. */
+const warned = new Set();
+
+/** @param {unknown} error */
+function warn(error) {
+  try {
+    process.emitWarning(isError(error) ? error : String(error));
+  } catch {
+    // Node refuses the errors of another realm, such as Jest's.
+    process.emitWarning(isError(error) ? error.message : "tenure: the work has thrown a value that is no error");
+  }
+}
+
+/** @param {unknown} error */
+const isAbort = (error) => typeof error === "object" && error !== null && "name" in error && error.name === "AbortError";
+
+class Call {
+  /** @type {import("./session.js").Outcome | undefined} the first outcome that ends the call */
+  result;
+  #quit = new AbortController();
+  /** Aborts when the call has to leave. */
+  signal = this.#quit.signal;
+
+  /**
+   * @param {string} kind the public function
+   * @param {string} name
+   * @param {import("./session.js").Call["work"]} work
+   * @param {import("./api.js").Options} options
+   * @param {string[]} names the options besides the common ones
+   */
+  constructor(kind, name, work, options, names) {
+    if (typeof name !== "string") throw new TypeError("tenure: the name must be a string");
+    if (typeof work !== "function") throw new TypeError("tenure: work must be a function; the options come after it");
+    if (types.isGeneratorFunction(work)) throw new TypeError("tenure: work must not be a generator, which would never run; remove its *");
+    if (typeof options !== "object" || options === null) throw new TypeError("tenure: the options must be an object");
+    if (typeof (options.onError ?? warn) !== "function") throw new TypeError("tenure: onError must be a function");
+    if (options.signal && typeof options.signal.throwIfAborted !== "function") {
+      throw new TypeError("tenure: signal must be an AbortSignal, such as controller.signal");
+    }
+    this.work = work;
+    this.options = options;
+    const known = [...names, ...COMMON];
+    for (const option of Object.keys(options).filter((option) => !known.includes(option))) {
+      const message = `${kind}("${name}") ignores the unknown option "${option}"; it has ${known.join(", ")}`;
+      if (warned.has(message)) continue;
+      warned.add(message);
+      this.report(warning("option", message));
+    }
+  }
+
+  /** @param {unknown} error */
+  report = (error) => {
+    try {
+      (this.options.onError ?? warn)(error);
+    } catch (error) {
+      this.end({ error });
+    }
+  };
+
+  leave = () => this.#quit.abort();
+
+  /** @param {import("./session.js").Outcome} outcome */
+  end(outcome) {
+    this.result ??= outcome;
+    this.leave();
+  }
+
+  /**
+   * Runs the steps of the call under the caller's signal, and settles with the result.
+   *
+   * @param {() => Promise<void>} steps return when there is a result, or when the call has left
+   */
+  async run(steps) {
+    const { signal } = this.options;
+    signal?.throwIfAborted();
+    signal?.addEventListener("abort", this.leave);
+    try {
+      if (!this.result) await steps();
+    } finally {
+      signal?.removeEventListener("abort", this.leave);
+    }
+    if (!this.result) return signal?.throwIfAborted();
+    if ("error" in this.result) throw this.result.error;
+    return this.result.value;
+  }
+
+  /**
+   * Serves one connection.
+   *
+   * @param {Record<string, unknown>} fields of the first line
+   * @param {import("./session.js").Call["settled"]} settled
+   * @param {import("./session.js").Call["news"]} [news]
+   */
+  connect(fields, settled, news) {
+    const { options, signal, work, report } = this;
+    const request = { op: "lead", v: VERSION, ...fields, ttl_ms: options.ttlMs };
+    return session({ request, options, signal, work, report, news, settled });
+  }
+
+  /**
+   * Connects again and again, until the call leaves. It throws the errors that another try cannot fix.
+   *
+   * @param {Parameters<Call["connect"]>} args
+   */
+  async campaign(...args) {
+    let reached = false;
+    let pause = FIRST_PAUSE_MS;
+    while (!this.signal.aborted) {
+      const began = performance.now();
+      const { greeted, error } = await this.connect(...args);
+      if (this.result || !error || this.signal.aborted) return;
+      reached ||= greeted || error.code === "busy";
+      // A wrong setup fails at once. An agent that has answered before may be restarting.
+      if (!reached || FATAL.includes(error.code)) throw error;
+      this.report(error);
+      if (performance.now() - began > LAST_PAUSE_MS) pause = FIRST_PAUSE_MS;
+      await this.pause(pause * (0.5 + Math.random() / 2));
+      pause = Math.min(2 * pause, LAST_PAUSE_MS);
+    }
+  }
+
+  /** @param {number} ms */
+  async pause(ms) {
+    await sleep(ms, undefined, { signal: this.signal }).catch(() => {});
+  }
+
+  /**
+   * Ends the call with the outcome of a term, unless the term was interrupted.
+   *
+   * @param {boolean} requeue whether a return campaigns again
+   * @returns {import("./session.js").Call["settled"]}
+   */
+  settle(requeue) {
+    return (outcome, interrupted) => {
+      if (!("error" in outcome)) {
+        if (!interrupted && !requeue) this.result ??= outcome;
+      } else if (isAbort(outcome.error) && (interrupted || this.result || this.signal.aborted)) {
+        // The work has obeyed its signal.
+      } else if (interrupted || this.result) {
+        this.report(outcome.error);
+      } else {
+        this.result = outcome;
+      }
+      return this.result !== undefined;
+    };
+  }
+}
+
+module.exports = { Call, isAbort };

@@ -1,0 +1,145 @@
+// Chooses the agent of a connection. The calls of one thread share one agent for each store.
+//
+// A shared agent is starting, serving, or retired. It serves while it is in the table, and ends when it is retired and
+// its last connection has closed. If it cannot serve a connection, that connection gets an agent of its own.
+
+"use strict";
+
+const { clearTimeout, setTimeout } = require("node:timers");
+const { packaged } = require("./binary.js");
+const { TenureError } = require("./error.js");
+const { open, VERSION } = require("./link.js");
+const { dial, endAgents, launch } = require("./peer.js");
+
+/** A job that runs each minute keeps its agent, and a program that has led once at its start does not. */
+const IDLE_MS = 90_000;
+
+/** @type {Map<string, SharedAgent>} */
+const shared = new Map();
+/** @type {Set<() => void>} for each open connection to an agent of this thread, a function that ends its terms and closes it */
+const aborts = new Set();
+let watchesExit = false;
+
+class SharedAgent {
+  users = 0;
+  /** @type {NodeJS.Timeout | undefined} */
+  idle;
+
+  /** @param {string} key @param {import("./peer.js").Peer} peer */
+  constructor(key, peer) {
+    /** @type {(socket?: string | TenureError) => void} */
+    let answer;
+    let greeted = false;
+    this.key = key;
+    /** @type {Promise<string | TenureError | undefined>} the socket, or why no agent starts; undefined if it cannot share */
+    this.socket = new Promise((resolve) => (answer = resolve));
+    const decline = () => (answer(), void this.link.close());
+    this.link = open(
+      peer,
+      (event) => {
+        if (event.ev === "hello") {
+          greeted = true;
+          if (event.ops?.includes("share")) this.link.send({ op: "share", v: VERSION });
+          else decline();
+        } else if (event.ev === "shared") {
+          peer.unref();
+          answer(String(event.socket));
+        }
+      },
+      (error) => {
+        if (greeted && error.code !== "unreachable" && error.code !== "shutdown" && error.code !== "store") return decline();
+        answer(greeted ? undefined : error);
+        this.retire();
+      },
+    );
+  }
+
+  use() {
+    this.users++;
+    clearTimeout(this.idle);
+    return this;
+  }
+
+  release() {
+    if (--this.users > 0) return;
+    if (shared.get(this.key) === this) this.idle = setTimeout(() => this.retire(), IDLE_MS).unref();
+    else this.retire();
+  }
+
+  retire() {
+    if (shared.get(this.key) === this) shared.delete(this.key);
+    clearTimeout(this.idle);
+    if (this.users === 0) void this.link.close();
+  }
+}
+
+/** When process 1 of a container ends, the kernel kills the agents. So they must free their seats before. */
+function exit() {
+  for (const abort of aborts) abort();
+  endAgents();
+}
+
+/**
+ * Opens a connection, with the contract of open in link.js.
+ *
+ * @param {import("./api.js").Options} options
+ * @param {(event: Record<string, any>) => void} onEvent
+ * @param {(error: TenureError) => void} onGone
+ * @returns {ReturnType<typeof open>}
+ */
+function connect(options, onEvent, onGone) {
+  const socket = options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
+  if (socket) return open(dial(socket), onEvent, onGone);
+
+  if (!watchesExit) process.on("exit", exit);
+  watchesExit = true;
+  const program = options.program || process.env.TENURE_BIN || packaged() || "tenure";
+  const store = options.store || process.env.TENURE_STORE;
+  const key = JSON.stringify([program, store]);
+  const agent = (shared.get(key) ?? new SharedAgent(key, launch(program, store))).use();
+  shared.set(key, agent);
+
+  /** @type {ReturnType<typeof open> | undefined} */
+  let link;
+  let greeted = false;
+  let closed = false;
+
+  /** @param {string | TenureError} [socket] */
+  function attach(socket) {
+    if (closed) return;
+    try {
+      if (socket instanceof TenureError) onGone(socket);
+      else if (socket) link = open(dial(socket), (event) => ((greeted = true), onEvent(event)), sharedIsGone);
+      else link = open(launch(program, store), onEvent, onGone);
+    } catch (cause) {
+      onGone(cause instanceof TenureError ? cause : new TenureError("unreachable", `cannot start ${program} (${cause})`, { cause }));
+    }
+  }
+
+  /** The agent may have just died, or a cleaner of temporary files may have taken its socket. @param {TenureError} error */
+  function sharedIsGone(error) {
+    if (["unreachable", "shutdown", "store"].includes(error.code)) agent.retire();
+    if (greeted) return onGone(error);
+    void link?.close();
+    attach();
+  }
+
+  function abort() {
+    onGone(new TenureError("shutdown", "the program exits"));
+    void link?.close();
+  }
+
+  aborts.add(abort);
+  void agent.socket.then(attach);
+  return {
+    send: (message) => link?.send(message),
+    async close() {
+      closed = true;
+      aborts.delete(abort);
+      await link?.close();
+      agent.release();
+    },
+  };
+}
+
+module.exports = { connect };

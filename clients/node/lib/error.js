@@ -1,0 +1,27 @@
+"use strict";
+
+const { types } = require("node:util");
+
+class TenureError extends Error {
+  /** @param {string} code @param {string} message @param {{cause?: unknown}} [options] */
+  constructor(code, message, options) {
+    super(`tenure: ${message}`, options);
+    this.name = "TenureError";
+    this.code = code;
+  }
+}
+
+const INSTALL =
+  "install the current one with `go install github.com/tenure-go/tenure/cmd/tenure@main`, " +
+  "and put it on the PATH or name it in TENURE_BIN";
+
+/** @param {string} problem with the command @param {unknown} [cause] */
+const installError = (problem, cause) => new TenureError("install", `${problem}; ${INSTALL}`, { cause });
+
+/** The call goes on after a warning. @param {string} code @param {string} message */
+const warning = (code, message) => Object.assign(new TenureError(code, message), { name: "TenureWarning" });
+
+/** Under Jest, the errors of Node's own modules are no instances of Error. @param {unknown} value @returns {value is Error} */
+const isError = (value) => value instanceof Error || types.isNativeError(value);
+
+module.exports = { installError, isError, TenureError, warning };

@@ -1,0 +1,121 @@
+// The two ways to an agent: a Unix socket, and the pipes of a child process.
+
+"use strict";
+
+const { spawn } = require("node:child_process");
+const { existsSync, readSync } = require("node:fs");
+const { connect } = require("node:net");
+const { performance } = require("node:perf_hooks");
+const { clearTimeout, setTimeout } = require("node:timers");
+const { isMainThread } = require("node:worker_threads");
+const { installError, TenureError } = require("./error.js");
+
+/** How long the program waits for an agent to free its seats. The agent goes on alone after that. */
+const RELEASE_MS = 2500;
+const KILL_MS = 30_000;
+
+/**
+ * @typedef {import("node:net").Socket} Socket
+ * @typedef {object} Peer
+ * @property {string} name
+ * @property {Socket} input
+ * @property {Socket} output
+ * @property {(cause?: Error) => TenureError} absent explains why no greeting came
+ * @property {() => void} unref lets the program end while the peer is open
+ * @property {(greeted: boolean) => Promise<void>} close
+ */
+
+/** @param {string} path @returns {Peer} */
+function dial(path) {
+  // Without allowHalfOpen, Node would close this side as soon as the agent closes its own.
+  const socket = connect({ path, allowHalfOpen: true });
+  return {
+    name: `the agent at ${path}`,
+    input: socket,
+    output: socket,
+    absent(cause) {
+      const why = cause ? ` (${cause.message})` : "";
+      return new TenureError("unreachable", `no agent answers at ${path}${why}; start \`tenure agent --socket ${path}\``, { cause });
+    },
+    unref: () => void socket.unref(),
+    close: async () => void socket.destroy(),
+  };
+}
+
+/** @type {Set<Peer>} the agents of this thread that have not ended */
+const running = new Set();
+
+/** @param {string} program @param {string | undefined} store @returns {Peer} */
+function launch(program, store) {
+  const args = ["agent", "--stdio", "-q"];
+  const settings = {
+    // The URL can hold a password, so it stays off the command line.
+    env: store ? { ...process.env, TENURE_STORE: store } : process.env,
+    detached: true, // Ctrl-C must reach only the client. The agent ends when its input does.
+    windowsHide: true,
+  };
+  // Nobody collects the children of a terminated worker, so a shell leaves a worker's agent to process 1.
+  // The input is descriptor 3, because Node closes the standard input of a child that has exited.
+  const orphan = !isMainThread && existsSync("/bin/sh");
+  const child = orphan
+    ? spawn("/bin/sh", ["-c", '"$@" <&3 3<&- &', "sh", program, ...args], { ...settings, stdio: ["ignore", "pipe", "inherit", "pipe"] })
+    : spawn(program, args, { ...settings, stdio: ["pipe", "pipe", "inherit"] });
+  child.on("error", (error) => child.stdout?.destroy(error));
+  if (!child.stdout) throw new TenureError("unreachable", `cannot start ${program}: too many open files; raise the limit`);
+  const input = /** @type {Socket} */ (child.stdout);
+  const output = /** @type {Socket} */ (child.stdio[orphan ? 3 : 0]);
+  const ended = new Promise((resolve) => child.on("close", resolve)).then(() => running.delete(peer));
+
+  function kill() {
+    try {
+      if (child.pid) process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // It has just ended.
+    }
+  }
+
+  /** @type {Peer} */
+  const peer = {
+    name: `${program} agent`,
+    input,
+    output,
+    absent(cause) {
+      if (cause) return installError(`cannot start ${program} (${cause.message})`, cause);
+      return installError(`${program} is ${orphan ? "missing or " : ""}too old: it did not answer as \`tenure agent\``);
+    },
+    unref: () => [child, input, output].forEach((handle) => handle.unref()),
+    async close(greeted) {
+      output.destroy();
+      // An agent that has greeted may hold a seat, and gets time to free it.
+      const killer = setTimeout(kill, greeted ? KILL_MS : 0).unref();
+      await new Promise((resolve) => {
+        const patience = setTimeout(resolve, RELEASE_MS);
+        void ended.then(() => resolve([killer, patience].forEach(clearTimeout)));
+      });
+      peer.unref();
+    },
+  };
+  running.add(peer);
+  return peer;
+}
+
+/** Ends the agents of this thread, and blocks until they have freed their seats. An exiting program has no event loop. */
+function endAgents() {
+  for (const { output } of running) output.destroy();
+  const deadline = performance.now() + RELEASE_MS;
+  const pause = new Int32Array(new SharedArrayBuffer(4));
+  for (const { input } of running) {
+    while (!hasEnded(input) && performance.now() < deadline) Atomics.wait(pause, 0, 0, 2);
+  }
+}
+
+/** Node has no public way to wait for a child without the event loop: a child that has exited keeps its PID. @param {any} pipe */
+function hasEnded(pipe) {
+  try {
+    return readSync(pipe._handle.fd, new Uint8Array(4096)) === 0;
+  } catch (error) {
+    return /** @type {NodeJS.ErrnoException} */ (error).code !== "EAGAIN";
+  }
+}
+
+module.exports = { dial, endAgents, launch, RELEASE_MS };

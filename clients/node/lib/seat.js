@@ -1,0 +1,127 @@
+// One term: its deadline, its signal and its work.
+
+"use strict";
+
+// Test runners replace the global timers, and a term must not depend on those.
+const { performance } = require("node:perf_hooks");
+const { clearTimeout, setTimeout } = require("node:timers");
+
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** How long work may go on after a loss, or after a clean stop, before it is reported. */
+const OVERDUE_SECONDS = { lost: 2, clean: 10 };
+
+/** @typedef {import("./api.js").ShardTerm & import("./api.js").JobTerm} AnyTerm */
+
+/** The monotonic clock can stand still while the machine sleeps, and the wall clock can be set back. */
+const now = () => ({ mono: performance.now(), wall: Date.now() });
+
+class Seat {
+  controller = new AbortController();
+  /** @type {string | undefined} */
+  cause;
+  /** @type {ReturnType<typeof now> | undefined} */
+  deadline;
+  /** @type {NodeJS.Timeout | undefined} */
+  timer;
+  /** @type {string | undefined} the error of the work, for "done" */
+  failure;
+  working = false;
+  lost = false;
+  /** False once the work has ended without a loss and without the caller's signal. */
+  cutOff = true;
+
+  /** @param {Record<string, any>} elected */
+  constructor({ token, shard, index, count, epoch = 0, at }) {
+    const cause = () => (this.promised(), this.cause);
+    const { signal } = this.controller;
+    // After a blocked event loop, the timer that aborts the signal has not run yet.
+    for (const name of ["aborted", "reason", "throwIfAborted"]) {
+      Object.defineProperty(signal, name, { get: () => (cause(), Reflect.get(Object.getPrototypeOf(signal), name, signal)) });
+    }
+    this.term = /** @type {AnyTerm} */ (
+      Object.freeze({
+        token,
+        ...(shard === undefined ? {} : { shard, index, count, epoch }),
+        ...(at === undefined ? {} : { at: new Date(at) }),
+        signal,
+        held: () => cause() === undefined,
+        get cause() {
+          return cause();
+        },
+      })
+    );
+  }
+
+  /**
+   * Calls the work, and reports it if it outlives the term.
+   *
+   * @param {(term: AnyTerm) => unknown} work
+   * @param {(late: string) => void} report
+   * @returns {Promise<{value: any} | {error: unknown}>}
+   */
+  async run(work, report) {
+    const { token, shard, signal } = this.term;
+    /** @type {NodeJS.Timeout | undefined} */
+    let timer;
+    let reported = false;
+    const complain = () => {
+      reported = true;
+      const term = shard === undefined ? `term ${token}` : `term ${token} of shard ${shard}`;
+      const risk = this.lost ? "another process may lead by now" : "the next leader waits for it";
+      report(`has outlived ${term} (${this.cause}), and ${risk}; pass term.signal on, check term.held(), and do not block the event loop`);
+    };
+    /** @param {number} seconds since the end; a pause of the program counts as one */
+    const count = (seconds) => {
+      if ((seconds >= OVERDUE_SECONDS.clean || (this.lost && seconds >= OVERDUE_SECONDS.lost)) && (!reported || seconds % 60 === 0)) complain();
+      timer = setTimeout(count, 1000, seconds + 1).unref();
+    };
+    const ended = () => count(0);
+    signal.addEventListener("abort", ended);
+    try {
+      return { value: await work(this.term) };
+    } catch (error) {
+      return { error };
+    } finally {
+      signal.removeEventListener("abort", ended);
+      clearTimeout(timer);
+      // Work that blocks the event loop gives the timer no chance.
+      if (!reported && !this.promised() && this.left() < -1000 * OVERDUE_SECONDS.lost) complain();
+    }
+  }
+
+  /** The milliseconds until the deadline, on the clock that is closer to it. */
+  left() {
+    const { mono, wall } = now();
+    return this.deadline ? Math.min(this.deadline.mono - mono, this.deadline.wall - wall) : 0;
+  }
+
+  /** Reports whether the agent's promise still stands. In a clean stop it outlasts the term, and the client goes on asking. */
+  promised() {
+    if (this.left() <= 0) this.stop("expired", true);
+    return !this.lost;
+  }
+
+  /** @param {ReturnType<typeof now>} asked @param {number} ms */
+  extend(asked, ms) {
+    if (this.working && !this.promised()) return;
+    this.deadline = { mono: asked.mono + ms, wall: asked.wall + ms };
+    this.watch();
+  }
+
+  /** Aborts the signal at the deadline, for work that never calls held(). */
+  watch() {
+    clearTimeout(this.timer);
+    if (this.promised()) this.timer = setTimeout(() => this.watch(), Math.min(this.left(), MAX_TIMER_MS));
+  }
+
+  /** @param {string} cause @param {boolean} lost */
+  stop(cause, lost) {
+    this.lost ||= lost;
+    if (this.lost) clearTimeout(this.timer);
+    if (this.cause !== undefined) return;
+    this.cause = cause;
+    this.controller.abort(Object.assign(new Error(`tenure: the term has ended: ${cause}`), { name: "AbortError" }));
+  }
+}
+
+module.exports = { MAX_TIMER_MS, now, Seat };

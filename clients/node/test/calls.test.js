@@ -1,0 +1,150 @@
+// Tries, jobs, background campaigns and warnings, with an agent that the test plays.
+
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+import { lead, once, start, TenureError } from "tenure-client";
+import { aborted, HOUR, listen, manual } from "./agent.js";
+
+/** Makes a call, and accepts its connection. logged() gives the next argument of onError. */
+async function calling(t, begin, ops) {
+  const { socket, accept } = await listen(t);
+  const { work, started } = manual();
+  const log = manual();
+  const call = begin(work, { socket, onError: (error) => void log.work(error) });
+  call.catch?.(() => {}); // Each test awaits it later.
+  return { call, agent: await accept(ops), accept, started, log: log.calls, logged: async () => (await log.started()).term };
+}
+
+test("require and import load one copy", () => {
+  const required = createRequire(import.meta.url)("tenure-client");
+  assert.deepEqual([required.lead, required.TenureError], [lead, TenureError]);
+});
+
+for (const [way, ended] of Object.entries({
+  cause: (term) => term.cause === "expired",
+  "signal.aborted": (_, signal) => signal.aborted,
+  "signal.reason": (_, signal) => signal.reason?.name === "AbortError",
+  "signal.throwIfAborted": (_, signal) => (assert.throws(() => signal.throwIfAborted(), /expired/), true),
+})) {
+  test(`${way} reads the clock, and work that has blocked past its term is reported`, async (t) => {
+    const { call, agent, started, logged } = await calling(t, (work, options) => start("nightly", work, options));
+    await agent.elect(7);
+    const { term, resolve } = await started();
+    const { signal } = term;
+    const later = Date.now() + 2 * HOUR;
+    t.mock.method(Date, "now", () => later);
+    assert.equal(ended(term, signal), true);
+    resolve();
+    assert.equal((await logged()).code, "overdue");
+    await call.stop();
+  });
+}
+
+test("work that ignores a loss is reported while it runs", async (t) => {
+  const { call, agent, started, logged } = await calling(t, (work, options) => start("nightly", work, options));
+  await agent.elect(7);
+  const { resolve } = await started();
+  agent.send({ ev: "stop", token: 7, cause: "deposed", lost: true });
+  assert.match((await logged()).message, /"nightly" has outlived term 7 \(deposed\)/);
+  resolve();
+  await call.stop();
+});
+
+test("an unknown option gets a warning, and an error of onError ends the call", async (t) => {
+  const { socket, accept } = await listen(t);
+  const onError = (error) => assert.fail(error);
+  await assert.rejects(lead("nightly", assert.fail, { socket, onError, ttl: 3 }), { code: "option", message: /"ttl".*ttlMs/ });
+  const rejected = assert.rejects(lead("nightly", assert.fail, { socket, onError }), { name: "TenureWarning", code: "private" });
+  (await accept()).send({ ev: "trouble", code: "private", message: "no store" });
+  await rejected;
+});
+
+test("an error inside the client reaches the caller", async (t) => {
+  const { call } = await calling(t, (work, options) => lead("nightly", work, { ...options, priority: 1n }));
+  await assert.rejects(call, { code: "client", message: /BigInt/ });
+});
+
+test("an old agent gets no try and no job", async (t) => {
+  for (const begin of [(work, options) => lead("x", work, { ...options, timeoutMs: 0 }), (work, options) => once("x", HOUR, work, options)]) {
+    const { call, agent } = await calling(t, begin, []);
+    assert.equal(agent.request, "closed");
+    await assert.rejects(call, { code: "install", message: /too old/ });
+  }
+});
+
+test("a try whose term ends early says so, and does not campaign again", async (t) => {
+  const { call, agent, started } = await calling(t, (work, options) => lead("nightly", work, { ...options, timeoutMs: 0 }));
+  await agent.elect(7);
+  const { term, resolve } = await started();
+  agent.send({ ev: "stop", token: 7, cause: "drained", lost: false });
+  await aborted(term.signal);
+  resolve("half");
+  assert.equal((await agent.next()).op, "done");
+  agent.conn.end();
+  await assert.rejects(call, { code: "interrupted" });
+});
+
+test("a timeout waits in line after the try", async (t) => {
+  const { call, agent, accept, started } = await calling(t, (work, options) => lead("nightly", work, { ...options, timeoutMs: HOUR }));
+  agent.send({ ev: "taken", member: "other", token: 4, message: "other leads" });
+  const second = await accept();
+  assert.deepEqual([agent.request.try, second.request.try], [true, undefined]);
+  await second.elect(7);
+  (await started()).resolve(42);
+  assert.equal(await call, 42);
+});
+
+test("once sends its options, logs a run that is repeated, and rejects with the last error", async (t) => {
+  const more = { timeZone: "UTC", host: "h", retry: "failed", retries: 1, retryDelayMs: 2, maxRuntimeMs: 3, waitTimeoutMs: 4, ttlMs: 5 };
+  const { call, agent, started, log } = await calling(t, (work, options) => once("report", "*/5 * * * * *", work, { ...options, ...more }));
+  assert.deepEqual(agent.request, {
+    ...{ op: "once", v: 1, job: "report", schedule: "*/5 * * * * * *", time_zone: "UTC", host: "h", retry: "failed", retries: 1 },
+    ...{ retry_delay_ms: 2, max_runtime_ms: 3, wait_timeout_ms: 4, ttl_ms: 5 },
+  });
+  for (const token of [7, 8]) {
+    await agent.elect(token);
+    (await started()).reject(new Error(`run ${token}`));
+    assert.deepEqual(await agent.next(), { op: "done", token, error: `Error: run ${token}` });
+  }
+  agent.send({ ev: "finished", state: "failed", here: true });
+  await assert.rejects(call, /run 8/);
+  assert.deepEqual(log.map(({ term }) => term.message), ["run 7"]);
+});
+
+test("a job that the caller cancels is lost, even if its work returns", async (t) => {
+  const stop = new AbortController();
+  const { call, agent, started } = await calling(t, (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal }));
+  await agent.elect(7);
+  const { resolve } = await started();
+  stop.abort();
+  resolve();
+  assert.deepEqual(await agent.next(), { op: "done", token: 7, lost: true });
+  await assert.rejects(call, { name: "AbortError" });
+});
+
+test("start logs the errors of its work, and forgets the leader with the connection", async (t) => {
+  const { call, agent, started, logged } = await calling(t, (work, options) => start("nightly", work, { ...options, endpoint: "here" }));
+  agent.send({ ev: "joined", member: "m" });
+  await agent.elect(7);
+  const run = await started();
+  assert.deepEqual([call.held(), call.leader()], [true, { member: "m", endpoint: "here", token: 7 }]);
+  run.reject(new Error("boom"));
+  assert.equal((await logged()).message, "boom");
+  agent.send({ ev: "leader", member: "other", endpoint: "there", token: 8 }, { ev: "trouble", code: "back", message: "back" });
+  await logged();
+  assert.deepEqual([call.held(), call.leader()], [false, { member: "other", endpoint: "there", token: 8 }]);
+  agent.send({ ev: "error", code: "store", message: "refused" });
+  assert.equal((await logged()).code, "store");
+  assert.equal(call.leader(), undefined);
+  await call.stop();
+});
+
+test("wrong arguments of the calls are refused", async () => {
+  await assert.rejects(lead("x", function* () {}), /generator/);
+  await assert.rejects(lead("x", assert.fail, { timeoutMs: "0" }), /timeoutMs must be a number/);
+  await assert.rejects(lead("x", assert.fail, { timeoutMs: 0, requeue: true }), /leave one of them out/);
+  await assert.rejects(lead("x", assert.fail, { signal: new AbortController() }), /controller\.signal/);
+  await assert.rejects(once("x", assert.fail), /schedule must be/);
+  assert.throws(() => start("x", Promise.resolve()), /without calling it/);
+});
