@@ -1,12 +1,13 @@
 """The probe for the table of cases; see ../README.md.
 
-Usage: probe.py [--asyncio] (lead NAME | shards NAME COUNT)
+Usage: probe.py [--asyncio] (lead NAME | try NAME | once JOB SCHEDULE | shards NAME COUNT)
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import os
 import sys
 import threading
@@ -25,6 +26,18 @@ failing: set[str] = set()
 
 def say(line: str) -> None:
     os.write(1, f"{line}\n".encode())
+
+
+class Troubles(logging.Handler):
+    def emit(self, record: logging.LogRecord) -> None:
+        if hasattr(record, "trouble"):
+            say(f"trouble {record.getMessage()}")
+        else:
+            print(record.getMessage(), file=sys.stderr)
+
+
+def finished_job(outcome: tenure.Outcome) -> None:
+    say(f"finished {outcome.state} {str(outcome.here).lower()}")
 
 
 def start(term: tenure.Term | tenure.AsyncTerm, on_finish: Callable[[], object]) -> str:
@@ -82,6 +95,11 @@ def with_threads(args: list[str]) -> None:
     read_commands(lambda line: obey(line, stop.set))
     if args[0] == "lead":
         tenure.campaign(args[1], work, stop=stop)
+    elif args[0] == "try":
+        with tenure.lead(args[1], timeout=0) as term:
+            work(term)
+    elif args[0] == "once":
+        finished_job(tenure.once(args[1], args[2], work))
     else:
         tenure.shards(args[1], int(args[2]), work, stop=stop)
 
@@ -95,12 +113,22 @@ async def with_asyncio(args: list[str]) -> None:
             leave(key)
         except asyncio.CancelledError:
             say(f"ended {key} {term.cause}")
-            await finished.wait()
+            while not finished.is_set():
+                with contextlib.suppress(asyncio.CancelledError):
+                    await finished.wait()
 
-    if args[0] == "lead":
-        call = asyncio.create_task(tenure.campaign_async(args[1], work))
-    else:
-        call = asyncio.create_task(tenure.shards_async(args[1], int(args[2]), work))
+    async def run() -> None:
+        if args[0] == "lead":
+            await tenure.campaign_async(args[1], work)
+        elif args[0] == "try":
+            async with tenure.lead_async(args[1], timeout=0) as term:
+                await work(term)
+        elif args[0] == "once":
+            finished_job(await tenure.once_async(args[1], args[2], work))
+        else:
+            await tenure.shards_async(args[1], int(args[2]), work)
+
+    call = asyncio.create_task(run())
     loop = asyncio.get_running_loop()
     read_commands(lambda line: loop.call_soon_threadsafe(obey, line, call.cancel))
     with contextlib.suppress(asyncio.CancelledError):
@@ -108,11 +136,14 @@ async def with_asyncio(args: list[str]) -> None:
 
 
 if __name__ == "__main__":
+    logging.getLogger("tenure").addHandler(Troubles())
     try:
         if sys.argv[1] == "--asyncio":
             asyncio.run(with_asyncio(sys.argv[2:]))
         else:
             with_threads(sys.argv[1:])
+    except tenure.Taken:
+        say("taken")
     except (tenure.Error, RuntimeError) as err:
-        say(f"error {err}")
+        say("unreachable" if getattr(err, "code", "") == "unreachable" else f"error {err}")
         sys.exit(1)

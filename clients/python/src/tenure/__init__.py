@@ -1,21 +1,29 @@
-"""Leader election and shards for Python programs, through `tenure agent`."""
+"""Leader election, shards and jobs for Python programs, through `tenure agent`."""
 
-from ._asyncio import AsyncTerm, TermEnded, campaign_async, lead_async, shards_async
-from ._link import Options, ShardOptions
-from ._protocol import Error
-from ._threads import Term, campaign, lead, shards
+from ._asyncio import AsyncTerm, TermEnded, campaign_async, lead_async, once_async, shards_async
+from ._election import Election
+from ._protocol import Error, Leader, Outcome, Taken
+from ._request import OnceOptions, Options, ShardOptions
+from ._threads import Term, campaign, lead, once, shards
 
 __all__ = [
     "AsyncTerm",
+    "Election",
     "Error",
+    "Leader",
+    "OnceOptions",
     "Options",
+    "Outcome",
     "ShardOptions",
+    "Taken",
     "Term",
     "TermEnded",
     "campaign",
     "campaign_async",
     "lead",
     "lead_async",
+    "once",
+    "once_async",
     "shards",
     "shards_async",
 ]

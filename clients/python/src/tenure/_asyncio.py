@@ -4,16 +4,34 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import inspect
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager
-from typing import TYPE_CHECKING, Any
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Literal
 
-from ._link import Link, Options, ShardOptions
-from ._protocol import BaseTerm, Error
+from . import _request
+from ._link import OVERDUE, Link
+from ._protocol import BaseTerm, Error, Outcome
+from ._request import OnceOptions, Options, ShardOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+
+class _Ended(asyncio.Event):
+    """An event that reads its term's clock, so it is right even while the loop is blocked."""
+
+    def __init__(self, term: BaseTerm) -> None:
+        super().__init__()
+        self._term = term
+
+    def is_set(self) -> bool:
+        return self._term.cause is not None or super().is_set()
+
+    async def wait(self) -> Literal[True]:
+        return True if self.is_set() else await super().wait()
 
 
 class AsyncTerm(BaseTerm):
@@ -21,13 +39,10 @@ class AsyncTerm(BaseTerm):
 
     def __init__(self, token: int, shard: str | None, index: int, count: int) -> None:
         super().__init__(token, shard, index, count)
-        self.ended = asyncio.Event()
+        self.ended: asyncio.Event = _Ended(self)
         """Set when the work should stop, just before its task is cancelled."""
-
-    def _disown(self) -> None:
-        super()._disown()
-        self.ended = asyncio.Event()
-        self.ended.set()
+        self._cancels = 0
+        self._cancelled_at = 0.0
 
 
 class TermEnded(Error):
@@ -36,7 +51,7 @@ class TermEnded(Error):
 
 # Callbacks drive the link. A task would not do: asyncio.run() cancels all tasks at once,
 # and the client must go on asking while the work cleans up.
-class _Driver:
+class Driver:
     def __init__(self, link: Link[AsyncTerm]) -> None:
         self.link = link
         self.tasks: dict[AsyncTerm, asyncio.Task[Any]] = {}
@@ -47,38 +62,45 @@ class _Driver:
         self._timer = self._loop.call_later(0, self._step)
 
     def _step(self) -> None:
-        if self.link.forked:
-            return  # The child shares the loop's selector with its parent.
-        self._timer.cancel()
-        if self._fd is not None:
-            self._loop.remove_reader(self._fd)
-        wait = self.link.step()
-        self._fd = self.link.fileno()
-        if self._fd is not None:
-            self._loop.add_reader(self._fd, self._step)
-        if not self.link.closed:
-            self._timer = self._loop.call_later(wait, self._step)
-        for term in [term for term in self.tasks if term.cause is not None]:
-            term.ended.set()
-            self.tasks.pop(term).cancel()
+        if not self.link.forked:  # The child shares the loop's selector with its parent.
+            self._timer.cancel()
+            try:
+                wait = self._drive()
+            except Exception as err:
+                self.link.abort(err)
+                wait = 0.05
+            if not self.link.closed:
+                self._timer = self._loop.call_later(wait, self._step)
+        for term, task in list(self.tasks.items()):
+            # Work can swallow a cancellation. Only a clean stop leaves it time to clean up.
+            again = self.link.is_overdue(term) and self._loop.time() > term._cancelled_at + OVERDUE
+            if term.cause is not None and (again or not term._cancels):
+                term.ended.set()
+                term._cancels += 1
+                term._cancelled_at = self._loop.time()
+                task.cancel()
         self._changed.set()
 
+    def _drive(self) -> float:
+        fd, self._fd = self._fd, None
+        if fd is not None:
+            self._loop.remove_reader(fd)
+        wait = self.link.step()
+        if (fd := self.link.fileno()) is not None:
+            self._loop.add_reader(fd, self._step)
+            self._fd = fd
+        return wait
+
     async def _change(self) -> None:
-        self.link.check_process()
         self._changed.clear()
         await self._changed.wait()
 
-    async def next(self, timeout: float | None = None) -> AsyncTerm | None:
-        """Wait for a term. Return None after the timeout, or when the member leaves."""
-        timer = None if timeout is None else self._loop.call_later(timeout, self.leave)
-        try:
-            while not (term := self.link.take()) and not self.link.leaving:
-                await self._change()
-        finally:
-            if timer:
-                timer.cancel()
-        if self.link.error:
-            raise self.link.error
+    async def next(self) -> AsyncTerm | None:
+        """Wait for a term. Return None when the member leaves."""
+        link = self.link
+        while not (term := link.take()) and not link.leaving and not link.forked:
+            await self._change()
+        link.check()
         return term
 
     def finish(self, term: AsyncTerm) -> None:
@@ -110,11 +132,11 @@ class _Lead:
         if task is None or self._entered:
             raise RuntimeError("call lead_async() for each async with statement, inside a task")
         self._entered = True
-        self._driver = _Driver(Link(AsyncTerm, self._name, None, self._options))
+        request = _request.election(self._name, self._options, self._timeout)
+        self._driver = Driver(Link(AsyncTerm, request))
         try:
-            term = await self._driver.next(self._timeout)
-            if term is None:
-                raise TimeoutError(f"not elected in {self._name!r} within {self._timeout} s")
+            term = await self._driver.next()
+            assert term  # Only an error makes this member leave.
         except GeneratorExit:
             raise
         except BaseException:
@@ -128,14 +150,19 @@ class _Lead:
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         term = self._term
-        ours = term not in self._driver.tasks
+        ours = term._cancels > 0
         if sys.version_info >= (3, 11):
-            ours = ours and self._task.uncancel() <= self._cancelling
+            for _count in range(term._cancels):
+                ours = self._task.uncancel() <= self._cancelling
         if kind is GeneratorExit and self._task.get_loop().is_closed():
             return  # The garbage collector ends an abandoned task.
         self._driver.link.leaving = True  # Or finish() could connect again.
         self._driver.finish(term)
         await self._driver.close()
+        if self._driver.link.is_broken() and (
+            not kind or (ours and kind is asyncio.CancelledError)
+        ):
+            self._driver.link.check()
         if ours and kind is asyncio.CancelledError:
             raise TermEnded(f"the term in {self._name!r} has ended: {term.cause}", term.cause or "")
 
@@ -146,7 +173,8 @@ def lead_async(
     """Wait until elected, and lead for one term: `async with tenure.lead_async(...) as term:`.
 
     The end of the term cancels the body, and the statement then raises TermEnded.
-    Raises TimeoutError if `timeout` seconds pass before the term begins.
+    Raises TimeoutError if `timeout` seconds pass before the term begins. With `timeout=0` it
+    tries once: it raises Taken if the election is not free, and Error if it cannot tell.
     """
     return _Lead(name, timeout, options)
 
@@ -158,7 +186,39 @@ async def campaign_async(
 
     The end of a term cancels its task. When the task ends, the member is in line again.
     """
-    await _serve(_Driver(Link(AsyncTerm, name, None, options)), work)
+    await _serve(_request.election(name, options), work)
+
+
+async def once_async(
+    job: str,
+    schedule: str | float | timedelta,
+    work: Callable[[AsyncTerm], Awaitable[object]],
+    **options: Unpack[OnceOptions],
+) -> Outcome:
+    """Run work(term) in a task of one process for the present time of a schedule, as once does.
+
+    The end of the term cancels the task. A run that the caller cancels is lost.
+    """
+    error: Exception | None = None
+
+    async def run(term: AsyncTerm) -> None:
+        nonlocal error
+        error = None
+        try:
+            await _call(work, term)
+        except Exception as err:
+            error = err
+        term._record(error)
+
+    _request.is_async(work)
+    driver = Driver(Link(AsyncTerm, _request.job(job, schedule, options)))
+    try:
+        await serve(driver, run)
+    except Error as err:
+        if error:
+            raise err from error
+        raise
+    return driver.link.outcome(error)
 
 
 async def shards_async(
@@ -168,22 +228,34 @@ async def shards_async(
     **options: Unpack[ShardOptions],
 ) -> None:
     """Run work(term) in a task for each shard that this member gets, as campaign_async does."""
-    await _serve(_Driver(Link(AsyncTerm, name, count, options)), work)
+    await _serve(_request.group(name, count, options), work)
 
 
-async def _serve(driver: _Driver, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:
+async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm) -> None:
+    result = work(term)
+    if not inspect.isawaitable(result):
+        raise TypeError("work is not async: make it an async def, or use the call without _async")
+    await result
+
+
+async def _serve(request: _request.Request, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:
+    _request.is_async(work)  # A lambda that returns a coroutine is fine too.
+    await serve(Driver(Link(AsyncTerm, request)), work)
+
+
+async def serve(driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:
     errors: list[BaseException] = []
     tasks: set[asyncio.Task[None]] = set()  # The loop keeps only weak references.
 
     async def run(term: AsyncTerm) -> None:
         if term.held():
-            await work(term)
+            await _call(work, term)
 
     def finished(term: AsyncTerm, task: asyncio.Task[None]) -> None:
         tasks.discard(task)
         if not task.cancelled() and (err := task.exception()):
             errors.append(err)
-            term._fail(err)
+            term._record(err)
             driver.leave()
         driver.finish(term)
 

@@ -10,94 +10,49 @@ import logging
 import math
 import os
 import socket
-import subprocess
-import threading
 import time
-from typing import Any, Generic, TypedDict
+from typing import Generic
 
-from ._protocol import MAX_LINE, Error, Session, T
+from . import _agent
+from ._protocol import Error, Outcome, Session, T, Taken, now
+from ._request import Request
 
 _INSTALL = (
     "install the current one with `go install github.com/tenure-go/tenure/cmd/tenure@main`,"
     " and put it on PATH or name it in TENURE_BIN"
 )
 _RETRY = ("disconnected", "timeout", "busy", "shutdown")
-_HELLO_WAIT = 30
-_EXIT_WAIT = 5
-_log = logging.getLogger("tenure")
-
-
-class _CommonOptions(TypedDict, total=False):
-    id: str
-    """The member's ID. The default is unique."""
-    endpoint: str
-    """An address that others can read."""
-    ttl: float
-    """The lease's time to live, in seconds."""
-    agent: str | os.PathLike[str]
-    """The socket of a running agent. The default is TENURE_AGENT."""
-    program: str | os.PathLike[str]
-    """The command to start without a socket. The default is TENURE_BIN, or `tenure`."""
-    store: str
-    """The store's URL for that command. The default is TENURE_STORE."""
-
-
-class Options(_CommonOptions, total=False):
-    """The keyword arguments for an election."""
-
-    priority: int
-    """A higher priority stands earlier in line."""
-
-
-class ShardOptions(_CommonOptions, total=False):
-    """The keyword arguments for a group of shards."""
-
-    max: int
-    """The most shards for this member."""
-    weight: int
-    """This member's share, relative to the others."""
-
-
-class _Socket(socket.socket):
-    def __del__(self) -> None:
-        """Stay open: closing says that the work has stopped, which a collector cannot know."""
+_START_WAIT = 5  # The agent's start extends a timeout by this much at most.
+_HAND_OVER_WAIT = 10  # Work may take this long to end in a clean stop before it is reported.
+OVERDUE = 1  # The same after a loss.
+log = logging.getLogger("tenure")
 
 
 class Link(Generic[T]):
     """One member. A driver calls step() until `closed`, and serializes all calls."""
 
-    def __init__(
-        self, kind: type[T], name: str, count: int | None, options: Options | ShardOptions
-    ) -> None:
-        given: dict[str, Any] = {k: v for k, v in options.items() if v is not None}
-        known = (Options if count is None else ShardOptions).__annotations__
-        if unknown := sorted(options.keys() - known.keys()):
-            raise TypeError(f"unknown option {unknown[0]!r}; the options are {', '.join(known)}")
-        if count is not None and count < 1:
-            raise ValueError(f"count is {count}; a group needs at least 1 shard")
-        if "ttl" in given:
-            ttl = given.pop("ttl")
-            if not 0 < ttl < math.inf:
-                raise ValueError(f"ttl is {ttl}; it must be a positive number of seconds")
-            given["ttl_ms"] = math.ceil(ttl * 1000)
-        own = "program" in given or "store" in given
-        if own and "agent" in given:
-            raise ValueError("a running agent has its own store: omit agent, or store and program")
-        self._path = os.fspath(given.pop("agent", "" if own else os.getenv("TENURE_AGENT", "")))
-        self._program = os.fspath(given.pop("program", os.getenv("TENURE_BIN") or "tenure"))
-        self._env = {"TENURE_STORE": given.pop("store")} if "store" in given else {}
-        self._first: dict[str, object] = {"op": "lead", "v": 1, "election": name, **given}
-        if count is not None:
-            self._first["shards"] = count
-        self._kind = kind
-        self.session = Session(kind, self._first)
-        self.error: Error | None = None
-        self.leaving = self.closed = self.forked = False
-        self._socket: socket.socket | None = None
-        self._process: subprocess.Popen[bytes] | None = None
-        self._reached = False
+    def __init__(self, kind: type[T], request: Request) -> None:
+        self.session = Session(kind, request.first)
+        self.error: Exception | None = None
+        self.leaving = self.closed = False
+        self._kind, self._request = kind, request
+        self._pid = os.getpid()
+        self._socket: _agent.Socket | None = None
+        self._shared: _agent.Shared | None = None
+        self._process: _agent.Process | None = None  # An agent for this connection alone.
+        self._ending: list[_agent.Process] = []
+        self._opening = self._reached = self._hung_up = False
+        self._hello = _agent.Patience(_agent.HELLO_WAIT)
         self._pause = 0.05
         self._opened = self._shut = -math.inf
+        self._give_up = time.monotonic() + request.timeout + _START_WAIT
+        self._due = math.inf  # The latest time for the next step.
+        self._report_at: dict[T, float] = {}
+        self._lost_at: dict[T, float] = {}
+
+    @property
+    def forked(self) -> bool:
+        return os.getpid() != self._pid
 
     def fileno(self) -> int | None:
         """Return the descriptor whose input calls for a step. The next step may close it."""
@@ -105,10 +60,16 @@ class Link(Generic[T]):
 
     def take(self) -> T | None:
         """Return a term whose work may start."""
-        return None if self.leaving else self.session.take()
+        term = None if self.leaving or self.forked else self.session.take()
+        if term:
+            self._give_up = math.inf
+        return term
 
     def finish(self, term: T) -> None:
         """Record that the work of a term has stopped."""
+        self._notice_loss(term)
+        self._report_at.pop(term, None)
+        self._lost_at.pop(term, None)
         self.session.finish(term)
         self._flush()
 
@@ -119,74 +80,172 @@ class Link(Generic[T]):
             term._end("cancelled", lost=False)
         self._flush()
 
+    def abort(self, err: BaseException) -> None:
+        """End the call because the client itself has failed."""
+        if self.is_broken() and not self.session.running:
+            self.closed = True  # Even the way out fails.
+            self._flush()
+        failure = Error(f"the client has failed: {err!r}", "internal")
+        failure.__cause__ = err
+        self.error = self.error if self.is_broken() else failure
+        self.leaving = True
+        self.session.fail(failure)
+
+    def is_broken(self) -> bool:
+        return isinstance(self.error, Error) and self.error.code == "internal"
+
+    def is_overdue(self, term: T) -> bool:
+        """Report whether the work of a lost term should have ended by now."""
+        return time.monotonic() >= self._lost_at.get(term, math.inf) + OVERDUE
+
+    def outcome(self, err: BaseException | None) -> Outcome:
+        """Return the result of a job whose link has closed. `err` is that of its last run here."""
+        answer = self.session.answer
+        if not isinstance(answer, Outcome):
+            raise err or Error("the agent has not said how the job ended", "disconnected")
+        if err:
+            raise err
+        if answer.state == "missed" or (answer.here and answer.state != "done"):
+            name, why = self._request.name, answer.message or "see `tenure jobs`"
+            log.warning("tenure: the state of the job %r is %s: %s", name, answer.state, why)
+        return answer
+
     def step(self) -> float:
         """Do all that is due. Return the most seconds until the next step."""
+        try:
+            # Timers can stand still in a suspend, and do not see the wall clock jump.
+            wait = max(0, min(self._step(), self._give_up - time.monotonic(), 1))
+        except Exception as err:
+            self.abort(err)
+            wait = 0.05
+        self._due = now()[0] + wait
+        return wait
+
+    def _step(self) -> float:
+        _agent.reap()
+        if time.monotonic() >= self._give_up:
+            self._time_out()
         if self._socket is None:
-            if not self._reap():
+            if self.leaving:
+                self._release()
+            self._ending = [process for process in self._ending if process.is_ending()]
+            if self._ending:
                 return 0.005
             if self.leaving:
                 self.closed = True
                 return 0
             if (wait := self._shut + self._pause - time.monotonic()) > 0:
                 return wait
-            self._open()
+            if not self._open():
+                return 0.005
         self._read()
         wait = self.session.tick()
         if self._flush():
             self._close()
             return 0
-        # Timers can stand still in a suspend, and do not see the wall clock jump.
-        return min(wait, 0.02 if self.session.output and not self.session.failure else 1)
+        for term in list(self.session.running):
+            if term.cause is not None:
+                self._report(term)
+                wait = min(wait, 0.25)
+        return min(wait, 0.02) if self.session.output and not self.session.failure else wait
 
-    def _open(self) -> None:
-        self.session = Session(self._kind, self._first)
-        self._opened = time.monotonic()
-        try:
-            with _fork_lock:
-                _links.add(self)
-                if self._path:
-                    self._socket = _Socket(socket.AF_UNIX)
-                    self._socket.setblocking(False)
-                    self._socket.connect(self._path)
-                else:
-                    self._start()
-        except (OSError, ValueError) as err:
-            code = "busy" if isinstance(err, BlockingIOError) else "unavailable"
-            self.session.fail(self._unavailable(getattr(err, "strerror", None) or str(err), code))
+    def _time_out(self) -> None:
+        self._give_up = math.inf
+        if not self.leaving:
+            name, timeout = self._request.name, self._request.timeout
+            self.error = TimeoutError(f"not elected in {name!r} within {timeout} s")
+            self.leave()
 
-    def _start(self) -> None:
-        ours, theirs = socket.socketpair()
-        self._socket = _Socket(fileno=ours.detach())
-        self._socket.setblocking(False)
-        with theirs:
-            theirs.setblocking(True)  # socket.setdefaulttimeout() changes the default.
-            self._process = subprocess.Popen(
-                [self._program, "agent", "--stdio", "-q"],
-                stdin=theirs.fileno(),
-                stdout=theirs.fileno(),
-                env={**os.environ, **self._env},
-                start_new_session=True,  # Ctrl-C must reach only the client.
+    def _notice_loss(self, term: T) -> None:
+        if term.cause is None or not term._over or term in self._lost_at:
+            return
+        self._lost_at[term] = time.monotonic()
+        if term.cause in ("expired", "silent") and (late := now()[0] - self._due) > 0.5:
+            log.warning(
+                "tenure: the term in %r has ended because this program did not run for %.1f s:"
+                " look for a blocked event loop, a C call that holds the GIL, or a pause",
+                self._request.name,
+                late,
             )
 
+    def _report(self, term: T) -> None:
+        """Warn once of work that goes on after the end of its term."""
+        self._notice_loss(term)
+        at = self._report_at.setdefault(term, time.monotonic() + _HAND_OVER_WAIT)
+        if at < math.inf and (time.monotonic() >= at or self.is_overdue(term)):
+            self._report_at[term] = math.inf
+            log.warning(
+                "tenure: the work in %r goes on after its term %d has ended (%s), so %s:"
+                " make it return when term.ended is set",
+                self._request.name,
+                term.token,
+                term.cause,
+                "another leader may work beside it" if term._over else "the next leader waits",
+            )
+
+    def _open(self) -> bool:
+        """Connect, or fail the new session. Return False while the shared agent starts."""
+        request = self._request
+        with _agent.lock:
+            if not self._opening:
+                self._opening, self._hung_up = True, False
+                self.session = Session(self._kind, request.first)
+                if not request.path:
+                    stays = self.session.short is not None
+                    shared = _agent.Shared.acquire(request.program, request.store, stays=stays)
+                    self._release()
+                    self._shared = shared
+                _agent.links.add(self)
+            path = self._shared.path() if self._shared else request.path
+            if path is None:
+                return False
+            self._opening = False
+            self._opened, self._hello = time.monotonic(), _agent.Patience(_agent.HELLO_WAIT)
+            try:
+                self._socket = self._connect(path)
+            except (OSError, ValueError) as err:
+                code = "busy" if isinstance(err, BlockingIOError) else "unavailable"
+                why = getattr(err, "strerror", None) or str(err)
+                self.session.fail(self._unavailable(why, code))
+        return True
+
+    def _connect(self, path: str) -> _agent.Socket:
+        if not self._shared:
+            return _agent.connect(path)
+        if path:
+            try:
+                return _agent.connect(path)
+            except BlockingIOError:
+                pass
+            except OSError:
+                self._shared.retire()  # A cleaner of temporary files can remove its socket.
+        self._process = _agent.Process(self._request.program, self._request.store)
+        return self._process.socket
+
+    def _release(self) -> None:
+        with _agent.lock:
+            _agent.links.discard(self)
+            if shared := self._shared:
+                self._shared = None
+                shared.release()
+                self._ending += [shared.process] if shared.process else []
+
     def _unavailable(self, why: str, code: str = "unavailable") -> Error:
-        if self._path:
+        if path := self._request.path:
             remedy = "start `tenure agent --socket` with that path, or correct TENURE_AGENT"
-            return Error(f"cannot reach an agent at {self._path!r} ({why}): {remedy}", code)
-        problem = f"cannot run `{self._program} agent` ({why})"
+            return Error(f"cannot reach an agent at {path!r} ({why}): {remedy}", code)
+        problem = f"cannot run `{self._request.program} agent` ({why})"
         return Error(f"{problem}. If tenure is missing or too old, {_INSTALL}", code)
 
     def _read(self) -> None:
         session = self.session
-        if self._socket is None or session.failure:
+        if self._socket is None or session.failure or self._hung_up:
             return
-        try:
-            data = self._socket.recv(MAX_LINE)
-        except BlockingIOError:
-            if not session.greeted and time.monotonic() > self._opened + _HELLO_WAIT:
-                session.fail(self._unavailable(f"no hello within {_HELLO_WAIT} s"))
+        data = self._socket.available()
+        if data is None:
+            if not session.greeted and self._hello.is_over():
+                session.fail(self._unavailable(f"no hello within {_agent.HELLO_WAIT} s"))
             return
-        except OSError:
-            data = b""
         session.feed(data)
         if not session.greeted and (failure := session.failure) and failure.code == "protocol":
             session.failure = self._unavailable(str(failure))
@@ -194,76 +253,76 @@ class Link(Generic[T]):
             session.fail(Error("the agent has gone away", "disconnected"))
         elif not data:
             session.fail(self._unavailable("it ended without a hello"))
+        if session.greeted and not self._reached:
+            self._reached = True
+            self._give_up = min(self._give_up, time.monotonic() + self._request.timeout)
+            if "trouble" not in session.ops and not (self._request.path or self._request.store):
+                log.warning("tenure: no store is named, so each host leads: set TENURE_STORE")
+        while session.troubles:
+            code, message = session.troubles.pop(0)
+            # Also the news of a recovery, or a log of warnings would show only the outage.
+            log.warning("tenure: %s", message, extra={"trouble": code})
 
     def _flush(self) -> bool:
         """Send the output, and hang up if it is time. Report whether it was."""
         session = self.session
         over = (self.leaving or session.failure is not None) and not session.running
         if self._socket:
-            # After a failed write, the next read gets the agent's error or the end.
-            with contextlib.suppress(OSError):
-                if session.output:
-                    sent = self._socket.send(session.output, getattr(socket, "MSG_NOSIGNAL", 0))
-                    del session.output[:sent]
-            with contextlib.suppress(OSError):
-                if over:
-                    self._socket.shutdown(socket.SHUT_RDWR)  # Also wakes the driver.
+            if session.output:
+                del session.output[: self._socket.offer(session.output)]
+            if over:
+                self._hang_up(socket.SHUT_RDWR)  # Also wakes the driver.
         return over
 
+    def _hang_up(self, how: int) -> None:
+        self._hung_up = True
+        if self._socket:
+            with contextlib.suppress(OSError):
+                self._socket.shutdown(how)
+
     def _close(self) -> None:
-        with _fork_lock:
-            if self._socket:
+        with _agent.lock:
+            if self._process:
+                self._process.stop()
+                self._ending.append(self._process)
+            elif self._socket:
                 self._socket.close()
-            self._socket = None
-            _links.discard(self)
+            self._socket = self._process = None
         self._shut = time.monotonic()
-        self._reached = self._reached or self.session.greeted
-        failure = self.session.failure
-        if failure is None or self.leaving:
-            return
-        if failure.code in _RETRY or (failure.code == "unavailable" and self._reached):
+        session, failure = self.session, self.session.failure
+        if session.answer:
+            self.leaving = True
+            if isinstance(session.answer, Taken):
+                self.error = session.answer
+        elif failure is None or self.error:
+            pass
+        elif self.leaving:
+            log.warning("tenure: %s", failure)
+        elif not session.short and (
+            failure.code in _RETRY or (failure.code == "unavailable" and self._reached)
+        ):
             self._pause = 0.1 if self._shut - self._opened > 5 else min(2 * self._pause, 2)
-            _log.warning("tenure: %s; connecting again in %.1f s", failure, self._pause)
+            log.warning("tenure: %s; connecting again in %.1f s", failure, self._pause)
         else:
             self.error, self.leaving = failure, True
 
-    def _reap(self) -> bool:
-        if self._process and self._process.poll() is None:
-            if time.monotonic() > self._shut + _EXIT_WAIT:
-                self._process.kill()
-            return False
-        self._process = None
-        return True
-
-    def _disown(self) -> None:
-        self.forked = True
+    def disown(self) -> None:
+        """Forget the parent's connection and terms, in a forked child."""
         if self._socket:
             self._socket.close()  # Not shutdown(), which would end the parent's connection.
-        if self._process:
-            self._process.returncode = 0  # The agent is the parent's child.
-        self._socket = self._process = None
+        self._socket = self._process = self._shared = None
         for term in self.session.terms.values():
             term._disown()
 
-    def check_process(self) -> None:
-        """Raise an Error in a forked child."""
+    def abandon(self) -> None:
+        """Hang up while the interpreter exits, when no other thread runs any more."""
+        for term in self.session.terms.values():
+            term._cause = term._cause or "cancelled"
+        self._hang_up(socket.SHUT_WR if self._process else socket.SHUT_RDWR)
+
+    def check(self) -> None:
+        """Raise the error that has ended the call, if there is one."""
         if self.forked:
             raise Error("a forked child cannot use its parent's campaign: start another", "forked")
-
-
-_links: set[Link[Any]] = set()
-_fork_lock = threading.RLock()
-
-
-def _after_fork_in_child() -> None:
-    _fork_lock.release()
-    while _links:
-        _links.pop()._disown()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(
-        before=_fork_lock.acquire,
-        after_in_parent=_fork_lock.release,
-        after_in_child=_after_fork_in_child,
-    )
+        if self.error:
+            raise self.error

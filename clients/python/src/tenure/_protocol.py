@@ -12,9 +12,12 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import threading
 import time
 import traceback
+from dataclasses import dataclass
+from datetime import datetime
 from typing import Any, Generic, TypeVar
 
 MAX_LINE = 65536
@@ -28,6 +31,37 @@ class Error(Exception):
     def __init__(self, message: str, code: str = "") -> None:
         super().__init__(message)
         self.code = code
+
+
+@dataclass
+class Leader:
+    """The leader of an election. This is news, and never a right to work."""
+
+    member: str
+    endpoint: str | None
+    token: int
+
+
+class Taken(TimeoutError):
+    """A try has found that the election is not free."""
+
+    def __init__(self, message: str, leader: Leader | None = None) -> None:
+        super().__init__(message)
+        self.leader = leader
+        """None if nobody may lead, for example during a pause."""
+
+
+@dataclass
+class Outcome:
+    """What has become of a job at one scheduled time."""
+
+    state: str
+    """One of done, failed, lost, missed, or pending: the next time has come before the end."""
+    here: bool
+    """Whether this call made the last run."""
+    scheduled: datetime | None
+    member: str | None
+    message: str | None
 
 
 def now() -> tuple[float, float]:
@@ -50,7 +84,12 @@ class BaseTerm:
         """The number of shards in the group."""
         self.epoch = 0
         """For fences: it rises with each change of the count. 0 if there is none."""
+        self.scheduled: datetime | None = None
+        """The scheduled time of a job, in UTC. None in other terms."""
+        self.attempt = 1
+        """The number of this try of a job, from 1."""
         self._error: str | None = None
+        self._completed = False  # The work has returned, or has raised an Exception.
         self._pid = os.getpid()
         self._lock = threading.RLock()
         self._deadline: tuple[float, float] | None = None
@@ -70,7 +109,7 @@ class BaseTerm:
     def cause(self) -> str | None:
         """Why the term has ended, such as "drained" or "expired"; None until then."""
         self.held()
-        return self._cause
+        return self._cause or ("forked" if os.getpid() != self._pid else None)
 
     def _left(self) -> float:
         mono, wall = now()
@@ -88,9 +127,10 @@ class BaseTerm:
                 self._cause = cause
                 self._signal()
 
-    def _fail(self, err: BaseException) -> None:
-        """Note that the work has raised, so that "done" reports it."""
-        if self.shard is not None and isinstance(err, Exception):
+    def _record(self, err: BaseException | None) -> None:
+        """Note how the work has ended, so that "done" reports it."""
+        self._completed = err is None or isinstance(err, Exception)
+        if isinstance(err, Exception):
             text = traceback.format_exception_only(type(err), err)
             self._error = "".join(text).strip()[:MAX_ERROR]
 
@@ -113,6 +153,14 @@ class Session(Generic[T]):
         self.output = bytearray()
         self.greeted = False
         self.failure: Error | None = None
+        self.answer: Taken | Outcome | None = None
+        """The last line of a try or a job. `failure` is then set too."""
+        self.ops: list[object] = []
+        self.leader: Leader | None = None
+        self.troubles: list[tuple[str, str]] = []
+        """Codes and messages that the caller has yet to log."""
+        self.short = "once" if first["op"] == "once" else "try" if "try" in first else None
+        """The feature that a call needs if it has one connection only."""
         self.terms: dict[tuple[str | None, int], T] = {}
         self.running: set[T] = set()
         self._kind = kind
@@ -167,16 +215,20 @@ class Session(Generic[T]):
 
     def finish(self, term: T) -> None:
         """Record that the work of a term has stopped, or never began."""
+        cause = term.cause
+        cut_off = cause in ("expired", "cancelled", "disconnected") or term not in self.running
+        lost = self.short == "once" and (cut_off or not (cause or term._completed))
         term._end("resigned", lost=True)
         self.running.discard(term)
         if self.terms.pop((term.shard, term.token), None):
-            self._send(
-                {"op": "done", "token": term.token, "shard": term.shard, "error": term._error}
-            )
+            done = {"op": "done", "token": term.token, "shard": term.shard}
+            error = term._error if self._sharded or self.short == "once" else None
+            self._send({**done, "error": error, "lost": lost or None})
 
     def fail(self, failure: Error) -> None:
         """End all terms at once, because the connection is of no more use."""
         self.failure = self.failure or failure
+        self.leader = None
         for term in self.terms.values():
             term._end("disconnected", lost=True)
 
@@ -194,16 +246,36 @@ class Session(Generic[T]):
             if event != "hello" or _number(line, "v") < 1:
                 raise ValueError("it is not the hello of version 1 or later")
             self.greeted = True
+            self.ops = ops if isinstance(ops := line.get("ops"), list) else []
+            if self.short and self.short not in self.ops:
+                call = "once()" if self.short == "once" else "timeout=0"
+                message = f"{call} needs a newer tenure than {line.get('agent')}: upgrade the agent"
+                self.fail(Error(message, "version"))
+        elif event == "trouble":
+            self.troubles.append((str(line.get("code")), str(line.get("message"))))
+        elif event == "leader":
+            self.leader = _leader(line)
+        elif event == "taken" and self.short == "try":
+            self._conclude(Taken(str(line.get("message")), _leader(line)))
+        elif event == "finished" and self.short == "once":
+            state, here = str(line.get("state")), line.get("here") is True
+            member, text = line.get("member") or None, line.get("message") or None
+            self._conclude(Outcome(state, here, _scheduled(line), member, text))
         elif event == "elected":
             shard, token = key = self._key(line)
             index, count = _number(line, "index", 0), _number(line, "count", 1)
             offered = self._kind(token, shard, index, count)
             offered.epoch = _number(line, "epoch", 0)
+            offered.scheduled, offered.attempt = _scheduled(line), _number(line, "attempt", 1)
             self.terms.setdefault(key, offered)
         elif event == "valid":
             self._valid(line.get("token"), _number(line, "left_ms") / 1000)
         elif event == "stop" and (term := self.terms.get(self._key(line))):
             term._end(str(line.get("cause") or "lost"), lost=line.get("lost") is not False)
+
+    def _conclude(self, answer: Taken | Outcome) -> None:
+        self.answer = answer
+        self.fail(Error("the agent has answered", "disconnected"))
 
     def _key(self, line: dict[str, Any]) -> tuple[str | None, int]:
         return str(line.get("shard")) if self._sharded else None, _number(line, "token")
@@ -219,6 +291,21 @@ class Session(Generic[T]):
                     term._end("expired", lost=True)
         self._next_ask = self._asked[0] + seconds / 3
         self._asked = None
+
+
+def _leader(line: dict[str, Any]) -> Leader | None:
+    if not line.get("member"):
+        return None
+    return Leader(str(line["member"]), line.get("endpoint") or None, _number(line, "token"))
+
+
+def _scheduled(line: dict[str, Any]) -> datetime | None:
+    at = line.get("at")
+    if not at:
+        return None
+    # Before Python 3.11, fromisoformat reads no Z, and only fractions of 3 or 6 digits.
+    text = re.sub(r"\.\d+", lambda fraction: fraction[0].ljust(7, "0")[:7], str(at))
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
 def _number(line: dict[str, Any], name: str, default: int | None = None) -> int:

@@ -2,17 +2,66 @@
 
 from __future__ import annotations
 
+import contextlib
+import inspect
+import math
 import select
 import threading
+import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from ._link import Link, Options, ShardOptions
-from ._protocol import BaseTerm
+from . import _request
+from ._link import Link
+from ._protocol import BaseTerm, Error, Outcome
+from ._request import OnceOptions, Options, ShardOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+
+class _Ended(threading.Event):
+    """An event that reads its term's clock, so it needs no other thread to be set.
+
+    Each waiter has a lock of its own. So a forked child can wake the greenlets that it has
+    inherited, without a lock that a vanished thread may own.
+    """
+
+    def __init__(self, term: BaseTerm) -> None:
+        super().__init__()
+        self._term = term
+        self._gates: list[threading.Lock] = []
+
+    def is_set(self) -> bool:
+        return self._term.cause is not None or super().is_set()
+
+    isSet = is_set
+
+    def set(self) -> None:
+        super().set()
+        self._wake()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        end = math.inf if timeout is None else time.monotonic() + timeout
+        gate = threading.Lock()
+        gate.acquire()
+        self._gates.append(gate)
+        try:
+            while not self.is_set():
+                if (left := end - time.monotonic()) <= 0:
+                    return False
+                gate.acquire(timeout=max(0.001, min(left, self._term._left(), 1)))
+            return True
+        finally:
+            with contextlib.suppress(ValueError):
+                self._gates.remove(gate)
+
+    def _wake(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._gates.pop().release()
 
 
 class Term(BaseTerm):
@@ -20,7 +69,7 @@ class Term(BaseTerm):
 
     def __init__(self, token: int, shard: str | None, index: int, count: int) -> None:
         super().__init__(token, shard, index, count)
-        self.ended = threading.Event()
+        self.ended: threading.Event = _Ended(self)
         """Set when the work should stop."""
 
     def _signal(self) -> None:
@@ -28,11 +77,35 @@ class Term(BaseTerm):
 
     def _disown(self) -> None:
         super()._disown()
-        self.ended = threading.Event()
-        self.ended.set()
+        if isinstance(self.ended, _Ended):
+            self.ended._wake()
 
 
-class _Driver:
+_ASYNC_WORK = "work is async, so this call would not run it: use the call that ends in _async"
+
+
+def _check(work: object) -> None:
+    if _request.is_async(work):
+        raise TypeError(_ASYNC_WORK)
+
+
+def refuse_awaitable(result: object) -> None:
+    """Catch async work that _check() cannot see, such as a lambda that returns a coroutine."""
+    if inspect.iscoroutine(result):
+        result.close()
+        raise TypeError(_ASYNC_WORK)
+
+
+def _await_input(fd: int, seconds: float) -> None:
+    if hasattr(select, "poll"):
+        poll = select.poll()
+        poll.register(fd, select.POLLIN)
+        poll.poll(seconds * 1000)
+    else:  # eventlet removes poll. Its select has no limit for the descriptor.
+        select.select([fd], [], [], seconds)
+
+
+class Driver:
     def __init__(self, link: Link[Term], stop: threading.Event | None = None) -> None:
         self.link = link
         self._stop = stop
@@ -41,29 +114,37 @@ class _Driver:
 
     def _pump(self) -> None:
         link = self.link
-        while not link.closed:
-            with self._changed:
-                if self._stop and self._stop.is_set():
-                    link.leave()
-                wait = min(link.step(), 0.1 if self._stop else 1)
-                self._changed.notify_all()
-                if (fd := link.fileno()) is None:
-                    self._changed.wait(wait)
-                    continue
-            poll = select.poll()
-            poll.register(fd, select.POLLIN)
-            poll.poll(wait * 1000)
-
-    def next(self, timeout: float | None = None) -> Term | None:
-        """Wait for a term. Return None after the timeout, or when the member leaves."""
-        link = self.link
-        link.check_process()
+        while not link.closed and not link.forked:  # A greenlet lives on in a forked child.
+            try:
+                self._step()
+            except Exception as err:
+                if not link.forked:
+                    with self._changed:
+                        link.abort(err)
+                    time.sleep(0.05)
         with self._changed:
-            if self._thread.ident is None:
-                self._thread.start()
-            found = self._changed.wait_for(lambda: link.take() or link.leaving, timeout)
-        if link.error:
-            raise link.error
+            self._changed.notify_all()
+
+    def _step(self) -> None:
+        with self._changed:
+            if self._stop and self._stop.is_set():
+                self.link.leave()
+            wait = min(self.link.step(), 0.1 if self._stop else 1)
+            self._changed.notify_all()
+            if (fd := self.link.fileno()) is None:
+                self._changed.wait(wait)
+                return
+        _await_input(fd, wait)
+
+    def next(self) -> Term | None:
+        """Wait for a term. Return None when the member leaves."""
+        link, found = self.link, None
+        if not link.forked:
+            with self._changed:
+                if self._thread.ident is None:
+                    self._thread.start()
+                found = self._changed.wait_for(lambda: link.take() or link.leaving or link.forked)
+        link.check()
         return found if isinstance(found, Term) else None
 
     def finish(self, term: Term) -> None:
@@ -94,24 +175,27 @@ class _Driver:
 class _Lead:
     def __init__(self, name: str, timeout: float | None, options: Options) -> None:
         self._name, self._timeout, self._options = name, timeout, options
-        self._driver: _Driver | None = None
+        self._driver: Driver | None = None
 
     def __enter__(self) -> Term:
         if self._driver:
             raise RuntimeError("this lead() is in use: call lead() for each with statement")
-        self._driver = _Driver(Link(Term, self._name, None, self._options))
+        request = _request.election(self._name, self._options, self._timeout)
+        driver = self._driver = Driver(Link(Term, request))
         try:
-            if term := self._driver.next(self._timeout):
-                return term
-            raise TimeoutError(f"not elected in {self._name!r} within {self._timeout} s")
-        except BaseException:
-            self.__exit__()
+            term = driver.next()
+            assert term  # Only an error makes this member leave.
+            return term
+        except BaseException as err:
+            self.__exit__(type(err))
             raise
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, kind: type[BaseException] | None = None, *_: object) -> None:
         driver, self._driver = self._driver, None
         if driver:
             driver.close()
+            if kind is None and driver.link.is_broken():
+                driver.link.check()
 
 
 def lead(
@@ -120,7 +204,8 @@ def lead(
     """Wait until elected, and lead for one term: `with tenure.lead("nightly") as term:`.
 
     Nothing interrupts the body, so it must watch `term.ended` or `term.held()`.
-    Raises TimeoutError if `timeout` seconds pass before the term begins.
+    Raises TimeoutError if `timeout` seconds pass before the term begins. With `timeout=0` it
+    tries once: it raises Taken if the election is not free, and Error if it cannot tell.
     """
     return _Lead(name, timeout, options)
 
@@ -136,13 +221,47 @@ def campaign(
 
     When work returns, the member resigns and goes to the end of the line.
     """
-    driver = _Driver(Link(Term, name, None, options), stop)
+    _check(work)
+    driver = Driver(Link(Term, _request.election(name, options)), stop)
     try:
         while term := driver.next():
-            work(term)
+            refuse_awaitable(work(term))
             driver.finish(term)
     finally:
         driver.close()
+
+
+def once(
+    job: str,
+    schedule: str | float | timedelta,
+    work: Callable[[Term], object],
+    **options: Unpack[OnceOptions],
+) -> Outcome:
+    """Call work(term) in one process for the present time of a schedule.
+
+    Let the scheduler of every process call it at each time. `schedule` is a line of a crontab,
+    or a period. The other processes wait, to repeat a lost run, and return before the next time.
+    An exception of work is recorded as a failure, and raised unless a retry here succeeds.
+    """
+    _check(work)
+    driver = Driver(Link(Term, _request.job(job, schedule, options)))
+    error: Exception | None = None
+    try:
+        while term := driver.next():
+            error = None
+            try:
+                refuse_awaitable(work(term))
+            except Exception as err:
+                error = err
+            term._record(error)
+            driver.finish(term)
+    except Error as err:
+        if error:
+            raise err from error
+        raise
+    finally:
+        driver.close()
+    return driver.link.outcome(error)
 
 
 def shards(
@@ -157,7 +276,8 @@ def shards(
 
     When `stop` is set or work raises, it ends all terms and waits for their work.
     """
-    driver = _Driver(Link(Term, name, count, options), stop)
+    _check(work)
+    driver = Driver(Link(Term, _request.group(name, count, options)), stop)
     errors: list[BaseException] = []
     working: set[Term] = set()
 
@@ -165,10 +285,10 @@ def shards(
         working.add(term)  # Before held(), so that close() sees all work that starts.
         try:
             if term.held():
-                work(term)
+                refuse_awaitable(work(term))
         except BaseException as err:
             errors.append(err)
-            term._fail(err)
+            term._record(err)
             if not driver.link.forked:
                 driver.leave()
         finally:

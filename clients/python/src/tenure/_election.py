@@ -1,0 +1,198 @@
+"""A campaign in the background, for programs whose framework owns the main thread."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any
+
+from . import _asyncio, _request, _threads
+from ._asyncio import AsyncTerm
+from ._link import Link, log
+from ._protocol import Leader
+from ._request import Options
+from ._threads import Term
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+class Election:
+    """A member that campaigns from start() to stop(). It also works in `with` and `async with`.
+
+    work(term) is called for each term: in a thread, or if it is an `async def`, in the loop that
+    has called start(). If it raises, the error is logged, and the member campaigns again. Without
+    work, a hand-over waits for nothing, so call held() right before each step.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        work: Callable[[Term], object] | Callable[[AsyncTerm], Awaitable[object]] | None = None,
+        **options: Unpack[Options],
+    ) -> None:
+        _request.election(name, options)  # Refuses bad options here. start() reads the defaults.
+        self._name, self._options = name, options
+        self._is_async = work is not None and _request.is_async(work)
+        self._work: Callable[[Any], Any] = work or (lambda term: term.ended.wait())
+        self._run: _InThread | _InLoop | None = None
+
+    def start(self) -> Election:
+        """Begin to campaign, and return at once. A forked child may start its own campaign."""
+        if (run := self._current()) and not run.link.closed:
+            raise RuntimeError(f"the election {self._name!r} has been started: call stop() first")
+        kind = _InLoop if self._is_async else _InThread
+        self._run = kind(_request.election(self._name, self._options), self._work)
+        return self
+
+    def stop(self) -> None:
+        """Leave, and wait for the work. Raise the error that has ended the campaign, if any.
+
+        It cannot wait in the work itself, or in the loop of async work: use stop_async() there.
+        """
+        if run := self._current():
+            run.stop()
+            run.raise_error()
+
+    async def stop_async(self) -> None:
+        """Do the same as stop(), without blocking the loop."""
+        if run := self._current():
+            await run.stop_async()
+            run.raise_error()
+
+    def term(self) -> Term | AsyncTerm | None:
+        """Return the term that this process holds now, or None. Use it for the fencing token."""
+        term = self._run.term if self._run else None
+        return term if term and term.held() else None
+
+    def held(self) -> bool:
+        """Report whether this process leads now."""
+        return self.term() is not None
+
+    def leader(self) -> Leader | None:
+        """Return the last known leader, or None. It is news, and never a right to work."""
+        run = self._current()
+        return run.link.session.leader if run and not run.link.leaving else None
+
+    def __enter__(self) -> Election:
+        return self.start()
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    async def __aenter__(self) -> Election:
+        return self.start()
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.stop_async()
+
+    def _current(self) -> _InThread | _InLoop | None:
+        return self._run if self._run and not self._run.link.forked else None
+
+
+class _Run:
+    """One campaign of an Election."""
+
+    def __init__(self, link: Link[Any], name: str, work: Callable[[Any], Any]) -> None:
+        self.link = link
+        self.term: Term | AsyncTerm | None = None
+        self._name, self._work = name, work
+        self._error: Exception | None = None
+
+    def raise_error(self) -> None:
+        error, self._error = self._error, None
+        if error:
+            raise error
+
+    def _work_failed(self) -> None:
+        log.exception("tenure: the work in %r has failed; campaigning again", self._name)
+
+    def _failed(self, err: Exception) -> None:
+        if not self.link.forked:
+            self._error = err
+            log.error("tenure: this process has stopped campaigning in %r: %s", self._name, err)
+
+
+class _InThread(_Run):
+    def __init__(self, request: _request.Request, work: Callable[[Any], Any]) -> None:
+        self._driver = _threads.Driver(Link(Term, request))
+        super().__init__(self._driver.link, request.name, work)
+        self._thread = threading.Thread(target=self._campaign, name=request.name, daemon=True)
+        self._thread.start()
+
+    def _campaign(self) -> None:
+        try:
+            while term := self._driver.next():
+                self.term, result = term, None
+                try:
+                    result = self._work(term)
+                except Exception:
+                    self._work_failed()
+                _threads.refuse_awaitable(result)
+                self._driver.finish(term)
+        except Exception as err:
+            self._failed(err)
+        finally:
+            self._driver.close()
+
+    def stop(self) -> None:
+        self._driver.leave()
+        if threading.current_thread() is not self._thread:
+            self._thread.join()
+
+    async def stop_async(self) -> None:
+        self._driver.leave()
+        await asyncio.to_thread(self._thread.join)
+
+
+class _InLoop(_Run):
+    def __init__(self, request: _request.Request, work: Callable[[Any], Any]) -> None:
+        loop = _running_loop()
+        if loop is None:
+            raise RuntimeError("work is async: call start() inside a running event loop")
+        self._loop = loop
+        self._driver = _asyncio.Driver(Link(AsyncTerm, request))
+        super().__init__(self._driver.link, request.name, work)
+        self._task = loop.create_task(self._campaign())
+        self._task.add_done_callback(lambda _: self._driver.leave())  # If it never began.
+        self._ended = threading.Event()
+        self._task.add_done_callback(lambda _: self._ended.set())
+
+    async def _campaign(self) -> None:
+        async def run(term: AsyncTerm) -> None:
+            self.term = term
+            try:
+                await self._work(term)
+            except Exception:
+                self._work_failed()
+
+        try:
+            await _asyncio.serve(self._driver, run)
+        except Exception as err:
+            self._failed(err)
+
+    def stop(self) -> None:
+        if _running_loop() is self._loop:
+            self._driver.leave()
+            return
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            self._loop.call_soon_threadsafe(self._driver.leave)
+        while self._loop.is_running() and not self._ended.wait(0.1):
+            pass
+
+    async def stop_async(self) -> None:
+        if _running_loop() is not self._loop:
+            await asyncio.to_thread(self.stop)
+            return
+        self._driver.leave()
+        if asyncio.current_task() not in self._driver.tasks.values():
+            await asyncio.wait([self._task])
+
+
+def _running_loop() -> asyncio.AbstractEventLoop | None:
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
