@@ -95,6 +95,11 @@ func openURL(ctx context.Context, url string, o storeurl.Options) (store.Store, 
 	if err != nil {
 		return nil, err
 	}
+	if o.OneIdle && t.sentinels != nil {
+		t.sentinels.MaxIdleConns = cmp.Or(t.sentinels.MaxIdleConns, 1)
+	} else if o.OneIdle {
+		t.server.MaxIdleConns = cmp.Or(t.server.MaxIdleConns, 1)
+	}
 	how := mustWrite
 	if o.ReadOnly {
 		how = onlyReads

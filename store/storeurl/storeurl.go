@@ -52,6 +52,9 @@ type Options struct {
 	// request, and logs in again for the next request. Over PostgreSQL it otherwise holds one. The store does not have the
 	// driver's own type.
 	Frugal bool
+	// OneIdle keeps at most one idle connection for requests to Redis, unless the URL has max_idle_conns.
+	// Requests that overlap then have to log in.
+	OneIdle bool
 }
 
 // Open opens the store that a URL names, with the driver for its scheme. White space, quotes and a byte-order mark around the

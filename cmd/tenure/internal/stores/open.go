@@ -32,9 +32,10 @@ type Access int
 
 // The kinds of access.
 const (
-	ToWrite  Access = iota
-	ToRead          // needs neither a lease nor the right to write
-	Frugally        // is ToWrite with as few connections as possible, and none while the store is idle
+	ToWrite   Access = iota
+	ToRead           // needs neither a lease nor the right to write
+	Frugally         // is ToWrite with as few connections as possible, and none while the store is idle
+	Sparingly        // is ToWrite with at most one idle connection for requests
 )
 
 // Drivers are the drivers of the command.
@@ -69,7 +70,7 @@ func OpenToWrite(ctx context.Context, text string) (store.Store, error) {
 func Open(ctx context.Context, text string, how Access) (store.Store, string, error) {
 	quietClients()
 	report := Throttle(func(err error) { fmt.Fprintf(os.Stderr, "tenure: %v\n", err) })
-	opts := storeurl.Options{ReadOnly: how == ToRead, Frugal: how == Frugally, Notify: func(message string) { report(errors.New(message)) }}
+	opts := storeurl.Options{ReadOnly: how == ToRead, Frugal: how == Frugally, OneIdle: how == Sparingly, Notify: func(message string) { report(errors.New(message)) }}
 	return opts.Open(ctx, text, Drivers...)
 }
 

@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
@@ -22,13 +24,24 @@ import (
 // ones wait in the backlog of the socket.
 const maxRefused = 64
 
+// exitTimeout is how long the store may take to free the seats when the client of --stdio has ended.
+const exitTimeout, exitSteps = 2 * time.Second, 20
+
 // agent has what all clients share.
 type agent struct {
 	release string
-	stdio   bool
 	flags   member.Flags // a TTL of 0 means the default of the store
 	log     memberlog.Log
 
+	private string // the warning that no store is named, or ""
+
+	clients   sync.Map                     // has each *client as a key
+	toldCalls told                         // for all connections with try or once
+	folder    atomic.Pointer[string]       // of the socket of share
+	away      atomic.Pointer[error]        // why the store is not open yet
+	reopen    func(opened chan<- struct{}) // nil without --stdio
+
+	storeMu sync.Mutex    // guards the fields below; they stay as they are once the store is open
 	opened  chan struct{} // closed when the fields below are set
 	st      store.Store
 	url     string
@@ -38,7 +51,11 @@ type agent struct {
 func (f *flags) run(ctx context.Context) error {
 	// Clients start the agent with -q, and their users must still learn that the store is unreachable.
 	const name = "agent"
-	a := &agent{release: cli.Version().Version, stdio: f.stdio, flags: f.Flags, log: f.Log(name, f.Quiet), opened: make(chan struct{})}
+	a := &agent{release: cli.Version().Version, flags: f.Flags, log: f.Log(name, f.Quiet), opened: make(chan struct{})}
+	if url, dir, err := f.WhichStore(); err == nil && dir != "" {
+		a.private = "no store is named, so this program uses a private file, and every other host or container leads as well; " +
+			"give all of them the same TENURE_STORE, or, for a single host, set TENURE_STORE=" + cli.Plain(url)
+	}
 	// The agent does not notify systemd: with --stdio, the socket of the service manager belongs to its client.
 	signalled, p, err := member.Start(ctx, &f.Flags, member.Config{Name: name, Unattended: f.Quiet, OnStop: func() {
 		a.log.Info("stopping", "stops when its clients have stopped their work")
@@ -62,41 +79,134 @@ func (f *flags) run(ctx context.Context) error {
 
 // serve opens the store, and meanwhile serves the clients of l, or the one of --stdio.
 func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *member.Process, a *agent, l net.Listener) error {
-	go func() {
-		defer close(a.opened)
-		var err error
-		if a.st, a.url, err = p.Open(ctx, f.OpenPatiently, nil); err == nil {
+	open := func(opened chan<- struct{}) {
+		defer close(opened)
+		st, url, err := p.Open(ctx, f.open, &tenure.Trace{Trouble: func(_, _ string, err error) { a.away.Store(&err) }})
+		a.storeMu.Lock()
+		defer a.storeMu.Unlock()
+		switch {
+		case err == nil:
+			a.st, a.url, a.refusal = st, url, nil
 			return
-		}
-		a.st, a.refusal = nil, errShutdown
-		if ctx.Err() == nil {
+		case ctx.Err() == nil:
 			a.refusal = &failure{"store", err.Error()}
+		default:
+			a.refusal = errShutdown
 		}
-		if !a.stdio { // with --stdio the error is the answer to lead
+		if !f.stdio { // with --stdio the error is the answer to each request
 			stop(a.refusal)
 		}
-	}()
-	var failed *failure
-	if a.stdio {
-		failed = a.serve(ctx, newStdio(), nil)
-	} else {
+	}
+	go open(a.opened)
+	finish := func(failed *failure) error {
+		stop(errShutdown)
+		<-a.opened
+		if a.st != nil {
+			_ = a.st.Close() // all members have left
+		}
+		for _, err := range []*failure{failed, a.refusal} {
+			if err.isNews() {
+				return errors.New(cli.Plain(err.message))
+			}
+		}
+		return nil
+	}
+	if !f.stdio {
 		a.accept(ctx, l, f.maxClients)
+		return finish(nil)
 	}
-	stop(errShutdown)
-	<-a.opened
-	if a.st != nil {
-		_ = a.st.Close() // all members have left
+	a.reopen = open
+	defer a.removeFolder()
+	input, ended := context.WithCancel(context.WithoutCancel(ctx))
+	defer ended()
+	result := make(chan error, 1)
+	go func() { result <- finish(a.serve(ctx, stdio{make(chan struct{}), ended}, nil)) }() // or the exit ends it
+	return a.awaitExit(input.Done(), result)
+}
+
+// open opens the store. A host can have many agents with --stdio, so these keep few connections.
+func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, string, error) {
+	url, err := f.StoreURL()
+	if err != nil {
+		return nil, "", err
 	}
-	for _, err := range []*failure{failed, a.refusal} {
-		if err.isNews() {
-			return errors.New(cli.Plain(err.message))
+	how := stores.ToWrite
+	if f.stdio {
+		how = stores.Sparingly
+	}
+	return stores.OpenPatiently(ctx, url, how, trouble)
+}
+
+// awaitExit returns the result of an agent with --stdio. After the end of its input and of all terms, it gives the store
+// only a short time (A11), because the client may be waiting for the exit.
+func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error) error {
+	select {
+	case err := <-result:
+		return err
+	case <-inputEnded:
+	}
+	for steps := 0; steps < exitSteps; steps++ { // in steps, so that a stall of this process does not use up the time
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(exitTimeout / exitSteps):
+		}
+		if a.anyClient(func(c *client) bool { return len(c.terms) > 0 }) {
+			steps = -1
 		}
 	}
+	a.log.Warn("trouble", "the store has not answered within %v of the client's end; the next leader may have to wait for the TTL", exitTimeout)
 	return nil
 }
 
+// awaitStore waits until the store is open, and tells the client what it should know of it.
+func (c *client) awaitStore(ctx context.Context) error {
+	if c.private != "" {
+		c.trouble("private", c.private)
+	}
+	for opened := c.opening(); ; {
+		select {
+		case <-opened:
+			c.storeMu.Lock()
+			refusal := c.refusal
+			c.storeMu.Unlock()
+			if refusal != nil {
+				return refusal
+			}
+			if warning := store.Warning(c.st); warning != "" {
+				c.trouble("warning", warning)
+			}
+			return nil
+		case <-time.After(250 * time.Millisecond):
+			if err := c.away.Load(); err != nil {
+				c.trouble("unreachable", fmt.Sprintf("%v; waiting for it", *err))
+			}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// opening returns the channel of the last attempt to open the store. A shared agent lives as long as its program, so it tries
+// again for each call: somebody may have corrected the password.
+func (c *client) opening() <-chan struct{} {
+	c.storeMu.Lock()
+	defer c.storeMu.Unlock()
+	select {
+	case <-c.opened:
+		if c.refusal.isNews() && c.reopen != nil && !c.stdio {
+			c.opened = make(chan struct{})
+			go c.reopen(c.opened)
+		}
+	default:
+	}
+	return c.opened
+}
+
 // isNews reports whether f is more than the ordinary end of a connection.
-func (f *failure) isNews() bool { return f != nil && f != errShutdown && f != errUnwritable }
+func (f *failure) isNews() bool {
+	return f != nil && f != errShutdown && f != errUnwritable && f != errOver
+}
 
 // accept serves clients until ctx ends. Then it closes l, and waits for the clients.
 func (a *agent) accept(ctx context.Context, l net.Listener, most int) {

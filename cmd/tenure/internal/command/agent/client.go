@@ -32,6 +32,7 @@ const (
 // client is one connection.
 type client struct {
 	*agent
+	stdio bool
 	conn  io.ReadWriteCloser      // Close must interrupt Read and Write
 	leave context.CancelCauseFunc // ends the membership; terms last until hold returns
 	lead  chan Request            // the first line
@@ -42,9 +43,12 @@ type client struct {
 	queue   []Event
 	room    int      // the limit of the queue
 	first   *Request // nil before the first line
+	member  string   // the ID, once the client has joined
+	offered bool     // the client has had a term
+	told    *told    // limits its trouble lines
 	terms   map[termID]*term
 	silent  bool
-	failure *failure // the error line that has been queued
+	failure *failure // why the last line has been queued
 	closed  bool     // by the client
 }
 
@@ -57,7 +61,10 @@ func (a *agent) serve(ctx context.Context, conn io.ReadWriteCloser, refusal *fai
 		agent: a, conn: conn, leave: leave, room: maxUnread, terms: map[termID]*term{},
 		lead: make(chan Request, 1), spoke: make(chan struct{}, 1), ready: make(chan struct{}, 1),
 	}
-	c.send(Event{Ev: "hello", V: version, Agent: a.release})
+	_, c.stdio = conn.(stdio)
+	a.clients.Store(c, nil)
+	defer a.clients.Delete(c)
+	c.send(Event{Ev: "hello", V: version, Agent: a.release, Ops: ops})
 	if refusal != nil {
 		c.fail(refusal)
 	}
@@ -79,7 +86,7 @@ func (a *agent) serve(ctx context.Context, conn io.ReadWriteCloser, refusal *fai
 	return c.failure
 }
 
-// attend waits for the first line, and then is a member until ctx ends or an error occurs.
+// attend waits for the first line, and then serves its request. It never returns nil.
 func (c *client) attend(ctx context.Context) error {
 	var late <-chan time.Time
 	if !c.stdio { // its only client keeps no other one out
@@ -87,6 +94,17 @@ func (c *client) attend(ctx context.Context) error {
 	}
 	select {
 	case r := <-c.lead:
+		switch {
+		case r.Op == "share":
+			return c.share(ctx)
+		case r.Op == "once":
+			return c.call(ctx, r)
+		case r.Try:
+			return c.try(ctx, r)
+		}
+		if err := c.awaitStore(ctx); err != nil {
+			return err
+		}
 		return c.participate(ctx, r)
 	case <-late:
 		return &failure{"timeout", fmt.Sprintf("no line within %v; send lead, with a newline, right after connecting", leadTimeout)}
@@ -127,10 +145,17 @@ func (c *client) handle(r Request) *failure {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case r.Op == "lead" && c.first != nil:
-		return invalid("a second lead; open one connection for each election")
-	case r.Op == "lead":
-		c.first = &r
+	case c.first != nil && c.first.Op == "share":
+		return invalid("%s after share; send it over the socket", r.Op)
+	case r.opens() && c.first != nil:
+		return invalid("a second %s; open one connection for each election or job", r.Op)
+	case r.Op == "share" && !c.stdio:
+		return invalid("share over a socket; connect to this socket for each call instead")
+	case r.opens():
+		c.first, c.told = &r, new(told)
+		if r.Op == "once" || r.Try { // these come again and again
+			c.told = &c.toldCalls
+		}
 		c.lead <- r
 	case c.first == nil:
 		return invalid("%s before lead; send lead first", r.Op)
@@ -140,10 +165,12 @@ func (c *client) handle(r Request) *failure {
 		return invalid("done has no shard; give that of the term, because shards can have the same token")
 	default:
 		id := termID{r.Shard, *r.Token}
-		if t := c.terms[id]; t != nil && t.shard != "" && r.Error != "" {
-			t.failure = fmt.Errorf("%.1000s", r.Error)
-			// A close often follows. If that ended the term, the error would not count as a failure.
-			_ = t.Resign(t.Context()) // never fails or waits
+		if t := c.terms[id]; t != nil {
+			t.report, r.Lost = &r, r.Lost || c.over() // an error line has told the client to stop
+			if t.shard != "" && r.Error != "" {
+				// A close often follows. If that ended the term, the error would not count as a failure.
+				_ = t.Resign(t.Context()) // never fails or waits
+			}
 		}
 		c.finish(id)
 	}
@@ -235,10 +262,28 @@ func (c *client) failLocked(f *failure) {
 	if c.over() {
 		return
 	}
-	c.failure = f
-	c.queue = append(c.queue, Event{Ev: "error", Code: f.code, Message: fmt.Sprintf("%.4000s", f.message)})
-	notify(c.ready)
+	if c.failure = f; f != errOver {
+		c.queue = append(c.queue, Event{Ev: "error", Code: f.code, Message: clip(f.message)})
+		notify(c.ready)
+	}
 	c.leave(f)
+}
+
+// clip keeps a message within the limit of a line.
+func clip(message string) string { return fmt.Sprintf("%.4000s", message) }
+
+// anyClient reports whether f is true for a connection. It calls f with client.mu held.
+func (a *agent) anyClient(f func(*client) bool) bool {
+	for key := range a.clients.Range {
+		c, _ := key.(*client)
+		c.mu.Lock()
+		found := f(c)
+		c.mu.Unlock()
+		if found {
+			return true
+		}
+	}
+	return false
 }
 
 // over reports whether the client gets no more lines. The caller holds c.mu.

@@ -1,8 +1,8 @@
 // Package agent is "tenure agent": it takes part in elections for clients in any language.
 // docs/agent-protocol.md specifies the protocol and its four rules.
 //
-// Each connection is one member, and all members share one store. The function that the member runs
-// for a term is client.hold. The library keeps the seat and the lease until that function returns,
+// Each connection is one member or one call of once.Do, and all share one store. The function that the member runs
+// for a term calls client.hold. The library keeps the seat and the lease until that function returns,
 // so the safety of a client depends only on when hold returns.
 //
 // # States of a connection
@@ -12,11 +12,19 @@
 //	joining   in line  the store is open, and the member has a session
 //	in line   silent   a promise has run out, or no ask has followed elected within a Round
 //	silent    in line  any line, once the terms have ended
+//	in line   pausing  the client has resigned at once, several times in a row
+//	pausing   in line  the pause is over
+//	new       trying   a lead with try
+//	trying    joining  the election is free; the agent goes on reading it until the client is elected
+//	new       calling  a once
+//	new       sharing  a share over stdio: the agent accepts connections until this one ends
+//	any       over     taken, finished, or the end of a try's term: like failed, without an error
 //	any       leaving  a signal, or a store that refuses the member: terms stop cleanly, asks are answered
 //	any       failed   a bad line, a half-close, an I/O error or a full queue: only done and a close count
 //	any       closed   the client has closed: all terms end at once
 //
-// From the last three states the member leaves when its terms have ended. Then the agent closes its end.
+// From the states over, leaving, failed and closed the member leaves when its terms have ended. Then the agent
+// closes its end.
 //
 // # States of a term
 //
@@ -26,6 +34,20 @@
 //	any       lost      a loss, or the end of the promise: the client gets a stop with lost
 //	lost      ended     the last promise and the Margin are over
 //	any       ended     done, or the client has closed
+//
+// # Runs of a job
+//
+// Each run is a term. The first row that applies gives its result:
+//
+//	the term has ended by                       result
+//	------------------------------------------  ----------------------------------------------
+//	anything, before the client was told of it  none: the record is restored
+//	a close or a silence, without done          lost, and the call ends
+//	done, after the agent has begun to stop     cut off in order, which costs no try
+//	done, after another stop                    as in once.Do: lost, cut off, or timed out
+//	done with lost, or without a promise        lost
+//	done with an error                          failed
+//	done                                        done
 //
 // # Invariants
 //
@@ -39,4 +61,8 @@
 //     shuts down neither direction while a term lasts, because that would fake this proof.
 //   - A6. Nothing waits for a client while it holds a lock, and the memory for a client is bounded.
 //   - A7. The death of the agent ends no lease: members set OutlivesProcess, and have no guard.
+//   - A8. A try gets elected or its last line, never both, and at most one term.
+//   - A9. A run is a success only after a promise and a plain done. A close after that done does not undo it.
+//   - A10. The next scheduled time ends only a call whose client has not been offered a run.
+//   - A11. The agent exits without waiting for the store only if its input has ended and no term is left.
 package agent

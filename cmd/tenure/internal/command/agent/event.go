@@ -5,28 +5,38 @@ import (
 	"fmt"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/shard"
 )
 
 // Event is a line from the agent. A field is a pointer if its zero value must be sent.
 type Event struct {
-	Ev       string  `json:"ev"`
-	V        int     `json:"v,omitempty"`
-	Agent    string  `json:"agent,omitempty"`
-	Member   *string `json:"member,omitempty"`
-	Endpoint string  `json:"endpoint,omitempty"`
-	TTL      int64   `json:"ttl_ms,omitempty"`
-	Token    *int64  `json:"token,omitempty"`
-	Shard    string  `json:"shard,omitempty"`
-	Index    *int    `json:"index,omitempty"`
-	Count    int     `json:"count,omitempty"`
-	Epoch    int64   `json:"epoch,omitempty"`
-	Left     *int64  `json:"left_ms,omitempty"`
-	Cause    string  `json:"cause,omitempty"`
-	Lost     *bool   `json:"lost,omitempty"`
-	Code     string  `json:"code,omitempty"`
-	Message  string  `json:"message,omitempty"`
+	Ev       string   `json:"ev"`
+	V        int      `json:"v,omitempty"`
+	Agent    string   `json:"agent,omitempty"`
+	Ops      []string `json:"ops,omitempty"`
+	Socket   string   `json:"socket,omitempty"`
+	Member   *string  `json:"member,omitempty"`
+	Endpoint string   `json:"endpoint,omitempty"`
+	TTL      int64    `json:"ttl_ms,omitempty"`
+	Token    *int64   `json:"token,omitempty"`
+	Shard    string   `json:"shard,omitempty"`
+	Index    *int     `json:"index,omitempty"`
+	Count    int      `json:"count,omitempty"`
+	Epoch    int64    `json:"epoch,omitempty"`
+	At       string   `json:"at,omitempty"`
+	Attempt  int      `json:"attempt,omitempty"`
+	State    string   `json:"state,omitempty"`
+	Here     *bool    `json:"here,omitempty"`
+	Left     *int64   `json:"left_ms,omitempty"`
+	Cause    string   `json:"cause,omitempty"`
+	Lost     *bool    `json:"lost,omitempty"`
+	Code     string   `json:"code,omitempty"`
+	Message  string   `json:"message,omitempty"`
 }
+
+// ops are the requests and features that hello announces.
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble"}
 
 // failure is the content of an error line.
 type failure struct{ code, message string }
@@ -36,6 +46,9 @@ func (f *failure) Error() string { return f.message }
 func invalid(format string, args ...any) *failure {
 	return &failure{"invalid", fmt.Sprintf(format, args...)}
 }
+
+// errOver ends a connection whose request is complete. It has no line.
+var errOver = &failure{"", "the client's request is complete"}
 
 // Causes with which the agent ends terms. The history of the election shows them.
 var (
@@ -75,6 +88,7 @@ func causeOf(cause error) (word string, lost bool) {
 		{shard.ErrRebalanced, "rebalanced", false},
 		{shard.ErrSpecChanged, "resharded", false},
 		{errShutdown, "shutdown", false},
+		{once.ErrTimeout, "timeout", false},
 	} {
 		if errors.Is(cause, c.err) {
 			return c.word, c.lost

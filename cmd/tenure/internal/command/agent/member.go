@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -24,26 +25,35 @@ type clientMember struct {
 	req  Request
 	opts tenure.Options
 	log  memberlog.Log
+
+	hasty atomic.Int64 // how many terms in a row the client has resigned at once
+}
+
+const (
+	// A client is hasty if it resigns within atOnce, hastyTerms times in a row. It then pauses after each such term.
+	atOnce                   = 250 * time.Millisecond
+	hastyTerms               = 5
+	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Second
+)
+
+var errHasty = errors.New("the client resigns at once")
+
+// options returns the options of a client's member.
+func (c *client) options(r Request, log memberlog.Log) tenure.Options {
+	logged := log.Trace()
+	logged.Elected, logged.Ended = nil, nil // the function of a term logs them, with the member and the shard
+	opts := c.flags.Options(r.ID, logged, c.trace())
+	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
+	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
+	return opts
 }
 
 // participate joins, and campaigns until ctx ends or an error occurs. It never returns nil.
 func (c *client) participate(ctx context.Context, r Request) (err error) {
-	select {
-	case <-c.opened:
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	if c.refusal != nil {
-		return c.refusal
-	}
 	m := &clientMember{client: c, req: r, log: c.log}
 	m.log.Election = r.Election
-	ttl := cmp.Or(time.Duration(r.TTL)*time.Millisecond, c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
 	defer func() { err = cmp.Or(context.Cause(ctx), err) }()
-	logged := m.log.Trace()
-	logged.Elected, logged.Ended = nil, nil // work logs them, with the member and the shard
-	m.opts = c.flags.Options(r.ID, logged)
-	m.opts.Endpoint, m.opts.TTL, m.opts.Margin = r.Endpoint, ttl, min(ttl/10, time.Second)
+	m.opts = c.options(r, m.log)
 	if m.Member, err = member.JoinPatiently(ctx, c.st, c.url, m.opts); err != nil {
 		return err
 	}
@@ -51,14 +61,17 @@ func (c *client) participate(ctx context.Context, r Request) (err error) {
 	if err := m.refuseGroup(ctx); err != nil {
 		return err
 	}
-	c.send(Event{Ev: "joined", Member: new(m.ID()), TTL: ttl.Milliseconds()})
+	c.mu.Lock()
+	c.member = m.ID()
+	c.sendLocked(Event{Ev: "joined", Member: new(m.ID()), TTL: m.opts.TTL.Milliseconds()})
+	c.mu.Unlock()
 	m.log.Info("waiting", "member %s waits to lead", cli.Plain(m.ID()))
 
 	var observing sync.WaitGroup
 	defer observing.Wait()
 	following, stop := context.WithCancel(ctx)
 	defer stop()
-	if r.Shards == nil {
+	if r.Shards == nil && !r.Try {
 		observing.Go(func() { m.observe(following) })
 	}
 	return m.stayInLine(ctx)
@@ -84,13 +97,15 @@ func (m *clientMember) observe(ctx context.Context) {
 	}
 }
 
-// stayInLine campaigns, and does so again when a silent client has sent a line.
+// stayInLine campaigns, and does so again when a silent client has sent a line, or a hasty one has paused.
 func (m *clientMember) stayInLine(ctx context.Context) error {
 	for ctx.Err() == nil {
 		switch err := m.campaign(ctx); {
 		case errors.Is(err, errSilent):
 			m.log.Info("aside", "member %s is out of line until its client sends a line", cli.Plain(m.ID()))
 			m.awaitLine(ctx)
+		case errors.Is(err, errHasty):
+			retry.Sleep(ctx, min(firstPause<<min(m.hasty.Load()-hastyTerms, 16), longestPause))
 		case errors.Is(err, tenure.ErrAlreadyCandidate): // the store has not confirmed the end of the last campaign
 			retry.Sleep(ctx, m.opts.TTL/10)
 		default:
@@ -131,6 +146,7 @@ func (m *clientMember) campaign(ctx context.Context) error {
 	} else {
 		opts := shard.Options{Count: *r.Shards, Max: r.Max, Weight: r.Weight, Warn: func(err error) {
 			m.log.Warn("warning", "%s", cli.Plain(cli.OneLine(err.Error())))
+			m.warn(err)
 		}}
 		err = shard.Run(ctx, m.Member, r.Election, opts, func(_ context.Context, t *shard.Term) error {
 			return m.work(in, t, "shard "+cli.Plain(t.Name()))
@@ -143,7 +159,29 @@ func (m *clientMember) campaign(ctx context.Context) error {
 func (m *clientMember) work(in campaign, t tenure.Term, seat string) error {
 	id := cli.Plain(m.ID())
 	m.log.Info("elected", "member %s leads %s, token %d", id, seat, t.Token())
-	err := m.hold(in, t)
+	began := time.Now()
+	held := m.hold(in, t)
+	if in.ctx.Err() != nil {
+		<-t.Context().Done() // at once, and with the cause that the history is to show
+	}
+	_ = t.Resign(in.ctx) // never fails here; without it, shard.Run would go on with the same term
+	var err error
+	if m.req.Shards != nil {
+		err = held.failure()
+	}
+	switch {
+	case m.req.Try && held != nil:
+		m.fail(errOver) // A8
+	case err != nil: // package shard pauses, and warns
+	case time.Since(began) >= atOnce || !errors.Is(t.Cause(), tenure.ErrResigned):
+		m.hasty.Store(0)
+	case m.hasty.Add(1) >= hastyTerms:
+		m.trouble("hasty", "the work for "+cli.Plain(m.req.Election)+" returns at once again and again, so the agent slows it down; "+
+			"returning gives up the leadership, so the work must last until its term ends")
+		if m.req.Shards == nil { // package shard has its own pauses
+			in.end(errHasty)
+		}
+	}
 	if cause := t.Cause(); errors.Is(cause, tenure.ErrLost) {
 		m.log.Info("lost", "member %s has lost %s, token %d: %s", id, seat, t.Token(), cli.Plain(cause.Error()))
 	} else {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 	"unicode/utf8"
 
 	"github.com/tenure-go/tenure"
@@ -33,7 +34,25 @@ type Request struct {
 	Token    *int64  `json:"token,omitempty"`
 	Shard    string  `json:"shard,omitempty"`
 	Error    string  `json:"error,omitempty"`
+	Lost     bool    `json:"lost,omitempty"`
+	Try      bool    `json:"try,omitempty"`
+
+	Job         string  `json:"job,omitempty"`
+	Schedule    string  `json:"schedule,omitempty"`
+	Every       float64 `json:"every_ms,omitempty"`
+	Zone        string  `json:"time_zone,omitempty"`
+	Host        string  `json:"host,omitempty"`
+	Retry       string  `json:"retry,omitempty"`
+	Retries     *int    `json:"retries,omitempty"`
+	RetryDelay  float64 `json:"retry_delay_ms,omitempty"`
+	MaxRuntime  float64 `json:"max_runtime_ms,omitempty"`
+	WaitTimeout float64 `json:"wait_timeout_ms,omitempty"`
 }
+
+// opens reports whether r is the first line of a connection.
+func (r Request) opens() bool { return r.Op == "lead" || r.Op == "once" || r.Op == "share" }
+
+func millis(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
 var errTooLong = invalid("a line is longer than %d bytes; send one JSON object in each line", maxLine)
 
@@ -68,30 +87,40 @@ func parse(line []byte) (Request, *failure) {
 	err := json.Unmarshal(line, &r) // goes on after a field of the wrong type
 	wrong, _ := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
-	case r.Op == "lead" && r.V != version && r.V != 0: // first, because its fields may have other types
+	case r.opens() && r.V != version && r.V != 0: // first, because its fields may have other types
 		return r, &failure{"version", fmt.Sprintf("version %d of the protocol is unknown: this agent speaks version %d; install a newer tenure", r.V, version)}
 	case wrong != nil && wrong.Field != "":
 		return r, invalid("the field %q cannot be a JSON %.40s; see docs/agent-protocol.md", wrong.Field, wrong.Value)
 	case err != nil:
 		return r, invalid("the line %.60q is not a JSON object; send one in each line", line)
+	case r.opens() && r.V == 0:
+		return r, &failure{"version", fmt.Sprintf(`%s names no version of the protocol; add "v":%d`, r.Op, version)}
 	}
 	switch r.Op {
 	case "lead":
-		if r.V == 0 {
-			return r, &failure{"version", fmt.Sprintf(`lead names no version of the protocol; add "v":%d`, version)}
-		}
-		if err := r.checkLead(); err != nil {
-			return r, invalid("%v", err)
-		}
-	case "ask":
+		err = r.checkLead()
+	case "once":
+		_, err = r.plan()
+	case "ask", "share":
 	case "done":
 		if r.Token == nil {
 			return r, invalid("done has no token; give that of the term")
 		}
 	default:
-		return r, invalid("unknown op %.40q: want lead, ask or done", r.Op)
+		return r, invalid("unknown op %.40q: want lead, once, share, ask or done", r.Op)
+	}
+	if err != nil {
+		return r, invalid("%v", err)
 	}
 	return r, nil
+}
+
+// checkMillis checks an optional duration.
+func checkMillis(field string, ms float64, least, most time.Duration) error {
+	if ms != 0 && (ms < float64(least.Milliseconds()) || ms > float64(most.Milliseconds())) {
+		return fmt.Errorf("invalid %s %v: want %d to %d", field, ms, least.Milliseconds(), most.Milliseconds())
+	}
+	return nil
 }
 
 // checkLead reports what every store would refuse, so that the answer does not wait for the store.
@@ -104,16 +133,18 @@ func (r Request) checkLead() error {
 			return err
 		}
 	}
-	least, most := tenure.MinTTL.Milliseconds(), tenure.MaxTTL.Milliseconds()
+	if err := checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL); err != nil {
+		return err
+	}
 	switch {
-	case r.TTL != 0 && (r.TTL < float64(least) || r.TTL > float64(most)):
-		return fmt.Errorf("invalid ttl_ms %v: want %d to %d", r.TTL, least, most)
 	case len(r.Endpoint) > tenure.MaxEndpoint:
 		return fmt.Errorf("endpoint has %d bytes: want at most %d", len(r.Endpoint), tenure.MaxEndpoint)
 	case r.Shards == nil && (r.Max != 0 || r.Weight != 0):
 		return errors.New("max and weight are for shards: give shards, or leave them out")
 	case r.Shards == nil:
 		return nil
+	case r.Try:
+		return errors.New("try is for elections: leave it out, or leave out shards")
 	case r.Priority != 0:
 		return errors.New("priority is for elections: leave it out, or give weight")
 	case r.Max < 0:

@@ -4,6 +4,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -24,32 +25,37 @@ type term struct {
 	timer    *time.Timer   // fires at until, or earlier
 	until    time.Time     // the end of the last promise; before the first one, the time to ask by
 	promised bool
-	stopping bool  // the client has been sent a stop
-	lost     bool  // the same, with lost
-	failure  error // of a shard's work, as the client's done has reported it
+	stopping bool     // the client has been sent a stop
+	lost     bool     // the same, with lost
+	report   *Request // the client's done, if it has come in time
 }
 
-// campaign is one call of Member.Lead or shard.Run.
+// failure returns the error of the work, as the client has reported it.
+func (t *term) failure() error {
+	if t == nil || t.report == nil || t.report.Error == "" {
+		return nil
+	}
+	return fmt.Errorf("%.1000s", t.report.Error)
+}
+
+// campaign is one call of Member.Lead or shard.Run, or one run of a job.
 type campaign struct {
 	ctx           context.Context
 	end           context.CancelCauseFunc
 	round, margin time.Duration
 }
 
-// hold keeps a seat for the client, for as long as the client may work (A2). It returns the error of the work.
-func (c *client) hold(in campaign, held tenure.Term) (failure error) {
-	if t := c.offer(in, held); t != nil {
+// hold keeps a seat for the client, for as long as the client may work (A2). It returns the term, which no longer
+// changes, or nil if the client was not told of it.
+func (c *client) hold(in campaign, held tenure.Term) *term {
+	t := c.offer(in, held)
+	if t != nil {
 		c.await(in, t)
 		c.mu.Lock()
 		c.finish(t.termID)
-		failure = t.failure
 		c.mu.Unlock()
 	}
-	if in.ctx.Err() != nil {
-		<-held.Context().Done() // at once, and with the cause that the history is to show
-	}
-	_ = held.Resign(in.ctx) // never fails here; without it, shard.Run would go on with the same term
-	return failure
+	return t
 }
 
 // offer tells the client of a term. It returns nil if the term or the campaign has ended already.
@@ -67,7 +73,10 @@ func (c *client) offer(in campaign, held tenure.Term) *term {
 		e.Shard, e.Index, e.Count, e.Epoch = s.Name(), new(s.Index()), s.Count(), int64(s.Epoch())
 		c.room = max(c.room, maxUnread+4*s.Count()) // each shard may stop twice and begin again at once
 	}
-	c.terms[t.termID] = t
+	if r, ok := held.(runTerm); ok {
+		e.At, e.Attempt = stamp(r.at), r.attempt
+	}
+	c.terms[t.termID], c.offered = t, true
 	c.sendLocked(e)
 	return t
 }

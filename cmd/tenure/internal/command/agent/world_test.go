@@ -186,7 +186,7 @@ func (p *peer) stopReading() {
 	synctest.Wait()
 }
 
-// expect returns the next event, which must be of this kind. It skips news of leaders.
+// expect returns the next event, which must be of this kind. It skips news of leaders and of trouble.
 func (p *peer) expect(kind string) heard {
 	p.Helper()
 	for {
@@ -195,7 +195,7 @@ func (p *peer) expect(kind string) heard {
 			if e.Ev == kind {
 				return e
 			}
-			if e.Ev != "leader" {
+			if e.Ev != "leader" && e.Ev != "trouble" {
 				p.Fatalf("got %+v, want %s", e.Event, kind)
 			}
 		case <-time.After(10 * ttl):

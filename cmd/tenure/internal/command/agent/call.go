@@ -1,0 +1,195 @@
+//go:build unix
+
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
+)
+
+const (
+	// afterRun is how long a call outlasts a client that has left after its done. once.Do drops a result if its context has ended.
+	afterRun = time.Second
+	// leastSilence is how long the store must have been silent before a call blames it.
+	leastSilence = 500 * time.Millisecond
+)
+
+var errNextTime = errors.New("the next scheduled time is near")
+
+// jobCall is the call of once.Do for one client.
+type jobCall struct {
+	*client
+	log           memberlog.Log
+	round, margin time.Duration
+	present       context.Context // ends when the client leaves
+	doing         context.Context // of once.Do
+	end           context.CancelCauseFunc
+	running       sync.WaitGroup // the goroutines that end the call
+	read          atomic.Bool    // the store has answered
+	began         bool           // once.Do has begun a run; client.mu guards it
+}
+
+// runTerm is the term of a run. It also ends with the run's time limit, and when the client leaves.
+type runTerm struct {
+	tenure.Term
+	ctx     context.Context
+	at      time.Time
+	attempt int
+}
+
+func (t runTerm) Context() context.Context { return t.ctx }
+func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), context.Cause(t.ctx)) }
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+
+// call sees to the present scheduled time of a job. It never returns nil.
+func (c *client) call(ctx context.Context, r Request) error {
+	p, err := r.plan()
+	if err != nil {
+		return invalid("%v", err)
+	}
+	if p.warning != "" {
+		c.trouble("warning", p.warning)
+	}
+	limit := min(p.patience(time.Now()), cmp.Or(p.opts.WaitTimeout, longest))
+	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
+		return err
+	}
+	j := &jobCall{client: c, log: c.log, present: ctx}
+	j.log.Election, r.ID = r.Job, tenure.NewID()
+	opts := p.opts
+	opts.Member, opts.Warn = c.options(r, j.log), c.warn
+	opts.Waiting = func() {
+		j.read.Store(true)
+		c.answered(false)
+	}
+	bounds, err := opts.Member.Bounds()
+	if err != nil {
+		return err
+	}
+	j.round, j.margin = bounds.Round, opts.Member.Margin
+
+	j.doing, j.end = context.WithCancelCause(context.WithoutCancel(ctx))
+	defer j.running.Wait()
+	defer j.end(nil)
+	began := time.Now()
+	j.running.Go(func() { j.release(p.patience(began), opts.Member.TTL) })
+	record, err := once.Do(j.doing, c.st, r.Job, p.schedule, j.work, opts)
+
+	e := Event{Ev: "finished", State: string(record.State), Here: new(record.Member == r.ID), At: stamp(record.At), Message: record.Error}
+	if record.Member != "" {
+		e.Member = &record.Member
+	}
+	if err != nil {
+		e.Message = clip(err.Error())
+	}
+	released, missed := err != nil && errors.Is(context.Cause(j.doing), errNextTime), errors.Is(err, once.ErrMissed)
+	switch {
+	case ctx.Err() != nil && err != nil:
+		return context.Cause(ctx)
+	case (released || missed) && !j.read.Load() && time.Since(began) >= leastSilence:
+		return unanswered(time.Since(began), nil)
+	case released:
+		e.State, e.Message = "pending", fmt.Sprintf("the job has not ended elsewhere before its next time; see \"tenure jobs %s\"", cli.Plain(r.Job))
+	case missed:
+		e.State = "missed"
+	case err == nil:
+	case record.State == once.Lost, record.State == once.Failed && *e.Here, errors.Is(err, once.ErrLost):
+		if record.State != once.Failed {
+			e.State = string(once.Lost)
+		}
+	default:
+		return err
+	}
+	c.send(e)
+	return errOver
+}
+
+// release ends a call that only waits, when the client leaves or the next time is near (A10).
+func (j *jobCall) release(patience, ttl time.Duration) {
+	waiting, cancel := context.WithCancel(j.present)
+	defer cancel()
+	defer context.AfterFunc(j.doing, cancel)()
+	if retry.Sleep(waiting, patience) {
+		if j.read.Load() {
+			// Otherwise programs that live for less than a TTL would never get the seat of a dead host.
+			observing, cancel := context.WithTimeout(waiting, ttl+tryTimeout)
+			_, _ = store.AwaitOverdue(observing, j.st) // the next call tries again
+			cancel()
+		}
+		j.endUnlessBegun(errNextTime)
+	}
+	<-waiting.Done()
+	j.endUnlessBegun(context.Cause(j.present))
+}
+
+func (j *jobCall) endUnlessBegun(cause error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !j.began {
+		j.end(cause)
+	}
+}
+
+// work is the function of a run. doc.go has the table of its results.
+func (j *jobCall) work(ctx context.Context, run once.Run) error {
+	j.mu.Lock()
+	j.began = true
+	j.mu.Unlock()
+	held, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	defer context.AfterFunc(j.present, func() { stop(context.Cause(j.present)) })()
+	in, silence := context.WithCancelCause(j.present)
+	defer silence(nil)
+	var t *term
+	if j.doing.Err() == nil {
+		j.log.Info("elected", "a client runs the job for %s, token %d", stamp(run.At), run.Term.Token())
+		t = j.hold(campaign{in, silence, j.round, j.margin}, runTerm{run.Term, held, run.At, run.Try})
+	}
+	// cutOff ends the call. once.Do counts the run as a try only if the cause is a loss.
+	cutOff := func(cause, result error) error {
+		j.end(cause)
+		<-ctx.Done() // at once
+		return result
+	}
+	left := context.Cause(j.present)
+	switch {
+	case t == nil && (left != nil || j.doing.Err() != nil):
+		return cutOff(left, once.ErrUnable)
+	case t == nil:
+		<-ctx.Done() // the term has ended, or the time limit
+		return once.ErrUnable
+	case t.report == nil && (left != nil || in.Err() != nil):
+		lost := fmt.Errorf("%w: %w", once.ErrLost, context.Cause(in))
+		return cutOff(fmt.Errorf("%w: %w", tenure.ErrLost, context.Cause(in)), lost)
+	case t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil:
+		return cutOff(left, left)
+	}
+	j.running.Go(func() {
+		select {
+		case <-j.present.Done():
+			retry.Sleep(j.doing, afterRun) // A9
+			j.end(context.Cause(j.present))
+		case <-j.doing.Done():
+		}
+	})
+	if t.stopping && run.Term.Cause() != nil {
+		<-ctx.Done() // at once
+	}
+	if t.report == nil || t.report.Lost || t.stopping || !t.promised {
+		return fmt.Errorf("%w: the client has not finished the job", once.ErrLost)
+	}
+	return t.failure()
+}

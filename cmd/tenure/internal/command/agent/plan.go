@@ -1,0 +1,120 @@
+package agent
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
+	"github.com/tenure-go/tenure/once"
+)
+
+// The limits of a once. They are those of "tenure once", where it has any.
+const (
+	leastPeriod   = time.Second
+	longest       = 10 * 365 * 24 * time.Hour
+	maxRetries    = 1000
+	maxRetryDelay = 24 * time.Hour
+)
+
+// plan is a once that has been checked.
+type plan struct {
+	schedule once.Schedule
+	opts     once.Options
+	warning  string // about the zone, or ""
+}
+
+// plan checks a once.
+func (r Request) plan() (p plan, err error) {
+	if err := cmp.Or(
+		cli.CheckName("job name", r.Job),
+		checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL),
+		checkMillis("every_ms", r.Every, leastPeriod, longest),
+		checkMillis("retry_delay_ms", r.RetryDelay, 0, maxRetryDelay),
+		checkMillis("max_runtime_ms", r.MaxRuntime, time.Millisecond, longest),
+		checkMillis("wait_timeout_ms", r.WaitTimeout, time.Millisecond, longest),
+	); err != nil {
+		return p, err
+	}
+	if r.Host != "" {
+		if err := cli.CheckName("host", r.Host); err != nil {
+			return p, err
+		}
+	}
+	switch {
+	case r.ID != "" || r.Endpoint != "" || r.Priority != 0 || r.Shards != nil || r.Max != 0 || r.Weight != 0 || r.Try:
+		return p, errors.New("id, endpoint, priority, shards, max, weight and try are for lead: leave them out")
+	case (r.Schedule == "") == (r.Every == 0):
+		return p, errors.New(`want a schedule such as "0 3 * * *", or every_ms, and not both`)
+	case r.Every != 0 && r.Zone != "":
+		return p, errors.New("time_zone needs a schedule; every_ms counts in UTC")
+	case r.Every != 0:
+		p.schedule = once.Every(millis(r.Every).Round(time.Millisecond))
+	default:
+		if p.schedule, p.warning, err = r.parseSchedule(); err != nil {
+			return p, err
+		}
+	}
+	p.opts = once.Options{Host: r.Host, RetryDelay: millis(r.RetryDelay), Timeout: millis(r.MaxRuntime), WaitTimeout: millis(r.WaitTimeout)}
+	p.opts.Retry, p.opts.Retries, err = r.retries()
+	return p, err
+}
+
+func (r Request) parseSchedule() (s once.Schedule, warning string, err error) {
+	var zone *time.Location
+	if r.Zone == "" {
+		zone, warning = jobopt.LocalZone()
+	} else if zone, err = jobopt.LoadZone("time_zone", r.Zone); err != nil {
+		return nil, "", err
+	}
+	if s, err = once.Parse(r.Schedule, zone); err != nil {
+		return nil, "", fmt.Errorf("invalid schedule: %w", err)
+	}
+	if next := s.Next(time.Now()); !next.IsZero() && s.Next(next).Sub(next).Abs() < leastPeriod {
+		return nil, "", fmt.Errorf("invalid schedule %q: want at least %v between two times", r.Schedule, leastPeriod)
+	}
+	return s, strings.Replace(warning, "--time-zone", "time_zone", 1), nil
+}
+
+// retries combines retry and retries as "tenure once" does.
+func (r Request) retries() (after func(once.Record) bool, n int, err error) {
+	policy := jobopt.RetryLost
+	if r.Retries != nil {
+		if n, policy = *r.Retries, jobopt.RetryFailed; n == 0 {
+			policy = jobopt.RetryNever
+		}
+	}
+	if r.Retry != "" {
+		if err := policy.Set(r.Retry); err != nil {
+			return nil, 0, fmt.Errorf("invalid retry %.40q: %w", r.Retry, err)
+		}
+	}
+	switch {
+	case n < 0 || n > maxRetries:
+		err = fmt.Errorf("invalid retries %d: want 0 to %d", n, maxRetries)
+	case r.Retries != nil && (n == 0) != (policy == jobopt.RetryNever):
+		err = fmt.Errorf("retries %d contradicts retry %s: leave one out", n, policy)
+	case r.RetryDelay != 0 && n == 0:
+		err = errors.New("retry_delay_ms needs retries")
+	}
+	return policy.After, n, err
+}
+
+// patience returns how long a call that begins now may wait for others. It ends shortly before the next scheduled time, when the
+// client's scheduler wants to call again.
+func (p plan) patience(now time.Time) time.Duration {
+	next := p.schedule.Next(now)
+	// once.Do takes a start for the next time if that is less than 5 s, and less than a tenth of the interval, away.
+	if gap := next.Sub(now); !next.IsZero() && gap < 5*time.Second && p.schedule.Next(next.Add(-10*gap)).Equal(next) {
+		next = p.schedule.Next(next)
+	}
+	if next.IsZero() {
+		return longest
+	}
+	left := next.Sub(now)
+	return left - min(left/10, time.Second)
+}

@@ -1,0 +1,55 @@
+//go:build unix
+
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+)
+
+// share serves the other connections of the client's process, until ctx ends and their terms are over.
+func (c *client) share(ctx context.Context) error {
+	l, err := c.listenPrivately(ctx, os.TempDir())
+	if err != nil && os.TempDir() != "/tmp" { // it may be too long for a socket
+		l, err = c.listenPrivately(ctx, "/tmp")
+	}
+	if err != nil {
+		return &failure{"share", fmt.Sprintf("cannot create a socket: %v; set TMPDIR to a folder that this user can write to", err)}
+	}
+	c.send(Event{Ev: "shared", Socket: l.Addr().String()})
+	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer stop(nil)
+	defer context.AfterFunc(ctx, func() { stop(errShutdown) })()
+	c.accept(serving, l, defaultMaxClients)
+	return context.Cause(ctx)
+}
+
+// listenPrivately creates a socket in a new folder that only this user can enter. Unlike listen, it leaves the umask alone,
+// because the store may be creating its files.
+func (a *agent) listenPrivately(ctx context.Context, parent string) (net.Listener, error) {
+	parent, err := filepath.Abs(parent)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := os.MkdirTemp(parent, "tenure-")
+	if err != nil {
+		return nil, err
+	}
+	l, err := new(net.ListenConfig).Listen(ctx, "unix", filepath.Join(folder, "agent.sock"))
+	if err != nil {
+		return nil, errors.Join(err, os.Remove(folder))
+	}
+	a.folder.Store(&folder)
+	return l, nil
+}
+
+// removeFolder is the last act of a shared agent, so that a client can wait for it without waiting for the process.
+func (a *agent) removeFolder() {
+	if folder := a.folder.Load(); folder != nil {
+		_ = os.RemoveAll(*folder) // nobody is left to tell
+	}
+}

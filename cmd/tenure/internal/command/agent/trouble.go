@@ -1,0 +1,136 @@
+//go:build unix
+
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/refusal"
+)
+
+const (
+	// An outage or a hasty client is reported again after remindAfter, and a setting after settingAfter.
+	remindAfter, settingAfter = time.Minute, time.Hour
+	// relapseAfter is the shortest time from a back to the next report of that trouble.
+	relapseAfter = 10 * time.Second
+	// maxWarnings limits the different warnings within settingAfter.
+	maxWarnings = 16
+)
+
+// told limits the rate of trouble lines. The zero value has told nothing.
+type told struct {
+	mu       sync.Mutex
+	quiet    map[string]time.Time // by code: until when it is not repeated
+	warnings map[string]time.Time // the same, by message
+	outage   string               // the code that awaits a back, or ""
+}
+
+// isNews reports whether a line is due, and notes it as sent.
+func (t *told) isNews(code, message string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.quiet == nil {
+		t.quiet, t.warnings = map[string]time.Time{}, map[string]time.Time{}
+	}
+	now, quiet, key, after := time.Now(), t.quiet, code, remindAfter
+	switch code {
+	case "private":
+		after = settingAfter
+	case "warning":
+		quiet, key, after = t.warnings, message, settingAfter
+	}
+	maps.DeleteFunc(quiet, func(_ string, until time.Time) bool { return !now.Before(until) })
+	if _, known := quiet[key]; known || len(quiet) >= maxWarnings {
+		return false
+	}
+	quiet[key] = now.Add(after)
+	if code == "unreachable" || code == "refused" {
+		t.outage = code
+	}
+	return true
+}
+
+// isBack reports whether an answer of the store ends an outage that has been told. Only a write ends a refusal.
+func (t *told) isBack(written bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.outage == "" || t.outage == "refused" && !written {
+		return false
+	}
+	t.quiet[t.outage], t.outage = time.Now().Add(relapseAfter), ""
+	return true
+}
+
+// trouble sends a line for the program's log, unless it is no news.
+func (c *client) trouble(code, message string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if message = clip(message); !c.over() && c.told.isNews(code, message) {
+		c.sendLocked(Event{Ev: "trouble", Code: code, Message: message})
+	}
+}
+
+func (c *client) warn(err error) { c.trouble("warning", err.Error()) }
+
+// answered notes an answer of the store.
+func (c *client) answered(written bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.over() && c.told.isBack(written) {
+		c.sendLocked(Event{Ev: "trouble", Code: "back", Message: "the store answers again"})
+	}
+}
+
+// trace tells the client of the troubles of its member.
+func (c *client) trace() *tenure.Trace {
+	return &tenure.Trace{
+		Trouble: func(_, request string, err error) {
+			switch err = fmt.Errorf("%s: %w", request, err); {
+			case refusal.Is(err):
+				c.trouble("refused", "the store refuses the agent: "+err.Error())
+			case isAway(err):
+				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())
+			default:
+				c.warn(err)
+			}
+		},
+		SessionStarted: func(tenure.SessionInfo) { c.answered(true) },
+		Round: func(r tenure.RoundInfo) {
+			if r.Err == nil {
+				c.answered(false)
+			}
+		},
+	}
+}
+
+func isAway(err error) bool { return stores.Away(err) || errors.Is(err, context.DeadlineExceeded) }
+
+// unanswered returns the error of a try or a once whose store has not answered. why may be nil.
+func unanswered(within time.Duration, why error) *failure {
+	text := fmt.Sprintf("the store has not answered within %v; check its URL and its server", within.Round(time.Millisecond))
+	if why != nil {
+		text += ": " + why.Error()
+	}
+	return &failure{"unreachable", text}
+}
+
+// awaitStoreFor is awaitStore with a limit.
+func (c *client) awaitStoreFor(ctx context.Context, limit time.Duration) error {
+	bounded, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := c.awaitStore(bounded)
+	if !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	if why := c.away.Load(); why != nil {
+		return unanswered(limit, *why)
+	}
+	return unanswered(limit, nil)
+}

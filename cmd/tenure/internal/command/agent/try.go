@@ -1,0 +1,114 @@
+//go:build unix
+
+package agent
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+const (
+	// tryTimeout is how long a try waits for the store to open, and then for its answer.
+	tryTimeout = 5 * time.Second
+	// tryEvery is the time between two reads of a try that campaigns.
+	tryEvery = 50 * time.Millisecond
+)
+
+// try leads for one term if the election is free. A try that finds a leader writes nothing.
+func (c *client) try(ctx context.Context, r Request) error {
+	if err := c.awaitStoreFor(ctx, tryTimeout); err != nil {
+		return err
+	}
+	var judging sync.WaitGroup
+	defer judging.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	free := make(chan struct{}, 1)
+	judging.Go(func() {
+		taken, last := c.judge(ctx, r.Election, free)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.offered || ctx.Err() != nil { // A8
+			return
+		}
+		if taken != nil {
+			c.sendLocked(*taken)
+		}
+		c.failLocked(last)
+	})
+	select {
+	case <-free:
+		return c.participate(ctx, r)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// judge reads the election until the client has a term, or cannot get one. It notifies free whenever nobody leads, and returns
+// the last line of the try.
+func (c *client) judge(ctx context.Context, election string, free chan<- struct{}) (taken *Event, last *failure) {
+	view, deadline, checked := tenure.NewView(c.st, election), time.Now().Add(tryTimeout), false
+	takenBy := func(l tenure.Leader, why string) (*Event, *failure) {
+		return &Event{Ev: "taken", Member: &l.Member, Endpoint: l.Endpoint, Token: new(int64(l.Token)), Message: cli.Plain(election) + why}, errOver
+	}
+	for {
+		reading, cancel := context.WithDeadline(ctx, deadline.Add(time.Second)) // the last read has time, too
+		status, err := view.Status(reading)
+		cancel()
+		if err == nil && !checked {
+			c.answered(false)
+			var dead bool
+			dead, err = c.awaitDead(ctx, status)
+			if checked, deadline = true, time.Now().Add(tryTimeout); dead {
+				continue
+			}
+		}
+		late := !time.Now().Before(deadline)
+		switch l := status.Leader; {
+		case err != nil && !isAway(err):
+			return nil, failureOf(err)
+		case err != nil && late:
+			return nil, unanswered(tryTimeout, err)
+		case err != nil:
+		case l != nil && c.anyClient(func(o *client) bool { return o.member == l.Member && len(o.terms) == 0 }):
+			// A client of this agent is about to get its term, or has finished it. It may be the previous call of the same program.
+		case l != nil:
+			return takenBy(*l, " is led by "+cli.Plain(l.Member))
+		case status.Paused != nil:
+			return takenBy(tenure.Leader{}, " is paused")
+		case status.Vacancy != nil && late:
+			return takenBy(tenure.Leader{}, " waits for its deposed leader to stop")
+		default:
+			notify(free)
+		}
+		if late {
+			return nil, &failure{"unreachable", fmt.Sprintf("the store has elected nobody within %v; see \"tenure status %s\"", tryTimeout, cli.Plain(election))}
+		}
+		if !retry.Sleep(ctx, tryEvery) || c.anyClient(func(o *client) bool { return o == c && o.offered }) {
+			return nil, errOver
+		}
+	}
+}
+
+// awaitDead reports whether members that looked dead have ended. Most stores end a lease only when somebody has observed it
+// for a TTL, so tries alone would find a dead leader for ever.
+func (c *client) awaitDead(ctx context.Context, status tenure.Status) (bool, error) {
+	if status.Leader == nil && status.Vacancy == nil && len(status.Candidates) == 0 {
+		return false, nil
+	}
+	ttl := tenure.DefaultTTL
+	if status.Leader != nil {
+		ttl = status.Leader.TTL
+	}
+	ctx, cancel := context.WithTimeout(ctx, ttl+tryTimeout)
+	defer cancel()
+	dead, err := store.AwaitOverdue(ctx, c.st)
+	return len(dead) > 0, err
+}
