@@ -62,7 +62,7 @@ bench: ## run every benchmark once
 
 # A failure of one campaign does not end the others with "make -k long".
 .PHONY: long
-long: simulate model campaigns jobs shards agents capacity failovers upgrades postgres-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about three hours
+long: simulate model campaigns jobs shards agents frameworks capacity failovers upgrades postgres-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about three hours
 
 .PHONY: race-all
 race-all: servers ## the race detector on all tests, also those that only wait for processes
@@ -91,6 +91,11 @@ agents: build etcd ## 300 changes of leader among Python, Node and Go members; h
 	peers=$$(mktemp -d) && trap 'rm -rf "$$peers"' EXIT && \
 	npm install --prefix "$$peers" --ignore-scripts --no-audit --no-fund etcd3@1.1.2 redlock@5.0.0-beta.2 ioredis@6 && \
 	$(GO) test -count=1 -v -timeout 60m -run '^TestComparison$$' ./test/clients -tenure $(CURDIR)/tenure -peers "$$peers"
+
+.PHONY: frameworks
+frameworks: build ## a job each second in gunicorn, uvicorn and NestJS, whose workers are killed and reloaded; no time runs twice
+	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && tools/packages/clients build v0.0.0 "$$packages" tenure && \
+	TENURE_BIN=$(CURDIR)/tenure $(GO) test -count=1 -v -timeout 60m -run '^TestNoTimeRunsTwice$$' ./test/languages -packages "$$packages" -strikes 40
 
 .PHONY: capacity
 capacity: servers ## a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster; moves from each small store to Redis
@@ -204,6 +209,21 @@ raftkv: ## examples/raftkv, whose leader is cut off; its work stops before that 
 .PHONY: build
 build: ## build the command, as ./tenure
 	$(GO) build -o tenure ./cmd/tenure
+
+.PHONY: wheel
+wheel: dist/tenure ## the client for Python with the command for this machine, in dist/wheel
+	rm -rf dist/wheel
+	tools/packages/clients wheel v0.0.0 dist/wheel $<
+	rm dist/wheel/*-any.whl dist/wheel/*.tar.gz
+
+.PHONY: npm
+npm: dist/tenure ## the client for Node with the command for this machine, in dist/npm
+	rm -rf dist/npm
+	tools/packages/clients npm v0.0.0 dist/npm $<
+
+.PHONY: dist/tenure
+dist/tenure:
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o $@ ./cmd/tenure
 
 # Tags of other modules are no versions to goreleaser. Without a remote it takes the tree for one without commits.
 .PHONY: packages

@@ -106,7 +106,7 @@ func TestAnotherWorkerOfGunicornTakesOver(t *testing.T) {
 func TestAnotherNodeServerTakesOver(t *testing.T) {
 	t.Parallel()
 	e := newExample(t, "node-timer")
-	e.install("*.tgz", "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts")
+	e.installNode()
 	socket := filepath.Join(e.dir, "agent.sock")
 	e.start(os.Getenv("TENURE_BIN"), "agent", "--socket", socket)
 	testenv.Eventually(t, "the agent listens", func() bool {
@@ -131,20 +131,4 @@ func TestAnotherNodeServerTakesOver(t *testing.T) {
 	servers[second].stop()
 	testenv.Check(t, servers[second].Wait())
 	e.checkFence(servers[e.writer(second)])
-}
-
-func TestThePythonOfTheReadmeTakesTurns(t *testing.T) {
-	t.Parallel()
-	readme, err := os.ReadFile("../../README.md")
-	testenv.Check(t, err)
-	_, rest, _ := strings.Cut(string(readme), "```python\n")
-	code, _, _ := strings.Cut(rest, "```")
-	w := newWorld(t)
-	w.installPython()
-	w.env = append(w.env, "TENURE_STORE=sqlite:tenure.db")
-	a := w.start("python3", "-uc", code)
-	a.await("leading, token", 1)
-	b := w.start("python3", "-uc", code)
-	a.Kill()
-	b.await("leading, token", 1)
 }

@@ -82,7 +82,7 @@ func TestTheSQLOfTheGuideRefusesEarlierCounts(t *testing.T) {
 	job, err := json.Marshal(map[string]any{"create": blocks[0][1], "begin": blocks[2][1], "fence": blocks[3][1], "terms": terms})
 	testenv.Check(t, err)
 	e := newExample(t, "node-timer")
-	e.install("*.tgz", "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts")
+	e.installNode()
 	for name, line := range map[string][]string{
 		"Python, SQLite":     {"python3", "-c", fencePython, string(job), "sqlite"},
 		"Python, PostgreSQL": {"python3", "-c", fencePython, string(job), "postgres"},

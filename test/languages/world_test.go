@@ -10,11 +10,20 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 var packages = flag.String("packages", "", "run the tests, with the packages that tools/packages/clients has built into this `folder`")
+
+// The patterns of the packages without the command, and of those with it.
+const (
+	plainWheel    = "*-any.whl"
+	plainNpm      = "tenure-client-[0-9]*.tgz"
+	platformWheel = "*-none-*_*.whl"
+	platformNpm   = "tenure-client-[a-z]*.tgz"
+)
 
 func TestMain(m *testing.M) {
 	if flag.Parse(); *packages != "" {
@@ -49,22 +58,41 @@ func (w *world) command(line ...string) *exec.Cmd {
 	return cmd
 }
 
-// install runs an installer with the one package that matches the pattern.
-func (w *world) install(pattern string, installer ...string) {
+// run runs a program to its end, and returns its output.
+func (w *world) run(line ...string) string {
+	w.t.Helper()
+	p := w.start(line...)
+	select {
+	case <-p.Ended():
+	case <-time.After(10 * time.Minute): // an installer may have to download
+		w.t.Fatalf("%s does not end", line)
+	}
+	if err := p.Wait(); err != nil {
+		w.t.Fatalf("%s: %v", line, err)
+	}
+	return p.out.String()
+}
+
+// built returns the one package that matches the pattern.
+func (w *world) built(pattern string) string {
 	w.t.Helper()
 	files, err := filepath.Glob(filepath.Join(*packages, pattern))
 	if err != nil || len(files) != 1 {
 		w.t.Fatalf("%s has the packages %q, want one %s: %v", *packages, files, pattern, err)
 	}
-	if out, err := w.command(append(installer, files[0])...).CombinedOutput(); err != nil {
-		w.t.Fatalf("%s: %v\n%s", installer, err, out)
-	}
+	return files[0]
+}
+
+// installNode installs the client, and the packages that the folder's package.json names.
+func (w *world) installNode() {
+	w.t.Helper()
+	w.run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts", w.built(plainNpm), w.built(platformNpm))
 }
 
 // installPython puts the client beside the program, where Python finds it.
 func (w *world) installPython() {
 	w.t.Helper()
-	w.install("*.whl", "python3", "-m", "pip", "install", "--no-index", "--disable-pip-version-check", "--target", ".")
+	w.run("python3", "-m", "pip", "install", "--no-index", "--disable-pip-version-check", "--target", ".", w.built(plainWheel))
 }
 
 // program is a process with its output.

@@ -11,19 +11,26 @@ import (
 // fakes take the place of the programs that build and upload. They log their uploads, and the file
 // "broken" makes npm fail. "make clients" builds the real packages.
 var fakes = map[string]string{
-	"go":         `[ "$1" != list ] || pwd`,
-	"goreleaser": `echo "goreleaser $GORELEASER_CURRENT_TAG" >>"$WORLD/log"`,
-	"twine":      `echo "twine $1 $2 ${3##*/} ${4##*/}" >>"$WORLD/log"; ls "$3" "$4"`,
-	"python3": `[ "$1" = -m ] || exit 0
-		v=$(sed -n 's/^version = "\(.*\)"/\1/p' "$6/pyproject.toml")
-		mkdir "$5"; touch "$5/tenure_client-$v-py3-none-any.whl" "$5/tenure-client-$v.tar.gz"`,
+	"go": `[ "$1" != list ] || pwd`,
+	"goreleaser": `[ "$1" = build ] || { echo "goreleaser $GORELEASER_CURRENT_TAG" >>"$WORLD/log"; exit; }
+		git rev-parse "$GORELEASER_CURRENT_TAG"
+		for p in linux_linux_amd64_v1 linux_linux_arm64_v8.0 darwin_darwin_amd64_v1 darwin_darwin_arm64_v8.0; do
+			mkdir -p dist/release/$p; touch dist/release/$p/tenure
+		done`,
+	"twine": `[ "$1 $2" = "upload --skip-existing" ]; shift 2; ls "$@"; echo twine $(for f; do basename "$f"; done) >>"$WORLD/log"`,
+	"python3": `case $1-$2 in
+		-m-*)
+			v=$(sed -n 's/^version = "\(.*\)"/\1/p' "$6/pyproject.toml")
+			mkdir "$5"; touch "$5/tenure_client-$v-py3-none-any.whl" "$5/tenure-client-$v.tar.gz" ;;
+		*-wheel) ls "$4" "$5" "$6" "$7"; touch "${3%any.whl}macosx_12_0_arm64.whl" ;;
+		*-npm) cp -R "$3" "$3-linux-x64" ;;
+		esac`,
 	"npm": `case $1 in
-		pack) touch "$4/tenure-client-$(sed -n 's/^  "version": "\(.*\)",/\1/p' package.json).tgz" ;;
-		view) cat "$WORLD/$2" ;;
+		pack) touch "$4/tenure-client${PWD##*/node}-$(sed -n 's/^  "version": "\(.*\)",/\1/p' package.json).tgz" ;;
+		view) ls "$WORLD/$(echo "${2#@}" | tr /@ --).tgz" >&2; echo "${2##*@}" ;;
 		publish)
-			[ ! -e "$WORLD/broken" ]; ls "$4"
-			echo "npm $1 $2 $3 ${4##*/}" >>"$WORLD/log"
-			v=${4##*/tenure-client-}; echo "${v%.tgz}" >"$WORLD/tenure-client@${v%.tgz}" ;;
+			[ ! -e "$WORLD/broken" ]; cp "$4" "$WORLD"
+			echo "npm $1 $2 $3 ${4##*/}" >>"$WORLD/log" ;;
 		esac`,
 }
 
@@ -60,7 +67,7 @@ func releaseWorld(t *testing.T) func(script string) string {
 
 func TestAReleasePublishesTheClients(t *testing.T) {
 	const (
-		twine      = "twine upload --skip-existing tenure_client-0.5.0-py3-none-any.whl tenure_client-0.5.0.tar.gz"
+		twine      = "twine tenure_client-0.5.0-py3-none-macosx_12_0_arm64.whl tenure_client-0.5.0-py3-none-any.whl tenure_client-0.5.0.tar.gz"
 		goreleaser = "goreleaser v0.5.0"
 	)
 	run := releaseWorld(t)
@@ -68,10 +75,12 @@ func TestAReleasePublishesTheClients(t *testing.T) {
 		{"a version that Python cannot spell is not tagged", `if release v0.6.0-nightly; then exit 1; fi; [ -z "$(git tag)" ]`, ""},
 		{"a trial uploads nothing", `release v0.5.0 --skip=publish; ls dist/clients/*0.5.0.tgz; [ -z "$(git ls-remote origin)" ]`, goreleaser},
 		{"a failed upload ends the release", `touch ../broken; if release v0.5.0; then exit 1; fi`, twine},
-		{"a second run completes it", `rm ../broken; release v0.5.0`, twine + "\nnpm publish --tag latest tenure-client-0.5.0.tgz\n" + goreleaser},
+		{"a second run completes it", `rm ../broken; release v0.5.0`, twine +
+			"\nnpm publish --tag latest tenure-client-linux-x64-0.5.0.tgz\nnpm publish --tag latest tenure-client-0.5.0.tgz\n" + goreleaser},
 		{"a third run skips npm", `release v0.5.0`, twine + "\n" + goreleaser},
 		{"a pre-release is not the latest", `release v0.6.0-beta.2`,
-			"twine upload --skip-existing tenure_client-0.6.0b2-py3-none-any.whl tenure_client-0.6.0b2.tar.gz\n" +
+			"twine tenure_client-0.6.0b2-py3-none-macosx_12_0_arm64.whl tenure_client-0.6.0b2-py3-none-any.whl tenure_client-0.6.0b2.tar.gz\n" +
+				"npm publish --tag next tenure-client-linux-x64-0.6.0-beta.2.tgz\n" +
 				"npm publish --tag next tenure-client-0.6.0-beta.2.tgz\ngoreleaser v0.6.0-beta.2"},
 	} {
 		if got := run(step.script); got != step.want {
