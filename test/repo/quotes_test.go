@@ -8,7 +8,7 @@ import (
 )
 
 // A block of code, and the file that the comment before it names.
-var quote = regexp.MustCompile("(?ms)^(?:<!-- from (\\S+) -->\n)?```(?:python|js|yaml)\n(.*?)^```$")
+var quote = regexp.MustCompile("(?ms)^(?:<!-- from (\\S+) -->\n)?```(?:python|js|ts|yaml)\n(.*?)^```$")
 
 func TestTheGuideForAnyLanguageQuotesTheExamples(t *testing.T) {
 	t.Parallel()

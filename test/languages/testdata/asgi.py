@@ -1,0 +1,22 @@
+import asyncio
+
+import tenure
+from apscheduler.schedulers.asyncio import AsyncIOScheduler
+from job import log
+
+
+async def report(term):
+    log("start", term)
+    await asyncio.sleep(0.3)
+    log("end" if term.held() else "lost", term)
+
+
+async def app(scope, receive, send):
+    await receive()  # the test sends no requests, so this is the start of the lifespan
+    scheduler = AsyncIOScheduler()
+    scheduler.add_job(tenure.once_async, "cron", second="*", args=["report", 1, report])
+    scheduler.start()
+    await send({"type": "lifespan.startup.complete"})
+    await receive()
+    scheduler.shutdown()
+    await send({"type": "lifespan.shutdown.complete"})

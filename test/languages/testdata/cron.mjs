@@ -1,0 +1,6 @@
+import { report } from "./job.js";
+
+import cron from "node-cron";
+import { once } from "tenure-client";
+
+cron.schedule("* * * * * *", () => once("report", 1000, report));

@@ -1,0 +1,15 @@
+import tenure
+from apscheduler.schedulers.background import BackgroundScheduler
+from job import report
+
+
+def start_scheduler():
+    scheduler = BackgroundScheduler()
+    scheduler.add_job(tenure.once, "cron", second="*", args=["report", 1, report])
+    scheduler.start()
+    return scheduler
+
+
+def app(environ, start_response):
+    start_response("204 No Content", [])
+    return []
