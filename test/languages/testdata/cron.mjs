@@ -3,4 +3,4 @@ import { report } from "./job.js";
 import cron from "node-cron";
 import { once } from "tenure-client";
 
-cron.schedule("* * * * * *", () => once("report", 1000, report));
+cron.schedule("* * * * * *", () => once("report", "* * * * * *", report));

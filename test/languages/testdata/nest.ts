@@ -7,7 +7,7 @@ import { report } from "./job.js";
 @Injectable()
 class Reports {
   @Cron("* * * * * *")
-  tick() { return once("report", 1000, report); }
+  tick() { return once("report", "* * * * * *", report); }
 }
 
 @Module({ imports: [ScheduleModule.forRoot()], providers: [Reports] })
