@@ -193,7 +193,7 @@ func unsent(err error) bool { return pgconn.SafeToRetry(err) && !errors.Is(err, 
 // takes longer, and a server allows few connections.
 const turnTimeout = 5 * time.Millisecond
 
-// singleTurnTimeout replaces turnTimeout with Options.OneConnection.
+// singleTurnTimeout replaces turnTimeout if calls share one connection.
 const singleTurnTimeout = time.Second
 
 // await waits until no other call uses the connection, for a limited time. ctx has a deadline. The caller calls done to

@@ -33,6 +33,8 @@ type Options struct {
 	// see the commits of others that much later. A call that has waited for a quarter of its time, or for a second, opens another
 	// connection for a moment, so that a slow statement cannot hold up a renewal.
 	OneConnection bool
+
+	oneIdle bool // calls behave as with OneConnection, but watches keep their own connection
 }
 
 // Store is a store in one schema of a PostgreSQL database. It implements store.Store.

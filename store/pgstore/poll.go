@@ -17,7 +17,7 @@ const (
 
 // follow fills the tail until the feed ends: from notifications if the store may have a connection for them, else by polling.
 func (s *Store) follow(f *feedLoop) error {
-	if s.pools.single {
+	if s.pools.polls {
 		return s.poll(f.ctx, f)
 	}
 	for {

@@ -37,7 +37,8 @@ const (
 type pools struct {
 	own    *pgxpool.Pool
 	hosts  hosts
-	single bool               // Options.OneConnection
+	single bool               // calls share one connection, unless one is overdue
+	polls  bool               // watches use it, too
 	cut    context.CancelFunc // closes all sockets of the own pool
 
 	mu    sync.Mutex
@@ -46,7 +47,7 @@ type pools struct {
 
 // newPools makes the own pool from conf, which it changes. It opens no connection.
 func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, error) {
-	p := &pools{single: opts.OneConnection, slots: make(chan struct{}, connections)}
+	p := &pools{single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection, slots: make(chan struct{}, connections)}
 	open, cut := context.WithCancel(context.Background())
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1                  // a store that ends the session of a dead process must not have to log in first
@@ -116,7 +117,7 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 	}
 }
 
-// release gives a connection back. With Options.OneConnection it closes the connection if another one is idle.
+// release gives a connection back. If calls share one, it closes the connection if another one is idle.
 func (p *pools) release(ctx context.Context, pooled *pgxpool.Conn) {
 	if p.single && p.own.Stat().IdleConns() > 0 {
 		hangUp(ctx, pooled.Conn()) // the pool drops it

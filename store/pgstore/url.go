@@ -54,6 +54,7 @@ func openURL(ctx context.Context, url string, how storeurl.Options) (store.Store
 		return nil, err
 	}
 	opts.ReadOnly, opts.OneConnection = how.ReadOnly, opts.OneConnection || how.Frugal
+	opts.oneIdle = how.OneIdle
 	st, err := Open(ctx, libpq, opts)
 	if err != nil {
 		return nil, err

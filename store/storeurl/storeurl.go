@@ -52,8 +52,8 @@ type Options struct {
 	// request, and logs in again for the next request. Over PostgreSQL it otherwise holds one. The store does not have the
 	// driver's own type.
 	Frugal bool
-	// OneIdle keeps at most one idle connection for requests to Redis, unless the URL has max_idle_conns.
-	// Requests that overlap then have to log in.
+	// OneIdle keeps at most one idle connection for requests to PostgreSQL or Redis, besides that of the watches.
+	// Requests that overlap then wait for each other, or log in. In a URL of Redis, max_idle_conns wins.
 	OneIdle bool
 }
 

@@ -3,6 +3,7 @@
 package test
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -139,6 +140,59 @@ func TestAgentReportsAStoreThatCannotBeOpened(t *testing.T) {
 	c.await(`{"ev":"error","code":"store"`)
 	testenv.Check(t, c.to.Close())
 	c.agent.expect(1)
+}
+
+// share returns the socket of a shared agent.
+func (c agentClient) share() string {
+	c.say(`{"op":"share","v":1}`)
+	c.await(`.sock"}`)
+	_, line, _ := strings.Cut(c.heard.String(), "\n")
+	var shared struct{ Socket string }
+	testenv.Check(c.agent.t, json.Unmarshal([]byte(line), &shared))
+	return shared.Socket
+}
+
+func TestASharedAgentLastsAsLongAsItsTerms(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	owner := w.stdioAgent()
+	path := owner.share()
+	if folder, err := os.Stat(filepath.Dir(path)); err != nil || folder.Mode().Perm() != 0o700 {
+		t.Errorf("the folder: %v, %v", folder, err)
+	}
+	first, _ := dialAgent(t, owner.agent, path)
+	first.join("first")
+	first.lead()
+	second, _ := dialAgent(t, owner.agent, path)
+	second.say(`{"op":"lead","v":1,"election":"e","try":true}`)
+	second.await(`{"ev":"taken","member":"first"`)
+
+	testenv.Check(t, owner.to.Close())
+	first.await(`"cause":"shutdown"`)
+	first.say(`{"op":"ask"}`)
+	first.heard.awaitTimes(owner.agent, `"left_ms":3`, 2)
+	testenv.Check(t, first.to.Close())
+	owner.agent.expect(0)
+	if _, err := os.Stat(filepath.Dir(path)); err == nil {
+		t.Error("the folder is left behind")
+	}
+}
+
+func TestASharedAgentOpensItsStoreAgain(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "store.db")
+	testenv.Check(t, os.WriteFile(file, []byte(strings.Repeat("no database ", 100)), 0o600))
+	owner := newWorld(t).stdioAgent("--store", "sqlite:"+file)
+	path := owner.share()
+	first, _ := dialAgent(t, owner.agent, path)
+	first.say(`{"op":"lead","v":1,"election":"e"}`)
+	first.await(`{"ev":"error","code":"store"`)
+	testenv.Check(t, os.Remove(file))
+	second, _ := dialAgent(t, owner.agent, path)
+	second.join("second")
+	testenv.Check(t, second.to.Close())
+	testenv.Check(t, owner.to.Close())
+	owner.agent.expect(0)
 }
 
 func TestAgentRefusesWrongFlags(t *testing.T) {

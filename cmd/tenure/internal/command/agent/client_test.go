@@ -3,8 +3,12 @@
 package agent
 
 import (
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 func TestABadClientGetsAnErrorAndDisturbsNoOther(t *testing.T) {
@@ -14,6 +18,7 @@ func TestABadClientGetsAnErrorAndDisturbsNoOther(t *testing.T) {
 		"no lead":      {`{"op":"ask"}`, "invalid", "send lead first"},
 		"version":      {`{"op":"lead","v":2}`, "version", "speaks version 1"},
 		"duplicate id": {lead + `,"id":"p","ttl_ms":1000}`, "duplicate", `"p"`},
+		"share":        {`{"op":"share","v":1}`, "invalid", "share over a socket"},
 		"a group":      {`{"op":"lead","v":1,"election":"g"}`, "invalid", "group of shards"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -68,5 +73,37 @@ func TestHelloDoesNotWaitForTheStore(t *testing.T) {
 		a.refusal = &failure{"store", "wrong password"}
 		close(a.opened)
 		p.expectError("store", "wrong password")
+	})
+}
+
+func TestAnIDIsFreeAfterAClose(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		p := a.leader("p")
+		a.faults.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 100 * time.Millisecond})
+		p.close()
+		a.leader("p")
+	})
+}
+
+func TestTheExitWaitsForTermsButNotForTheStore(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, ended := w.agent(), make(chan struct{})
+		p := a.leader("p")
+		close(ended)
+		var exit time.Time
+		var exiting sync.WaitGroup
+		exiting.Go(func() {
+			testenv.Check(w.T, a.awaitExit(ended, nil))
+			exit = time.Now()
+		})
+		p.work(ttl)
+		a.faults.Inject(faultstore.Fault{Kind: faultstore.Partition})
+		p.close()
+		closed := time.Now()
+		exiting.Wait()
+		if after := exit.Sub(closed); after < exitTimeout/2 || after > exitTimeout {
+			w.Errorf("the exit came %v after the close", after)
+		}
 	})
 }

@@ -9,9 +9,14 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 )
 
-const leadLine = `{"op":"lead","v":1,"election":"e"`
+const (
+	leadLine = `{"op":"lead","v":1,"election":"e"`
+	onceLine = `{"op":"once","v":1,"job":"e"`
+	hourly   = onceLine + `,"schedule":"@hourly"`
+)
 
 // lines has, for each line, a part of its error.
 var lines = map[string]string{
@@ -36,6 +41,32 @@ var lines = map[string]string{
 	leadLine + `,"shards":1,"max":-1}`:     "invalid max",
 	leadLine + `,"shards":1,"weight":-1}`:  "invalid weight",
 	leadLine + `,"shards":1,"priority":1}`: "priority is for elections",
+
+	leadLine + `,"try":true}`:                        "",
+	leadLine + `,"try":true,"shards":1}`:             "try is for elections",
+	`{"op":"share","v":1}`:                           "",
+	`{"op":"share"}`:                                 `add "v":1`,
+	`{"op":"once","v":2}`:                            "version 2",
+	`{"op":"once","v":1}`:                            "job name",
+	`{"op":"done","token":7,"lost":true}`:            "",
+	onceLine + `}`:                                   "want a schedule",
+	onceLine + `,"every_ms":1000.0}`:                 "",
+	onceLine + `,"every_ms":10}`:                     "invalid every_ms",
+	onceLine + `,"every_ms":1e300}`:                  "invalid every_ms",
+	onceLine + `,"every_ms":1000,"time_zone":"UTC"}`: "needs a schedule",
+	onceLine + `,"schedule":"@every 1ms"}`:           "at least 1s",
+	onceLine + `,"schedule":"* * * * * * *"}`:        "",
+	onceLine + `,"schedule":"61 * * * *"}`:           "invalid schedule",
+	hourly + `,"every_ms":1000}`:                     "not both",
+	hourly + `,"time_zone":"Asia/Tokyo","host":"h"}`: "",
+	hourly + `,"time_zone":"Asia/Tokio"}`:            "invalid time_zone",
+	hourly + `,"id":"a"}`:                            "are for lead",
+	hourly + `,"retry":"always"}`:                    "invalid retry",
+	hourly + `,"retries":-1}`:                        "invalid retries",
+	hourly + `,"retries":0,"retry":"lost"}`:          "contradicts",
+	hourly + `,"retries":2,"retry_delay_ms":5}`:      "",
+	hourly + `,"retry_delay_ms":5}`:                  "needs retries",
+	hourly + `,"max_runtime_ms":-1}`:                 "invalid max_runtime_ms",
 }
 
 func TestParse(t *testing.T) {
@@ -78,6 +109,9 @@ func FuzzRequest(f *testing.F) {
 					t.Fatalf("%q: %+v", line, *bad)
 				}
 				continue
+			}
+			if p, err := r.plan(); r.Op == "once" && (err != nil || p.patience(time.Now()) <= 0) {
+				t.Fatalf("%q cannot wait: %v", line, err)
 			}
 			text, err := json.Marshal(r)
 			if again, bad := parse(text); err != nil || bad != nil || !reflect.DeepEqual(r, again) {

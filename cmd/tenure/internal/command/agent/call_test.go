@@ -1,0 +1,223 @@
+//go:build unix
+
+package agent
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store/faultstore"
+)
+
+func (a *testAgent) request(line string) *peer {
+	p := a.connect()
+	p.say("%s}", line)
+	synctest.Wait()
+	return p
+}
+
+// begin takes the next term, and returns its elected.
+func (p *peer) begin() heard {
+	p.Helper()
+	e := p.expect("elected")
+	if p.token = *e.Token; p.ask() <= 0 {
+		p.Fatal("no promise")
+	}
+	return e
+}
+
+func (p *peer) expectFinished(state string, here bool) heard {
+	p.Helper()
+	e := p.expect("finished")
+	if e.State != state || *e.Here != here {
+		p.Fatalf("finished %s, here %v (%s); want %s, %v", e.State, *e.Here, e.Message, state, here)
+	}
+	return e
+}
+
+func (w *world) record() once.Record {
+	w.Helper()
+	synctest.Wait()
+	records, err := once.Records(w.Context(), w.st, "e")
+	if err != nil || len(records) != 1 {
+		w.Fatalf("records %+v, %v", records, err)
+	}
+	return records[0]
+}
+
+func TestOneClientRunsEachTime(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		for range 3 {
+			p, other := a.request(hourly), a.request(hourly)
+			if e := p.begin(); e.At != stamp(time.Now()) || e.Attempt != 1 {
+				w.Fatalf("elected %+v", e.Event)
+			}
+			p.work(2 * ttl)
+			p.done()
+			p.expectFinished("done", true)
+			other.expectFinished("done", false)
+			a.request(hourly).expectFinished("done", false)
+			time.Sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour))) // virtual
+		}
+	})
+}
+
+func TestACloseAfterDoneKeepsTheSuccess(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.agent().request(hourly)
+		p.begin()
+		p.done()
+		p.close()
+		if r := w.record(); r.State != once.Done {
+			w.Errorf("record %+v", r)
+		}
+	})
+}
+
+func TestAnotherClientRepeatsARunThatWasCutOff(t *testing.T) {
+	for name, c := range map[string]struct {
+		end     func(*testAgent, *peer)
+		attempt int
+		waits   bool // for the promise
+	}{
+		"close":  {func(_ *testAgent, p *peer) { p.close() }, 2, false},
+		"lost":   {func(_ *testAgent, p *peer) { p.say(`{"op":"done","token":%d,"lost":true}`, p.token) }, 2, false},
+		"silent": {func(*testAgent, *peer) {}, 2, true},
+		"error":  {func(_ *testAgent, p *peer) { p.say("?"); p.done() }, 2, false},
+		"shutdown": {func(a *testAgent, p *peer) {
+			a.stop(errShutdown)
+			p.expectStop("shutdown", false)
+			p.work(2 * ttl)
+			p.done()
+		}, 1, false},
+		"shutdown, and a close": {func(a *testAgent, p *peer) {
+			a.stop(errShutdown)
+			p.expectStop("shutdown", false)
+			p.close()
+		}, 2, false},
+		"lost session": {func(a *testAgent, _ *peer) { loseSession(a) }, 2, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				a := w.agent()
+				p := a.request(hourly)
+				p.begin()
+				other := w.agent().request(hourly)
+				c.end(a, p)
+				ended := time.Now()
+				e := other.begin()
+				if e.Attempt != c.attempt || e.at.Before(ended) || c.waits == e.at.Before(p.deadline) {
+					w.Errorf("attempt %d began %v after the end, and %v after the deadline", e.Attempt, e.at.Sub(ended), e.at.Sub(p.deadline))
+				}
+				other.done()
+				other.expectFinished("done", true)
+			})
+		})
+	}
+}
+
+func TestADoneWithoutAPromiseIsNoSuccess(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.agent().request(hourly)
+		p.token = *p.expect("elected").Token
+		p.done()
+		p.expectFinished("lost", true)
+	})
+}
+
+func TestAFailedRunIsRetriedAndRecorded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.agent().request(hourly + `,"retries":1,"max_runtime_ms":2000`)
+		p.begin()
+		p.expectStop("timeout", false)
+		p.done()
+		p.begin()
+		p.say(`{"op":"done","token":%d,"error":"broken"}`, p.token)
+		p.expectFinished("failed", true)
+		if r := w.record(); r.Error != "broken" || r.Tries != 2 {
+			w.Errorf("record %+v", r)
+		}
+	})
+}
+
+func TestAWaitingClientIsFreeBeforeItsNextTime(t *testing.T) {
+	const eachSecond = onceLine + `,"every_ms":1000`
+	inWorld(t, func(w *world) {
+		a, first := w.agent(), time.Now().Add(time.Second)
+		time.Sleep(950 * time.Millisecond) // virtual; an early start
+		p, other := a.request(eachSecond), a.request(eachSecond)
+		p.begin()
+		if after := other.expectFinished("pending", false).at.Sub(first); after < 800*time.Millisecond || after >= time.Second {
+			w.Errorf("released %v after its time", after)
+		}
+		p.work(ttl)
+		p.done()
+		p.expectFinished("done", true)
+	})
+}
+
+func TestACallCannotTellWithoutItsStore(t *testing.T) {
+	for _, line := range []string{onceLine + `,"every_ms":2000`, tryLine} {
+		t.Run(line, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				a := w.agent()
+				a.faults.Inject(faultstore.Fault{Kind: faultstore.Partition})
+				a.request(line).expectError("unreachable", "has not answered")
+				a = w.unopened(2)
+				a.request(line).expectError("unreachable", "has not answered")
+			})
+		})
+	}
+}
+
+const tryLine = leadLine + `,"try":true`
+
+func TestATryGetsOneTermOrTheLeader(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		for range 3 {
+			p := a.request(tryLine + `,"endpoint":"here:80"`)
+			id := *p.expect("joined").Member
+			p.begin()
+			p.work(ttl)
+			if e := a.request(tryLine).expect("taken"); *e.Member != id || *e.Token != p.token || e.Endpoint != "here:80" {
+				w.Errorf("taken %+v", e.Event)
+			}
+			heal := a.faults.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: time.Second})
+			p.done() // the next try finds the seat still in the store
+			synctest.Wait()
+			heal()
+		}
+		time.Sleep(ttl) // virtual
+		if n := w.members(); n != 0 {
+			w.Errorf("%d members are left", n)
+		}
+		testenv.Check(w.T, w.view.Pause(w.Context(), tenure.Reason{}))
+		if e := a.request(tryLine).expect("taken"); *e.Member != "" {
+			w.Errorf("taken in a pause: %+v", e.Event)
+		}
+	})
+}
+
+func TestOneOfManyTriesWins(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		a.faults.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 10 * time.Millisecond})
+		tries := []*peer{a.request(tryLine), a.request(tryLine), a.request(tryLine)}
+		time.Sleep(time.Second) // virtual
+		got := map[string]int{}
+		for _, p := range tries {
+			for len(p.events) > 0 {
+				got[(<-p.events).Ev]++
+			}
+		}
+		if got["elected"] != 1 || got["taken"] != 2 || len(w.candidates()) != 1 {
+			w.Errorf("lines %v, candidates %v", got, w.candidates())
+		}
+	})
+}
