@@ -116,9 +116,13 @@ function connect(options, onEvent, onGone) {
     }
   }
 
-  /** The agent may have just died, or a cleaner of temporary files may have taken its socket. @param {TenureError} error */
+  /**
+   * Without a greeting, the agent has just died, or a cleaner of temporary files has taken its socket.
+   *
+   * @param {TenureError} error
+   */
   function sharedIsGone(error) {
-    if (["unreachable", "shutdown", "store"].includes(error.code)) agent.retire();
+    if (!greeted || error.code === "shutdown" || error.code === "store") agent.retire();
     if (greeted) return onGone(error);
     void link?.close();
     attach();

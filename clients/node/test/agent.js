@@ -10,15 +10,15 @@ import { createInterface } from "node:readline";
 
 export const HOUR = 3_600_000;
 
-export function tempDir(t) {
-  const dir = mkdtempSync(join(tmpdir(), "tenure-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
-  return dir;
-}
+// A shared agent outlives its test, so its store goes last, after the client's own listener has ended the agent.
+const root = mkdtempSync(join(tmpdir(), "tenure-"));
+process.once("beforeExit", () => process.on("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 10 })));
+
+export const tempDir = () => mkdtempSync(join(root, "d"));
 
 /** Listens on a socket. accept() greets the next client and reads its first line. */
 export async function listen(t) {
-  const socket = join(tempDir(t), "a.sock");
+  const socket = join(tempDir(), "a.sock");
   const server = createServer({ allowHalfOpen: true }).listen(socket);
   const connections = on(server, "connection");
   t.after(() => server.close());
@@ -68,10 +68,10 @@ export function manual() {
   };
 }
 
-export const sqlite = (t) => `sqlite:${join(tempDir(t), "tenure.db")}`;
+export const sqlite = () => `sqlite:${join(tempDir(), "tenure.db")}`;
 
-export function script(t, text) {
-  const path = join(tempDir(t), "tenure");
+export function script(text) {
+  const path = join(tempDir(), "tenure");
   writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   return path;
 }

@@ -1,0 +1,119 @@
+// The shared agent, and the calls that need today's agent. TENURE_BIN names the real command.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once as event } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { lead, once, start } from "tenure-client";
+import { aborted, HOUR, manual, script, sqlite, tempDir } from "./agent.js";
+
+/** Options whose agents write down their PIDs. */
+function watched() {
+  const file = join(tempDir(), "pids");
+  const program = script(`echo $$ >>'${file}'; exec '${process.env.TENURE_BIN}' "$@"`);
+  return { options: { program, store: sqlite(), ttlMs: 60_000 }, pids: () => readFileSync(file, "utf8").trim().split("\n").map(Number) };
+}
+
+async function until(condition) {
+  while (!condition()) await sleep(10); // The condition has no event. The test's timeout is the limit.
+}
+
+/** The state and the parent of a process, or nothing if it is gone. */
+function stat(pid) {
+  try {
+    const [state, parent] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1].split(" ");
+    return { state, parent: Number(parent) };
+  } catch {
+    return {};
+  }
+}
+const linux = { skip: !existsSync("/proc/self/stat") && "needs /proc" };
+
+test("tries, jobs and campaigns share one agent", async (t) => {
+  const { options, pids } = watched();
+  const tryOnce = () => lead("nightly", (term) => term.token, { ...options, timeoutMs: 0 });
+  assert.ok((await tryOnce()) < (await tryOnce()));
+
+  const first = start("nightly", { ...options, id: "first", endpoint: "web-1:80" });
+  t.after(first.stop);
+  await until(first.held);
+  await assert.rejects(tryOnce(), { code: "taken", message: /first/ });
+  await assert.rejects(lead("nightly", assert.fail, { ...options, timeoutMs: 200 }), { code: "taken" });
+  const second = start("nightly", options);
+  t.after(second.stop);
+  await until(second.leader);
+  assert.deepEqual([second.held(), second.leader()], [false, first.leader()]);
+  await first.stop();
+  await until(second.held);
+
+  const results = await Promise.all([1, 2, 3].map(() => once("report", 24 * HOUR, (term) => term.at, options)));
+  const runs = results.filter(({ here }) => here);
+  assert.ok(runs.length > 0 && results.every(({ state }) => state === "done"));
+  assert.equal(runs.length, new Set(results.map(({ at }) => +at)).size); // Midnight can come between the calls.
+  assert.deepEqual(runs[0].value, runs[0].at);
+  assert.equal(pids().length, 1);
+});
+
+test("a call that has returned leaves its seat and its ID free", async () => {
+  const options = { store: sqlite(), ttlMs: 60_000, id: "web-1" };
+  for (let i = 0; i < 5; i++) {
+    await lead("nightly", () => {}, options);
+    await lead("nightly", () => {}, options);
+    await lead("nightly", () => {}, { ...options, timeoutMs: 0 });
+  }
+});
+
+test("a shared agent that stops is replaced", async () => {
+  const { options, pids } = watched();
+  const { work, started } = manual();
+  const call = lead("nightly", work, { ...options, onError() {} });
+  const first = await started();
+  process.kill(pids()[0], "SIGTERM");
+  await aborted(first.term.signal);
+  first.resolve();
+  (await started()).resolve("second");
+  assert.equal(await call, "second");
+});
+
+test("a call has its own agent if the socket cannot be made", async () => {
+  const program = script(`TMPDIR=/dev/null XDG_RUNTIME_DIR=/dev/null exec '${process.env.TENURE_BIN}' "$@"`);
+  assert.equal(await lead("nightly", (term) => term.held(), { program, store: sqlite(), ttlMs: 60_000 }), true);
+});
+
+// As process 1, the program takes its agent with it. So the seat must be free before the last listener of "exit" runs.
+test("process.exit() ends the term, and waits for the agent", linux, async (t) => {
+  const { options, pids } = watched();
+  const code = `require("tenure-client").lead("nightly", (term) => {
+    const began = Date.now();
+    process.on("exit", () => {
+      require("node:fs").writeSync(1, JSON.stringify({ held: term.held(), ms: Date.now() - began }));
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    });
+    process.exit();
+  }, ${JSON.stringify(options)})`;
+  const child = spawn(process.execPath, ["--input-type=commonjs", "-e", code], { stdio: ["ignore", "pipe", "inherit"] });
+  t.after(() => child.kill("SIGKILL"));
+  const { held, ms } = JSON.parse((await event(child.stdout, "data"))[0]);
+  assert.equal(held, false);
+  if (ms >= 2000) return t.skip("the machine has stalled, so the client may have stopped waiting");
+  if (stat(pids()[0]).state !== "Z") process.kill(pids()[0], "SIGKILL");
+  assert.equal(await lead("nightly", () => "free", { ...options, timeoutMs: 0 }), "free");
+});
+
+test("a terminated worker frees its seat, and leaves no zombie", linux, async () => {
+  const { options, pids } = watched();
+  const code = `const { parentPort, workerData } = require("node:worker_threads");
+    require(workerData.client).lead("nightly", () => new Promise(() => parentPort.postMessage("leads")), workerData.options);`;
+  const client = createRequire(import.meta.url).resolve("tenure-client");
+  const worker = new Worker(code, { eval: true, workerData: { client, options } });
+  await event(worker, "message");
+  await worker.terminate();
+  await until(() => [undefined, "Z"].includes(stat(pids()[0]).state));
+  assert.notEqual(stat(pids()[0]).parent, process.pid);
+  assert.equal(await lead("nightly", () => "free", options), "free");
+});
