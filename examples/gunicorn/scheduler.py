@@ -4,7 +4,6 @@ import logging
 import os
 
 import psycopg
-import tenure
 
 PERIOD = float(os.environ.get("PERIOD", "5"))
 DATABASE_URL = os.environ["DATABASE_URL"]
@@ -12,10 +11,6 @@ DATABASE_URL = os.environ["DATABASE_URL"]
 LIMITS = "-c idle_in_transaction_session_timeout=5s -c statement_timeout=5s"
 FENCE = """UPDATE tenure_fences SET token = %(token)s, writes = writes + 1
     WHERE election = 'scheduler' AND token <= %(token)s"""
-
-
-def run(stop):
-    tenure.campaign("scheduler", schedule, stop=stop)  # campaigns again after a loss
 
 
 def schedule(term):

@@ -16,12 +16,32 @@ from pathlib import Path
 from unittest import mock
 
 import tenure
+from tenure import _agent
 
 LIMIT = 120  # Only a failing test waits this long.
 TENURE = os.environ.get("TENURE_BIN", "tenure")
+PRELUDE = """
+import asyncio, logging, os, signal, sys, threading, time, tenure
+
+logs = []  # The client's warnings.
+handler = logging.Handler()
+handler.emit = lambda record: logs.append(record.getMessage())
+logging.getLogger("tenure").addHandler(handler)
+
+def until(condition):
+    while not condition():
+        time.sleep(0.01)
+
+def logged(text):
+    return any(text in line for line in logs)
+
+def agents():
+    with open(os.path.join(os.path.dirname(os.environ["TENURE_BIN"]), "pids")) as pids:
+        return [int(pid) for pid in pids]
+"""
 
 
-class AgentTest(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -35,6 +55,9 @@ class AgentTest(unittest.TestCase):
         self.addCleanup(patch.stop)
 
     def tearDown(self) -> None:
+        for process in _agent._processes:
+            if process.stopped and not process.is_ending():  # The call has given up the wait.
+                process.child.wait(LIMIT)
         with self.assertRaises(ChildProcessError, msg="an agent runs or is a zombie"):
             os.waitpid(-1, os.WNOHANG)
 
@@ -47,13 +70,15 @@ class AgentTest(unittest.TestCase):
     def kill_agent(self) -> None:
         os.kill(int(self.pids.read_text().split()[-1]), signal.SIGKILL)
 
-    def python(self, text: str) -> str:
+    def python(self, text: str, *before: str) -> str:
         """Run a program. Its agent shares its stderr, so an orphan fails the test."""
-        command = [sys.executable, "-c", "import tenure\n" + textwrap.dedent(text)]
+        command = [*before, sys.executable, "-c", PRELUDE + textwrap.dedent(text)]
         result = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
         self.assertEqual(result.returncode, 0, result.stderr)
         return result.stdout
 
+
+class AgentTest(Case):
     def test_one_leads_at_a_time_and_an_exception_resigns(self) -> None:
         with self.assertRaises(KeyError), tenure.lead("job", ttl=600) as first:
             with self.assertRaises(TimeoutError), tenure.lead("job", timeout=0.2):

@@ -40,6 +40,18 @@ class Socket(_socket.socket):
     def __del__(self) -> None:
         """Stay open: closing says that the work has stopped, which a collector cannot know."""
 
+    def disown(self) -> None:
+        """Let go in a forked child. Not by shutdown(), which would end the parent's connection."""
+        if "greenlet" not in sys.modules or self.fileno() < 0:
+            self.close()
+            return
+        # An inherited greenlet may poll the descriptor, and gevent aborts if that is closed.
+        # So it becomes a pipe at its end, which also wakes the greenlet.
+        ended, other = os.pipe()
+        os.dup2(ended, self.fileno(), inheritable=False)
+        os.close(ended)
+        os.close(other)
+
     def offer(self, data: bytes | bytearray) -> int:
         """Send what fits. After a failure, the next read gets the agent's error or the end."""
         try:
@@ -217,7 +229,7 @@ def _after_fork_in_child() -> None:
     _shared.clear()
     while _processes:
         process = _processes.pop()
-        process.socket.close()  # Not shutdown(), which would end the parent's connection.
+        process.socket.disown()
         process.child.returncode = 0  # The agent is the parent's child.
     while links:
         links.pop().disown()

@@ -309,7 +309,7 @@ class Link(Generic[T]):
     def disown(self) -> None:
         """Forget the parent's connection and terms, in a forked child."""
         if self._socket:
-            self._socket.close()  # Not shutdown(), which would end the parent's connection.
+            self._socket.disown()
         self._socket = self._process = self._shared = None
         for term in self.session.terms.values():
             term._disown()

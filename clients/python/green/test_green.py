@@ -1,0 +1,77 @@
+"""The client where threads are greenlets. It needs gevent, eventlet, and TENURE_BIN."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+PATCHES = (
+    "from gevent import monkey; monkey.patch_all()",
+    "import eventlet; eventlet.monkey_patch()",
+)
+
+
+class GreenTest(unittest.TestCase):
+    def check(self, program: str, want: str) -> None:
+        """Run a program under each library, patched before and after the import of the client."""
+        for patch in PATCHES:
+            for start in f"{patch}\nimport tenure", f"import tenure\n{patch}":
+                with self.subTest(start), tempfile.TemporaryDirectory() as folder:
+                    text = f"{start}\nimport os, threading, time\n{textwrap.dedent(program)}"
+                    env = {**os.environ, "TENURE_STORE": f"sqlite:{folder}/db", "TENURE_AGENT": ""}
+                    result = subprocess.run(
+                        [sys.executable, "-uc", text],
+                        env=env,
+                        capture_output=True,
+                        text=True,
+                        timeout=120,
+                    )
+                    self.assertEqual((result.returncode, result.stdout), (0, want), result.stderr)
+
+    def test_greenlets_lead_try_and_run_jobs(self) -> None:
+        program = """
+            with tenure.Election("job", ttl=600) as a, tenure.Election("job", ttl=600) as b:
+                while not a.held() and not b.held():
+                    time.sleep(0.01)
+                try:
+                    with tenure.lead("job", timeout=0):
+                        print("two leaders")
+                except tenure.Taken:
+                    print(tenure.once("report", "@yearly", lambda term: None).state)
+            """
+        self.check(program, "done\n")
+
+    def test_a_fork_ends_the_work_and_the_wait_of_inherited_greenlets(self) -> None:
+        program = """
+            events = []
+            def work(term):
+                events.append("working")
+                term.ended.wait()
+                events.append(term.cause)
+            def campaign():
+                try:
+                    tenure.campaign("job", work, ttl=600, stop=stop)
+                except tenure.Error as err:
+                    events.append(err.code)
+            stop = threading.Event()
+            threads = [threading.Thread(target=campaign, daemon=True) for _ in range(2)]
+            for thread in threads:
+                thread.start()
+            while not events:
+                time.sleep(0.01)
+            if (child := os.fork()) == 0:
+                while len(events) < 4:
+                    time.sleep(0.01)
+                print(*events)
+                os._exit(0)
+            os.waitpid(child, 0)
+            print(*events)
+            stop.set()
+            for thread in threads:
+                thread.join()
+            """
+        self.check(program, "working forked forked forked\nworking\n")

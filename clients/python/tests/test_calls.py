@@ -1,0 +1,233 @@
+"""Tries, jobs, handles and the shared agent, in whole programs with today's command."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+
+from test_agent import LIMIT, TENURE, Case
+
+import tenure
+
+
+class TryTest(Case):
+    def test_a_try_leads_if_free_and_names_the_leader_if_not(self) -> None:
+        output = self.python("""
+            async def attempt():
+                async with tenure.lead_async("job", timeout=0) as term:
+                    print(term.held())
+            for _ in range(2):
+                asyncio.run(attempt())
+                with tenure.lead("job", timeout=0, id="a", endpoint="a:80", ttl=600):
+                    try:
+                        asyncio.run(attempt())
+                    except TimeoutError as taken:
+                        print(taken.leader.member, taken.leader.endpoint)
+            print(len(agents()))
+            """)
+        self.assertEqual(output, "True\na a:80\n" * 2 + "1\n")
+
+
+class OnceTest(Case):
+    def test_one_call_runs_the_job_and_later_ones_find_its_record(self) -> None:
+        output = self.python("""
+            async def again(term):
+                print("twice")
+            def work(term):
+                print(term.scheduled.month)
+            first = tenure.once("job", "@yearly", work, time_zone="UTC")
+            second = asyncio.run(tenure.once_async("job", "@yearly", again, time_zone="UTC"))
+            print(first.state, first.here, second.state, second.here, len(agents()))
+            """)
+        self.assertEqual(output, "1\ndone True done False 1\n")
+
+    def test_a_failure_is_retried_recorded_and_raised(self) -> None:
+        output = self.python("""
+            def work(term):
+                print(term.attempt)
+                raise KeyError("broken")
+            async def awork(term):
+                work(term)
+            options = dict(retries=1, retry_delay=0.01)
+            for job, call in ("a", tenure.once), ("b", tenure.once_async):
+                try:
+                    asyncio.run(call(job, "@yearly", work if job == "a" else awork, **options))
+                except KeyError:
+                    print(tenure.once(job, "@yearly", work, retry="never").state)
+            """)
+        self.assertEqual(output, "1\n2\nfailed\n" * 2)
+
+    def test_an_interrupted_run_is_lost_and_runs_again(self) -> None:
+        output = self.python("""
+            try:
+                tenure.once("job", "@yearly", lambda term: sys.exit())
+            except SystemExit:
+                print(tenure.once("job", "@yearly", lambda term: print("again")).state)
+            """)
+        self.assertEqual(output, "again\ndone\n")
+
+
+class ElectionTest(Case):
+    def test_handles_share_an_agent_and_know_the_leader(self) -> None:
+        output = self.python("""
+            a = tenure.Election("job", id="a", endpoint="a:80", ttl=600).start()
+            until(a.held)
+            with tenure.Election("job", id="b", ttl=600) as b:
+                until(b.leader)
+                print(b.held(), b.leader() == tenure.Leader("a", "a:80", a.term().token))
+                a.stop()
+                until(b.held)
+                print(a.held(), a.leader(), len(agents()))
+            """)
+        self.assertEqual(output, "False True\nFalse None 1\n")
+
+    def test_failed_work_is_logged_and_async_work_is_awaited(self) -> None:
+        output = self.python("""
+            async def main():
+                tries, working = [], asyncio.Event()
+                async def work(term):
+                    tries.append(term)
+                    if len(tries) == 1:
+                        raise KeyError
+                    try:
+                        working.set()
+                        await asyncio.Event().wait()
+                    finally:
+                        await asyncio.sleep(0.05)
+                        print("cleaned up")
+                async with tenure.Election("job", work, ttl=600) as election:
+                    await working.wait()
+                    print(election.held(), logged("has failed"))
+                print(election.held())
+            asyncio.run(main())
+            """)
+        self.assertEqual(output, "True True\ncleaned up\nFalse\n")
+
+    def test_the_end_of_the_campaign_is_logged_and_raised(self) -> None:
+        output = self.python("""
+            election = tenure.Election("job", program="/missing/tenure").start()
+            until(lambda: logged("stopped campaigning"))
+            try:
+                election.stop()
+            except tenure.Error as err:
+                print(err.code)
+            """)
+        self.assertEqual(output, "unavailable\n")
+
+
+class SharingTest(Case):
+    def test_a_forked_child_starts_its_own_agent(self) -> None:
+        output = self.python("""
+            election = tenure.Election("job", ttl=600).start()
+            until(election.held)
+            if os.fork() == 0:
+                print(election.held(), election.leader())
+                with election:
+                    until(election.leader)
+                sys.exit()
+            os.wait()
+            print(election.held(), len(agents()))
+            """)
+        self.assertEqual(output, "False None\nTrue 2\n")
+
+    def test_an_idle_agent_that_has_died_is_replaced(self) -> None:
+        output = self.python("""
+            tenure.once("a", "@yearly", lambda term: None)
+            os.kill(agents()[0], signal.SIGKILL)
+            os.waitpid(agents()[0], 0)
+            print(tenure.once("b", "@yearly", lambda term: None).state, len(agents()))
+            """)
+        self.assertEqual(output, "done 2\n")
+
+    def test_without_a_folder_for_the_socket_each_call_has_its_own_agent(self) -> None:
+        program = self.script("bare", f'TMPDIR=/missing XDG_RUNTIME_DIR= exec "{TENURE}" "$@"')
+        with tenure.lead("job", program=program, ttl=600) as term:
+            self.assertTrue(term.held())
+
+    def test_process_1_waits_for_its_agent_even_if_work_goes_on(self) -> None:
+        box = ["unshare", "--pid", "--fork", "--kill-child"]
+        if not shutil.which("unshare") or subprocess.run([*box, "true"]).returncode:
+            self.skipTest("it needs Linux and root")
+        ended = self.folder / "ended"
+        program = self.script("slow", f'"{TENURE}" "$@" && sleep 0.2 && touch "{ended}"')
+        text = f"""
+            tenure._agent.EXIT_WAIT = {LIMIT}  # The machine may stall.
+            work = lambda term: time.sleep({LIMIT})
+            until(tenure.Election("job", work, program={program!r}, ttl=600).start().held)
+            """
+        self.python(text, *box)
+        self.assertTrue(ended.exists())
+
+
+class NeverSilentTest(Case):
+    def test_a_missing_store_and_hasty_work_are_logged(self) -> None:
+        self.python("""
+            home = os.path.dirname(os.environ["TENURE_BIN"])
+            os.environ.update(HOME=home, XDG_STATE_HOME=home)
+            codes = set()
+            handler.emit = lambda record: codes.add(getattr(record, "trouble", None))
+            with tenure.Election("job", lambda term: None, store=""):
+                until(lambda: {"private", "hasty"} <= codes)
+            """)
+
+    def test_a_swallowed_cancellation_is_repeated_and_reported(self) -> None:
+        output = self.python("""
+            async def main():
+                try:
+                    async with tenure.lead_async("job", ttl=600):
+                        os.kill(agents()[-1], signal.SIGKILL)
+                        try:
+                            await asyncio.Event().wait()
+                        except asyncio.CancelledError:
+                            await asyncio.Event().wait()
+                except tenure.TermEnded:
+                    until(lambda: logged("goes on after its term"))
+                    print("ended")
+            asyncio.run(main())
+            """)
+        self.assertEqual(output, "ended\n")
+
+    def test_a_blocked_loop_sees_the_end_and_gets_the_blame(self) -> None:
+        output = self.python("""
+            async def main():
+                async with tenure.lead_async("job", ttl=2) as term:
+                    until(term.ended.is_set)
+                    time.sleep(1)  # Longer than the client's own timers.
+            asyncio.run(main())
+            print(logged("this program did not run"))
+            """)
+        self.assertEqual(output, "True\n")
+
+    def test_a_failure_of_the_client_reaches_the_caller(self) -> None:
+        output = self.python("""
+            import select
+            def refuse(*_):
+                raise NotImplementedError
+            async def main():
+                asyncio.get_running_loop().add_reader = refuse
+                await tenure.campaign_async("job", asyncio.sleep)
+            select.poll = refuse
+            for call in lambda: asyncio.run(main()), lambda: tenure.campaign("job", print):
+                try:
+                    call()
+                except tenure.Error as err:
+                    print(err.code, type(err.__cause__).__name__)
+            """)
+        self.assertEqual(output, "internal NotImplementedError\n" * 2)
+
+    def test_work_that_would_not_run_and_bad_options_are_refused(self) -> None:
+        async def work(_: object) -> None:
+            self.fail("it has run")
+
+        for call, message in (
+            (lambda: tenure.campaign("job", work), "_async"),
+            (lambda: tenure.campaign("job", lambda term: work(term)), "_async"),
+            (lambda: tenure.shards("job", 2, work), "_async"),
+            (lambda: tenure.once("job", 1, work), "_async"),
+            (lambda: tenure.campaign("job", lambda _: (yield)), "generator"),
+            (lambda: tenure.once("job", 0, print), "positive"),
+            (lambda: tenure.Election("job", work).start(), "event loop"),
+            (lambda: tenure.Election("job", tll=1), "unknown option"),  # type: ignore[call-arg]
+        ):
+            with self.assertRaisesRegex((TypeError, ValueError, RuntimeError), message):
+                call()
