@@ -164,9 +164,10 @@ class NeverSilentTest(Case):
         self.python("""
             home = os.path.dirname(os.environ["TENURE_BIN"])
             os.environ.update(HOME=home, XDG_STATE_HOME=home)
+            del os.environ["TENURE_STORE"]
             codes = set()
             handler.emit = lambda record: codes.add(getattr(record, "trouble", None))
-            with tenure.Election("job", lambda term: None, store=""):
+            with tenure.Election("job", lambda term: None):
                 until(lambda: {"private", "hasty"} <= codes)
             """)
 

@@ -33,7 +33,7 @@ lock = threading.RLock()
 """Guards the collections below, and keeps a fork away from a socket that is not in them yet."""
 links: set[Link[Any]] = set()
 _processes: set[Process] = set()
-_shared: dict[tuple[str, str], Shared] = {}
+_shared: dict[tuple[str, str | None], Shared] = {}
 
 
 class Socket(_socket.socket):
@@ -95,7 +95,7 @@ class Patience:
 class Process:
     """One `tenure agent --stdio`. The caller holds `lock` to start and to stop it."""
 
-    def __init__(self, program: str, store: str) -> None:
+    def __init__(self, program: str, store: str | None) -> None:
         ours, theirs = _socket.socketpair()
         self.socket = Socket(fileno=ours.detach())
         self.stopped: float | None = None
@@ -106,7 +106,7 @@ class Process:
                 [program, "agent", "--stdio", "-q"],
                 stdin=theirs.fileno(),
                 stdout=theirs.fileno(),
-                env={**os.environ, "TENURE_STORE": store},
+                env=None if store is None else {**os.environ, "TENURE_STORE": store},
                 start_new_session=True,  # Ctrl-C must reach only the client.
             )
         except BaseException:
@@ -140,7 +140,7 @@ def reap() -> None:
 class Shared:
     """An agent that is asked to serve all calls for one store. The caller holds `lock`."""
 
-    def __init__(self, key: tuple[str, str]) -> None:
+    def __init__(self, key: tuple[str, str | None]) -> None:
         self.process: Process | None = None
         self._key = key
         self._users = 0
@@ -151,7 +151,7 @@ class Shared:
         self._replace_at = float("inf")
 
     @staticmethod
-    def acquire(program: str, store: str, *, stays: bool) -> Shared:
+    def acquire(program: str, store: str | None, *, stays: bool) -> Shared:
         key = program, store
         old = _shared.pop(key, None)
         if old:

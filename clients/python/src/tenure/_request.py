@@ -84,7 +84,7 @@ class Request:
         self.name = name
         self.program: str = os.fspath(program)
         self.path: str = os.fspath(given.pop("agent", "" if own else os.getenv("TENURE_AGENT", "")))
-        self.store: str = given.pop("store", os.getenv("TENURE_STORE", ""))
+        self.store: str | None = given.pop("store", os.getenv("TENURE_STORE"))
         self.first = {**first, "v": 1, **given}
         self.timeout = math.inf
         """The seconds that the call waits for its first term."""
