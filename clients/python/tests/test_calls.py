@@ -162,7 +162,7 @@ class SharingTest(Case):
 class NeverSilentTest(Case):
     def test_a_missing_store_and_hasty_work_are_logged(self) -> None:
         self.python("""
-            home = os.path.dirname(os.environ["TENURE_BIN"])
+            home = os.environ["TENURE_BIN"] + "-home"
             os.environ.update(HOME=home, XDG_STATE_HOME=home)
             del os.environ["TENURE_STORE"]
             codes = set()
