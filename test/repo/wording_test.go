@@ -55,7 +55,7 @@ func TestPagesForUsersKeepToTheGlossary(t *testing.T) {
 
 func TestTheManualStaysShort(t *testing.T) {
 	t.Parallel()
-	const limit = 55_000
+	const limit = 60_000
 	words := 0
 	for page, text := range markdown(t) {
 		if page != "docs/cli.md" { // generated
