@@ -48,7 +48,8 @@ class Agent:
 
     def start(self):
         tenure = os.environ.get("TENURE_BIN") or "tenure"
-        self.process = subprocess.Popen([tenure, "agent", "-q", "--socket", self.socket])
+        flags = ["-q", "--socket", self.socket, "--max-clients", "100"]  # saves connections
+        self.process = subprocess.Popen([tenure, "agent", *flags])
 
     def watch(self):
         while not self.stopping.wait(1) and os.getpid() == self.master:

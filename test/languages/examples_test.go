@@ -94,6 +94,9 @@ func TestAnotherWorkerOfGunicornTakesOver(t *testing.T) {
 
 	first := e.writer(0)
 	gunicorn.await(fmt.Sprintf("Booting worker with pid: %d\n", first), 1)
+	testenv.Eventually(t, "the agent keeps two connections", func() bool {
+		return e.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'tenure%'") == "2"
+	})
 	testenv.Check(t, syscall.Kill(first, syscall.SIGKILL))
 	e.writer(first)
 	e.answers(address)

@@ -124,14 +124,14 @@ func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *memb
 	return a.awaitExit(input.Done(), result)
 }
 
-// open opens the store. A host can have many agents with --stdio, so these keep few connections.
+// open opens the store. An agent for one program keeps few connections, because a store can have many of them.
 func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, string, error) {
 	url, err := f.StoreURL()
 	if err != nil {
 		return nil, "", err
 	}
 	how := stores.ToWrite
-	if f.stdio {
+	if f.stdio || f.maxClients <= fewClients {
 		how = stores.Sparingly
 	}
 	return stores.OpenPatiently(ctx, url, how, trouble)
