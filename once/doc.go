@@ -40,7 +40,7 @@
 //	done                            end
 //
 // A call remembers the last record that it has written or read. If the store has lost that record, the
-// remembered one counts, and the call writes it again.
+// remembered one counts, and the call writes it again. Options.Previous passes that memory on to the next call.
 //
 // # Tries
 //

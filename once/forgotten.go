@@ -16,6 +16,9 @@ type seenRecord struct {
 	since    time.Time      // when the call first saw this run in this state
 }
 
+// inherited is the revision of Options.Previous. Each record in a store has a higher one, because a seat comes first.
+const inherited store.Revision = 1
+
 // note remembers the record that the store had at a revision, unless a newer one or a success is known.
 func (s *seenRecord) note(r Record, revision store.Revision) {
 	if revision > s.revision && s.record.State != Done {
@@ -35,6 +38,8 @@ func (t *turn) forgottenRecord(ctx context.Context, js jobState) (r Record, ok b
 		return r, false, nil
 	case r.State == Done || js.entry != nil:
 		return r, r.State == Done && js.record.State != Done, nil
+	case revision == inherited:
+		return r, true, nil
 	}
 	var deleted bool
 	err = store.Await(ctx, func(ctx context.Context) (err error) {

@@ -37,8 +37,8 @@ type Job struct {
 	// interval of the schedule, but at least 5 s and at most 2 min. With Every, hosts may start at any point of a period,
 	// so the delay of the last run is added. A paused job is never late. A run by hand ends the lateness.
 	Late bool
-	// Missed has the last 50 scheduled times that have passed by more than the allowance without a run, in rising order. It
-	// goes back no further than Runs, once older records have been deleted.
+	// Missed has the last 50 scheduled times without a run, in rising order. A time counts when it has passed by more than the
+	// allowance, or a later one has a run. It goes back no further than Runs, once older records have been deleted.
 	Missed []time.Time
 	Paused bool // an operator has paused the election of the job, or has moved it to another store
 
@@ -53,7 +53,11 @@ type Job struct {
 }
 
 // Failed reports whether the last run that has ended has failed or was lost, unless it awaits a retry or the job is retired.
+// A run that goes on for 5 s after its time limit has failed, too.
 func (j Job) Failed() bool {
+	if r := j.Last; r != nil && r.State == Running && r.TimedOut {
+		return !j.Retired
+	}
 	r := cmp.Or(j.LastEnded, j.Last)
 	return r != nil && !j.Retired && j.RetryAt.IsZero() && (r.State == Failed || r.State == Lost)
 }
@@ -226,6 +230,8 @@ func (k *jobKeys) job(now time.Time) Job {
 	for _, run := range k.runs {
 		r := run.Record
 		switch r.State {
+		case Running:
+			r.TimedOut = r.hangs(now)
 		case Failed:
 			r.Output = k.output[stamp(r.At)]
 		case Done:

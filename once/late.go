@@ -38,6 +38,11 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	j.Next, j.Due = s.Next(now).UTC(), s.Next(newest).UTC()
 	until := now.Add(-allowance(s, j.Due)).Add(-delay)
 	j.Late = !j.Paused && !j.Due.IsZero() && j.Due.Before(until)
+	for _, r := range runs {
+		if !r.ByHand && !r.At.After(now) {
+			until = later(until, r.At) // no run begins after the next time
+		}
+	}
 	missed := slices.Concat(k.spec.Missed, timesBetween(s, later(since, k.horizon(runs)), until, 2*keptRuns))
 	trimmed := func(t time.Time) bool { return !t.After(k.spec.Trimmed) && !future(k.spec.Trimmed) }
 	j.Missed = last(slices.DeleteFunc(missed, func(t time.Time) bool { return ran[t.UnixNano()] || trimmed(t) }), keptRuns)

@@ -88,7 +88,7 @@ func (l *loop) checkJob(failure error) {
 			case l.ctx.Err() != nil:
 			case l.state == inTurn, l.state == releasing, l.turns != turns: // a turn knows more than this read
 				l.wait.timer = time.After(l.limit)
-			case err != nil && failure == nil && l.seen.revision != 0:
+			case err != nil && failure == nil && l.seen.revision > inherited:
 				l.checkJob(err)
 			default:
 				l.onCheck(&listing, err)

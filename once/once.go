@@ -84,8 +84,12 @@ type Options struct {
 	// call may wait a TTL longer: see store.AwaitOverdue.
 	WaitTimeout time.Duration
 	// Timeout is how long a run may take; 0: no limit. Then the context of the function ends with
-	// the cause [ErrTimeout], and the run has failed, whatever the function returns.
+	// the cause [ErrTimeout], and the run has failed, whatever the function returns. If the function
+	// does not return, it keeps the job from running elsewhere, and Job.Failed reports it after 5 s.
 	Timeout time.Duration
+	// Previous is the record that an earlier call of Do has returned for this job, or zero. If it is an ended run for
+	// the same scheduled time, and the store has lost it, it still counts, and the call writes it again.
+	Previous Record
 	// Host names this host, in records and for drains: after tenure.Drain with this name the call
 	// leaves the job to other hosts, but a run that has begun goes on. All calls on a host can share
 	// the name. The default is os.Hostname.

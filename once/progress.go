@@ -26,7 +26,11 @@ type progress struct {
 }
 
 func newProgress(c *call) progress {
-	return progress{call: c, place: c.planned, last: Record{At: c.planned.at}}
+	p := progress{call: c, place: c.planned, last: Record{At: c.planned.at}}
+	if r := c.opts.Previous; !c.byHand && r.At.Equal(p.at) && slices.Contains([]State{Done, Failed, Lost}, r.State) {
+		p.seen.note(r, inherited)
+	}
+	return p
 }
 
 // place says where a record is.

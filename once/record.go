@@ -42,7 +42,7 @@ type Record struct {
 	// Output is that of the ExitError. Only [Jobs], [ReadJob], [Request] and Options.Finished get it, for the last 3 failed runs.
 	Output   string
 	ByHand   bool // [Now], [Again] or [Request] started the run
-	TimedOut bool // the run has failed because it reached Options.Timeout
+	TimedOut bool // the run has failed because it reached Options.Timeout; in a [Job] also if it still runs 5 s later
 	// Tries counts the runs for this time, with this one. It leaves out earlier runs that an orderly stop has cut off, or
 	// that could not start. Records of earlier releases have 0.
 	Tries int
@@ -131,7 +131,17 @@ func (r Record) reserve(opts Options) []byte {
 	if opts.Retries > 0 || opts.Finished != nil {
 		room += len(`,"retry":"2006-01-02T15:04:05.000000000Z"`) // longer than a closer
 	}
-	return append(r.encode(), strings.Repeat(" ", room)...)
+	size := len(r.encode()) + room
+	if opts.Timeout > 0 {
+		r.marks.Limit = max(opts.Timeout.Milliseconds(), 1) // the end has none, so it takes no further room
+	}
+	value := r.encode()
+	return append(value, strings.Repeat(" ", size-len(value))...)
+}
+
+// hangs reports whether a run goes on although it has had time to stop after its time limit.
+func (r Record) hangs(now time.Time) bool {
+	return r.State == Running && r.marks.Limit > 0 && now.Add(-minAllowance).Sub(r.Began).Milliseconds() > r.marks.Limit
 }
 
 // encodeWithin drops the note, and shortens the error until the record has at most size bytes. JSON needs up to six

@@ -79,7 +79,7 @@ func (r Record) isUnfinished() bool { return r.State == Running || !r.marks.Retr
 
 // lost returns a running record as it is after the end of its term.
 func (r Record) lost() Record {
-	if r.State = Lost; !r.marks.Stopped {
+	if r.State, r.marks.Limit = Lost, 0; !r.marks.Stopped {
 		r.marks.Losses++
 	}
 	return r

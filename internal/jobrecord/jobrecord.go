@@ -49,6 +49,7 @@ type Marks struct {
 	RetryAt time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is promised
 	Closer  store.Revision `json:"closer,omitempty"`  // the term whose host calls the hook for this time
 	Request string         `json:"request,omitempty"` // the ID of the request that has started the run
+	Limit   int64          `json:"limit,omitempty"`   // the time limit in milliseconds; only while the run has no end
 }
 
 // Retirement is the part of a job's source that marks it as retired. The mark counts only while the job has no schedule.
