@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +43,56 @@ type jobCall struct {
 	began         bool           // once.Do has begun a run; client.mu guards it
 }
 
+// maxJobs is how many jobs a callMemory holds.
+const maxJobs = 4096
+
+// lastCalls outlives the connections, because each call has its own.
+var lastCalls = callMemory{jobs: map[jobKey]lastCall{}}
+
+// callMemory has the last scheduled time for which each job was called.
+type callMemory struct {
+	mu   sync.Mutex
+	jobs map[jobKey]lastCall
+}
+
+type jobKey struct {
+	agent *agent
+	job   string
+}
+
+type lastCall struct {
+	next   time.Time   // the scheduled time after the one of the call
+	first  time.Time   // when the first call for that time came
+	record once.Record // of the last run that has ended
+}
+
+// begin notes a call. A full memory drops the job whose time is over first.
+func (m *callMemory) begin(key jobKey, next, now time.Time) lastCall {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	last, known := m.jobs[key]
+	if !known && len(m.jobs) >= maxJobs {
+		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b jobKey) int { return m.jobs[a].next.Compare(m.jobs[b].next) }))
+	}
+	if !known || !last.next.Equal(next) {
+		last.next, last.first = next, now
+		m.jobs[key] = last
+	}
+	return last
+}
+
+// end notes the result of a call, unless one for another time has come since. A success is final.
+func (m *callMemory) end(key jobKey, next time.Time, r once.Record) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	last, known := m.jobs[key]
+	final := last.record.State == once.Done && last.record.At.Equal(r.At)
+	if known && last.next.Equal(next) && !final && r.State != "" && r.State != once.Running {
+		last.record = r
+		m.jobs[key] = last
+	}
+}
+
 // runTerm is the term of a run. It also ends with the run's time limit, and when the client leaves.
 type runTerm struct {
 	tenure.Term
@@ -63,14 +115,19 @@ func (c *client) call(ctx context.Context, r Request) error {
 	if p.warning != "" {
 		c.trouble("warning", p.warning)
 	}
-	limit := min(p.patience(time.Now()), cmp.Or(p.opts.WaitTimeout, longest))
+	called := time.Now()
+	last := lastCalls.begin(jobKey{c.agent, r.Job}, p.next(called), called)
+	if warning := p.mismatch(r.Job, last.first, called); warning != "" {
+		c.trouble("warning", warning)
+	}
+	limit := min(p.patience(called), cmp.Or(p.opts.WaitTimeout, longest))
 	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
 		return err
 	}
 	j := &jobCall{client: c, log: c.log, present: ctx}
 	j.log.Election, r.ID = r.Job, tenure.NewID()
 	opts := p.opts
-	opts.Member, opts.Warn = c.options(r, j.log), c.warn
+	opts.Member, opts.Warn, opts.Previous = c.options(r, j.log), c.warn, last.record
 	opts.Waiting = func() {
 		j.read.Store(true)
 		c.answered(false)
@@ -87,6 +144,7 @@ func (c *client) call(ctx context.Context, r Request) error {
 	began := time.Now()
 	j.running.Go(func() { j.release(p.patience(began), opts.Member.TTL) })
 	record, err := once.Do(j.doing, c.st, r.Job, p.schedule, j.work, opts)
+	lastCalls.end(jobKey{c.agent, r.Job}, last.next, record)
 
 	e := Event{Ev: "finished", State: string(record.State), Here: new(record.Member == r.ID), At: stamp(record.At), Message: record.Error}
 	if record.Member != "" {

@@ -3,6 +3,8 @@
 package agent
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
+	"github.com/tenure-go/tenure/store/memstore"
 )
 
 func (a *testAgent) request(line string) *peer {
@@ -220,4 +223,105 @@ func TestOneOfManyTriesWins(t *testing.T) {
 			w.Errorf("lines %v, candidates %v", got, w.candidates())
 		}
 	})
+}
+
+func TestATryNamesThePauseOrTheDrainAtOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, began := w.agent(), time.Now()
+		testenv.Check(w.T, tenure.Drain(w.Context(), w.st, "me", tenure.Reason{}))
+		p := a.request(tryLine + `,"id":"me"`)
+		p.expect("joined")
+		if e := p.expect("taken"); !strings.Contains(e.Message, "member me is drained") || time.Since(began) > time.Second {
+			w.Errorf("%q after %v", e.Message, time.Since(began))
+		}
+		testenv.Check(w.T, w.view.Pause(w.Context(), tenure.Reason{}))
+		if e := a.request(tryLine).expect("taken"); !strings.Contains(e.Message, "tenure unpause e") {
+			w.Errorf("got %q", e.Message)
+		}
+	})
+}
+
+// warningsOf makes a call, does its run if it gets one, and returns its warnings.
+func (a *testAgent) warningsOf(line string) (text string) {
+	for p := a.request(line); len(p.events) > 0; synctest.Wait() {
+		switch e := <-p.events; {
+		case e.Code == "warning":
+			text += e.Message
+		case e.Ev == "elected":
+			p.token = *e.Token
+			p.ask()
+			p.done()
+		}
+	}
+	return text
+}
+
+func TestACallThatDoesNotFitItsScheduleGetsAWarning(t *testing.T) {
+	type call struct {
+		at   time.Duration
+		want string
+	}
+	for line, calls := range map[string][]call{
+		hourly:                           {{time.Minute, ""}, {time.Hour - time.Second, ""}, {70 * time.Minute, "Monday as 0"}, {80 * time.Minute, ""}},
+		onceLine + `,"every_ms":3600000`: {{10 * time.Minute, ""}, {40 * time.Minute, ""}},
+		onceLine + `,"every_ms":2000`:    {{1801 * time.Millisecond, ""}, {3799 * time.Millisecond, "twice"}},
+	} {
+		t.Run(line, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				a, began := w.agent(), time.Now()
+				for _, c := range calls {
+					time.Sleep(c.at - time.Since(began)) // virtual
+					if got := a.warningsOf(line); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+						w.Errorf("after %v: got %q, want %q", c.at, got, c.want)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestAnAgentRestoresTheRunThatTheStoreHasLost(t *testing.T) {
+	for state, failure := range map[string]string{"done": "", "failed": "broken"} {
+		t.Run(state, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				a := w.agent()
+				p := a.request(hourly)
+				p.begin()
+				p.say(`{"op":"done","token":%d,"error":%q}`, p.token, failure)
+				p.expectFinished(state, true)
+				before, empty := w.record(), memstore.New()
+				defer empty.Close()
+				a.st = empty
+				a.request(hourly).expectFinished(state, false)
+				if got, err := once.Records(w.Context(), empty, "e"); err != nil || len(got) != 1 || got[0] != before {
+					w.Errorf("records %+v, %v; want %+v", got, err, before)
+				}
+			})
+		})
+	}
+}
+
+func TestTheMemoryOfCallsIsBounded(t *testing.T) {
+	m, now := callMemory{jobs: map[jobKey]lastCall{}}, time.Now()
+	for i := range maxJobs + 1 {
+		m.begin(jobKey{job: fmt.Sprint(i)}, now.Add(time.Duration(i)), now)
+	}
+	if _, kept := m.jobs[jobKey{job: "0"}]; kept || len(m.jobs) != maxJobs {
+		t.Errorf("%d jobs; the oldest is kept: %v", len(m.jobs), kept)
+	}
+}
+
+func TestSixFieldsBeginWithTheSecondUnlessTheyEndWithAYear(t *testing.T) {
+	for text, want := range map[string]string{
+		"5 0 3 * * *":             "2030-01-01T03:00:05Z",
+		"CRON_TZ=UTC 5 0 3 * * *": "2030-01-01T03:00:05Z",
+		"CRON_TZ=UTC 5 3 * * *":   "2030-01-01T03:05:00Z",
+		"5 3 * * * 2031":          "2031-01-01T03:05:00Z",
+	} {
+		s, _, err := Request{Schedule: text, Zone: "UTC"}.parseSchedule()
+		testenv.Check(t, err)
+		if got := stamp(s.Next(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
+	"github.com/tenure-go/tenure/internal/cronfields"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -20,6 +21,9 @@ const (
 	maxRetries    = 1000
 	maxRetryDelay = 24 * time.Hour
 )
+
+// longAfter is how late a call for a cron schedule may come without a warning.
+const longAfter = 2 * time.Minute
 
 // plan is a once that has been checked.
 type plan struct {
@@ -71,13 +75,25 @@ func (r Request) parseSchedule() (s once.Schedule, warning string, err error) {
 	} else if zone, err = jobopt.LoadZone("time_zone", r.Zone); err != nil {
 		return nil, "", err
 	}
-	if s, err = once.Parse(r.Schedule, zone); err != nil {
+	if s, err = once.Parse(withYear(r.Schedule), zone); err != nil {
 		return nil, "", fmt.Errorf("invalid schedule: %w", err)
 	}
 	if next := s.Next(time.Now()); !next.IsZero() && s.Next(next).Sub(next).Abs() < leastPeriod {
 		return nil, "", fmt.Errorf("invalid schedule %q: want at least %v between two times", r.Schedule, leastPeriod)
 	}
 	return s, strings.Replace(warning, "--time-zone", "time_zone", 1), nil
+}
+
+// withYear makes six fields begin with the second, as in node-cron, NestJS and Spring, unless they end with a year.
+func withYear(schedule string) string {
+	fields := strings.Fields(schedule)
+	if len(fields) > 0 && strings.Contains(fields[0], "=") { // a zone
+		fields = fields[1:]
+	}
+	if len(fields) == 6 && fields[0][0] != '@' && cronfields.CheckSix(fields) != nil {
+		return schedule + " *"
+	}
+	return schedule
 }
 
 // retries combines retry and retries as "tenure once" does.
@@ -104,17 +120,41 @@ func (r Request) retries() (after func(once.Record) bool, n int, err error) {
 	return policy.After, n, err
 }
 
-// patience returns how long a call that begins now may wait for others. It ends shortly before the next scheduled time, when the
-// client's scheduler wants to call again.
-func (p plan) patience(now time.Time) time.Duration {
+// next returns the scheduled time after the one that a call at now is for, or zero.
+func (p plan) next(now time.Time) time.Time {
 	next := p.schedule.Next(now)
 	// once.Do takes a start for the next time if that is less than 5 s, and less than a tenth of the interval, away.
 	if gap := next.Sub(now); !next.IsZero() && gap < 5*time.Second && p.schedule.Next(next.Add(-10*gap)).Equal(next) {
-		next = p.schedule.Next(next)
+		return p.schedule.Next(next)
 	}
+	return next
+}
+
+// patience returns how long a call that begins now may wait for others. It ends shortly before the next scheduled time, when the
+// client's scheduler wants to call again.
+func (p plan) patience(now time.Time) time.Duration {
+	next := p.next(now)
 	if next.IsZero() {
 		return longest
 	}
 	left := next.Sub(now)
 	return left - min(left/10, time.Second)
+}
+
+// mismatch returns a warning if a call at now shows that the client's scheduler has other times, or "". first is the first call
+// for the same scheduled time. The text names no time, so that it is rationed.
+func (p plan) mismatch(job string, first, now time.Time) string {
+	text, zone := once.Describe(p.schedule)
+	next := p.next(now)
+	switch interval := p.schedule.Next(next).Sub(next); {
+	case !strings.HasPrefix(text, "@every") && p.schedule.Next(now.Add(-longAfter)).Equal(next):
+		return fmt.Sprintf("once for %s was called more than %v after its scheduled time, so runs can be skipped; the scheduler may have "+
+			"another time zone, or other weekdays (APScheduler counts Monday as 0): use day names, and give both the same zone; once has %q in %s",
+			cli.Plain(job), longAfter, text, zone)
+	case !next.IsZero() && interval > 0 && now.Sub(first) > interval-interval/10:
+		// Calls that are closer can come from several processes that share the agent.
+		return fmt.Sprintf("once for %s was called twice for one scheduled time, almost an interval apart, so a run was skipped; "+
+			"give the scheduler a cron trigger with the times of %q in place of an interval", cli.Plain(job), text)
+	}
+	return ""
 }

@@ -5,6 +5,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -70,7 +71,7 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 				continue
 			}
 		}
-		late := !time.Now().Before(deadline)
+		late, drained := !time.Now().Before(deadline), c.drainedIn(status)
 		switch l := status.Leader; {
 		case err != nil && !isAway(err):
 			return nil, failureOf(err)
@@ -82,7 +83,9 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 		case l != nil:
 			return takenBy(*l, " is led by "+cli.Plain(l.Member))
 		case status.Paused != nil:
-			return takenBy(tenure.Leader{}, " is paused")
+			return takenBy(tenure.Leader{}, fmt.Sprintf(" is paused; see \"tenure status %s\", or end the pause with \"tenure unpause %[1]s\"", cli.Plain(election)))
+		case drained != "":
+			return takenBy(tenure.Leader{}, fmt.Sprintf(" is free, but member %s is drained; \"tenure undrain %[1]s\" ends the drain", cli.Plain(drained)))
 		case status.Vacancy != nil && late:
 			return takenBy(tenure.Leader{}, " waits for its deposed leader to stop")
 		default:
@@ -95,6 +98,16 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 			return nil, errOver
 		}
 	}
+}
+
+// drainedIn returns the ID of the client's member if an operator has drained it, and otherwise "".
+func (c *client) drainedIn(status tenure.Status) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if slices.ContainsFunc(status.Candidates, func(o tenure.Candidate) bool { return o.Member == c.member && o.State == "draining" }) {
+		return c.member
+	}
+	return ""
 }
 
 // awaitDead reports whether members that looked dead have ended. Most stores end a lease only when somebody has observed it
