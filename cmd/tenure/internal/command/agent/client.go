@@ -167,9 +167,8 @@ func (c *client) handle(r Request) *failure {
 		id := termID{r.Shard, *r.Token}
 		if t := c.terms[id]; t != nil {
 			t.report, r.Lost = &r, r.Lost || c.over() // an error line has told the client to stop
-			if t.shard != "" && r.Error != "" {
-				// A close often follows. If that ended the term, the error would not count as a failure.
-				_ = t.Resign(t.Context()) // never fails or waits
+			if c.first.Op == "lead" && (r.Error != "" || t.shard == "") && !t.stopping && !c.over() {
+				t.resign()
 			}
 		}
 		c.finish(id)

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -30,10 +31,9 @@ type clientMember struct {
 }
 
 const (
-	// A client is hasty if it resigns within atOnce, hastyTerms times in a row. It then pauses after each such term.
-	atOnce                   = 250 * time.Millisecond
-	hastyTerms               = 5
-	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Second
+	// A client is hasty if it resigns within atOnce, hastyTerms times in a row. It then backs off as if its work had failed.
+	atOnce     = 250 * time.Millisecond
+	hastyTerms = 5
 )
 
 var errHasty = errors.New("the client resigns at once")
@@ -97,15 +97,13 @@ func (m *clientMember) observe(ctx context.Context) {
 	}
 }
 
-// stayInLine campaigns, and does so again when a silent client has sent a line, or a hasty one has paused.
+// stayInLine campaigns, and does so again when a silent client has sent a line.
 func (m *clientMember) stayInLine(ctx context.Context) error {
 	for ctx.Err() == nil {
 		switch err := m.campaign(ctx); {
 		case errors.Is(err, errSilent):
 			m.log.Info("aside", "member %s is out of line until its client sends a line", cli.Plain(m.ID()))
 			m.awaitLine(ctx)
-		case errors.Is(err, errHasty):
-			retry.Sleep(ctx, min(firstPause<<min(m.hasty.Load()-hastyTerms, 16), longestPause))
 		case errors.Is(err, tenure.ErrAlreadyCandidate): // the store has not confirmed the end of the last campaign
 			retry.Sleep(ctx, m.opts.TTL/10)
 		default:
@@ -140,9 +138,9 @@ func (m *clientMember) campaign(ctx context.Context) error {
 	defer end(nil)
 	in := campaign{ctx: ctx, end: end, round: bounds.Round, margin: m.opts.Margin}
 	if r := m.req; r.Shards == nil {
-		err = m.Lead(ctx, r.Election, func(_ context.Context, t tenure.Term) error {
+		err = m.Lead(history.OnRequest(ctx), r.Election, func(_ context.Context, t tenure.Term) error {
 			return m.work(in, t, "the election")
-		}, tenure.LeadOptions{Priority: r.Priority, Requeue: true})
+		}, tenure.LeadOptions{Priority: r.Priority, Requeue: true, Retry: true})
 	} else {
 		opts := shard.Options{Count: *r.Shards, Max: r.Max, Weight: r.Weight, Warn: func(err error) {
 			m.log.Warn("warning", "%s", cli.Plain(cli.OneLine(err.Error())))
@@ -155,7 +153,7 @@ func (m *clientMember) campaign(ctx context.Context) error {
 	return cmp.Or(context.Cause(ctx), err, tenure.ErrClosed)
 }
 
-// work is the function of a term. It returns the error that the client has reported for a shard.
+// work is the function of a term. After an error, Member.Lead or shard.Run backs off.
 func (m *clientMember) work(in campaign, t tenure.Term, seat string) error {
 	id := cli.Plain(m.ID())
 	m.log.Info("elected", "member %s leads %s, token %d", id, seat, t.Token())
@@ -165,27 +163,24 @@ func (m *clientMember) work(in campaign, t tenure.Term, seat string) error {
 		<-t.Context().Done() // at once, and with the cause that the history is to show
 	}
 	_ = t.Resign(in.ctx) // never fails here; without it, shard.Run would go on with the same term
-	var err error
-	if m.req.Shards != nil {
-		err = held.failure()
-	}
+	err := held.failure()
 	switch {
 	case m.req.Try && held != nil:
 		m.fail(errOver) // A8
-	case err != nil: // package shard pauses, and warns
+	case err != nil:
 	case time.Since(began) >= atOnce || !errors.Is(t.Cause(), tenure.ErrResigned):
 		m.hasty.Store(0)
 	case m.hasty.Add(1) >= hastyTerms:
 		m.trouble("hasty", "the work for "+cli.Plain(m.req.Election)+" returns at once again and again, so the agent slows it down; "+
 			"returning gives up the leadership, so the work must last until its term ends")
 		if m.req.Shards == nil { // package shard has its own pauses
-			in.end(errHasty)
+			err = errHasty
 		}
 	}
 	if cause := t.Cause(); errors.Is(cause, tenure.ErrLost) {
 		m.log.Info("lost", "member %s has lost %s, token %d: %s", id, seat, t.Token(), cli.Plain(cause.Error()))
 	} else {
-		m.log.Info("yielded", "member %s gives up %s, token %d: %s", id, seat, t.Token(), cli.Plain(cause.Error()))
+		m.log.Info("yielded", "member %s gives up %s, token %d: %s", id, seat, t.Token(), cli.Plain(cmp.Or(err, cause).Error()))
 	}
 	return err
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -36,6 +38,23 @@ func (t *term) failure() error {
 		return nil
 	}
 	return fmt.Errorf("%.1000s", t.report.Error)
+}
+
+// record makes the history show the term. That waits for the client's ask or its silence: a client that leaves after its done
+// is often elected once more, and that empty term would hide how the real one has ended.
+func (t *term) record() {
+	if t.Cause() == nil { // or the record would have no end
+		history.NoteIn(t.Context()).Keep()
+	}
+}
+
+// resign ends a term with the client's done. A close often follows, and must not become the cause.
+func (t *term) resign() {
+	if err := t.failure(); err != nil {
+		t.record()
+		history.NoteIn(t.Context()).End(fmt.Sprintf("%v: %v", outage.ErrFailed, err))
+	}
+	_ = t.Resign(t.Context()) // never fails or waits
 }
 
 // campaign is one call of Member.Lead or shard.Run, or one run of a job.
@@ -120,6 +139,7 @@ func (c *client) expire(in campaign, t *term) (free time.Time, over bool) {
 	if c.terms[t.termID] != t { // done has come at the same moment
 		return free, true
 	}
+	t.record()
 	c.stop(t, t.Cause())
 	// A client asks no more for a lost shard, and that must not cost it the other shards.
 	if !t.lost || t.shard == "" {
@@ -171,6 +191,7 @@ func (c *client) answer(ask Request) {
 	}
 	for _, t := range covered {
 		if !t.promised {
+			t.record()
 			t.timer.Reset(time.Until(until))
 		}
 		if !t.promised || until.After(t.until) {

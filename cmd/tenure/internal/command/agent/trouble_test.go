@@ -50,7 +50,7 @@ func TestAHastyClientIsSlowedDownAndTold(t *testing.T) {
 		a := w.agent()
 		p, terms, told := a.join("p"), 0, 0
 		began := time.Now()
-		for terms < 15 {
+		for terms < 13 {
 			switch e := <-p.events; {
 			case e.Ev == "elected":
 				p.token, terms = *e.Token, terms+1
@@ -59,8 +59,11 @@ func TestAHastyClientIsSlowedDownAndTold(t *testing.T) {
 				told++
 			}
 		}
-		if took := time.Since(began); took < 20*time.Second || told != 1 {
+		if took := time.Since(began); took < 10*time.Second || told != 1 {
 			w.Fatalf("%d terms in %v, and %d reports", terms, took, told)
+		}
+		if got := w.candidates(); !slices.Equal(got, []string{"p"}) {
+			w.Errorf("the candidates during the pause are %v", got)
 		}
 		began = time.Now()
 		a.leader("other")
