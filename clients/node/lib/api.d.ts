@@ -92,6 +92,8 @@ export interface OnceResult<T> {
   readonly here: boolean;
   /** The scheduled time. */
   readonly at: Date | undefined;
+  /** The member that made the last run. */
+  readonly member: string | undefined;
   /** The result of the work, if it has succeeded here. */
   readonly value: T | undefined;
   /** Explains a failure. */
@@ -149,16 +151,17 @@ export function shards(group: string, count: number, work: (term: ShardTerm) => 
 /**
  * Runs work once for the present scheduled time, in one of the processes that call it. Call it from the scheduler of each
  * process, with that scheduler's schedule: a cron expression (of six fields, the first is the second), or a period in
- * milliseconds. "tenure jobs" shows the records.
+ * milliseconds, which gets a warning unless it is whole seconds. "tenure jobs" shows the records.
  *
  * If the process dies during the work, a waiting one runs it again. The promise rejects if the last run has thrown here, or
- * if the agent or the store cannot be reached.
+ * if the agent cannot be reached. It waits for an unreachable store until the next time or waitTimeoutMs, and then rejects.
  */
 export function once<T>(job: string, schedule: string | number, work: (term: JobTerm) => T | PromiseLike<T>, options?: OnceOptions): Promise<OnceResult<T>>;
 
 /**
  * Campaigns in the background until stop, and calls work in each term. When work returns or throws, the seat goes to the next
  * candidate. Without work, it holds each term to its end. All errors go to options.onError, and the campaign begins again.
+ * A repeated error of the agent is reported once a minute.
  */
 export function start(election: string, work?: (term: Term) => unknown, options?: StartOptions): Election;
 export function start(election: string, options: StartOptions): Election;

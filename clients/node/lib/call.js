@@ -11,6 +11,8 @@ const { session } = require("./session.js");
 
 const FIRST_PAUSE_MS = 50;
 const LAST_PAUSE_MS = 2000;
+/** A background campaign reports one kind of error only this often. */
+const REMIND_MS = 60_000;
 /** The codes of errors that another try cannot fix. */
 const FATAL = ["invalid", "version", "duplicate", "store", "client"];
 const COMMON = ["signal", "ttlMs", "socket", "program", "store", "onError"];
@@ -34,6 +36,8 @@ const isAbort = (error) => typeof error === "object" && error !== null && "name"
 class Call {
   /** @type {import("./session.js").Outcome | undefined} the first outcome that ends the call */
   result;
+  /** @type {Map<unknown, number> | undefined} in a background campaign: when each code was last reported */
+  #reported;
   #quit = new AbortController();
   /** Aborts when the call has to leave. */
   signal = this.#quit.signal;
@@ -56,14 +60,29 @@ class Call {
     }
     this.work = work;
     this.options = options;
+    if (kind === "start") this.#reported = new Map();
     const known = [...names, ...COMMON];
     for (const option of Object.keys(options).filter((option) => !known.includes(option))) {
-      const message = `${kind}("${name}") ignores the unknown option "${option}"; it has ${known.join(", ")}`;
-      if (warned.has(message)) continue;
-      warned.add(message);
-      this.report(warning("option", message));
+      if (kind === "once" && /^(time_?zone|tz|utcOffset)$/i.test(option)) {
+        throw new TypeError(`tenure: once() has no option "${option}", so the job would run in the wrong zone; use timeZone`);
+      }
+      this.warnOnce(`${kind}("${name}") ignores the unknown option "${option}"; it has ${known.join(", ")}`);
     }
   }
+
+  /** @param {string} message about an argument */
+  warnOnce(message) {
+    if (warned.has(message)) return;
+    warned.add(message);
+    this.report(warning("option", message));
+  }
+
+  /** @param {import("./api.js").TenureError} error after which the call connects again */
+  reportRetry = (error) => {
+    if (performance.now() < (this.#reported?.get(error.code) ?? -Infinity) + REMIND_MS) return;
+    this.#reported?.set(error.code, performance.now());
+    this.report(error);
+  };
 
   /** @param {unknown} error */
   report = (error) => {
@@ -129,7 +148,7 @@ class Call {
       reached ||= greeted || error.code === "busy";
       // A wrong setup fails at once. An agent that has answered before may be restarting.
       if (!reached || FATAL.includes(error.code)) throw error;
-      this.report(error);
+      this.reportRetry(error);
       if (performance.now() - began > LAST_PAUSE_MS) pause = FIRST_PAUSE_MS;
       await this.pause(pause * (0.5 + Math.random() / 2));
       pause = Math.min(2 * pause, LAST_PAUSE_MS);

@@ -10,8 +10,8 @@ const { Call, isAbort } = require("./call.js");
 const { TenureError, warning } = require("./error.js");
 const { MAX_TIMER_MS } = require("./seat.js");
 
-/** The pause of a background campaign after an error that would end lead. */
-const RESTART_MS = 10_000;
+/** The pauses of a background campaign after errors that would end lead. */
+const RESTART_MS = { first: 100, last: 10_000 };
 
 /** @type {typeof import("./api.js").lead} */
 async function lead(election, work, options = {}) {
@@ -87,6 +87,9 @@ async function once(job, schedule, work, options = {}) {
     throw new TypeError('tenure: the schedule must be a cron expression such as "0 3 * * *", or a whole number of milliseconds');
   }
   const call = new Call("once", job, work, options, ["timeZone", "host", "retry", "retries", "retryDelayMs", "maxRuntimeMs", "waitTimeoutMs"]);
+  if (typeof schedule === "number" && schedule % 1000 !== 0) {
+    call.warnOnce(`the period of "${job}" is ${schedule} milliseconds; for ${schedule} seconds, pass ${schedule * 1000}`);
+  }
   const fields = {
     op: "once",
     job,
@@ -113,12 +116,12 @@ async function once(job, schedule, work, options = {}) {
     if (verdict?.here && "error" in last) throw last.error;
     reportLast();
     if (!verdict) return error && !call.signal.aborted ? call.end({ error }) : undefined;
-    const { state, message } = verdict;
+    const { state, member, message } = verdict;
     const here = verdict.here === true;
     // Few callers read the result.
     if (state === "missed" || (here && state !== "done")) call.report(warning(state, `job "${job}" is ${state}${message ? `: ${message}` : ""}`));
     const at = verdict.at ? new Date(verdict.at) : undefined;
-    call.end({ value: { state, here, at, value: here && state === "done" ? last.value : undefined, message } });
+    call.end({ value: { state, here, at, member, value: here && state === "done" ? last.value : undefined, message } });
   });
 }
 
@@ -137,7 +140,12 @@ function start(election, work = hold, options = {}) {
     return start(election, hold, work);
   }
   const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
-  const { id, endpoint, priority } = options;
+  const { id, endpoint, priority, ttlMs } = options;
+  // No caller waits for the agent's refusal, so the types are checked here.
+  if (!election) throw new TypeError("tenure: the name must not be empty");
+  if (typeof (id ?? "") !== "string" || typeof (endpoint ?? "") !== "string") throw new TypeError("tenure: id and endpoint must be strings");
+  if (!Number.isInteger(priority ?? 0)) throw new TypeError("tenure: priority must be an integer");
+  if (!Number.isFinite(ttlMs ?? 0) || (ttlMs ?? 1) <= 0) throw new TypeError("tenure: ttlMs must be a positive number");
   /** @type {import("./api.js").Term | undefined} */
   let term;
   /** @type {import("./api.js").Leader | undefined} */
@@ -160,9 +168,9 @@ function start(election, work = hold, options = {}) {
   // Only an error of onError rejects. Nobody may be waiting for it, and then Node ends the program.
   const ended = call
     .run(async () => {
-      while (!call.signal.aborted) {
-        await call.campaign({ election, id, endpoint, priority }, settled, news).catch(call.report);
-        await call.pause(RESTART_MS);
+      for (let pause = RESTART_MS.first; !call.signal.aborted; pause = Math.min(2 * pause, RESTART_MS.last)) {
+        await call.campaign({ election, id, endpoint, priority }, settled, news).catch(call.reportRetry);
+        await call.pause(pause);
       }
     })
     .catch((error) => {

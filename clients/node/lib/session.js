@@ -98,8 +98,7 @@ async function session({ request, options, signal, work, report, news, settled }
     if (seat.term.cause === undefined) {
       const outcome = await seat.run(work, (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`)));
       const interrupted = seat.term.cause !== undefined && !cancelled.has(seat);
-      const recorded = isJob || seat.term.shard !== undefined;
-      if (recorded && "error" in outcome && seat.term.cause === undefined) seat.failure = describe(outcome.error);
+      if ("error" in outcome && seat.term.cause === undefined) seat.failure = describe(outcome.error);
       seat.cutOff = seat.lost || cancelled.has(seat);
       seat.stop("resigned", true);
       if (settled(outcome, interrupted)) leave();

@@ -140,11 +140,28 @@ test("start logs the errors of its work, and forgets the leader with the connect
   await call.stop();
 });
 
+test("start goes on after refusals, and reports them once", async (t) => {
+  const { call, agent, accept, started, log } = await calling(t, (work, options) => start("nightly", work, options));
+  const refusal = { ev: "error", code: "store", message: "no such database" };
+  agent.send(refusal);
+  (await accept()).send(refusal);
+  await (await accept()).elect(7);
+  (await started()).resolve();
+  await call.stop();
+  assert.deepEqual(log.map(({ term }) => term.code), ["store"]);
+});
+
+test("a period that looks like seconds gets a warning", async () => {
+  await assert.rejects(once("x", 3600, assert.fail, { onError: assert.ifError }), /3600 milliseconds.*3600000/);
+});
+
 test("wrong arguments of the calls are refused", async () => {
   await assert.rejects(lead("x", function* () {}), /generator/);
   await assert.rejects(lead("x", assert.fail, { timeoutMs: "0" }), /timeoutMs must be a number/);
   await assert.rejects(lead("x", assert.fail, { timeoutMs: 0, requeue: true }), /leave one of them out/);
   await assert.rejects(lead("x", assert.fail, { signal: new AbortController() }), /controller\.signal/);
   await assert.rejects(once("x", assert.fail), /schedule must be/);
+  await assert.rejects(once("x", HOUR, assert.fail, { timezone: "UTC" }), /use timeZone/);
+  assert.throws(() => start("x", { priority: "1" }), /priority must be/);
   assert.throws(() => start("x", Promise.resolve()), /without calling it/);
 });

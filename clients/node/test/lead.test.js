@@ -37,9 +37,10 @@ test("lead sends its options, resolves with the result, and leaves nothing behin
 });
 
 test("lead rejects with the error of work", async (t) => {
-  const { call, first } = await leading(t);
+  const { call, agent, first } = await leading(t);
   first.reject(new Error("boom"));
   await assert.rejects(call, /boom/);
+  assert.deepEqual(await agent.next(), { op: "done", token: 7, error: "Error: boom" });
 });
 
 test("after a loss, lead reports a late error and campaigns again", async (t) => {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 
@@ -34,12 +35,13 @@ class OnceTest(Case):
             async def again(term):
                 print("twice")
             def work(term):
-                print(term.scheduled.month)
+                return term.at.month
             first = tenure.once("job", "@yearly", work, time_zone="UTC")
             second = asyncio.run(tenure.once_async("job", "@yearly", again, time_zone="UTC"))
+            print(first.value, first.at.day, second.value)
             print(first.state, first.here, second.state, second.here, len(agents()))
             """)
-        self.assertEqual(output, "1\ndone True done False 1\n")
+        self.assertEqual(output, "1 1 None\ndone True done False 1\n")
 
     def test_a_failure_is_retried_recorded_and_raised(self) -> None:
         output = self.python("""
@@ -103,16 +105,39 @@ class ElectionTest(Case):
             """)
         self.assertEqual(output, "True True\ncleaned up\nFalse\n")
 
-    def test_the_end_of_the_campaign_is_logged_and_raised(self) -> None:
-        output = self.python("""
-            election = tenure.Election("job", program="/missing/tenure").start()
-            until(lambda: logged("stopped campaigning"))
-            try:
-                election.stop()
-            except tenure.Error as err:
-                print(err.code)
+    def test_errors_at_the_start_are_logged_once_and_the_campaign_goes_on(self) -> None:
+        mended, tries = self.folder / "mended", self.folder / "tries"
+        tries.touch()
+        text = f'echo >>"{tries}"; [ -e "{mended}" ] && exec "{TENURE}" "$@"'
+        output = self.python(f"""
+            with tenure.Election("job", program={self.script("late", text)!r}) as election:
+                until(lambda: os.path.getsize({str(tries)!r}) > 5)
+                open({str(mended)!r}, "w").close()
+                until(election.held)
+            print(sum("cannot run" in line for line in logs))
             """)
-        self.assertEqual(output, "unavailable\n")
+        self.assertEqual(output, "1\n")
+
+    def test_the_history_has_the_error_of_the_work(self) -> None:
+        self.python("""
+            import contextlib, subprocess
+            def work(term):
+                raise KeyError("broken")
+            async def body():
+                async with tenure.lead_async("c") as term:
+                    work(term)
+            def recorded(name):
+                command = [os.environ["TENURE_BIN"], "history", name]
+                return b"KeyError: 'broken'" in subprocess.run(command, capture_output=True).stdout
+            with tenure.Election("a", work):
+                with contextlib.suppress(KeyError), tenure.lead("b") as term:
+                    work(term)
+                with contextlib.suppress(KeyError):
+                    asyncio.run(body())
+                with contextlib.suppress(KeyError):
+                    tenure.campaign("d", work)
+                until(lambda: all(map(recorded, "abcd")))
+            """)
 
 
 class SharingTest(Case):
@@ -171,6 +196,22 @@ class NeverSilentTest(Case):
                 until(lambda: {"private", "hasty"} <= codes)
             """)
 
+    def test_uwsgi_without_threads_is_logged(self) -> None:
+        if not shutil.which("uwsgi"):
+            self.skipTest("it needs uWSGI")
+        code = "import os, tenure; os.write(1, b'loaded\\n'); "
+        code += "tenure.Election('job').start(); os._exit(0)"
+        command = ["uwsgi", "--plugin", "python3", "--socket", f"{self.folder}/s", "--need-app"]
+        command += ["--pythonpath", os.path.dirname(tenure.__path__[0]), "--eval", code]
+        env = {**os.environ, "TENURE_AGENT": f"{self.folder}/none"}
+        for flags in [], ["--enable-threads"]:
+            run = subprocess.run(command + flags, env=env, capture_output=True, timeout=LIMIT)
+            output = run.stdout + run.stderr
+            if b"loaded\n" not in output:
+                self.skipTest("it needs uWSGI's plugin for Python")
+            disabled = b"threads support is disabled" in output
+            self.assertEqual(b"tenure: uWSGI runs no threads" in output, disabled, output)
+
     def test_a_swallowed_cancellation_is_repeated_and_reported(self) -> None:
         output = self.python("""
             async def main():
@@ -228,6 +269,8 @@ class NeverSilentTest(Case):
             (lambda: tenure.campaign("job", lambda _: (yield)), "generator"),
             (lambda: tenure.once("job", 0, print), "positive"),
             (lambda: tenure.Election("job", work).start(), "event loop"),
+            (lambda: tenure.Election(""), "not empty"),
+            (lambda: tenure.Election("job", id=7), "type str"),  # type: ignore[arg-type]
             (lambda: tenure.Election("job", tll=1), "unknown option"),  # type: ignore[call-arg]
         ):
             with self.assertRaisesRegex((TypeError, ValueError, RuntimeError), message):

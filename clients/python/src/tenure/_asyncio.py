@@ -148,8 +148,11 @@ class _Lead:
         self._driver.tasks[term] = task
         return term
 
-    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+    async def __aexit__(
+        self, kind: type[BaseException] | None, err: BaseException | None = None, *_: object
+    ) -> None:
         term = self._term
+        term._record(err)
         ours = term._cancels > 0
         if sys.version_info >= (3, 11):
             for _count in range(term._cancels):
@@ -200,12 +203,13 @@ async def once_async(
     The end of the term cancels the task. A run that the caller cancels is lost.
     """
     error: Exception | None = None
+    value: object = None
 
     async def run(term: AsyncTerm) -> None:
-        nonlocal error
+        nonlocal error, value
         error = None
         try:
-            await _call(work, term)
+            value = await _call(work, term)
         except Exception as err:
             error = err
         term._record(error)
@@ -218,7 +222,7 @@ async def once_async(
         if error:
             raise err from error
         raise
-    return driver.link.outcome(error)
+    return driver.link.outcome(error, value)
 
 
 async def shards_async(
@@ -231,11 +235,11 @@ async def shards_async(
     await _serve(_request.group(name, count, options), work)
 
 
-async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm) -> None:
+async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm) -> object:
     result = work(term)
     if not inspect.isawaitable(result):
         raise TypeError("work is not async: make it an async def, or use the call without _async")
-    await result
+    return await result
 
 
 async def _serve(request: _request.Request, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:

@@ -23,8 +23,8 @@ class Election:
     """A member that campaigns from start() to stop(). It also works in `with` and `async with`.
 
     work(term) is called for each term: in a thread, or if it is an `async def`, in the loop that
-    has called start(). If it raises, the error is logged, and the member campaigns again. Without
-    work, a hand-over waits for nothing, so call held() right before each step.
+    has called start(). Errors of the work, the agent and the store are logged, and the member
+    campaigns again. Without work, a hand-over waits for nothing, so call held() before each step.
     """
 
     def __init__(
@@ -33,7 +33,7 @@ class Election:
         work: Callable[[Term], object] | Callable[[AsyncTerm], Awaitable[object]] | None = None,
         **options: Unpack[Options],
     ) -> None:
-        _request.election(name, options)  # Refuses bad options here. start() reads the defaults.
+        _request.background(name, options)  # Refuses bad options here. start() reads the defaults.
         self._name, self._options = name, options
         self._is_async = work is not None and _request.is_async(work)
         self._work: Callable[[Any], Any] = work or (lambda term: term.ended.wait())
@@ -44,11 +44,11 @@ class Election:
         if (run := self._current()) and not run.link.closed:
             raise RuntimeError(f"the election {self._name!r} has been started: call stop() first")
         kind = _InLoop if self._is_async else _InThread
-        self._run = kind(_request.election(self._name, self._options), self._work)
+        self._run = kind(_request.background(self._name, self._options), self._work)
         return self
 
     def stop(self) -> None:
-        """Leave, and wait for the work. Raise the error that has ended the campaign, if any.
+        """Leave, and wait for the work. Raise an internal error of the client, if there was one.
 
         It cannot wait in the work itself, or in the loop of async work: use stop_async() there.
         """
@@ -106,7 +106,8 @@ class _Run:
         if error:
             raise error
 
-    def _work_failed(self) -> None:
+    def _work_failed(self, term: Term | AsyncTerm, err: Exception) -> None:
+        term._record(err)
         log.exception("tenure: the work in %r has failed; campaigning again", self._name)
 
     def _failed(self, err: Exception) -> None:
@@ -125,12 +126,11 @@ class _InThread(_Run):
     def _campaign(self) -> None:
         try:
             while term := self._driver.next():
-                self.term, result = term, None
+                self.term = term
                 try:
-                    result = self._work(term)
-                except Exception:
-                    self._work_failed()
-                _threads.refuse_awaitable(result)
+                    _threads.refuse_awaitable(self._work(term))
+                except Exception as err:
+                    self._work_failed(term, err)
                 self._driver.finish(term)
         except Exception as err:
             self._failed(err)
@@ -165,8 +165,8 @@ class _InLoop(_Run):
             self.term = term
             try:
                 await self._work(term)
-            except Exception:
-                self._work_failed()
+            except Exception as err:
+                self._work_failed(term, err)
 
         try:
             await _asyncio.serve(self._driver, run)

@@ -22,6 +22,8 @@ _INSTALL = (
     " and put it on PATH or name it in TENURE_BIN"
 )
 _RETRY = ("disconnected", "timeout", "busy", "shutdown")
+_RESTART_PAUSE = 10  # The longest pause after an error that only a background campaign survives.
+_REMIND_AFTER = 60  # It logs one kind of error only this often.
 _START_WAIT = 5  # The agent's start extends a timeout by this much at most.
 _HAND_OVER_WAIT = 10  # Work may take this long to end in a clean stop before it is reported.
 OVERDUE = 1  # The same after a loss.
@@ -49,6 +51,7 @@ class Link(Generic[T]):
         self._due = math.inf  # The latest time for the next step.
         self._report_at: dict[T, float] = {}
         self._lost_at: dict[T, float] = {}
+        self._logged_at: dict[str, float] = {}
 
     @property
     def forked(self) -> bool:
@@ -98,8 +101,8 @@ class Link(Generic[T]):
         """Report whether the work of a lost term should have ended by now."""
         return time.monotonic() >= self._lost_at.get(term, math.inf) + OVERDUE
 
-    def outcome(self, err: BaseException | None) -> Outcome:
-        """Return the result of a job whose link has closed. `err` is that of its last run here."""
+    def outcome(self, err: BaseException | None, value: object) -> Outcome:
+        """Return the result of a job whose link has closed. The arguments are of its last run."""
         answer = self.session.answer
         if not isinstance(answer, Outcome):
             raise err or Error("the agent has not said how the job ended", "disconnected")
@@ -108,6 +111,7 @@ class Link(Generic[T]):
         if answer.state == "missed" or (answer.here and answer.state != "done"):
             name, why = self._request.name, answer.message or "see `tenure jobs`"
             log.warning("tenure: the state of the job %r is %s: %s", name, answer.state, why)
+        answer.value = value if answer.here and answer.state == "done" else None
         return answer
 
     def step(self) -> float:
@@ -301,10 +305,21 @@ class Link(Generic[T]):
         elif not session.short and (
             failure.code in _RETRY or (failure.code == "unavailable" and self._reached)
         ):
-            self._pause = 0.1 if self._shut - self._opened > 5 else min(2 * self._pause, 2)
-            log.warning("tenure: %s; connecting again in %.1f s", failure, self._pause)
+            self._back_off(failure, 2, logging.WARNING)
+        elif self._request.persistent:
+            self._back_off(failure, _RESTART_PAUSE, logging.ERROR)
         else:
             self.error, self.leaving = failure, True
+
+    def _back_off(self, failure: Error, longest: float, level: int) -> None:
+        self._pause = 0.1 if self._shut - self._opened > 5 else min(2 * self._pause, longest)
+        if self._shut >= self._logged_at.get(failure.code, -math.inf) + _REMIND_AFTER:
+            if self._request.persistent:
+                self._logged_at[failure.code] = self._shut
+            name = self._request.name
+            log.log(
+                level, "tenure: %s; connecting again in %.1f s for %r", failure, self._pause, name
+            )
 
     def disown(self) -> None:
         """Forget the parent's connection and terms, in a forked child."""

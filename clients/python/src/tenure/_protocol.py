@@ -59,9 +59,14 @@ class Outcome:
     """One of done, failed, lost, missed, or pending: the next time has come before the end."""
     here: bool
     """Whether this call made the last run."""
-    scheduled: datetime | None
+    at: datetime | None
+    """The scheduled time, in UTC."""
     member: str | None
+    """The member that made the last run."""
     message: str | None
+    """Explains a failure."""
+    value: Any = None
+    """The result of the work, if it has succeeded here."""
 
 
 def now() -> tuple[float, float]:
@@ -84,11 +89,12 @@ class BaseTerm:
         """The number of shards in the group."""
         self.epoch = 0
         """For fences: it rises with each change of the count. 0 if there is none."""
-        self.scheduled: datetime | None = None
+        self.at: datetime | None = None
         """The scheduled time of a job, in UTC. None in other terms."""
         self.attempt = 1
         """The number of this try of a job, from 1."""
         self._error: str | None = None
+        self._failed = False  # The error has come before the end of the term.
         self._completed = False  # The work has returned, or has raised an Exception.
         self._pid = os.getpid()
         self._lock = threading.RLock()
@@ -110,6 +116,11 @@ class BaseTerm:
         """Why the term has ended, such as "drained" or "expired"; None until then."""
         self.held()
         return self._cause or ("forked" if os.getpid() != self._pid else None)
+
+    @property
+    def scheduled(self) -> datetime | None:
+        """The same as `at`."""
+        return self.at
 
     def _left(self) -> float:
         mono, wall = now()
@@ -133,6 +144,7 @@ class BaseTerm:
         if isinstance(err, Exception):
             text = traceback.format_exception_only(type(err), err)
             self._error = "".join(text).strip()[:MAX_ERROR]
+            self._failed = self.cause is None
 
     def _signal(self) -> None:
         """Tell the work that the term has ended. Any thread may call it."""
@@ -222,7 +234,7 @@ class Session(Generic[T]):
         self.running.discard(term)
         if self.terms.pop((term.shard, term.token), None):
             done = {"op": "done", "token": term.token, "shard": term.shard}
-            error = term._error if self._sharded or self.short == "once" else None
+            error = term._error if term._failed or self._sharded or self.short == "once" else None
             self._send({**done, "error": error, "lost": lost or None})
 
     def fail(self, failure: Error) -> None:
@@ -266,7 +278,7 @@ class Session(Generic[T]):
             index, count = _number(line, "index", 0), _number(line, "count", 1)
             offered = self._kind(token, shard, index, count)
             offered.epoch = _number(line, "epoch", 0)
-            offered.scheduled, offered.attempt = _scheduled(line), _number(line, "attempt", 1)
+            offered.at, offered.attempt = _scheduled(line), _number(line, "attempt", 1)
             self.terms.setdefault(key, offered)
         elif event == "valid":
             self._valid(line.get("token"), _number(line, "left_ms") / 1000)

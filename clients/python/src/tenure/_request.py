@@ -88,6 +88,8 @@ class Request:
         self.first = {**first, "v": 1, **given}
         self.timeout = math.inf
         """The seconds that the call waits for its first term."""
+        self.persistent = False
+        """Whether the call connects again after every error of the agent."""
 
 
 def election(name: str, options: Options, timeout: float | None = None) -> Request:
@@ -99,6 +101,18 @@ def election(name: str, options: Options, timeout: float | None = None) -> Reque
             request.timeout = timeout
         else:
             request.first["try"] = True
+    return request
+
+
+def background(name: str, options: Options) -> Request:
+    """No caller waits for the agent's refusal of this request, so check its types here."""
+    if not isinstance(name, str) or not name:
+        raise TypeError(f"name is {name!r}; it must be a string that is not empty")
+    request = election(name, options)
+    for key, kind in ("id", str), ("endpoint", str), ("priority", int):
+        if not isinstance(value := request.first.get(key, kind()), kind):
+            raise TypeError(f"{key} is {value!r}; it must be of type {kind.__name__}")
+    request.persistent = True
     return request
 
 

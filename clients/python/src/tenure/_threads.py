@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 import math
 import select
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -14,7 +16,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from . import _request
-from ._link import Link
+from ._link import Link, log
 from ._protocol import BaseTerm, Error, Outcome
 from ._request import OnceOptions, Options, ShardOptions
 
@@ -89,11 +91,21 @@ def _check(work: object) -> None:
         raise TypeError(_ASYNC_WORK)
 
 
-def refuse_awaitable(result: object) -> None:
+def refuse_awaitable(result: object) -> object:
     """Catch async work that _check() cannot see, such as a lambda that returns a coroutine."""
     if inspect.iscoroutine(result):
         result.close()
         raise TypeError(_ASYNC_WORK)
+    return result
+
+
+@functools.cache  # It warns once.
+def _check_uwsgi() -> None:
+    if not getattr(sys.modules.get("uwsgi"), "has_threads", True):
+        log.warning(
+            "tenure: uWSGI runs no threads between requests, so this process cannot lead:"
+            " start it with --enable-threads --lazy-apps"
+        )
 
 
 def _await_input(fd: int, seconds: float) -> None:
@@ -107,6 +119,7 @@ def _await_input(fd: int, seconds: float) -> None:
 
 class Driver:
     def __init__(self, link: Link[Term], stop: threading.Event | None = None) -> None:
+        _check_uwsgi()
         self.link = link
         self._stop = stop
         self._changed = threading.Condition()
@@ -176,6 +189,7 @@ class _Lead:
     def __init__(self, name: str, timeout: float | None, options: Options) -> None:
         self._name, self._timeout, self._options = name, timeout, options
         self._driver: Driver | None = None
+        self._term: Term | None = None
 
     def __enter__(self) -> Term:
         if self._driver:
@@ -183,15 +197,19 @@ class _Lead:
         request = _request.election(self._name, self._options, self._timeout)
         driver = self._driver = Driver(Link(Term, request))
         try:
-            term = driver.next()
+            term = self._term = driver.next()
             assert term  # Only an error makes this member leave.
             return term
         except BaseException as err:
             self.__exit__(type(err))
             raise
 
-    def __exit__(self, kind: type[BaseException] | None = None, *_: object) -> None:
-        driver, self._driver = self._driver, None
+    def __exit__(
+        self, kind: type[BaseException] | None = None, err: BaseException | None = None, *_: object
+    ) -> None:
+        driver, term, self._driver, self._term = self._driver, self._term, None, None
+        if term:
+            term._record(err)
         if driver:
             driver.close()
             if kind is None and driver.link.is_broken():
@@ -225,7 +243,11 @@ def campaign(
     driver = Driver(Link(Term, _request.election(name, options)), stop)
     try:
         while term := driver.next():
-            refuse_awaitable(work(term))
+            try:
+                refuse_awaitable(work(term))
+            except Exception as err:
+                term._record(err)
+                raise
             driver.finish(term)
     finally:
         driver.close()
@@ -246,11 +268,12 @@ def once(
     _check(work)
     driver = Driver(Link(Term, _request.job(job, schedule, options)))
     error: Exception | None = None
+    value: object = None
     try:
         while term := driver.next():
             error = None
             try:
-                refuse_awaitable(work(term))
+                value = refuse_awaitable(work(term))
             except Exception as err:
                 error = err
             term._record(error)
@@ -261,7 +284,7 @@ def once(
         raise
     finally:
         driver.close()
-    return driver.link.outcome(error)
+    return driver.link.outcome(error, value)
 
 
 def shards(
