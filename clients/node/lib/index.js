@@ -71,16 +71,6 @@ async function shards(group, count, work, options = {}) {
   return /** @type {Promise<never>} */ (call.run(() => call.campaign(fields, call.settle(true))));
 }
 
-/**
- * Node's schedulers put the second in front of six fields. The agent reads a second only if a year follows.
- *
- * @param {string} schedule
- */
-function withYear(schedule) {
-  const fields = schedule.trim().split(/\s+/);
-  return fields.length === 6 && /^[\d*]/.test(fields[0]) && !/\d{4}/.test(fields[5]) ? `${fields.join(" ")} *` : schedule;
-}
-
 /** @type {typeof import("./api.js").once} */
 async function once(job, schedule, work, options = {}) {
   if (typeof schedule !== "string" && !Number.isSafeInteger(schedule)) {
@@ -93,7 +83,7 @@ async function once(job, schedule, work, options = {}) {
   const fields = {
     op: "once",
     job,
-    ...(typeof schedule === "string" ? { schedule: withYear(schedule) } : { every_ms: schedule }),
+    ...(typeof schedule === "string" ? { schedule } : { every_ms: schedule }),
     time_zone: options.timeZone,
     host: options.host,
     retry: options.retry,

@@ -99,7 +99,7 @@ test("once sends its options, logs a run that is repeated, and rejects with the 
   const more = { timeZone: "UTC", host: "h", retry: "failed", retries: 1, retryDelayMs: 2, maxRuntimeMs: 3, waitTimeoutMs: 4, ttlMs: 5 };
   const { call, agent, started, log } = await calling(t, (work, options) => once("report", "*/5 * * * * *", work, { ...options, ...more }));
   assert.deepEqual(agent.request, {
-    ...{ op: "once", v: 1, job: "report", schedule: "*/5 * * * * * *", time_zone: "UTC", host: "h", retry: "failed", retries: 1 },
+    ...{ op: "once", v: 1, job: "report", schedule: "*/5 * * * * *", time_zone: "UTC", host: "h", retry: "failed", retries: 1 },
     ...{ retry_delay_ms: 2, max_runtime_ms: 3, wait_timeout_ms: 4, ttl_ms: 5 },
   });
   for (const token of [7, 8]) {
