@@ -6,7 +6,7 @@ import time
 
 def log(event, term):
     with open("runs.log", "a") as file:
-        file.write(f"{event} {term.scheduled:%FT%TZ} {os.getpid()}\n")
+        file.write(f"{event} {term.at:%FT%TZ} {os.getpid()}\n")
 
 
 def report(term):

@@ -117,11 +117,6 @@ class BaseTerm:
         self.held()
         return self._cause or ("forked" if os.getpid() != self._pid else None)
 
-    @property
-    def scheduled(self) -> datetime | None:
-        """The same as `at`."""
-        return self.at
-
     def _left(self) -> float:
         mono, wall = now()
         return min(self._deadline[0] - mono, self._deadline[1] - wall) if self._deadline else 0
