@@ -184,7 +184,7 @@ func (l *Leadership) commit(ctx context.Context, tx store.Tx) (store.Result, err
 	seat := protocol.SeatKey(l.c.election)
 	tx.If = append(tx.If, store.ModifiedAt(seat, l.token))
 	tx.Else = append(tx.Else, seat)
-	ctx, cancel := context.WithDeadline(ctx, l.Until())
+	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
 	defer cancel()
 	sent := l.s.clock.Now()
 	res, err := l.s.m.st.Commit(ctx, tx)

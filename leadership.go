@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -65,7 +66,7 @@ func newLeadership(s *session, c *candidacy, token Token, until protocol.Instant
 	l := &Leadership{s: s, c: c, token: token, began: time.Now()}
 	ctx, note := history.WithNote(context.WithoutCancel(c.ctx), func() { s.m.history.began(l) })
 	l.note = note
-	l.ctx, l.cancel = context.WithCancelCause(ctx)
+	l.ctx, l.cancel = context.WithCancelCause(leasetime.With(ctx, token, l.leaseUntil))
 	l.evidence.Set(until)
 	return l
 }
@@ -106,7 +107,10 @@ func (l *Leadership) lapse() {
 }
 
 // Until implements Term.
-func (l *Leadership) Until() time.Time {
+func (l *Leadership) Until() time.Time { return l.leaseUntil() }
+
+// leaseUntil is Until by the lease alone. It limits the requests that the store itself fences.
+func (l *Leadership) leaseUntil() time.Time {
 	t := time.Now()
 	now := l.s.clock.Instant(t)
 	return t.Add(min(l.s.trust.Left(now), l.evidence.Left(now)))
@@ -207,7 +211,7 @@ func (l *Leadership) Verify(ctx context.Context) error {
 	if !l.Held() {
 		return l.fail("verify", l.lossCause())
 	}
-	ctx, cancel := context.WithDeadline(ctx, l.Until())
+	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
 	defer cancel()
 	sent := l.s.clock.Now()
 	seat := protocol.SeatKey(l.c.election)

@@ -46,6 +46,18 @@ type Trace struct {
 	// DuplicateWait: Join waits until the session of another owner of the ID has ended, for at
 	// most the given time.
 	DuplicateWait func(id, endpoint string, atMost time.Duration)
+	// Peer: the session's short deadline has moved, or its deputy has changed. It is called only
+	// with Options.PeerListen, about five times in each Options.PeerTimeout.
+	Peer func(PeerInfo)
+}
+
+// PeerInfo describes a session's short lease with its deputy; see Options.PeerListen.
+type PeerInfo struct {
+	// Deputy is the ID of the member that ends the session when this member falls silent. It is
+	// empty if there is none.
+	Deputy string
+	// Until is the short deadline. It also applies without a deputy. Term.Until is never later.
+	Until time.Time
 }
 
 // SessionInfo describes a session.
@@ -160,6 +172,13 @@ func MultiTrace(traces ...*Trace) *Trace {
 			for i := range of {
 				if f := of[i].DuplicateWait; f != nil {
 					f(id, endpoint, atMost)
+				}
+			}
+		},
+		Peer: func(p PeerInfo) {
+			for i := range of {
+				if f := of[i].Peer; f != nil {
+					f(p)
 				}
 			}
 		},

@@ -176,12 +176,16 @@ type Status struct {
 	Paused     *Reason     // not nil: no member can be elected
 	Candidates []Candidate // first the leader, then the waiting ones, next in line first
 	Revision   store.Revision
+	// Deputy is the ID of the member that ends the leader's session when the leader falls silent;
+	// see Options.PeerListen. It is empty if there is none.
+	Deputy string
 }
 
 // Status asks the store for the leader and the candidates. With an [ErrCorrupt] it also returns
 // all records that can be read. Other errors as of Read.
 func (v *View) Status(ctx context.Context) (Status, error) {
-	l, err := v.look(ctx)
+	l, err := v.look(ctx, protocol.DeputiesPrefix)
+	l.status.addDeputy(l.listing.Entries)
 	if err != nil {
 		return l.status, v.fail("read", err)
 	}
@@ -195,13 +199,13 @@ type look struct {
 	seat    *store.Entry
 }
 
-func (v *View) look(ctx context.Context) (look, error) {
+func (v *View) look(ctx context.Context, also ...string) (look, error) {
 	if err := checkName("election name", v.election); err != nil {
 		return look{}, err
 	}
 	listing, err := list(ctx, v.st, store.Query{
 		Keys:     []string{protocol.SeatKey(v.election), protocol.PauseKey(v.election)},
-		Prefixes: []string{protocol.CandidatesOf(v.election)},
+		Prefixes: append(also, protocol.CandidatesOf(v.election)),
 	})
 	if err != nil {
 		return look{}, err
@@ -226,13 +230,16 @@ func (v *View) lookAt(listing store.Listing) (look, error) {
 // sorted by name. If a record cannot be read, Survey leaves it out, and returns an [ErrCorrupt]
 // with the rest.
 func Survey(ctx context.Context, st store.Store) ([]Status, error) {
-	l, err := list(ctx, st, store.Prefix(protocol.LeadersPrefix, protocol.CandidatesPrefix, protocol.PausePrefix))
+	l, err := list(ctx, st, store.Prefix(protocol.LeadersPrefix, protocol.CandidatesPrefix, protocol.PausePrefix, protocol.DeputiesPrefix))
 	if err != nil {
 		return nil, &Error{Op: "survey", Err: err}
 	}
 	byName := map[string]*Status{}
 	var errs []error
 	for i := range l.Entries {
+		if strings.HasPrefix(l.Entries[i].Key, protocol.DeputiesPrefix) {
+			continue
+		}
 		name := electionOf(l.Entries[i].Key)
 		s := byName[name]
 		if s == nil {
@@ -246,6 +253,7 @@ func Survey(ctx context.Context, st store.Store) ([]Status, error) {
 	all := make([]Status, 0, len(byName))
 	for _, s := range byName {
 		s.complete()
+		s.addDeputy(l.Entries)
 		all = append(all, *s)
 	}
 	slices.SortFunc(all, func(a, b Status) int { return cmp.Compare(a.Election, b.Election) })
@@ -278,7 +286,7 @@ func (s *Status) add(e *store.Entry) error {
 		s.Paused = (*Reason)(&c.Order) // even if the reason cannot be read
 		return err
 	case !strings.HasPrefix(e.Key, protocol.CandidatesPrefix):
-		return nil // a key of a member; see lookFor
+		return nil // a key of a member (see lookFor), or an appointment
 	}
 	c, err := protocol.DecodeCandidate(e.Value)
 	if err != nil {
@@ -289,6 +297,19 @@ func (s *Status) add(e *store.Entry) error {
 		State: string(c.State), Session: c.Session, Since: e.Modified,
 	})
 	return nil
+}
+
+// addDeputy finds the leader's appointment in sorted entries. An unreadable one shows no deputy.
+func (s *Status) addDeputy(entries []store.Entry) {
+	if s.Leader == nil {
+		return
+	}
+	prefix := protocol.DeputiesOf(s.Leader.Session)
+	i, _ := slices.BinarySearchFunc(entries, prefix, func(e store.Entry, key string) int { return strings.Compare(e.Key, key) })
+	if i < len(entries) && strings.HasPrefix(entries[i].Key, prefix) {
+		a, _ := protocol.DecodeAppointment(entries[i].Value)
+		s.Deputy = a.Deputy
+	}
 }
 
 func (c *Candidate) leads() bool {

@@ -57,7 +57,7 @@ var directions = []struct {
 	{unit: "internal/capacity", may: []string{"store", "internal/history", "internal/jobrecord", "internal/protocol"},
 		tests: []string{".", "move", "once", "store/regstore", "internal/outage"},
 		why:   "regstore -> capacity: the rules read keys alone (its tests hold elections and run jobs)"},
-	{unit: "store/pgstore", may: []string{".", "store", "store/internal", "store/storeurl", "internal/credentials", "internal/retry"},
+	{unit: "store/pgstore", may: []string{".", "store", "store/internal", "store/storeurl", "internal/credentials", "internal/leasetime", "internal/retry"},
 		tests: []string{"store/storetest", "store/faultstore", "internal/suites", "cluster", "fence", "shard", "tenuretest"},
 		why:   "like other drivers, and Store.Tx fences a transaction by a term"},
 	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/kernel", "internal/credentials", "internal/retry"},
