@@ -148,6 +148,9 @@ type Capabilities struct {
 	// sender only when it and all earlier commits survive a failover. A member therefore confirms
 	// a seat with a write of its own before its term begins.
 	VisibleEarly bool
+	// Forgetful: a failover can lose an acknowledged commit, and other commits can follow before a
+	// member notices the loss. A driver judges this by the servers that it finds when it opens.
+	Forgetful bool
 	// MaxOps is the largest number of conditions, of writes and of reads in one transaction.
 	// MaxValue is the largest size of a value, in bytes. Zero means no limit.
 	MaxOps, MaxValue int

@@ -46,6 +46,7 @@ type Store struct {
 	schema      string
 	readOnly    bool
 	synchronous bool
+	forgetful   bool // Options.Synchronous turns off the wait after a promotion, and the server's settings contradict it
 	warning     string
 	tables      tables
 	terms       fencedTerms
@@ -133,6 +134,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	}
 	if err == nil && s.synchronous && !s.readOnly {
 		s.warning, err = s.checkReplication(ctx)
+		s.forgetful = s.warning != ""
 	}
 	if err != nil {
 		s.close(err)
@@ -154,6 +156,7 @@ func (s *Store) Capabilities() store.Capabilities {
 		ForeignRevoke: true,
 		EveryChange:   true,
 		VisibleEarly:  s.synchronous,
+		Forgetful:     s.forgetful,
 		MaxOps:        512,
 		MaxValue:      1 << 20,
 		MinTTL:        100 * time.Millisecond,

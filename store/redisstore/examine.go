@@ -93,6 +93,7 @@ func (m *master) examine(ctx context.Context, wanted *quorum) (warning string, e
 	text, err := m.Info(ctx).Result()
 	if err != nil {
 		if answered(err, noPermission) || answered(err, unknownCommand) {
+			wanted.forgetful = true
 			return wanted.warningWithoutInfo(), nil
 		}
 		return "", fail(err)
@@ -110,5 +111,6 @@ func (m *master) examine(ctx context.Context, wanted *quorum) (warning string, e
 			store.ErrInvalid, policy)
 	}
 	wanted.listed(m.conf.Addr, replicas)
+	wanted.forgetful = !wanted.waits() && (wanted.failsOver || replicas > 0) // only writes that wait record their master
 	return wanted.warning(m.conf.Addr, replicas), nil
 }

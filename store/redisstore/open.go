@@ -121,13 +121,13 @@ const powerLoss = `up to a second with "appendonly yes", nothing with "appendfsy
 
 // open opens a store of the old form.
 func open(ctx context.Context, r *registers, how access) (*Store, error) {
-	s := &Store{Store: regstore.New(r, regstore.Options{
-		WhenFull: `move to a store without this limit: "tenure move --from redis://HOST/DB --to redis://HOST/DB?name=NAME"; PostgreSQL and etcd have no limit either`,
-		Name:     "redis", PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(),
-	})}
-	var err error
 	m, _ := r.link.Current()
-	if s.warning, err = m.examine(ctx, r.replicas); err == nil {
+	warning, err := m.examine(ctx, r.replicas)
+	s := &Store{warning: warning, Store: regstore.New(r, regstore.Options{
+		WhenFull: `move to a store without this limit: "tenure move --from redis://HOST/DB --to redis://HOST/DB?name=NAME"; PostgreSQL and etcd have no limit either`,
+		Name:     "redis", PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(), Forgetful: r.replicas.forgetful,
+	})}
+	if err == nil {
 		err = r.checkKey(ctx)
 	}
 	if err == nil && how != onlyReads {

@@ -31,6 +31,8 @@ const (
 type quorum struct {
 	automatic bool // the majority follows the replicas that the sentinels know
 	inCluster bool // or those that the shard of the store has in a Redis Cluster
+	failsOver bool // sentinels or a Redis Cluster can promote a replica
+	forgetful bool // see store.Capabilities; examine sets it before the store is open
 
 	mu        sync.Mutex
 	master    string                // the address to which the last census applies
@@ -41,7 +43,7 @@ type quorum struct {
 
 func newQuorum(opts Options, sentinel bool) *quorum {
 	n := max(opts.Replicas, 0)
-	return &quorum{automatic: sentinel && n == 0 && !opts.NoReplicas, number: n, highest: n, followers: map[string]*followers{}}
+	return &quorum{automatic: sentinel && n == 0 && !opts.NoReplicas, failsOver: sentinel, number: n, highest: n, followers: map[string]*followers{}}
 }
 
 // majority returns how many of the replicas make a majority of all servers, together with the master.

@@ -30,6 +30,8 @@ type Options struct {
 	// VisibleEarly says that Swap waits for replicas, while Load and notifications show a value before
 	// that; see store.Capabilities.
 	VisibleEarly bool
+	// Forgetful says that a failover can lose a Swap unnoticed; see store.Capabilities.
+	Forgetful bool
 	// WhenFull ends the error of a write that does not fit, after "or". The default names the stores without a limit.
 	WhenFull string
 }
@@ -97,6 +99,7 @@ func (s *Store) Capabilities() store.Capabilities {
 		ForeignLease:  true,
 		ForeignRevoke: true,
 		VisibleEarly:  s.opts.VisibleEarly,
+		Forgetful:     s.opts.Forgetful,
 		MaxOps:        128, // the book must have room for them
 		MaxValue:      64 << 10,
 		MaxTotal:      s.registers.Limit(),
