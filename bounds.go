@@ -1,6 +1,7 @@
 package tenure
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -102,7 +103,7 @@ func (o Options) Bounds() (Bounds, error) {
 	if err != nil {
 		return Bounds{}, err
 	}
-	trust, round := protocol.Trust(o.TTL, o.Drift, o.Margin), roundOf(o.TTL)
+	trust, round := protocol.Trust(o.TTL, o.Drift, o.Margin), o.round(o.TTL)
 	return Bounds{
 		Round:    round,
 		Trust:    trust,
@@ -115,8 +116,22 @@ func (o Options) Bounds() (Bounds, error) {
 	}, nil
 }
 
-// roundOf returns the time between two heartbeats of a session.
-func roundOf(ttl time.Duration) time.Duration { return ttl / 3 }
+// round returns the time between two heartbeats of a session with the granted TTL. The options
+// have their defaults.
+func (o Options) round(ttl time.Duration) time.Duration {
+	return min(cmp.Or(o.Heartbeat, o.PeerTimeout, ttl), ttl/3)
+}
+
+// requestTimeout returns the time limit of a single request.
+func (o Options) requestTimeout() time.Duration {
+	return protocol.RequestTimeout(o.TTL, o.round(o.TTL))
+}
+
+// joinTimeout returns the time limit for opening a session, and for handing over at the end: three
+// heartbeats, but no less than with the default options.
+func (o Options) joinTimeout() time.Duration {
+	return min(o.TTL, max(3*o.round(o.TTL), DefaultTTL))
+}
 
 // graceOf returns the time between two places in line. It is mostly longer than a commit takes,
 // and short compared with the TTL.

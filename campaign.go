@@ -44,9 +44,9 @@ func (m *Member) startCampaign(ctx context.Context, election string, opts Campai
 	return l, nil // it may have ended already; see Cause
 }
 
-// cleanUp calls wait after a candidacy has ended, with a timeout of a third of the TTL.
+// cleanUp calls wait after a candidacy has ended, with the timeout of one request.
 func (m *Member) cleanUp(ctx context.Context, wait func(context.Context)) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.opts.TTL/3)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.opts.requestTimeout())
 	defer cancel()
 	wait(ctx)
 }

@@ -85,7 +85,7 @@ func (l *Leadership) holdsAll(ctx context.Context) error {
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
-	round := roundOf(l.s.lease.TTL)
+	round := protocol.RequestTimeout(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL))
 	pauses := retry.Backoff{Min: reopenMin, Max: round, Jitter: retry.Around}
 	for {
 		err := l.check(asking, round)

@@ -10,13 +10,12 @@ import (
 // watchHealth calls a health check until ctx ends, and passes each result to report: nil, or an
 // ErrUnhealthy.
 func (m *Member) watchHealth(ctx context.Context, election string, check func(context.Context) error, report func(error)) {
-	pause := roundOf(m.opts.TTL)
-	ticker := time.NewTicker(pause)
+	ticker := time.NewTicker(m.opts.round(m.opts.TTL))
 	defer ticker.Stop()
 	var failing time.Time
 	for {
 		began := time.Now()
-		err := m.check(ctx, pause, check)
+		err := m.check(ctx, m.opts.TTL/3, check) // a short heartbeat must not fail a slow check
 		switch {
 		case ctx.Err() != nil:
 			return

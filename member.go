@@ -356,10 +356,10 @@ func (m *Member) Close() error {
 func (m *Member) drain() error {
 	m.mu.Lock()
 	var open []*candidacy
-	patience := m.opts.TTL // time to hand over
+	patience := m.opts.joinTimeout() // time to hand over
 	for _, c := range m.candidates {
 		open = append(open, c)
-		patience = max(patience, c.drain+m.opts.TTL)
+		patience = max(patience, c.drain+m.opts.joinTimeout())
 		m.dismiss(c)
 	}
 	m.mu.Unlock()

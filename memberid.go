@@ -22,7 +22,7 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 	if err := m.awaitID(ctx); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.opts.TTL)
+	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
 	defer cancel()
 	c := clock.New()
 	sent := c.Now()
@@ -100,7 +100,7 @@ func gone(batch store.Batch, key string) bool {
 
 // owner returns the record of another start that owns an ID, or nil.
 func (m *Member) owner(ctx context.Context, id string) (*protocol.Member, error) {
-	ctx, cancel := context.WithTimeout(ctx, m.opts.TTL)
+	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
 	defer cancel()
 	key := protocol.MemberKey(id)
 	l, err := m.st.List(ctx, store.Keys(key))

@@ -39,6 +39,11 @@ const (
 	DefaultFlapLimit    = 3
 )
 
+const (
+	minHeartbeat       = 10 * time.Millisecond
+	defaultPeerTimeout = 3 * time.Second
+)
+
 // Options are the settings of a Member. The zero value works.
 type Options struct {
 	// ID names the member. No two live members may share one. The default consists of the
@@ -51,6 +56,20 @@ type Options struct {
 	// is noticed after this time. At least 100 ms, at most 1 h. Default 10 s, or the shortest
 	// TTL of the store if that is longer. Bounds computes the times that follow from it.
 	TTL time.Duration
+	// Heartbeat is the time between two renewals of the session. With a long TTL and a short
+	// heartbeat, a leader keeps its term while the store is away for most of the TTL: see
+	// Bounds.Outage. At least 10 ms, at most TTL/3. Default TTL/3; with PeerListen, at most the
+	// PeerTimeout.
+	Heartbeat time.Duration
+	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with
+	// other members: HOST:PORT, or an IP address for any free port. A leader whose host fails is
+	// then replaced after PeerTimeout instead of the TTL.
+	PeerListen string
+	// PeerAdvertise is the address at which other members reach PeerListen. Default: PeerListen.
+	PeerAdvertise string
+	// PeerTimeout is how long a member with PeerListen may be silent before another member ends
+	// its session. Default 3 s.
+	PeerTimeout time.Duration
 	// Drift is by how much the clock rates of two hosts may differ, as a fraction: the faster
 	// clock runs at most 1 + Drift times as fast as the slower one. Default 0.01, at most 0.1.
 	Drift float64
@@ -64,7 +83,7 @@ type Options struct {
 	// Trace has callbacks for metrics, tests and alerts.
 	Trace *Trace
 	// Health, if not nil, checks whether the member is fit to lead any election. It is called
-	// every third of the TTL, one call at a time. Its context ends after a third of the TTL,
+	// once per Heartbeat, one call at a time. Its context ends after a third of the TTL,
 	// and Health must return then. An error or a panic is a failure. When Health has failed for
 	// HealthGrace, terms end with ErrUnhealthy and their seats are handed over. The member
 	// takes no seat until a call succeeds.
@@ -197,6 +216,9 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	o.TTL = cmp.Or(o.TTL, max(DefaultTTL, caps.MinTTL))
 	o.Drift = cmp.Or(o.Drift, DefaultDrift)
 	o.Margin = cmp.Or(o.Margin, min(o.TTL/10, time.Second))
+	if o.PeerListen != "" {
+		o.PeerTimeout = cmp.Or(o.PeerTimeout, defaultPeerTimeout)
+	}
 	o.HealthGrace = cmp.Or(o.HealthGrace, o.TTL)
 	o.FlapLimit = cmp.Or(o.FlapLimit, DefaultFlapLimit)
 	if o.Logger == nil {
@@ -221,6 +243,10 @@ func (o Options) validate(caps store.Capabilities) error {
 		return invalid("TTL of %v; it must be from %v to %v", o.TTL, MinTTL, MaxTTL)
 	case o.TTL < caps.MinTTL:
 		return invalid("TTL of %v; the shortest that a %s store gives is %v", o.TTL, caps.Name, caps.MinTTL)
+	case o.Heartbeat != 0 && (o.Heartbeat < minHeartbeat || o.Heartbeat > o.TTL/3):
+		return invalid("heartbeat of %v; it must be from %v to a third of the TTL of %v; change it or lengthen the TTL", o.Heartbeat, minHeartbeat, o.TTL)
+	case o.PeerTimeout < 0:
+		return invalid("peer timeout of %v; it must not be negative", o.PeerTimeout)
 	case !(o.Drift >= 0 && o.Drift <= 0.1): // so written, it refuses NaN
 		return invalid("drift of %v; it must be from 0 to 0.1", o.Drift)
 	case o.HealthGrace < 0:

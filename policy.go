@@ -69,7 +69,7 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 		m.tellLeaders(ctx, c.election, leaders)
 	}()
 	defer func() { <-observed }()
-	round := roundOf(m.opts.TTL)
+	round := m.opts.requestTimeout()
 	ticker := time.NewTicker(round)
 	defer ticker.Stop()
 	p := policing{m: m, c: c, policy: policy, self: m.identity()}
@@ -146,7 +146,7 @@ func (p *policing) ask(ctx context.Context) {
 	if valid == No && p.invalid.IsZero() {
 		p.invalid = time.Now()
 	}
-	if valid != No || should != Yes || time.Since(p.invalid) < roundOf(p.m.opts.TTL) {
+	if valid != No || should != Yes || time.Since(p.invalid) < p.m.opts.TTL/3 {
 		return
 	}
 	err = NewView(p.m.st, p.c.election).Depose(ctx, p.leader.Token, Reason{By: p.self.Member, Why: "not a valid leader by its policy"})

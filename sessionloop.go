@@ -81,7 +81,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		Granted:  sent,
 		Drift:    m.opts.Drift,
 		Margin:   m.opts.Margin,
-		Round:    roundOf(lease.TTL),
+		Round:    m.opts.round(lease.TTL),
 		Grace:    graceOf(lease.TTL),
 		Near:     near,
 		Longest:  MaxTTL,
@@ -96,7 +96,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 }
 
 func (s *session) info() SessionInfo {
-	return SessionInfo{ID: protocol.SessionID(s.lease.ID), TTL: s.lease.TTL, Lease: s.lease.ID}
+	return SessionInfo{ID: protocol.SessionID(s.lease.ID), TTL: s.lease.TTL, Heartbeat: s.m.opts.round(s.lease.TTL), Lease: s.lease.ID}
 }
 
 // run steps the protocol until the session is over or stop is closed. It
@@ -319,7 +319,7 @@ func (s *session) roundBegan(id uint64) {
 	t := time.Now()
 	now := s.clock.Instant(t)
 	s.rounds[id] = roundStart{t, lateness(now, s.due)}
-	s.due = now.Add(roundOf(s.lease.TTL))
+	s.due = now.Add(s.m.opts.round(s.lease.TTL))
 }
 
 func (s *session) roundDone(a protocol.RoundDone) {

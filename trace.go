@@ -23,7 +23,7 @@ type Trace struct {
 	// Ended: a term has ended, with the given cause. It is called once for each Elected.
 	Ended func(TermInfo, error)
 	// Warning: the term will end after the given time, unless a renewal succeeds before: the
-	// one under way or the next one. The time is at most a third of the TTL. Warning is called
+	// one under way or the next one. The time is at most one heartbeat. Warning is called
 	// once each time that a term comes this close to its end.
 	Warning func(TermInfo, time.Duration)
 	// Failed: the function of a term or its BeforeRelease has failed, or a condition of its
@@ -62,9 +62,10 @@ type PeerInfo struct {
 
 // SessionInfo describes a session.
 type SessionInfo struct {
-	ID    string
-	TTL   time.Duration // as granted by the store, which may be longer than requested
-	Lease store.LeaseID // as in Session.Lease
+	ID        string
+	TTL       time.Duration // as granted by the store, which may be longer than requested
+	Heartbeat time.Duration // the time between two renewals
+	Lease     store.LeaseID // as in Session.Lease
 }
 
 // TermInfo describes a term.

@@ -124,6 +124,8 @@ type (
 		Election string
 		Token    Token
 	}
+	// Expire ends the session and its terms now, with a cause that wraps ErrSessionExpired.
+	Expire struct{ Cause error }
 )
 
 func (Campaign) event()  {}
@@ -142,6 +144,7 @@ func (Lined) event()     {}
 func (Proof) event()     {}
 func (Moved) event()     {}
 func (Lapsed) event()    {}
+func (Expire) event()    {}
 
 // Action is an output of the protocol. The shell carries out actions in order. Requests run
 // concurrently, each within its Timeout. Each is answered with exactly one event, a Round with

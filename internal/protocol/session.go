@@ -168,6 +168,8 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.setMark(ev.Election, ev.Mark)
 	case Lapsed:
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.end(e, ErrUnproven, false) })
+	case Expire:
+		s.finish(ev.Cause)
 	}
 }
 
@@ -203,7 +205,13 @@ func (s *Session) nextID() uint64 {
 // timeout returns the timeout of one request. An answer after the session's end is useless, and
 // a request that hangs must leave time for another.
 func (s *Session) timeout(now Instant) time.Duration {
-	return max(min(s.cfg.Round, time.Duration(s.deadline.Mono-now.Mono)), minimumTimeout)
+	return max(min(RequestTimeout(s.cfg.TTL, s.cfg.Round), time.Duration(s.deadline.Mono-now.Mono)), minimumTimeout)
+}
+
+// RequestTimeout returns the time limit of a single request: a round, but a very short round must
+// not fail the requests of a healthy store.
+func RequestTimeout(ttl, round time.Duration) time.Duration {
+	return max(round, min(time.Second, ttl/3))
 }
 
 // expire ends the session or single terms if their time has run out.

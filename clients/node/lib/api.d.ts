@@ -37,6 +37,8 @@ export interface Options {
   endpoint?: string;
   /** The TTL of the lease, in milliseconds. */
   ttlMs?: number;
+  /** The time between two renewals of the lease, in milliseconds. Default: a third of the TTL. */
+  heartbeatMs?: number;
   /** The socket of a running agent. Default: TENURE_AGENT. Without a socket, the calls of a thread start and share an agent. */
   socket?: string;
   /** The program to start as the agent. Default: TENURE_BIN, the packaged command, or `tenure` on the PATH. */

@@ -130,12 +130,14 @@ function start(election, work = hold, options = {}) {
     return start(election, hold, work);
   }
   const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
-  const { id, endpoint, priority, ttlMs } = options;
+  const { id, endpoint, priority, ttlMs, heartbeatMs } = options;
   // No caller waits for the agent's refusal, so the types are checked here.
   if (!election) throw new TypeError("tenure: the name must not be empty");
   if (typeof (id ?? "") !== "string" || typeof (endpoint ?? "") !== "string") throw new TypeError("tenure: id and endpoint must be strings");
   if (!Number.isInteger(priority ?? 0)) throw new TypeError("tenure: priority must be an integer");
-  if (!Number.isFinite(ttlMs ?? 0) || (ttlMs ?? 1) <= 0) throw new TypeError("tenure: ttlMs must be a positive number");
+  for (const [name, ms] of Object.entries({ ttlMs, heartbeatMs })) {
+    if (!Number.isFinite(ms ?? 0) || (ms ?? 1) <= 0) throw new TypeError(`tenure: ${name} must be a positive number`);
+  }
   /** @type {import("./api.js").Term | undefined} */
   let term;
   /** @type {import("./api.js").Leader | undefined} */

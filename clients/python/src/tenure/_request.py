@@ -15,6 +15,8 @@ from ._binary import packaged
 class _AgentOptions(TypedDict, total=False):
     ttl: float
     """The lease's time to live, in seconds."""
+    heartbeat: float
+    """The seconds between two renewals of the lease. The default is a third of the TTL."""
     agent: str | os.PathLike[str]
     """The socket of a running agent. The default is TENURE_AGENT."""
     program: str | os.PathLike[str]
@@ -75,7 +77,7 @@ class Request:
         if unknown := sorted(options.keys() - known.keys()):
             raise TypeError(f"unknown option {unknown[0]!r}; the options are {', '.join(known)}")
         given = {key: value for key, value in options.items() if value is not None}
-        for key in given.keys() & {"ttl", "retry_delay", "max_runtime", "wait_timeout"}:
+        for key in given.keys() & {"ttl", "heartbeat", "retry_delay", "max_runtime", "wait_timeout"}:
             given[f"{key}_ms"] = _milliseconds(key, given.pop(key))
         own = "program" in given or "store" in given
         if own and "agent" in given:

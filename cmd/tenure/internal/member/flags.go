@@ -17,16 +17,20 @@ import (
 // RefusalLimit is Options.RefusalLimit of all members of the command. Tests shorten it.
 var RefusalLimit = time.Minute
 
+// MinHeartbeat is the shortest Options.Heartbeat.
+const MinHeartbeat = 10 * time.Millisecond
+
 // Flags holds the flags of every command that makes this process a member. A new one needs a field, and a line in each of Add, Check and
 // Options.
 type Flags struct {
 	*cli.Flags
-	ID       string // of the member; for jobs, of the host
-	Endpoint string
-	TTL      time.Duration
-	Priority int
-	Quiet    bool
-	Listen   listen.Flags
+	ID        string // of the member; for jobs, of the host
+	Endpoint  string
+	TTL       time.Duration
+	Heartbeat time.Duration // 0: the default
+	Priority  int
+	Quiet     bool
+	Listen    listen.Flags
 }
 
 // FlagSet selects the optional flags of a command, and holds the help texts that differ between commands.
@@ -46,6 +50,7 @@ func ElectionFlags() FlagSet {
 func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	flags := cmd.Flags()
 	flags.DurationVar(&f.TTL, "ttl", tenure.DefaultTTL, cmp.Or(set.TTL, "time after which a silent member is replaced"))
+	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, "time between two renewals of the lease (default a third of --ttl)")
 	flags.BoolVarP(&f.Quiet, "quiet", "q", false, cmp.Or(set.Quiet, "log only errors, and the warnings of the store"))
 	if set.ID != "" {
 		flags.StringVar(&f.ID, "id", "", set.ID)
@@ -76,6 +81,8 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 	switch {
 	case f.TTL < tenure.MinTTL || f.TTL > tenure.MaxTTL:
 		return fmt.Errorf("invalid --ttl %v: want %v to %v", f.TTL, tenure.MinTTL, tenure.MaxTTL)
+	case cmd.Flags().Changed("heartbeat") && (f.Heartbeat < MinHeartbeat || f.Heartbeat > f.TTL/3):
+		return fmt.Errorf("invalid --heartbeat %v: want %v to a third of the --ttl of %v", f.Heartbeat, MinHeartbeat, f.TTL)
 	case len(f.Endpoint) > tenure.MaxEndpoint:
 		return fmt.Errorf("--endpoint has %d bytes: want at most %d", len(f.Endpoint), tenure.MaxEndpoint)
 	case !utf8.ValidString(f.Endpoint):
@@ -87,7 +94,7 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 // Options returns the options of a member with this ID.
 func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	return tenure.Options{
-		ID: id, Endpoint: f.Endpoint, TTL: f.TTL, History: true, RefusalLimit: RefusalLimit, Trace: tenure.MultiTrace(traces...),
+		ID: id, Endpoint: f.Endpoint, TTL: f.TTL, Heartbeat: f.Heartbeat, History: true, RefusalLimit: RefusalLimit, Trace: tenure.MultiTrace(traces...),
 		OutlivesProcess: true, // children and clients may still work when this process has died
 	}
 }

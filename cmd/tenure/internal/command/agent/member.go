@@ -44,6 +44,7 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	logged.Elected, logged.Ended = nil, nil // the function of a term logs them, with the member and the shard
 	opts := c.flags.Options(r.ID, logged, c.trace())
 	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
+	opts.Heartbeat = cmp.Or(millis(r.Heartbeat), min(c.flags.Heartbeat, opts.TTL/3)) // the client may have a shorter TTL than the agent
 	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
 	return opts
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/internal/cronfields"
@@ -36,7 +35,7 @@ type plan struct {
 func (r Request) plan() (p plan, err error) {
 	if err := cmp.Or(
 		cli.CheckName("job name", r.Job),
-		checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL),
+		r.checkLease(),
 		checkMillis("every_ms", r.Every, leastPeriod, longest),
 		checkMillis("retry_delay_ms", r.RetryDelay, 0, maxRetryDelay),
 		checkMillis("max_runtime_ms", r.MaxRuntime, time.Millisecond, longest),

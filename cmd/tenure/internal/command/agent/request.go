@@ -3,6 +3,7 @@ package agent
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -21,21 +23,22 @@ const (
 
 // Request is a line from a client.
 type Request struct {
-	Op       string  `json:"op"`
-	V        int     `json:"v,omitempty"`
-	Election string  `json:"election,omitempty"`
-	ID       string  `json:"id,omitempty"`
-	Endpoint string  `json:"endpoint,omitempty"`
-	Priority int     `json:"priority,omitempty"`
-	TTL      float64 `json:"ttl_ms,omitempty"` // many languages compute it as a float
-	Shards   *int    `json:"shards,omitempty"`
-	Max      int     `json:"max,omitempty"`
-	Weight   int     `json:"weight,omitempty"`
-	Token    *int64  `json:"token,omitempty"`
-	Shard    string  `json:"shard,omitempty"`
-	Error    string  `json:"error,omitempty"`
-	Lost     bool    `json:"lost,omitempty"`
-	Try      bool    `json:"try,omitempty"`
+	Op        string  `json:"op"`
+	V         int     `json:"v,omitempty"`
+	Election  string  `json:"election,omitempty"`
+	ID        string  `json:"id,omitempty"`
+	Endpoint  string  `json:"endpoint,omitempty"`
+	Priority  int     `json:"priority,omitempty"`
+	TTL       float64 `json:"ttl_ms,omitempty"` // many languages compute it as a float
+	Heartbeat float64 `json:"heartbeat_ms,omitempty"`
+	Shards    *int    `json:"shards,omitempty"`
+	Max       int     `json:"max,omitempty"`
+	Weight    int     `json:"weight,omitempty"`
+	Token     *int64  `json:"token,omitempty"`
+	Shard     string  `json:"shard,omitempty"`
+	Error     string  `json:"error,omitempty"`
+	Lost      bool    `json:"lost,omitempty"`
+	Try       bool    `json:"try,omitempty"`
 
 	Job         string  `json:"job,omitempty"`
 	Schedule    string  `json:"schedule,omitempty"`
@@ -123,6 +126,17 @@ func checkMillis(field string, ms float64, least, most time.Duration) error {
 	return nil
 }
 
+// checkLease checks the TTL and the heartbeat. Without a TTL, Join compares the heartbeat with the agent's.
+func (r Request) checkLease() error {
+	if err := checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL); err != nil {
+		return err
+	}
+	if err := checkMillis("heartbeat_ms", r.Heartbeat, member.MinHeartbeat, cmp.Or(millis(r.TTL), tenure.MaxTTL)/3); err != nil {
+		return fmt.Errorf("%w, a third of the TTL", err)
+	}
+	return nil
+}
+
 // checkLead reports what every store would refuse, so that the answer does not wait for the store.
 func (r Request) checkLead() error {
 	if err := cli.CheckName("election name", r.Election); err != nil {
@@ -133,7 +147,7 @@ func (r Request) checkLead() error {
 			return err
 		}
 	}
-	if err := checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL); err != nil {
+	if err := r.checkLease(); err != nil {
 		return err
 	}
 	switch {

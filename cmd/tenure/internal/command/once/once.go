@@ -49,7 +49,7 @@ func (f *onceFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for the schedule", "schedule", "time-zone", "every", "now", "again")
 	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
 		"wait-timeout", "keep-output")
-	cli.GroupFlags(flags, "Flags for this host", "host", "ttl", "elsewhere-exit", "quiet")
+	cli.GroupFlags(flags, "Flags for this host", "host", "ttl", "heartbeat", "elsewhere-exit", "quiet")
 }
 
 // check returns the plan. It reports invalid flags before anything is created in a store.
