@@ -31,6 +31,7 @@ type Flags struct {
 	Priority  int
 	Quiet     bool
 	Listen    listen.Flags
+	Peers     Peers
 }
 
 // FlagSet selects the optional flags of a command, and holds the help texts that differ between commands.
@@ -39,11 +40,12 @@ type FlagSet struct {
 	Host           bool   // --host, with the old name --id; ID must be empty
 	Candidate      bool   // --endpoint and --priority
 	Listen         bool   // --listen and --listen-anywhere
+	Peers          bool   // --peer-listen, --peer-advertise and --peer-timeout
 }
 
 // ElectionFlags returns the flags of a member that campaigns in one election.
 func ElectionFlags() FlagSet {
-	return FlagSet{ID: "id of this member (default HOST-PID-NONCE)", Candidate: true, Listen: true}
+	return FlagSet{ID: "id of this member (default HOST-PID-NONCE)", Candidate: true, Listen: true, Peers: true}
 }
 
 // Add defines the flags.
@@ -65,6 +67,9 @@ func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	}
 	if set.Listen {
 		f.Listen.Add(cmd)
+	}
+	if set.Peers {
+		f.Peers.add(flags)
 	}
 }
 
@@ -88,13 +93,14 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 	case !utf8.ValidString(f.Endpoint):
 		return fmt.Errorf("--endpoint %q is not UTF-8", f.Endpoint)
 	}
-	return f.Listen.Check()
+	return cmp.Or(f.Listen.Check(), f.Peers.check(cmd.Flags(), f.TTL))
 }
 
 // Options returns the options of a member with this ID.
 func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	return tenure.Options{
 		ID: id, Endpoint: f.Endpoint, TTL: f.TTL, Heartbeat: f.Heartbeat, History: true, RefusalLimit: RefusalLimit, Trace: tenure.MultiTrace(traces...),
+		PeerListen: f.Peers.Listen, PeerAdvertise: f.Peers.Advertise, PeerTimeout: f.Peers.Timeout,
 		OutlivesProcess: true, // children and clients may still work when this process has died
 	}
 }

@@ -65,7 +65,7 @@ func New(c *cli.Flags) *cobra.Command {
 	f.Add(cmd, member.FlagSet{
 		Host:  true,
 		TTL:   "time after which a silent replica is replaced",
-		Quiet: "log only warnings, failures and the output of jobs", Listen: true,
+		Quiet: "log only warnings, failures and the output of jobs", Listen: true, Peers: true,
 	})
 	f.defaults.Add(set)
 	set.Lookup("grace").Usage = "time for a job to finish at a stop, and from TERM to KILL"
@@ -73,6 +73,7 @@ func New(c *cli.Flags) *cobra.Command {
 	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
 		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "show-command")
 	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "listen", "listen-anywhere", "raw-output", "quiet")
+	member.GroupPeerFlags(set)
 	return cmd
 }
 

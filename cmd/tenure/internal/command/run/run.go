@@ -60,6 +60,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "endpoint", "grace", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
+	member.GroupPeerFlags(flags)
 }
 
 // check reports invalid flags before anything is created in a store.

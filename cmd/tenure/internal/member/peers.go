@@ -1,0 +1,50 @@
+package member
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+)
+
+// Peers holds the flags for heartbeats between members.
+type Peers struct {
+	Listen, Advertise string
+	Timeout           time.Duration // 0: the default
+}
+
+func (p *Peers) add(flags *pflag.FlagSet) {
+	flags.StringVar(&p.Listen, "peer-listen", "", "UDP `address` for heartbeats between members: HOST:PORT, or an IP\naddress for any free port")
+	flags.StringVar(&p.Advertise, "peer-advertise", "", "`address` at which other members reach --peer-listen, if it differs")
+	flags.DurationVar(&p.Timeout, "peer-timeout", 0, "with --peer-listen: time after which a silent member is replaced\n(default 3s)")
+}
+
+// GroupPeerFlags gives the flags of Peers their own group in the help.
+func GroupPeerFlags(flags *pflag.FlagSet) {
+	cli.GroupFlags(flags, "Flags for heartbeats between members", "peer-listen", "peer-advertise", "peer-timeout")
+}
+
+// check refuses empty values too: an unset shell variable must not leave a member with its long TTL alone.
+func (p *Peers) check(flags *pflag.FlagSet, ttl time.Duration) error {
+	for _, name := range []string{"peer-listen", "peer-advertise", "peer-timeout"} {
+		switch flag := flags.Lookup(name); {
+		case flag == nil || !flag.Changed:
+		case flag.Value.String() == "":
+			return fmt.Errorf("--%s is empty: give an address, or leave it out", name)
+		case p.Listen == "":
+			return fmt.Errorf("--%s needs --peer-listen", name)
+		}
+	}
+	if flags.Changed("peer-timeout") && (p.Timeout < tenure.MinTTL || p.Timeout > ttl) {
+		return fmt.Errorf("invalid --peer-timeout %v: want %v to the --ttl of %v", p.Timeout, tenure.MinTTL, ttl)
+	}
+	_, err := tenure.Options{TTL: ttl, PeerListen: p.Listen, PeerAdvertise: p.Advertise, PeerTimeout: p.Timeout}.Bounds()
+	if errors.Is(err, tenure.ErrInvalid) {
+		return fmt.Errorf("--peer-listen: %w", err)
+	}
+	return err
+}
