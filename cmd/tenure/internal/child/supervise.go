@@ -72,6 +72,11 @@ type Renewals struct {
 	renewed chan struct{} // nil while no child waits
 }
 
+// Trace returns the trace that calls Notify whenever a member's deadlines may have moved: after a heartbeat to the store or to a peer.
+func (r *Renewals) Trace() *tenure.Trace {
+	return &tenure.Trace{Round: func(tenure.RoundInfo) { r.Notify() }, Peer: func(tenure.PeerInfo) { r.Notify() }}
+}
+
 // Notify reports a heartbeat. It does not block.
 func (r *Renewals) Notify() {
 	r.mu.Lock()

@@ -41,10 +41,9 @@ func (f *Foreground) ConnectLate() { f.launcher.Session.Lazy(f.process.flags.TTL
 // Trace returns the trace that the member must have: without it, no deadline is extended. If this process dies, the guard kills CMD,
 // and then ends the member's session in the store at url.
 func (f *Foreground) Trace(url string) *tenure.Trace {
-	return &tenure.Trace{
-		SessionStarted: func(s tenure.SessionInfo) { f.launcher.Session.Started(url, s.Lease) },
-		Round:          func(tenure.RoundInfo) { f.renewals.Notify() },
-	}
+	trace := f.renewals.Trace()
+	trace.SessionStarted = func(s tenure.SessionInfo) { f.launcher.Session.Started(url, s.Lease) }
+	return trace
 }
 
 // Prepare starts the guard of the next Run, which must have the same streams.
@@ -83,7 +82,7 @@ func (f *Foreground) Run(ctx context.Context, t tenure.Term, c guard.Command, s 
 		}
 		end := time.Now().Add(grace)
 		helpers.Go(func() {
-			f.launcher.Session.Keep(true) // PreStop works for the leader, but not under the guard of CMD
+			f.launcher.Session.Keep(true) // PreStop has another guard. A deputy waits for the deadline, at which that guard kills it.
 			f.PreStop(alive, t, end, &f.renewals)
 			f.launcher.Session.Keep(false)
 			signals.stopCommand(g, time.Until(end))

@@ -52,21 +52,20 @@ func NewConnected(guardArgs []string) *Runner {
 // process dies, the guard kills all commands, and then ends the member's session in the store at
 // url. So the member should set Options.OutlivesProcess.
 func (r *Runner) Trace(url string) *tenure.Trace {
-	return &tenure.Trace{
-		SessionStarted: func(s tenure.SessionInfo) {
-			if !r.connected {
-				r.session.Lazy(s.TTL)
-			}
-			r.session.Started(url, s.Lease)
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			if r.life.Err() == nil {
-				// A dead member without a guard could be elected until its TTL ends.
-				r.starts.Go(func() { _, _ = r.guard(r.life) }) // Run tries again, and reports the error
-			}
-		},
-		Round: func(tenure.RoundInfo) { r.renewals.Notify() },
+	trace := r.renewals.Trace()
+	trace.SessionStarted = func(s tenure.SessionInfo) {
+		if !r.connected {
+			r.session.Lazy(s.TTL)
+		}
+		r.session.Started(url, s.Lease)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.life.Err() == nil {
+			// A dead member without a guard could be elected until its TTL ends.
+			r.starts.Go(func() { _, _ = r.guard(r.life) }) // Run tries again, and reports the error
+		}
 	}
+	return trace
 }
 
 // Run runs c for t, and returns when all processes of its group are gone. When ctx or t ends, the

@@ -157,8 +157,8 @@ func (r *Runner) Error(err error) {
 	}
 }
 
-// Renewed notifies the runner that the deadline of the term has moved.
-func (r *Runner) Renewed() { r.renewals.Notify() }
+// Trace returns the trace that the member must have: without it, no deadline is extended.
+func (r *Runner) Trace() *tenure.Trace { return r.renewals.Trace() }
 
 func (r *Runner) wakeLoop() {
 	select {

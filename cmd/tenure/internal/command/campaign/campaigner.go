@@ -128,12 +128,11 @@ func (c *campaigner) campaign(ctx context.Context) error {
 
 // trace notifies the hooks of renewals, new sessions and errors.
 func (c *campaigner) trace() *tenure.Trace {
-	return &tenure.Trace{
-		Round:          func(tenure.RoundInfo) { c.hooks.Renewed() },
+	return tenure.MultiTrace(c.hooks.Trace(), &tenure.Trace{
 		SessionStarted: func(info tenure.SessionInfo) { c.hooks.SessionStarted(info.Lease) },
 		Trouble:        func(_, request string, err error) { c.hooks.Error(fmt.Errorf("%s: %w", request, err)) },
 		SessionLost:    func(_ tenure.SessionInfo, cause error) { c.hooks.Error(fmt.Errorf("%w; joining again", cause)) },
-	}
+	})
 }
 
 // observe notifies the hooks of each change of leader until ctx ends.
