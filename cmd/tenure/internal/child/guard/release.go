@@ -13,7 +13,8 @@ type Release struct {
 	Store string        // URL of the store
 	Lease store.LeaseID // lease of the session
 	// First runs before the session is ended, for at most Timeout. If it fails, the guard leaves
-	// the session to its TTL. If it is nil, there is nothing to run.
+	// the session to its TTL. If it is nil, there is nothing to run. Otherwise the guard
+	// dismisses the session's deputy.
 	First   *Command
 	Timeout time.Duration
 	// Lazy, if positive, makes the guard connect to the store only after the parent's death. The

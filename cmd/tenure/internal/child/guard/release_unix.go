@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -90,39 +91,49 @@ func (c *connection) open(ctx context.Context, connect Connect) {
 	}
 }
 
-// revoke ends the parent's session.
-func (r *releaser) revoke() error {
-	r.prepare()
-	close(r.conn.hurry)
-	limit := max(releaseTimeout, r.what.Lazy)
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+// request repeats a request to the store until it is answered, for at most limit.
+func (r *releaser) request(ctx context.Context, limit time.Duration, send func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	select {
 	case <-r.conn.ready:
 	case <-ctx.Done():
 		return fmt.Errorf("store not reached within %v", limit)
 	}
-	return store.Await(ctx, func(ctx context.Context) error {
-		err := r.conn.st.Revoke(ctx, r.what.Lease)
-		if errors.Is(err, store.ErrLeaseNotFound) {
-			return nil // the session has already ended
-		}
-		return err
-	}, nil)
+	return store.Await(ctx, send, nil)
+}
+
+// revoke ends the parent's session.
+func (r *releaser) revoke(ctx context.Context) error {
+	err := r.conn.st.Revoke(ctx, r.what.Lease)
+	if errors.Is(err, store.ErrLeaseNotFound) {
+		return nil // the session has already ended
+	}
+	return err
+}
+
+// dismiss keeps the parent's deputy, if it has one, from ending the session.
+func (r *releaser) dismiss(ctx context.Context) error {
+	if st, ok := r.conn.st.(store.Store); ok {
+		return peer.DismissOrphan(ctx, st, r.what.Lease)
+	}
+	return nil
 }
 
 // afterDeath releases the session of the dead parent. All groups are already empty.
 func (s *supervisor) afterDeath() error {
-	if s.release.connect == nil || s.release.what == nil {
+	r := &s.release
+	if r.connect == nil || r.what == nil {
 		return nil
 	}
-	if first := s.release.what.First; first != nil {
-		s.release.prepare()
-		if err := s.runFirst(first, s.release.what.Timeout); err != nil {
-			return fmt.Errorf("the leader has died, and its last command failed: %w; the next leader waits for the TTL", err)
+	r.prepare()
+	close(r.conn.hurry)
+	if r.what.First != nil {
+		if err := s.keepSessionForFirst(); err != nil {
+			return err
 		}
 	}
-	if err := s.release.revoke(); err != nil {
+	if err := r.request(context.Background(), max(releaseTimeout, r.what.Lazy), r.revoke); err != nil {
 		return fmt.Errorf("the leader has died, and its session could not be ended: %w; the next leader waits for the TTL", err)
 	}
 	for fd := range 3 { // nobody needs to wait for more output
@@ -130,6 +141,28 @@ func (s *supervisor) afterDeath() error {
 	}
 	time.Sleep(linger)
 	return nil
+}
+
+// keepSessionForFirst runs Release.First, and meanwhile dismisses the deputy: it would end the session before the command has ended,
+// or although it has failed. The command does not wait for the store.
+func (s *supervisor) keepSessionForFirst() error {
+	r := &s.release
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	dismissed := make(chan error, 1)
+	go func() { dismissed <- r.request(ctx, r.what.Timeout+releaseTimeout, r.dismiss) }()
+	err := s.runFirst(r.what.First, r.what.Timeout)
+	if err == nil {
+		cancel()
+		<-dismissed
+		return nil
+	}
+	defer time.AfterFunc(releaseTimeout, cancel).Stop()
+	next := "the next leader waits for the TTL"
+	if err := <-dismissed; err != nil {
+		next += fmt.Sprintf(", or with --peer-listen only for the peer timeout: %v", err)
+	}
+	return fmt.Errorf("the leader has died, and its last command failed: %w; %s", err, next)
 }
 
 // runFirst runs a command, and waits until its whole group has ended.

@@ -39,7 +39,7 @@ func (s *Session) First(cmd *Command, timeout time.Duration) {
 }
 
 // Keep sets whether guards leave the session to its TTL. They must do so while other processes
-// that the guard does not watch may still work for the leader.
+// that the guard does not watch may still work for the leader. A deputy still ends the session, after the term's deadline.
 func (s *Session) Keep(keep bool) { s.update(func() { s.kept = keep }) }
 
 func (s *Session) update(change func()) {
