@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -240,7 +241,7 @@ func (h *holder) start(s *state, shard string, index int) {
 	} else if number, err := strconv.Atoi(shard); err == nil && s.stored.Slots {
 		t.index = number
 	}
-	t.ctx, t.end = context.WithCancelCause(h.ctx)
+	t.ctx, t.end = context.WithCancelCause(leasetime.With(h.ctx, t.token, t.leaseUntil))
 	h.running[t.name], h.last[t.name] = t, t.token
 	h.count.Store(int64(s.spec.Count))
 	h.terms.Store(shard, t)
@@ -276,7 +277,7 @@ func (h *holder) obey(s *state) {
 		switch t, to := h.running[shard], s.target(shard); {
 		case t == nil || t.token != o.Token || t.deposed.Load() != nil:
 		case o.Depose:
-			wait := max(h.TTL, time.Until(t.Until()))
+			wait := max(h.TTL, time.Until(t.leaseUntil()))
 			t.deposed.Store(new(time.Now().Add(wait)))
 			t.end(tenure.ErrDeposed)
 			h.wg.Go(func() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -78,8 +79,13 @@ func (t *Term) Epoch() tenure.Token { return t.epoch }
 func (t *Term) Held() bool { return t.ctx.Err() == nil && t.member.Held() }
 
 // Until returns the time before which no other member can get the shard. Renewals extend it.
-func (t *Term) Until() time.Time {
-	until := t.member.Until()
+func (t *Term) Until() time.Time { return t.limit(t.member.Until()) }
+
+// leaseUntil is Until by the lease alone. It limits the requests that the store itself fences.
+func (t *Term) leaseUntil() time.Time { return t.limit(leasetime.Until(t.member)) }
+
+// limit shortens a deadline of the member if the shard was deposed.
+func (t *Term) limit(until time.Time) time.Time {
 	if last := t.deposed.Load(); last != nil && last.Before(until) {
 		return *last
 	}
@@ -148,7 +154,7 @@ func (t *Term) commit(ctx context.Context, tx store.Tx, allowed bool) (store.Res
 	tx = tx.Under(protocol.DataPrefix)
 	tx.If = append(tx.If, store.ModifiedAt(t.key, t.token))
 	tx.Else = append(tx.Else, t.key)
-	ctx, cancel := context.WithDeadline(ctx, t.Until())
+	ctx, cancel := context.WithDeadline(ctx, t.leaseUntil())
 	defer cancel()
 	res, err := t.st.Commit(ctx, tx)
 	if err != nil || res.Committed {
@@ -181,7 +187,7 @@ func (t *Term) verify(ctx context.Context) error {
 	if !t.Held() {
 		return t.lossCause()
 	}
-	ctx, cancel := context.WithDeadline(ctx, t.Until())
+	ctx, cancel := context.WithDeadline(ctx, t.leaseUntil())
 	defer cancel()
 	l, err := t.st.List(ctx, store.Keys(t.key))
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
@@ -28,9 +29,10 @@ func (t fencedTerm) overranBy(d time.Duration) bool {
 	return t.ctx.Err() != nil && time.Since(t.until) > d
 }
 
-// limit returns the limit for a new transaction of a term, and notes it.
+// limit returns the limit for a new transaction of a term, and notes it. The lock fences the transaction, so the short deadline of
+// peers does not apply.
 func (s *Store) limit(t tenure.Term, guard tenure.Guard) time.Time {
-	gate, until, ctx := s.gateOf(guard.Key, revisions.Own(s.revisionStore, guard.Cond()).Revision), t.Until(), t.Context()
+	gate, until, ctx := s.gateOf(guard.Key, revisions.Own(s.revisionStore, guard.Cond()).Revision), leasetime.Until(t), t.Context()
 	f := &s.terms
 	f.mu.Lock()
 	defer f.mu.Unlock()
