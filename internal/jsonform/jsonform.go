@@ -52,6 +52,7 @@ type (
 	StatusJSON struct {
 		Election   string          `json:"election"`
 		Leader     *LeaderJSON     `json:"leader"` // null: nobody leads
+		Deputy     string          `json:"deputy,omitempty"`
 		Vacancy    *VacancyJSON    `json:"vacancy,omitempty"`
 		Paused     *ReasonJSON     `json:"paused,omitempty"`
 		Candidates []candidateJSON `json:"candidates"`
@@ -73,7 +74,7 @@ func NewVacancyJSON(v tenure.Vacancy) *VacancyJSON {
 
 // NewStatusJSON returns the JSON form of an election's status.
 func NewStatusJSON(s tenure.Status) StatusJSON {
-	out := StatusJSON{Election: s.Election, Candidates: []candidateJSON{}}
+	out := StatusJSON{Election: s.Election, Deputy: s.Deputy, Candidates: []candidateJSON{}}
 	if s.Leader != nil {
 		out.Leader = NewLeaderJSON(s.Election, *s.Leader)
 	}

@@ -26,6 +26,7 @@ type Document struct {
 type Election struct {
 	Name   string  `json:"name"`
 	Leader *Member `json:"leader,omitempty"`
+	Deputy string  `json:"deputy,omitempty"` // of the leader
 	// Since is when the leader was elected, or when the last leader lost its seat. If AtLeast is
 	// true, it happened before that.
 	Since   time.Time `json:"since,omitzero"`
@@ -91,7 +92,7 @@ const neverLeads = "never leads"
 // render returns the election as the page shows it, with its last terms.
 func (e *election) render(terms int) Election {
 	s := e.status
-	out := Election{Name: s.Election, Since: e.since, AtLeast: !e.sure, Gone: !e.gone.IsZero(), Trouble: e.trouble}
+	out := Election{Name: s.Election, Deputy: s.Deputy, Since: e.since, AtLeast: !e.sure, Gone: !e.gone.IsZero(), Trouble: e.trouble}
 	out.Outage, out.Unrecorded = e.outage, out.Gone && !e.outage && e.lastSeen > e.lastRecorded
 	if s.Paused != nil {
 		out.Paused = &Order{By: s.Paused.By, Why: s.Paused.Why}

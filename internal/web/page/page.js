@@ -109,7 +109,8 @@ const fields = (all) => all.map(([term, value]) => node("div", value.length ? ""
 // cells are what a line of the list shows at a glance.
 function cells(e) {
   const leader = e.leader
-    ? [named(e.leader.member, "member"), " ", e.leader.endpoint && node("small", "", named(e.leader.endpoint))]
+    ? [named(e.leader.member, "member"), " ", e.leader.endpoint && node("small", "", named(e.leader.endpoint)),
+      e.deputy && node("small", "", " deputy ", named(e.deputy))]
     : [node("strong", "", e.gone ? "no members" : "no leader")];
   const waiting = (e.members ?? []).filter((m) => m.state === "waiting");
   const line = waiting.length

@@ -27,7 +27,7 @@ without a clean end. "tenure history NAME --clear" removes an outage. --json lis
 two while it has no members.
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
-tell of a deposed leader, a pause, an outage, and the last run of a job. States of a candidate:
+tell of a deposed leader, a pause, an outage, the leader's deputy, and the last run of a job. States:
 
     leading
     deposed       was the leader, and has not confirmed its end
@@ -152,7 +152,7 @@ func candidateTable(e snapshot.Entry) table {
 	return t
 }
 
-// notes returns, in words, why an election may have no leader, and how its job is doing.
+// notes returns, in words, why an election may have no leader, the leader's deputy, and how its job is doing.
 func notes(e snapshot.Entry) []string {
 	var all []string
 	if e.Outage != nil {
@@ -163,6 +163,9 @@ func notes(e snapshot.Entry) []string {
 	}
 	if e.Paused != nil {
 		all = append(all, "paused"+cli.ReasonText(*e.Paused))
+	}
+	if e.Deputy != "" {
+		all = append(all, "deputy: "+cli.Plain(e.Deputy))
 	}
 	if e.Job != nil {
 		all = append(all, jobNote(*e.Job))
