@@ -1,0 +1,171 @@
+package peer
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// releases is how often a Release is sent. Nobody repeats it later.
+const releases = 3
+
+// DeputyConfig has the settings of a Deputy.
+type DeputyConfig struct {
+	Member    string
+	Heartbeat time.Duration
+	Drift     float64
+}
+
+type state int
+
+const (
+	unseen state = iota
+	seen
+	marking
+	revoking
+	dropped
+)
+
+// moves has the request that leads out of each state.
+var moves = [dropped + 1]Move{unseen: Look, marking: Mark, revoking: Revoke}
+
+// charge is a session that has pinged this member.
+type charge struct {
+	from  ID
+	ping  Message // the last one
+	state state
+	since int64 // Mono: the later of the last answer and the first sight
+	busy  bool  // a request is in flight
+	retry int64 // Mono of the next request
+}
+
+// Deputy answers the pings of other members, and ends the leases of silent ones. It outlasts the sessions of its own member.
+// Its methods must not be called concurrently.
+type Deputy struct {
+	steps
+	cfg      DeputyConfig
+	renewals renewals
+	charges  []*charge
+	stopped  bool
+}
+
+// NewDeputy returns a deputy of no session.
+func NewDeputy(now protocol.Instant, cfg DeputyConfig) *Deputy {
+	return &Deputy{cfg: cfg, renewals: renewals{cfg.Heartbeat, now.Mono, now.Mono}}
+}
+
+// Next returns how long after now the next Tick is due at the latest. A deputy waits on the monotonic clock alone, which can
+// only make it wait longer.
+func (d *Deputy) Next(now protocol.Instant) time.Duration {
+	return time.Duration(max(d.due-now.Mono, 0))
+}
+
+// Step takes one event that has happened by now, and returns the actions that follow. The slice is valid until the next Step.
+func (d *Deputy) Step(now protocol.Instant, ev Event) []Action {
+	d.begin(now)
+	if d.stopped {
+		return nil
+	}
+	switch ev := ev.(type) {
+	case Renewed:
+		d.renewals.add(ev.Sent)
+	case Received:
+		d.pinged(now, ev.From, ev.Message)
+	case Done:
+		d.done(now, ev)
+	case Stop:
+		for _, c := range d.charges {
+			for i := 0; i < releases && c.state <= seen; i++ {
+				d.reply(now, c, Release)
+			}
+		}
+		d.stopped, d.charges = true, nil
+	}
+	d.charges = slices.DeleteFunc(d.charges, func(c *charge) bool {
+		return c.state == dropped || d.reached(now, c.since+int64(c.ping.TTL))
+	})
+	for _, c := range d.charges {
+		d.attend(now, c)
+	}
+	return d.actions
+}
+
+func (d *Deputy) charge(lease store.LeaseID) *charge {
+	if i := slices.IndexFunc(d.charges, func(c *charge) bool { return c.ping.Lease == lease }); i >= 0 {
+		return d.charges[i]
+	}
+	return nil
+}
+
+func (d *Deputy) pinged(now protocol.Instant, from ID, m Message) {
+	c := d.charge(m.Lease)
+	switch {
+	case m.Kind != Ping:
+		return
+	case c == nil:
+		c = &charge{from: from, since: now.Mono}
+		d.charges = append(d.charges, c)
+	case from != c.from || m.Seq <= c.ping.Seq:
+		return
+	case m.Nonce != c.ping.Nonce: // the holder is done with the old one
+		*c = charge{from: from, since: now.Mono}
+	}
+	c.ping = m
+	if c.state <= seen && !d.renewals.cutOff(now, m) {
+		c.since = now.Mono
+		d.reply(now, c, Answer)
+	}
+}
+
+func (d *Deputy) reply(now protocol.Instant, c *charge, kind Kind) {
+	m := c.ping
+	m.Kind, m.Heartbeat, m.Stale = kind, d.cfg.Heartbeat, d.renewals.stale(now)
+	d.do(Send{c.from, m})
+}
+
+// silent reports whether every promise to a session has run out.
+func (d *Deputy) silent(now protocol.Instant, c *charge) bool {
+	f := c.ping.Timeout
+	return d.reached(now, c.since+int64(f)+int64(float64(f)*max(d.cfg.Drift, c.ping.Drift)))
+}
+
+func (d *Deputy) attend(now protocol.Instant, c *charge) {
+	silent := d.silent(now, c)
+	if c.state == seen && silent {
+		c.state, c.retry = marking, now.Mono
+	}
+	// A holder can die between its appointment and the ping that names it, so silence is a reason to look, too.
+	idle := c.state == seen || c.state == unseen && !c.ping.Appointed && !silent
+	if idle || c.busy || !d.reached(now, c.retry) {
+		return
+	}
+	r := Request{Op: Op{moves[c.state], c.ping.Lease, c.ping.Nonce}, Timeout: max(c.ping.Timeout, d.cfg.Heartbeat)}
+	if c.state == marking {
+		r.Tx.If = []store.Cond{store.Exists(r.Op.Key())}
+		r.Tx.Then = []store.Op{store.Put(endedKey(r.Op.Lease), protocol.Encode(protocol.NewAppointment(d.cfg.Member)), r.Op.Lease)}
+	}
+	c.busy = true
+	d.do(r)
+}
+
+func (d *Deputy) done(now protocol.Instant, ev Done) {
+	c := d.charge(ev.Op.Lease)
+	if c == nil || ev.Op.Nonce != c.ping.Nonce || ev.Op.Move != moves[c.state] {
+		return
+	}
+	c.busy, c.retry = false, now.Mono+int64(c.ping.Timeout/10)
+	switch {
+	case errors.Is(ev.Err, store.ErrWentBack), errors.Is(ev.Err, store.ErrLeaseNotFound):
+		c.state = dropped
+	case ev.Err != nil:
+	case ev.OK && c.state == unseen:
+		c.state, c.since = seen, now.Mono
+	case ev.OK && c.state == marking:
+		c.state, c.retry = revoking, now.Mono
+	case c.state != unseen || d.silent(now, c):
+		c.state = dropped
+	}
+}
