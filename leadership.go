@@ -92,7 +92,7 @@ func (l *Leadership) Held() bool {
 		return false
 	}
 	now := l.s.clock.Now()
-	if l.s.trust.Ahead(now) && l.evidence.Ahead(now) && !l.lapsed.Load() {
+	if l.s.alive(now) && l.evidence.Ahead(now) && !l.lapsed.Load() {
 		return true
 	}
 	l.lapse()
@@ -107,7 +107,11 @@ func (l *Leadership) lapse() {
 }
 
 // Until implements Term.
-func (l *Leadership) Until() time.Time { return l.leaseUntil() }
+func (l *Leadership) Until() time.Time {
+	t := time.Now()
+	now := l.s.clock.Instant(t)
+	return t.Add(l.s.shorten(now, min(l.s.trust.Left(now), l.evidence.Left(now))))
+}
 
 // leaseUntil is Until by the lease alone. It limits the requests that the store itself fences.
 func (l *Leadership) leaseUntil() time.Time {

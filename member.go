@@ -34,6 +34,7 @@ type Member struct {
 	history  *historian    // nil: Options.History is not set
 	moves    *moveMarks    // set before the first session
 	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
+	peers    *peers        // nil: Options.PeerListen is not set, or the store rules peers out
 
 	lossLogged atomic.Bool // since the last heartbeat that was answered
 
@@ -113,7 +114,10 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	m.live.Go(func() { m.notes.Each(ended, m.notify) })
-	s, err := m.firstSession(ctx)
+	var s *session
+	if err = m.openPeers(ctx); err == nil {
+		s, err = m.firstSession(ctx)
+	}
 	if err != nil {
 		m.cancel()
 		close(ended)
@@ -156,7 +160,7 @@ func (m *Member) Healthy() error {
 		return ErrClosed
 	case m.err != nil:
 		return m.err
-	case m.session == nil || !m.session.trust.Ahead(m.session.clock.Now()):
+	case m.session == nil || !m.session.alive(m.session.clock.Now()):
 		return ErrSessionExpired
 	}
 	return m.blocked()
@@ -207,6 +211,8 @@ func (m *Member) run(s *session) {
 			// If a function is still running, do not revoke: let the lease expire.
 			if m.closeErr == nil {
 				m.revoke(s.lease.ID)
+			} else {
+				s.keepLease()
 			}
 			m.end(ErrClosed)
 			return
@@ -257,7 +263,11 @@ func (m *Member) began(s *session) {
 func (m *Member) lost(s *session) {
 	m.mu.Lock()
 	m.session = nil
-	if !errors.Is(s.cause, store.ErrLeaseNotFound) && !s.leftAtWork() {
+	switch {
+	case errors.Is(s.cause, store.ErrLeaseNotFound):
+	case s.leftAtWork():
+		m.revokeLate(s)
+	default:
 		m.former = append(m.former, s)
 	}
 	for _, c := range m.candidates {

@@ -63,12 +63,17 @@ type Options struct {
 	Heartbeat time.Duration
 	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with
 	// other members: HOST:PORT, or an IP address for any free port. A leader whose host fails is
-	// then replaced after PeerTimeout instead of the TTL.
+	// then replaced after PeerTimeout instead of the TTL: one other member, its deputy, ends its
+	// session. So all work must stop by Term.Until, also with OutlivesProcess. Members of one
+	// process may share the address, and are then never each other's deputy. If the store cannot
+	// support deputies, the member joins without peers, logs a warning and calls Trace.Trouble.
 	PeerListen string
-	// PeerAdvertise is the address at which other members reach PeerListen. Default: PeerListen.
+	// PeerAdvertise is the address at which other members reach PeerListen. An IP address alone gets
+	// the port of PeerListen. Default: PeerListen; for a wildcard, the host's only address.
 	PeerAdvertise string
 	// PeerTimeout is how long a member with PeerListen may be silent before another member ends
-	// its session. Default 3 s.
+	// its session. A member that pauses this long loses its terms, and its work has a tenth of this
+	// time to stop. At least 100 ms, and less than the TTL. Default 3 s.
 	PeerTimeout time.Duration
 	// Drift is by how much the clock rates of two hosts may differ, as a fraction: the faster
 	// clock runs at most 1 + Drift times as fast as the slower one. Default 0.01, at most 0.1.
@@ -245,8 +250,6 @@ func (o Options) validate(caps store.Capabilities) error {
 		return invalid("TTL of %v; the shortest that a %s store gives is %v", o.TTL, caps.Name, caps.MinTTL)
 	case o.Heartbeat != 0 && (o.Heartbeat < minHeartbeat || o.Heartbeat > o.TTL/3):
 		return invalid("heartbeat of %v; it must be from %v to a third of the TTL of %v; change it or lengthen the TTL", o.Heartbeat, minHeartbeat, o.TTL)
-	case o.PeerTimeout < 0:
-		return invalid("peer timeout of %v; it must not be negative", o.PeerTimeout)
 	case !(o.Drift >= 0 && o.Drift <= 0.1): // so written, it refuses NaN
 		return invalid("drift of %v; it must be from 0 to 0.1", o.Drift)
 	case o.HealthGrace < 0:
@@ -260,7 +263,7 @@ func (o Options) validate(caps store.Capabilities) error {
 			"a quarter of the TTL, %v, so that a renewal may go unanswered; lower them or lengthen the TTL",
 			o.Margin, o.Drift, time.Duration(float64(o.TTL)*o.Drift), o.TTL, o.TTL/4)
 	}
-	return nil
+	return o.checkPeers()
 }
 
 func (o CampaignOptions) validate() error {

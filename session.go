@@ -50,7 +50,7 @@ func (m *Member) present() (*Session, <-chan struct{}, error) {
 		return nil, nil, ErrClosed
 	case m.err != nil:
 		return nil, nil, m.err
-	case s == nil || s.over || !s.trust.Ahead(s.clock.Now()):
+	case s == nil || s.over || !s.alive(s.clock.Now()):
 		return nil, m.changed, nil
 	case s.given == nil || !s.given.Held():
 		s.given = &Session{s: s}
@@ -95,7 +95,7 @@ func (s *Session) Held() bool {
 	if s.ended.Load() {
 		return false
 	}
-	if s.s.trust.Ahead(s.s.clock.Now()) && !s.ended.Load() {
+	if s.s.alive(s.s.clock.Now()) && !s.ended.Load() {
 		return true
 	}
 	s.end(ErrSessionExpired) // so that a reply under way cannot revive it
@@ -106,7 +106,8 @@ func (s *Session) Held() bool {
 // After the end of the session it lies in the past.
 func (s *Session) Until() time.Time {
 	t := time.Now()
-	left := s.s.trust.Left(s.s.clock.Instant(t))
+	now := s.s.clock.Instant(t)
+	left := s.s.shorten(now, s.s.trust.Left(now))
 	if !s.Held() {
 		left = min(left, -1)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -26,7 +27,12 @@ type session struct {
 	inbox *inbox.Inbox[protocol.Event]
 	trust clock.Deadline
 
+	holder    *peer.Holder // nil: the member has no peers; only run steps it
+	peerInbox *inbox.Inbox[peer.Event]
+	short     clock.Deadline
+
 	// Owned by run.
+	deputy  string
 	terms   map[string]*Leadership
 	rounds  map[uint64]roundStart // under way
 	due     protocol.Instant      // the next round
@@ -68,6 +74,8 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		unwatch: func() {},
 		ignore:  func() {},
 		stop:    make(chan struct{}),
+
+		peerInbox: inbox.New[peer.Event](),
 	}
 	s.commits = &workers[protocol.Commit]{limit: maxCommits, atOnce: 1, work: s.commit}
 	s.looks = &workers[protocol.Look]{limit: maxReads, atOnce: maxLooksPerRead, work: s.look}
@@ -89,6 +97,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		VisibleEarly: m.st.Capabilities().VisibleEarly,
 	})
 	s.trust.Set(s.core.Deadline())
+	s.startHolder()
 	for election, mark := range m.moves.all() {
 		s.inbox.Put(protocol.Moved{Election: election, Mark: mark})
 	}
@@ -105,6 +114,9 @@ func (s *session) run() {
 	s.watchSeats(false)
 	s.due = s.clock.Now()
 	s.loop()
+	if p := s.m.peers; p != nil {
+		p.holder.Store(nil)
+	}
 	for _, l := range s.terms {
 		l.removeLocal()
 	}
@@ -122,10 +134,11 @@ func (s *session) loop() {
 		case <-s.stop:
 			return
 		case <-s.inbox.Ready():
+		case <-s.peerInbox.Ready():
 		case <-timer.C:
 			s.inbox.Put(protocol.Tick{})
 		}
-		for _, ev := range s.inbox.TakeAll() {
+		for _, ev := range s.withHolder(s.inbox.TakeAll()) {
 			for _, action := range s.core.Step(s.clock.Now(), ev) {
 				if over, ok := action.(protocol.Over); ok {
 					s.cause = over.Cause
@@ -135,7 +148,12 @@ func (s *session) loop() {
 				s.do(action)
 			}
 		}
-		timer.Reset(s.core.Next(s.clock.Now()))
+		now := s.clock.Now()
+		next := s.core.Next(now)
+		if s.holder != nil {
+			next = min(next, s.holder.Next(now))
+		}
+		timer.Reset(next)
 	}
 }
 
@@ -145,6 +163,7 @@ func (s *session) watchSeats(on bool) {
 	prefix := protocol.TermsOf(protocol.SessionID(s.lease.ID))
 	if on {
 		prefix = protocol.LeadersPrefix
+		s.tellHolder(peer.Want{})
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	s.unwatch = cancel
@@ -269,6 +288,7 @@ func (s *session) begin(a protocol.Begin) {
 		s.inbox.Put(protocol.Stopped{Election: a.Election, Token: a.Token})
 		return
 	}
+	s.tellHolder(peer.Want{})
 	l := newLeadership(s, c, a.Token, a.Until)
 	s.terms[a.Election] = l
 	l.addLocal()
@@ -308,8 +328,12 @@ func (s *session) round(a protocol.Round) {
 	if err != nil {
 		return
 	}
+	query, began := s.renewedAt(sent, a.Query), sent
 	sent = s.clock.Now()
-	l, err := s.m.st.List(ctx, a.Query)
+	l, err := s.m.st.List(ctx, query)
+	if err == nil {
+		s.tellHolder(peer.Listed{Sent: began, Listing: l})
+	}
 	s.inbox.Put(protocol.Listed{Round: a.ID, Sent: sent, Listing: l, Err: err})
 }
 

@@ -142,7 +142,7 @@ func (d *Deputy) attend(now protocol.Instant, c *charge) {
 	if idle || c.busy || !d.reached(now, c.retry) {
 		return
 	}
-	r := Request{Op: Op{moves[c.state], c.ping.Lease, c.ping.Nonce}, Timeout: max(c.ping.Timeout, d.cfg.Heartbeat)}
+	r := Request{Op: Op{Move: moves[c.state], Lease: c.ping.Lease, Nonce: c.ping.Nonce}, Timeout: max(c.ping.Timeout, d.cfg.Heartbeat)}
 	if c.state == marking {
 		r.Tx.If = []store.Cond{store.Exists(r.Op.Key())}
 		r.Tx.Then = []store.Op{store.Put(endedKey(r.Op.Lease), protocol.Encode(protocol.NewAppointment(d.cfg.Member)), r.Op.Lease)}
@@ -161,6 +161,7 @@ func (d *Deputy) done(now protocol.Instant, ev Done) {
 	case errors.Is(ev.Err, store.ErrWentBack), errors.Is(ev.Err, store.ErrLeaseNotFound):
 		c.state = dropped
 	case ev.Err != nil:
+		c.state = min(c.state, marking) // a store that has gone back refuses the mark, but no Revoke
 	case ev.OK && c.state == unseen:
 		c.state, c.since = seen, now.Mono
 	case ev.OK && c.state == marking:

@@ -20,8 +20,9 @@
 //	D6  An appointment requires the holder's record at its known revision, and a dismissal rewrites the record. So an
 //	    appointment whose reply was lost cannot take effect after its dismissal. No nonce is appointed twice.
 //	D7  A failover can lose a dismissal, but the store then refuses commits for the longest TTL. A holder stops when a
-//	    heartbeat shows an appointment that it has dismissed, or the mark. A deputy drops an appointment on
-//	    store.ErrWentBack, and after the holder's TTL. A deputy may always drop one: the TTL then applies.
+//	    heartbeat shows an appointment that it has dismissed, or the mark. Its deadline is less than a TTL after the
+//	    last heartbeat that showed neither. A deputy drops an appointment on store.ErrWentBack, and after the holder's TTL.
+//	    It may always drop one: the TTL then applies.
 //
 // # Keys
 //
@@ -52,6 +53,7 @@
 //	unseen    -> seen      a read shows the appointment; it is sent when a ping names one, or when pings have stopped
 //	seen      -> marking   D4
 //	marking   -> revoking  the mark is acknowledged
+//	revoking  -> marking   the request has failed
 //	any       -> (none)    the appointment or the lease is gone, or D7
 //
 // A deputy answers in the first two states, and needs no store for that. It does not answer a holder that alone has lost

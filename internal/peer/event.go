@@ -63,6 +63,7 @@ type Op struct {
 	Move  Move
 	Lease store.LeaseID
 	Nonce uint64
+	Sent  protocol.Instant // of a holder's request
 }
 
 // Key returns the key of the appointment.
@@ -84,7 +85,7 @@ type (
 	Renewed struct{ Sent protocol.Instant }
 	// Listed is the read of a heartbeat, which includes protocol.DeputiesOf the session.
 	Listed struct {
-		Sent    protocol.Instant
+		Sent    protocol.Instant // of the heartbeat's renewal
 		Listing store.Listing
 	}
 	// Found has all records, in a random order. It may come without a Find.

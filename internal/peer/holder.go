@@ -54,7 +54,9 @@ type sentPing struct {
 type Holder struct {
 	steps
 	cfg      Config
+	now      protocol.Instant // of this step
 	renewals renewals
+	checked  protocol.Instant // when the last heartbeat began that showed no lost dismissal
 	phase    phase
 	bound    bool  // only answers extend the deadline
 	short    Short // the deadline, and the deputy once it is acknowledged
@@ -82,7 +84,7 @@ type Holder struct {
 // NewHolder returns the holder of a session whose lease was just granted.
 func NewHolder(now protocol.Instant, cfg Config) *Holder {
 	h := &Holder{
-		cfg: cfg, renewals: renewals{cfg.Heartbeat, now.Mono, now.Mono},
+		cfg: cfg, checked: now, renewals: renewals{cfg.Heartbeat, now.Mono, now.Mono},
 		phase: dismissing, deputy: link{nonce: cfg.Nonce}, nonce: cfg.Nonce,
 	}
 	h.short.Until = now.Add(h.trust())
@@ -104,11 +106,14 @@ func (h *Holder) Next(now protocol.Instant) time.Duration {
 // Step takes one event that has happened by now, and returns the actions that follow. The slice is valid until the next Step.
 func (h *Holder) Step(now protocol.Instant, ev Event) []Action {
 	h.begin(now)
+	h.now = now
 	before := h.short
 	switch {
 	case h.phase == over:
 	case now.Before(h.short.Until):
 		h.handle(now, ev)
+	case !now.Before(h.limit()):
+		h.expire("the store has answered no heartbeat for the TTL of %v", h.cfg.TTL)
 	case h.bound:
 		h.expire("no answer of the deputy %q at %v within the peer timeout of %v: this process was paused, or has lost both it and the store",
 			h.deputy.Member, h.deputy.Address, h.cfg.Timeout)
@@ -148,9 +153,21 @@ func (h *Holder) expire(format string, args ...any) {
 	h.do(Expire{fmt.Errorf("%w: %s", protocol.ErrSessionExpired, fmt.Sprintf(format, args...))})
 }
 
+// limit is the time before which no deputy can use a lost dismissal.
+func (h *Holder) limit() protocol.Instant {
+	return h.checked.Add(protocol.Trust(h.cfg.TTL, h.cfg.Drift, h.cfg.Timeout/10))
+}
+
 func (h *Holder) extend(from protocol.Instant) {
-	d, old := from.Add(h.trust()), h.short.Until
-	h.short.Until = protocol.Instant{Mono: max(d.Mono, old.Mono), Wall: max(d.Wall, old.Wall)}
+	h.short.Until = later(h.short.Until, earlier(from.Add(h.trust()), h.limit()))
+}
+
+func earlier(a, b protocol.Instant) protocol.Instant {
+	return protocol.Instant{Mono: min(a.Mono, b.Mono), Wall: min(a.Wall, b.Wall)}
+}
+
+func later(a, b protocol.Instant) protocol.Instant {
+	return protocol.Instant{Mono: max(a.Mono, b.Mono), Wall: max(a.Wall, b.Wall)}
 }
 
 // keep extends the deadline or pings, and dismisses a silent deputy.
@@ -211,7 +228,7 @@ func (h *Holder) received(now protocol.Instant, from ID, m Message) {
 
 // write returns a commit that rewrites the record, unless the session is marked.
 func (h *Holder) write(move Move) Request {
-	return Request{Op{move, h.cfg.Lease, h.deputy.nonce}, store.Tx{
+	return Request{Op{move, h.cfg.Lease, h.deputy.nonce, h.now}, store.Tx{
 		If:   []store.Cond{store.Absent(endedKey(h.cfg.Lease))},
 		Then: []store.Op{store.Put(h.recordKey(), protocol.Encode(h.cfg.Self), h.cfg.Lease)},
 	}, max(h.cfg.Timeout, h.cfg.Heartbeat)}
@@ -260,6 +277,7 @@ func (h *Holder) done(now protocol.Instant, ev Done) {
 		h.expire("a deputy has ended it")
 	case ev.Op.Move == Dismiss && ok && current && h.phase == dismissing:
 		h.phase, h.settled, h.nextTry = free, now.Mono, now.Mono
+		h.checked = earlier(h.checked, ev.Op.Sent) // a later read may have come from a server without this commit
 		h.unbind(now)
 	case ev.Op.Move != Appoint || !current || h.phase != appointing:
 	case ok:
@@ -275,12 +293,14 @@ func (h *Holder) listed(now protocol.Instant, ev Listed) {
 		h.expire("a deputy has ended it")
 		return
 	}
-	if ev.Sent.Mono <= h.settled {
-		return // the read may be older than the last write
-	}
 	all, key := store.Prefix(protocol.DeputiesOf(protocol.SessionID(h.cfg.Lease))), Op{Lease: h.cfg.Lease, Nonce: h.deputy.nonce}.Key()
+	dismissed := slices.ContainsFunc(ev.Listing.Entries, func(e store.Entry) bool { return all.Selects(e.Key) && (e.Key != key || h.phase == free) })
+	if !dismissed {
+		h.checked = later(h.checked, ev.Sent)
+	}
 	switch {
-	case slices.ContainsFunc(ev.Listing.Entries, func(e store.Entry) bool { return all.Selects(e.Key) && (e.Key != key || h.phase == free) }):
+	case ev.Sent.Mono <= h.settled: // the read may be older than the last write
+	case dismissed:
 		h.expire("the store has lost the dismissal of a deputy")
 	case h.phase == appointed && ev.Listing.Entry(key) == nil:
 		h.dismiss(now)
