@@ -72,7 +72,7 @@ func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		return nil, &Error{Op: "join", Err: &refusal.Error{Cause: err}}
 	}
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // of a request, not of ctx
-		err = fmt.Errorf("%w: no answer within the TTL: %w", store.ErrUnavailable, err)
+		err = fmt.Errorf("%w: no answer in time: %w", store.ErrUnavailable, err)
 	}
 	if err != nil {
 		return nil, &Error{Op: "join", Err: err}
