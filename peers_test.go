@@ -1,0 +1,197 @@
+package tenure_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/leasetime"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/faultstore"
+	"github.com/tenure-go/tenure/store/memstore"
+)
+
+// These tests use sockets, and so real time. The TTL is an hour: only a deputy or the member itself ends a lease. Members of one
+// process are peers if they listen on different addresses.
+
+func joinWithPeers(t *testing.T, st store.Store, o tenure.Options) *tenure.Member {
+	t.Helper()
+	o.TTL = time.Hour
+	if o.PeerTimeout == 0 {
+		o.PeerTimeout = 20 * time.Second // no stall ends its session
+	}
+	m, err := tenure.Join(t.Context(), st, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = m.Close() })
+	return m
+}
+
+func peerSocket(t *testing.T) *net.UDPConn {
+	c, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+// peerLink passes datagrams between one member and the member behind it, until it is cut.
+func peerLink(t *testing.T) (listen, advertise string, cut *atomic.Bool) {
+	front, cut, done := peerSocket(t), new(atomic.Bool), make(chan struct{})
+	listen = testenv.Addresses(t, 1)[0]
+	go func() {
+		defer close(done)
+		back, _ := net.ResolveUDPAddr("udp", listen)
+		var caller *net.UDPAddr
+		for b := make([]byte, 1500); ; {
+			n, from, err := front.ReadFromUDP(b)
+			switch {
+			case err != nil:
+				return
+			case cut.Load():
+			case from.Port == back.Port:
+				_, _ = front.WriteToUDP(b[:n], caller)
+			default:
+				caller = from
+				_, _ = front.WriteToUDP(b[:n], back)
+			}
+		}
+	}()
+	t.Cleanup(func() { _ = front.Close(); <-done })
+	return listen, front.LocalAddr().String(), cut
+}
+
+func peerStatus(t *testing.T, st store.Store) tenure.Status {
+	s, err := tenure.NewView(st, "e").Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func peerCampaign(t *testing.T, m *tenure.Member) *tenure.Leadership {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
+	defer cancel()
+	l, err := m.Campaign(ctx, "e", tenure.CampaignOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestDeputyEndsTheLeaseOfAFailedHost(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	own := faultstore.New(st.Open())
+	listen, advertise, cut := peerLink(t)
+	a := joinWithPeers(t, own, tenure.Options{ID: "a", PeerListen: "127.0.0.1", PeerTimeout: time.Second, FlapLimit: -1})
+	b := joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: listen, PeerAdvertise: advertise})
+	go func() { // ends with Close; it leads again if a stall ends a term
+		_ = a.Lead(t.Context(), "e", func(ctx context.Context, _ tenure.Term) error { <-ctx.Done(); return nil }, tenure.LeadOptions{})
+	}()
+	var old *tenure.Leadership
+	testenv.Eventually(t, "a leads with a deputy, and fails", func() bool {
+		var leads bool
+		if old, leads = a.Leading("e"); !leads || peerStatus(t, st).Deputy != "b" {
+			return false
+		}
+		heal := own.Inject(faultstore.Fault{Kind: faultstore.Fail})
+		if s := peerStatus(t, st); s.Deputy != "b" || s.Leader.Token != old.Token() {
+			heal()
+			return false
+		}
+		cut.Store(true)
+		return true
+	})
+	if left, byLease := time.Until(old.Until()), time.Until(leasetime.Until(old)); left > time.Second || byLease < time.Minute {
+		t.Errorf("the term has %v left, and %v by its lease", left, byLease)
+	}
+	next := peerCampaign(t, b)
+	if old.Held() || time.Until(old.Until()) > 0 || next.Token() <= old.Token() {
+		t.Errorf("token %d follows %d, which is held until %v", next.Token(), old.Token(), old.Until())
+	}
+	<-old.Context().Done()
+	if !errors.Is(old.Cause(), tenure.ErrLost) || a.Healthy() == nil {
+		t.Errorf("cause %v, health %v", old.Cause(), a.Healthy())
+	}
+}
+
+func TestDeputyThatStopsDuringAnOutageFreesTheLeader(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	own := faultstore.New(st.Open())
+	var deputy atomic.Value
+	a := joinWithPeers(t, own, tenure.Options{ID: "a", PeerListen: "127.0.0.1", Trace: &tenure.Trace{Peer: func(p tenure.PeerInfo) { deputy.Store(p.Deputy) }}})
+	b := joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: testenv.Addresses(t, 1)[0]})
+	l := peerCampaign(t, a)
+	testenv.Eventually(t, "b is the deputy", func() bool { return deputy.Load() == "b" })
+	if all, err := tenure.Survey(t.Context(), st); err != nil || len(all) != 1 || all[0].Deputy != "b" {
+		t.Errorf("survey: %+v, %v", all, err)
+	}
+	defer own.Inject(faultstore.Fault{Kind: faultstore.Fail})()
+	if err := b.Close(); err != nil {
+		t.Fatal(err)
+	}
+	testenv.Eventually(t, "a has no deputy", func() bool { return deputy.Load() == "" })
+	if !l.Held() {
+		t.Errorf("the term has ended: %v", l.Cause())
+	}
+}
+
+type limitedStore struct {
+	store.Store
+	change func(*store.Capabilities)
+}
+
+func (s limitedStore) Capabilities() store.Capabilities {
+	c := s.Store.Capabilities()
+	s.change(&c)
+	return c
+}
+
+func TestPeersAreOffWhereADeputyIsUnsafeOrUseless(t *testing.T) {
+	for _, change := range []func(*store.Capabilities){
+		func(c *store.Capabilities) { c.Forgetful = true },
+		func(c *store.Capabilities) { c.ForeignRevoke = false },
+	} {
+		var warned atomic.Bool
+		m := joinWithPeers(t, limitedStore{memstore.New(), change}, tenure.Options{PeerListen: "127.0.0.1", Trace: &tenure.Trace{
+			Trouble: func(_, request string, err error) {
+				warned.Store(request == "find a deputy" && strings.Contains(err.Error(), "peers are off"))
+			},
+		}})
+		if left := time.Until(peerCampaign(t, m).Until()); left < 30*time.Minute {
+			t.Errorf("the term has %v left; want the time of the lease", left)
+		}
+		testenv.Eventually(t, "a warning", warned.Load)
+	}
+}
+
+func TestBadPeerOptionsAreRefused(t *testing.T) {
+	for want, o := range map[string]tenure.Options{
+		"no peer address":   {PeerTimeout: time.Second},
+		"to listen on":      {PeerAdvertise: "127.0.0.1"},
+		"at least 100ms":    {PeerListen: "127.0.0.1", PeerTimeout: -1},
+		"less than the TTL": {PeerListen: "127.0.0.1", TTL: 3 * time.Second},
+		"HOST:PORT":         {PeerListen: "7000"},
+		"up to 65535":       {PeerListen: "127.0.0.1:70000"},
+		"is a wildcard":     {PeerListen: "127.0.0.1", PeerAdvertise: "0.0.0.0:7000"},
+		"with a free port":  {PeerListen: peerSocket(t).LocalAddr().String()},
+	} {
+		_, err := tenure.Join(t.Context(), memstore.New(), o)
+		if _, remote := errors.AsType[net.Error](err); remote || !errors.Is(err, tenure.ErrInvalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: %v; want %q", o, err, want)
+		}
+	}
+}
