@@ -28,15 +28,20 @@ type Bounds struct {
 	// Round is the time between two heartbeats of a session. Each renews the session and proves
 	// its terms with one read:
 	//
-	//	TTL / 3
+	//	Options.Heartbeat, by default TTL / 3
 	//
 	// One unanswered heartbeat costs nothing if the next one is answered within Trust - 2 x
-	// Round, which is at least TTL/12. So at any moment the store may be out of reach for a
-	// Round, less the time that two heartbeats take.
+	// Round, which is at least TTL/12.
 	//
 	// Any other request (to enrol, to take a seat, to hand it over) must be answered within a
-	// Round. With a slower store no member is elected.
+	// Round, or within the shorter of 1 s and TTL/3 if that is more. With a slower store no member
+	// is elected.
 	Round time.Duration
+	// Outage is how long the store may be out of reach, at any moment, without the loss of a term.
+	// Subtract the time that two heartbeats take.
+	//
+	//	Trust - 2 x Round, at least Round
+	Outage time.Duration
 	// Trust is how long an answered renewal is relied on, counted from before it was sent:
 	//
 	//	TTL - TTL x Drift - Margin
@@ -46,10 +51,10 @@ type Bounds struct {
 	Trust time.Duration
 	// Patience is how long every heartbeat may take without the loss of a term:
 	//
-	//	Trust - Round
+	//	Trust - Round; if that exceeds 3 Rounds, half of it, but at least 3 Rounds
 	//
 	// A RoundInfo.Took close to it is a warning. If the store falls silent after quick answers,
-	// terms end after Patience at the earliest, and after Trust at the latest.
+	// terms end after Trust - Round at the earliest, and after Trust at the latest.
 	Patience time.Duration
 	// Crash is the longest time to the next term after the leader's host or network has failed,
 	// or after the leader's process has died unnoticed. If the leader was cut off from the store,
@@ -107,7 +112,8 @@ func (o Options) Bounds() (Bounds, error) {
 	return Bounds{
 		Round:    round,
 		Trust:    trust,
-		Patience: trust - round,
+		Outage:   max(round, trust-2*round),
+		Patience: protocol.Patience(trust, round),
 		Crash:    o.TTL + time.Duration(float64(o.TTL)*o.Drift) + round,
 		Death:    round,
 		Clean:    round,

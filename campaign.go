@@ -11,7 +11,7 @@ import (
 
 // Campaign waits until this member leads the election. The term lasts until Resign, Close or a
 // loss; ctx limits only the wait. If ctx ends first, nothing stays behind in the store.
-// Campaign waits until the candidate is withdrawn, for at most a third of the TTL; after that
+// Campaign waits until the candidate is withdrawn, for at most a heartbeat, or 1 s; after that
 // the member goes on trying.
 //
 // Errors: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed], [ErrDuplicateMember], [ErrConditionFailed],

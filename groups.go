@@ -22,6 +22,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.note, Trouble: m.trouble,
+		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore,
 		Warn: func(message string, args ...any) {
 			m.note(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
 		},

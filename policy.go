@@ -40,7 +40,7 @@ type Identity struct {
 
 // Policy decides which members may lead an election. One goroutine of each candidacy calls its
 // methods, one at a time. They must return what is known without blocking. The policy is asked
-// when Changed signals, when the leader changes, and every third of the TTL.
+// when Changed signals, when the leader changes, and about once per heartbeat.
 //
 // Unknown changes nothing for one TTL, but a member that has just begun to campaign waits for
 // an answer. If ShouldCampaign still returns Unknown after the TTL, the member does not

@@ -70,6 +70,9 @@ type Options struct {
 	// With the default of 4/5, a new leader usually no longer finds the dead one among the
 	// nodes.
 	NodeTTL time.Duration
+	// Heartbeat is the time between two renewals of the leadership and of the node's record. Default: a
+	// third of each TTL. See tenure.Options.
+	Heartbeat time.Duration
 	// Drift and Margin are as in tenure.Options, and apply to the TTL.
 	Drift  float64
 	Margin time.Duration
@@ -125,7 +128,7 @@ func (o Options) validate() error {
 // membership returns the options of the session that holds the node's record and state.
 func (o Options) membership(id string) tenure.Options {
 	return tenure.Options{
-		ID: id, Endpoint: o.Endpoint, TTL: o.NodeTTL, Drift: o.Drift,
+		ID: id, Endpoint: o.Endpoint, TTL: o.NodeTTL, Heartbeat: min(o.Heartbeat, o.NodeTTL/3), Drift: o.Drift,
 		Margin: time.Duration(float64(o.Margin) * float64(o.NodeTTL) / float64(o.TTL)),
 		Logger: o.Logger, Trace: o.Trace.Membership,
 	}
@@ -134,7 +137,7 @@ func (o Options) membership(id string) tenure.Options {
 // leadership returns the options of the session with which the node campaigns.
 func (o Options) leadership(cluster, id string) tenure.Options {
 	return tenure.Options{
-		ID: memberID(cluster, id), Endpoint: o.Endpoint, TTL: o.TTL, Drift: o.Drift, Margin: o.Margin,
+		ID: memberID(cluster, id), Endpoint: o.Endpoint, TTL: o.TTL, Heartbeat: o.Heartbeat, Drift: o.Drift, Margin: o.Margin,
 		Logger: o.Logger, Trace: o.Trace.Leadership,
 	}
 }

@@ -45,6 +45,9 @@ func newSeat(conf *rest.Config, options manager.Options, opts []Option) (*seat, 
 		retry:  durationOr(options.RetryPeriod, 2*time.Second),
 		lost:   make(chan struct{}),
 	}
+	if durationOr(options.RetryPeriod, 0) > 0 { // client-go renews that often, so its leaders outlast most of a LeaseDuration
+		s.member.Heartbeat = min(max(s.retry, time.Second), cmp.Or(s.member.TTL, tenure.DefaultTTL)/3)
+	}
 	if len(options.LeaderElectionLabels) > 0 {
 		s.store.Metadata = &kubestore.Metadata{Labels: maps.Clone(options.LeaderElectionLabels)}
 	}

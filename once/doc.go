@@ -20,8 +20,8 @@
 // # How it works
 //
 // Each job has an election with its name. A call that waits has no session and no watch. It polls the record, the seat,
-// the pause and the drain in one request: 50 ms after a change, then less and less often, down to once in a third of the
-// TTL. It has a member only while the seat is free or its own, the election is not paused, and the host is not drained.
+// the pause and the drain in one request: 50 ms after a change, then less and less often, down to once per
+// heartbeat. It has a member only while the seat is free or its own, the election is not paused, and the host is not drained.
 // It ends when the record is final, or when the job has not begun in time. The file loop.go has all states and events.
 //
 // The seat of a dead host becomes free on every store, because a handle observes the leases of the keys that
@@ -158,7 +158,7 @@
 //	what fails                       what happens
 //	-------------------------------  ------------------------------------------------------------
 //	host dies, or is cut off,        another host has the next turn after the time that
-//	during the job                   tenure.Bounds.Crash tells, and up to a third of the TTL
+//	during the job                   tenure.Bounds.Crash tells, and up to a heartbeat
 //	                                 more; see Options.Retry
 //	host dies after the job, before  the same: nobody knows that the job was done
 //	the record

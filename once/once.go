@@ -77,7 +77,7 @@ type Options struct {
 	// job is done, or has failed or was lost for good. Only the host that has made the record final calls it,
 	// at most once, after it has given the seat back. Its context does not end with that of the call, so Finished
 	// must limit its own time. The call waits for it. If other hosts may still try a failed job, the call first
-	// gives them a third of the TTL and a few seconds.
+	// gives them a heartbeat and a few seconds.
 	Finished func(context.Context, Record)
 	// WaitTimeout is how long the job may take to begin, on any host. By default it has until the
 	// next scheduled time, which is the limit in any case. If a dead host holds the job's seat, the
@@ -111,7 +111,7 @@ type Options struct {
 // Do calls work if the job has not run yet for the present scheduled time. Call it at each
 // scheduled time, in as many processes as you like, with the same store, job and schedule. One of
 // them calls work. The others wait until it has ended, so that one of them can take over, and return
-// its record. A call that waits has no session: it reads the store once in a third of the TTL.
+// its record. A call that waits has no session: it reads the store once per heartbeat.
 //
 // The scheduled time is the last one that is not after the start of the call, by the clock of this
 // host. But a start that comes less than 5 s before a scheduled time, and less than a tenth of the

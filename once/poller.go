@@ -67,7 +67,12 @@ func newPoller(st store.Store, member tenure.Options, shared store.Query, report
 	if ttl < tenure.MinTTL { // the default, or one that Join will refuse
 		ttl = max(tenure.DefaultTTL, st.Capabilities().MinTTL)
 	}
-	return &poller{st: st, heartbeat: ttl / 3, shared: shared, report: report, wake: make(chan struct{}, 1), interests: map[*subscription]interest{}}
+	heartbeat := ttl / 3
+	member.TTL = ttl
+	if b, err := member.Bounds(); err == nil { // Join reports the error
+		heartbeat = protocol.RequestTimeout(ttl, b.Round)
+	}
+	return &poller{st: st, heartbeat: heartbeat, shared: shared, report: report, wake: make(chan struct{}, 1), interests: map[*subscription]interest{}}
 }
 
 // subscribe makes the poller read for a call, until unsubscribe.

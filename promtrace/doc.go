@@ -18,6 +18,8 @@
 //	                                              process was stopped or starved
 //	tenure_session_remaining_seconds   gauge      how long the session can still be relied on, as of the scrape; 0 without one
 //	tenure_session_ttl_seconds         gauge      as the store has granted it
+//	tenure_session_heartbeat_seconds   gauge      the time between two renewals
+//	tenure_renewal_age_seconds         gauge      since the last renewal that was answered, while the session lasts
 //	tenure_sessions_started_total      counter
 //	tenure_sessions_lost_total         counter    by reason
 //	tenure_request_failures_total      counter    requests that are tried again, by request
@@ -45,7 +47,7 @@
 //	tenure_observation_gaps_total      counter    times that changes may have been missed
 //
 // While the store does not answer, the last known leader is still shown. To notice that, watch
-// tenure_session_remaining_seconds of the members.
+// tenure_renewal_age_seconds and tenure_session_remaining_seconds of the members.
 //
 // The number of series does not grow with time: an election has one tenure_leader_info, that of
 // the present leader. If the elections of your program come and go, call [Metrics.Forget]. In a group of package
@@ -125,6 +127,11 @@
 //	        for: 1m
 //	        annotations:
 //	          summary: "{{ $labels.member }} has no session"
+//	      - alert: LeaderWithoutStore
+//	        # The leader still works, until tenure_session_remaining_seconds is 0.
+//	        expr: tenure_is_leader == 1 and ignoring (election) tenure_renewal_age_seconds > 3 * tenure_session_heartbeat_seconds
+//	        annotations:
+//	          summary: "{{ $labels.member }} leads {{ $labels.election }} without its store"
 //	      - alert: ElectionHasNoMembers
 //	        expr: max by (election) (tenure_election_outage) == 1
 //	        for: 1m

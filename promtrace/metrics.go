@@ -105,11 +105,12 @@ func (m *Metrics) compute() []prometheus.Metric {
 
 // session is the known state of the member's session.
 type session struct {
-	known    bool // a session has been started
-	alive    bool
-	ttl      time.Duration
-	until    time.Time
-	answered time.Time // when the last renewal was answered, or the session began
+	known     bool // a session has been started
+	alive     bool
+	ttl       time.Duration
+	heartbeat time.Duration
+	until     time.Time
+	answered  time.Time // when the last renewal was answered, or the session began
 }
 
 func (s *session) compute(now time.Time) []prometheus.Metric {
@@ -118,7 +119,8 @@ func (s *session) compute(now time.Time) []prometheus.Metric {
 	}
 	metrics := []prometheus.Metric{gauge(sessionRemaining, s.remaining(now).Seconds())}
 	if s.alive {
-		metrics = append(metrics, gauge(sessionTTL, s.ttl.Seconds()))
+		metrics = append(metrics, gauge(sessionTTL, s.ttl.Seconds()), gauge(sessionHeartbeat, s.heartbeat.Seconds()),
+			gauge(renewalAge, now.Sub(s.answered).Seconds()))
 	}
 	return metrics
 }

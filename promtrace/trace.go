@@ -35,7 +35,7 @@ func (m *Metrics) sessionStarted(s tenure.SessionInfo) {
 	now := time.Now()
 	// Until the first renewal, which usually comes at once, use the shortest time for which a
 	// session can be relied on: drift and margin may take a quarter of the TTL.
-	m.session = session{known: true, alive: true, ttl: s.TTL, until: now.Add(s.TTL - s.TTL/4), answered: now}
+	m.session = session{known: true, alive: true, ttl: s.TTL, heartbeat: s.Heartbeat, until: now.Add(s.TTL - s.TTL/4), answered: now}
 }
 
 func (m *Metrics) sessionLost(_ tenure.SessionInfo, cause error) {

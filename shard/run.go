@@ -268,7 +268,7 @@ func (r *runner) warn(message string, err error, args ...any) {
 }
 
 // heartbeat is the time between two checks of the mirror.
-func (r *runner) heartbeat() time.Duration { return r.TTL / 3 }
+func (r *runner) heartbeat() time.Duration { return protocol.RequestTimeout(r.TTL, r.Heartbeat) }
 
 // pauses returns the pauses between the tries of a request.
 func (r *runner) pauses() retry.Backoff {

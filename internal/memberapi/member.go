@@ -14,6 +14,10 @@ type Member struct {
 	Store    store.Store
 	Endpoint string
 	TTL      time.Duration
+	// Heartbeat is the time between two renewals.
+	Heartbeat time.Duration
+	// WithoutStore returns for how long the session has lasted without the store, or 0.
+	WithoutStore func() time.Duration
 	// Notify calls f in order with the callbacks of the member's Trace.
 	Notify func(f func())
 	// Warn logs a warning.

@@ -70,6 +70,7 @@ type Session struct {
 
 	rounds    map[uint64]Instant // in flight, and when each began
 	nextRound int64              // Mono
+	patient   uint64             // the last round that got the whole trust as its timeout
 	proof     proof              // of the last round
 
 	lastID  uint64
@@ -283,13 +284,41 @@ func (s *Session) attend(now Instant) {
 		return
 	}
 	s.nextRound = now.Mono + int64(s.cfg.Round)
-	if len(s.rounds) < maxRounds {
-		id := s.nextID()
-		s.rounds[id] = now
-		// The timeout is as long as the answer can be useful. Another round, already under way,
-		// may have moved the deadline by then.
-		s.do(Round{ID: id, Query: s.roundQuery(id), Timeout: s.trust(s.cfg.TTL)})
+	s.startRound(now)
+}
+
+// startRound starts a round, unless too many are in flight.
+//
+// Its timeout is as long as the answer can be useful. Another round, already under way, may have
+// moved the deadline by then. But if rounds are frequent, those that hang would fill all places for
+// most of the TTL, and none would notice that the store is back. So only one of them waits that long,
+// for a store that is merely slow. The others make room in time.
+func (s *Session) startRound(now Instant) {
+	limit, timeout := maxRounds, s.trust(s.cfg.TTL)
+	_, waits := s.rounds[s.patient]
+	if s.frequent() {
+		limit += 2 // the patient round, and one whose timeout is just passing
 	}
+	if len(s.rounds) >= limit {
+		return
+	}
+	id := s.nextID()
+	s.rounds[id] = now
+	if waits {
+		timeout = min(timeout, maxRounds*s.cfg.Round)
+	} else {
+		s.patient = id
+	}
+	s.do(Round{ID: id, Query: s.roundQuery(id), Timeout: timeout})
+}
+
+// frequent reports whether more than maxRounds rounds begin within the trust of one renewal.
+func (s *Session) frequent() bool { return maxRounds*s.cfg.Round < s.trust(s.cfg.TTL) }
+
+// Patience returns how long every round may take without the loss of a term. A round that takes longer
+// than the short timeout succeeds only as the patient one, and those run one after the other.
+func Patience(trust, round time.Duration) time.Duration {
+	return min(trust-round, max(maxRounds*round, (trust-round)/2))
 }
 
 // endIdleWatch ends the watch of the seats when it has not been needed for a while. So members that
@@ -418,8 +447,11 @@ func (s *Session) renewed(now Instant, ev Renewed) {
 }
 
 func (s *Session) roundFailed(now Instant, id uint64, err error) {
+	// A frequent round that has hung already has a successor. More would fill the places, and then leave a gap.
+	if !s.frequent() || now.Mono-s.rounds[id].Mono < int64(s.cfg.Round) {
+		s.nextRound = min(s.nextRound, now.Mono+int64(s.cfg.Round/roundRetryShare))
+	}
 	delete(s.rounds, id)
-	s.nextRound = min(s.nextRound, now.Mono+int64(s.cfg.Round/roundRetryShare))
 	s.do(Trouble{Move: MoveRenew, Err: err})
 	s.do(RoundDone{ID: id, Err: err})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -139,6 +140,19 @@ type MemberJSON struct {
 	Healthy  bool         `json:"healthy"`
 	Reason   string       `json:"reason,omitempty"` // why it is not healthy
 	Terms    []memberTerm `json:"terms"`            // the terms that it holds
+
+	Heartbeat    string `json:"heartbeat,omitempty"`    // once it has joined
+	WithoutStore string `json:"withoutStore,omitempty"` // for how long its session has lasted without the store
+}
+
+// SetHeartbeat fills the fields that describe the renewals. Zero durations are left out.
+func (v *MemberJSON) SetHeartbeat(heartbeat, withoutStore time.Duration) {
+	if heartbeat > 0 {
+		v.Heartbeat = heartbeat.Round(time.Millisecond).String()
+	}
+	if withoutStore > 0 {
+		v.WithoutStore = withoutStore.String()
+	}
 }
 
 type memberTerm struct {
@@ -151,6 +165,10 @@ func (s *Member) memberPage() (any, error) {
 	v := MemberJSON{Member: s.opts.ID, Endpoint: s.opts.Endpoint, TTL: s.opts.TTL.String(), Healthy: true, Terms: []memberTerm{}}
 	if err := s.ready(); err != nil {
 		v.Healthy, v.Reason = false, err.Error()
+	}
+	if m := s.Joined(); m != nil {
+		parts := memberapi.MemberOf(m)
+		v.SetHeartbeat(parts.Heartbeat, parts.WithoutStore())
 	}
 	if _, term := s.now(); term != nil && term.Held() {
 		v.Terms = append(v.Terms, memberTerm{s.election, term.Token(), time.Until(term.Until()).Round(time.Millisecond).String()})

@@ -2,6 +2,22 @@
 rule_files: [tenure-rules.yml]
 evaluation_interval: 1m
 tests:
+  - name: a leader without its store fires until a renewal is answered, and a candidate does not
+    interval: 1m
+    input_series:
+      - {series: 'tenure_is_leader{election="job",member="a"}', values: 1x3}
+      - {series: 'tenure_is_leader{election="job",member="b"}', values: 0x3}
+      - {series: 'tenure_session_heartbeat_seconds{member="a"}', values: 3x3}
+      - {series: 'tenure_session_heartbeat_seconds{member="b"}', values: 3x3}
+      - {series: 'tenure_renewal_age_seconds{member="a"}', values: 2 5 65 1}
+      - {series: 'tenure_renewal_age_seconds{member="b"}', values: 2 5 65 1}
+    alert_rule_test:
+      - {alertname: LeaderWithoutStore, eval_time: 1m}
+      - alertname: LeaderWithoutStore
+        eval_time: 2m
+        exp_alerts:
+          - {exp_labels: {election: job, member: a}, exp_annotations: {summary: a leads job without its store}}
+      - {alertname: LeaderWithoutStore, eval_time: 3m}
   - name: a failed job fires once, although two processes report it, until it succeeds
     interval: 1m
     input_series:

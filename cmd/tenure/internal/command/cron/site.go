@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
+	"github.com/tenure-go/tenure/internal/silence"
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
@@ -30,12 +31,14 @@ type site struct {
 	loaded   prometheus.Gauge
 	server   *web.Server // nil without --listen
 
-	mu    sync.Mutex
-	st    store.Store // nil until it is open
-	until time.Time   // the session's deadline; zero before the first session
-	lost  error       // why the session has ended, until there is a new one
-	jobs  map[string]bool
-	terms map[string]tenure.Term // of the jobs that run here
+	mu        sync.Mutex
+	st        store.Store // nil until it is open
+	until     time.Time   // the session's deadline; zero before the first session
+	heartbeat time.Duration
+	answered  time.Time // the last heartbeat
+	lost      error     // why the session has ended, until there is a new one
+	jobs      map[string]bool
+	terms     map[string]tenure.Term // of the jobs that run here
 }
 
 var errNotJoined = errors.New("has not joined yet")
@@ -120,11 +123,13 @@ func (s *site) works(job string, t tenure.Term) (ends func()) {
 
 func (s *site) trace() *tenure.Trace {
 	return tenure.MultiTrace(s.metrics.Trace(), &tenure.Trace{
-		SessionStarted: func(i tenure.SessionInfo) { s.locked(func() { s.until, s.lost = time.Now().Add(i.TTL), nil }) },
-		SessionLost:    func(_ tenure.SessionInfo, cause error) { s.locked(func() { s.lost = cause }) },
+		SessionStarted: func(i tenure.SessionInfo) {
+			s.locked(func() { s.until, s.lost, s.heartbeat, s.answered = time.Now().Add(i.TTL), nil, i.Heartbeat, time.Now() })
+		},
+		SessionLost: func(_ tenure.SessionInfo, cause error) { s.locked(func() { s.lost = cause }) },
 		Round: func(r tenure.RoundInfo) {
 			if r.Err == nil {
-				s.locked(func() { s.until = r.Until })
+				s.locked(func() { s.until, s.answered = r.Until, time.Now() })
 			}
 		},
 	})
@@ -170,6 +175,9 @@ func (s *site) memberPage() (any, error) {
 	v := web.MemberJSON{Member: s.member, TTL: s.ttl.String(), Healthy: true}
 	if err := s.ready(); err != nil {
 		v.Healthy, v.Reason = false, err.Error()
+	}
+	if v.Healthy {
+		s.locked(func() { v.SetHeartbeat(s.heartbeat, silence.Lasts(time.Since(s.answered), s.heartbeat)) })
 	}
 	terms := s.running()
 	v.Terms = zeroed(v.Terms, len(terms))

@@ -41,7 +41,8 @@ type (
 		Why     string        `json:"why,omitempty"`
 	}
 	adviceJSON struct {
-		Needs []needJSON `json:"needs"`
+		Needs         []needJSON  `json:"needs"`
+		WithHeartbeat *boundsJSON `json:"withHeartbeat,omitempty"` // a shorter TTL; its round is the heartbeat
 		boundsJSON
 	}
 	needJSON struct {
@@ -75,13 +76,16 @@ func (v *verification) json() VerificationJSON {
 		Store: v.store, Kind: v.kind, OK: len(v.named(rules.Broken)) == 0, TTL: v.ttl.String(), Seconds: v.took.Seconds(),
 		Requests: v.requests, Handles: v.handles, Warning: v.warning, Rules: []ruleJSON{},
 		Renewal: newFiguresJSON(v.renewals), Round: newFiguresJSON(v.rounds), HandOver: newFiguresJSON(v.handOvers),
-		Default: newBoundsJSON(tenure.DefaultTTL, v.rounds),
+		Default: newBoundsJSON(tenure.Options{TTL: tenure.DefaultTTL}, v.rounds),
 	}
 	for _, r := range v.results {
 		out.Rules = append(out.Rules, ruleJSON{r.Name, r.Rule, r.Outcome, r.Why})
 	}
 	if v.advice != nil {
-		out.Advice = &adviceJSON{boundsJSON: newBoundsJSON(v.advice.TTL, v.rounds)}
+		out.Advice = &adviceJSON{boundsJSON: newBoundsJSON(tenure.Options{TTL: v.advice.TTL}, v.rounds)}
+		if o := v.advice.WithHeartbeat; o != nil {
+			out.Advice.WithHeartbeat = new(newBoundsJSON(*o, v.rounds))
+		}
 		for _, n := range v.advice.Needs {
 			out.Advice.Needs = append(out.Advice.Needs, needJSON{n.What, n.Least.String(), n.Why})
 		}
@@ -89,16 +93,16 @@ func (v *verification) json() VerificationJSON {
 	return out
 }
 
-// boundsOf returns the bounds of a valid TTL.
-func boundsOf(ttl time.Duration) tenure.Bounds {
-	b, _ := tenure.Options{TTL: ttl}.Bounds()
+// boundsOf returns the bounds of valid options.
+func boundsOf(o tenure.Options) tenure.Bounds {
+	b, _ := o.Bounds()
 	return b
 }
 
-func newBoundsJSON(ttl time.Duration, rounds measure.Sample) boundsJSON {
-	b := boundsOf(ttl)
+func newBoundsJSON(o tenure.Options, rounds measure.Sample) boundsJSON {
+	b := boundsOf(o)
 	out := boundsJSON{
-		TTL: ttl.String(), Round: b.Round.String(), Trust: b.Trust.String(), Patience: b.Patience.String(),
+		TTL: o.TTL.String(), Round: b.Round.String(), Trust: b.Trust.String(), Patience: b.Patience.String(),
 		Crash: b.Crash.String(), Clean: b.Clean.String(), Grace: b.Grace.String(), Drift: b.Drift,
 	}
 	if len(rounds) > 0 {
@@ -179,11 +183,16 @@ func (v *verification) putAdvice(s *strings.Builder) {
 		name string
 		ttl  time.Duration
 	}{{"suits", v.advice.TTL}, {"default", tenure.DefaultTTL}} {
-		b := boundsOf(row.ttl)
+		b := boundsOf(tenure.Options{TTL: row.ttl})
 		fmt.Fprintf(w, "%s\t%v\t%s\t%s\t%s\t%s\t%s\t%s\t%.3f\t%s\n", row.name, row.ttl, brief(b.Round), brief(b.Trust), brief(b.Patience), //nolint:errcheck // a strings.Builder never fails
 			brief(b.Crash), brief(b.Clean), brief(b.Grace), b.Drift, brief(measure.Away(b, v.rounds.Max())))
 	}
 	_ = w.Flush() // a builder takes all
 	fmt.Fprintf(s, "STORE AWAY is how long it may be out of reach without a loss; Patience is %d of the slowest rounds at the default.\n",
-		boundsOf(tenure.DefaultTTL).Patience/max(v.rounds.Max(), 1))
+		boundsOf(tenure.Options{}).Patience/max(v.rounds.Max(), 1))
+	if o := v.advice.WithHeartbeat; o != nil {
+		b := boundsOf(*o)
+		fmt.Fprintf(s, "\n--ttl %v --heartbeat %v also suits it: the store may be away for %s, and a crash costs at most %s.\n",
+			o.TTL, o.Heartbeat, brief(measure.Away(b, v.rounds.Max())), brief(b.Crash))
+	}
 }

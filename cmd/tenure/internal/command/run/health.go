@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
-// healthCheck runs --health-cmd. The library calls check every third of the TTL while the member
+// healthCheck runs --health-cmd. The library calls check once per heartbeat while the member
 // lives. The context of each call ends after a third of the TTL.
 type healthCheck struct {
 	line   string

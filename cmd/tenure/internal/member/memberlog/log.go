@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/silence"
 )
 
 // Log logs the events of one election or job. Each line is one write, so it is safe for concurrent use.
@@ -68,7 +69,13 @@ func (l Log) Trace() *tenure.Trace {
 		}
 		l.Info("trouble", "%v", err)
 	})
+	outages := silence.Log{
+		Began: func(text string) { l.Warn("outage", "%s", text) },
+		Ended: func(text string) { l.Warn("outage", "%s", text) },
+	}
 	return &tenure.Trace{
+		SessionStarted: func(s tenure.SessionInfo) { outages.Session(s.Heartbeat) },
+		Round:          func(r tenure.RoundInfo) { outages.Round(r.Err, r.Until) },
 		Trouble: func(_, request string, err error) {
 			switch request {
 			case RequestOpen: // the error names the store

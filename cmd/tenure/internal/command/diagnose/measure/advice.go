@@ -3,6 +3,7 @@ package measure
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -11,6 +12,9 @@ import (
 // Patient is how many of the slowest rounds must fit into the Patience. The margin is there
 // because a store is sometimes slower than during the measurement.
 const Patient = 10
+
+// leastHeartbeat is the shortest heartbeat to recommend. It costs about as much as the default options.
+const leastHeartbeat = 3 * time.Second
 
 // LeastOutage is the shortest outage that any store should be expected to have. A disk that
 // flushes its write cache, or a network that reroutes, takes about as long.
@@ -35,7 +39,7 @@ func (n Need) met(ttl time.Duration, b tenure.Bounds) bool {
 	case "Patience":
 		return b.Patience >= n.Least
 	case "Round":
-		return b.Round >= n.Least
+		return b.Outage >= n.Least // a Round, unless the heartbeat is shorter than its default
 	}
 	return ttl >= n.Least
 }
@@ -44,6 +48,8 @@ func (n Need) met(ttl time.Duration, b tenure.Bounds) bool {
 type Advice struct {
 	TTL   time.Duration // the shortest, in whole seconds, that meets all needs
 	Needs []Need
+	// WithHeartbeat has a shorter TTL that meets the needs with a heartbeat of its own. It is nil if there is none.
+	WithHeartbeat *tenure.Options
 }
 
 // Advise returns the TTL for a store that grants no TTL below shortest, whose slowest round took
@@ -61,20 +67,25 @@ func Advise(shortest, slowest, outage time.Duration) (Advice, error) {
 			"the store may be away for a Round, less two rounds of requests",
 		},
 	}}
-	for a.TTL = time.Second; a.TTL <= tenure.MaxTTL; a.TTL += time.Second {
-		b, err := tenure.Options{TTL: a.TTL}.Bounds()
-		if err != nil {
-			return a, err
-		}
-		met := true
-		for _, n := range a.Needs {
-			met = met && n.met(a.TTL, b)
-		}
-		if met {
-			return a, nil
+	if a.TTL = shortestTTL(a.Needs, 0); a.TTL == 0 {
+		return a, errors.New("the store is too slow, or too often away, for any TTL")
+	}
+	heartbeat := max(leastHeartbeat, (Patient*slowest + time.Second - 1).Truncate(time.Second)) // it also limits each request
+	if ttl := shortestTTL(a.Needs, heartbeat); ttl != 0 && ttl < a.TTL {
+		a.WithHeartbeat = &tenure.Options{TTL: ttl, Heartbeat: heartbeat}
+	}
+	return a, nil
+}
+
+// shortestTTL returns the shortest TTL of whole seconds that meets the needs with a heartbeat, or 0.
+func shortestTTL(needs []Need, heartbeat time.Duration) time.Duration {
+	for ttl := time.Second; ttl <= tenure.MaxTTL; ttl += time.Second {
+		b, err := tenure.Options{ID: "advice", TTL: ttl, Heartbeat: heartbeat}.Bounds()
+		if err == nil && !slices.ContainsFunc(needs, func(n Need) bool { return !n.met(ttl, b) }) {
+			return ttl
 		}
 	}
-	return a, errors.New("the store is too slow, or too often away, for any TTL")
+	return 0
 }
 
 // upwards rounds a duration up to two significant digits, so that the sums are easy to read.
@@ -87,4 +98,4 @@ func upwards(d time.Duration) time.Duration {
 }
 
 // Away returns how long the store may be down, at any moment, if its rounds take up to slowest.
-func Away(b tenure.Bounds, slowest time.Duration) time.Duration { return max(b.Round-2*slowest, 0) }
+func Away(b tenure.Bounds, slowest time.Duration) time.Duration { return max(b.Outage-2*slowest, 0) }

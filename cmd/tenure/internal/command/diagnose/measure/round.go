@@ -18,7 +18,7 @@ type Tell func(done, of int)
 // betweenRounds spreads the rounds over time, so that they meet more of the store's other work.
 const betweenRounds = 25 * time.Millisecond
 
-// Rounds measures n rounds. A round is what a session does every third of its TTL: it renews its
+// Rounds measures n rounds. A round is what a session does at each heartbeat: it renews its
 // lease and reads its terms. Rounds returns the times of the renewals, and the times of the whole
 // rounds.
 func Rounds(ctx context.Context, open Opener, n int, tell Tell) (renewals, rounds Sample, err error) {

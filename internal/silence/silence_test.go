@@ -1,0 +1,34 @@
+package silence_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/silence"
+)
+
+func TestEachOutageHasTwoLinesAndAHiccupHasNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lines []string
+		add := func(text string) { lines = append(lines, text) }
+		log := silence.Log{Began: add, Ended: add}
+		log.Session(3 * time.Second)
+		for _, failures := range []int{1, 20, 0} {
+			until := time.Now().Add(2 * time.Minute)
+			for range failures {
+				time.Sleep(3 * time.Second) // virtual time
+				log.Round(context.DeadlineExceeded, until)
+			}
+			log.Round(nil, until)
+		}
+		want := []string{
+			"the store has not answered for 9s; this member works without it for up to 1m51s more", "the store answers again after 1m0s",
+		}
+		if !slices.Equal(lines, want) {
+			t.Errorf("got %q, want %q", lines, want)
+		}
+	})
+}

@@ -1,0 +1,34 @@
+package tenure
+
+import (
+	"time"
+
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/silence"
+)
+
+var _ = (*Member).outageTrace
+
+// outageTrace returns the trace that logs the start and the end of each outage of the store.
+func (m *Member) outageTrace() *Trace {
+	log := silence.Log{
+		Began: func(text string) { m.opts.Logger.Warn("working without the store", "member", m.opts.ID, "state", text) },
+		Ended: func(text string) { m.opts.Logger.Info("the outage is over", "member", m.opts.ID, "state", text) },
+	}
+	return &Trace{
+		SessionStarted: func(s SessionInfo) { log.Session(s.Heartbeat) },
+		Round:          func(r RoundInfo) { log.Round(r.Err, r.Until) },
+	}
+}
+
+// withoutStore returns for how long the member's session has lasted without the store, or 0.
+func (m *Member) withoutStore() time.Duration {
+	m.mu.Lock()
+	s := m.session
+	m.mu.Unlock()
+	if s == nil {
+		return 0
+	}
+	since := protocol.Trust(s.lease.TTL, m.opts.Drift, m.opts.Margin) - s.trust.Left(s.clock.Now())
+	return silence.Lasts(since, m.opts.round(s.lease.TTL))
+}
