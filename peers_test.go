@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/leasetime"
+	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -193,5 +195,76 @@ func TestBadPeerOptionsAreRefused(t *testing.T) {
 		if _, remote := errors.AsType[net.Error](err); remote || !errors.Is(err, tenure.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v; want %q", o, err, want)
 		}
+	}
+}
+
+func TestMemberEndsItsOwnLeaseWhenTheDeputyCannot(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	own, other := faultstore.New(st.Open()), faultstore.New(st.Open())
+	listen, advertise, cut := peerLink(t)
+	joinWithPeers(t, other, tenure.Options{ID: "b", PeerListen: listen, PeerAdvertise: advertise})
+	defer other.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRevoke})()
+	// No dismissal passes. The first one, which publishes the record, names no appointment that exists.
+	defer own.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpCommit, Match: func(c faultstore.Call) bool {
+		return slices.ContainsFunc(c.Tx.Then, func(op store.Op) bool {
+			l, _ := st.List(context.Background(), store.Keys(op.Key))
+			return op.Delete && strings.HasPrefix(op.Key, "deputies/") && len(l.Entries) > 0
+		})
+	}})()
+	a := joinWithPeers(t, own, tenure.Options{ID: "a", PeerListen: "127.0.0.1", PeerTimeout: time.Second})
+	l := peerCampaign(t, a)
+	// A stall may end the term sooner, and must have the same outcome.
+	testenv.Eventually(t, "a deputy", func() bool { return !l.Held() || peerStatus(t, st).Deputy == "b" })
+	cut.Store(true)
+	testenv.Eventually(t, "the seat is free", func() bool { return peerStatus(t, st).Leader == nil })
+}
+
+func TestWorkThatOverrunsCloseKeepsItsLease(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st, stop, began := memstore.New(), make(chan struct{}), make(chan struct{})
+	defer close(stop)
+	joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: testenv.Addresses(t, 1)[0]})
+	a := joinWithPeers(t, st, tenure.Options{ID: "a", PeerListen: "127.0.0.1", Heartbeat: time.Second})
+	go func() {
+		_ = a.Lead(t.Context(), "e", func(context.Context, tenure.Term) error { close(began); <-stop; return nil }, tenure.LeadOptions{DrainTimeout: 1})
+	}()
+	testenv.Eventually(t, "a deputy", func() bool { return peerStatus(t, st).Deputy == "b" })
+	<-began
+	if err := a.Close(); !errors.Is(err, tenure.ErrDrainTimeout) {
+		t.Fatal(err)
+	}
+	if s := peerStatus(t, st); s.Leader == nil || s.Deputy != "" {
+		t.Errorf("leader %v, deputy %q", s.Leader, s.Deputy)
+	}
+}
+
+func TestAFloodOfUnknownSendersCostsFewReads(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st, start := faultstore.New(memstore.New()), time.Now()
+	st.Inject(faultstore.Fault{Kind: faultstore.Delay, Name: "find", Ops: faultstore.OpList, Match: func(c faultstore.Call) bool { return c.Query.Selects("peers/x") }})
+	m := joinWithPeers(t, st, tenure.Options{PeerListen: "127.0.0.1"})
+	stranger, err := peer.Open(t.Context(), "stranger", testenv.Addresses(t, 1)[0], "", func(r peer.Received) { t.Errorf("got %+v", r) }, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stranger.Close()
+	var found []peer.Peer
+	testenv.Eventually(t, "the record", func() bool {
+		l, _ := st.List(t.Context(), store.Prefix("peers/0"))
+		found = stranger.Learn(l)
+		return len(found) == 1
+	})
+	testenv.Eventually(t, "three reads", func() bool {
+		for range 200 {
+			stranger.Send(peer.Send{To: found[0].ID, Message: peer.Message{Kind: peer.Ping, Timeout: time.Second, TTL: time.Hour, Heartbeat: time.Second}})
+		}
+		return st.Hits("find") >= 3
+	})
+	if n, took := st.Hits("find"), time.Since(start); time.Duration(n-1)*500*time.Millisecond > took || m.Healthy() != nil {
+		t.Errorf("%d reads in %v; health: %v", n, took, m.Healthy())
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	maxProbes = 3               // peers that are tried at once
-	maxWrites = 3               // in flight: a dismissal that hangs must not delay the next
+	maxWrites = 4               // in flight: a dismissal that hangs must not delay the next
 	findPause = 2 * time.Second // between searches that have found no peer
 	warnAfter = 3 * time.Second // of probes without an answer
 	otherHost = 2               // the largest distance
