@@ -330,7 +330,7 @@ func (p *process) request(r peer.Request, step func(peer.Event)) {
 		}
 		w.counts[string(op.Move)+": "+outcome]++
 		w.say("%s learns: %s (session %d, nonce %x): %s", p.self.Member, op.Move, op.Lease, op.Nonce, outcome)
-		step(w.mut.done(done))
+		step(w.mut.done(p, done))
 	})
 }
 

@@ -30,6 +30,7 @@ type mutation struct {
 	unguardedAppoint bool // an appointment has no condition on the record
 	noRecheck        bool // heartbeats show no appointments
 	renewalProves    bool // a heartbeat counts although its read has failed
+	overtaken        bool // a heartbeat counts although it has overtaken the reply to a lost dismissal
 	noWait           bool // the store takes commits directly after a failover
 
 	noDismissal    bool // no dismissal is acknowledged
@@ -68,6 +69,7 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		{"D6 an appointment without a condition", mutation{unguardedAppoint: true}, "chaos", ruleLate},
 		{"D7 no check in the heartbeat", mutation{noRecheck: true}, "failover", ruleEarly},
 		{"D7 a renewal is enough", mutation{renewalProves: true}, "failover", ruleEarly},
+		{"D7 a heartbeat overtakes the reply", mutation{overtaken: true}, "failover", ruleEarly},
 		{"D7 no wait in the store", mutation{noWait: true}, "failover", ruleEarly},
 		{"no dismissal", mutation{noDismissal: true}, "survive", ruleEnded},
 		{"no release", mutation{noRelease: true}, "survive", ruleEnded},
@@ -182,7 +184,10 @@ func (mut *mutation) tx(w *world, r peer.Request) store.Tx {
 }
 
 // done returns the outcome of a request as it reaches a state machine.
-func (mut *mutation) done(ev peer.Done) peer.Done {
+func (mut *mutation) done(p *process, ev peer.Done) peer.Done {
+	if mut.overtaken {
+		ev.Op.Sent = p.now()
+	}
 	switch move := ev.Op.Move; {
 	case ev.Err != nil && (move == peer.Dismiss && mut.unknownFrees || move == peer.Mark && mut.unknownMarks):
 		ev.OK, ev.Err = true, nil

@@ -73,8 +73,8 @@ func simulate(kind string, seed uint64, mut mutation, log func(string, ...any)) 
 }
 
 // startRough starts members with short and different timeouts, on clocks that drift as far as they may.
-func (w *world) startRough() {
-	w.ttl, w.heartbeat, w.drift, w.loss, w.echo = 6*time.Second, 500*ms, 0.05, 0.02, 0.1
+func (w *world) startRough(drift float64) {
+	w.ttl, w.heartbeat, w.drift, w.loss, w.echo = 6*time.Second, 500*ms, drift, 0.02, 0.1
 	for range 2 + w.rand.IntN(2) {
 		w.addHost(fmt.Sprint("host", w.rand.IntN(3)), time.Second<<w.rand.IntN(2))
 	}
@@ -148,7 +148,7 @@ func (w *world) strikeAny(h *host) {
 // chaos strikes faults at random times, and at the moments at which requests leave. Afterwards each session needs a deputy again.
 func chaos(w *world) {
 	const rough = 12 * time.Second
-	w.startRough()
+	w.startRough(0.05)
 	w.before = func(p *process, _ peer.Request) {
 		if w.chance(0.2) {
 			w.strikeAny(p.host)
@@ -179,7 +179,7 @@ func (w *world) needDeputies(limit time.Duration) {
 
 // change cuts a holder off just when it gets a deputy or loses one, while packets are slow. Chaos rarely has these pairs.
 func change(w *world) {
-	w.startRough()
+	w.startRough(0.05)
 	h := w.hosts[0]
 	if w.chance(0.5) {
 		w.needDeputies(10 * time.Second)
@@ -207,7 +207,7 @@ func change(w *world) {
 
 // failover makes a holder dismiss a deputy that lives on, and lets the store lose commits around that moment.
 func failover(w *world) {
-	w.startRough()
+	w.startRough(0.001) // more drift would shorten the deadlines, and hide small faults
 	w.mut.patient = w.chance(0.7)
 	w.needDeputies(10 * time.Second)
 	h := w.anyHost()
@@ -217,9 +217,9 @@ func failover(w *world) {
 			return
 		}
 		w.before = nil
-		w.failOver(w.upTo(h.timeout/5), w.chance(0.1))
-		if w.chance(0.5) {
-			w.strike(&h.slowReplies, 2*latency) // a heartbeat may overtake the acknowledgement
+		w.failOver(w.upTo(4*latency), w.chance(0.1))
+		if w.chance(0.7) {
+			w.strike(&h.slowReplies, latency) // a heartbeat may overtake the acknowledgement
 		}
 		if w.chance(0.7) {
 			w.after(w.upTo(h.timeout/2), func() { w.strike(&h.noReads, 2*w.ttl) })
