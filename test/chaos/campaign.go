@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/nettest"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -119,7 +120,7 @@ func (c *campaign) play() (err error) {
 	c.begun = clock()
 	defer func() { err = errors.Join(err, c.abandon()) }()
 	for i, o := range workers {
-		var h *host
+		var h *nettest.Host
 		address := "127.0.0.1"
 		if c.network != nil {
 			h, address = c.network.workers[i], c.network.address
@@ -154,7 +155,7 @@ func (c *campaign) play() (err error) {
 func (c *campaign) start(p *place) (err error) {
 	var before []string
 	if p.link.host != nil {
-		before = p.link.host.before()
+		before = p.link.host.Before()
 	}
 	p.Nth++
 	p.process, err = start(c.account, p.orders, before)

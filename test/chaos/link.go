@@ -4,20 +4,22 @@ package main
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/nettest"
 )
 
 // link connects one worker to etcd. It has its own proxy for each server and, if there is a network
 // of namespaces, its own host.
 type link struct {
 	proxies []*testenv.Proxy // in the order of the cluster's members
-	host    *host            // nil: this host
+	host    *nettest.Host    // nil: this host
 }
 
-func newLink(c *etcdtest.Cluster, h *host, address string) (*link, error) {
+func newLink(c *etcdtest.Cluster, h *nettest.Host, address string) (*link, error) {
 	l := &link{host: h}
 	for _, m := range c.Members {
 		p, err := testenv.NewProxyAt(address, m.Endpoint)
@@ -39,7 +41,8 @@ func (l *link) endpoints() (all []string) {
 // cut drops what is sent in the given directions.
 func (l *link) cut(ways ...testenv.Way) error {
 	if l.host != nil {
-		return l.host.cut(ways...)
+		both := len(ways) == 0
+		return l.host.Cut(direction(both || slices.Contains(ways, testenv.Requests), both || slices.Contains(ways, testenv.Replies)))
 	}
 	for _, p := range l.proxies {
 		p.Cut(ways...)
@@ -53,7 +56,7 @@ func (l *link) heal() error {
 		p.Delay(0)
 	}
 	if l.host != nil {
-		return l.host.heal()
+		return l.host.Heal()
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/nettest"
 )
 
 // Kind is a kind of store. Except for RedisFull, its value is the scheme of its URLs.
@@ -142,6 +143,16 @@ func (s *Store) Link() *Link {
 	}
 	proxy := testenv.Own(s.tb, func(context.Context) (*testenv.Proxy, error) { return testenv.NewProxy("tcp://" + s.addr()) })
 	return &Link{URL: s.urlAt(proxy.Addr), Proxy: proxy, store: s}
+}
+
+// URLThrough returns a URL for the hosts of a network. It leads through a proxy on one of them, as through a load
+// balancer. For Kubernetes that must be the first host.
+func (s *Store) URLThrough(h *nettest.Host) string {
+	s.tb.Helper()
+	return s.urlAt(testenv.Own(s.tb, func(context.Context) (p *testenv.Proxy, err error) {
+		h.Do(func() { p, err = testenv.NewProxyAt(h.Address, "tcp://"+s.addr()) })
+		return p, err
+	}).Addr)
 }
 
 // Cut lets no data pass, and closes no connection, like a pulled cable. Over SQLite it is Stop, so it

@@ -1,0 +1,230 @@
+// Package nettest makes networks of hosts for tests. It needs Linux, root, ip, nft and nsenter.
+//
+// Each host is a network namespace with a name of its own. All packets pass a router, which is a namespace too, and
+// nft drops them there. So a sender gets no error, as in a real network. The machine's own network does not change.
+// Threads of this process hold the namespaces, so nothing is left when it ends, however it ends.
+package nettest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// The first host has the address 10.0.0.1, which the certificate of kubetest's server names.
+const (
+	prefix        = "10.0.0."
+	routerAddress = prefix + "254"
+)
+
+// Network is a router with its hosts. One goroutine adds the hosts; then any may use them.
+type Network struct {
+	router *namespace
+	hosts  []*Host
+}
+
+// Host is a host of a network.
+type Host struct {
+	Name, Address string
+
+	*namespace
+	router *namespace
+}
+
+// New makes a network for one test.
+func New(tb testing.TB) *Network {
+	tb.Helper()
+	return testenv.Own(tb, func(context.Context) (*Network, error) { return Start() })
+}
+
+// Start makes a network without hosts. Close removes it.
+func Start() (*Network, error) {
+	for tool, debian := range map[string]string{"ip": "iproute2", "nft": "nftables", "nsenter": "util-linux"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			return nil, testenv.NotInstalled(tool, debian)
+		}
+	}
+	router, err := newNamespace("router")
+	if err != nil {
+		return nil, &testenv.MissingError{Name: "namespaces", Remedy: "only root on Linux can make network namespaces: " + err.Error()}
+	}
+	router.Do(func() { err = os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0) })
+	if err == nil {
+		err = router.nft("add table test; add counter test lost; add chain test loss { type filter hook forward priority 0; }")
+	}
+	if err != nil {
+		router.close()
+		return nil, err
+	}
+	return &Network{router: router}, nil
+}
+
+// Close removes the network. A host lasts until its processes and listeners have ended.
+func (n *Network) Close() error {
+	for _, h := range n.hosts {
+		h.close()
+	}
+	n.router.close()
+	return nil
+}
+
+// Add adds a host. Its name has up to 12 letters and digits.
+func (n *Network) Add(name string) (*Host, error) {
+	ns, err := newNamespace(name)
+	if err != nil {
+		return nil, err
+	}
+	return n.connect(name, ns)
+}
+
+// AddSelf makes this process a host, and returns its address. The process must have begun in a new network namespace.
+func (n *Network) AddSelf() (address string, err error) {
+	if used, err := net.InterfaceAddrs(); err != nil || len(used) > 0 {
+		return "", errors.Join(err, errors.New("this process has a network already; start it in a new namespace"))
+	}
+	h, err := n.connect("self", &namespace{thread: os.Getpid()})
+	return h.Address, err
+}
+
+func (n *Network) connect(name string, ns *namespace) (*Host, error) {
+	h := &Host{Name: name, Address: prefix + strconv.Itoa(len(n.hosts)+1), namespace: ns, router: n.router}
+	n.hosts = append(n.hosts, h)
+	fill := strings.NewReplacer("NAME", name, "HOST", h.Address, "ROUTER", routerAddress, "THREAD", strconv.Itoa(ns.thread)).Replace
+	return h, errors.Join(
+		n.router.ip(fill(`link add name to-NAME up type veth peer name eth0 netns THREAD
+			address add ROUTER peer HOST dev to-NAME`)),
+		h.ip(fill(`link set dev lo up
+			link set dev eth0 up
+			address add HOST/24 dev eth0
+			route replace `+prefix+`0/24 via ROUTER dev eth0 onlink`)),
+		n.router.nft(fill(`table test {
+			counter udp_NAME {}
+			counter tcp_NAME {}
+			chain cuts_NAME { type filter hook forward priority 0; }
+			chain count_NAME {
+				type filter hook forward priority -1
+				ip saddr HOST ip protocol udp counter name udp_NAME
+				ip daddr HOST ip protocol udp counter name udp_NAME
+				ip saddr HOST ip protocol tcp counter name tcp_NAME
+				ip daddr HOST ip protocol tcp counter name tcp_NAME
+			}
+		}`)),
+	)
+}
+
+// Lose drops this share of all packets, at random, from now on.
+func (n *Network) Lose(percent int) error {
+	return n.router.nft(fmt.Sprintf(`flush chain test loss
+		add rule test loss numgen random mod 100 offset 1 <= %d counter name lost drop`, percent))
+}
+
+// Lost counts the packets that Lose has dropped.
+func (n *Network) Lost() (Traffic, error) { return n.router.counter("lost") }
+
+// Direction is a set of directions, as one host sees them.
+type Direction int
+
+// The directions.
+const (
+	Sent Direction = 1 << iota
+	Received
+	Both = Sent | Received
+)
+
+// Cut drops the packets between the host and some others, or all others if none is given. Cuts add up until Heal.
+func (h *Host) Cut(d Direction, others ...*Host) error {
+	ends := []string{prefix + "0/24"}
+	if len(others) > 0 {
+		ends = nil
+	}
+	for _, other := range others {
+		ends = append(ends, other.Address)
+	}
+	var rules strings.Builder
+	drop := func(from, to string) {
+		fmt.Fprintf(&rules, "add rule test cuts_%s ip saddr %s ip daddr %s drop\n", h.Name, from, to)
+	}
+	for _, end := range ends {
+		if d&Sent != 0 {
+			drop(h.Address, end)
+		}
+		if d&Received != 0 {
+			drop(end, h.Address)
+		}
+	}
+	return h.router.nft(rules.String())
+}
+
+// Heal ends all cuts that were made with this host's Cut.
+func (h *Host) Heal() error { return h.router.nft("flush chain test cuts_" + h.Name) }
+
+// Traffic counts packets, and their bytes with the headers of IP.
+type Traffic struct{ Packets, Bytes int64 }
+
+// Traffic counts the packets of "udp" or "tcp" that the host has sent or was sent, also those that were dropped.
+func (h *Host) Traffic(protocol string) (Traffic, error) {
+	return h.router.counter(protocol + "_" + h.Name)
+}
+
+var counted = regexp.MustCompile(`packets \d+ bytes \d+`)
+
+func (ns *namespace) counter(name string) (t Traffic, err error) {
+	out, err := ns.run("", "nft", "list", "counter", "test", name)
+	if err == nil {
+		_, err = fmt.Sscanf(counted.FindString(out), "packets %d bytes %d", &t.Packets, &t.Bytes)
+	}
+	return t, err
+}
+
+// namespace is a thread with a network and a host name of its own.
+type namespace struct {
+	thread int
+	calls  chan func() // nil for the namespace of this process
+}
+
+// Do calls f on the host's thread. Sockets that f itself opens belong to the host.
+func (ns *namespace) Do(f func()) {
+	done := make(chan struct{})
+	ns.calls <- func() { defer close(done); f() }
+	<-done
+}
+
+func (ns *namespace) close() {
+	if ns.calls != nil {
+		close(ns.calls)
+	}
+}
+
+// Before returns the beginning of a command line that runs the rest on the host, in the same process.
+func (ns *namespace) Before() []string {
+	return []string{"nsenter", "--target", strconv.Itoa(ns.thread), "--net", "--uts", "--"}
+}
+
+func (ns *namespace) ip(script string) error {
+	_, err := ns.run(script+"\n", "ip", "-batch", "-")
+	return err
+}
+
+func (ns *namespace) nft(script string) error {
+	_, err := ns.run(script+"\n", "nft", "-f", "-")
+	return err
+}
+
+func (ns *namespace) run(input string, line ...string) (string, error) {
+	cmd := testenv.Command(append(ns.Before(), line...)...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%q: %w: %s", line, err, strings.TrimSpace(string(out)))
+	}
+	return string(out), nil
+}
