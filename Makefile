@@ -62,7 +62,7 @@ bench: ## run every benchmark once
 
 # A failure of one campaign does not end the others with "make -k long".
 .PHONY: long
-long: simulate model campaigns jobs shards agents frameworks capacity failovers upgrades postgres-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about three hours
+long: simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades postgres-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about four hours
 
 .PHONY: race-all
 race-all: servers ## the race detector on all tests, also those that only wait for processes
@@ -84,6 +84,24 @@ jobs: build servers ## three "tenure cron" with 200 jobs over PostgreSQL, one of
 shards: etcd nats consul kube released ## groups of shards: random schedules, and 352 faults and orders among real processes of two releases
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules 10000
 	$(GO) test -count=1 -v -timeout 60m -run '^TestShardCampaign$$' ./test/faults -strikes 352
+
+.PHONY: outlast
+outlast: servers ## a leader keeps its term through 110 s without its store: every store, frozen, cut off, silent and restarted
+	$(GO) test -count=1 -v -timeout 20m -run '^TestALeaderOutlastsAnOutage$$' ./test/faults -outlast
+
+# So many: make peers STRIKES=100
+STRIKES ?= 200
+
+.PHONY: peers
+peers: etcd kube ## members with peers on hosts of their own, which fail, freeze and are cut off, and outages of the store; needs root
+	$(GO) test -count=1 -v -timeout 90m -run '^TestPeerCampaign$$' ./test/faults -peer-strikes $(STRIKES)
+
+# For so long: make soak SOAK=3m
+SOAK ?= 30m
+
+.PHONY: soak
+soak: etcd kube ## idle members with peers lose 2 % of their packets, and no term ends; prints their traffic and processor time; needs root
+	$(GO) test -count=1 -v -timeout 24h -run '^TestPeerSoak$$' ./test/faults -soak $(SOAK)
 
 .PHONY: agents
 agents: build etcd ## 300 changes of leader among Python, Node and Go members; hand-overs beside npm's etcd3 and redlock
@@ -119,9 +137,10 @@ upgrades: servers $(call commands,$(releases)) ## the rolling upgrade from every
 SCHEDULES ?= 1000000
 
 .PHONY: simulate
-simulate: ## random schedules of the protocol, a million and half as many that break the assumptions; and of clusters
+simulate: ## random schedules of the protocol, a million and half as many that break the assumptions; and of clusters and peers
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/protocol -schedules $(SCHEDULES)
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./cluster -cluster.schedules $$(($(SCHEDULES) / 200))
+	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/peer -schedules $$(($(SCHEDULES) / 100))
 
 # "short" for less than a minute, or the name of a case.
 MODEL ?=

@@ -3,11 +3,9 @@ package bench
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -41,22 +39,4 @@ func kilobytes(t *testing.T, file, field string) float64 {
 // resident returns the memory of a process.
 func resident(t *testing.T, p *testenv.Process) string {
 	return fmt.Sprintf("%.1f MB", kilobytes(t, fmt.Sprint(p.Cmd.Process.Pid, "/status"), "VmRSS")*1024/1e6)
-}
-
-// cpuOf returns the processor time of a process and its descendants, without threads that have ended.
-// It reads the scheduler's nanoseconds, because an idle process uses few whole ticks.
-func cpuOf(pid string) (sum time.Duration) {
-	threads, _ := filepath.Glob("/proc/" + pid + "/task/*") // the pattern is valid
-	for _, thread := range threads {
-		stat, _ := os.ReadFile(thread + "/schedstat") // empty if the thread has ended
-		var used time.Duration
-		if _, err := fmt.Sscan(string(stat), &used); err == nil {
-			sum += used
-		}
-		children, _ := os.ReadFile(thread + "/children")
-		for child := range strings.FieldsSeq(string(children)) {
-			sum += cpuOf(child)
-		}
-	}
-	return sum
 }

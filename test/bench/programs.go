@@ -49,7 +49,7 @@ func (b *bench) resting(t *testing.T, line func() []string) []any {
 	receive(t, works, "the first process works")
 	waiting := start(t, works, line()...)
 	drain(t.Context(), 2*time.Second) // the start is not idle time
-	cpu := func(p *process) time.Duration { return cpuOf(strconv.Itoa(p.Cmd.Process.Pid)) }
+	cpu := (*process).CPUTime
 	waited, led := cpu(waiting), cpu(leader)
 	span := b.window / 2
 	drain(t.Context(), span)

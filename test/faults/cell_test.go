@@ -38,6 +38,10 @@ type cell struct {
 	grown chan struct{} // has a value after a new note
 }
 
+func newCell(t *testing.T, st *storeenv.Store, ttl time.Duration) *cell {
+	return &cell{t: t, store: st, ttl: ttl, excused: func(judge.Term) bool { return false }, grown: make(chan struct{}, 1)}
+}
+
 // missed is the panic with which an attempt ends early.
 type missed string
 
@@ -50,10 +54,8 @@ func runCell(t *testing.T, f fault, s setup, started func()) {
 		}
 	}()
 	for r.attempt = 1; ; r.attempt, r.ttl = r.attempt+1, 2*r.ttl {
-		c := &cell{
-			t: t, store: s.start(t, f.needs), ttl: r.ttl, shards: f.shards, started: started,
-			excused: func(judge.Term) bool { return false }, grown: make(chan struct{}, 1),
-		}
+		c := newCell(t, s.start(t, f.needs), r.ttl)
+		c.shards, c.started = f.shards, started
 		miss := c.run(f)
 		all := terms(c.notes, c.excused)
 		r.gap = judge.LongestGap(all)
@@ -73,11 +75,22 @@ func runCell(t *testing.T, f fault, s setup, started func()) {
 }
 
 // run causes the fault, waits until a leader and the holders of all shards are back, and kills all members.
-func (c *cell) run(f fault) (miss missed) {
+func (c *cell) run(f fault) missed {
 	defer func() {
 		for _, m := range c.members {
 			m.process.Kill()
 		}
+	}()
+	return try(func() {
+		f.run(c)
+		c.leader()
+		c.allShardsWork()
+	})
+}
+
+// try returns the reason if f ends with a miss.
+func try(f func()) (miss missed) {
+	defer func() {
 		if p := recover(); p != nil {
 			var ok bool
 			if miss, ok = p.(missed); !ok {
@@ -85,9 +98,7 @@ func (c *cell) run(f fault) (miss missed) {
 			}
 		}
 	}()
-	f.run(c)
-	c.leader()
-	c.allShardsWork()
+	f()
 	return ""
 }
 

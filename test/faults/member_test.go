@@ -38,6 +38,10 @@ func (c *cell) start(s spec) *member {
 			"--shards", strconv.Itoa(shards), "--settle", tick.String(), "--", cmd.Path,
 		}
 	}
+	if s.host != nil {
+		there := testenv.Command(append(s.host.Before(), cmd.Args...)...)
+		there.Env, cmd = append(cmd.Env, "NO_PROXY=*"), there
+	}
 	cmd.Env = append(cmd.Env, "GOMAXPROCS=1", "GOGC=400") // a hundred members share the processors
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = m, m, &syscall.SysProcAttr{Setpgid: true}
 	m.orders, err = cmd.StdinPipe()

@@ -21,6 +21,7 @@ type note struct {
 	Kind   string
 	Seat   string        `json:",omitempty"` // the election, or the shard
 	Token  tenure.Token  `json:",omitempty"`
+	Until  time.Time     `json:",omitzero"` // what the term has promised at a piece of work
 	Lease  store.LeaseID `json:",omitempty"`
 	Text   string        `json:",omitempty"`
 	Error  string        `json:",omitempty"`
@@ -34,6 +35,7 @@ const (
 	joined      = "joined"
 	lostSession = "lost its session"
 	waitsForID  = "waits for its ID"
+	hasDeputy   = "has the deputy"
 	worked      = "worked"
 	ended       = "ended"
 	workedShard = "worked on shard"

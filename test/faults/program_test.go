@@ -4,6 +4,7 @@ package faults
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,10 +13,12 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/testenv/nettest"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -41,6 +44,14 @@ type spec struct {
 	URL  string
 	Role string // a key of roles
 	TTL  time.Duration
+	// Heartbeat, PeerListen and PeerTimeout are the options of these names.
+	Heartbeat   time.Duration
+	PeerListen  string
+	PeerTimeout time.Duration
+	// Tick is the time between two pieces of a leader's work, if that is not tick.
+	Tick time.Duration
+	// Deaf makes a leader rely on its TTL alone, and work on after its term. The judge must notice.
+	Deaf bool
 	// Turn is the time after which a leader hands over, and waits again. With 0 it leads on.
 	Turn            time.Duration
 	OutlivesProcess bool
@@ -56,6 +67,8 @@ type spec struct {
 	Harms string
 	// Released is the path of the last release's command. It then is the member, and runs this program for each shard.
 	Released string
+
+	host *nettest.Host // nil: this one
 }
 
 // The orders that a candidate obeys.
@@ -137,6 +150,13 @@ func (p *program) campaign(ctx context.Context) error {
 		Trouble:       func(_, request string, err error) { p.trouble(fmt.Errorf("%s: %w", request, err)) },
 		DuplicateWait: func(string, string, time.Duration) { p.say(note{Kind: waitsForID}, nil) },
 	}}
+	opts.Heartbeat, opts.PeerListen, opts.PeerTimeout = p.Heartbeat, p.PeerListen, p.PeerTimeout
+	var deputy atomic.Value
+	opts.Trace.Peer = func(i tenure.PeerInfo) {
+		if deputy.Swap(i.Deputy) != i.Deputy {
+			p.say(note{Kind: hasDeputy, Text: i.Deputy}, nil)
+		}
+	}
 	var m *tenure.Member
 	if err := store.Await(ctx, func(ctx context.Context) (err error) {
 		m, err = tenure.Join(ctx, p.st, opts)
@@ -160,13 +180,18 @@ func (p *program) campaign(ctx context.Context) error {
 // work takes the time before it asks whether the term is held. So each time in a note lies within
 // the term, however long the process has to wait for a processor.
 func (p *program) work(ctx context.Context, seat string, t tenure.Term) {
+	if p.Deaf {
+		ctx = context.WithoutCancel(ctx)
+	}
 	for began := time.Now(); ctx.Err() == nil && (p.Turn == 0 || time.Since(began) < p.Turn); {
-		if now := time.Now(); t.Held() {
-			p.say(note{Kind: worked, At: now, Seat: seat, Token: t.Token()}, nil)
+		if now := time.Now(); p.Deaf {
+			p.say(note{Kind: worked, At: now, Seat: seat, Token: t.Token(), Until: now.Add(p.TTL)}, nil)
+		} else if t.Held() {
+			p.say(note{Kind: worked, At: now, Seat: seat, Token: t.Token(), Until: t.Until()}, nil)
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(tick):
+		case <-time.After(cmp.Or(p.Tick, tick)):
 		}
 	}
 	p.say(note{Kind: ended, Seat: seat, Token: t.Token()}, t.Cause())
