@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -142,6 +144,24 @@ func TestJoinAndCloseDoNotWaitForALongTTL(t *testing.T) {
 		}
 		w.must(a.Close())
 		w.about("both have returned", time.Since(began), 0, 3*ttl)
+	})
+}
+
+func TestAMemberLogsThatItWorksWithoutItsStore(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		var log strings.Builder
+		a, err := w.tryJoin(tenure.Options{TTL: longTTL, Heartbeat: shortBeat, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		w.must(err)
+		heal := a.cut()
+		w.pass(time.Minute)
+		heal()
+		w.pass(shortBeat)
+		w.must(a.Close())
+		for _, line := range []string{"working without the store", "the outage is over"} {
+			if n := strings.Count(log.String(), line); n != 1 {
+				t.Errorf("%d times %q in\n%s", n, line, &log)
+			}
+		}
 	})
 }
 

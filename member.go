@@ -108,6 +108,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	if opts.RefusalLimit > 0 {
 		m.opts.Trace = MultiTrace(m.refusalTrace(), opts.Trace)
 	}
+	m.opts.Trace = MultiTrace(m.outageTrace(), m.opts.Trace)
 	if opts.History {
 		m.history = newHistorian(m)
 	}

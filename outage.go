@@ -7,8 +7,6 @@ import (
 	"github.com/tenure-go/tenure/internal/silence"
 )
 
-var _ = (*Member).outageTrace
-
 // outageTrace returns the trace that logs the start and the end of each outage of the store.
 func (m *Member) outageTrace() *Trace {
 	log := silence.Log{
