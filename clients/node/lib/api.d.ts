@@ -39,6 +39,12 @@ export interface Options {
   ttlMs?: number;
   /** The time between two renewals of the lease, in milliseconds. Default: a third of the TTL. */
   heartbeatMs?: number;
+  /** The UDP address for heartbeats between members. A bare IP address takes any free port. */
+  peerListen?: string;
+  /** The address at which other members reach peerListen, if it differs. */
+  peerAdvertise?: string;
+  /** The time after which a silent member with peers is replaced, in milliseconds. Default: 3000. */
+  peerTimeoutMs?: number;
   /** The socket of a running agent. Default: TENURE_AGENT. Without a socket, the calls of a thread start and share an agent. */
   socket?: string;
   /** The program to start as the agent. Default: TENURE_BIN, the packaged command, or `tenure` on the PATH. */

@@ -15,7 +15,7 @@ const LAST_PAUSE_MS = 2000;
 const REMIND_MS = 60_000;
 /** The codes of errors that another try cannot fix. */
 const FATAL = ["invalid", "version", "duplicate", "store", "client"];
-const COMMON = ["signal", "ttlMs", "heartbeatMs", "socket", "program", "store", "onError"];
+const COMMON = ["signal", "ttlMs", "heartbeatMs", "peerListen", "peerAdvertise", "peerTimeoutMs", "socket", "program", "store", "onError"];
 
 /** @type {Set<string>} A scheduler repeats its call each second. */
 const warned = new Set();
@@ -129,7 +129,8 @@ class Call {
    */
   connect(fields, settled, news) {
     const { options, signal, work, report } = this;
-    const request = { op: "lead", v: VERSION, ...fields, ttl_ms: options.ttlMs, heartbeat_ms: options.heartbeatMs };
+    const peers = { peer_listen: options.peerListen, peer_advertise: options.peerAdvertise, peer_timeout_ms: options.peerTimeoutMs };
+    const request = { op: "lead", v: VERSION, ...fields, ...peers, ttl_ms: options.ttlMs, heartbeat_ms: options.heartbeatMs };
     return session({ request, options, signal, work, report, news, settled });
   }
 

@@ -130,12 +130,15 @@ function start(election, work = hold, options = {}) {
     return start(election, hold, work);
   }
   const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
-  const { id, endpoint, priority, ttlMs, heartbeatMs } = options;
+  const { id, endpoint, priority, ttlMs, heartbeatMs, peerListen, peerAdvertise, peerTimeoutMs } = options;
   // No caller waits for the agent's refusal, so the types are checked here.
   if (!election) throw new TypeError("tenure: the name must not be empty");
   if (typeof (id ?? "") !== "string" || typeof (endpoint ?? "") !== "string") throw new TypeError("tenure: id and endpoint must be strings");
+  if (typeof (peerListen ?? "") !== "string" || typeof (peerAdvertise ?? "") !== "string") {
+    throw new TypeError("tenure: peerListen and peerAdvertise must be strings");
+  }
   if (!Number.isInteger(priority ?? 0)) throw new TypeError("tenure: priority must be an integer");
-  for (const [name, ms] of Object.entries({ ttlMs, heartbeatMs })) {
+  for (const [name, ms] of Object.entries({ ttlMs, heartbeatMs, peerTimeoutMs })) {
     if (!Number.isFinite(ms ?? 0) || (ms ?? 1) <= 0) throw new TypeError(`tenure: ${name} must be a positive number`);
   }
   /** @type {import("./api.js").Term | undefined} */

@@ -36,6 +36,14 @@ test("lead sends its options, resolves with the result, and leaves nothing behin
   assert.deepEqual(getEventListeners(signal, "abort"), []);
 });
 
+test("lead sends the options of peers", async (t) => {
+  const { call, agent, first } = await leading(t, { peerListen: "127.0.0.1", peerAdvertise: "127.0.0.1:7", peerTimeoutMs: 500 });
+  const peers = { peer_listen: "127.0.0.1", peer_advertise: "127.0.0.1:7", peer_timeout_ms: 500 };
+  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "nightly", ...peers });
+  first.resolve();
+  await call;
+});
+
 test("lead rejects with the error of work", async (t) => {
   const { call, agent, first } = await leading(t);
   first.reject(new Error("boom"));

@@ -28,6 +28,20 @@ class TryTest(Case):
             """)
         self.assertEqual(output, "True\na a:80\n" * 2 + "1\n")
 
+    def test_the_options_of_peers_reach_the_agent(self) -> None:
+        output = self.python("""
+            peers = {"ttl": 600, "peer_listen": "127.0.0.1"}
+            with tenure.lead("job", timeout=0, peer_timeout=60, **peers) as term:
+                print(term.held())
+            for wrong in {"peer_timeout": 601}, {"peer_advertise": "127.0.0.1:70000"}:
+                try:
+                    with tenure.lead("job", timeout=0, **peers, **wrong):
+                        pass
+                except tenure.Error as err:
+                    print(err.code)
+            """)
+        self.assertEqual(output, "True\ninvalid\ninvalid\n")
+
 
 class OnceTest(Case):
     def test_one_call_runs_the_job_and_later_ones_find_its_record(self) -> None:

@@ -17,6 +17,12 @@ class _AgentOptions(TypedDict, total=False):
     """The lease's time to live, in seconds."""
     heartbeat: float
     """The seconds between two renewals of the lease. The default is a third of the TTL."""
+    peer_listen: str
+    """The UDP address for heartbeats between members. A bare IP address takes any free port."""
+    peer_advertise: str
+    """The address at which other members reach peer_listen, if it differs."""
+    peer_timeout: float
+    """The seconds after which a silent member with peers is replaced. The default is 3."""
     agent: str | os.PathLike[str]
     """The socket of a running agent. The default is TENURE_AGENT."""
     program: str | os.PathLike[str]
@@ -77,7 +83,8 @@ class Request:
         if unknown := sorted(options.keys() - known.keys()):
             raise TypeError(f"unknown option {unknown[0]!r}; the options are {', '.join(known)}")
         given = {key: value for key, value in options.items() if value is not None}
-        for key in given.keys() & {"ttl", "heartbeat", "retry_delay", "max_runtime", "wait_timeout"}:
+        times = {"ttl", "heartbeat", "peer_timeout", "retry_delay", "max_runtime", "wait_timeout"}
+        for key in given.keys() & times:
             given[f"{key}_ms"] = _milliseconds(key, given.pop(key))
         own = "program" in given or "store" in given
         if own and "agent" in given:

@@ -65,8 +65,8 @@ func GroupOf(ctx context.Context, st store.Store, election string, ttl time.Dura
 func JoinPatiently(ctx context.Context, st store.Store, url string, opts tenure.Options) (m *tenure.Member, err error) {
 	err = stores.Patiently(ctx, func() (bool, error) {
 		m, err = tenure.Join(ctx, st, opts)
-		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // Join gives each request the TTL
-			return true, fmt.Errorf("store %q has not answered within the TTL of %v", storeurl.Redacted(url), opts.TTL)
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // Join limits each request
+			return true, fmt.Errorf("store %q has not answered in time", storeurl.Redacted(url))
 		}
 		if stores.Away(err) {
 			return true, fmt.Errorf("store %q: %w", storeurl.Redacted(url), err)

@@ -132,11 +132,11 @@ func (c *client) call(ctx context.Context, r Request) error {
 		j.read.Store(true)
 		c.answered(false)
 	}
-	bounds, err := opts.Member.Bounds()
+	round, err := firstAskWithin(opts.Member)
 	if err != nil {
 		return err
 	}
-	j.round, j.margin = bounds.Round, opts.Member.Margin
+	j.round, j.margin = round, opts.Member.Margin
 
 	j.doing, j.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer j.running.Wait()

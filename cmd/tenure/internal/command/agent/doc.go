@@ -10,7 +10,7 @@
 //	state     next     event
 //	new       joining  a valid lead
 //	joining   in line  the store is open, and the member has a session
-//	in line   silent   a promise has run out, or no ask has followed elected within a Round
+//	in line   silent   a promise has run out, or no ask has followed elected in time
 //	silent    in line  any line, once the terms have ended
 //	in line   pausing  the client has resigned at once, several times in a row
 //	pausing   in line  the pause is over

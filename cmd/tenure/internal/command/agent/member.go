@@ -45,8 +45,23 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	opts := c.flags.Options(r.ID, logged, c.trace())
 	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
 	opts.Heartbeat = cmp.Or(millis(r.Heartbeat), min(c.flags.Heartbeat, opts.TTL/3)) // the client may have a shorter TTL than the agent
+	opts.PeerTimeout = cmp.Or(millis(r.PeerTimeout), min(opts.PeerTimeout, opts.TTL))
+	if r.PeerListen != "" || r.PeerAdvertise != "" { // the agent's addresses belong together
+		opts.PeerListen, opts.PeerAdvertise = r.PeerListen, r.PeerAdvertise
+	}
 	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
 	return opts
+}
+
+// firstAskWithin checks the options, and returns the time for a term's first ask. That is the default heartbeat: a third of the TTL,
+// and at most the peer timeout. A shorter heartbeat must not hurry the client.
+func firstAskWithin(opts tenure.Options) (time.Duration, error) {
+	if _, err := opts.Bounds(); err != nil {
+		return 0, err
+	}
+	opts.Heartbeat = 0
+	bounds, err := opts.Bounds()
+	return bounds.Round, err
 }
 
 // participate joins, and campaigns until ctx ends or an error occurs. It never returns nil.
@@ -131,13 +146,13 @@ func (m *clientMember) awaitLine(ctx context.Context) {
 
 // campaign never returns nil.
 func (m *clientMember) campaign(ctx context.Context) error {
-	bounds, err := m.opts.Bounds()
+	round, err := firstAskWithin(m.opts)
 	if err != nil {
 		return err
 	}
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	in := campaign{ctx: ctx, end: end, round: bounds.Round, margin: m.opts.Margin}
+	in := campaign{ctx: ctx, end: end, round: round, margin: m.opts.Margin}
 	if r := m.req; r.Shards == nil {
 		err = m.Lead(history.OnRequest(ctx), r.Election, func(_ context.Context, t tenure.Term) error {
 			return m.work(in, t, "the election")

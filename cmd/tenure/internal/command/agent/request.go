@@ -40,6 +40,10 @@ type Request struct {
 	Lost      bool    `json:"lost,omitempty"`
 	Try       bool    `json:"try,omitempty"`
 
+	PeerListen    string  `json:"peer_listen,omitempty"`
+	PeerAdvertise string  `json:"peer_advertise,omitempty"`
+	PeerTimeout   float64 `json:"peer_timeout_ms,omitempty"`
+
 	Job         string  `json:"job,omitempty"`
 	Schedule    string  `json:"schedule,omitempty"`
 	Every       float64 `json:"every_ms,omitempty"`
@@ -126,7 +130,7 @@ func checkMillis(field string, ms float64, least, most time.Duration) error {
 	return nil
 }
 
-// checkLease checks the TTL and the heartbeat. Without a TTL, Join compares the heartbeat with the agent's.
+// checkLease checks the TTL, the heartbeat and the peer timeout. Join checks the addresses, and how the values fit the agent's flags.
 func (r Request) checkLease() error {
 	if err := checkMillis("ttl_ms", r.TTL, tenure.MinTTL, tenure.MaxTTL); err != nil {
 		return err
@@ -134,7 +138,7 @@ func (r Request) checkLease() error {
 	if err := checkMillis("heartbeat_ms", r.Heartbeat, member.MinHeartbeat, cmp.Or(millis(r.TTL), tenure.MaxTTL)/3); err != nil {
 		return fmt.Errorf("%w, a third of the TTL", err)
 	}
-	return nil
+	return checkMillis("peer_timeout_ms", r.PeerTimeout, tenure.MinTTL, cmp.Or(millis(r.TTL), tenure.MaxTTL))
 }
 
 // checkLead reports what every store would refuse, so that the answer does not wait for the store.
