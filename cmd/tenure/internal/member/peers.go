@@ -1,7 +1,6 @@
 package member
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -9,18 +8,19 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/peer"
 )
 
 // Peers holds the flags for heartbeats between members.
 type Peers struct {
 	Listen, Advertise string
-	Timeout           time.Duration // 0: the default
+	Timeout           time.Duration // 0 without Listen, once the flags are checked
 }
 
 func (p *Peers) add(flags *pflag.FlagSet) {
 	flags.StringVar(&p.Listen, "peer-listen", "", "UDP `address` for heartbeats between members: HOST:PORT, or an IP\naddress for any free port")
 	flags.StringVar(&p.Advertise, "peer-advertise", "", "`address` at which other members reach --peer-listen, if it differs")
-	flags.DurationVar(&p.Timeout, "peer-timeout", 0, "with --peer-listen: time after which a silent member is replaced\n(default 3s)")
+	flags.DurationVar(&p.Timeout, "peer-timeout", 3*time.Second, "with --peer-listen: time after which a silent member is replaced")
 }
 
 // GroupPeerFlags gives the flags of Peers their own group in the help.
@@ -39,12 +39,12 @@ func (p *Peers) check(flags *pflag.FlagSet, ttl time.Duration) error {
 			return fmt.Errorf("--%s needs --peer-listen", name)
 		}
 	}
-	if flags.Changed("peer-timeout") && (p.Timeout < tenure.MinTTL || p.Timeout > ttl) {
-		return fmt.Errorf("invalid --peer-timeout %v: want %v to the --ttl of %v", p.Timeout, tenure.MinTTL, ttl)
+	if p.Listen == "" {
+		p.Timeout = 0
+		return nil
 	}
-	_, err := tenure.Options{TTL: ttl, PeerListen: p.Listen, PeerAdvertise: p.Advertise, PeerTimeout: p.Timeout}.Bounds()
-	if errors.Is(err, tenure.ErrInvalid) {
-		return fmt.Errorf("--peer-listen: %w", err)
+	if p.Timeout < tenure.MinTTL || p.Timeout >= ttl {
+		return fmt.Errorf("invalid --peer-timeout %v: want at least %v, and less than the --ttl of %v", p.Timeout, tenure.MinTTL, ttl)
 	}
-	return err
+	return peer.CheckAddresses(p.Listen, p.Advertise)
 }

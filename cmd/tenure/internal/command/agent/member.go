@@ -45,9 +45,11 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	opts := c.flags.Options(r.ID, logged, c.trace())
 	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
 	opts.Heartbeat = cmp.Or(millis(r.Heartbeat), min(c.flags.Heartbeat, opts.TTL/3)) // the client may have a shorter TTL than the agent
-	opts.PeerTimeout = cmp.Or(millis(r.PeerTimeout), min(opts.PeerTimeout, opts.TTL))
-	if r.PeerListen != "" || r.PeerAdvertise != "" { // the agent's addresses belong together
+	switch opts.PeerTimeout = cmp.Or(millis(r.PeerTimeout), opts.PeerTimeout); {
+	case r.PeerListen != "" || r.PeerAdvertise != "": // the agent's addresses belong together
 		opts.PeerListen, opts.PeerAdvertise = r.PeerListen, r.PeerAdvertise
+	case r.PeerTimeout == 0 && opts.PeerTimeout >= opts.TTL: // the client's lease ends first, so it needs no deputy
+		opts.PeerListen, opts.PeerAdvertise, opts.PeerTimeout = "", "", 0
 	}
 	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
 	return opts
