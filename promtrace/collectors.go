@@ -59,6 +59,7 @@ var (
 	sessionTTL       = prometheus.NewDesc("tenure_session_ttl_seconds", "TTL of the session as the store has granted it.", nil, nil)
 	sessionHeartbeat = prometheus.NewDesc("tenure_session_heartbeat_seconds", "Time between two renewals of the session.", nil, nil)
 	renewalAge       = prometheus.NewDesc("tenure_renewal_age_seconds", "Time since the store last answered a renewal of the session.", nil, nil)
+	hasDeputy        = prometheus.NewDesc("tenure_has_deputy", "1 while another member would end the session after the peer timeout.", nil, nil)
 
 	isLeader      = prometheus.NewDesc("tenure_is_leader", "1 while the member leads.", []string{"election"}, nil)
 	priority      = prometheus.NewDesc("tenure_priority", "Priority with which the member campaigns.", []string{"election"}, nil)
@@ -70,5 +71,5 @@ var (
 	leaderless  = prometheus.NewDesc("tenure_leaderless_seconds_total", "Time without a known leader.", []string{"election"}, nil)
 	gaps        = prometheus.NewDesc("tenure_observation_gaps_total", "Times that changes of the leader may have been missed.", []string{"election"}, nil)
 
-	computed = []*prometheus.Desc{sessionRemaining, sessionTTL, sessionHeartbeat, renewalAge, isLeader, priority, termRemaining, leaderInfo, token, transitions, leaderless, gaps}
+	computed = []*prometheus.Desc{sessionRemaining, sessionTTL, sessionHeartbeat, renewalAge, hasDeputy, isLeader, priority, termRemaining, leaderInfo, token, transitions, leaderless, gaps}
 )

@@ -20,6 +20,7 @@
 //	tenure_session_ttl_seconds         gauge      as the store has granted it
 //	tenure_session_heartbeat_seconds   gauge      the time between two renewals
 //	tenure_renewal_age_seconds         gauge      since the last renewal that was answered, while the session lasts
+//	tenure_has_deputy                  gauge      1 while the session has a deputy; absent without peers
 //	tenure_sessions_started_total      counter
 //	tenure_sessions_lost_total         counter    by reason
 //	tenure_request_failures_total      counter    requests that are tried again, by request

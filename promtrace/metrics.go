@@ -110,7 +110,8 @@ type session struct {
 	ttl       time.Duration
 	heartbeat time.Duration
 	until     time.Time
-	answered  time.Time // when the last renewal was answered, or the session began
+	answered  time.Time        // when the last renewal was answered, or the session began
+	peer      *tenure.PeerInfo // nil without peers
 }
 
 func (s *session) compute(now time.Time) []prometheus.Metric {
@@ -121,6 +122,9 @@ func (s *session) compute(now time.Time) []prometheus.Metric {
 	if s.alive {
 		metrics = append(metrics, gauge(sessionTTL, s.ttl.Seconds()), gauge(sessionHeartbeat, s.heartbeat.Seconds()),
 			gauge(renewalAge, now.Sub(s.answered).Seconds()))
+	}
+	if s.peer != nil {
+		metrics = append(metrics, gauge(hasDeputy, number(s.alive && s.peer.Deputy != "")))
 	}
 	return metrics
 }

@@ -18,6 +18,7 @@ func (m *Metrics) Trace() *tenure.Trace {
 		SessionStarted: m.sessionStarted,
 		SessionLost:    m.sessionLost,
 		Round:          m.round,
+		Peer:           m.peer,
 		Elected:        m.elected,
 		Ended:          m.termEnded,
 		Warning:        func(t tenure.TermInfo, _ time.Duration) { m.election(t.Election).warnings.Inc() },
@@ -64,6 +65,12 @@ func (m *Metrics) round(r tenure.RoundInfo) {
 	now := time.Now()
 	m.all.interval.Observe(now.Sub(m.session.answered).Seconds())
 	m.session.answered = now
+}
+
+func (m *Metrics) peer(p tenure.PeerInfo) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.session.peer = &p
 }
 
 func (m *Metrics) elected(t tenure.TermInfo) {
