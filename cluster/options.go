@@ -73,6 +73,11 @@ type Options struct {
 	// Heartbeat is the time between two renewals of the leadership and of the node's record. Default: a
 	// third of each TTL. See tenure.Options.
 	Heartbeat time.Duration
+	// PeerListen, PeerAdvertise and PeerTimeout are as in tenure.Options, and apply to the leadership. A failed node
+	// stays among the nodes for the NodeTTL.
+	PeerListen    string
+	PeerAdvertise string
+	PeerTimeout   time.Duration
 	// Drift and Margin are as in tenure.Options, and apply to the TTL.
 	Drift  float64
 	Margin time.Duration
@@ -138,6 +143,7 @@ func (o Options) membership(id string) tenure.Options {
 func (o Options) leadership(cluster, id string) tenure.Options {
 	return tenure.Options{
 		ID: memberID(cluster, id), Endpoint: o.Endpoint, TTL: o.TTL, Heartbeat: o.Heartbeat, Drift: o.Drift, Margin: o.Margin,
+		PeerListen: o.PeerListen, PeerAdvertise: o.PeerAdvertise, PeerTimeout: o.PeerTimeout,
 		Logger: o.Logger, Trace: o.Trace.Leadership,
 	}
 }
