@@ -58,6 +58,7 @@ const (
 	RequestSession  = "open session"
 	RequestReadRuns = "read runs"
 	requestHistory  = "leave terms out of history" // is not tried again
+	requestDeputy   = "find a deputy"              // peers are off, or none answers
 )
 
 // Trace logs the events of a member.
@@ -68,6 +69,9 @@ func (l Log) Trace() *tenure.Trace {
 			return
 		}
 		l.Info("trouble", "%v", err)
+	})
+	noDeputy := stores.OnNews(func(err error) {
+		l.Warn("warning", "no deputy, so a failed host is replaced only after the TTL: %v", err)
 	})
 	outages := silence.Log{
 		Began: func(text string) { l.Warn("outage", "%s", text) },
@@ -80,6 +84,9 @@ func (l Log) Trace() *tenure.Trace {
 			switch request {
 			case RequestOpen: // the error names the store
 				err = notOpenError{fmt.Errorf("%w; waiting for it", err)}
+			case requestDeputy:
+				noDeputy(err)
+				return
 			case requestHistory:
 				err = fmt.Errorf("%s: %w", request, err)
 			default:
