@@ -12,7 +12,8 @@
 // # Who observes a lease
 //
 // A handle reads the pulse of each lease that it observes four times in a TTL, from the server. With a TTL above 4 s it
-// reads three times instead, each time just after the renewal that the hint predicts. It observes:
+// reads three times instead, each time just after the renewal that the hint predicts. A handle that renews a lease of its own
+// more often than four times in a TTL reads as often as it renews. It observes:
 //
 //   - its own leases, which cost no request while it renews them;
 //   - the leases of the entries that its user has listed in the last two TTLs, such as the seat for which a candidate waits.
@@ -27,7 +28,8 @@
 // only after its TTL.
 //
 // So an idle handle reads about two pulses, however many members there are. A lease ends less than a second after its TTL
-// if the wall clocks agree, and otherwise up to a third of the TTL after it. If its observer also dies, it takes up to 2 TTLs.
+// if the wall clocks agree, and otherwise up to a third of the TTL after it. If holder and observer have the same shorter
+// heartbeat, it ends up to one heartbeat after its TTL. If its observer also dies, it takes up to 2 TTLs.
 //
 // # States of a lease in a handle
 //

@@ -61,6 +61,30 @@ func TestWithRightClocksADeadProcessEndsWithinASecondAfterItsTTL(t *testing.T) {
 	}
 }
 
+func TestWithAShortHeartbeatADeadProcessEndsWithinOneHeartbeatAfterItsTTL(t *testing.T) {
+	t.Parallel()
+	const ttl = 2 * time.Minute
+	for _, beat := range []time.Duration{3 * time.Second, 25 * time.Second, 35 * time.Second} {
+		for phase := range time.Duration(12) {
+			inWorld(t, func(t *testing.T, w *world) {
+				t.Helper()
+				victim := w.start(kind{ttl: ttl, beat: beat})
+				time.Sleep(phase * beat / 11) // virtual
+				w.start(kind{ttl: ttl, beat: beat, leases: 3})
+				time.Sleep(ttl + phase*ttl/31)                          // virtual
+				if rows, _ := w.count(ttl); rows > 6*int(ttl/beat)+20 { // the victim observes four leases, and the other process one
+					t.Errorf("heartbeat %v: %d rows were read in a TTL", beat, rows)
+				}
+				victim.die()
+				time.Sleep(3 * ttl) // virtual
+				if late := (w.outlived(victim) - 1) * ttl.Seconds(); late < 0 || late > beat.Seconds()+0.01 {
+					t.Errorf("heartbeat %v, phase %d: the lease has ended %.2f s after its TTL", beat, phase, late)
+				}
+			})
+		}
+	}
+}
+
 // One member of this release survives, among others with any TTL, clock and release, of which many die at once.
 func TestEveryDeadLeaseEndsWithinFourTTLs(t *testing.T) {
 	t.Parallel()

@@ -104,8 +104,21 @@ func (o *Observer) Renewed(p Pulse) {
 	l, now := o.add(p.ID), time.Now()
 	if !l.own {
 		o.replan()
+	} else if interval := now.Sub(l.since); interval < p.TTL/readsPerTTL {
+		o.keepPace(interval)
 	}
 	l.Pulse, l.own, l.since, l.next = p, true, now, now.Add(p.TTL)
+}
+
+// keepPace brings the next read of each observed lease forward, to one interval after the last. A handle that renews often
+// assumes that the others do, too. The caller holds o.mu.
+func (o *Observer) keepPace(interval time.Duration) {
+	for _, l := range o.ring {
+		if next := l.asked.Add(interval); !l.own && !l.asked.IsZero() && next.Before(l.next) {
+			l.next = next
+			o.replan()
+		}
+	}
 }
 
 // Unanswered notes that a renewal has failed. It may have changed the pulse, so the handle reads the pulse from now on.

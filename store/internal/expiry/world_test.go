@@ -1,6 +1,7 @@
 package expiry
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"sync"
@@ -93,13 +94,14 @@ func (w *world) observer(readOnly bool) *Observer {
 // kind describes a process.
 type kind struct {
 	ttl    time.Duration
+	beat   time.Duration // between two renewals; zero: a third of the TTL
 	leases int           // beside the first
 	skew   time.Duration // of its wall clock
 	old    bool          // it is of the release d661af1
 	place  int64         // in the ring; zero: any
 }
 
-// process renews its leases three times in a TTL, until it dies.
+// process renews its leases until it dies.
 type process struct {
 	*Observer
 	ids []store.LeaseID
@@ -131,7 +133,7 @@ func (w *world) start(k kind) process {
 	var renewing sync.WaitGroup
 	p.die = func() { cancel(); renewing.Wait(); p.Close() }
 	renewing.Go(func() {
-		for retry.Sleep(ctx, k.ttl/3) {
+		for retry.Sleep(ctx, cmp.Or(k.beat, k.ttl/3)) {
 			w.renew(p, k)
 		}
 	})
