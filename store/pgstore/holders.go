@@ -10,15 +10,17 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
 // The server obeys no timeout while it waits for its client within a statement, as in a long result or in COPY. Only
 // pg_terminate_backend ends such a transaction. While a change waits, the store looks for the backends that hold its rows, and
-// terminates one in two cases:
+// terminates one in three cases:
 //
 //   - The lease of its term has expired, and still has the pulse that proved it.
+//   - The lease is being revoked, and has the key with which a deputy says that the holder's terms are over.
 //   - Its term has ended in this process, and the limits of all transactions of that term have passed; see terms.go.
 //
 // The statement that sends the signal checks the locks and the pulse again. So no process ID is trusted from one statement to the next.
@@ -107,7 +109,7 @@ func (w *holderWatch) look(ctx context.Context) (terminated bool) {
 	denied := w.target.pulse != 0 && hasCode(err, noRight) // after other errors, the next look tries again
 	for _, h := range holders {
 		over := w.target
-		if over.pulse == 0 {
+		if over.pulse == 0 && !over.endedByDeputy() {
 			if !w.s.terms.overran(h.Gate) {
 				continue
 			}
@@ -123,6 +125,12 @@ func (w *holderWatch) look(ctx context.Context) (terminated bool) {
 		w.holders, w.denied = holders, denied
 	}
 	return terminated
+}
+
+// endedByDeputy reports whether the target is a lease that a deputy has begun to end.
+func (t target) endedByDeputy() bool {
+	ended := protocol.EndedKey(protocol.SessionID(t.lease))
+	return t.lease != store.NoLease && slices.ContainsFunc(t.seats, func(key string) bool { return strings.HasSuffix(key, ended) })
 }
 
 // refused reports whether the store would terminate a holder, and may not.

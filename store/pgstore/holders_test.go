@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/shard"
@@ -284,6 +285,34 @@ func TestAStalledTransactionEndsOnlyAfterItsTerm(t *testing.T) {
 	_ = l.Resign(ctx) // the next line shows the result
 	_, err = join(t, open(t, address, Options{}), tenure.Options{TTL: time.Minute}).Campaign(ctx, "x", tenure.CampaignOptions{})
 	testenv.Check(t, err)
+	if stalled.resume() == nil {
+		t.Error("the transaction has committed")
+	}
+}
+
+func TestARevocationTerminatesAStalledTransactionOnlyAfterTheMarkOfADeputy(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
+	defer cancel()
+	address := newDatabase(t)
+	administer(t, address, accountsSQL)
+	st, other, pool := open(t, address, Options{}), open(t, address, Options{}), userPool(t, address)
+	l, err := join(t, st, tenure.Options{TTL: time.Hour}).Campaign(ctx, "x", tenure.CampaignOptions{})
+	testenv.Check(t, err)
+	stalled := getStuck(t, 1, inCopy, func(fn func(pgx.Tx) error) error { return st.Tx(ctx, pool, l, fn) })
+	var lease store.LeaseID
+	testenv.Check(t, pool.QueryRow(ctx, "SELECT id FROM tenure.leases").Scan((*int64)(&lease)))
+
+	limited, stop := context.WithTimeout(ctx, time.Second)
+	defer stop()
+	if other.Revoke(limited, lease) == nil {
+		t.Fatal("the lease has ended without a mark")
+	}
+	_, err = other.Commit(ctx, store.Tx{Then: []store.Op{store.Put("app/"+protocol.EndedKey(protocol.SessionID(lease)), nil, lease)}})
+	testenv.Check(t, err)
+	if err := other.Revoke(ctx, lease); !errors.Is(err, store.ErrLeaseNotFound) { // the first request may have taken effect late
+		testenv.Check(t, err)
+	}
 	if stalled.resume() == nil {
 		t.Error("the transaction has committed")
 	}
