@@ -3,6 +3,7 @@ package etcdstore
 import (
 	"context"
 	"sync"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -21,6 +22,7 @@ type connections struct {
 
 	mu      sync.Mutex
 	current *clientv3.Client
+	asked   time.Time                // when the first renewal since the last answered one began; zero: none has
 	users   map[*clientv3.Client]int // of each open client: its requests, and 1 if it is current; nil after close
 }
 
@@ -86,11 +88,43 @@ func (c *connections) release(client *clientv3.Client) {
 	}
 }
 
-// retire makes later requests use new connections.
-func (c *connections) retire() {
+// retire makes later requests use new connections. Without a connection, gRPC dials by itself.
+func (c *connections) retire() { c.replaceIf(connected) }
+
+// redialAfter is how long renewals wait for a connection before the next one dials anew.
+const redialAfter = 500 * time.Millisecond
+
+// beginRenewal dials anew if earlier renewals still wait for a connection. An attempt that gets no answer and the pause after it take
+// over 4 s, which a leader may not have at the end of an outage. Other requests leave the dialing to gRPC.
+func (c *connections) beginRenewal() {
+	c.replaceIf(func(current *clientv3.Client) bool {
+		down := !connected(current)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		stuck := down && !c.asked.IsZero() && time.Since(c.asked) >= redialAfter
+		if stuck || c.asked.IsZero() {
+			c.asked = time.Now()
+		}
+		return stuck
+	})
+}
+
+// renewed notes the answer to a renewal. So a handshake that takes longer than a heartbeat is not begun again for ever.
+func (c *connections) renewed() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.asked = time.Time{}
+}
+
+func connected(client *clientv3.Client) bool {
+	return client.ActiveConnection().GetState() == connectivity.Ready
+}
+
+// replaceIf makes a new client the current one.
+func (c *connections) replaceIf(unfit func(current *clientv3.Client) bool) {
 	old := c.use()
 	defer c.release(old)
-	if c.dial == nil || old.ActiveConnection().GetState() != connectivity.Ready { // without a connection, gRPC dials by itself
+	if c.dial == nil || !unfit(old) {
 		return
 	}
 	next, err := c.dial()
@@ -98,13 +132,13 @@ func (c *connections) retire() {
 		return // the old client is still there
 	}
 	c.mu.Lock()
-	closed := c.users == nil
-	if !closed {
+	needless := c.users == nil || c.current != old
+	if !needless {
 		c.users[old]--
 		c.current, c.users[next] = next, 1
 	}
 	c.mu.Unlock()
-	if closed {
+	if needless {
 		c.closeUnlessFirst(next)
 	}
 }

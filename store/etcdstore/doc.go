@@ -101,7 +101,8 @@
 // the moment at which the servers can be reached, because the pause between two attempts to
 // connect is at most 1.4 s. If a name has several addresses, one that does not answer costs 250
 // ms. Connections are direct, unless Config.Proxy names a proxy. When a request is overdue, later
-// requests use new connections, so a connection that has fallen silent costs no term.
+// requests use new connections, so a connection that has fallen silent costs no term. While there is
+// no connection, each renewal makes an attempt of its own, at most two in a second.
 //
 // With New, elections share the connections of the caller's client. A burst of application
 // traffic then delays renewals, so leaders may step down. The client also decides how it

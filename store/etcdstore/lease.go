@@ -41,6 +41,7 @@ func (s etcd) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error
 	}
 	var res *pb.LeaseKeepAliveResponse
 	err := s.call(ctx, fmt.Sprintf("renew lease %x", int64(id)), func(ctx context.Context, opts []grpc.CallOption) error {
+		s.conns.beginRenewal()
 		stream, err := s.conns.keepAlive(ctx, opts...)
 		if err != nil {
 			return err
@@ -49,10 +50,11 @@ func (s etcd) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error
 		res, err = stream.Recv()
 		return err
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return 0, err
-	case res.GetTTL() <= 0: // how etcd's leader reports a missing lease
+	}
+	s.conns.renewed()
+	if res.GetTTL() <= 0 { // how etcd's leader reports a missing lease
 		return 0, fmt.Errorf("%w: etcd: lease %x", store.ErrLeaseNotFound, int64(id))
 	}
 	return duration(res.GetTTL()), nil
