@@ -28,7 +28,7 @@ import (
 
 var (
 	strikes      = flag.Int("strikes", 0, "how many faults and orders TestShardCampaign makes, 22 on each store in turn; without it only the controls run")
-	groupsAtOnce = flag.Int("groups", 4, "how many groups TestShardCampaign runs at a time; a strike mostly waits for a TTL")
+	groupsAtOnce = flag.Int("groups", 4, "how many groups a campaign runs at a time; a strike mostly waits for a TTL")
 )
 
 // strikesOfGroup is three times each kind of strike, and a bad host at the end.

@@ -32,16 +32,20 @@ const peerTTL = time.Minute
 func TestPeerCampaign(t *testing.T) {
 	testenv.Slow(t)
 	var (
-		groups  sync.WaitGroup
-		total   = peerTally{gaps: map[string][]time.Duration{}}
-		running = make(chan struct{}, 2*len(peerStores))
+		groups   sync.WaitGroup
+		total    = peerTally{gaps: map[string][]time.Duration{}}
+		running  = make(chan struct{}, max(*groupsAtOnce, 1))
+		starting = make(chan struct{}, 2) // a start needs the processors, and the strikes mostly wait
 	)
 	run := func(name string, kind storeenv.Kind, f fault) {
 		running <- struct{}{}
+		starting <- struct{}{}
+		started := sync.OnceFunc(func() { <-starting })
 		f.ttl = peerTTL
 		groups.Go(func() {
 			defer func() { <-running }()
-			t.Run(name, func(t *testing.T) { runCell(t, f, single(kind, served), func() {}) })
+			defer started()
+			t.Run(name, func(t *testing.T) { runCell(t, f, single(kind, served), started) })
 		})
 	}
 	run("control", storeenv.RedisFull, fault{run: deafLeader})
@@ -77,6 +81,8 @@ const (
 	soon = 5
 	// storeless is that number for a leader that still reaches its deputy.
 	storeless = 30
+	// byTTL is that number for a leader without a deputy.
+	byTTL = 60 + storeless
 	// A fault that must end no term lasts for so many peer timeouts, or for longer than a deputy bears with a storeless leader.
 	briefly, lengthily = 3, 20
 )
@@ -87,7 +93,8 @@ var allStrikes = []strike{
 	{"leader freezes", false, func(g *peerCampaign) { g.leader.pause(); g.replaced(soon) }},
 	{"leader is cut off", false, func(g *peerCampaign) { g.leader.cutOff(both); g.replaced(soon) }},
 	{"leader sends nothing", false, func(g *peerCampaign) { g.leader.cutOff(sent); g.replaced(soon) }},
-	{"leader receives nothing", false, func(g *peerCampaign) { g.leader.cutOff(received); g.replaced(storeless) }},
+	// Its dismissal may still reach the store. Then nobody can end its lease.
+	{"leader receives nothing", false, func(g *peerCampaign) { g.leader.cutOff(received); g.replaced(byTTL) }},
 	{"leader alone loses the store", false, func(g *peerCampaign) { g.leader.cutOff(both, g.server); g.replaced(storeless) }},
 	{"leader freezes for about the timeout", false, func(g *peerCampaign) { g.leader.pause(); g.wait(0.5 + 0.7*rand.Float64()) }},
 
@@ -116,8 +123,7 @@ var allStrikes = []strike{
 		g.leader.pause()
 		g.wait(briefly)
 		g.store.Restart()
-		g.since = time.Now() // a server can take long to start
-		g.replaced(storeless)
+		g.replaced(storeless + float64(time.Since(g.since))/float64(g.timeout)) // a server can take long to start
 	}},
 	{"store is away, and deputy's host fails", false, func(g *peerCampaign) { g.outage(both); g.deputy.fail(); g.wait(briefly) }},
 	{"store's replies are lost, and so are pings", false, func(g *peerCampaign) {
@@ -145,7 +151,7 @@ var allStrikes = []strike{
 	{"hosts of leader and deputy fail", false, func(g *peerCampaign) {
 		g.deputy.fail()
 		g.leader.fail()
-		g.replaced(60 + storeless) // the TTL applies
+		g.replaced(byTTL)
 	}},
 }
 
@@ -166,6 +172,7 @@ type peerCampaign struct {
 func newPeerCampaign(c *cell, s spec) *peerCampaign {
 	timeout := c.ttl / 60
 	s.Heartbeat, s.PeerTimeout, s.Tick = timeout, timeout, tick/5
+	defer c.started()
 	return &peerCampaign{site: newSite(c, s, timeout*3/2), timeout: timeout}
 }
 
