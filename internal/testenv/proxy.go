@@ -24,6 +24,7 @@ type Proxy struct {
 	mu      sync.Mutex
 	target  string
 	silent  int // connections with this number or a lower one pass nothing
+	refuses bool
 	held    map[gate]bool
 	delay   time.Duration
 	changed chan struct{} // closed when held or delay changes
@@ -116,6 +117,13 @@ func (p *Proxy) Silence() { p.change(func() { p.silent = p.clients }) }
 // Retarget leads new connections to the server at another address. With an empty one they get no answer.
 // Open connections stay.
 func (p *Proxy) Retarget(addr string) { p.change(func() { p.target = addr }) }
+
+// Refuse closes all connections, and each new one at once, until accept is called.
+func (p *Proxy) Refuse() (accept func()) {
+	p.change(func() { p.refuses = true })
+	p.Break()
+	return func() { p.change(func() { p.refuses = false }) }
+}
 
 // Delay delays every message by d, in each direction. Zero ends the delay.
 func (p *Proxy) Delay(d time.Duration) { p.change(func() { p.delay = d }) }
@@ -274,7 +282,7 @@ func (p *Proxy) keep(c net.Conn) bool {
 	default:
 	}
 	p.conns[c] = true
-	return true
+	return !p.refuses
 }
 
 func (p *Proxy) forget(c net.Conn) {

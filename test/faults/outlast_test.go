@@ -1,0 +1,304 @@
+//go:build unix
+
+package faults
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+	"github.com/tenure-go/tenure/store"
+)
+
+var (
+	outlastInFull  = flag.Bool("outlast", false, "outlast outages of 110 s with a TTL of 120 s, in one attempt, on all stores")
+	outlastControl = flag.Bool("outlast.control", false, "leave the heartbeat at its default, so that every leader loses its term")
+)
+
+// storeOutage is a way in which a store stops answering.
+type storeOutage struct {
+	name  string
+	needs feature
+	// prepare returns the URL for the members, and a function that keeps the store away until wait returns.
+	prepare func(t *testing.T, s *storeenv.Store) (url string, away func(wait func()))
+}
+
+var storeOutages = []storeOutage{
+	{"frozen", ownServer, func(t *testing.T, s *storeenv.Store) (string, func(func())) {
+		return s.URL, func(wait func()) {
+			defer freezeServer(t, s)()
+			wait()
+		}
+	}},
+	// The data that was held back arrives at the end.
+	{"cut", network, func(_ *testing.T, s *storeenv.Store) (string, func(func())) {
+		link := s.Link()
+		return link.URL, func(wait func()) {
+			link.Cut()
+			wait()
+			link.Heal()
+		}
+	}},
+	// No connection from before the end ever answers again, as behind a load balancer that gets another server.
+	{"silent", network, func(_ *testing.T, s *storeenv.Store) (string, func(func())) {
+		link := s.Link()
+		return link.URL, func(wait func()) {
+			link.Cut()
+			wait()
+			link.Proxy.Silence()
+			link.Heal()
+		}
+	}},
+	// The time that a server needs to start varies. So it starts early, and the link refuses connections until the end.
+	{"restart", ownServer | network, func(_ *testing.T, s *storeenv.Store) (string, func(func())) {
+		link := s.Link()
+		return link.URL, func(wait func()) {
+			accept := link.Proxy.Refuse()
+			s.Stop()
+			s.Restart()
+			wait()
+			accept()
+		}
+	}},
+	{"failover", failover, func(_ *testing.T, s *storeenv.Store) (string, func(func())) {
+		return s.URL, func(wait func()) {
+			s.Stop()
+			wait()
+			s.Replicas.FailOver()
+		}
+	}},
+}
+
+// freezeServer stops all processes of a server. Over SQLite it blocks all writers.
+func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
+	var pids []int
+	switch server := s.Server.(type) {
+	case *storeenv.File:
+		s.Stop()
+		return s.Restart
+	case *etcdtest.Cluster:
+		pids = []int{server.Members[0].Process().Cmd.Process.Pid}
+	case *pgtest.Server:
+		testenv.Check(t, server.Process().Freeze(t.Context())) // now it starts no process that the list lacks
+		pids = server.Processes()
+	case interface{ Process() *testenv.Process }:
+		pids = []int{server.Process().Cmd.Process.Pid}
+	}
+	signal := func(sig syscall.Signal) {
+		for _, pid := range pids {
+			if err := syscall.Kill(pid, sig); err != nil && !errors.Is(err, syscall.ESRCH) {
+				t.Error(os.NewSyscallError("kill", err))
+			}
+		}
+	}
+	signal(syscall.SIGSTOP)
+	return func() { signal(syscall.SIGCONT) }
+}
+
+// TestALeaderOutlastsAnOutage takes the store away from a leader and a candidate, for longer than the default heartbeat allows.
+// In the short form a busy machine can cost the term, so a miss is tried again with all times doubled.
+func TestALeaderOutlastsAnOutage(t *testing.T) {
+	testenv.Slow(t)
+	var cells sync.WaitGroup
+	defer cells.Wait()
+	starting := make(chan struct{}, 3)
+	for _, s := range setups {
+		for _, o := range storeOutages {
+			if !o.appliesTo(s) {
+				continue
+			}
+			starting <- struct{}{}
+			started := sync.OnceFunc(func() { <-starting })
+			cells.Go(func() {
+				defer started()
+				t.Run(o.name+"/"+s.name, func(t *testing.T) {
+					ttl, length, left := 6*time.Second, 3500*time.Millisecond, *attempts
+					if *outlastInFull {
+						ttl, length, left = 120*time.Second, 110*time.Second, 1
+					}
+					for ; ; ttl, length = 2*ttl, 2*length {
+						err := o.outlast(t, s.start(t, o.needs), ttl, length, started)
+						if err == nil {
+							return
+						}
+						if left--; left <= 0 {
+							t.Fatalf("with a TTL of %v: %v", ttl, err)
+						}
+						t.Logf("with a TTL of %v: %v", ttl, err)
+					}
+				})
+			})
+		}
+	}
+}
+
+func (o storeOutage) appliesTo(s setup) bool {
+	switch {
+	case s.replication != "":
+		// The servers of the other replications fail over by themselves, or lose commits.
+		manual := s.replication == storeenv.PostgresSync || s.replication == storeenv.RedisFullQuorum
+		return *outlastInFull && manual && o.needs == failover
+	case !s.offers.has(o.needs):
+		return false
+	case *outlastInFull:
+		return true
+	}
+	slowStart := s.kind == storeenv.Kube || s.kind == storeenv.Consul && o.name == "restart"
+	return !slowStart && o.name != "cut" && s.kind != storeenv.Redis
+}
+
+// outlaster is a member in this process, with a handle of its own.
+type outlaster struct {
+	*tenure.Member
+	st       store.Store
+	renewed  chan tenure.RoundInfo // the answered heartbeats for which the test waits
+	sessions atomic.Int64
+
+	mu     sync.Mutex
+	rounds map[time.Time]tenure.RoundInfo // by their end
+}
+
+// since describes the first heartbeats that have ended after a moment.
+func (m *outlaster) since(moment time.Time) (text string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	ends := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.rounds), time.Time.Compare), moment.After)
+	for _, end := range ends[:min(len(ends), 8)] {
+		r := m.rounds[end]
+		text += fmt.Sprintf("%6.2f s after the outage: began %v late, took %v: %v\n", end.Sub(moment).Seconds(), r.Late, r.Took, r.Err)
+	}
+	return text
+}
+
+func joinOutlaster(ctx context.Context, url string, opts tenure.Options) (*outlaster, error) {
+	m := &outlaster{renewed: make(chan tenure.RoundInfo), rounds: map[time.Time]tenure.RoundInfo{}}
+	opts.Trace = &tenure.Trace{
+		SessionStarted: func(tenure.SessionInfo) { m.sessions.Add(1) },
+		Round: func(r tenure.RoundInfo) {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			if m.rounds[time.Now()] = r; r.Err == nil {
+				select {
+				case m.renewed <- r:
+				default:
+				}
+			}
+		},
+	}
+	return m, store.Await(ctx, func(ctx context.Context) (err error) {
+		if m.st, err = open(ctx, url); err != nil {
+			return err
+		}
+		if m.Member, err = tenure.Join(ctx, m.st, opts); err != nil {
+			return errors.Join(err, m.st.Close())
+		}
+		return nil
+	}, nil)
+}
+
+func (m *outlaster) close() {
+	_ = m.Close() // fails if the store is still away
+	_ = m.st.Close()
+}
+
+// outlast returns an error unless the term and both sessions last, and a hand-over works afterwards.
+func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.Duration, started func()) (err error) {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*ttl+2*testenv.Patience)
+	var campaigning sync.WaitGroup
+	defer campaigning.Wait()
+	defer cancel()
+	url, away := o.prepare(t, s)
+	heartbeat := ttl / 40
+	if *outlastControl {
+		heartbeat = ttl / 3
+	}
+	var members [2]*outlaster
+	for i, id := range []string{"a", "b"} {
+		m, err := joinOutlaster(ctx, url, tenure.Options{ID: id, TTL: ttl, Heartbeat: heartbeat})
+		if err != nil {
+			return fmt.Errorf("%s does not join: %w", id, err)
+		}
+		defer m.close()
+		members[i] = m
+	}
+	a, b := members[0], members[1]
+	term, err := a.Campaign(ctx, election, tenure.CampaignOptions{})
+	if err != nil {
+		return fmt.Errorf("a does not lead: %w", err)
+	}
+	next := make(chan error, 1)
+	campaigning.Go(func() {
+		_, err := b.Campaign(ctx, election, tenure.CampaignOptions{})
+		next <- err
+	})
+	started()
+	renewal := func() (r tenure.RoundInfo, err error) {
+		select {
+		case r = <-a.renewed:
+		case <-term.Context().Done():
+			err = fmt.Errorf("the term has ended: %w", term.Cause())
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+		return r, err
+	}
+
+	var last tenure.RoundInfo
+	for range 2 { // time for b to get in line, and to read the pulse of a
+		if last, err = renewal(); err != nil {
+			return err
+		}
+	}
+	time.Sleep(heartbeat*29/30 - last.Took) // the worst moment is just before a renewal
+	began := time.Now()
+	var left time.Duration
+	away(func() {
+		time.Sleep(length - time.Since(began)) // the time is a part of the fault
+		left = time.Until(term.Until())
+	})
+	back := time.Now()
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%w\nheartbeats of a:\n%sheartbeats of b:\n%s", err, a.since(back), b.since(back))
+		}
+	}()
+	if left > ttl-length {
+		return fmt.Errorf("the outage has not stopped the renewals: the term has %v left", left)
+	}
+	if _, err := renewal(); err != nil {
+		return err
+	}
+	t.Logf("away for %.1f s, with %.1f s of the term left; a heartbeat was answered %.2f s later",
+		back.Sub(began).Seconds(), left.Seconds(), time.Since(back).Seconds())
+	for time.Since(began) < ttl+2*heartbeat { // by then a lease that counted from before the outage has ended
+		if _, err := renewal(); err != nil {
+			return err
+		}
+	}
+	switch {
+	case len(next) > 0:
+		t.Fatalf("b has ended its campaign during the term of a: %v", <-next)
+	case a.sessions.Load() != 1 || b.sessions.Load() != 1:
+		return fmt.Errorf("a has had %d sessions, and b %d", a.sessions.Load(), b.sessions.Load())
+	case s.Replicas != nil && s.Replicas.Lag != nil: // a replica may lack commits, so hand-overs wait for a TTL
+		return nil
+	}
+	if err := term.Resign(ctx); err != nil {
+		return fmt.Errorf("a does not hand over: %w", err)
+	}
+	return <-next
+}
