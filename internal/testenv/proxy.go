@@ -118,6 +118,13 @@ func (p *Proxy) Silence() { p.change(func() { p.silent = p.clients }) }
 // Open connections stay.
 func (p *Proxy) Retarget(addr string) { p.change(func() { p.target = addr }) }
 
+// Swallow is Silence, and gives new connections no answer either, until restore is called. They never reach the server.
+func (p *Proxy) Swallow() (restore func()) {
+	var target string
+	p.change(func() { target, p.target, p.silent = p.target, "", p.clients })
+	return func() { p.Retarget(target) }
+}
+
 // Refuse closes all connections, and each new one at once, until accept is called.
 func (p *Proxy) Refuse() (accept func()) {
 	p.change(func() { p.refuses = true })

@@ -57,10 +57,8 @@ var storeOutages = []storeOutage{
 	{"silent", network, func(_ *testing.T, s *storeenv.Store) (string, func(func())) {
 		link := s.Link()
 		return link.URL, func(wait func()) {
-			link.Cut()
+			defer link.Proxy.Swallow()()
 			wait()
-			link.Proxy.Silence()
-			link.Heal()
 		}
 	}},
 	// The time that a server needs to start varies. So it starts early, and the link refuses connections until the end.
