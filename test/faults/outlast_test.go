@@ -19,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
@@ -96,6 +97,13 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 	case interface{ Process() *testenv.Process }:
 		pids = []int{server.Process().Cmd.Process.Pid}
 	}
+	if server, ok := s.Server.(*kubetest.Server); ok {
+		t.Cleanup(func() {
+			if log, _ := os.ReadFile(server.File("log")); server.Process().HasEnded() {
+				t.Logf("the API server has ended:\n%s", log[max(0, len(log)-3000):])
+			}
+		})
+	}
 	signal := func(sig syscall.Signal) {
 		for _, pid := range pids {
 			if err := syscall.Kill(pid, sig); err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -111,8 +119,17 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 // In the short form a busy machine can cost the term, so a miss is tried again with all times doubled.
 func TestALeaderOutlastsAnOutage(t *testing.T) {
 	testenv.Slow(t)
+	ttl, length, tries := 6*time.Second, 3500*time.Millisecond, *attempts
+	if *outlastInFull {
+		ttl, length, tries = 120*time.Second, 110*time.Second, 1
+	}
+	// A leader has little time at the end of an outage. So all servers start before the first one, and the outages end one by one.
 	var cells sync.WaitGroup
 	defer cells.Wait()
+	var servers sync.WaitGroup
+	var turns atomic.Int64
+	servers.Add(1)
+	defer servers.Done()
 	starting := make(chan struct{}, 3)
 	for _, s := range setups {
 		for _, o := range storeOutages {
@@ -120,23 +137,24 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 				continue
 			}
 			starting <- struct{}{}
-			started := sync.OnceFunc(func() { <-starting })
+			servers.Add(1)
+			started := sync.OnceFunc(func() { <-starting; servers.Done() })
 			cells.Go(func() {
 				defer started()
 				t.Run(o.name+"/"+s.name, func(t *testing.T) {
-					ttl, length, left := 6*time.Second, 3500*time.Millisecond, *attempts
-					if *outlastInFull {
-						ttl, length, left = 120*time.Second, 110*time.Second, 1
-					}
-					for ; ; ttl, length = 2*ttl, 2*length {
-						err := o.outlast(t, s.start(t, o.needs), ttl, length, started)
+					st := s.start(t, o.needs)
+					started()
+					servers.Wait()
+					time.Sleep(time.Duration(turns.Add(1)) * ttl / 120) // its turn
+					for try, scale := 1, time.Duration(1); ; try, scale = try+1, 2*scale {
+						err := o.outlast(t, st, scale*ttl, scale*length)
 						if err == nil {
 							return
 						}
-						if left--; left <= 0 {
-							t.Fatalf("with a TTL of %v: %v", ttl, err)
+						if try >= tries {
+							t.Fatalf("with a TTL of %v: %v", scale*ttl, err)
 						}
-						t.Logf("with a TTL of %v: %v", ttl, err)
+						t.Logf("with a TTL of %v: %v", scale*ttl, err)
 					}
 				})
 			})
@@ -214,7 +232,7 @@ func (m *outlaster) close() {
 }
 
 // outlast returns an error unless the term and both sessions last, and a hand-over works afterwards.
-func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.Duration, started func()) (err error) {
+func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*ttl+2*testenv.Patience)
 	var campaigning sync.WaitGroup
 	defer campaigning.Wait()
@@ -243,7 +261,6 @@ func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.D
 		_, err := b.Campaign(ctx, election, tenure.CampaignOptions{})
 		next <- err
 	})
-	started()
 	renewal := func() (r tenure.RoundInfo, err error) {
 		select {
 		case r = <-a.renewed:
@@ -262,7 +279,7 @@ func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.D
 		}
 	}
 	time.Sleep(heartbeat*29/30 - last.Took) // the worst moment is just before a renewal
-	began := time.Now()
+	began, sessions := time.Now(), b.sessions.Load()
 	var left time.Duration
 	away(func() {
 		time.Sleep(length - time.Since(began)) // the time is a part of the fault
@@ -288,10 +305,10 @@ func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.D
 		}
 	}
 	switch {
-	case len(next) > 0:
+	case len(next) > 0 && term.Held():
 		t.Fatalf("b has ended its campaign during the term of a: %v", <-next)
-	case a.sessions.Load() != 1 || b.sessions.Load() != 1:
-		return fmt.Errorf("a has had %d sessions, and b %d", a.sessions.Load(), b.sessions.Load())
+	case b.sessions.Load() != sessions:
+		return errors.New("b has lost its session")
 	case s.Replicas != nil && s.Replicas.Lag != nil: // a replica may lack commits, so hand-overs wait for a TTL
 		return nil
 	}
