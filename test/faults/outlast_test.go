@@ -142,7 +142,11 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 			cells.Go(func() {
 				defer started()
 				t.Run(o.name+"/"+s.name, func(t *testing.T) {
-					st := s.start(t, o.needs)
+					needs := o.needs
+					if *outlastInFull && s.kind != storeenv.Kube { // the held-back logins of one cell would delay another
+						needs |= ownServer
+					}
+					st := s.start(t, needs)
 					started()
 					servers.Wait()
 					time.Sleep(time.Duration(turns.Add(1)) * ttl / 120) // its turn
@@ -288,7 +292,7 @@ func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.D
 	back := time.Now()
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("%w\nheartbeats of a:\n%sheartbeats of b:\n%s", err, a.since(back), b.since(back))
+			err = fmt.Errorf("%w; it had %v left at the end of the outage\nheartbeats of a:\n%sheartbeats of b:\n%s", err, left, a.since(back), b.since(back))
 		}
 	}()
 	if left > ttl-length {
