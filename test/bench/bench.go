@@ -64,6 +64,7 @@ type bench struct {
 	plan
 	tenure  string     // the path of the command
 	filling sync.Mutex // held while a group of shards starts
+	failing sync.Mutex // held while a quick fail-over is measured
 }
 
 // part measures one table of the page.
@@ -87,8 +88,9 @@ var parts = []part{
 	{"raft", (*bench).raft, false},
 	{"serve", (*bench).serve, false},
 	{"restarts", (*bench).restarts, false},
-	{"shards", (*bench).shards, false}, // this one and the next are the last, because they leave shared servers running
+	{"shards", (*bench).shards, false}, // this one and the next two are the last, because they leave shared servers running
 	{guideTable, (*bench).stores, false},
+	{"outages", (*bench).outages, false},
 	{"fail-over", (*bench).failOver, true},
 	{"requests", (*bench).requests, true},
 }

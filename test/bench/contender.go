@@ -42,8 +42,8 @@ func newLine(n int) *line {
 	return l
 }
 
-// patience limits every wait for a leader.
-const patience = time.Minute
+// patience limits every wait for a leader. It exceeds the longest TTL.
+const patience = 3 * time.Minute
 
 func (l *line) next(ctx context.Context) (won, error) {
 	select {

@@ -82,17 +82,29 @@ func guarded(conf *rest.Config, check func() error) *rest.Config {
 // the core components of Kubernetes: 15 s, 10 s and 2 s.
 func (p plan) leaseDuration() time.Duration { return (p.ttl * 3 / 2).Truncate(time.Second) }
 
+// clientGoTimes are LeaseDuration, RenewDeadline and RetryPeriod.
+type clientGoTimes struct{ lease, renew, retry time.Duration }
+
+func (p plan) clientGoTimes() clientGoTimes {
+	return clientGoTimes{p.leaseDuration(), p.ttl, p.ttl / 5}
+}
+
 // clientGoField has candidates of client-go's package leaderelection.
 type clientGoField struct {
 	*loops
-	cut   []atomic.Bool // by candidate
-	again chan struct{} // lets the last leader campaign again
+	cut     []atomic.Bool // by candidate
+	again   chan struct{} // lets the last leader campaign again
+	stopped atomic.Bool   // a term has ended
 }
 
 func (p plan) enrolClientGo(ctx context.Context, conf *rest.Config, n int) (field, error) {
+	return p.clientGoTimes().enrol(ctx, conf, n)
+}
+
+func (times clientGoTimes) enrol(ctx context.Context, conf *rest.Config, n int) (field, error) {
 	all, life := newLoops(n)
 	life = klog.NewContext(life, klog.Logger{}) // logs nothing
-	f := &clientGoField{all, make([]atomic.Bool, n), make(chan struct{}, 1)}
+	f := &clientGoField{loops: all, cut: make([]atomic.Bool, n), again: make(chan struct{}, 1)}
 	lease := meta.ObjectMeta{Namespace: "default", Name: newName()}
 	for i := range n {
 		client, err := typed.NewForConfig(guarded(conf, func() error {
@@ -106,7 +118,7 @@ func (p plan) enrolClientGo(ctx context.Context, conf *rest.Config, n int) (fiel
 		}
 		election := leaderelection.LeaderElectionConfig{
 			Lock:          &resourcelock.LeaseLock{LeaseMeta: lease, Client: client, LockConfig: resourcelock.ResourceLockConfig{Identity: fmt.Sprint(i)}},
-			LeaseDuration: p.leaseDuration(), RenewDeadline: p.ttl, RetryPeriod: p.ttl / 5, ReleaseOnCancel: true,
+			LeaseDuration: times.lease, RenewDeadline: times.renew, RetryPeriod: times.retry, ReleaseOnCancel: true,
 		}
 		f.running.Go(func() { f.campaign(life, election, i) })
 	}
@@ -126,7 +138,7 @@ func (f *clientGoField) campaign(life context.Context, election leaderelection.L
 					resign()
 				}
 			},
-			OnStoppedLeading: func() {},
+			OnStoppedLeading: func() { f.stopped.Store(true) },
 		}
 		leaderelection.RunOrDie(running, election)
 		resign()
