@@ -49,7 +49,8 @@ func (s *Store) callAfter(ctx context.Context, before []statement, read func(pgx
 	bounded, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
-	defer s.silence.Begin(bounded)()
+	end, answered := s.silence.BeginAttempt(bounded), true
+	defer func() { end(answered) }()
 	defer s.await(bounded)()
 	if s.tables.absent.Load() {
 		if exist, _, err := s.ensure(bounded); err != nil || !exist {
@@ -59,6 +60,8 @@ func (s *Store) callAfter(ctx context.Context, before []statement, read func(pgx
 	}
 	for attempt := 0; ; attempt++ {
 		begun, err := s.query(bounded, read, sql, args, before...)
+		_, noLogin := errors.AsType[*pgconn.ConnectError](err)
+		answered = !noLogin
 		if len(before) > 0 && hasCode(err, lockTimeout) {
 			return errLocked
 		}

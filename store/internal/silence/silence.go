@@ -52,6 +52,13 @@ func New(retire func()) *Detector {
 // Begin is called before a call that the server answers at once. The caller calls end when the call has returned, and before
 // it cancels ctx.
 func (d *Detector) Begin(ctx context.Context) (end func()) {
+	attempt := d.BeginAttempt(ctx)
+	return func() { attempt(true) }
+}
+
+// BeginAttempt is Begin for a call that can give up before ctx ends, as a login with a timeout of its own does. Its time must not
+// count as that of a slow answer: later calls would be overdue too late.
+func (d *Detector) BeginAttempt(ctx context.Context) (end func(answered bool)) {
 	d.prepare(ctx)
 	now, wait := time.Now(), longest
 	if deadline, ok := ctx.Deadline(); ok {
@@ -62,7 +69,7 @@ func (d *Detector) Begin(ctx context.Context) (end func()) {
 	usual := slices.Min(d.took[:]) // a new connection would make a slow network slower; one late answer says nothing
 	c := &call{began: now, due: now.Add(max(wait, shortest, 2*usual))}
 	d.calls[c] = struct{}{}
-	return func() { d.end(ctx, c) }
+	return func(answered bool) { d.end(ctx, c, answered) }
 }
 
 // BeginWait is Begin for a call that waits for a change. It is overdue only at its deadline.
@@ -104,7 +111,7 @@ func (d *Detector) prepare(ctx context.Context) {
 	}
 }
 
-func (d *Detector) end(ctx context.Context, c *call) {
+func (d *Detector) end(ctx context.Context, c *call, answered bool) {
 	now := time.Now()
 	took := now.Sub(c.began)
 	deadline, bounded := ctx.Deadline()
@@ -114,7 +121,7 @@ func (d *Detector) end(ctx context.Context, c *call) {
 	_, current := d.calls[c]
 	delete(d.calls, c)
 	switch {
-	case !expired && ctx.Err() == nil:
+	case answered && !expired && ctx.Err() == nil:
 		d.took = [...]time.Duration{took, d.took[0], d.took[1]}
 	case expired && took >= shortest, !now.Before(c.due):
 		d.loss(c.began, current)
