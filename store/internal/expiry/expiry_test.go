@@ -65,13 +65,13 @@ func TestWithAShortHeartbeatADeadProcessEndsWithinOneHeartbeatAfterItsTTL(t *tes
 	t.Parallel()
 	const ttl = 2 * time.Minute
 	for _, beat := range []time.Duration{3 * time.Second, 25 * time.Second, 35 * time.Second} {
-		for phase := range time.Duration(12) {
+		for phase := range 12 {
 			inWorld(t, func(t *testing.T, w *world) {
 				t.Helper()
 				victim := w.start(kind{ttl: ttl, beat: beat})
-				time.Sleep(phase * beat / 11) // virtual
+				time.Sleep(time.Duration(phase) * beat / 11) // virtual
 				w.start(kind{ttl: ttl, beat: beat, leases: 3})
-				time.Sleep(ttl + phase*ttl/31)                          // virtual
+				time.Sleep(ttl + time.Duration(phase)*ttl/31)           // virtual
 				if rows, _ := w.count(ttl); rows > 6*int(ttl/beat)+20 { // the victim observes four leases, and the other process one
 					t.Errorf("heartbeat %v: %d rows were read in a TTL", beat, rows)
 				}
