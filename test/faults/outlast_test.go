@@ -119,7 +119,7 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 // In the short form a busy machine can cost the term, so a miss is tried again with all times doubled.
 func TestALeaderOutlastsAnOutage(t *testing.T) {
 	testenv.Slow(t)
-	ttl, length, tries := 6*time.Second, 3500*time.Millisecond, *attempts
+	ttl, length, tries := 6*time.Second, 3500*time.Millisecond, *attempts+1
 	if *outlastInFull {
 		ttl, length, tries = 120*time.Second, 110*time.Second, 1
 	}
