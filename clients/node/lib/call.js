@@ -131,7 +131,7 @@ class Call {
     const { options, signal, work, report } = this;
     const peers = { peer_listen: options.peerListen, peer_advertise: options.peerAdvertise, peer_timeout_ms: options.peerTimeoutMs };
     const request = { op: "lead", v: VERSION, ...fields, ...peers, ttl_ms: options.ttlMs, heartbeat_ms: options.heartbeatMs };
-    return session({ request, options, signal, work, report, news, settled });
+    return session({ request, options, signal, work, report, warnOnce: (message) => this.warnOnce(message), news, settled });
   }
 
   /**

@@ -17,6 +17,8 @@ const { RELEASE_MS } = require("./peer.js");
 const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
 
 const MAX_ERROR = 1000;
+/** An agent ignores these fields unless its hello names their feature. */
+const OPTIONAL = { heartbeat: ["heartbeat_ms"], peers: ["peer_listen", "peer_advertise", "peer_timeout_ms"] };
 
 /** String() would throw for some values. @param {unknown} error */
 const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` : inspect(error)).slice(0, MAX_ERROR);
@@ -29,6 +31,7 @@ const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` 
  * @property {AbortSignal} signal tells the call to leave
  * @property {(term: import("./seat.js").AnyTerm) => unknown} work
  * @property {(error: unknown) => void} report
+ * @property {(message: string) => void} warnOnce
  * @property {(event: Record<string, any>) => void} [news] gets "joined" and "leader", and "gone" at the end
  * @property {(outcome: Outcome, interrupted: boolean) => boolean} settled returns true to leave the election;
  *   interrupted means that something other than the caller ended the term first
@@ -40,7 +43,7 @@ const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` 
  * @param {Call} call
  * @returns {Promise<{greeted: boolean, error?: TenureError, verdict?: Record<string, any>}>} verdict is "taken" or "finished"
  */
-async function session({ request, options, signal, work, report, news, settled }) {
+async function session({ request, options, signal, work, report, warnOnce, news, settled }) {
   const isJob = request.op === "once";
   /** @type {Map<string | undefined, Seat>} by shard */
   const seats = new Map();
@@ -153,6 +156,10 @@ async function session({ request, options, signal, work, report, news, settled }
         // An older agent would ignore "try", and put the client in line.
         const [op, feature] = isJob ? ["once", "once()"] : request.try ? ["try", "the option timeoutMs"] : [];
         if (op && !event.ops?.includes(op)) return gone(installError(`tenure ${event.agent} is too old for ${feature}`));
+        for (const [op, fields] of Object.entries(OPTIONAL)) {
+          if (event.ops?.includes(op) || fields.every((field) => request[field] === undefined)) continue;
+          warnOnce(`the agent (tenure ${event.agent}) is too old for the options for ${op}, and ignores them: upgrade it`);
+        }
         return link.send(request);
       }
       case "joined":

@@ -42,6 +42,16 @@ class TryTest(Case):
             """)
         self.assertEqual(output, "True\ninvalid\ninvalid\n")
 
+    def test_the_agent_confirms_the_heartbeat_and_peers(self) -> None:
+        output = self.python("""
+            import logging, sys
+            logging.getLogger("tenure").addHandler(logging.StreamHandler(sys.stdout))
+            with tenure.lead("job", timeout=0, ttl=600, heartbeat=60, peer_listen="127.0.0.1"):
+                print("leads")
+            """)
+        self.assertIn("leads", output)
+        self.assertNotIn("too old", output)
+
 
 class OnceTest(Case):
     def test_one_call_runs_the_job_and_later_ones_find_its_record(self) -> None:

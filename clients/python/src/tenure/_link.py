@@ -28,6 +28,7 @@ _START_WAIT = 5  # The agent's start extends a timeout by this much at most.
 _HAND_OVER_WAIT = 10  # Work may take this long to end in a clean stop before it is reported.
 OVERDUE = 1  # The same after a loss.
 log = logging.getLogger("tenure")
+_warned: set[str] = set()  # Of ignored options, or a loop of tries would fill the log.
 
 
 class Link(Generic[T]):
@@ -264,6 +265,10 @@ class Link(Generic[T]):
                 log.warning("tenure: no store is named, so each host leads: set TENURE_STORE")
         while session.troubles:
             code, message = session.troubles.pop(0)
+            if message in _warned:
+                continue
+            if code == "option":
+                _warned.add(message)
             # Also the news of a recovery, or a log of warnings would show only the outage.
             log.warning("tenure: %s", message, extra={"trouble": code})
 

@@ -22,6 +22,11 @@ from typing import Any, Generic, TypeVar
 
 MAX_LINE = 65536
 MAX_ERROR = 1000
+# An agent ignores these fields unless its hello names their feature.
+_OPTIONAL = {
+    "heartbeat": ["heartbeat_ms"],
+    "peers": ["peer_listen", "peer_advertise", "peer_timeout_ms"],
+}
 _BOOTTIME: int | None = getattr(time, "CLOCK_BOOTTIME", None)
 
 
@@ -172,6 +177,7 @@ class Session(Generic[T]):
         self.running: set[T] = set()
         self._kind = kind
         self._sharded = "shards" in first
+        self._wanted = [op for op, fields in _OPTIONAL.items() if first.keys() & fields]
         self._input = b""
         self._asked: tuple[float, float] | None = None
         self._asked_token: int | None = None
@@ -258,6 +264,11 @@ class Session(Generic[T]):
                 call = "once()" if self.short == "once" else "timeout=0"
                 message = f"{call} needs a newer tenure than {line.get('agent')}: upgrade the agent"
                 self.fail(Error(message, "version"))
+            for op in self._wanted:
+                if op not in self.ops:
+                    old = f"the agent (tenure {line.get('agent')}) is too old"
+                    message = f"{old} for the options for {op}, and ignores them: upgrade it"
+                    self.troubles.append(("option", message))
         elif event == "trouble":
             self.troubles.append((str(line.get("code")), str(line.get("message"))))
         elif event == "leader":

@@ -36,7 +36,7 @@ type Event struct {
 }
 
 // ops are the requests and features that hello announces.
-var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble"}
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers"}
 
 // failure is the content of an error line.
 type failure struct{ code, message string }
