@@ -22,6 +22,8 @@ type Log struct {
 	// Unattended is for jobs, where a silent wait is a missed run: Quiet then does not hide that
 	// the store is unreachable.
 	Unattended bool
+	// Peers is for members that expect other hosts: Quiet then does not hide that the store is a private file.
+	Peers bool
 }
 
 // LineJSON is the form of a log line with --json.
