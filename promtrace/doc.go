@@ -133,6 +133,14 @@
 //	        expr: tenure_is_leader == 1 and ignoring (election) tenure_renewal_age_seconds > 3 * tenure_session_heartbeat_seconds
 //	        annotations:
 //	          summary: "{{ $labels.member }} leads {{ $labels.election }} without its store"
+//	      - alert: LeaderWithoutDeputy
+//	        # Only while a second member with peers is scraped, so a lone member never fires.
+//	        expr: >
+//	          tenure_is_leader == 1 and ignoring (election) tenure_has_deputy == 0
+//	          and on (election) count by (election) (tenure_is_leader and ignoring (election) tenure_has_deputy) > 1
+//	        for: 5m
+//	        annotations:
+//	          summary: "{{ $labels.member }} leads {{ $labels.election }} without a deputy"
 //	      - alert: ElectionHasNoMembers
 //	        expr: max by (election) (tenure_election_outage) == 1
 //	        for: 1m

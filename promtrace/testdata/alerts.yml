@@ -18,6 +18,25 @@ tests:
         exp_alerts:
           - {exp_labels: {election: job, member: a}, exp_annotations: {summary: a leads job without its store}}
       - {alertname: LeaderWithoutStore, eval_time: 3m}
+  - name: a leader without a deputy fires until it has one, unless no other member has peers
+    interval: 1m
+    input_series:
+      - {series: 'tenure_is_leader{election="job",member="a"}', values: 1x7}
+      - {series: 'tenure_is_leader{election="job",member="b"}', values: 0x7}
+      - {series: 'tenure_is_leader{election="lone",member="c"}', values: 1x7}
+      - {series: 'tenure_is_leader{election="mixed",member="d"}', values: 1x7}
+      - {series: 'tenure_is_leader{election="mixed",member="e"}', values: 0x7}
+      - {series: 'tenure_has_deputy{member="a"}', values: 0x6 1}
+      - {series: 'tenure_has_deputy{member="b"}', values: 0x7}
+      - {series: 'tenure_has_deputy{member="c"}', values: 0x7}
+      - {series: 'tenure_has_deputy{member="d"}', values: 0x7}
+    alert_rule_test:
+      - {alertname: LeaderWithoutDeputy, eval_time: 4m}
+      - alertname: LeaderWithoutDeputy
+        eval_time: 6m
+        exp_alerts:
+          - {exp_labels: {election: job, member: a}, exp_annotations: {summary: a leads job without a deputy}}
+      - {alertname: LeaderWithoutDeputy, eval_time: 7m}
   - name: a failed job fires once, although two processes report it, until it succeeds
     interval: 1m
     input_series:
