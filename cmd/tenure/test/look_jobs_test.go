@@ -99,7 +99,7 @@ func TestStatusBeginsWithOutagesAndStaysNarrow(t *testing.T) {
 	w.awaitHistory(st, "payments", 1)
 	dies.signal(syscall.SIGKILL)
 	testenv.Eventually(t, "the outage", func() bool { return strings.Contains(w.do("status").stdout.String(), "outage") })
-	w.do("status").expect(0).matches(`^ELECTION .{1,60}\npayments .* outage: .* was z, .*\ne9 .{1,60}\ne10 .{1,60}\n` + long + " ")
+	w.do("status").expect(0).matches(`^ELECTION .{1,60}\npayments .* outage: .* or wait to restart; .* was z, .*\ne9 .{1,60}\ne10 .{1,60}\n` + long + " ")
 	w.do("status", "payments", "--json").expect(0).matches(`"outage":true`)
 	w.do("history", "payments", "--clear", "--yes").expect(0)
 	w.do("status").expect(0).matches(`^ELECTION .*\ne9 `)

@@ -59,5 +59,5 @@ func noteIncomplete(cmd *cobra.Command, err error) {
 }
 
 func outageNote(o outage.Outage) string {
-	return fmt.Sprintf("outage: all members are gone; the last leader was %s, elected %s", cli.Plain(o.Last.Member), moment(o.Last.From))
+	return fmt.Sprintf("outage: all members are gone or wait to restart; the last leader was %s, elected %s", cli.Plain(o.Last.Member), moment(o.Last.From))
 }
