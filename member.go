@@ -276,6 +276,7 @@ func (m *Member) lost(s *session) {
 			m.finish(c, nil) // its keys go with the lease
 		}
 	}
+	m.clearUp()
 	m.mu.Unlock()
 	m.note(func() {
 		m.opts.Logger.Warn("session lost", "member", m.opts.ID, "session", s.info().ID, "cause", s.cause)
@@ -300,7 +301,7 @@ func (s *session) leftAtWork() bool {
 // After an outage a store gives every lease its whole TTL again. Until then, the seats on these
 // leases would stay taken without a leader. Member.mu is held.
 func (m *Member) clearUp() {
-	if m.session == nil || m.closing { // it would fail, or come too late
+	if m.closing { // it would come too late
 		return
 	}
 	m.former = slices.DeleteFunc(m.former, func(s *session) bool {
@@ -308,6 +309,10 @@ func (m *Member) clearUp() {
 			if c.term != nil && c.term.s == s {
 				return false // its function still runs
 			}
+		}
+		s.resign()
+		if m.session == nil {
+			return false // the request would fail
 		}
 		m.live.Go(func() { m.revoke(s.lease.ID) })
 		return true

@@ -22,6 +22,7 @@ import (
 const (
 	minPeerTimeout = 100 * time.Millisecond
 	findGap        = 500 * time.Millisecond // between two reads of the peers' records, also in a flood
+	resignations   = 5                      // packets, half a peer timeout apart
 )
 
 // peers has the socket of a member, and its role as the deputy of others.
@@ -83,7 +84,7 @@ func (m *Member) noDeputy(err error) {
 }
 
 func (p *peers) deliver(ev peer.Received) {
-	if ev.Message.Kind == peer.Ping {
+	if ev.Message.Kind.ForDeputy() {
 		p.inbox.Put(ev)
 	} else {
 		p.toHolder(ev)
@@ -163,6 +164,9 @@ func (p *peers) request(owner context.Context, r peer.Request) peer.Done {
 	case peer.Look:
 		l, err := m.st.List(ctx, store.Keys(r.Op.Key()))
 		done.OK, done.Err = len(l.Entries) > 0, err
+	case peer.Identify:
+		l, err := m.st.List(ctx, store.Keys(r.Op.Record()))
+		done.Owner, done.Err = peer.Owner(l, r.Op.Lease), err
 	case peer.Revoke:
 		done.Err = m.st.Revoke(ctx, r.Op.Lease)
 		if done.OK = done.Err == nil; done.OK {
@@ -278,6 +282,21 @@ func (s *session) keepLease() {
 	if s.holder != nil {
 		s.m.peers.request(context.Background(), s.holder.Dismissal())
 	}
+}
+
+// resign asks the last deputy to end the lease of a lost session whose work has stopped. Member.mu is held.
+func (s *session) resign() {
+	if s.holder == nil || s.resigned {
+		return
+	}
+	s.resigned = true
+	m, send := s.m, s.holder.Resignation()
+	m.live.Go(func() {
+		m.peers.endpoint.Send(send)
+		for i := 1; i < resignations && retry.Sleep(m.ctx, m.opts.PeerTimeout/2); i++ {
+			m.peers.endpoint.Send(send)
+		}
+	})
 }
 
 // revokeLate revokes the lease of a lost session whose work may not report its end. With peers, that work has had to stop by the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -219,6 +220,42 @@ func TestMemberEndsItsOwnLeaseWhenTheDeputyCannot(t *testing.T) {
 	testenv.Eventually(t, "a deputy", func() bool { return !l.Held() || peerStatus(t, st).Deputy == "b" })
 	cut.Store(true)
 	testenv.Eventually(t, "the seat is free", func() bool { return peerStatus(t, st).Leader == nil })
+}
+
+func TestDismissedDeputyEndsTheLeaseOfAMemberThatResigns(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	own := faultstore.New(st.Open())
+	joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: testenv.Addresses(t, 1)[0]})
+	a := joinWithPeers(t, own, tenure.Options{ID: "a", PeerListen: "127.0.0.1", Heartbeat: time.Second})
+	go func() { // ends with Close
+		_ = a.Lead(t.Context(), "e", func(ctx context.Context, _ tenure.Term) error { <-ctx.Done(); return nil }, tenure.LeadOptions{})
+	}()
+	testenv.Eventually(t, "a deputy", func() bool { return peerStatus(t, st).Deputy == "b" })
+	// The session ends without an appointment in the store, and its member can neither revoke it nor begin another.
+	defer own.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpGrant | faultstore.OpRevoke | faultstore.OpCommit})()
+	l, err := st.List(t.Context(), store.Prefix("deputies/"))
+	testenv.Check(t, err)
+	e := l.Entries[0]
+	_, err = st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Delete(e.Key), store.Put(path.Dir(e.Key)+"/ended", e.Value, e.Lease)}})
+	testenv.Check(t, err)
+	testenv.Eventually(t, "the seat is free", func() bool { return peerStatus(t, st).Leader == nil })
+}
+
+func TestDismissOrphanTellsAnEndedSessionFromOneWithoutPeers(t *testing.T) {
+	st := memstore.New()
+	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", TTL: time.Hour})
+	testenv.Check(t, err)
+	defer m.Close()
+	l, err := st.List(t.Context(), store.Keys("members/a"))
+	testenv.Check(t, err)
+	lease := l.Entries[0].Lease
+	testenv.Check(t, peer.DismissOrphan(t.Context(), st, lease))
+	testenv.Check(t, st.Revoke(t.Context(), lease))
+	if err := peer.DismissOrphan(t.Context(), st, lease); !errors.Is(err, store.ErrLeaseNotFound) {
+		t.Errorf("after the end of the lease: %v", err)
+	}
 }
 
 func TestWorkThatOverrunsCloseKeepsItsLease(t *testing.T) {

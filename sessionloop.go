@@ -30,6 +30,7 @@ type session struct {
 	holder    *peer.Holder // nil: the member has no peers; only run steps it
 	peerInbox *inbox.Inbox[peer.Event]
 	short     clock.Deadline
+	resigned  bool // guarded by Member.mu
 
 	// Owned by run.
 	deputy  string

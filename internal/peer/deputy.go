@@ -24,13 +24,14 @@ type state int
 const (
 	unseen state = iota
 	seen
+	resigned
 	marking
 	revoking
 	dropped
 )
 
 // moves has the request that leads out of each state.
-var moves = [dropped + 1]Move{unseen: Look, marking: Mark, revoking: Revoke}
+var moves = [dropped + 1]Move{unseen: Look, resigned: Identify, marking: Mark, revoking: Revoke}
 
 // charge is a session that has pinged this member.
 type charge struct {
@@ -103,7 +104,7 @@ func (d *Deputy) charge(lease store.LeaseID) *charge {
 func (d *Deputy) pinged(now protocol.Instant, from ID, m Message) {
 	c := d.charge(m.Lease)
 	switch {
-	case m.Kind != Ping:
+	case !m.Kind.ForDeputy():
 		return
 	case c == nil:
 		c = &charge{from: from, since: now.Mono}
@@ -113,7 +114,9 @@ func (d *Deputy) pinged(now protocol.Instant, from ID, m Message) {
 	case m.Nonce != c.ping.Nonce: // the holder is done with the old one
 		*c = charge{from: from, since: now.Mono}
 	}
-	c.ping = m
+	if c.ping = m; m.Kind == Resign {
+		c.state = resigned
+	}
 	if c.state <= seen && !d.renewals.cutOff(now, m) {
 		c.since = now.Mono
 		d.reply(now, c, Answer)
@@ -145,6 +148,9 @@ func (d *Deputy) attend(now protocol.Instant, c *charge) {
 	r := Request{Op: Op{Move: moves[c.state], Lease: c.ping.Lease, Nonce: c.ping.Nonce}, Timeout: max(c.ping.Timeout, d.cfg.Heartbeat)}
 	if c.state == marking {
 		r.Tx.If = []store.Cond{store.Exists(r.Op.Key())}
+		if c.ping.Kind == Resign {
+			r.Tx.If[0] = store.Exists(r.Op.Record())
+		}
 		r.Tx.Then = []store.Op{store.Put(endedKey(r.Op.Lease), protocol.Encode(protocol.NewAppointment(d.cfg.Member)), r.Op.Lease)}
 	}
 	c.busy = true
@@ -164,6 +170,8 @@ func (d *Deputy) done(now protocol.Instant, ev Done) {
 		c.state = min(c.state, marking) // a store that has gone back refuses the mark, but no Revoke
 	case ev.OK && c.state == unseen:
 		c.state, c.since = seen, now.Mono
+	case c.state == resigned && ev.Owner == c.from:
+		c.state, c.retry = marking, now.Mono
 	case ev.OK && c.state == marking:
 		c.state, c.retry = revoking, now.Mono
 	case c.state != unseen || d.silent(now, c):

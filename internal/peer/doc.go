@@ -6,7 +6,7 @@
 //
 // # Invariant
 //
-// A deputy revokes a lease only after its holder's short deadline has passed. These rules keep it:
+// A deputy revokes a lease only after its holder's short deadline has passed, or its work has stopped. These rules keep it:
 //
 //	D1  The short deadline always applies, never goes back, and is final once it has passed.
 //	D2  A holder is bound from before it sends an appointment. It is free again only when a dismissal is acknowledged, or
@@ -23,6 +23,9 @@
 //	    heartbeat shows an appointment that it has dismissed, or the mark. Its deadline is less than a TTL after the
 //	    last heartbeat that showed neither. A deputy drops an appointment on store.ErrWentBack, and after the holder's TTL.
 //	    It may always drop one: the TTL then applies.
+//	D8  A member resigns from a lost session when it may revoke the lease itself, never sooner: a dismissal without a reply
+//	    can leave nobody else to end it. It tells its last deputy a few times. The deputy needs no appointment then, but
+//	    the lease must hold a record with the sender's key. It marks the session if that record exists, and revokes as in D5.
 //
 // # Keys
 //
@@ -52,6 +55,8 @@
 //	(none)    -> unseen    a ping; one with a new nonce begins here again
 //	unseen    -> seen      a read shows the appointment; it is sent when a ping names one, or when pings have stopped
 //	seen      -> marking   D4
+//	any       -> resigned  D8; a resignation has a new nonce
+//	resigned  -> marking   a read shows that the lease is the sender's
 //	marking   -> revoking  the mark is acknowledged
 //	revoking  -> marking   the request has failed
 //	any       -> (none)    the appointment or the lease is gone, or D7

@@ -57,10 +57,10 @@ type Endpoint struct {
 // contact is a member whose record was read.
 type contact struct {
 	Peer
-	source netip.AddrPort      // of its last ping
-	key    []byte              // of the HMAC; nil: not needed yet
-	last   [Release + 1]uint64 // the highest counters; different goroutines send the kinds
-	used   time.Time           // of the last authentic message
+	source netip.AddrPort     // of its last ping
+	key    []byte             // of the HMAC; nil: not needed yet
+	last   [Resign + 1]uint64 // the highest counters; different goroutines send the kinds
+	used   time.Time          // of the last authentic message
 }
 
 // Open gives a member a new key, and a place on the socket for listen. deliver gets each authentic message once. unknown is
@@ -180,7 +180,7 @@ func (e *Endpoint) Send(a Send) {
 	}
 	e.counter++
 	b, to := packet{format, a.To, e.Self.ID, e.counter, a.Message}.seal(c.key), c.source
-	if a.Message.Kind == Ping {
+	if a.Message.Kind.ForDeputy() {
 		to = c.Address
 	}
 	e.mu.Unlock()

@@ -30,7 +30,11 @@ const (
 	Ping    Kind = iota + 1 // to a deputy, or as a probe to a peer that may become one
 	Answer                  // "I will not end this lease for Timeout"
 	Release                 // "I will never end this lease"
+	Resign                  // "my work has stopped: end my lease"
 )
+
+// ForDeputy reports whether a holder sends this kind.
+func (k Kind) ForDeputy() bool { return k == Ping || k == Resign }
 
 // Message is the content of a packet. An Answer and a Release repeat the last Ping, with their own Heartbeat and Stale.
 type Message struct {
@@ -51,11 +55,12 @@ type Move string
 
 // The requests of a holder, and those of a deputy.
 const (
-	Appoint Move = "appoint a deputy"
-	Dismiss Move = "dismiss a deputy"
-	Look    Move = "read an appointment"
-	Mark    Move = "mark a silent member"
-	Revoke  Move = "end a silent member's lease"
+	Appoint  Move = "appoint a deputy"
+	Dismiss  Move = "dismiss a deputy"
+	Look     Move = "read an appointment"
+	Identify Move = "read the record of a member that resigns"
+	Mark     Move = "mark a silent member"
+	Revoke   Move = "end a silent member's lease"
 )
 
 // Op identifies a Request.
@@ -70,6 +75,9 @@ type Op struct {
 func (o Op) Key() string {
 	return fmt.Sprintf("%s%016x", protocol.DeputiesOf(protocol.SessionID(o.Lease)), o.Nonce)
 }
+
+// Record returns the key of the holder's record.
+func (o Op) Record() string { return protocol.PeerKey(protocol.SessionID(o.Lease)) }
 
 func endedKey(lease store.LeaseID) string { return protocol.EndedKey(protocol.SessionID(lease)) }
 
@@ -100,6 +108,7 @@ type (
 		Op       Op
 		OK       bool
 		Revision store.Revision
+		Owner    ID // of the lease, after Identify
 		Err      error
 	}
 	// Stop ends a deputy for good.
@@ -115,7 +124,7 @@ type (
 		To      ID
 		Message Message
 	}
-	// Request goes to the store. Look reads Op.Key, Revoke revokes Op.Lease, and the others commit Tx.
+	// Request goes to the store. Look reads Op.Key, Identify reads Op.Record, Revoke revokes Op.Lease, and the others commit Tx.
 	Request struct {
 		Op      Op
 		Tx      store.Tx

@@ -230,11 +230,9 @@ func (h *Holder) received(now protocol.Instant, from ID, m Message) {
 func (h *Holder) write(move Move) Request {
 	return Request{Op{move, h.cfg.Lease, h.deputy.nonce, h.now}, store.Tx{
 		If:   []store.Cond{store.Absent(endedKey(h.cfg.Lease))},
-		Then: []store.Op{store.Put(h.recordKey(), protocol.Encode(h.cfg.Self), h.cfg.Lease)},
+		Then: []store.Op{store.Put(Op{Lease: h.cfg.Lease}.Record(), protocol.Encode(h.cfg.Self), h.cfg.Lease)},
 	}, max(h.cfg.Timeout, h.cfg.Heartbeat)}
 }
-
-func (h *Holder) recordKey() string { return protocol.PeerKey(protocol.SessionID(h.cfg.Lease)) }
 
 // Dismissal returns the commit that dismisses the deputy. A member also sends it when it stops, but must keep its lease.
 func (h *Holder) Dismissal() Request {
@@ -243,12 +241,19 @@ func (h *Holder) Dismissal() Request {
 	return r
 }
 
+// Resignation returns the message that asks the last deputy, if any, to end the lease. No Step may follow.
+func (h *Holder) Resignation() Send {
+	return Send{h.deputy.ID, Message{
+		Kind: Resign, Lease: h.cfg.Lease, Nonce: h.nonce + 1, Seq: h.seq + 1, Timeout: h.cfg.Timeout, TTL: h.cfg.TTL, Heartbeat: h.cfg.Heartbeat,
+	}}
+}
+
 func (h *Holder) appoint(now protocol.Instant, to link) {
 	h.extend(now) // the deputy's first sight comes later
 	h.phase, h.bound, h.deputy, h.heard, h.nextPing = appointing, true, to, now.Mono, now.Mono
 	h.probes, h.queue, h.warnAt, h.warned = nil, nil, 0, false
 	r := h.write(Appoint)
-	r.Tx.If = append(r.Tx.If, store.ModifiedAt(h.recordKey(), h.record))
+	r.Tx.If = append(r.Tx.If, store.ModifiedAt(r.Op.Record(), h.record))
 	r.Tx.Then = append(r.Tx.Then, store.Put(r.Op.Key(), protocol.Encode(protocol.NewAppointment(to.Member)), h.cfg.Lease))
 	h.writes++
 	h.do(r)

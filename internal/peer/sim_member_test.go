@@ -44,12 +44,13 @@ type process struct {
 }
 
 type session struct {
-	p      *process
-	lease  store.LeaseID
-	holder *peer.Holder
-	short  peer.Short       // work outside the process goes on until then, whatever happens to the session
-	long   protocol.Instant // the deadline by the lease alone
-	cause  error            // of its end
+	p       *process
+	lease   store.LeaseID
+	holder  *peer.Holder
+	short   peer.Short       // work outside the process goes on until then, whatever happens to the session
+	long    protocol.Instant // the deadline by the lease alone
+	cause   error            // of its end
+	stopped bool             // its work has ended, perhaps before the deadline
 
 	appointment uint64 // the last nonce that was sent to the store
 	deputy      peer.ID
@@ -118,7 +119,7 @@ func (p *process) setTimer() {
 
 func (p *process) receive(ev peer.Received) {
 	ev = p.w.mut.received(p, ev)
-	if ev.Message.Kind == peer.Ping {
+	if ev.Message.Kind.ForDeputy() {
 		p.pinged[ev.Message.Lease] = ev
 		p.step(ev)
 	} else {
@@ -272,7 +273,7 @@ func (s *session) find() {
 	})
 }
 
-// end ends the session. The member revokes its lease when the work has stopped, and makes another session.
+// end ends the session. The member resigns and revokes its lease when the work has stopped, and makes another session.
 func (s *session) end(cause error) {
 	p, w := s.p, s.p.w
 	if p.session != s {
@@ -281,9 +282,21 @@ func (s *session) end(cause error) {
 	w.say("session %d ends: %v", s.lease, cause)
 	s.cause, p.session = cause, nil
 	p.setTimer()
+	if w.mut.resignsAtOnce {
+		s.resign()
+	}
 	p.after(w.upTo(2*p.host.timeout), func() {
+		s.stopped = true
+		s.resign()
 		w.call(p, revokes, w.heartbeat, func() error { return w.db.revoke(s.lease) }, func(error) { p.open() })
 	})
+}
+
+func (s *session) resign() {
+	a := s.holder.Resignation()
+	for i := time.Duration(0); i < 5 && !s.p.w.mut.noResignation; i++ {
+		s.p.after(i*s.p.host.timeout/2, func() { s.p.w.send(s.p, a.To, a.Message) })
+	}
 }
 
 func (p *process) request(r peer.Request, step func(peer.Event)) {
@@ -295,7 +308,7 @@ func (p *process) request(r peer.Request, step func(peer.Event)) {
 	}
 	kind := commits
 	switch op.Move {
-	case peer.Look:
+	case peer.Look, peer.Identify:
 		kind = reads
 	case peer.Revoke:
 		kind = revokes
@@ -305,6 +318,10 @@ func (p *process) request(r peer.Request, step func(peer.Event)) {
 		switch op.Move {
 		case peer.Look:
 			result.OK = w.db.get(op.Key()) != nil
+		case peer.Identify:
+			if result.OK = w.db.get(op.Record()) != nil; result.OK {
+				result.Owner = s.p.self.ID
+			}
 		case peer.Revoke:
 			err = w.db.revoke(op.Lease)
 			if result.OK = err == nil; result.OK {
@@ -322,7 +339,7 @@ func (p *process) request(r peer.Request, step func(peer.Event)) {
 	}, func(err error) {
 		done, outcome := peer.Done{Op: op, Err: err}, "unknown"
 		if err == nil {
-			done.OK, done.Revision, outcome = result.OK, result.Revision, "refused"
+			done.OK, done.Revision, done.Owner, outcome = result.OK, result.Revision, result.Owner, "refused"
 		}
 		if done.OK {
 			outcome = "done"
@@ -341,7 +358,7 @@ func (s *session) revokedBy(deputy *process) {
 	if w.db.failovers == 0 {
 		end = end.Add(s.p.host.timeout / 10)
 	}
-	if now.Before(end) && now.Before(s.long) {
+	if !s.stopped && now.Before(end) && now.Before(s.long) {
 		w.fail(ruleEarly, "%s revokes session %d, whose work may go on for %v", deputy.self.Member, s.lease, time.Duration(end.Mono-now.Mono))
 	}
 }

@@ -32,7 +32,10 @@ type mutation struct {
 	renewalProves    bool // a heartbeat counts although its read has failed
 	overtaken        bool // a heartbeat counts although it has overtaken the reply to a lost dismissal
 	noWait           bool // the store takes commits directly after a failover
+	resignsAtOnce    bool // a member resigns while its work still runs
+	anyoneResigns    bool // a deputy does not check whose lease a resignation names
 
+	noResignation  bool // resignations get lost
 	noDismissal    bool // no dismissal is acknowledged
 	noRelease      bool // releases get lost
 	neverStale     bool // pings hide that their sender has lost the store
@@ -71,6 +74,9 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		{"D7 a renewal is enough", mutation{renewalProves: true}, "failover", ruleEarly},
 		{"D7 a heartbeat overtakes the reply", mutation{overtaken: true}, "failover", ruleEarly},
 		{"D7 no wait in the store", mutation{noWait: true}, "failover", ruleEarly},
+		{"D8 resigns before the work has stopped", mutation{resignsAtOnce: true}, "chaos", ruleEarly},
+		{"D8 resigns for another member", mutation{anyoneResigns: true}, "survive", ruleEarly},
+		{"D8 no resignation", mutation{noResignation: true}, "replace", ruleSlow},
 		{"no dismissal", mutation{noDismissal: true}, "survive", ruleEnded},
 		{"no release", mutation{noRelease: true}, "survive", ruleEnded},
 		{"an outage counts as being cut off", mutation{renewsInOutage: true}, "survive", ruleEnded},
@@ -143,7 +149,7 @@ func (mut *mutation) received(p *process, ev peer.Received) peer.Received {
 		if mut.echoCounts {
 			m.Seq = p.pinged[m.Lease].Message.Seq + 1
 		}
-	case s == nil:
+	case s == nil, m.Kind == peer.Resign:
 	case m.Kind == peer.Release && mut.noRelease:
 		m.Lease = store.NoLease
 	case m.Kind == peer.Release && mut.oldRelease:
@@ -185,6 +191,9 @@ func (mut *mutation) tx(w *world, r peer.Request) store.Tx {
 
 // done returns the outcome of a request as it reaches a state machine.
 func (mut *mutation) done(p *process, ev peer.Done) peer.Done {
+	if mut.anyoneResigns {
+		ev.Owner = p.pinged[ev.Op.Lease].From
+	}
 	if mut.overtaken {
 		ev.Op.Sent = p.now()
 	}

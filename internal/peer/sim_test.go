@@ -248,7 +248,7 @@ func survive(w *world) {
 	s, deputy := w.startUsual()
 	h, length := s.p.host, 10*time.Second
 	w.loss, w.echo = 0.02, 0.02
-	switch w.rand.IntN(10) {
+	switch w.rand.IntN(11) {
 	case 0:
 		w.say("the store is down, and members need different times to reconnect")
 		length = w.upTo(100 * time.Second)
@@ -284,6 +284,11 @@ func survive(w *world) {
 	case 9:
 		w.say("the store fails over, and loses nothing")
 		w.failOver(0, false)
+	case 10:
+		w.say("another member resigns in the holder's name")
+		for _, to := range w.hosts {
+			w.send(deputy.process, to.process.self.ID, s.holder.Resignation().Message)
+		}
 	}
 	w.run(length + 5*time.Second)
 	if s.cause != nil || s.revoked != 0 {
@@ -297,7 +302,7 @@ func replace(w *world) {
 	s, _ := w.startUsual()
 	h := s.p.host
 	limit := h.timeout + 100*ms
-	switch w.rand.IntN(4) {
+	switch w.rand.IntN(5) {
 	case 0:
 		w.say("the holder dies")
 		s.p.dead = true
@@ -310,6 +315,14 @@ func replace(w *world) {
 	case 3:
 		w.say("the holder alone loses the store")
 		w.strike(&h.noStore, forever)
+		limit = 30 * time.Second
+	case 4:
+		w.say("the holder receives nothing, so it gets no new connection after its dismissal")
+		for _, other := range w.hosts {
+			w.strike(&other.cut[h.index], forever)
+		}
+		w.strike(&h.noReplies, forever)
+		w.after(h.timeout*6/10, func() { w.strike(&h.noStore, forever) })
 		limit = 30 * time.Second
 	}
 	if w.run(limit); s.revoked == 0 {

@@ -48,7 +48,7 @@ func parse(b []byte) (p packet, ok bool) {
 	}
 	_, err := binary.Decode(b, binary.BigEndian, &p)
 	m := p.Message
-	return p, err == nil && m.Kind >= Ping && m.Kind <= Release && m.Drift >= 0 && m.Drift <= 1 &&
+	return p, err == nil && m.Kind >= Ping && m.Kind <= Resign && m.Drift >= 0 && m.Drift <= 1 &&
 		min(m.Timeout, m.TTL, m.Heartbeat) > 0 && m.Stale >= 0 && max(m.Timeout, m.TTL, m.Heartbeat, m.Stale) <= longest
 }
 
@@ -61,6 +61,16 @@ func authentic(b, key []byte) bool {
 func idOf(publicKey []byte) ID {
 	hash := sha256.Sum256(publicKey)
 	return ID(hash[:len(ID{})])
+}
+
+// Owner returns the member whose record is on the lease, or the zero ID.
+func Owner(l store.Listing, lease store.LeaseID) ID {
+	for _, e := range l.Entries {
+		if p, ok := decode(e); ok && e.Lease == lease {
+			return p.ID
+		}
+	}
+	return ID{}
 }
 
 // decode reads a record. A member with an unreadable one is no peer.

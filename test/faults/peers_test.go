@@ -93,8 +93,8 @@ var allStrikes = []strike{
 	{"leader freezes", false, func(g *peerCampaign) { g.leader.pause(); g.replaced(soon) }},
 	{"leader is cut off", false, func(g *peerCampaign) { g.leader.cutOff(both); g.replaced(soon) }},
 	{"leader sends nothing", false, func(g *peerCampaign) { g.leader.cutOff(sent); g.replaced(soon) }},
-	// Its dismissal may still reach the store. Then nobody can end its lease.
-	{"leader receives nothing", false, func(g *peerCampaign) { g.leader.cutOff(received); g.replaced(byTTL) }},
+	// Its dismissal may still reach the store. Then only its resignation ends the lease.
+	{"leader receives nothing", false, func(g *peerCampaign) { g.leader.cutOff(received); g.replaced(storeless) }},
 	{"leader alone loses the store", false, func(g *peerCampaign) { g.leader.cutOff(both, g.server); g.replaced(storeless) }},
 	{"leader freezes for about the timeout", false, func(g *peerCampaign) { g.leader.pause(); g.wait(0.5 + 0.7*rand.Float64()) }},
 

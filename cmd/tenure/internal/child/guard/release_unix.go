@@ -159,7 +159,9 @@ func (s *supervisor) keepSessionForFirst() error {
 	}
 	defer time.AfterFunc(releaseTimeout, cancel).Stop()
 	next := "the next leader waits for the TTL"
-	if err := <-dismissed; err != nil {
+	if err := <-dismissed; errors.Is(err, store.ErrLeaseNotFound) {
+		next = "its session has already ended, so the next leader does not wait"
+	} else if err != nil {
 		next += fmt.Sprintf(", or with --peer-listen only for the peer timeout: %v", err)
 	}
 	return fmt.Errorf("the leader has died, and its last command failed: %w; %s", err, next)
