@@ -2,8 +2,10 @@ package tenure
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -68,6 +70,9 @@ func (m *Member) openPeers(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.Temporary() {
+			return fmt.Errorf("%w: %w", store.ErrUnavailable, err) // callers wait for that
+		}
 		return invalid("%s", err.Error()) // a wrapped net.Error would pass for an outage of the store
 	}
 	m.peers = p
@@ -125,23 +130,25 @@ func (p *peers) findAll() {
 	}
 }
 
-// serve is the deputy of other members until Close.
+// serve is the deputy of other members until Close, which waits for its last duties.
 func (p *peers) serve() {
 	m := p.m
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	defer p.endpoint.Close()
+	ctx, cancel := context.WithCancel(context.WithoutCancel(m.ctx))
+	defer cancel()
 	d := peer.NewDeputy(p.clock.Now(), peer.DeputyConfig{Member: m.opts.ID, Heartbeat: m.opts.round(m.opts.TTL), Drift: m.opts.Drift})
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for running := true; running; timer.Reset(d.Next(p.clock.Now())) {
+	for closing := m.ctx.Done(); !d.Stopped(); timer.Reset(d.Next(p.clock.Now())) {
 		select {
 		case <-p.inbox.Ready():
 		case <-timer.C:
 			p.inbox.Put(peer.Tick{})
-		case <-m.ctx.Done():
+		case <-closing:
 			p.inbox.Put(peer.Stop{})
-			running = false
+			closing = nil
 		}
 		for _, ev := range p.inbox.TakeAll() {
 			for _, action := range d.Step(p.clock.Now(), ev) {
@@ -149,7 +156,7 @@ func (p *peers) serve() {
 				case peer.Send:
 					p.endpoint.Send(a)
 				case peer.Request:
-					requests.Go(func() { p.inbox.Put(p.request(m.ctx, a)) })
+					requests.Go(func() { p.inbox.Put(p.request(ctx, a)) })
 				}
 			}
 		}
@@ -213,7 +220,7 @@ func (s *session) stepHolder(ev peer.Event) error {
 		case peer.Find:
 			m.peers.findSoon()
 		case peer.Unreached:
-			m.noDeputy(fmt.Errorf("no peer answers, for example %q at %v; check that address, and that UDP passes between it and %v",
+			m.noDeputy(fmt.Errorf("no peer answers, for example %q at %v; check that the address is that peer's alone, and that UDP passes between it and %v",
 				a.Peer.Member, a.Peer.Address, m.peers.endpoint.Self.Address))
 		case peer.Short:
 			s.short.Set(a.Until)

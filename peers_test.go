@@ -187,6 +187,7 @@ func TestBadPeerOptionsAreRefused(t *testing.T) {
 		"to listen on":      {PeerAdvertise: "127.0.0.1"},
 		"at least 100ms":    {PeerListen: "127.0.0.1", PeerTimeout: -1},
 		"less than the TTL": {PeerListen: "127.0.0.1", TTL: 3 * time.Second},
+		"needs a port":      {PeerListen: "localhost"},
 		"HOST:PORT":         {PeerListen: "7000"},
 		"up to 65535":       {PeerListen: "127.0.0.1:70000"},
 		"is a wildcard":     {PeerListen: "127.0.0.1", PeerAdvertise: "0.0.0.0:7000"},
@@ -196,6 +197,17 @@ func TestBadPeerOptionsAreRefused(t *testing.T) {
 		if _, remote := errors.AsType[net.Error](err); remote || !errors.Is(err, tenure.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v; want %q", o, err, want)
 		}
+	}
+}
+
+func TestAResolverThatIsAwayCountsAsAnOutage(t *testing.T) {
+	defer func(r *net.Resolver) { net.DefaultResolver = r }(net.DefaultResolver)
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, &net.OpError{Op: "dial", Err: errors.New("network is unreachable")}
+	}}
+	_, err := tenure.Join(t.Context(), memstore.New(), tenure.Options{PeerListen: "127.0.0.1", PeerAdvertise: "a.invalid:7000"})
+	if !errors.Is(err, store.ErrUnavailable) || errors.Is(err, tenure.ErrInvalid) {
+		t.Errorf("got %v", err)
 	}
 }
 

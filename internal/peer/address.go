@@ -19,7 +19,7 @@ func split(address string) (host string, port uint16, err error) {
 	host, digits, err := net.SplitHostPort(address)
 	n, portErr := strconv.ParseUint(digits, 10, 16)
 	if err != nil || portErr != nil || strings.ContainsAny(host, "/ ") {
-		return "", 0, fmt.Errorf("peer address %q; it must be HOST:PORT with a port up to 65535, or an IP address", address)
+		return "", 0, fmt.Errorf("peer address %q; it must be HOST:PORT with a port up to 65535, or an IP address; a host name needs a port, which may be 0", address)
 	}
 	return host, uint16(n), nil
 }

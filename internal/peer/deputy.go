@@ -31,16 +31,17 @@ const (
 )
 
 // moves has the request that leads out of each state.
-var moves = [dropped + 1]Move{unseen: Look, resigned: Identify, marking: Mark, revoking: Revoke}
+var moves = [dropped + 1]Move{unseen: Look, seen: Look, resigned: Identify, marking: Mark, revoking: Revoke}
 
 // charge is a session that has pinged this member.
 type charge struct {
-	from  ID
-	ping  Message // the last one
-	state state
-	since int64 // Mono: the later of the last answer and the first sight
-	busy  bool  // a request is in flight
-	retry int64 // Mono of the next request
+	from   ID
+	ping   Message // the last one
+	state  state
+	since  int64 // Mono: the later of the last answer and the first sight
+	busy   bool  // a request is in flight
+	retry  int64 // Mono of the next request
+	prompt int64 // Mono of the next Prompt
 }
 
 // Deputy answers the pings of other members, and ends the leases of silent ones. It outlasts the sessions of its own member.
@@ -50,7 +51,8 @@ type Deputy struct {
 	cfg      DeputyConfig
 	renewals renewals
 	charges  []*charge
-	stopped  bool
+	stopping bool
+	stopAt   int64 // Mono
 }
 
 // NewDeputy returns a deputy of no session.
@@ -67,9 +69,6 @@ func (d *Deputy) Next(now protocol.Instant) time.Duration {
 // Step takes one event that has happened by now, and returns the actions that follow. The slice is valid until the next Step.
 func (d *Deputy) Step(now protocol.Instant, ev Event) []Action {
 	d.begin(now)
-	if d.stopped {
-		return nil
-	}
 	switch ev := ev.(type) {
 	case Renewed:
 		d.renewals.add(ev.Sent)
@@ -78,21 +77,19 @@ func (d *Deputy) Step(now protocol.Instant, ev Event) []Action {
 	case Done:
 		d.done(now, ev)
 	case Stop:
-		for _, c := range d.charges {
-			for i := 0; i < releases && c.state <= seen; i++ {
-				d.reply(now, c, Release)
-			}
-		}
-		d.stopped, d.charges = true, nil
+		d.stopping, d.stopAt = true, now.Mono
 	}
 	d.charges = slices.DeleteFunc(d.charges, func(c *charge) bool {
-		return c.state == dropped || d.reached(now, c.since+int64(c.ping.TTL))
+		return c.state == dropped || d.reached(now, c.since+int64(c.ping.TTL)) || d.stopping && d.reached(now, d.stopAt+2*int64(c.ping.Timeout))
 	})
 	for _, c := range d.charges {
 		d.attend(now, c)
 	}
 	return d.actions
 }
+
+// Stopped reports whether the deputy has no duty left after a Stop.
+func (d *Deputy) Stopped() bool { return d.stopping && len(d.charges) == 0 }
 
 func (d *Deputy) charge(lease store.LeaseID) *charge {
 	if i := slices.IndexFunc(d.charges, func(c *charge) bool { return c.ping.Lease == lease }); i >= 0 {
@@ -104,7 +101,7 @@ func (d *Deputy) charge(lease store.LeaseID) *charge {
 func (d *Deputy) pinged(now protocol.Instant, from ID, m Message) {
 	c := d.charge(m.Lease)
 	switch {
-	case !m.Kind.ForDeputy():
+	case !m.Kind.ForDeputy(), c == nil && d.stopping:
 		return
 	case c == nil:
 		c = &charge{from: from, since: now.Mono}
@@ -117,9 +114,20 @@ func (d *Deputy) pinged(now protocol.Instant, from ID, m Message) {
 	if c.ping = m; m.Kind == Resign {
 		c.state = resigned
 	}
-	if c.state <= seen && !d.renewals.cutOff(now, m) {
+	switch {
+	case c.state > seen || d.renewals.cutOff(now, m):
+	case d.stopping:
+		d.release(now, c)
+	default:
 		c.since = now.Mono
 		d.reply(now, c, Answer)
+	}
+}
+
+func (d *Deputy) release(now protocol.Instant, c *charge) {
+	c.state = dropped
+	for range releases {
+		d.reply(now, c, Release)
 	}
 }
 
@@ -138,11 +146,14 @@ func (d *Deputy) silent(now protocol.Instant, c *charge) bool {
 func (d *Deputy) attend(now protocol.Instant, c *charge) {
 	silent := d.silent(now, c)
 	if c.state == seen && silent {
-		c.state, c.retry = marking, now.Mono
+		c.state, c.retry, c.busy = marking, now.Mono, false
+	}
+	if d.stopping && c.state <= seen && d.every(now, &c.prompt, c.ping.Timeout/20) {
+		d.reply(now, c, Prompt)
 	}
 	// A holder can die between its appointment and the ping that names it, so silence is a reason to look, too.
 	idle := c.state == seen || c.state == unseen && !c.ping.Appointed && !silent
-	if idle || c.busy || !d.reached(now, c.retry) {
+	if idle && !d.stopping || c.busy || !d.reached(now, c.retry) {
 		return
 	}
 	r := Request{Op: Op{Move: moves[c.state], Lease: c.ping.Lease, Nonce: c.ping.Nonce}, Timeout: max(c.ping.Timeout, d.cfg.Heartbeat)}
@@ -164,12 +175,15 @@ func (d *Deputy) done(now protocol.Instant, ev Done) {
 	}
 	c.busy, c.retry = false, now.Mono+int64(c.ping.Timeout/10)
 	switch {
+	case d.stopping && c.state <= seen && !ev.OK:
+		d.release(now, c)
 	case errors.Is(ev.Err, store.ErrWentBack), errors.Is(ev.Err, store.ErrLeaseNotFound):
 		c.state = dropped
 	case ev.Err != nil:
 		c.state = min(c.state, marking) // a store that has gone back refuses the mark, but no Revoke
 	case ev.OK && c.state == unseen:
 		c.state, c.since = seen, now.Mono
+	case ev.OK && c.state == seen:
 	case c.state == resigned && ev.Owner == c.from:
 		c.state, c.retry = marking, now.Mono
 	case ev.OK && c.state == marking:

@@ -26,6 +26,8 @@
 //	D8  A member resigns from a lost session when it may revoke the lease itself, never sooner: a dismissal without a reply
 //	    can leave nobody else to end it. It tells its last deputy a few times. The deputy needs no appointment then, but
 //	    the lease must hold a record with the sender's key. It marks the session if that record exists, and revokes as in D5.
+//	D9  A deputy that stops answers no more, and prompts its holders. It releases one that pings, whose appointment is gone,
+//	    or whose appointment it cannot read. For the others it follows D4 and D5, for at most 2 F: they may have failed.
 //
 // # Keys
 //
@@ -59,7 +61,7 @@
 //	resigned  -> marking   a read shows that the lease is the sender's
 //	marking   -> revoking  the mark is acknowledged
 //	revoking  -> marking   the request has failed
-//	any       -> (none)    the appointment or the lease is gone, or D7
+//	any       -> (none)    the appointment or the lease is gone, D7 or D9
 //
 // A deputy answers in the first two states, and needs no store for that. It does not answer a holder that alone has lost
 // the store, so that holder stops and is replaced.

@@ -59,7 +59,7 @@ type contact struct {
 	Peer
 	source netip.AddrPort     // of its last ping
 	key    []byte             // of the HMAC; nil: not needed yet
-	last   [Resign + 1]uint64 // the highest counters; different goroutines send the kinds
+	last   [Prompt + 1]uint64 // the highest counters; different goroutines send the kinds
 	used   time.Time          // of the last authentic message
 }
 

@@ -31,12 +31,13 @@ const (
 	Answer                  // "I will not end this lease for Timeout"
 	Release                 // "I will never end this lease"
 	Resign                  // "my work has stopped: end my lease"
+	Prompt                  // "I am stopping: ping me now"
 )
 
 // ForDeputy reports whether a holder sends this kind.
 func (k Kind) ForDeputy() bool { return k == Ping || k == Resign }
 
-// Message is the content of a packet. An Answer and a Release repeat the last Ping, with their own Heartbeat and Stale.
+// Message is the content of a packet. A deputy's messages repeat the last Ping, with their own Heartbeat and Stale.
 type Message struct {
 	Kind      Kind
 	Appointed bool          // the appointment was acknowledged
@@ -111,7 +112,7 @@ type (
 		Owner    ID // of the lease, after Identify
 		Err      error
 	}
-	// Stop ends a deputy for good.
+	// Stop ends a deputy for good, once it has done its duty.
 	Stop struct{}
 )
 

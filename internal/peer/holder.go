@@ -206,6 +206,8 @@ func (h *Holder) received(now protocol.Instant, from ID, m Message) {
 	case ours && m.Kind == Release:
 		h.unbind(now)
 		h.dismiss(now)
+	case ours && m.Kind == Prompt:
+		h.nextPing = now.Mono
 	case m.Kind != Answer || i < 0:
 	case ours:
 		sent := h.pings[i].at
@@ -315,7 +317,7 @@ func (h *Holder) listed(now protocol.Instant, ev Listed) {
 // distance is larger for a peer that is less likely to fail together with this member.
 func (h *Holder) distance(p Peer) int {
 	switch self := h.cfg.Self; {
-	case p.Address == self.Address || p.ID == self.ID:
+	case p.Address == self.Address && p.Host == self.Host || p.ID == self.ID:
 		return -1 // this process, or a dead one at its address
 	case p.Host != self.Host:
 		return otherHost

@@ -129,3 +129,11 @@ func TestOnlyAMemberThatAloneLacksTheStoreIsCutOff(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberWarnsOfAnotherHostWithItsOwnAddress(t *testing.T) {
+	s := newSearcher(t)
+	s.peers, s.silent[ID{'t'}] = []Peer{peerAt("twin", "there", "10.0.0.1:1")}, true
+	if s.run(10*time.Second, Want{}); len(s.unreached) != 1 {
+		t.Errorf("warnings %v", s.unreached)
+	}
+}

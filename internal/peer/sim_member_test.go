@@ -31,12 +31,13 @@ type host struct {
 
 // process does for a Holder and a Deputy what the root package does.
 type process struct {
-	w       *world
-	host    *host
-	self    peer.Peer
-	deputy  *peer.Deputy
-	session *session // nil: between two
-	dead    bool
+	w        *world
+	host     *host
+	self     peer.Peer
+	deputy   *peer.Deputy
+	session  *session // nil: between two
+	dead     bool
+	stopping bool
 
 	wake    time.Duration
 	pinged  map[store.LeaseID]peer.Received // the last ping of each session
@@ -132,12 +133,13 @@ func (p *process) stop() {
 	if p.dead || p.w.during(p.host.paused) {
 		return
 	}
-	if p.w.mut.actsAfterRelease {
+	if mut := p.w.mut; mut.actsAfterRelease || mut.releasesTheDead {
 		p.releaseAll()
+		p.dead = mut.releasesTheDead
 		return
 	}
+	p.session, p.stopping = nil, true
 	p.step(peer.Stop{})
-	p.dead = true
 }
 
 // step steps the deputy.
@@ -151,6 +153,7 @@ func (p *process) step(ev peer.Event) {
 			p.request(a, p.step)
 		}
 	}
+	p.dead = p.dead || p.deputy.Stopped()
 	p.setTimer()
 }
 
@@ -162,7 +165,7 @@ func (p *process) open() {
 		w.sessions[s.lease], w.db.leases[s.lease] = s, w.now+w.ttl
 		return nil
 	}, func(err error) {
-		if err != nil {
+		if err != nil || p.stopping {
 			p.after(w.heartbeat/2, p.open)
 			return
 		}

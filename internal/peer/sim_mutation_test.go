@@ -35,12 +35,13 @@ type mutation struct {
 	resignsAtOnce    bool // a member resigns while its work still runs
 	anyoneResigns    bool // a deputy does not check whose lease a resignation names
 
-	noResignation  bool // resignations get lost
-	noDismissal    bool // no dismissal is acknowledged
-	noRelease      bool // releases get lost
-	neverStale     bool // pings hide that their sender has lost the store
-	renewsInOutage bool // a deputy counts failed renewals
-	echoCounts     bool // a repeated ping counts as a new one
+	noResignation   bool // resignations get lost
+	releasesTheDead bool // a deputy that stops releases all holders at once
+	noDismissal     bool // no dismissal is acknowledged
+	noRelease       bool // releases get lost
+	neverStale      bool // pings hide that their sender has lost the store
+	renewsInOutage  bool // a deputy counts failed renewals
+	echoCounts      bool // a repeated ping counts as a new one
 
 	// patient is no fault: deputies keep an appointment beyond the TTL, and safety must not rest on that limit.
 	patient bool
@@ -77,6 +78,7 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		{"D8 resigns before the work has stopped", mutation{resignsAtOnce: true}, "chaos", ruleEarly},
 		{"D8 resigns for another member", mutation{anyoneResigns: true}, "survive", ruleEarly},
 		{"D8 no resignation", mutation{noResignation: true}, "replace", ruleSlow},
+		{"D9 releases a failed holder", mutation{releasesTheDead: true}, "replace", ruleSlow},
 		{"no dismissal", mutation{noDismissal: true}, "survive", ruleEnded},
 		{"no release", mutation{noRelease: true}, "survive", ruleEnded},
 		{"an outage counts as being cut off", mutation{renewsInOutage: true}, "survive", ruleEnded},

@@ -63,12 +63,17 @@ func checkCoverage(t *testing.T, counts map[string]int) {
 }
 
 func simulate(kind string, seed uint64, mut mutation, log func(string, ...any)) *world {
+	w := newWorld(seed, mut, log)
+	kinds[kind](w)
+	return w
+}
+
+func newWorld(seed uint64, mut mutation, log func(string, ...any)) *world {
 	w := &world{
 		rand: rand.New(rand.NewPCG(seed, 0)), mut: mut, log: log,
 		sessions: map[store.LeaseID]*session{}, counts: map[string]int{},
 	}
 	w.db.state = state{entries: map[string]store.Entry{}, leases: map[store.LeaseID]time.Duration{}}
-	kinds[kind](w)
 	return w
 }
 
@@ -185,7 +190,7 @@ func change(w *world) {
 		w.needDeputies(10 * time.Second)
 		deputy := w.hosts[h.process.session.deputy[0]]
 		w.say("m%d stops", deputy.index)
-		w.strike(&deputy.slowPackets, 1)
+		w.strike(&deputy.slowPackets, h.timeout/4)
 		deputy.process.stop()
 		if w.chance(0.5) {
 			w.strike(&h.noStore, forever)
@@ -296,13 +301,25 @@ func survive(w *world) {
 	}
 }
 
+// TestDeputyOfLiveHoldersStopsAtOnce shows that a clean stop waits for no regular ping.
+func TestDeputyOfLiveHoldersStopsAtOnce(t *testing.T) {
+	for seed := range uint64(20) {
+		w := newWorld(seed, mutation{}, nil)
+		s, deputy := w.startUsual()
+		deputy.process.stop()
+		if w.run(4 * latency); !deputy.process.dead || s.short.Deputy == deputy.process.self.Member {
+			t.Errorf("stopped: %v; deputy %q", deputy.process.dead, s.short.Deputy)
+		}
+	}
+}
+
 // replace fails a member. Its deputy must end the lease in time, although old pings arrive again.
 func replace(w *world) {
 	w.echo = 0.3
-	s, _ := w.startUsual()
+	s, deputy := w.startUsual()
 	h := s.p.host
 	limit := h.timeout + 100*ms
-	switch w.rand.IntN(5) {
+	switch w.rand.IntN(6) {
 	case 0:
 		w.say("the holder dies")
 		s.p.dead = true
@@ -324,6 +341,10 @@ func replace(w *world) {
 		w.strike(&h.noReplies, forever)
 		w.after(h.timeout*6/10, func() { w.strike(&h.noStore, forever) })
 		limit = 30 * time.Second
+	case 5:
+		w.say("the holder dies, and then its deputy stops cleanly")
+		s.p.dead = true
+		w.after(latency+w.upTo(h.timeout), deputy.process.stop)
 	}
 	if w.run(limit); s.revoked == 0 {
 		w.fail(ruleSlow, "session %d still has its lease after %v", s.lease, limit)

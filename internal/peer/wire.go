@@ -48,7 +48,7 @@ func parse(b []byte) (p packet, ok bool) {
 	}
 	_, err := binary.Decode(b, binary.BigEndian, &p)
 	m := p.Message
-	return p, err == nil && m.Kind >= Ping && m.Kind <= Resign && m.Drift >= 0 && m.Drift <= 1 &&
+	return p, err == nil && m.Kind >= Ping && m.Kind <= Prompt && m.Drift >= 0 && m.Drift <= 1 &&
 		min(m.Timeout, m.TTL, m.Heartbeat) > 0 && m.Stale >= 0 && max(m.Timeout, m.TTL, m.Heartbeat, m.Stale) <= longest
 }
 
