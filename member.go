@@ -346,7 +346,8 @@ func (m *Member) reopen() *session {
 // return, within their drain times; each seat is handed over; the session is revoked. Close
 // returns when nothing of the member runs any more. If a function overruns its drain time,
 // Close stops waiting and returns [ErrDrainTimeout]. The seat of that function then ends with the
-// lease, after the TTL.
+// lease, after the TTL. The deputy of a silent member first ends that member's lease, within two
+// peer timeouts.
 //
 // Do not call Close from a function given to Lead, or from a Trace. A second call waits for the
 // first and returns the same.

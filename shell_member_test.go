@@ -104,6 +104,9 @@ var shellTold = map[string]string{
 
 // Handle records a log message.
 func (m *shellMember) Handle(_ context.Context, r slog.Record) error {
+	if r.Message == "working without the store" || r.Message == "the outage is over" {
+		return nil // they have no callback
+	}
 	what, known := shellTold[r.Message]
 	if !known {
 		m.run.problem("unknown log message %q", r.Message)
