@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
@@ -24,7 +25,7 @@ type Account struct {
 	Refuse, Admit func()
 }
 
-// Account returns an account for any store but SQLite. Over PostgreSQL and Kubernetes the server may
+// Account returns an account for any store but SQLite. Over PostgreSQL, MySQL and Kubernetes the server may
 // be shared, with one account at a time. The other servers refuse all clients.
 func (s *Store) Account() Account {
 	s.tb.Helper()
@@ -37,6 +38,8 @@ func (s *Store) Account() Account {
 			check(server.SQL(ctx, "ALTER ROLE "+s.Name+" PASSWORD 'other'",
 				"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '"+s.Name+"'"))
 		}, func() { check(server.SQL(ctx, "ALTER ROLE "+s.Name+" PASSWORD '"+pgtest.Password+"'")) }}
+	case *mysqltest.Server:
+		return s.mysqlAccount(server)
 	case *kubetest.Server:
 		return s.kubeAccount(server)
 	}

@@ -28,7 +28,7 @@ type wire struct {
 }
 
 // wireProtocols has the stores that do not speak HTTP.
-var wireProtocols = map[Kind]func() wire{Postgres: postgresWire, Redis: redisWire, RedisFull: redisFullWire, NATS: natsWire}
+var wireProtocols = map[Kind]func() wire{Postgres: postgresWire, Redis: redisWire, RedisFull: redisFullWire, NATS: natsWire, MySQL: mysqlWire}
 
 func (g *Gateway) serveWire(l net.Listener, target string, speak func() wire) {
 	g.closeAtEnd(g.ctx, l)

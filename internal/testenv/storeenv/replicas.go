@@ -25,6 +25,8 @@ const (
 	RedisAsync     Replication = "redis-async"     // a master and a replica behind a load balancer
 	RedisSentinel  Replication = "redis-sentinel"  // a master, three sentinels, and two replicas of which one confirms each write
 	NATSCluster    Replication = "nats-cluster"    // three servers
+	MySQLAsync     Replication = "mysql-async"     // a primary and a replica behind a load balancer
+	MySQLGalera    Replication = "mysql-galera"    // three servers behind a load balancer
 
 	RedisFullAsync    Replication = "redis-full-async"    // RedisAsync with the full store
 	RedisFullQuorum   Replication = "redis-full-quorum"   // RedisQuorum with the full store
@@ -42,7 +44,7 @@ type Replicas struct {
 	Detach func()
 	// FailOver kills the primary, and makes a replica the primary unless the servers do that themselves.
 	FailOver func()
-	// SwitchOver makes a replica the primary. The old primary keeps its connections. Over PostgreSQL it
+	// SwitchOver makes a replica the primary. The old primary keeps its connections. Over PostgreSQL and MySQL it
 	// becomes read-only, and over Redis a replica that accepts writes and gets nothing from its master.
 	// In a Redis Cluster it becomes an ordinary replica.
 	SwitchOver func()
@@ -83,6 +85,10 @@ func Replicated(tb testing.TB, r Replication) *Store {
 		return clusteredRedis(tb, 2)
 	case RedisClusterAsync:
 		return clusteredRedis(tb, 1)
+	case MySQLAsync:
+		return replicatedMySQL(tb)
+	case MySQLGalera:
+		return galeraMySQL(tb)
 	case NATSCluster:
 		return clusteredNATS(tb)
 	}

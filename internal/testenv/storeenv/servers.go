@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
@@ -27,6 +28,8 @@ func (k Kind) start(ctx context.Context) (Server, error) {
 		return pgtest.Start(ctx)
 	case Redis, RedisFull:
 		return redistest.Start(ctx)
+	case MySQL:
+		return mysqltest.Start(ctx)
 	case NATS:
 		return natstest.Start(ctx)
 	case Consul:
@@ -65,6 +68,8 @@ func (s *Store) urlAt(addr string) string {
 		return "sqlite:" + addr
 	case Postgres:
 		return fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable&schema=%s", pgtest.User, pgtest.Password, addr, s.Name) + s.params
+	case MySQL:
+		return mysqltest.URL(mysqltest.User, addr) + "?name=" + s.Name
 	case Redis:
 		return "redis://" + addr + "/?key=" + s.Name + s.params
 	case RedisFull:

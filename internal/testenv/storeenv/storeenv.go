@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package storeenv gives a test any of the seven stores, with a real server:
+// Package storeenv gives a test any of the stores, with a real server:
 //
 //	s := storeenv.Own(t, storeenv.Redis)
 //	start("tenure", "run", "--store", s.URL, ...)
@@ -22,7 +22,7 @@ import (
 // Kind is a kind of store. Except for RedisFull, its value is the scheme of its URLs.
 type Kind string
 
-// The seven stores.
+// The stores.
 const (
 	SQLite   Kind = "sqlite"
 	Etcd     Kind = "etcd"
@@ -31,12 +31,13 @@ const (
 	NATS     Kind = "nats"
 	Consul   Kind = "consul"
 	Kube     Kind = "kube"
+	MySQL    Kind = "mysql"
 )
 
 // RedisFull is the full store in Redis, whose URL has the scheme of Redis and name=NAME. Redis is the form with one value.
 const RedisFull Kind = "redis-full"
 
-// Kinds lists one store for each server, so it lacks RedisFull.
+// Kinds lists one store for each server that the releases know, so it lacks RedisFull and the newer stores.
 var Kinds = []Kind{SQLite, Etcd, Postgres, Redis, NATS, Consul, Kube}
 
 // Server is a server that can lose its process and its data. Its type is *Server or *Cluster of
@@ -94,6 +95,7 @@ var sharedServers = func() map[Kind]func(testing.TB) Server {
 		all[kind] = testenv.Shared(kind.start)
 	}
 	all[RedisFull] = all[Redis]
+	all[MySQL] = testenv.Shared(MySQL.start)
 	return all
 }()
 

@@ -1,0 +1,98 @@
+//go:build unix
+
+package mysqltest
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing/fstest"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+const mysqldEnv = "TENURE_MYSQLD"
+
+// product is MariaDB or MySQL.
+type product struct {
+	isMariaDB      bool
+	server, client string       // programs
+	small          []string     // options that shrink the data folder
+	running        []string     // options that the installation does not take
+	data           fstest.MapFS // of a new server; an installation takes seconds, so a process makes only one
+}
+
+var mariadb = sync.OnceValues(func() (*product, error) {
+	server, err := exec.LookPath("mariadbd")
+	if err != nil {
+		server, err = exec.LookPath("/usr/sbin/mariadbd") // only root has it in the PATH
+	}
+	if err != nil {
+		return nil, testenv.NotInstalled("mysql", "mariadb-server-core")
+	}
+	p := &product{isMariaDB: true, server: server, small: []string{"--innodb-log-file-size=8M"}, running: []string{"--log-slave-updates"}}
+	const prelude = "DELETE FROM mysql.global_priv WHERE host <> 'localhost';\nFLUSH PRIVILEGES;\n" // root has no password, so it gets only the socket
+	return p, p.install(prelude, "mariadb-install-db", "--extra-file=", "--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve")
+})
+
+var mysql = sync.OnceValues(func() (*product, error) {
+	p := &product{
+		server:  os.Getenv(mysqldEnv),
+		small:   []string{"--innodb-redo-log-capacity=8M", "--innodb-doublewrite=OFF"},
+		running: []string{"--mysqlx=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON"},
+	}
+	return p, p.install("", p.server, "--init-file=", "--initialize-insecure", "--skip-log-bin")
+})
+
+// options returns the first options of a server or an installation.
+func (p *product) options(data string) []string {
+	options := append([]string{"--no-defaults", "--datadir=" + data, "--innodb-buffer-pool-size=32M", "--innodb-use-native-aio=0"}, p.small...)
+	if os.Getuid() == 0 {
+		options = append(options, "--user=root")
+	}
+	return options
+}
+
+// install fills p.data. The program takes a file of statements with scriptOption, and those begin with prelude.
+func (p *product) install(prelude, program, scriptOption string, args ...string) (err error) {
+	if p.client, err = exec.LookPath("mariadb"); err != nil {
+		return testenv.NotInstalled("mysql", "mariadb-client-core")
+	}
+	dir, err := os.MkdirTemp("", "tenure-mysql-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }() // the data are in memory by then
+	script, data := filepath.Join(dir, "accounts.sql"), filepath.Join(dir, "data")
+	const accounts = `CREATE DATABASE %[1]s;
+CREATE USER %[2]s IDENTIFIED BY '%[4]s', %[3]s IDENTIFIED BY '%[4]s';
+GRANT ALL ON %[1]s.* TO %[2]s;
+GRANT ALL ON *.* TO %[3]s WITH GRANT OPTION;
+`
+	if err := os.WriteFile(script, fmt.Appendf([]byte(prelude), accounts, Database, User, Admin, Password), 0o600); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
+	defer cancel()
+	args = slices.Concat(p.options(data), args, []string{scriptOption + script, "--tmpdir=" + dir, "--innodb-flush-method=nosync"})
+	if out, err := exec.CommandContext(ctx, program, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", program, err, out)
+	}
+	p.data = fstest.MapFS{}
+	files := os.DirFS(data)
+	return fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == "." || path == "auto.cnf" { // each server of MySQL writes its own UUID there
+			return err
+		}
+		p.data[path] = &fstest.MapFile{Mode: entry.Type()}
+		if !entry.IsDir() {
+			p.data[path].Data, err = fs.ReadFile(files, path)
+		}
+		return err
+	})
+}

@@ -1,0 +1,99 @@
+//go:build unix
+
+package mysqltest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// Replicate starts a read-only, asynchronous replica of a server, and waits until it has all commits.
+func (s *Server) Replicate(ctx context.Context) (*Server, error) {
+	r, err := start(ctx, func() (*product, error) { return s.product, nil }, s.args)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.Follow(ctx, s); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// Follow makes the server a read-only replica, and waits until it has all commits. It must have none that primary lacks.
+func (s *Server) Follow(ctx context.Context, primary *Server) error {
+	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = '%s', SOURCE_PASSWORD = '%s', " +
+		"SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1"
+	if s.IsMariaDB() {
+		change = "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %d, MASTER_USER = '%s', MASTER_PASSWORD = '%s', MASTER_USE_GTID = current_pos"
+	}
+	if _, err := s.SQL(ctx, "SET GLOBAL read_only = 1", "STOP REPLICA", fmt.Sprintf(change, primary.Port, Admin, Password), "START REPLICA"); err != nil {
+		return err
+	}
+	return s.CatchUp(ctx, primary)
+}
+
+// CatchUp waits until a replica has the commits that its primary has now.
+func (s *Server) CatchUp(ctx context.Context, primary *Server) error {
+	ask, wait := "SELECT REPLACE(@@global.gtid_executed, '\\n', '')", "SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 100)"
+	if s.IsMariaDB() {
+		ask, wait = "SELECT @@gtid_binlog_pos", "SELECT MASTER_GTID_WAIT('%s', 100)"
+	}
+	position, err := primary.SQL(ctx, ask)
+	if err != nil {
+		return err
+	}
+	if out, err := s.SQL(ctx, fmt.Sprintf(wait, position)); err != nil || out != "0" {
+		status, _ := s.SQL(ctx, "SHOW REPLICA STATUS") // as far as it answers
+		return errors.Join(err, fmt.Errorf("the replica does not reach %s: %s", position, status))
+	}
+	return nil
+}
+
+// Detach waits until a replica has the commits so far, and keeps later ones from it.
+func (s *Server) Detach(ctx context.Context, primary *Server) error {
+	if err := s.CatchUp(ctx, primary); err != nil {
+		return err
+	}
+	_, err := s.SQL(ctx, "STOP REPLICA")
+	return err
+}
+
+// Promote makes a replica a primary.
+func (s *Server) Promote(ctx context.Context) error {
+	_, err := s.SQL(ctx, "STOP REPLICA", "RESET REPLICA ALL", "SET GLOBAL read_only = 0")
+	return err
+}
+
+// NewGalera starts a Galera cluster of MariaDB for one test. All n servers accept writes. They cannot start again after Kill.
+func NewGalera(tb testing.TB, n int, args ...string) []*Server {
+	tb.Helper()
+	testenv.Slow(tb)
+	const provider = "/usr/lib/galera/libgalera_smm.so"
+	if _, err := os.Stat(provider); err != nil {
+		testenv.Check(tb, testenv.NotInstalled("galera", "galera-4"))
+	}
+	var servers []*Server
+	var peers []string
+	for range n {
+		addr := testenv.Addresses(tb, 3) // for the group, and for two kinds of state transfer
+		s := testenv.Own(tb, func(ctx context.Context) (*Server, error) {
+			return start(ctx, mariadb, append([]string{
+				"--wsrep-on", "--wsrep-provider=" + provider, "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2",
+				"--wsrep-cluster-address=gcomm://" + strings.Join(peers, ","), "--wsrep-node-address=" + addr[0], "--wsrep-node-name=" + addr[0],
+				"--wsrep-provider-options=gcache.size=16M;gmcast.listen_addr=tcp://" + addr[0] + ";ist.recv_addr=" + addr[1],
+				"--wsrep-sst-receive-address=" + addr[2], "--wsrep-sst-method=skip", // all begin with the same data
+			}, args...))
+		})
+		testenv.Eventually(tb, "the server has joined the cluster", func() bool {
+			return strings.HasSuffix(s.Must(tb, "SHOW STATUS LIKE 'wsrep_local_state_comment'"), "Synced")
+		})
+		servers, peers = append(servers, s), append(peers, addr[0])
+	}
+	return servers
+}
