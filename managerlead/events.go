@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	coordination "k8s.io/api/coordination/v1"
 	core "k8s.io/api/core/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
@@ -22,11 +23,13 @@ const eventTimeout = 5 * time.Second
 // events records the Events of a Lease, in the form that client-go gives them. The recorder of the manager would write to
 // the manager's cluster, not to that of LeaderElectionConfig, and it drops the last Event when the manager stops.
 type events struct {
-	leases  coordinationclient.LeaseInterface
-	sink    coreclient.EventInterface
-	lease   string
-	member  tenure.Options
-	pending sync.WaitGroup
+	leases    coordinationclient.LeaseInterface
+	sink      coreclient.EventInterface
+	namespace string
+	lease     string
+	noLease   bool // the Lease does not exist, and only gives the Events their name
+	member    tenure.Options
+	pending   sync.WaitGroup
 }
 
 func newEvents(conf *rest.Config, namespace, lease string, member tenure.Options) (*events, error) {
@@ -42,7 +45,7 @@ func newEvents(conf *rest.Config, namespace, lease string, member tenure.Options
 	if err != nil {
 		return nil, err
 	}
-	return &events{leases: leases.Leases(namespace), sink: sink.Events(namespace), lease: lease, member: member}, nil
+	return &events{leases: leases.Leases(namespace), sink: sink.Events(namespace), namespace: namespace, lease: lease, member: member}, nil
 }
 
 // record returns at once: no work waits for an Event.
@@ -55,10 +58,18 @@ func (e *events) record(what string) {
 	})
 }
 
+// subject returns the Lease that the Events belong to.
+func (e *events) subject(ctx context.Context) (*coordination.Lease, error) {
+	if e.noLease {
+		return &coordination.Lease{ObjectMeta: meta.ObjectMeta{Namespace: e.namespace, Name: e.lease}}, nil
+	}
+	return e.leases.Get(ctx, e.lease, meta.GetOptions{}) // kubectl describe selects Events by the UID
+}
+
 func (e *events) write(what string, at meta.Time) error {
 	ctx, cancel := context.WithTimeout(context.Background(), eventTimeout)
 	defer cancel()
-	lease, err := e.leases.Get(ctx, e.lease, meta.GetOptions{}) // kubectl describe selects Events by the UID
+	lease, err := e.subject(ctx)
 	if err != nil {
 		return err
 	}

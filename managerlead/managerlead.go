@@ -17,10 +17,11 @@
 //
 // # Differences
 //
-// The store is the API server; see package kubestore. It needs the rights that kubebuilder's role for leader election
-// has. The options of the manager keep their meaning, except for these:
+// The store is the API server (see package kubestore), unless WithStore names another one. It needs the rights that
+// kubebuilder's role for leader election has. The options of the manager keep their meaning, except for these:
 //
 //   - LeaseDuration is also the TTL of the member (tenure.Options), so its limit is an hour.
+//   - RetryPeriod, if set, is also its heartbeat: at least a second, and at most a third of the TTL.
 //   - LeaderElectionReleaseOnCancel has no effect. The next replica takes over at once if Start has seen all runnables
 //     return. Otherwise it waits for the lease: after GracefulShutdownTimeout, and always if that is 0.
 //   - LeaderElectionLabels are also set on the Leases of the store.
@@ -29,10 +30,12 @@ package managerlead
 
 import (
 	"cmp"
+	"context"
 
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/kubestore"
 )
 
@@ -42,6 +45,21 @@ type Option func(*seat)
 // WithoutLease stops holding the Lease of controller-runtime. Use it when no replica without package managerlead can
 // run any more.
 func WithoutLease() Option { return func(s *seat) { s.old = nil } }
+
+// WithStore elects the leader over another store than the API server, so that replicas in several clusters have one leader.
+// The election is named LeaderElectionID, whatever the namespace.
+//
+// Start calls open until it succeeds, and closes the store at its end, so open must return a store that nothing else uses.
+// The context limits only the call. Probes and webhooks run meanwhile. Start fails if a setting is wrong: after
+// [store.ErrInvalid] or [store.ErrUnsupported].
+//
+// A replica gives up the leadership when its own API server has not answered for a TTL. Events and the label of the pod stay
+// in the replica's cluster. So does the Lease of controller-runtime, which excludes the replicas there that have no store
+// or another one. To add or change a store, therefore run in one cluster, and without WithoutLease, until all replicas have
+// the new store. After that, add WithoutLease: otherwise the successor of a crashed leader may also wait for that Lease.
+func WithStore(open func(context.Context) (store.Store, error)) Option {
+	return func(s *seat) { s.shared = &sharedStore{open: open} }
+}
 
 // WithPodLabel gives the leader's pod a label, so that a Service can select it. The role needs one more rule; see
 // kubestore.LabelPod. The default namespace is that of the Lease.
@@ -55,6 +73,13 @@ func WithPodLabel(label kubestore.PodLabel) Option {
 // New is manager.New for a manager whose leader Tenure elects. Without LeaderElection it is the same.
 func New(conf *rest.Config, options manager.Options, opts ...Option) (manager.Manager, error) {
 	if !options.LeaderElection {
+		var unused seat
+		for _, o := range opts {
+			o(&unused)
+		}
+		if unused.shared != nil {
+			loggerOf(options).Warn("WithStore has no effect, and every replica works; set LeaderElection to elect one")
+		}
 		return manager.New(conf, options)
 	}
 	s, err := newSeat(conf, options, opts)

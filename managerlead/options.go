@@ -43,7 +43,7 @@ func newSeat(conf *rest.Config, options manager.Options, opts []Option) (*seat, 
 		store:  kubestore.Options{Namespace: namespace, Name: options.LeaderElectionID + storeSuffix},
 		member: tenure.Options{ID: tenure.NewID(), TTL: durationOr(options.LeaseDuration, 0), Logger: loggerOf(options)},
 		retry:  durationOr(options.RetryPeriod, 2*time.Second),
-		lost:   make(chan struct{}),
+		lost:   make(chan struct{}), refused: make(chan error, 1),
 	}
 	if durationOr(options.RetryPeriod, 0) > 0 { // client-go renews that often, so its leaders outlast most of a LeaseDuration
 		s.member.Heartbeat = min(max(s.retry, time.Second), cmp.Or(s.member.TTL, tenure.DefaultTTL)/3)
@@ -64,12 +64,18 @@ func newSeat(conf *rest.Config, options manager.Options, opts []Option) (*seat, 
 	if err := s.checkDurations(); err != nil {
 		return nil, err
 	}
-	subject := s.store.Name
-	if s.old != nil {
-		subject = s.old.Name
+	subject := s.election
+	if s.old == nil && s.shared == nil {
+		subject = s.store.Name
 	}
-	s.events, err = newEvents(s.conf, namespace, subject, s.member)
-	return s, err
+	if s.events, err = newEvents(s.conf, namespace, subject, s.member); err != nil {
+		return nil, err
+	}
+	if s.shared == nil {
+		return s, nil
+	}
+	s.events.noLease = s.old == nil
+	return s, s.share()
 }
 
 func durationOr(d *time.Duration, otherwise time.Duration) time.Duration {

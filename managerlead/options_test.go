@@ -256,3 +256,25 @@ func TestWrongOptionsAreAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestAnExplicitRetryPeriodIsTheHeartbeat(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ lease, retry, want time.Duration }{
+		{time.Minute, 0, 20 * time.Second},
+		{time.Minute, 2 * time.Second, 2 * time.Second},
+		{time.Minute, time.Millisecond, time.Second},
+		{time.Minute, 30 * time.Second, 20 * time.Second},
+		{0, 5 * time.Second, 10 * time.Second / 3},
+		{1500 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond},
+	} {
+		s, err := newSeat(&rest.Config{}, manager.Options{
+			LeaderElectionNamespace: "x", LeaderElectionID: "x", LeaseDuration: &c.lease, RetryPeriod: &c.retry,
+		}, []Option{WithoutLease()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if b, err := s.member.Bounds(); err != nil || b.Round != c.want {
+			t.Errorf("LeaseDuration %v, RetryPeriod %v: a heartbeat of %v, want %v: %v", c.lease, c.retry, b.Round, c.want, err)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/kubestore"
 )
 
@@ -38,6 +39,7 @@ const (
 type seat struct {
 	conf     *rest.Config
 	store    kubestore.Options
+	shared   *sharedStore // nil: the store is the API server
 	member   tenure.Options
 	election string
 	old      *kubestore.OldLease // nil: not held
@@ -48,14 +50,15 @@ type seat struct {
 	failed bool // the last campaign has failed
 
 	// These are set before the elector leads, and then stay.
-	st    *kubestore.Store
+	st    store.Store
 	m     *tenure.Member
 	term  *tenure.Leadership
 	lease *kubestore.LeaseLock
 	pod   *kubestore.LabeledPod
 	work  context.Context // ends when the term or the Lease is lost
 
-	lost chan struct{} // closed when work has ended
+	lost    chan struct{} // closed when work has ended
+	refused chan error    // gets the reason why the store of WithStore can never serve
 }
 
 var _ resourcelock.Interface = (*seat)(nil)
@@ -77,17 +80,38 @@ func (s *seat) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []b
 	return nil, nil, apierrors.NewNotFound(schema.GroupResource{Group: "coordination.k8s.io", Resource: "leases"}, s.election)
 }
 
-// campaign returns when this process leads. If it fails, the elector calls it again.
-func (s *seat) campaign(ctx context.Context) (err error) {
+// join opens the store and makes the member, unless an earlier call has done so.
+func (s *seat) join(ctx context.Context) (err error) {
 	if s.st == nil {
-		if s.st, err = kubestore.Open(ctx, s.conf, s.store); err != nil {
+		st, err := s.open(ctx)
+		if err != nil {
 			return err
 		}
+		s.st = st
 	}
 	if s.m == nil {
-		if s.m, err = tenure.Join(ctx, s.st, s.member); err != nil {
-			return err
+		s.m, err = tenure.Join(ctx, s.st, s.member)
+	}
+	return err
+}
+
+func (s *seat) open(ctx context.Context) (store.Store, error) {
+	if s.shared != nil {
+		return s.openShared(ctx)
+	}
+	return kubestore.Open(ctx, s.conf, s.store)
+}
+
+// campaign returns when this process leads. If it fails, the elector calls it again.
+func (s *seat) campaign(ctx context.Context) error {
+	if err := s.join(ctx); err != nil {
+		if s.shared != nil && unfit(err) {
+			select {
+			case s.refused <- err:
+			default: // Start has the first one
+			}
 		}
+		return err
 	}
 	term, err := s.m.Campaign(ctx, s.election, tenure.CampaignOptions{})
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 // elected is a manager that works only while its seat is held. Start ends in one of these ways:
 //
 //	it has never led                       leave
+//	the store of WithStore is unfit        stop the manager, and leave
 //	all runnables have returned            leave, which hands over
 //	the manager has not waited for them    abandon
 //	the leadership is lost, at any time    cancel all runnables, and abandon
@@ -53,6 +54,9 @@ func (e *elected) Start(ctx context.Context) error {
 	select {
 	case err := <-ended:
 		return e.finish(err)
+	case err := <-e.seat.refused:
+		cancel()
+		return errors.Join(err, e.finish(<-ended))
 	case <-e.seat.lost:
 	}
 	cancel()

@@ -1,0 +1,149 @@
+package managerlead
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"sync/atomic"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store"
+)
+
+// openTimeout limits one attempt to open the store of WithStore.
+const openTimeout = 30 * time.Second
+
+// sharedStore is the store of WithStore. Replicas in other clusters may use it, so it says nothing about this cluster:
+// it answers while the API server is down, and its next leader may be unable to reach this pod.
+type sharedStore struct {
+	open   func(context.Context) (store.Store, error)
+	leases coordinationclient.LeaseInterface
+	core   coreclient.CoreV1Interface
+}
+
+// share adapts a seat to the store of WithStore.
+func (s *seat) share() error {
+	if s.shared.open == nil {
+		return fmt.Errorf("%w: WithStore(nil); pass a function that opens the store", store.ErrInvalid)
+	}
+	conf := rest.AddUserAgent(rest.CopyConfig(s.conf), "leader-election")
+	conf.RateLimiter, conf.QPS = nil, -1 // busy controllers must not make the check of the API server wait
+	leases, err := coordinationclient.NewForConfig(conf)
+	if err != nil {
+		return err
+	}
+	if s.shared.core, err = coreclient.NewForConfig(conf); err != nil {
+		return err
+	}
+	s.shared.leases = leases.Leases(s.store.Namespace)
+	s.member.Health = s.reachCluster
+	if s.old != nil {
+		s.old.Election = "" // the holder of the Lease may lead over another store, so our term does not prove that it has stopped
+	}
+	return nil
+}
+
+// reachCluster fails while the API server does not answer this replica. Such a replica can do no work, and would keep the
+// other clusters from leading. The check needs no right.
+func (s *seat) reachCluster(ctx context.Context) error {
+	if _, err := s.shared.leases.Get(ctx, s.election, meta.GetOptions{}); !answered(err) {
+		return fmt.Errorf("the API server of this replica: %w", err)
+	}
+	return nil
+}
+
+// answered reports whether the API server has accepted the credentials, and has judged a request.
+func answered(err error) bool {
+	return err == nil || apierrors.IsNotFound(err) || apierrors.IsForbidden(err)
+}
+
+// openShared makes one attempt to open the store of WithStore.
+func (s *seat) openShared(ctx context.Context) (store.Store, error) {
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	if err := s.dropOldLabel(ctx); err != nil {
+		return nil, err
+	}
+	st, err := s.shared.open(ctx)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("open the store of WithStore: %w", err)
+	case st == nil:
+		return nil, fmt.Errorf("%w: the function of WithStore has returned neither a store nor an error", store.ErrInvalid)
+	}
+	return &closable{Store: st}, nil
+}
+
+// dropOldLabel removes the label that an earlier process of this pod has left. A leader removes it only from the pods of
+// its own cluster. A missing pod or right is left to kubestore.LabelPod, which names the remedy.
+func (s *seat) dropOldLabel(ctx context.Context) error {
+	if s.label == nil {
+		return nil
+	}
+	host, _ := os.Hostname() // without a name, the request below fails
+	pod := cmp.Or(s.label.Pod, host)
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"labels": map[string]any{s.label.Key: nil}}})
+	if err != nil {
+		return err
+	}
+	if _, err := s.shared.core.Pods(s.label.Namespace).Patch(ctx, pod, types.MergePatchType, patch, meta.PatchOptions{}); !answered(err) {
+		return fmt.Errorf("remove the label %s from the pod %q: %w", s.label.Key, pod, err)
+	}
+	return nil
+}
+
+// unfit reports whether an error of opening or joining a store shows a wrong setting, which no further attempt mends.
+func unfit(err error) bool {
+	return !errors.Is(err, store.ErrUnavailable) &&
+		(errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrUnsupported) || errors.Is(err, tenure.ErrInvalid))
+}
+
+// closable is a store that refuses requests after Close, also if the store within it does not, as that of store.Sub.
+// seat.abandon relies on that.
+type closable struct {
+	store.Store
+	closed atomic.Bool
+}
+
+func (c *closable) Close() error {
+	c.closed.Store(true)
+	return c.Store.Close()
+}
+
+func (c *closable) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	if c.closed.Load() {
+		return store.Result{}, store.ErrClosed
+	}
+	return c.Store.Commit(ctx, tx)
+}
+
+func (c *closable) Revoke(ctx context.Context, id store.LeaseID) error {
+	if c.closed.Load() {
+		return store.ErrClosed
+	}
+	return c.Store.Revoke(ctx, id)
+}
+
+// A member also looks for these methods.
+
+func (c *closable) Path(key string) string { return store.Path(c.Store, key) }
+func (c *closable) Warning() string        { return store.Warning(c.Store) }
+
+func (c *closable) OnTrouble(report func(error)) (stop func()) {
+	return store.OnTrouble(c.Store, report)
+}
+
+func (c *closable) AwaitOverdue(ctx context.Context) ([]store.LeaseID, error) {
+	return store.AwaitOverdue(ctx, c.Store)
+}
