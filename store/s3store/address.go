@@ -1,0 +1,120 @@
+package s3store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+)
+
+// These names go into hosts, paths and signatures without escapes.
+var (
+	bucketPattern = pattern(`^[a-zA-Z0-9][-_.a-zA-Z0-9]{1,61}[a-zA-Z0-9]$`)
+	namePattern   = pattern(`^[-_a-zA-Z0-9][-_.a-zA-Z0-9]*(/[-_a-zA-Z0-9][-_.a-zA-Z0-9]*)*$`)
+	regionPattern = pattern(`^[-_a-zA-Z0-9]{1,63}$`)
+	hostPattern   = pattern(`^[-_.a-z0-9]+$|^[.:a-f0-9]+$`)
+)
+
+// pattern compiles an expression at its first use, so that programs which use another store do not pay for it.
+func pattern(expr string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
+}
+
+// longestName leaves room for the name of a register in a key, which has at most 1024 bytes.
+const longestName = 500
+
+func checkNames(bucket, name, region string) error {
+	switch {
+	case !bucketPattern().MatchString(bucket):
+		return fmt.Errorf("invalid bucket %.70q: want its name alone, with 3 to 63 letters, digits, dots and hyphens", bucket)
+	case strings.HasSuffix(bucket, "--x-s3"), strings.HasSuffix(bucket, ".mrap"):
+		return errors.New("directory buckets and Multi-Region Access Points are not supported: name a general purpose bucket")
+	case len(name) > longestName || !namePattern().MatchString(name):
+		return fmt.Errorf("invalid name of a store %.100q: use letters, digits, -, _ and ., with / between folders, and at most %d characters", name, longestName)
+	case region != "" && !regionPattern().MatchString(region):
+		return fmt.Errorf("invalid region %.70q: want a name such as eu-west-1", region)
+	}
+	return nil
+}
+
+// cleanEndpoint returns SCHEME://HOST[:PORT]. It refuses a path, because a server would take that for the bucket, and the member
+// would elect a leader of its own there. Its error does not quote the text, which may have a password.
+func cleanEndpoint(text string) (string, error) {
+	u, err := url.Parse(strings.ToLower(text))
+	if err == nil {
+		_, err = strconv.ParseUint(cmp.Or(u.Port(), "0"), 10, 16)
+	}
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !hostPattern().MatchString(u.Hostname()) ||
+		u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+		return "", errors.New("invalid endpoint: want https://HOST[:PORT] or http://HOST[:PORT], without keys and without the bucket")
+	}
+	return u.Scheme + "://" + u.Host, nil
+}
+
+// address says where a bucket is, except for its region.
+type address struct {
+	bucket          string
+	endpoint        string // empty: Amazon S3
+	fips, dualStack bool
+}
+
+// addressOf takes what the endpoint does not say from the configuration, in the order of AWS's own clients.
+func addressOf(ctx context.Context, bucket, endpoint string, conf aws.Config) (a address, err error) {
+	var fips aws.FIPSEndpointState
+	var dualStack aws.DualStackEndpointState
+	ignored, _, _ := config.GetIgnoreConfiguredEndpoints(ctx, conf.ConfigSources) // its sources never fail
+	for _, source := range conf.ConfigSources {
+		var forS3 string
+		switch s := source.(type) {
+		case config.EnvConfig:
+			forS3 = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), s.BaseEndpoint)
+			fips, dualStack = cmp.Or(fips, s.UseFIPSEndpoint), cmp.Or(dualStack, s.UseDualStackEndpoint)
+		case config.SharedConfig:
+			forS3, _, _ = s.GetServiceBaseEndpoint(ctx, "S3") // it reads a map
+			fips, dualStack = cmp.Or(fips, s.UseFIPSEndpoint), cmp.Or(dualStack, s.UseDualStackEndpoint)
+		}
+		if !ignored {
+			endpoint = cmp.Or(endpoint, forS3)
+		}
+	}
+	a = address{bucket: bucket, fips: fips == aws.FIPSEndpointStateEnabled, dualStack: dualStack == aws.DualStackEndpointStateEnabled}
+	if endpoint = cmp.Or(endpoint, aws.ToString(conf.BaseEndpoint)); endpoint != "" {
+		a.endpoint, err = cleanEndpoint(endpoint)
+	}
+	return a, err
+}
+
+// url returns the URL of an object.
+func (a address) url(region, key string) string {
+	if a.endpoint != "" {
+		return a.endpoint + "/" + a.bucket + "/" + key
+	}
+	host := "s3"
+	if a.fips {
+		host += "-fips"
+	}
+	if a.dualStack {
+		host += ".dualstack"
+	}
+	switch host += "." + region; {
+	case strings.HasPrefix(region, "cn-"):
+		host += ".amazonaws.com.cn"
+	case strings.HasPrefix(region, "eusc-"):
+		host += ".amazonaws.eu"
+	default:
+		host += ".amazonaws.com"
+	}
+	if strings.ContainsAny(a.bucket, "._") || a.bucket != strings.ToLower(a.bucket) { // the certificate has no such name
+		return "https://" + host + "/" + a.bucket + "/" + key
+	}
+	return "https://" + a.bucket + "." + host + "/" + key
+}

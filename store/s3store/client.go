@@ -1,0 +1,189 @@
+package s3store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/xml"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store/internal/silence"
+)
+
+const (
+	requestTime = 5 * time.Second // limits each attempt
+	attempts    = 5
+)
+
+var errSilent = errors.New("no answer in time")
+
+// client sends signed requests for the objects of one folder.
+type client struct {
+	address
+	folder  string // with the slash
+	keys    *keys
+	signer  *v4.Signer
+	conns   *silence.Transport
+	silence *silence.Detector
+
+	region atomic.Pointer[string]
+	skew   atomic.Int64 // how far the server's clock is ahead, as a time.Duration; only signatures use it
+}
+
+// request reads an object, or changes it under a condition. So at most one copy of it can take effect.
+type request struct {
+	method, name    string
+	condition, etag string // a header and its value
+	body            []byte
+}
+
+type answer struct {
+	status int
+	header http.Header
+	body   []byte
+	fault
+	// uncertain says that an earlier copy of the request may have taken effect.
+	uncertain bool
+}
+
+// fault is the body of an error. Its other fields may repeat the session token.
+type fault struct{ Code, Message, Region string }
+
+func parseFault(body []byte) (f fault) {
+	if xml.Unmarshal(body, &f) != nil {
+		return fault{}
+	}
+	return f
+}
+
+func (a answer) is(codes ...string) bool { return slices.Contains(codes, a.Code) }
+
+// absent reports whether the object does not exist. The 404 of a proxy says nothing about that.
+func (a answer) absent() bool { return a.status == http.StatusNotFound && a.is("NoSuchKey") }
+
+func (a answer) throttled() bool { return a.status == http.StatusTooManyRequests || a.is("SlowDown") }
+
+func (a answer) badKeys() bool {
+	return a.is("ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId", "InvalidAccessKeyId", "SignatureDoesNotMatch")
+}
+
+// do sends a request, and repeats it while that can help. An error means that there is no answer.
+func (c *client) do(ctx context.Context, q request) (answer, error) {
+	pauses := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second, Jitter: retry.Around}
+	uncertain := false
+	for attempt := 1; ; attempt++ {
+		keys, err := c.keys.get(ctx)
+		if err != nil {
+			return answer{uncertain: uncertain}, err
+		}
+		region := *c.region.Load()
+		a, err := c.send(ctx, q, keys, region)
+		a.uncertain = uncertain
+		again := false
+		switch {
+		case err != nil:
+			again, uncertain = attempt == 1 && broken(err), true
+			err = noAnswer(err)
+		case a.status < http.StatusMultipleChoices, a.status == http.StatusNotModified:
+		case a.throttled(), a.status == http.StatusConflict, a.is("RequestTimeout"):
+			again = true
+		case a.status >= http.StatusInternalServerError:
+			again, uncertain = a.status != http.StatusNotImplemented, uncertain || a.status != http.StatusNotImplemented
+		case a.is("RequestTimeTooSkewed"):
+			again = c.followClock(a)
+		case a.badKeys():
+			again = c.keys.refused(ctx, keys)
+		default:
+			again = c.followRegion(a, region)
+		}
+		if !again || attempt == attempts || !retry.Sleep(ctx, pauses.Next()) {
+			return a, err
+		}
+	}
+}
+
+// broken reports whether a connection has ended during a request. Servers close connections at any time.
+func broken(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && (op.Op == "read" || op.Op == "write") || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// followClock signs later requests with the server's time.
+func (c *client) followClock(a answer) bool {
+	now, err := http.ParseTime(a.header.Get("Date"))
+	if err == nil {
+		c.skew.Store(int64(time.Until(now)))
+	}
+	return err == nil
+}
+
+// followRegion sends later requests to the region that the server names. The bucket is the same.
+func (c *client) followRegion(a answer, used string) bool {
+	region := cmp.Or(a.header.Get("X-Amz-Bucket-Region"), a.Region)
+	if a.status != http.StatusMovedPermanently && a.status != http.StatusBadRequest || region == used || !regionPattern().MatchString(region) {
+		return false
+	}
+	c.region.Store(&region)
+	return true
+}
+
+// send makes one attempt. It follows no redirect.
+func (c *client) send(ctx context.Context, q request, keys aws.Credentials, region string) (answer, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTime, errSilent)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, q.method, c.url(region, c.folder+q.name), bytes.NewReader(q.body))
+	if err != nil {
+		return answer{}, err
+	}
+	if q.condition != "" {
+		req.Header.Set(q.condition, q.etag)
+	}
+	if q.method == http.MethodPut {
+		sum := md5.Sum(q.body) // a bucket with Object Lock demands it
+		req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
+		req.Header.Set("Content-Type", "application/octet-stream")
+	}
+	sum := sha256.Sum256(q.body)
+	hash := hex.EncodeToString(sum[:])
+	req.Header.Set("X-Amz-Content-Sha256", hash)
+	if err := c.signer.SignHTTP(ctx, keys, req, hash, "s3", region, time.Now().Add(time.Duration(c.skew.Load()))); err != nil {
+		return answer{}, err
+	}
+	// Proxies change these headers, so they are not signed. A proxy that compresses also changes the ETag.
+	req.Header.Set("Accept-Encoding", "identity")
+	req.Header.Set("Cache-Control", "no-cache, no-store")
+	req.Header.Set("User-Agent", "tenure")
+
+	defer c.silence.Begin(ctx)()
+	res, err := c.conns.RoundTrip(req)
+	if err != nil {
+		return answer{}, err
+	}
+	defer func() { _ = res.Body.Close() }() // the read has told all
+	a := answer{status: res.StatusCode, header: res.Header}
+	if a.body, err = io.ReadAll(io.LimitReader(res.Body, int64(headerSize+limit+1))); err != nil {
+		return answer{}, err
+	}
+	if a.status >= http.StatusMultipleChoices {
+		a.fault = parseFault(a.body)
+		if keys.SessionToken != "" {
+			a.Message = strings.ReplaceAll(a.Message, keys.SessionToken, "xxxxx")
+		}
+	}
+	return a, nil
+}

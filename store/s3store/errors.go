@@ -1,0 +1,92 @@
+package s3store
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// requestError is an error of the store contract, with its remedy.
+type requestError struct {
+	kind, cause error
+	help        string
+	// atStart, if not nil, replaces kind until the store has worked. A wrong setting then needs a person. Later the same cause is an
+	// outage: a server may lack its bucket or show a wrong certificate for a while.
+	atStart error
+}
+
+func (e *requestError) Error() string {
+	if e.help == "" {
+		return fmt.Sprintf("%v: s3: %v", e.kind, e.cause)
+	}
+	return fmt.Sprintf("%v: s3: %v; %s", e.kind, e.cause, e.help)
+}
+
+func (e *requestError) Unwrap() []error { return []error{e.kind, e.cause} }
+
+func (r *registers) atStart(err error) error {
+	if e, ok := errors.AsType[*requestError](err); ok && e.atStart != nil && !r.opened.Load() {
+		return &requestError{kind: e.atStart, cause: e.cause, help: e.help}
+	}
+	return err
+}
+
+// noAnswer explains an error of the transport.
+func noAnswer(err error) error {
+	e := &requestError{kind: store.ErrUnavailable, cause: err}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		e.atStart, e.help = store.ErrInvalid, "use a name that the certificate has, and give its authority with cacert= or in AWS_CA_BUNDLE"
+	} else if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
+		e.atStart, e.help = store.ErrInvalid, "the port speaks no TLS: name the port for HTTPS, or use endpoint=http://HOST:PORT"
+	}
+	return e
+}
+
+const unfitHelp = "two members could lead, so use a server with conditional writes, such as Amazon S3, or another store"
+
+// explain turns an answer that the caller has not expected into an error.
+func (c *client) explain(q request, a answer) error {
+	what := fmt.Sprintf("%s %s/%s%s: status %d", q.method, c.bucket, c.folder, q.name, a.status)
+	if a.Code != "" {
+		what += fmt.Sprintf(" %.300q", a.Code+": "+a.Message)
+	}
+	e := &requestError{kind: store.ErrUnavailable, cause: errors.New(what)}
+	switch {
+	case a.throttled():
+		e.help = "the server limits requests: use a longer TTL or heartbeat, fewer members, or a folder that nothing else uses"
+	case a.status == http.StatusNotImplemented:
+		e.kind, e.help = store.ErrUnsupported, unfitHelp
+	case a.status >= http.StatusInternalServerError, a.status == http.StatusConflict, a.status == http.StatusRequestTimeout, a.is("RequestTimeout"):
+	case a.is("NoSuchBucket"):
+		e.atStart, e.help = store.ErrInvalid, "create the bucket, or check its name and endpoint="
+	case a.is("RequestTimeTooSkewed"):
+		e.kind, e.help = store.ErrDenied, "set this host's clock"
+	case a.is("ExpiredToken", "TokenRefreshRequired"):
+		e.kind, e.help = store.ErrDenied, "renew the credentials; nobody can renew those in AWS_SESSION_TOKEN, so prefer a role or a profile"
+	case a.badKeys():
+		e.kind, e.help = store.ErrDenied, "check the keys and endpoint=, and that no proxy changes the header Host"
+	case a.is("AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException"):
+		e.atStart, e.help = store.ErrInvalid, "give the bucket's region with region=, and check endpoint="
+	case a.status == http.StatusForbidden, a.status == http.StatusUnauthorized:
+		e.kind, e.help = store.ErrDenied, fmt.Sprintf("the policy must allow s3:GetObject, s3:PutObject and s3:DeleteObject on arn:aws:s3:::%s/%s*, "+
+			"and s3:ListBucket on arn:aws:s3:::%[1]s", c.bucket, c.folder)
+	case a.status == http.StatusRequestEntityTooLarge, a.is("EntityTooLarge"):
+		e.kind, e.help = store.ErrTooLarge, fmt.Sprintf("let the server and its proxies accept %d bytes", headerSize+limit)
+	case a.Code == "":
+		e.help = "this answer is not from S3: check the scheme and the port of endpoint=, and any proxy"
+		if a.status != http.StatusNotFound { // a proxy says that while it has no server
+			e.atStart = store.ErrInvalid
+		}
+	case a.status == http.StatusBadRequest:
+		e.atStart = store.ErrInvalid
+	}
+	return e
+}
+
+// unknown is the error of a write of which a copy may have taken effect. It does not wrap err, whose kind may deny that.
+func unknown(err error) error {
+	return &requestError{kind: store.ErrUnavailable, cause: fmt.Errorf("the reply to a write was lost, and then: %s", err.Error())}
+}

@@ -1,0 +1,131 @@
+package s3store
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/silence"
+	"github.com/tenure-go/tenure/store/internal/urlparams"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+const defaultName = "tenure"
+
+// Options say where the store is. The zero value works.
+type Options struct {
+	// Name of the store, and of the folder with its objects, such as "locks/jobs". Letters, digits, "-", "_", "." and "/" are allowed.
+	// Default "tenure".
+	Name string
+	// Endpoint is the URL of a server other than Amazon S3, such as "https://objects.example:9000". Default: that of Config.
+	Endpoint string
+	// Region of the bucket. Default: that of Config, or us-east-1. If the server names another one, the store uses that.
+	Region string
+	// Config gives the credentials and the HTTP client. Default: the variables, files and roles that AWS's own tools use.
+	Config *aws.Config
+
+	cacert string // of a URL
+}
+
+// Store is a store in a bucket. It implements store.Store.
+type Store struct {
+	*regstore.Store
+	registers *registers
+}
+
+// Warning says what in the configuration of the bucket costs money or data; see [store.Warning].
+func (s *Store) Warning() string { return aws.ToString(s.registers.probed.Load()) }
+
+// Open opens a store in a bucket that exists. It first probes the server with a few writes, and returns [store.ErrUnsupported] if
+// the server ignores their conditions. Only [store.ErrUnavailable] is worth another try. For a URL of the command tenure, call [OpenURL].
+func Open(ctx context.Context, bucket string, opts Options) (*Store, error) {
+	r, err := connect(ctx, bucket, opts)
+	if err != nil {
+		return nil, err
+	}
+	return r.open(ctx, false)
+}
+
+// open returns a store over the registers. A store that only reads leaves the probe to its first write.
+func (r *registers) open(ctx context.Context, readOnly bool) (*Store, error) {
+	s := &Store{regstore.New(r, regstore.Options{
+		Name: "s3", PowerLoss: "nothing that was acknowledged on Amazon S3; on other servers, what they had not written to disk",
+	}), r}
+	err := s.Reach(ctx)
+	if err == nil && !readOnly {
+		err = r.probeOnce(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(r.atStart(err), s.Close())
+	}
+	r.opened.Store(true)
+	return s, nil
+}
+
+// connect sends no request.
+func connect(ctx context.Context, bucket string, opts Options) (r *registers, err error) {
+	defer func() {
+		if err != nil && !errors.Is(err, store.ErrInvalid) {
+			err = fmt.Errorf("%w: s3: %w", store.ErrInvalid, err)
+		}
+	}()
+	conf, keys, err := findKeys(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	name, region := cmp.Or(opts.Name, defaultName), cmp.Or(opts.Region, conf.Region, defaultRegion)
+	if err := checkNames(bucket, name, region); err != nil {
+		return nil, err
+	}
+	c := &client{folder: name + "/", keys: keys, signer: v4.NewSigner(), conns: &silence.Transport{}}
+	if c.address, err = addressOf(ctx, bucket, opts.Endpoint, conf); err != nil {
+		return nil, err
+	}
+	if c.conns.Next, err = transportOf(conf.HTTPClient, opts.cacert); err != nil {
+		return nil, err
+	}
+	c.region.Store(&region)
+	c.silence = silence.New(c.conns.Retire)
+	return &registers{client: c}, nil
+}
+
+// transportOf returns a transport with the authorities and the proxy of a client.
+func transportOf(client aws.HTTPClient, cacert string) (http.RoundTripper, error) {
+	var t *http.Transport
+	switch c := client.(type) {
+	case nil:
+		t = awshttp.NewBuildableClient().GetTransport()
+	case *awshttp.BuildableClient:
+		t = c.GetTransport() // a copy
+	case *http.Client:
+		return cmp.Or(c.Transport, http.DefaultTransport), nil
+	default:
+		return roundTripper(c.Do), nil
+	}
+	if cacert != "" {
+		var err error
+		if t.TLSClientConfig, err = urlparams.TLS(cacert, "", ""); err != nil {
+			return nil, err
+		}
+	}
+	// Without HTTP/2, a lost connection takes only one request with it.
+	t.ForceAttemptHTTP2, t.TLSNextProto = false, map[string]func(string, *tls.Conn) http.RoundTripper{}
+	if t.TLSClientConfig != nil {
+		t.TLSClientConfig.NextProtos = nil
+	}
+	t.DisableKeepAlives, t.MaxIdleConnsPerHost, t.IdleConnTimeout = false, 4, 15*time.Second
+	return t, nil
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(req *http.Request) (*http.Response, error) { return f(req) }

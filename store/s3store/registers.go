@@ -1,0 +1,222 @@
+package s3store
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// limit is the largest value. Each change sends it to all members.
+const limit = 512 << 10
+
+// An object is the magic, the format, a nonce and the value. An ETag may be a hash of the content, so without the nonce it could repeat.
+const (
+	magic      = "tenure-s3 "
+	format     = "1\n"
+	nonceSize  = 24
+	headerSize = len(magic) + len(format) + nonceSize
+)
+
+// The pause between two reads of a wait doubles between these limits, because one change is often followed by others.
+const (
+	shortestPoll = 50 * time.Millisecond
+	longestPoll  = 500 * time.Millisecond
+)
+
+// registers are the objects of a folder. A version is an ETag.
+type registers struct {
+	*client
+	probed   atomic.Pointer[string] // the warning of the probe that has passed
+	opened   atomic.Bool            // a store over the registers has worked
+	unquoted atomic.Bool            // the server wants the ETag of a write without its quotes
+}
+
+var _ interface {
+	regstore.Registers
+	regstore.Notifier
+	regstore.Refresher
+} = (*registers)(nil)
+
+func wrap(value []byte) []byte {
+	return slices.Concat([]byte(magic+format+rand.Text()[:nonceSize]), value)
+}
+
+func unwrap(key string, object []byte) ([]byte, error) {
+	rest, ours := bytes.CutPrefix(object, []byte(magic))
+	switch {
+	case ours && len(object) >= headerSize && !bytes.HasPrefix(rest, []byte(format)):
+		return nil, fmt.Errorf("%w: s3: the object %s has a newer format; upgrade this program", store.ErrUnsupported, key)
+	case !ours || len(object) < headerSize || len(object) > headerSize+limit:
+		return nil, &requestError{
+			kind: store.ErrUnavailable, atStart: store.ErrInvalid, cause: fmt.Errorf("the object %s is corrupt, or belongs to another program", key),
+			help: "check endpoint=, restore or delete the object, or choose another name",
+		}
+	}
+	return object[headerSize:], nil
+}
+
+func versionOf(a answer) (regstore.Version, error) {
+	etag := a.header.Get("ETag")
+	if etag == "" || strings.HasPrefix(etag, "W/") {
+		return "", &requestError{
+			kind: store.ErrUnavailable, atStart: store.ErrInvalid, cause: errors.New("an answer has no strong ETag"),
+			help: "endpoint= must lead to the S3 API, without a console or a proxy that changes answers; copy a server's files with their extended attributes",
+		}
+	}
+	return regstore.Version(etag), nil
+}
+
+// Load implements regstore.Registers.
+func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	return r.Refresh(ctx, name, "")
+}
+
+// Refresh implements regstore.Refresher. A restore can bring a version back, but only with its value.
+func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
+	object, version, err := r.get(ctx, name, known)
+	if err != nil || object == nil {
+		return nil, version, err
+	}
+	value, err := unwrap(r.folder+name, object)
+	return value, version, err
+}
+
+// get returns a whole object, or nil if it is absent or at known.
+func (r *registers) get(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
+	q := request{method: http.MethodGet, name: name}
+	if known != "" {
+		q.condition, q.etag = "If-None-Match", string(known)
+	}
+	a, err := r.do(ctx, q)
+	switch {
+	case err != nil, a.absent():
+		return nil, "", err
+	case a.status == http.StatusNotModified && known != "":
+		return nil, known, nil
+	case a.status != http.StatusOK:
+		return nil, "", r.explain(q, a)
+	}
+	version, err := versionOf(a)
+	return a.body, version, err
+}
+
+// Swap implements regstore.Registers.
+func (r *registers) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if len(value) > limit {
+		return "", fmt.Errorf("%w: s3: a value of %d bytes; the limit is %d", store.ErrTooLarge, len(value), limit)
+	}
+	if err := r.probeOnce(ctx); err != nil {
+		return "", err
+	}
+	if value == nil {
+		return "", r.remove(ctx, name, old)
+	}
+	version, _, err := r.put(ctx, name, old, value)
+	return version, err
+}
+
+// writing returns a request with the condition that an object is at a version.
+func (r *registers) writing(method, name string, old regstore.Version) request {
+	switch {
+	case old == "":
+		return request{method: method, name: name, condition: "If-None-Match", etag: "*"}
+	case r.unquoted.Load():
+		old = regstore.Version(strings.Trim(string(old), `"`))
+	}
+	return request{method: method, name: name, condition: "If-Match", etag: string(old)}
+}
+
+// put also returns the headers of the answer, if there was one.
+func (r *registers) put(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, http.Header, error) {
+	q := r.writing(http.MethodPut, name, old)
+	q.body = wrap(value)
+	a, err := r.do(ctx, q)
+	switch {
+	case err != nil:
+	case a.status == http.StatusOK:
+		version, err := versionOf(a)
+		return version, a.header, err
+	case a.status == http.StatusPreconditionFailed, a.absent() && old != "":
+		err = regstore.ErrRefused
+	default:
+		err = r.explain(q, a)
+	}
+	if !a.uncertain || errors.Is(err, store.ErrUnavailable) {
+		return "", nil, err
+	}
+	if object, version, err := r.get(ctx, name, ""); err == nil && bytes.Equal(object, q.body) {
+		return version, nil, nil
+	}
+	return "", nil, unknown(err) // another write may have replaced this one already
+}
+
+func (r *registers) remove(ctx context.Context, name string, old regstore.Version) error {
+	if old == "" {
+		_, version, err := r.get(ctx, name, "")
+		if version != "" {
+			return regstore.ErrRefused
+		}
+		return err
+	}
+	q := r.writing(http.MethodDelete, name, old)
+	a, err := r.do(ctx, q)
+	if a.status == http.StatusNotImplemented { // the store does not need the condition; see the package comment
+		q.condition = ""
+		a, err = r.do(ctx, q)
+	}
+	switch {
+	case err != nil, a.status == http.StatusNoContent, a.status == http.StatusOK:
+	case a.status == http.StatusPreconditionFailed, a.absent():
+		err = regstore.ErrRefused
+	default:
+		err = r.explain(q, a)
+	}
+	if err != nil && a.uncertain {
+		return unknown(err)
+	}
+	return err
+}
+
+// Next implements regstore.Notifier.
+func (r *registers) Next(ctx context.Context, name string, version regstore.Version) (value []byte, now regstore.Version, err error) {
+	err = r.silence.Watch(ctx, func(ctx context.Context) error {
+		pauses := retry.Backoff{Min: shortestPoll, Max: longestPoll}
+		for sent := time.Now(); retry.Sleep(ctx, max(shortestPoll, pauses.Next()-time.Since(sent))); {
+			sent = time.Now()
+			if value, now, err = r.Refresh(ctx, name, version); err != nil || now != version {
+				return err
+			}
+		}
+		return ctx.Err()
+	})
+	return value, now, err
+}
+
+// Changed implements regstore.Registers.
+func (r *registers) Changed(ctx context.Context, name string, version regstore.Version) error {
+	_, _, err := r.Next(ctx, name, version)
+	return err
+}
+
+// Peek implements regstore.Notifier. S3 has no notifications.
+func (r *registers) Peek(string) ([]byte, regstore.Version, bool) { return nil, "", false }
+
+// Limit implements regstore.Registers.
+func (r *registers) Limit() int { return limit }
+
+// Close implements regstore.Registers. A later request opens a new connection.
+func (r *registers) Close() error {
+	r.conns.CloseIdleConnections()
+	return nil
+}

@@ -1,0 +1,99 @@
+package s3store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/urlparams"
+	"github.com/tenure-go/tenure/store/storeurl"
+)
+
+// Driver returns the driver for URLs such as s3://BUCKET/NAME?region=eu-west-1; see package [storeurl].
+func Driver() storeurl.Driver {
+	return storeurl.Driver{Schemes: []string{"s3"}, Form: "s3://BUCKET/NAME", Spell: spellURL, Open: new(opener).open}
+}
+
+// OpenURL opens a store by the URL that the command tenure takes, with the same environment variables. It returns the errors of
+// [storeurl.Open].
+func OpenURL(ctx context.Context, url string) (*Store, error) {
+	st, err := storeurl.Open(ctx, url, Driver())
+	opened, _ := st.(*Store) // nil with an error
+	return opened, err
+}
+
+// opener keeps the registers of frugal stores, by their URL. Such a store is opened again after each rest, and must not probe
+// the server and fetch credentials each time.
+type opener struct{ kept sync.Map }
+
+func (o *opener) open(ctx context.Context, text string, how storeurl.Options) (store.Store, error) {
+	kept, _ := o.kept.Load(text)
+	r, ok := kept.(*registers)
+	if !ok || !how.Frugal {
+		bucket, opts, _, err := parseURL(text)
+		if err != nil {
+			return nil, err
+		}
+		if r, err = connect(ctx, bucket, opts); err != nil {
+			return nil, err
+		}
+	}
+	st, err := r.open(ctx, how.ReadOnly)
+	if err != nil {
+		return nil, err
+	}
+	if how.Frugal {
+		o.kept.Store(text, r)
+	}
+	return st, nil
+}
+
+// spellURL adds the default name, sorts the parameters, and makes the name of a file absolute.
+func spellURL(text string) (string, error) {
+	bucket, opts, params, err := parseURL(text)
+	if err != nil {
+		return "", err
+	}
+	query := strings.NewReplacer("%3A", ":", "%2F", "/").Replace(params.Encode())
+	return strings.TrimSuffix("s3://"+bucket+"/"+opts.Name+"?"+query, "?"), nil
+}
+
+// parseURL drops the errors of package url, because they may quote a secret.
+func parseURL(text string) (bucket string, opts Options, params url.Values, err error) {
+	u, err := url.Parse(text)
+	switch {
+	case err != nil, u.Host == "", u.User != nil, strings.Contains(u.Path, "@"), strings.Contains(text, "#"):
+		return "", opts, nil, errors.New("want s3://BUCKET/NAME, with the keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from a role")
+	case strings.Contains(u.Host, ":"), strings.HasSuffix(u.Host, ".amazonaws.com"):
+		return "", opts, nil, errors.New("the URL begins with a server: want s3://BUCKET/NAME?endpoint=https://HOST:PORT")
+	}
+	if params, err = url.ParseQuery(u.RawQuery); err != nil {
+		return "", opts, nil, errors.New("invalid parameters: put & between them, and write % as %25")
+	}
+	for name, values := range params {
+		if !slices.Contains([]string{"endpoint", "region", urlparams.CACert}, name) || len(values) != 1 || values[0] == "" {
+			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION or cacert=FILE, each at most once", name)
+		}
+	}
+	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region")}
+	if params.Has("endpoint") {
+		if opts.Endpoint, err = cleanEndpoint(params.Get("endpoint")); err != nil {
+			return "", opts, nil, err
+		}
+		params.Set("endpoint", opts.Endpoint)
+	}
+	if params.Has(urlparams.CACert) {
+		if strings.HasPrefix(opts.Endpoint, "http:") {
+			return "", opts, nil, errors.New("cacert needs TLS: want endpoint=https://HOST")
+		}
+		opts.cacert = urlparams.Absolute(params.Get(urlparams.CACert))
+		params.Set(urlparams.CACert, opts.cacert)
+	}
+	return u.Host, opts, params, checkNames(u.Host, opts.Name, opts.Region)
+}
