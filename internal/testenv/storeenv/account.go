@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/s3test"
 )
 
 // Account is a way to a store that the administrator of the server can close.
@@ -61,6 +62,8 @@ func (s *Store) Account() Account {
 			s.Restart()
 		}
 		return Account{s.URL, func() { restart(`acl { enabled = true, default_policy = "deny" }`) }, func() { restart("") }}
+	case *s3test.Server:
+		return Account{s.URL, func() { server.Secret = "other"; s.Restart() }, func() { server.Secret = s3test.SecretKey; s.Restart() }}
 	case *etcdtest.Cluster:
 		return s.etcdAccount(server)
 	}

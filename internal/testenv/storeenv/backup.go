@@ -62,11 +62,12 @@ func (s *Store) data() string {
 	return s.Server.(interface{ Data() string }).Data()
 }
 
-// copy keeps owners and modes, which PostgreSQL checks. It uses another process, because this one
+// copy keeps owners and modes, which PostgreSQL checks, and the attributes with the ETags of S3.
+// It uses another process, because this one
 // would lose its locks on a file of SQLite.
 func (s *Store) copy(from, to string) {
 	s.tb.Helper()
-	if out, err := testenv.Command("cp", "-pR", from, to).CombinedOutput(); err != nil {
+	if out, err := testenv.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
 		s.tb.Fatalf("copy %s: %v: %s", from, err, out)
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 )
 
-// serveHTTP runs the gateway of etcd, Consul or Kubernetes.
+// serveHTTP runs the gateway of etcd, Consul, Kubernetes or S3.
 func (g *Gateway) serveHTTP(l net.Listener, s *Store) {
 	target, transport := &url.URL{Scheme: "http", Host: s.addr()}, &http.Transport{MaxIdleConnsPerHost: 8}
 	server := &http.Server{ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
@@ -41,6 +41,9 @@ func (g *Gateway) serveHTTP(l net.Listener, s *Store) {
 	}
 	proxy := &httputil.ReverseProxy{Transport: transport, FlushInterval: -1, ErrorLog: server.ErrorLog, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
+		if s.Kind == S3 { // the signature covers it
+			r.Out.Host = r.In.Host
+		}
 		if s.Kind == Kube { // clients send no token without TLS
 			r.Out.Header.Set("Authorization", "Bearer "+kubetest.Admin)
 		}

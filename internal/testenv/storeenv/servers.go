@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/s3test"
 )
 
 // start starts a server of this kind, with its default settings.
@@ -30,6 +31,8 @@ func (k Kind) start(ctx context.Context) (Server, error) {
 		return redistest.Start(ctx)
 	case MySQL:
 		return mysqltest.Start(ctx)
+	case S3:
+		return s3test.Start(ctx)
 	case NATS:
 		return natstest.Start(ctx)
 	case Consul:
@@ -70,6 +73,8 @@ func (s *Store) urlAt(addr string) string {
 		return fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable&schema=%s", pgtest.User, pgtest.Password, addr, s.Name) + s.params
 	case MySQL:
 		return mysqltest.URL(mysqltest.User, addr) + "?name=" + s.Name
+	case S3:
+		return s3test.URL(addr, s.Name)
 	case Redis:
 		return "redis://" + addr + "/?key=" + s.Name + s.params
 	case RedisFull:

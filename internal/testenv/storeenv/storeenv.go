@@ -32,6 +32,7 @@ const (
 	Consul   Kind = "consul"
 	Kube     Kind = "kube"
 	MySQL    Kind = "mysql"
+	S3       Kind = "s3"
 )
 
 // RedisFull is the full store in Redis, whose URL has the scheme of Redis and name=NAME. Redis is the form with one value.
@@ -96,6 +97,7 @@ var sharedServers = func() map[Kind]func(testing.TB) Server {
 	}
 	all[RedisFull] = all[Redis]
 	all[MySQL] = testenv.Shared(MySQL.start)
+	all[S3] = testenv.Shared(S3.start)
 	return all
 }()
 
