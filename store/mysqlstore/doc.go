@@ -1,0 +1,2 @@
+// Package mysqlstore is a store in MySQL or MariaDB.
+package mysqlstore

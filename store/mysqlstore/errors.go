@@ -1,0 +1,173 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/revisions"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// The numbers of the server's errors.
+const (
+	errRecordChanged   = 1020
+	errConnections     = 1040
+	errDatabaseDenied  = 1044
+	errLoginDenied     = 1045
+	errNodeNotReady    = 1047 // Galera
+	errNoDatabase      = 1049
+	errNoColumn        = 1054
+	errDuplicate       = 1062
+	errHostDenied      = 1130
+	errTableDenied     = 1142
+	errColumnDenied    = 1143
+	errNoTable         = 1146
+	errUserConnections = 1203
+	errLockTimeout     = 1205
+	errDeadlock        = 1213
+	errUserLimit       = 1226
+	errOptionPrevents  = 1290 // such as read_only
+	errSocketLogin     = 1698
+	errReadOnlyTx      = 1792
+	errMustSetPassword = 1820
+	errReadOnlyMode    = 1836
+	errPasswordExpired = 1862
+	errLockedMySQL     = 3118
+	errNeedsTLS        = 3159
+	errLockedMariaDB   = 4151
+)
+
+// number returns the number of a server's error, or 0.
+func number(err error) uint16 {
+	if answer, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return answer.Number
+	}
+	return 0
+}
+
+func oneOf(err error, numbers ...uint16) bool { return slices.Contains(numbers, number(err)) }
+
+// rolledBack reports whether a statement has lost against another one. On Galera that is the usual end of a race.
+func rolledBack(err error) bool { return oneOf(err, errDeadlock, errRecordChanged) }
+
+func tooMany(err error) bool { return oneOf(err, errConnections, errUserConnections, errUserLimit) }
+
+// notPrimaryError says that a request has reached the wrong server, and has had no effect.
+type notPrimaryError struct{ text string }
+
+func (e *notPrimaryError) Error() string { return e.text }
+
+var errSplit = &notPrimaryError{"reads and writes reach different servers: let the proxy send SELECT ... FOR UPDATE to the primary, or connect to the primary itself"}
+
+func notPrimary(err error) bool {
+	_, ok := errors.AsType[*notPrimaryError](err)
+	return ok || oneOf(err, errOptionPrevents, errReadOnlyTx, errReadOnlyMode, errNodeNotReady)
+}
+
+// broken reports whether a request has ended without an answer.
+func broken(err error) bool {
+	return err != nil && number(err) == 0 && !notPrimary(err) && !explained(err)
+}
+
+// explained reports whether this package has made an error for regstore.
+func explained(err error) bool {
+	_, failed := errors.AsType[*requestError](err)
+	_, promoted := errors.AsType[*revisions.PromotedError](err)
+	return failed || promoted || errors.Is(err, regstore.ErrRefused)
+}
+
+// requestError is an error of the store contract, with its cause and its remedy.
+type requestError struct {
+	kind, cause error
+	help        string
+}
+
+func (e *requestError) Error() string   { return fmt.Sprintf("%v: mysql: %v%s", e.kind, e.cause, e.help) }
+func (e *requestError) Unwrap() []error { return []error{e.kind, e.cause} }
+
+func refusal(kind error, format string, args ...any) error {
+	return &requestError{kind: kind, cause: fmt.Errorf(format, args...)}
+}
+
+// deniedDatabase matches the account and the database in the text of errDatabaseDenied.
+var deniedDatabase = regexp.MustCompile(`('.*'@'.*') to database '(.*)'`)
+
+// fail maps an error to those of the store contract, and says what helps.
+func (r *registers) fail(err error) error {
+	if err == nil || explained(err) || errors.Is(err, store.ErrClosed) {
+		return err
+	}
+	kind, help := store.ErrUnavailable, ""
+	switch {
+	case oneOf(err, errTableDenied, errColumnDenied, errDatabaseDenied):
+		kind, help = store.ErrDenied, r.grant(err)
+	case oneOf(err, errLoginDenied, errSocketLogin):
+		kind, help = store.ErrDenied, "; check the user, and the password in the URL, ~/.my.cnf or MYSQL_PWD; the account may also require TLS or a certificate"
+	case oneOf(err, errHostDenied, errMustSetPassword, errPasswordExpired, errLockedMySQL, errLockedMariaDB):
+		kind = store.ErrDenied
+	case oneOf(err, errNeedsTLS):
+		kind, help = store.ErrDenied, "; add cacert=FILE or ssl-mode=REQUIRED to the URL"
+	case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin):
+		kind = store.ErrDenied
+	case oneOf(err, errNoColumn):
+		kind, help = store.ErrInvalid, "; Tenure has not made the table "+r.table+": rename it, or use another database"
+	case tooMany(err):
+		help = "; a member needs two connections: raise max_connections or the limits of the account"
+	case oneOf(err, errLockTimeout):
+		help = "; a backup or an open transaction locks the table, or this node of Galera is cut off"
+	case oneOf(err, errOptionPrevents, errReadOnlyTx, errReadOnlyMode):
+		help = "; the server is read-only" + usePrimary
+	case errors.Is(err, context.DeadlineExceeded):
+		help = "; the server has not answered"
+	}
+	return &requestError{kind, err, help}
+}
+
+// grant names the statement that gives the missing right.
+func (r *registers) grant(err error) string {
+	table, account := r.table, r.account
+	if m := deniedDatabase.FindStringSubmatch(err.Error()); table == "" && m != nil {
+		table, account = quote(m[2])+"."+quote(tableName), m[1]
+	}
+	target := " ON " + cmp.Or(table, tableName) + " TO " + cmp.Or(account, "USER")
+	r.mu.Lock()
+	exists := r.last.server != "" && !strings.Contains(err.Error(), "CREATE")
+	r.mu.Unlock()
+	switch {
+	case r.opts.ReadOnly:
+		return "; an administrator must run: GRANT SELECT" + target
+	case exists:
+		return "; an administrator must run: GRANT " + memberRights + target
+	}
+	return "; an administrator must run: GRANT " + memberRights + ", CREATE" + target + `; CREATE is not needed after "tenure schema mysql"`
+}
+
+// atStart turns an outage into store.ErrInvalid if its cause is a wrong setting. Once the store has worked, the same causes are
+// outages: a restore drops the database, and a server may show a wrong certificate for a while.
+func atStart(err error) error {
+	f, ok := errors.AsType[*requestError](err)
+	if !ok {
+		return err
+	}
+	var help string
+	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
+	case untrusted:
+		help = "give the server's authority with cacert=FILE, and connect to a name that its certificate has"
+	case errors.Is(err, mysql.ErrNoTLS):
+		help = "give the server a certificate, or take the parameters for TLS out of the URL"
+	case oneOf(err, errNoDatabase):
+		help = "correct its name, or make it with CREATE DATABASE"
+	default:
+		return err
+	}
+	return &requestError{store.ErrInvalid, f.cause, "; " + help}
+}

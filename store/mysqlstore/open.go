@@ -1,0 +1,110 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// Options say which store of a database to open. The zero value works.
+type Options struct {
+	// Name of the store. Letters, digits, "-", "_" and "." are allowed, and case matters. Default "tenure".
+	Name string
+	// ReadOnly opens the store for List and Watch only. It makes no table, and a store without one is empty.
+	ReadOnly bool
+}
+
+// Store is a store in MySQL or MariaDB. It implements store.Store.
+type Store struct {
+	*regstore.Store
+	registers *registers
+	warning   string
+}
+
+// Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
+func (s *Store) Warning() string { return s.warning }
+
+// Open opens a store in the database that db has selected. db must use github.com/go-sql-driver/mysql. The store takes two of its
+// connections for itself, so that heartbeats never wait for the program's queries, and closes them afterwards. It leaves db open.
+//
+// Open fails if the server does not answer, is a replica, or refuses this client. Only [store.ErrUnavailable] is worth another try.
+// For a URL of the command tenure, call [OpenURL].
+func Open(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
+	if db == nil {
+		return nil, fmt.Errorf("%w: mysql: db is nil: pass the result of sql.Open, or call OpenURL", store.ErrInvalid)
+	}
+	if most := db.Stats().MaxOpenConnections; most > 0 && most <= connections {
+		return nil, fmt.Errorf("%w: mysql: SetMaxOpenConns is %d, and the store keeps %d connections for itself: allow more", store.ErrInvalid, most, connections)
+	}
+	return open(ctx, newPool([]*sql.DB{db}, true), opts)
+}
+
+const (
+	defaultName = "tenure"
+	longestName = 128
+)
+
+var named = regexp.MustCompile(`^[-_.a-zA-Z0-9]+$`)
+
+func checkName(name string) error {
+	if !named.MatchString(name) || len(name) > longestName {
+		return fmt.Errorf("%w: mysql: invalid name of a store %.100q: use 1 to %d letters, digits, -, _ and dots", store.ErrInvalid, name, longestName)
+	}
+	return nil
+}
+
+// open closes p if it fails.
+func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
+	r, settings, err := connect(ctx, p, opts)
+	if err != nil {
+		return nil, err
+	}
+	s := &Store{registers: r}
+	forgetful, powerLoss := false, "nothing that was acknowledged"
+	switch flush := settings["innodb_flush_log_at_trx_commit"]; {
+	case flush == "0":
+		forgetful, powerLoss = true, "the commits of the last second, also in a crash of the server alone"
+		s.warning = "mysql: innodb_flush_log_at_trx_commit is 0, so a crash of the server loses commits, and two members may then lead: set it to 1"
+	case flush == "2", settings["log_bin"] == "ON" && settings["sync_binlog"] != "1":
+		powerLoss = "the last commits, unless innodb_flush_log_at_trx_commit and sync_binlog are 1"
+	}
+	// A member confirms its seat with a write. That write waits after a change of server, which may have lost a later leader.
+	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss, VisibleEarly: true, Forgetful: forgetful})
+	if err := s.Reach(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// connect returns registers whose table is ready, and the settings of their server. It closes p if it fails.
+func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings map[string]string, err error) {
+	opts.Name = cmp.Or(opts.Name, defaultName)
+	if err := checkName(opts.Name); err != nil {
+		return nil, nil, errors.Join(err, p.close())
+	}
+	r = &registers{pool: p, opts: opts, hurry: make(chan struct{}, 1)}
+	var first row
+	err = r.do(ctx, func(ctx context.Context, c *conn) (err error) {
+		settings = c.settings
+		if err := r.locate(ctx, c); err != nil {
+			return err
+		}
+		if first, err = r.read(ctx, c, regstore.Book, noValue); err != nil || opts.ReadOnly {
+			return err
+		}
+		return r.checkTable(ctx, c)
+	})
+	if err == nil && first.mayReplicate && !opts.ReadOnly {
+		err = r.awaitReplicated(ctx, first.server)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(atStart(err), p.close())
+	}
+	return r, settings, nil
+}

@@ -1,0 +1,132 @@
+package mysqlstore
+
+import (
+	"context"
+	"database/sql"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// ask selects columns on a writable server, and returns the name of that server. Proxies that split reads from writes send a
+// SELECT with FOR UPDATE to the primary. In autocommit its locks end with the statement.
+func (r *registers) ask(ctx context.Context, c *conn, columns string, into ...any) (server string, err error) {
+	var writable, intact bool
+	query := "SELECT " + c.server() + ", " + c.writable() + ", " + c.intact() + ", " + columns
+	into = append([]any{&server, &writable, &intact}, into...)
+	lockless := r.lockless.Load()
+	if !lockless {
+		err = c.QueryRowContext(ctx, query+" FOR UPDATE").Scan(into...)
+	}
+	if lockless || r.opts.ReadOnly && number(err) == errTableDenied {
+		if err = c.QueryRowContext(ctx, query).Scan(into...); err == nil {
+			r.lockless.Store(true)
+		}
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case !writable:
+		return "", &notPrimaryError{server + " is read-only" + usePrimary}
+	case !intact:
+		return "", &notPrimaryError{"a proxy has dropped the settings autocommit or wsrep_sync_wait of the session: make it keep them, or connect to the server itself"}
+	}
+	return server, nil
+}
+
+const usePrimary = ", so it is a replica or was demoted: name the primary in the URL, and let a proxy send SELECT ... FOR UPDATE there"
+
+// These count the threads that apply another server's writes. Every account of MariaDB may see them.
+const (
+	mariaDBAppliers = "(SELECT SUM(VARIABLE_VALUE NOT IN ('0', 'OFF')) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('SLAVE_RUNNING', 'SLAVES_RUNNING'))"
+	mySQLAppliers   = "(SELECT COUNT(*) FROM performance_schema.replication_applier_status WHERE SERVICE_STATE = 'ON' AND CHANNEL_NAME NOT LIKE 'group_replication%')"
+)
+
+// refuseReplica tells a promoted server from a replica that lacks read_only, as replicas do by default. A write to such a replica
+// would start a second store. unknown says that the book comes from another server, and that the account may not look.
+func (r *registers) refuseReplica(ctx context.Context, c *conn, at row) (unknown bool, err error) {
+	count := mySQLAppliers
+	if c.mariaDB() {
+		count = mariaDBAppliers
+	}
+	var appliers sql.NullInt64
+	switch server, err := r.ask(ctx, c, count, &appliers); {
+	case number(err) == errTableDenied, number(err) == errNoTable:
+		return at.promoted(), nil
+	case err != nil:
+		return false, err
+	case server != at.server:
+		return false, errSplit
+	case appliers.Int64 > 0:
+		return false, &notPrimaryError{replicates(server)}
+	}
+	return false, nil
+}
+
+func replicates(server string) string {
+	return server + " is a replica without read_only: name the primary in the URL; if this server has become the primary, run STOP REPLICA on it"
+}
+
+// replicatedWithin is longer than the default heartbeat.
+const replicatedWithin = 4 * time.Second
+
+// awaitReplicated fails if heartbeats of another server arrive at this one. Only a handle that opens has the time to wait for them.
+func (r *registers) awaitReplicated(ctx context.Context, server string) error {
+	wait := replicatedWithin
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)*3/4)
+	}
+	query := "(SELECT COALESCE(SUM(CRC32(version)), 0) FROM " + r.table + " WHERE store = " + literal(r.opts.Name) + " AND server <> " + literal(server) + ")," +
+		" (SELECT COUNT(*) FROM " + r.table + " WHERE store = " + literal(r.opts.Name) + " AND server = " + literal(server) + ")"
+	var first string
+	for end := time.Now().Add(wait); time.Now().Before(end); retry.Sleep(ctx, slowPoll) {
+		var foreign string
+		var own int
+		err := r.do(ctx, func(ctx context.Context, c *conn) error {
+			_, err := r.ask(ctx, c, query, &foreign, &own)
+			return err
+		})
+		switch {
+		case err != nil, own > 0: // another member has recorded the failover
+			return err
+		case first == "":
+			first = foreign
+		case foreign != first:
+			return refusal(store.ErrInvalid, "%s", replicates(server))
+		}
+	}
+	return nil
+}
+
+// restoreTime is how long a handle leaves a table alone whose book has vanished. A dump drops the table, makes it, and fills it, and
+// would fail if a member made the table or the book in between.
+const restoreTime = time.Second
+
+// note remembers the server and the writer that a read has shown.
+func (r *registers) note(c *conn, got row) error {
+	r.mu.Lock()
+	before := r.last
+	gone := got.writer == "" && before.writer != ""
+	if gone && r.vanished.IsZero() {
+		r.vanished = time.Now()
+	}
+	wait := gone && time.Since(r.vanished) < restoreTime
+	if !wait {
+		r.last, r.vanished = row{server: got.server, writer: got.writer}, time.Time{}
+	}
+	r.mu.Unlock()
+	if before.server != "" && before.server != got.server {
+		r.pool.retire(c.generation) // the other connection may still lead to the former primary
+	}
+	if wait {
+		return refusal(store.ErrUnavailable, "the store has vanished from the table %s; waiting %v for a restore", r.table, restoreTime)
+	}
+	return nil
+}
+
+func (r *registers) awaitsRestore() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return !r.vanished.IsZero()
+}

@@ -1,0 +1,225 @@
+package mysqlstore
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/revisions"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+const (
+	// limit is the largest value. In hexadecimal it fits into leastPacket.
+	limit       = 500 << 10
+	leastPacket = 1 << 20
+	// requestTime limits each request.
+	requestTime = 10 * time.Second
+)
+
+// registers are the rows of one store.
+type registers struct {
+	pool           *pool
+	opts           Options
+	table, account string      // quoted; set before the registers are shared
+	lockless       atomic.Bool // a reader lacks the right to lock rows
+
+	seatWatches atomic.Int64
+	hurry       chan struct{} // wakes the poll when a watch of the seats begins
+
+	mu       sync.Mutex
+	last     row       // the server and the writer of the last read
+	vanished time.Time // when a read first missed the book that last has
+}
+
+var _ interface {
+	regstore.Registers
+	regstore.Refresher
+} = (*registers)(nil)
+
+// row is the result of a read.
+type row struct {
+	version      regstore.Version // random, so it never repeats, not even after a restore
+	value        []byte
+	server       string // has answered
+	writer       string // the server that has written the book last; empty: there is no book
+	mayReplicate bool   // the server is not the writer, and hides whether it is a replica
+}
+
+// promoted reports whether the server may lack commits of another one.
+func (r row) promoted() bool { return r.writer != "" && r.writer != r.server }
+
+// literal returns bytes in a form that means the same in every character set and sql_mode. Prepared statements would cost another
+// round trip, and proxies treat them badly.
+func literal[T ~string | ~[]byte](data T) string { return fmt.Sprintf("X'%x'", data) }
+
+// do runs a request, and repeats it if the server has rolled it back because of another one.
+func (r *registers) do(ctx context.Context, request func(context.Context, *conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	pauses := retry.Backoff{Min: time.Millisecond, Max: 50 * time.Millisecond}
+	for {
+		err := r.pool.use(ctx, func(c *conn) error { return request(ctx, c) })
+		if !rolledBack(err) || !retry.Sleep(ctx, pauses.Next()) {
+			return r.fail(err)
+		}
+	}
+}
+
+// Load implements regstore.Registers.
+func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	return r.Refresh(ctx, name, "")
+}
+
+// Refresh implements regstore.Refresher.
+func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
+	got, err := r.load(ctx, name, "IF(r.version = "+literal(known)+", NULL, r.value)")
+	return got.value, got.version, err
+}
+
+func (r *registers) load(ctx context.Context, name, value string) (got row, err error) {
+	err = r.do(ctx, func(ctx context.Context, c *conn) (err error) {
+		got, err = r.read(ctx, c, name, value)
+		return err
+	})
+	return got, err
+}
+
+// noValue makes read leave out the value.
+const noValue = "NULL"
+
+// read returns a register, if the answer comes from a primary. value is an SQL expression over the row r.
+func (r *registers) read(ctx context.Context, c *conn, name, value string) (got row, err error) {
+	var writer, version sql.NullString
+	var written sql.NullInt64
+	columns := "b.server, b.format, r.version, " + value + " FROM (SELECT 1) one" +
+		" LEFT JOIN " + r.table + " b ON " + r.key("b.", regstore.Book) + " LEFT JOIN " + r.table + " r ON " + r.key("r.", name)
+	got.server, err = r.ask(ctx, c, columns, &writer, &written, &version, &got.value)
+	missing := number(err) == errNoTable
+	if missing {
+		got.server, err = r.ask(ctx, c, "0", &written)
+	}
+	if err != nil {
+		return row{}, err
+	}
+	if got.writer, got.version = writer.String, regstore.Version(version.String); written.Int64 > format {
+		return row{}, refusal(store.ErrUnsupported, "the store has format %d, and this release knows only format %d: upgrade Tenure", written.Int64, format)
+	}
+	if got.writer != got.server {
+		if got.mayReplicate, err = r.refuseReplica(ctx, c, got); err != nil {
+			return row{}, err
+		}
+	}
+	if err := r.note(c, got); err != nil {
+		return row{}, err
+	}
+	if missing && !r.opts.ReadOnly {
+		_, err = c.ExecContext(ctx, tableSQL(r.table))
+	}
+	return got, err
+}
+
+// key is the condition that selects a register. alias is empty or ends with a dot.
+func (r *registers) key(alias, name string) string {
+	return alias + "store = " + literal(r.opts.Name) + " AND " + alias + "name = " + literal(name)
+}
+
+// Swap implements regstore.Registers.
+func (r *registers) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	return r.swap(ctx, name, old, value, false)
+}
+
+// recordFailover swaps the book, and makes the present server its writer.
+func (r *registers) recordFailover(ctx context.Context, old string, book []byte) error {
+	_, err := r.swap(ctx, regstore.Book, regstore.Version(old), book, true)
+	return err
+}
+
+func (r *registers) swap(ctx context.Context, name string, old regstore.Version, value []byte, failover bool) (next regstore.Version, err error) {
+	switch {
+	case r.opts.ReadOnly:
+		return "", fmt.Errorf("%w: mysql: the store was opened for reading; open it without Options.ReadOnly to write", store.ErrUnsupported)
+	case len(value) > limit:
+		return "", fmt.Errorf("%w: mysql: a value of %d bytes; the limit is %d", store.ErrTooLarge, len(value), limit)
+	case value != nil:
+		next = regstore.Version(rand.Text())
+	}
+	err = r.do(ctx, func(ctx context.Context, c *conn) error {
+		r.mu.Lock()
+		at := r.last
+		r.mu.Unlock()
+		// A write that changes no row does not say why. A read does.
+		for range 3 {
+			if at.promoted() == failover && !r.awaitsRestore() && (old != "" || value != nil) {
+				if done, err := affects(ctx, c, r.writeSQL(c, at, name, old, next, value)); done || err != nil {
+					return err
+				}
+			}
+			var err error
+			switch at, err = r.read(ctx, c, name, noValue); {
+			case err != nil:
+				return err
+			case at.promoted() && !failover:
+				return &revisions.PromotedError{SwapBook: r.recordFailover}
+			case at.version != old, at.promoted() != failover:
+				return regstore.ErrRefused
+			case old == "" && value == nil:
+				return nil
+			}
+		}
+		return errSplit
+	})
+	if err != nil {
+		return "", err
+	}
+	return next, nil
+}
+
+// writeSQL returns a statement that swaps a register, but only on the server that has answered a read, and while that is writable.
+func (r *registers) writeSQL(c *conn, at row, name string, old, next regstore.Version, value []byte) string {
+	server := literal(at.server)
+	where := " WHERE " + c.server() + " = " + server + " AND " + c.writable() + " AND " + c.intact()
+	if old == "" {
+		return fmt.Sprintf("INSERT INTO %s (store, name, format, version, server, value) SELECT %s, %s, %d, %s, %s, %s FROM DUAL%s",
+			r.table, literal(r.opts.Name), literal(name), format, literal(next), server, literal(value), where)
+	}
+	where += " AND " + r.key("", name) + " AND version = " + literal(old)
+	if name == regstore.Book {
+		where += " AND server = " + literal(at.writer)
+	}
+	if value == nil {
+		return "DELETE FROM " + r.table + where
+	}
+	return "UPDATE " + r.table + " SET version = " + literal(next) + ", server = " + server + ", value = " + literal(value) + where
+}
+
+// affects runs a write, and reports whether it has changed a row. The new version makes each row that matches a changed one.
+func affects(ctx context.Context, c *conn, statement string) (bool, error) {
+	result, err := c.ExecContext(ctx, statement)
+	switch {
+	case number(err) == errDuplicate:
+		return false, regstore.ErrRefused
+	case number(err) == errNoTable:
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	n, err := result.RowsAffected()
+	if n > 1 {
+		err = errors.New("a write has changed several rows: the table lacks its primary key")
+	}
+	return n == 1, err
+}
+
+// Limit implements regstore.Registers.
+func (r *registers) Limit() int { return limit }
+
+// Close implements regstore.Registers.
+func (r *registers) Close() error { return r.pool.close() }

@@ -1,0 +1,210 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/urlparams"
+	"github.com/tenure-go/tenure/store/storeurl"
+)
+
+// Driver returns the driver for URLs such as mysql://USER@HOST/DATABASE; see package [storeurl]. It also takes the schemes of Rails
+// and SQLAlchemy, such as mysql2 and mysql+pymysql.
+func Driver() storeurl.Driver {
+	schemes := []string{"mysql", "mariadb", "mysql2", "trilogy"}
+	for _, client := range []string{"pymysql", "mysqldb", "mysqlconnector", "mariadbconnector", "aiomysql", "asyncmy", "cymysql"} {
+		schemes = append(schemes, "mysql+"+client, "mariadb+"+client)
+	}
+	return storeurl.Driver{Schemes: schemes, Form: "mysql://USER@HOST/DATABASE", Spell: spellURL, Open: openURL}
+}
+
+// OpenURL opens a store by the URL that the command tenure takes, with the same option files and environment variables. It returns
+// the errors of [storeurl.Open].
+func OpenURL(ctx context.Context, url string) (*Store, error) {
+	st, err := storeurl.Open(ctx, url, Driver())
+	opened, _ := st.(*Store) // nil with an error
+	return opened, err
+}
+
+// spellURL writes the scheme as mysql, and makes the names of files absolute.
+func spellURL(text string) (string, error) {
+	u, err := parseURL(text)
+	if err != nil {
+		return "", err
+	}
+	_, rest, _ := strings.Cut(text, ":")
+	before, query, _ := strings.Cut(rest, "?")
+	pairs := strings.Split(query, "&")
+	for i, pair := range pairs {
+		name, _, _ := strings.Cut(pair, "=")
+		if key := paramKey(name); slices.Contains(fileParams, key) {
+			pairs[i] = name + "=" + strings.ReplaceAll(url.QueryEscape(urlparams.Absolute(u.params[key])), "%2F", "/")
+		}
+	}
+	if query != "" {
+		before += "?" + strings.Join(pairs, "&")
+	}
+	return "mysql:" + before, nil
+}
+
+func openURL(ctx context.Context, text string, opts storeurl.Options) (store.Store, error) {
+	u, err := parseURL(text)
+	if err != nil {
+		return nil, err
+	}
+	p, err := u.pool()
+	if err != nil {
+		return nil, err
+	}
+	st, err := open(ctx, p, Options{Name: u.params["name"], ReadOnly: opts.ReadOnly})
+	if err != nil {
+		return nil, err
+	}
+	return st, nil
+}
+
+// mysqlURL has the parts of a URL.
+type mysqlURL struct {
+	user, password, database string
+	addresses                []string          // HOST:PORT, or the path of one socket
+	params                   map[string]string // by paramKey
+	mode                     tlsMode
+}
+
+var (
+	fileParams = []string{"socket", urlparams.CACert, urlparams.Cert, urlparams.CertKey}
+	ownParams  = []string{"name", "user", "password", "allowcleartextpasswords"}
+	// otherNames are the names that other clients give to a parameter.
+	otherNames = map[string]string{
+		"unixsocket": "socket", "socketpath": "socket", "username": "user",
+		"sslca": urlparams.CACert, "sslcert": urlparams.Cert, "sslkey": urlparams.CertKey,
+	}
+	// ignoredParams tune the pools, timeouts and conversions of other clients.
+	ignoredParams = strings.Fields(`charset encoding collation useunicode characterencoding binaryprefix parsetime loc timezone servertimezone
+		pool poolsize pooltimeout poolrecycle maxconnections connectionlimit checkouttimeout idletimeout reapingfrequency reconnect autoreconnect
+		maxidleconnectionlifetime maxconnectionlifetime timeout connecttimeout sockettimeout readtimeout writetimeout waittimeout
+		preparedstatements statementcachesize interpolateparams multistatements autocommit sqlmode strict localinfile allowpublickeyretrieval`)
+)
+
+// paramKey returns the one name of a parameter that clients write as ssl-ca, ssl_ca or sslCa.
+func paramKey(name string) string {
+	key := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(name))
+	return cmp.Or(otherNames[key], key)
+}
+
+var (
+	errForm  = errors.New("want mysql://USER@HOST[:PORT]/DATABASE; in a password, write / as %2F, ? as %3F, # as %23 and % as %25")
+	hostPort = regexp.MustCompile(`^(?:([-_.a-zA-Z0-9]+)|\[([:.%a-zA-Z0-9]+)\])(?::(\d+))?$`)
+)
+
+// parseURL quotes no value in its errors, because it may be a part of a password. Package url cannot parse a list of hosts.
+func parseURL(text string) (u mysqlURL, err error) {
+	_, rest, _ := strings.Cut(text, ":")
+	rest, slashes := strings.CutPrefix(rest, "//")
+	rest, query, _ := strings.Cut(rest, "?")
+	authority, path, _ := strings.Cut(rest, "/")
+	at := strings.LastIndexByte(authority, '@')
+	user, password, _ := strings.Cut(authority[:max(at, 0)], ":")
+	var errs [3]error
+	u.user, errs[0] = url.PathUnescape(user)
+	u.password, errs[1] = url.PathUnescape(password)
+	u.database, errs[2] = url.PathUnescape(strings.TrimSuffix(path, "/"))
+	switch {
+	case strings.Contains(authority[at+1:], "("):
+		return u, errors.New("this is a DSN of Go's driver: write tcp(HOST:PORT) as HOST:PORT, and unix(PATH) as ?socket=PATH")
+	case !slashes || errors.Join(errs[:]...) != nil || u.database == "" || strings.Contains(path, "@") || strings.Contains(text, "#"),
+		strings.ContainsRune(u.user+u.database, 0):
+		return u, errForm
+	case strings.Contains(u.database, "/"):
+		return u, errors.New("the path has more than a database: name a further store with ?name=NAME")
+	}
+	if u.params, err = parseParams(query); err != nil {
+		return u, err
+	}
+	u.user, u.password = cmp.Or(u.params["user"], u.user), cmp.Or(u.params["password"], u.password)
+	if u.mode, err = modeOf(u.params); err != nil {
+		return u, err
+	}
+	if socket := u.params["socket"]; socket != "" {
+		u.addresses = []string{socket}
+		return u, nil
+	}
+	for host := range strings.SplitSeq(authority[at+1:], ",") {
+		m := hostPort.FindStringSubmatch(host)
+		if m == nil {
+			return u, errForm
+		}
+		port, err := strconv.ParseUint(cmp.Or(m[3], "3306"), 10, 16)
+		if err != nil || port == 0 {
+			return u, errors.New("invalid port: want 1 to 65535")
+		}
+		u.addresses = append(u.addresses, net.JoinHostPort(m[1]+strings.Replace(m[2], "%25", "%", 1), strconv.FormatUint(port, 10)))
+	}
+	return u, nil
+}
+
+// parseParams refuses an unknown parameter: with a misspelt name=, a member would lead in another store.
+func parseParams(query string) (map[string]string, error) {
+	params := map[string]string{}
+	for pair := range strings.SplitSeq(query, "&") {
+		name, escaped, _ := strings.Cut(pair, "=")
+		key := paramKey(name)
+		value, err := url.QueryUnescape(escaped)
+		if key == "socket" {
+			value = strings.Trim(value, "()") // as Prisma allows
+		}
+		switch {
+		case pair == "" || slices.Contains(ignoredParams, key):
+			continue
+		case key == "sslidentity":
+			return nil, errors.New("sslidentity names a PKCS #12 file: convert it to PEM, and give cert=FILE and certkey=FILE")
+		case !slices.Contains(ownParams, key) && !slices.Contains(fileParams, key) && tlsSwitches[key] == nil:
+			return nil, fmt.Errorf("unknown parameter %.40q: want name, socket, ssl-mode, cacert, cert or certkey", name)
+		case err != nil || value == "" || params[key] != "":
+			return nil, fmt.Errorf("invalid parameter %q: give it once, with a value, and write %% as %%25", name)
+		case tlsSwitches[key] != nil && tlsSwitches[key][paramKey(value)] == 0:
+			return nil, fmt.Errorf("invalid parameter %q: want one of %s", name, strings.Join(slices.Sorted(maps.Keys(tlsSwitches[key])), ", "))
+		}
+		params[key] = value
+	}
+	return params, checkName(cmp.Or(params["name"], defaultName))
+}
+
+// pool sends no request.
+func (u mysqlURL) pool() (*pool, error) {
+	var connectors []*mysql.Config
+	for _, address := range u.addresses {
+		conf := mysql.NewConfig()
+		conf.Net, conf.Addr, conf.DBName, conf.Logger = "tcp", address, u.database, &mysql.NopLogger{}
+		if u.params["socket"] != "" {
+			conf.Net = "unix"
+		}
+		conf.AllowCleartextPasswords, _ = strconv.ParseBool(u.params["allowcleartextpasswords"])
+		if err := errors.Join(u.secure(conf), conf.Apply(mysql.BeforeConnect(u.identify))); err != nil {
+			return nil, err
+		}
+		connectors = append(connectors, conf)
+	}
+	p := newPool(nil, false)
+	for _, conf := range connectors {
+		connector, err := mysql.NewConnector(conf)
+		if err != nil {
+			return nil, errors.Join(err, p.close())
+		}
+		p.hosts = append(p.hosts, sql.OpenDB(connector))
+	}
+	return p, nil
+}
