@@ -16,9 +16,9 @@
 // every system that you write to, and let it refuse a token lower than the highest so far.
 // Package fence does that for SQL, files and servers.
 //
-// The store st is opened by another package: store/sqlitestore for one host, store/pgstore,
-// store/etcdstore, store/kubestore, store/redisstore, store/natsstore or store/consulstore for many, and
-// store/memstore for tests.
+// The store st is opened by another package: store/sqlitestore for one host, and store/memstore for
+// tests. For many hosts there are pgstore, mysqlstore, redisstore, natsstore, consulstore,
+// etcdstore, kubestore and s3store, all below store.
 //
 // # States
 //

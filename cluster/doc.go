@@ -27,7 +27,7 @@
 //     (Trace.Lost, Trace.Rejoined).
 //  5. A watch shows the present state and then every change, in order. If history was lost, it
 //     reports one Gap and then the differences. It ends with an error. A store without
-//     Capabilities.EveryChange (Kubernetes, Redis, NATS, Consul) may combine the changes of a key.
+//     Capabilities.EveryChange (Redis, and those of package regstore) may combine the changes of a key.
 //
 // State describes a live node. Data that must outlive the node belongs elsewhere, for example in
 // the store through tenure.Commit. Two reads happen at two moments. If an action depends on data

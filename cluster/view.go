@@ -19,7 +19,7 @@ const requestTimeout = 10 * time.Second
 // safe for concurrent use. Methods with the name of a Node method do the same, and return the
 // same errors.
 //
-// Over PostgreSQL, Redis, NATS, Consul and Kubernetes, a dead node stays in the store until a
+// Over all stores but SQLite and etcd, a dead node stays in the store until a
 // process has watched it for a TTL. So if a node's heartbeat is overdue, a read waits for up to one
 // TTL, and leaves the node out unless it sends one. If the deadline of ctx comes earlier, the read
 // returns just before it, and may show dead nodes.

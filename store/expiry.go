@@ -4,7 +4,7 @@ import "context"
 
 // AwaitOverdue finds out whether the entries that st has listed recently belong to dead processes.
 //
-// PostgreSQL, Redis, NATS, Consul and Kubernetes have no leases of their own. A lease ends there when a handle has seen no
+// PostgreSQL, Redis and the stores of package regstore have no leases of their own. A lease ends there when a handle has seen no
 // renewal for a whole TTL. So if all members are dead, a process that lives for a shorter time still lists their entries.
 // AwaitOverdue observes each such lease whose last renewal looks older than its TTL, for up to one more TTL. It returns the
 // leases that were not renewed in this time, and ends them if st may write. A wrong wall clock can make it wait, but cannot

@@ -7,7 +7,7 @@
 // Implement Store for a system that has transactions over several keys, leases, watches and one
 // revision for the whole store, such as etcd, and for SQL databases and Redis, whose transactions
 // or scripts let the driver build the rest. For other systems that can compare and swap one value,
-// such as Kubernetes, NATS, Consul and DynamoDB, implement regstore.Registers instead.
+// such as Kubernetes, NATS, Consul and S3, implement regstore.Registers instead.
 //
 // A driver only translates. It does not log, makes no decisions of its own, and starts a
 // goroutine only if it must. It repeats a request only if the first one certainly had no effect.

@@ -95,9 +95,11 @@ require (
 	github.com/soheilhy/cmux v0.1.5 // indirect
 	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261226232121-812302da6bd8
 	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261226232121-812302da6bd8
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-00010101000000-000000000000
 	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261226232121-812302da6bd8
 	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261226232121-812302da6bd8
 	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261226232121-812302da6bd8
+	github.com/tenure-go/tenure/store/s3store v0.0.0-00010101000000-000000000000
 	github.com/tmc/grpc-websocket-proxy v0.0.0-20220101234140-673ab2c3ae75 // indirect
 	github.com/xiang90/probing v0.0.0-20221125231312-a49e3df8f510 // indirect
 	go.etcd.io/bbolt v1.5.0 // indirect

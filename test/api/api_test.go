@@ -37,10 +37,12 @@ var modules = map[string]string{
 	"kubestore.txt":   "store/kubestore",
 	"managerlead.txt": "managerlead",
 	"consulstore.txt": "store/consulstore",
+	"mysqlstore.txt":  "store/mysqlstore",
 	"natsstore.txt":   "store/natsstore",
 	"pgstore.txt":     "store/pgstore",
 	"redisstore.txt":  "store/redisstore",
 	"routegrpc.txt":   "route/routegrpc",
+	"s3store.txt":     "store/s3store",
 	"sqlitestore.txt": "store/sqlitestore",
 }
 

@@ -78,6 +78,8 @@ func TestCompletionSuggestsWhatIsInTheStore(t *testing.T) {
 		{[]string{"state", "list", "c", "--node", "n"}, []string{"n1", "n2"}},
 		{[]string{"state", "watch", "c", "--prefix", "load"}, []string{"load/1", "load/5"}},
 		{[]string{"run", "--restart", ""}, []string{"no", "on-failure", "always"}},
+		{[]string{"leader", "--store", "my"}, []string{"mysql://"}},
+		{[]string{"leader", "--store", "s"}, []string{"sqlite:", "s3://"}},
 		{[]string{"leader", "--store", "etcd"}, []string{"etcd://", "etcds://"}},
 		{[]string{"leader", "--store", "sqlite:" + w.dir + "/tenure.db"}, []string{
 			"sqlite:" + w.dir + "/tenure.db", "sqlite:" + w.dir + "/tenure.db-bell",

@@ -34,6 +34,8 @@ func CompleteStore(begun string) ([]cobra.Completion, cobra.ShellCompDirective) 
 	for _, form := range []struct{ scheme, what string }{
 		{"sqlite:", "a file, for members of one host"},
 		{"postgres://", "a PostgreSQL database"},
+		{"mysql://", "a MySQL or MariaDB database"},
+		{"s3://", "a bucket of S3: BUCKET/NAME"},
 		{"kube://", "the API server of a Kubernetes cluster"},
 		{"redis://", "a Redis server, cluster or sentinel: HOST/?name=NAME"},
 		{"rediss://", "the same over TLS"},

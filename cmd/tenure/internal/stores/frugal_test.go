@@ -34,7 +34,7 @@ func TestAnIdleFrugalStoreHoldsNoConnection(t *testing.T) {
 	t.Parallel()
 	kinds := []storeenv.Kind{storeenv.Postgres, storeenv.Redis, storeenv.NATS}
 	if *allServers {
-		kinds = append(kinds, storeenv.Etcd, storeenv.Consul, storeenv.Kube)
+		kinds = append(kinds, storeenv.Etcd, storeenv.Consul, storeenv.Kube, storeenv.MySQL, storeenv.S3)
 	}
 	for _, kind := range kinds {
 		t.Run(string(kind), func(t *testing.T) {

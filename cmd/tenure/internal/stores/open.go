@@ -20,9 +20,11 @@ import (
 	"github.com/tenure-go/tenure/store/consulstore"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/store/kubestore"
+	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/natsstore"
 	"github.com/tenure-go/tenure/store/pgstore"
 	"github.com/tenure-go/tenure/store/redisstore"
+	"github.com/tenure-go/tenure/store/s3store"
 	"github.com/tenure-go/tenure/store/sqlitestore"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
@@ -40,7 +42,8 @@ const (
 
 // Drivers are the drivers of the command.
 var Drivers = []storeurl.Driver{
-	sqlitestore.Driver(), etcdstore.Driver(), pgstore.Driver(), redisstore.Driver(), natsstore.Driver(), consulstore.Driver(), kubestore.Driver(),
+	sqlitestore.Driver(), etcdstore.Driver(), pgstore.Driver(), mysqlstore.Driver(), redisstore.Driver(),
+	natsstore.Driver(), consulstore.Driver(), kubestore.Driver(), s3store.Driver(),
 	{Schemes: []string{"mem"}, Open: refuseMemory},
 }
 
