@@ -24,9 +24,14 @@ kube-version := $(call pinned,kube,k8s.io/kubernetes)
 KUBE_PACKAGE := kubernetes-server=1.34.3
 # Some tests need a newer PostgreSQL than Debian has.
 POSTGRES_PACKAGE := postgresql=18.6
+# Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
+MYSQL_PACKAGE  := mysql-server=9.6.0
+GARAGE_PACKAGE := garage=2.2.0
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/nats-server
+
+versitygw := bin/versitygw-$(call pinned,versitygw,github.com/versity/versitygw)/versitygw
 
 # The commands of releases, which work beside that of today. "make test-all" needs the last one, and
 # d661af1 for the tests that name it.
@@ -62,7 +67,7 @@ bench: ## run every benchmark once
 
 # A failure of one campaign does not end the others with "make -k long".
 .PHONY: long
-long: simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades postgres-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about four hours
+long: simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all ## the long campaigns; about four hours
 
 .PHONY: race-all
 race-all: servers ## the race detector on all tests, also those that only wait for processes
@@ -76,14 +81,17 @@ campaigns: ## processes that are killed, stopped and told to stop; random schedu
 	$(GO) test -count=1 -v -timeout 60m -run '^TestRemovalAtAnyMoment$$' ./store/sqlitestore -sqlitestore.removals 2000
 
 .PHONY: jobs
-jobs: build servers ## three "tenure cron" with 200 jobs over PostgreSQL, one of them killed; idle connections on every store
+jobs: build servers ## three "tenure cron" with 200 jobs over PostgreSQL, and 30 over MySQL and S3, one of them killed; idle connections on every store
 	$(GO) test -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 200 -cron-binary $(CURDIR)/tenure
+	for store in mysql s3; do \
+		$(GO) test -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 30 -cron-store $$store -cron-binary $(CURDIR)/tenure || exit; \
+	done
 	$(GO) test -count=1 ./cmd/tenure/internal/stores -all-servers
 
 .PHONY: shards
-shards: etcd nats consul kube released ## groups of shards: random schedules, and 352 faults and orders among real processes of two releases
+shards: etcd nats consul kube versitygw released ## groups of shards: random schedules, and 440 faults and orders among real processes of two releases
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules 10000
-	$(GO) test -count=1 -v -timeout 60m -run '^TestShardCampaign$$' ./test/faults -strikes 352
+	$(GO) test -count=1 -v -timeout 60m -run '^TestShardCampaign$$' ./test/faults -strikes 440
 
 .PHONY: outlast
 outlast: servers ## a leader keeps its term through 110 s without its store: every store, frozen, cut off, silent and restarted
@@ -155,7 +163,7 @@ ONLY ?=
 PAGE ?= docs/benchmarks.md
 
 .PHONY: benchmarks
-benchmarks: etcd kube consul nats ## measure, and write the tables of docs/benchmarks.md; for a quiet machine with Linux
+benchmarks: etcd kube consul nats versitygw ## measure, and write the tables of docs/benchmarks.md; for a quiet machine with Linux
 	cd test/bench && GOWORK=off $(GO) test -count=1 -v -timeout 60m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
 
 .PHONY: year
@@ -201,7 +209,7 @@ fuzz: ## every fuzz target of every module, one after the other
 REPEAT ?= 3
 
 .PHONY: faults
-faults: etcd nats consul kube ## every row of "What fails" on every store, also with replicas; prints the times without a leader
+faults: etcd nats consul kube versitygw ## every row of "What fails" on every store, also with replicas; prints the times without a leader
 	$(GO) test -count=$(REPEAT) -v -timeout 90m -run '^TestFaults$$' ./test/faults -long
 
 # For so long: make chaos CHAOS=3m
@@ -318,7 +326,7 @@ $(goreleaser):
 	GOBIN=$(CURDIR)/$(@D) $(GO) install github.com/goreleaser/goreleaser/v2@$(GORELEASER_VERSION)
 
 .PHONY: servers
-servers: etcd nats consul kube postgres-new released ## build all servers and earlier releases that tests need into ./bin
+servers: etcd nats consul kube versitygw postgres-new released ## build all servers and earlier releases that tests need into ./bin
 
 .PHONY: etcd
 etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) ## build the etcd servers that tests run against into ./bin
@@ -342,6 +350,12 @@ nats: $(nats) ## build the NATS server that tests run against into ./bin
 $(nats):
 	cd tools/nats && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/nats-io/nats-server/v2
 
+.PHONY: versitygw
+versitygw: $(versitygw) ## build the S3 server that tests run against into ./bin
+
+$(versitygw):
+	cd tools/versitygw && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/versity/versitygw/cmd/versitygw
+
 .PHONY: kube
 kube: bin/kube-apiserver ## get the API server of Kubernetes into ./bin: in seconds with micromamba, else it is built in minutes
 
@@ -357,18 +371,39 @@ bin/kube-apiserver: tools/kube/go.mod
 .PHONY: postgres-new
 postgres-new: bin/postgres-new/bin/initdb ## get a new PostgreSQL into ./bin, with micromamba
 
-# The files lie outside the clone, because tests of root run the server as the user nobody, who may not be allowed into it.
-bin/postgres-new/bin/initdb:
+.PHONY: mysql
+mysql: bin/mysql/bin/mysqld ## get MySQL into ./bin, with micromamba; only "make long" needs it
+
+.PHONY: garage
+garage: bin/garage/bin/garage ## the same for Garage
+
+bin/postgres-new/bin/initdb: package := $(POSTGRES_PACKAGE)
+bin/postgres-new/bin/initdb: title := PostgreSQL 17 or newer
+bin/mysql/bin/mysqld: package := $(MYSQL_PACKAGE)
+bin/mysql/bin/mysqld: title := MySQL
+bin/garage/bin/garage: package := $(GARAGE_PACKAGE)
+bin/garage/bin/garage: title := Garage
+# The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
+bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage:
 	if command -v micromamba >/dev/null; then \
-		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/postgres" -c conda-forge $(POSTGRES_PACKAGE) && \
-		mkdir -p bin && ln -sfn "$$folder/postgres" bin/postgres-new; \
+		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
+		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \
 	else \
-		echo 'some tests need PostgreSQL 17 or newer: install it, or micromamba' >&2; \
+		echo 'some tests need $(title): install it, or micromamba' >&2; \
 	fi
 
 .PHONY: postgres-suite
 postgres-suite: postgres-new released ## all tests of pgstore on that PostgreSQL
 	export PATH="$(CURDIR)/bin/postgres-new/bin:$$PATH"; $(GO) test -count=1 -timeout 30m ./store/pgstore
+
+.PHONY: mysql-suite
+mysql-suite: mysql ## all tests of mysqlstore on MariaDB with Galera, and then on MySQL
+	$(GO) test -count=1 -timeout 30m ./store/mysqlstore -galera
+	TENURE_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld $(GO) test -count=1 -timeout 30m ./store/mysqlstore
+
+.PHONY: s3-suite
+s3-suite: versitygw garage ## the refusal of Garage; hand-overs and jobs over a slow bucket
+	export PATH="$$PATH:$(CURDIR)/bin/garage/bin"; $(GO) test -count=1 -v -timeout 30m -run 'TestGarage|TestSlowBucket' ./store/s3store -s3store.long
 
 .PHONY: released
 released: $(released) ## build the commands of recent releases from git's history into ./bin, for tests of upgrades
