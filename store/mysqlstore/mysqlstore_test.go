@@ -1,0 +1,28 @@
+package mysqlstore
+
+import (
+	"context"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+func TestDriver(t *testing.T) {
+	t.Parallel()
+	url := server(t).URL()
+	u, err := parseURL(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	registerstest.Run(t,
+		func(ctx context.Context, name string) (regstore.Registers, error) {
+			p, err := u.pool()
+			if err != nil {
+				return nil, err
+			}
+			r, _, err := connect(ctx, p, Options{Name: name})
+			return r, err
+		},
+		func(ctx context.Context, name string) (*Store, error) { return OpenURL(ctx, url+"?name="+name) })
+}
