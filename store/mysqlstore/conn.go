@@ -1,6 +1,7 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -23,7 +24,8 @@ const sessionSQL = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TA
 	wait_timeout = 600, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5`
 
 const settingsSQL = `SHOW VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
-	'innodb_flush_log_at_trx_commit', 'wsrep_on', 'group_replication_group_name', 'group_replication_single_primary_mode')`
+	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on',
+	'group_replication_group_name', 'group_replication_single_primary_mode')`
 
 // setUp makes the session independent of the server's defaults, and refuses a server that cannot hold a store.
 func (c *conn) setUp(ctx context.Context, used bool) error {
@@ -37,6 +39,11 @@ func (c *conn) setUp(ctx context.Context, used bool) error {
 	}
 	if err := c.readSettings(ctx); err != nil {
 		return err
+	}
+	if level := cmp.Or(c.settings["transaction_isolation"], c.settings["tx_isolation"]); level != "REPEATABLE-READ" && level != "READ-COMMITTED" {
+		if _, err := c.ExecContext(ctx, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"); err != nil {
+			return err
+		}
 	}
 	var packet int
 	_, _ = fmt.Sscan(c.settings["max_allowed_packet"], &packet) // 0: a proxy hides it

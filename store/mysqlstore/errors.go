@@ -139,9 +139,7 @@ func (r *registers) grant(err error) string {
 		table, account = quote(m[2])+"."+quote(tableName), m[1]
 	}
 	target := " ON " + cmp.Or(table, tableName) + " TO " + cmp.Or(account, "USER")
-	r.mu.Lock()
-	exists := r.last.server != "" && !strings.Contains(err.Error(), "CREATE")
-	r.mu.Unlock()
+	exists := r.latest().server != "" && !strings.Contains(err.Error(), "CREATE command")
 	switch {
 	case r.opts.ReadOnly:
 		return "; an administrator must run: GRANT SELECT" + target

@@ -9,7 +9,9 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
 )
 
-var server = testenv.Shared(func(ctx context.Context) (*mysqltest.Server, error) { return mysqltest.Start(ctx, "--max-connections=500") })
+var server = testenv.Shared(func(ctx context.Context) (*mysqltest.Server, error) {
+	return mysqltest.Start(ctx, "--max-connections=500")
+})
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 16)) }
 

@@ -7,23 +7,16 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
 )
 
 // ask selects columns on a writable server, and returns the name of that server. Proxies that split reads from writes send a
-// SELECT with FOR UPDATE to the primary. In autocommit its locks end with the statement.
+// SELECT with FOR UPDATE to the primary. That clause does not reach subqueries, so they read one snapshot without locks. With a
+// lock, a client that freezes during a long result would stop all others.
 func (r *registers) ask(ctx context.Context, c *conn, columns string, into ...any) (server string, err error) {
 	var writable, intact bool
-	query := "SELECT " + c.server() + ", " + c.writable() + ", " + c.intact() + ", " + columns
-	into = append([]any{&server, &writable, &intact}, into...)
-	lockless := r.lockless.Load()
-	if !lockless {
-		err = c.QueryRowContext(ctx, query+" FOR UPDATE").Scan(into...)
-	}
-	if lockless || r.opts.ReadOnly && number(err) == errTableDenied {
-		if err = c.QueryRowContext(ctx, query).Scan(into...); err == nil {
-			r.lockless.Store(true)
-		}
-	}
+	query := "SELECT " + c.server() + ", " + c.writable() + ", " + c.intact() + ", " + columns + " FOR UPDATE"
+	err = c.QueryRowContext(ctx, query).Scan(append([]any{&server, &writable, &intact}, into...)...)
 	switch {
 	case err != nil:
 		return "", err
@@ -78,7 +71,7 @@ func (r *registers) awaitReplicated(ctx context.Context, server string) error {
 		wait = min(wait, time.Until(deadline)*3/4)
 	}
 	query := "(SELECT COALESCE(SUM(CRC32(version)), 0) FROM " + r.table + " WHERE store = " + literal(r.opts.Name) + " AND server <> " + literal(server) + ")," +
-		" (SELECT COUNT(*) FROM " + r.table + " WHERE store = " + literal(r.opts.Name) + " AND server = " + literal(server) + ")"
+		" (SELECT COUNT(*) FROM " + r.table + " WHERE " + r.key(regstore.Book) + " AND server = " + literal(server) + ")"
 	var first string
 	for end := time.Now().Add(wait); time.Now().Before(end); retry.Sleep(ctx, slowPoll) {
 		var foreign string
@@ -103,10 +96,15 @@ func (r *registers) awaitReplicated(ctx context.Context, server string) error {
 // would fail if a member made the table or the book in between.
 const restoreTime = time.Second
 
-// note remembers the server and the writer that a read has shown.
-func (r *registers) note(c *conn, got row) error {
+func (r *registers) latest() row {
 	r.mu.Lock()
-	before := r.last
+	defer r.mu.Unlock()
+	return r.last
+}
+
+// note remembers the server and the writer that a read has shown. before is what the handle knew when it sent the read.
+func (r *registers) note(c *conn, before, got row) error {
+	r.mu.Lock()
 	gone := got.writer == "" && before.writer != ""
 	if gone && r.vanished.IsZero() {
 		r.vanished = time.Now()

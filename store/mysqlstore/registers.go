@@ -28,8 +28,7 @@ const (
 type registers struct {
 	pool           *pool
 	opts           Options
-	table, account string      // quoted; set before the registers are shared
-	lockless       atomic.Bool // a reader lacks the right to lock rows
+	table, account string // quoted; set before the registers are shared
 
 	seatWatches atomic.Int64
 	hurry       chan struct{} // wakes the poll when a watch of the seats begins
@@ -80,7 +79,7 @@ func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Ver
 
 // Refresh implements regstore.Refresher.
 func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
-	got, err := r.load(ctx, name, "IF(r.version = "+literal(known)+", NULL, r.value)")
+	got, err := r.load(ctx, name, "IF(version = "+literal(known)+", NULL, value)")
 	return got.value, got.version, err
 }
 
@@ -95,12 +94,12 @@ func (r *registers) load(ctx context.Context, name, value string) (got row, err 
 // noValue makes read leave out the value.
 const noValue = "NULL"
 
-// read returns a register, if the answer comes from a primary. value is an SQL expression over the row r.
+// read returns a register, if the answer comes from a primary. value is an SQL expression over its row.
 func (r *registers) read(ctx context.Context, c *conn, name, value string) (got row, err error) {
+	before := r.latest()
 	var writer, version sql.NullString
 	var written sql.NullInt64
-	columns := "b.server, b.format, r.version, " + value + " FROM (SELECT 1) one" +
-		" LEFT JOIN " + r.table + " b ON " + r.key("b.", regstore.Book) + " LEFT JOIN " + r.table + " r ON " + r.key("r.", name)
+	columns := r.cell("server", regstore.Book) + ", " + r.cell("format", regstore.Book) + ", " + r.cell("version", name) + ", " + r.cell(value, name)
 	got.server, err = r.ask(ctx, c, columns, &writer, &written, &version, &got.value)
 	missing := number(err) == errNoTable
 	if missing {
@@ -117,7 +116,7 @@ func (r *registers) read(ctx context.Context, c *conn, name, value string) (got 
 			return row{}, err
 		}
 	}
-	if err := r.note(c, got); err != nil {
+	if err := r.note(c, before, got); err != nil {
 		return row{}, err
 	}
 	if missing && !r.opts.ReadOnly {
@@ -126,9 +125,14 @@ func (r *registers) read(ctx context.Context, c *conn, name, value string) (got 
 	return got, err
 }
 
-// key is the condition that selects a register. alias is empty or ends with a dot.
-func (r *registers) key(alias, name string) string {
-	return alias + "store = " + literal(r.opts.Name) + " AND " + alias + "name = " + literal(name)
+// cell is a subquery for an expression over the row of a register.
+func (r *registers) cell(expression, name string) string {
+	return "(SELECT " + expression + " FROM " + r.table + " WHERE " + r.key(name) + ")"
+}
+
+// key is the condition that selects a register.
+func (r *registers) key(name string) string {
+	return "store = " + literal(r.opts.Name) + " AND name = " + literal(name)
 }
 
 // Swap implements regstore.Registers.
@@ -152,9 +156,7 @@ func (r *registers) swap(ctx context.Context, name string, old regstore.Version,
 		next = regstore.Version(rand.Text())
 	}
 	err = r.do(ctx, func(ctx context.Context, c *conn) error {
-		r.mu.Lock()
-		at := r.last
-		r.mu.Unlock()
+		at := r.latest()
 		// A write that changes no row does not say why. A read does.
 		for range 3 {
 			if at.promoted() == failover && !r.awaitsRestore() && (old != "" || value != nil) {
@@ -190,7 +192,7 @@ func (r *registers) writeSQL(c *conn, at row, name string, old, next regstore.Ve
 		return fmt.Sprintf("INSERT INTO %s (store, name, format, version, server, value) SELECT %s, %s, %d, %s, %s, %s FROM DUAL%s",
 			r.table, literal(r.opts.Name), literal(name), format, literal(next), server, literal(value), where)
 	}
-	where += " AND " + r.key("", name) + " AND version = " + literal(old)
+	where += " AND " + r.key(name) + " AND version = " + literal(old)
 	if name == regstore.Book {
 		where += " AND server = " + literal(at.writer)
 	}

@@ -40,7 +40,7 @@ func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``"
 func (r *registers) locate(ctx context.Context, c *conn) error {
 	var database sql.NullString
 	var account string
-	if err := c.QueryRowContext(ctx, "SELECT DATABASE(), CURRENT_USER()").Scan(&database, &account); err != nil {
+	if err := c.QueryRowContext(ctx, "SELECT DATABASE(), CURRENT_USER() FOR UPDATE").Scan(&database, &account); err != nil {
 		return err
 	}
 	if database.String == "" {
@@ -57,8 +57,8 @@ func (r *registers) locate(ctx context.Context, c *conn) error {
 func (r *registers) checkTable(ctx context.Context, c *conn) error {
 	for _, statement := range []string{
 		"INSERT INTO " + r.table + " (store, name, format, version, server, value) SELECT '', '', 0, '', '', '' FROM DUAL WHERE FALSE",
-		"UPDATE " + r.table + " SET version = '' WHERE " + r.key("", ""),
-		"DELETE FROM " + r.table + " WHERE " + r.key("", ""),
+		"UPDATE " + r.table + " SET version = '' WHERE " + r.key(""),
+		"DELETE FROM " + r.table + " WHERE " + r.key(""),
 	} {
 		if _, err := c.ExecContext(ctx, statement); err != nil {
 			return err

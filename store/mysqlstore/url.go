@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"maps"
@@ -50,7 +51,7 @@ func spellURL(text string) (string, error) {
 	pairs := strings.Split(query, "&")
 	for i, pair := range pairs {
 		name, _, _ := strings.Cut(pair, "=")
-		if key := paramKey(name); slices.Contains(fileParams, key) {
+		if key := paramKey(name); slices.Contains(fileParams, key) && !strings.HasPrefix(u.params[key], "/") {
 			pairs[i] = name + "=" + strings.ReplaceAll(url.QueryEscape(urlparams.Absolute(u.params[key])), "%2F", "/")
 		}
 	}
@@ -185,25 +186,25 @@ func parseParams(query string) (map[string]string, error) {
 
 // pool sends no request.
 func (u mysqlURL) pool() (*pool, error) {
-	var connectors []*mysql.Config
+	var connectors []driver.Connector
 	for _, address := range u.addresses {
 		conf := mysql.NewConfig()
 		conf.Net, conf.Addr, conf.DBName, conf.Logger = "tcp", address, u.database, &mysql.NopLogger{}
 		if u.params["socket"] != "" {
 			conf.Net = "unix"
 		}
-		conf.AllowCleartextPasswords, _ = strconv.ParseBool(u.params["allowcleartextpasswords"])
+		conf.AllowCleartextPasswords, _ = strconv.ParseBool(u.params["allowcleartextpasswords"]) // the login names the parameter if it is needed
 		if err := errors.Join(u.secure(conf), conf.Apply(mysql.BeforeConnect(u.identify))); err != nil {
 			return nil, err
 		}
-		connectors = append(connectors, conf)
-	}
-	p := newPool(nil, false)
-	for _, conf := range connectors {
 		connector, err := mysql.NewConnector(conf)
 		if err != nil {
-			return nil, errors.Join(err, p.close())
+			return nil, err
 		}
+		connectors = append(connectors, connector)
+	}
+	p := newPool(nil, false)
+	for _, connector := range connectors {
 		p.hosts = append(p.hosts, sql.OpenDB(connector))
 	}
 	return p, nil

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/pgstore"
 )
 
@@ -13,15 +14,22 @@ import (
 func NewSchema() *cobra.Command {
 	var name string
 	cmd := &cobra.Command{
-		Use:   "schema postgres",
+		Use:   "schema postgres|mysql",
 		Short: "Print the tables of a store, for administrators",
-		Long: `Prints the SQL that makes the tables and functions of a store in PostgreSQL, or upgrades them while
-members run. A member does that by itself if it has the right to. Otherwise an administrator runs
-the SQL. It can run any number of times, and keeps the data.`,
-		Example: "  tenure schema postgres >tables.sql",
+		Long: `Prints the SQL that makes the tables and functions of a store in PostgreSQL, MySQL or MariaDB, or
+upgrades them while members run. A member does that by itself if it has the right to. Otherwise an
+administrator runs the SQL. It can run any number of times, and keeps the data.`,
+		Example: "  tenure schema postgres >tables.sql\n  tenure schema mysql | mysql DATABASE",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 || args[0] != "postgres" {
-				return cli.Usage(cmd, "want the kind of store: postgres")
+			if len(args) != 1 || args[0] != "postgres" && args[0] != "mysql" {
+				return cli.Usage(cmd, "want the kind of store: postgres or mysql")
+			}
+			if args[0] == "mysql" {
+				if cmd.Flags().Changed("schema") {
+					return cli.Usage(cmd, "--schema is for PostgreSQL: in MySQL, run the SQL in the database of the store")
+				}
+				_, err := fmt.Fprint(cmd.OutOrStdout(), mysqlstore.Schema())
+				return err
 			}
 			const longest = 63 // bytes, after which PostgreSQL cuts a name
 			if len(name) > longest {
@@ -31,6 +39,6 @@ the SQL. It can run any number of times, and keeps the data.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&name, "schema", pgstore.DefaultSchema, "name of the schema")
+	cmd.Flags().StringVar(&name, "schema", pgstore.DefaultSchema, "name of the schema in PostgreSQL")
 	return cmd
 }

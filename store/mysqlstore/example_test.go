@@ -1,0 +1,32 @@
+package mysqlstore_test
+
+import (
+	"context"
+	"database/sql"
+	"log"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store/mysqlstore"
+)
+
+// This example has no Output, because it needs a server. So it is compiled, but does not run.
+func ExampleOpen() {
+	ctx := context.Background()
+	db, err := sql.Open("mysql", "app@tcp(localhost)/shop")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer func() { _ = db.Close() }()
+	st, err := mysqlstore.Open(ctx, db, mysqlstore.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer func() { _ = st.Close() }()
+	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		log.Println("leading, token", t.Token())
+		return nil
+	})
+	if err != nil {
+		log.Print(err)
+	}
+}

@@ -1,0 +1,237 @@
+package mysqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/storeurl"
+)
+
+func put(ctx context.Context, st store.Store, key string) error {
+	_, err := st.Commit(ctx, store.Tx{Then: []store.Op{store.Put(key, []byte("a'\\"), store.NoLease)}})
+	return err
+}
+
+func wantError(t *testing.T, err, kind error, text string) {
+	t.Helper()
+	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
+		t.Errorf("got %v; want %v with %q", err, kind, text)
+	}
+}
+
+// isolated makes a database with an account of the same name, and returns their URL.
+func isolated(t *testing.T, limits string) (name, url string) {
+	t.Helper()
+	name = fmt.Sprint("t", time.Now().UnixNano())
+	server(t).Must(t, "CREATE DATABASE "+name, fmt.Sprintf("CREATE USER %s IDENTIFIED BY '%s' %s", name, mysqltest.Password, limits),
+		fmt.Sprintf("GRANT ALL ON %s.* TO %s", name, name))
+	return name, fmt.Sprintf("mysql://%s:%s@%s/%s", name, mysqltest.Password, server(t).Addr(), name)
+}
+
+func TestProgramKeepsItsOwnSessions(t *testing.T) {
+	t.Parallel()
+	ctx, name := t.Context(), fmt.Sprint("own", time.Now().UnixNano())
+	db, err := sql.Open("mysql", server(t).DSN()+"?autocommit=0&sql_mode=%27ANSI,NO_BACKSLASH_ESCAPES%27&clientFoundRows=true&charset=latin1")
+	testenv.Check(t, err)
+	defer db.Close()
+	db.SetMaxOpenConns(2)
+	_, err = Open(ctx, db, Options{})
+	wantError(t, err, store.ErrInvalid, "SetMaxOpenConns")
+	db.SetMaxOpenConns(3)
+	for _, statement := range []string{"CREATE TABLE " + name + " (n INT)", "INSERT INTO " + name + " VALUES (1)"} {
+		_, err = db.ExecContext(ctx, statement)
+		testenv.Check(t, err)
+	}
+	st, err := Open(ctx, db, Options{Name: name})
+	testenv.Check(t, err)
+	testenv.Check(t, errors.Join(put(ctx, st, "k"), st.Close()))
+	if l, err := opened(t, server(t).URL()+"?name="+name).List(ctx, store.Keys("k")); err != nil || len(l.Entries) != 1 || string(l.Entries[0].Value) != "a'\\" {
+		t.Errorf("another handle reads %v, %v", l.Entries, err)
+	}
+	var autocommit, rows int
+	testenv.Check(t, db.QueryRowContext(ctx, "SELECT @@autocommit, COUNT(*) FROM "+name).Scan(&autocommit, &rows))
+	if autocommit != 0 || rows != 0 || db.Stats().InUse != 0 {
+		t.Errorf("autocommit is %d, %d rows of the program were committed, and %d connections are in use", autocommit, rows, db.Stats().InUse)
+	}
+}
+
+func TestReadTakesNoLockAndSeesNoOpenTransaction(t *testing.T) {
+	t.Parallel()
+	ctx, name := t.Context(), fmt.Sprint("locked", time.Now().UnixNano())
+	db, err := sql.Open("mysql", server(t).DSN())
+	testenv.Check(t, err)
+	defer db.Close()
+	_, err = db.ExecContext(ctx, "SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED") // the store gets this connection
+	testenv.Check(t, err)
+	st, err := Open(ctx, db, Options{Name: name})
+	testenv.Check(t, err)
+	defer st.Close()
+	testenv.Check(t, put(ctx, st, "k"))
+	tx, err := db.BeginTx(ctx, nil)
+	testenv.Check(t, err)
+	defer tx.Rollback()
+	_, err = tx.ExecContext(ctx, "UPDATE tenure_registers SET version = 'x', value = 'x' WHERE store = ? AND name = 'book'", name)
+	testenv.Check(t, err)
+	if l, err := st.List(ctx, store.Keys("k")); err != nil || len(l.Entries) != 1 {
+		t.Errorf("read %v, %v", l.Entries, err)
+	}
+}
+
+func TestOneConnectionIsEnough(t *testing.T) {
+	t.Parallel()
+	_, url := isolated(t, "WITH MAX_USER_CONNECTIONS 1")
+	st := opened(t, url)
+	var calls sync.WaitGroup
+	for i := range 8 {
+		calls.Go(func() {
+			_, err := st.List(t.Context(), store.Prefix(""))
+			if err = errors.Join(err, put(t.Context(), st, fmt.Sprint(i))); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	calls.Wait()
+}
+
+func TestBurstLeavesTwoConnections(t *testing.T) {
+	t.Parallel()
+	name, url := isolated(t, "")
+	st := opened(t, url)
+	var calls sync.WaitGroup
+	for range 20 {
+		calls.Go(func() { _, _ = st.Grant(t.Context(), time.Minute) })
+	}
+	calls.Wait()
+	testenv.Eventually(t, "one or two connections", func() bool {
+		n := server(t).Must(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE user = '"+name+"'")
+		return n == "1" || n == "2"
+	})
+}
+
+func TestOnlyTheFirstInLinePollFast(t *testing.T) {
+	t.Parallel()
+	_, url := isolated(t, "")
+	var stores []*Store
+	for i := range 6 {
+		stores = append(stores, opened(t, url))
+		m, err := tenure.Join(t.Context(), stores[i], tenure.Options{ID: fmt.Sprint(i), TTL: time.Minute})
+		testenv.Check(t, err)
+		var waiting sync.WaitGroup
+		waiting.Go(func() {
+			_ = m.Lead(t.Context(), "e", func(ctx context.Context, _ tenure.Term) error { <-ctx.Done(); return nil }, tenure.LeadOptions{})
+		})
+		t.Cleanup(func() { waiting.Wait(); _ = m.Close() })
+		testenv.Eventually(t, "the member is in line", func() bool {
+			l, _ := stores[i].List(t.Context(), store.Prefix("candidates/", "leaders/"))
+			return slices.ContainsFunc(l.Entries, func(e store.Entry) bool { return strings.Contains(string(e.Value), `"`+m.ID()+`"`) })
+		})
+	}
+	testenv.Eventually(t, "the next one polls fast, and the last one does not", func() bool {
+		return stores[1].registers.seatWatches.Load() > 0 && stores[5].registers.seatWatches.Load() == 0
+	})
+}
+
+func TestReaderMakesNoTableAndSchemaDoes(t *testing.T) {
+	t.Parallel()
+	name, url := isolated(t, "")
+	reader, _, err := storeurl.Options{ReadOnly: true}.Open(t.Context(), url, Driver())
+	testenv.Check(t, err)
+	defer reader.Close()
+	wantError(t, put(t.Context(), reader, "k"), store.ErrUnsupported, "for reading")
+	if tables := server(t).Must(t, "SHOW TABLES IN "+name); tables != "" {
+		t.Errorf("the reader has made %s", tables)
+	}
+	server(t).Must(t, "USE "+name, Schema(), Schema(), fmt.Sprintf("REVOKE CREATE ON %s.* FROM %s", name, name))
+	testenv.Check(t, put(t.Context(), opened(t, url), "k"))
+	if l, err := reader.List(t.Context(), store.Keys("k")); err != nil || len(l.Entries) != 1 {
+		t.Errorf("the reader sees %v, %v", l.Entries, err)
+	}
+}
+
+func TestUnfitTableIsRefused(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		change string
+		kind   error
+		text   string
+	}{
+		{"UPDATE tenure_registers SET format = 2", store.ErrUnsupported, "upgrade Tenure"},
+		{"UPDATE tenure_registers SET value = 'x'", store.ErrInvalid, "corrupt"},
+		{"ALTER TABLE tenure_registers ENGINE = MyISAM", store.ErrUnsupported, "ENGINE = InnoDB"},
+		{"ALTER TABLE tenure_registers DROP version", store.ErrInvalid, "has not made the table"},
+	} {
+		name, url := isolated(t, "")
+		testenv.Check(t, put(t.Context(), opened(t, url), "k"))
+		server(t).Must(t, "USE "+name, c.change)
+		_, err := OpenURL(t.Context(), url)
+		wantError(t, err, c.kind, c.text)
+	}
+}
+
+func TestDumpHasTimeToMakeTheTable(t *testing.T) {
+	t.Parallel()
+	name, url := isolated(t, "")
+	st := opened(t, url)
+	testenv.Check(t, errors.Join(put(t.Context(), st, "a"), put(t.Context(), st, "b")))
+	server(t).Must(t, "DROP TABLE "+name+".tenure_registers")
+	wantError(t, put(t.Context(), st, "c"), store.ErrUnavailable, "for a restore")
+	if tables := server(t).Must(t, "SHOW TABLES IN "+name); tables != "" {
+		t.Errorf("the handle has made %s at once", tables)
+	}
+	testenv.Eventually(t, "the handle makes the table itself", func() bool { return put(t.Context(), st, "c") == nil })
+}
+
+// BenchmarkHandOver measures from the end of one term to the start of the next, among six members.
+func BenchmarkHandOver(b *testing.B) {
+	srv := mysqltest.New(b, "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1")
+	ctx, cancel := context.WithCancel(b.Context())
+	var members sync.WaitGroup
+	defer members.Wait()
+	defer cancel()
+	began, stop := make(chan time.Time), make(chan struct{})
+	for i := range 6 {
+		m, err := tenure.Join(ctx, opened(b, srv.URL()), tenure.Options{ID: fmt.Sprint(i)})
+		testenv.Check(b, err)
+		members.Go(func() {
+			defer m.Close()
+			for ctx.Err() == nil {
+				_ = m.Lead(ctx, "e", func(ctx context.Context, _ tenure.Term) error {
+					select {
+					case began <- time.Now():
+						select {
+						case <-stop:
+						case <-ctx.Done():
+						}
+					case <-ctx.Done():
+					}
+					return nil
+				}, tenure.LeadOptions{})
+			}
+		})
+	}
+	<-began
+	var took []time.Duration
+	for b.Loop() {
+		time.Sleep(200*time.Millisecond + time.Duration(len(took)%25)*time.Millisecond) // a term, which ends at each phase of the poll
+		ended := time.Now()
+		stop <- struct{}{}
+		took = append(took, (<-began).Sub(ended))
+	}
+	slices.Sort(took)
+	b.ReportMetric(took[len(took)/2].Seconds()*1000, "median-ms")
+	b.ReportMetric(took[len(took)-1].Seconds()*1000, "max-ms")
+	n, _ := strconv.Atoi(srv.Must(b, "SELECT COUNT(*) FROM information_schema.processlist WHERE user = '"+mysqltest.User+"'"))
+	b.ReportMetric(float64(n)/6, "connections/member")
+}
