@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -32,8 +33,8 @@ func pattern(expr string) func() *regexp.Regexp {
 // longestName leaves room for the name of a register in a key, which has at most 1024 bytes.
 const longestName = 500
 
-func checkNames(bucket, name, region string) error {
-	switch {
+func checkNames(bucket string, opts Options) error {
+	switch name, region := opts.Name, opts.Region; {
 	case !bucketPattern().MatchString(bucket):
 		return fmt.Errorf("invalid bucket %.70q: want its name alone, with 3 to 63 letters, digits, dots and hyphens", bucket)
 	case strings.HasSuffix(bucket, "--x-s3"), strings.HasSuffix(bucket, ".mrap"):
@@ -42,6 +43,8 @@ func checkNames(bucket, name, region string) error {
 		return fmt.Errorf("invalid name of a store %.100q: use letters, digits, -, _ and ., with / between folders, and at most %d characters", name, longestName)
 	case region != "" && !regionPattern().MatchString(region):
 		return fmt.Errorf("invalid region %.70q: want a name such as eu-west-1", region)
+	case !slices.Contains([]string{"", "AES256", "aws:kms"}, opts.Encryption):
+		return fmt.Errorf("invalid encryption %.40q: want AES256 or aws:kms", opts.Encryption)
 	}
 	return nil
 }

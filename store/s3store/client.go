@@ -35,11 +35,12 @@ var errSilent = errors.New("no answer in time")
 // client sends signed requests for the objects of one folder.
 type client struct {
 	address
-	folder  string // with the slash
-	keys    *keys
-	signer  *v4.Signer
-	conns   *silence.Transport
-	silence *silence.Detector
+	folder     string // with the slash
+	encryption string
+	keys       *keys
+	signer     *v4.Signer
+	conns      *silence.Transport
+	silence    *silence.Detector
 
 	region atomic.Pointer[string]
 	skew   atomic.Int64 // how far the server's clock is ahead, as a time.Duration; only signatures use it
@@ -102,8 +103,8 @@ func (c *client) do(ctx context.Context, q request) (answer, error) {
 		case a.status < http.StatusMultipleChoices, a.status == http.StatusNotModified:
 		case a.throttled(), a.status == http.StatusConflict, a.is("RequestTimeout"):
 			again = true
-		case a.status >= http.StatusInternalServerError:
-			again, uncertain = a.status != http.StatusNotImplemented, uncertain || a.status != http.StatusNotImplemented
+		case a.status >= http.StatusInternalServerError && a.status != http.StatusNotImplemented:
+			again, uncertain = true, true
 		case a.is("RequestTimeTooSkewed"):
 			again = c.followClock(a)
 		case a.badKeys():
@@ -157,6 +158,9 @@ func (c *client) send(ctx context.Context, q request, keys aws.Credentials, regi
 		sum := md5.Sum(q.body) // a bucket with Object Lock demands it
 		req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
 		req.Header.Set("Content-Type", "application/octet-stream")
+		if c.encryption != "" {
+			req.Header.Set("X-Amz-Server-Side-Encryption", c.encryption)
+		}
 	}
 	sum := sha256.Sum256(q.body)
 	hash := hex.EncodeToString(sum[:])

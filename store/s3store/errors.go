@@ -73,6 +73,9 @@ func (c *client) explain(q request, a answer) error {
 	case a.status == http.StatusForbidden, a.status == http.StatusUnauthorized:
 		e.kind, e.help = store.ErrDenied, fmt.Sprintf("the policy must allow s3:GetObject, s3:PutObject and s3:DeleteObject on arn:aws:s3:::%s/%s*, "+
 			"and s3:ListBucket on arn:aws:s3:::%[1]s", c.bucket, c.folder)
+		if q.method == http.MethodPut && c.encryption == "" {
+			e.help += "; if it demands encryption, add sse=AES256 or sse=aws:kms"
+		}
 	case a.status == http.StatusRequestEntityTooLarge, a.is("EntityTooLarge"):
 		e.kind, e.help = store.ErrTooLarge, fmt.Sprintf("let the server and its proxies accept %d bytes", headerSize+limit)
 	case a.Code == "":

@@ -30,6 +30,8 @@ type Options struct {
 	Endpoint string
 	// Region of the bucket. Default: that of Config, or us-east-1. If the server names another one, the store uses that.
 	Region string
+	// Encryption is "AES256" or "aws:kms", for a bucket whose policy demands that each write asks for it. Default: that of the bucket.
+	Encryption string
 	// Config gives the credentials and the HTTP client. Default: the variables, files and roles that AWS's own tools use.
 	Config *aws.Config
 
@@ -82,18 +84,18 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if err != nil {
 		return nil, err
 	}
-	name, region := cmp.Or(opts.Name, defaultName), cmp.Or(opts.Region, conf.Region, defaultRegion)
-	if err := checkNames(bucket, name, region); err != nil {
+	opts.Name, opts.Region = cmp.Or(opts.Name, defaultName), cmp.Or(opts.Region, conf.Region, defaultRegion)
+	if err := checkNames(bucket, opts); err != nil {
 		return nil, err
 	}
-	c := &client{folder: name + "/", keys: keys, signer: v4.NewSigner(), conns: &silence.Transport{}}
+	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, signer: v4.NewSigner(), conns: &silence.Transport{}}
 	if c.address, err = addressOf(ctx, bucket, opts.Endpoint, conf); err != nil {
 		return nil, err
 	}
 	if c.conns.Next, err = transportOf(conf.HTTPClient, opts.cacert); err != nil {
 		return nil, err
 	}
-	c.region.Store(&region)
+	c.region.Store(&opts.Region)
 	c.silence = silence.New(c.conns.Retire)
 	return &registers{client: c}, nil
 }

@@ -77,11 +77,11 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		return "", opts, nil, errors.New("invalid parameters: put & between them, and write % as %25")
 	}
 	for name, values := range params {
-		if !slices.Contains([]string{"endpoint", "region", urlparams.CACert}, name) || len(values) != 1 || values[0] == "" {
-			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION or cacert=FILE, each at most once", name)
+		if !slices.Contains([]string{"endpoint", "region", "sse", urlparams.CACert}, name) || len(values) != 1 || values[0] == "" {
+			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, sse=ENCRYPTION or cacert=FILE, each at most once", name)
 		}
 	}
-	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region")}
+	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse")}
 	if params.Has("endpoint") {
 		if opts.Endpoint, err = cleanEndpoint(params.Get("endpoint")); err != nil {
 			return "", opts, nil, err
@@ -95,5 +95,5 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		opts.cacert = urlparams.Absolute(params.Get(urlparams.CACert))
 		params.Set(urlparams.CACert, opts.cacert)
 	}
-	return u.Host, opts, params, checkNames(u.Host, opts.Name, opts.Region)
+	return u.Host, opts, params, checkNames(u.Host, opts)
 }

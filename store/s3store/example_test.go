@@ -1,0 +1,26 @@
+package s3store_test
+
+import (
+	"context"
+	"log"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store/s3store"
+)
+
+// This example has no Output, because it needs a server. So it is compiled, but does not run.
+func ExampleOpenURL() {
+	ctx := context.Background()
+	st, err := s3store.OpenURL(ctx, "s3://my-bucket/billing?region=eu-west-1")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer func() { _ = st.Close() }()
+	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		log.Println("leading, token", t.Token())
+		return nil
+	})
+	if err != nil {
+		log.Print(err)
+	}
+}

@@ -1,0 +1,89 @@
+package s3store
+
+import (
+	"crypto/tls"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/s3test"
+	"github.com/tenure-go/tenure/store"
+)
+
+func withKeys(opts Options, access, secret string) Options {
+	opts.Config = &aws.Config{Credentials: credentials.NewStaticCredentialsProvider(access, secret, "")}
+	return opts
+}
+
+func TestWrongSettingsAreNoOutage(t *testing.T) {
+	t.Parallel()
+	s := server(t)
+	_, err := Open(t.Context(), "absent", at(s.Endpoint()))
+	fails(t, err, store.ErrInvalid, "create the bucket")
+	openFails(t, withKeys(at(s.Endpoint()), s3test.AccessKey, "wrong"), store.ErrDenied, "check the keys")
+	openFails(t, withKeys(at(s.Endpoint()), "unknown", "wrong"), store.ErrDenied, "check the keys")
+	openFails(t, Options{Endpoint: s.Endpoint(), Config: &aws.Config{}}, store.ErrInvalid, "no Credentials")
+	openFails(t, at("https"+strings.TrimPrefix(front(t, nil), "http")), store.ErrInvalid, "speaks no TLS")
+
+	for object, kind := range map[string]error{"a novel": store.ErrInvalid, magic + "2\n" + strings.Repeat("x", 40): store.ErrUnsupported} {
+		opts := at(s.Endpoint())
+		administer(t, s, http.MethodPut, "/app/"+opts.Name+"/book", object)
+		openFails(t, opts, kind, opts.Name+"/book")
+	}
+}
+
+func TestThePolicyIsNamedAndEnough(t *testing.T) {
+	t.Parallel()
+	s := s3test.New(t)
+	administer(t, s, http.MethodPatch, "/create-user", "<Account><Access>member</Access><Secret>secret</Secret><Role>user</Role></Account>")
+	opts := withKeys(Options{Name: "jobs", Endpoint: s.Endpoint()}, "member", "secret")
+	for _, actions := range []string{`"s3:PutObject"`, `"s3:GetObject"`, `"s3:GetObject", "s3:PutObject"`, `"s3:GetObject", "s3:PutObject", "s3:DeleteObject"`} {
+		openFails(t, opts, store.ErrDenied, "s3:DeleteObject on arn:aws:s3:::app/jobs/*", "s3:ListBucket on arn:aws:s3:::app")
+		administer(t, s, http.MethodPut, "/app?policy", `{"Version": "2012-10-17", "Statement": [
+			{"Effect": "Allow", "Principal": {"AWS": "member"}, "Action": [`+actions+`], "Resource": "arn:aws:s3:::app/jobs/*"},
+			{"Effect": "Allow", "Principal": {"AWS": "member"}, "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::app"}]}`)
+	}
+	_, err := opened(t, opts).Grant(t.Context(), testenv.Patience)
+	testenv.Check(t, err)
+}
+
+func TestAPolicyThatDemandsEncryption(t *testing.T) {
+	t.Parallel()
+	opts := at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if r.Method == http.MethodPut != (r.Header.Get("X-Amz-Server-Side-Encryption") == "AES256") {
+			refuse(w, http.StatusForbidden, "AccessDenied")
+		} else {
+			pass.ServeHTTP(w, r)
+		}
+	}))
+	openFails(t, opts, store.ErrDenied, "sse=AES256")
+	st, err := OpenURL(t.Context(), "s3://app/"+opts.Name+"?sse=AES256&endpoint="+opts.Endpoint)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+}
+
+func TestAPrivateAuthority(t *testing.T) {
+	certs, err := testenv.NewCerts(t.TempDir())
+	testenv.Check(t, err)
+	pair, err := tls.LoadX509KeyPair(certs.Server, certs.ServerKey)
+	testenv.Check(t, err)
+	secure := httptest.NewUnstartedServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server(t).Addr()}))
+	secure.TLS, secure.EnableHTTP2 = &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: []string{"h2", "http/1.1"}}, true
+	secure.StartTLS()
+	t.Cleanup(secure.Close)
+	endpoint := secure.URL
+	openFails(t, at(endpoint), store.ErrInvalid, "cacert=")
+	openFails(t, at(strings.Replace(endpoint, "https", "http", 1)), store.ErrInvalid, "check the scheme")
+	st, err := OpenURL(t.Context(), "s3://app?endpoint="+endpoint+"&cacert="+certs.CA)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+	t.Setenv("AWS_CA_BUNDLE", certs.CA)
+	opened(t, at(endpoint))
+}

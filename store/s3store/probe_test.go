@@ -1,0 +1,130 @@
+package s3store
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/s3test"
+	"github.com/tenure-go/tenure/store"
+)
+
+func TestGarageIsRefused(t *testing.T) {
+	if !*long {
+		t.Skip("needs -s3store.long")
+	}
+	_, err := OpenURL(t.Context(), s3test.URL(s3test.Garage(t), "jobs"))
+	fails(t, err, store.ErrUnsupported, "ignores If-Match", "two members could lead")
+	t.Log(err)
+}
+
+func TestTheProbeRefusesUnfitServers(t *testing.T) {
+	t.Parallel()
+	// ignoring repeats a write without its condition, if the server has refused it with a status.
+	ignoring := func(condition string, status int) func(http.ResponseWriter, *http.Request, http.Handler) {
+		return func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Method == http.MethodPut && r.Header.Get(condition) != "" {
+				look := httptest.NewRequestWithContext(r.Context(), http.MethodGet, "http://"+r.Host+r.URL.Path, nil)
+				if exists := record(sign(t, look), pass).Code == http.StatusOK; exists == (status == http.StatusPreconditionFailed) {
+					r.Header.Del(condition)
+				}
+			}
+			pass.ServeHTTP(w, sign(t, r))
+		}
+	}
+	var cache sync.Map
+	for want, handle := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
+		"ignores If-Match on an object that does not exist": ignoring("If-Match", http.StatusNotFound),
+		"ignores If-Match with an old ETag":                 ignoring("If-Match", http.StatusPreconditionFailed),
+		"ignores If-None-Match":                             ignoring("If-None-Match", http.StatusPreconditionFailed),
+		"NotImplemented": func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Method == http.MethodPut {
+				refuse(w, http.StatusNotImplemented, "NotImplemented")
+			} else {
+				pass.ServeHTTP(w, r)
+			}
+		},
+		"refuses If-Match with the present ETag": func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Header.Get("If-Match") != "" {
+				refuse(w, http.StatusPreconditionFailed, "PreconditionFailed")
+			} else {
+				pass.ServeHTTP(w, r)
+			}
+		},
+		"does not return the last write": func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			kept := record(r, pass)
+			if r.Method == http.MethodGet {
+				first, _ := cache.LoadOrStore(r.URL.Path, kept)
+				kept = first.(*httptest.ResponseRecorder)
+			}
+			replay(w, kept)
+		},
+	} {
+		t.Run(want, func(t *testing.T) { openFails(t, at(front(t, handle)), store.ErrUnsupported, want) })
+	}
+}
+
+func TestServersWithHarmlessHabitsWork(t *testing.T) {
+	t.Parallel()
+	for name, refusal := range map[string]func(*http.Request) (status int){
+		"wants ETags without quotes": func(r *http.Request) int {
+			return when(strings.Contains(r.Header.Get("If-Match"), `"`), http.StatusPreconditionFailed)
+		},
+		"has no conditional deletion": func(r *http.Request) int {
+			return when(r.Method == http.MethodDelete && r.Header.Get("If-Match") != "", http.StatusNotImplemented)
+		},
+		"demands a checksum": func(r *http.Request) int {
+			return when(r.Method == http.MethodPut && r.Header.Get("Content-MD5") == "", http.StatusBadRequest)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			st := opened(t, at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+				if status := refusal(r); status != 0 {
+					refuse(w, status, "No")
+				} else {
+					pass.ServeHTTP(w, r)
+				}
+			})))
+			lease, err := st.Grant(t.Context(), testenv.Patience)
+			testenv.Check(t, err)
+			testenv.Check(t, st.Revoke(t.Context(), lease.ID))
+		})
+	}
+}
+
+func when(applies bool, status int) int {
+	if applies {
+		return status
+	}
+	return 0
+}
+
+func TestAVersionedBucketGetsAWarning(t *testing.T) {
+	t.Parallel()
+	s := s3test.New(t)
+	administer(t, s, http.MethodPut, "/app?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+	st := opened(t, at(s.Endpoint()))
+	if warning := store.Warning(st); !strings.Contains(warning, "is versioned") {
+		t.Errorf("the warning is %q", warning)
+	}
+	for range 2 { // the second time, there is a delete marker
+		version, err := st.registers.Swap(t.Context(), "a", "", []byte("a"))
+		testenv.Check(t, err)
+		_, err = st.registers.Swap(t.Context(), "a", version, nil)
+		testenv.Check(t, err)
+	}
+}
+
+func TestALifecycleRuleGetsAWarning(t *testing.T) {
+	t.Parallel()
+	st := opened(t, at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		w.Header().Set("X-Amz-Expiration", `expiry-date="Fri, 23 Dec 2050 00:00:00 GMT", rule-id="all"`)
+		pass.ServeHTTP(w, r)
+	})))
+	if warning := store.Warning(st); !strings.Contains(warning, "can delete the store") {
+		t.Errorf("the warning is %q", warning)
+	}
+}
