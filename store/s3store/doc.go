@@ -22,6 +22,7 @@
 //   - A write with If-Match fails with 412 at another ETag, and with 404 without the object (the same page).
 //   - A read returns the last acknowledged write ("What is Amazon S3?", on the data consistency model).
 //   - Of concurrent conditional writes, one succeeds. The others get 412, or 409 and may be repeated (PutObject). No probe can prove that.
+//   - A write with If-None-Match: * replaces a delete marker (the page on conditional writes). If not, an error says so.
 //   - An acknowledged write is durable ("Data protection in Amazon S3"). Replication to another bucket is asynchronous, so a
 //     replica is another store.
 //   - Different contents have different ETags. An ETag need not be an MD5 sum (Object, in the API Reference).

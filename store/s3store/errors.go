@@ -4,7 +4,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"strings"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -41,6 +43,8 @@ func noAnswer(err error) error {
 		e.atStart, e.help = store.ErrInvalid, "use a name that the certificate has, and give its authority with cacert= or in AWS_CA_BUNDLE"
 	} else if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		e.atStart, e.help = store.ErrInvalid, "the port speaks no TLS: name the port for HTTPS, or use endpoint=http://HOST:PORT"
+	} else if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
+		e.atStart, e.help = store.ErrDenied, "the server wants a valid client certificate: give one with cert= and certkey="
 	}
 	return e
 }

@@ -86,4 +86,12 @@ func TestAPrivateAuthority(t *testing.T) {
 	testenv.CloseAtEnd(t, st)
 	t.Setenv("AWS_CA_BUNDLE", certs.CA)
 	opened(t, at(endpoint))
+
+	mutual := httptest.NewUnstartedServer(secure.Config.Handler)
+	mutual.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}
+	mutual.StartTLS()
+	t.Cleanup(mutual.Close)
+	st, err = OpenURL(t.Context(), "s3://app?endpoint="+mutual.URL+"&cert="+certs.Client+"&certkey="+certs.ClientKey)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
 }

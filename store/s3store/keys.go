@@ -38,6 +38,7 @@ type keys struct {
 	provider        aws.CredentialsProvider
 	last            aws.Credentials
 	asked, searched time.Time
+	searching       bool
 }
 
 // findKeys returns the configuration, and its credentials.
@@ -97,9 +98,9 @@ func (k *keys) get(ctx context.Context) (aws.Credentials, error) {
 // refused drops credentials that the server has refused, and reads the files again. It reports whether get may now return others.
 func (k *keys) refused(ctx context.Context, used aws.Credentials) bool {
 	k.mu.Lock()
-	provider, replaced, recent := k.provider, k.last != used, time.Since(k.searched) < askPause
+	provider, replaced, recent := k.provider, k.last != used || k.searching, time.Since(k.searched) < askPause
 	if !replaced && !recent {
-		k.searched = time.Now()
+		k.searched, k.searching = time.Now(), true
 	}
 	k.mu.Unlock()
 	if replaced || recent {
@@ -115,7 +116,7 @@ func (k *keys) refused(ctx context.Context, used aws.Credentials) bool {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.provider, k.last = provider, aws.Credentials{}
+	k.provider, k.last, k.searching = provider, aws.Credentials{}, false
 	return true
 }
 

@@ -35,7 +35,7 @@ type Options struct {
 	// Config gives the credentials and the HTTP client. Default: the variables, files and roles that AWS's own tools use.
 	Config *aws.Config
 
-	cacert string // of a URL
+	cacert, cert, certKey string // the files that a URL names
 }
 
 // Store is a store in a bucket. It implements store.Store.
@@ -92,7 +92,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if c.address, err = addressOf(ctx, bucket, opts.Endpoint, conf); err != nil {
 		return nil, err
 	}
-	if c.conns.Next, err = transportOf(conf.HTTPClient, opts.cacert); err != nil {
+	if c.conns.Next, err = transportOf(conf.HTTPClient, opts); err != nil {
 		return nil, err
 	}
 	c.region.Store(&opts.Region)
@@ -101,7 +101,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 }
 
 // transportOf returns a transport with the authorities and the proxy of a client.
-func transportOf(client aws.HTTPClient, cacert string) (http.RoundTripper, error) {
+func transportOf(client aws.HTTPClient, opts Options) (http.RoundTripper, error) {
 	var t *http.Transport
 	switch c := client.(type) {
 	case nil:
@@ -113,17 +113,18 @@ func transportOf(client aws.HTTPClient, cacert string) (http.RoundTripper, error
 	default:
 		return roundTripper(c.Do), nil
 	}
-	if cacert != "" {
-		var err error
-		if t.TLSClientConfig, err = urlparams.TLS(cacert, "", ""); err != nil {
-			return nil, err
-		}
+	files, err := urlparams.TLS(opts.cacert, opts.cert, opts.certKey)
+	if err != nil {
+		return nil, err
+	}
+	conf := cmp.Or(t.TLSClientConfig, files)
+	conf.RootCAs = cmp.Or(files.RootCAs, conf.RootCAs)
+	if files.GetClientCertificate != nil {
+		conf.GetClientCertificate = files.GetClientCertificate
 	}
 	// Without HTTP/2, a lost connection takes only one request with it.
 	t.ForceAttemptHTTP2, t.TLSNextProto = false, map[string]func(string, *tls.Conn) http.RoundTripper{}
-	if t.TLSClientConfig != nil {
-		t.TLSClientConfig.NextProtos = nil
-	}
+	t.TLSClientConfig, conf.NextProtos = conf, nil
 	t.DisableKeepAlives, t.MaxIdleConnsPerHost, t.IdleConnTimeout = false, 4, 15*time.Second
 	return t, nil
 }

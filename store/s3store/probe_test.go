@@ -110,12 +110,13 @@ func TestAVersionedBucketGetsAWarning(t *testing.T) {
 	if warning := store.Warning(st); !strings.Contains(warning, "is versioned") {
 		t.Errorf("the warning is %q", warning)
 	}
-	for range 2 { // the second time, there is a delete marker
-		version, err := st.registers.Swap(t.Context(), "a", "", []byte("a"))
-		testenv.Check(t, err)
-		_, err = st.registers.Swap(t.Context(), "a", version, nil)
-		testenv.Check(t, err)
-	}
+	lease, err := st.Grant(t.Context(), testenv.Patience)
+	testenv.Check(t, err)
+	testenv.Check(t, st.Revoke(t.Context(), lease.ID))
+
+	administer(t, s, http.MethodDelete, "/app/"+st.registers.folder+"book", "")
+	_, err = st.registers.Swap(t.Context(), "book", "", []byte("a")) // Amazon S3 would accept it
+	fails(t, err, store.ErrUnavailable, "delete markers")
 }
 
 func TestALifecycleRuleGetsAWarning(t *testing.T) {

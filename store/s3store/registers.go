@@ -123,6 +123,13 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 		return "", r.remove(ctx, name, old)
 	}
 	version, _, err := r.put(ctx, name, old, value)
+	if old == "" && errors.Is(err, regstore.ErrRefused) {
+		// Some servers take a delete marker for an object. The store would read and write without end.
+		if _, now, failed := r.get(ctx, name, ""); failed == nil && now == "" {
+			return "", fmt.Errorf("%w: s3: the server refuses to create %s%s, which does not exist; if that lasts, delete all its versions "+
+				"and delete markers, or choose another name", store.ErrUnavailable, r.folder, name)
+		}
+	}
 	return version, err
 }
 

@@ -54,7 +54,7 @@ func (o *opener) open(ctx context.Context, text string, how storeurl.Options) (s
 	return st, nil
 }
 
-// spellURL adds the default name, sorts the parameters, and makes the name of a file absolute.
+// spellURL adds the default name, sorts the parameters, and makes the names of files absolute.
 func spellURL(text string) (string, error) {
 	bucket, opts, params, err := parseURL(text)
 	if err != nil {
@@ -77,8 +77,8 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		return "", opts, nil, errors.New("invalid parameters: put & between them, and write % as %25")
 	}
 	for name, values := range params {
-		if !slices.Contains([]string{"endpoint", "region", "sse", urlparams.CACert}, name) || len(values) != 1 || values[0] == "" {
-			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, sse=ENCRYPTION or cacert=FILE, each at most once", name)
+		if !slices.Contains([]string{"endpoint", "region", "sse", urlparams.CACert, urlparams.Cert, urlparams.CertKey}, name) || len(values) != 1 || values[0] == "" {
+			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, sse=ENCRYPTION, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
 		}
 	}
 	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse")}
@@ -88,12 +88,15 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		}
 		params.Set("endpoint", opts.Endpoint)
 	}
-	if params.Has(urlparams.CACert) {
-		if strings.HasPrefix(opts.Endpoint, "http:") {
-			return "", opts, nil, errors.New("cacert needs TLS: want endpoint=https://HOST")
+	for name, file := range map[string]*string{urlparams.CACert: &opts.cacert, urlparams.Cert: &opts.cert, urlparams.CertKey: &opts.certKey} {
+		if !params.Has(name) {
+			continue
 		}
-		opts.cacert = urlparams.Absolute(params.Get(urlparams.CACert))
-		params.Set(urlparams.CACert, opts.cacert)
+		if strings.HasPrefix(opts.Endpoint, "http:") {
+			return "", opts, nil, errors.New("certificates need TLS: want endpoint=https://HOST")
+		}
+		*file = urlparams.Absolute(params.Get(name))
+		params.Set(name, *file)
 	}
 	return u.Host, opts, params, checkNames(u.Host, opts)
 }

@@ -32,10 +32,10 @@ var mistakes = map[string]string{
 	"s3://app/a?endpoint=host:9000":              "invalid endpoint",
 	"s3://app/a?endpoint=http://host/app":        "without the bucket",
 	"s3://app/a?endpoint=http://k:hunter2@host":  "",
-	"s3://app/a?secret_access_key=hunter2":       "invalid parameter",
+	"s3://app/a?secret=hunter2":                  "invalid parameter",
 	"s3://app/a?region=example.com/":             "invalid region",
 	"s3://app/a?sse=yes":                         "want AES256",
-	"s3://app/a?endpoint=http://host&cacert=pem": "needs TLS",
+	"s3://app/a?endpoint=http://host&cacert=pem": "need TLS",
 }
 
 func TestURLs(t *testing.T) {
