@@ -1,6 +1,6 @@
 // Package testenv gives tests real servers and processes, free ports, a TCP proxy that can be cut,
 // certificates, and ways to wait. The packages below it start the servers, and storeenv starts any
-// of the seven stores.
+// of the stores.
 //
 // Tests come in two tiers. "make test" passes -short, and needs Go alone. A test that needs more, or
 // that waits for real time to pass, calls [Slow] and runs in "make test-all". [Own], [Shared] and

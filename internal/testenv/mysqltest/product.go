@@ -24,6 +24,7 @@ type product struct {
 	server, client string       // programs
 	small          []string     // options that shrink the data folder
 	running        []string     // options that the installation does not take
+	env            []string     // of a server, besides that of this process
 	data           fstest.MapFS // of a new server; an installation takes seconds, so a process makes only one
 }
 

@@ -6,11 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strings"
-	"testing"
-
-	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // Replicate starts a read-only, asynchronous replica of a server, and waits until it has all commits.
@@ -68,32 +63,4 @@ func (s *Server) Detach(ctx context.Context, primary *Server) error {
 func (s *Server) Promote(ctx context.Context) error {
 	_, err := s.SQL(ctx, "STOP REPLICA", "RESET REPLICA ALL", "SET GLOBAL read_only = 0")
 	return err
-}
-
-// NewGalera starts a Galera cluster of MariaDB for one test. All n servers accept writes. They cannot start again after Kill.
-func NewGalera(tb testing.TB, n int, args ...string) []*Server {
-	tb.Helper()
-	testenv.Slow(tb)
-	const provider = "/usr/lib/galera/libgalera_smm.so"
-	if _, err := os.Stat(provider); err != nil {
-		testenv.Check(tb, testenv.NotInstalled("galera", "galera-4"))
-	}
-	var servers []*Server
-	var peers []string
-	for range n {
-		addr := testenv.Addresses(tb, 3) // for the group, and for two kinds of state transfer
-		s := testenv.Own(tb, func(ctx context.Context) (*Server, error) {
-			return start(ctx, mariadb, append([]string{
-				"--wsrep-on", "--wsrep-provider=" + provider, "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2",
-				"--wsrep-cluster-address=gcomm://" + strings.Join(peers, ","), "--wsrep-node-address=" + addr[0], "--wsrep-node-name=" + addr[0],
-				"--wsrep-provider-options=gcache.size=16M;gmcast.listen_addr=tcp://" + addr[0] + ";ist.recv_addr=" + addr[1],
-				"--wsrep-sst-receive-address=" + addr[2], "--wsrep-sst-method=skip", // all begin with the same data
-			}, args...))
-		})
-		testenv.Eventually(tb, "the server has joined the cluster", func() bool {
-			return strings.HasSuffix(s.Must(tb, "SHOW STATUS LIKE 'wsrep_local_state_comment'"), "Synced")
-		})
-		servers, peers = append(servers, s), append(peers, addr[0])
-	}
-	return servers
 }

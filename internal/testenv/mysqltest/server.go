@@ -81,7 +81,9 @@ func (s *Server) Run(ctx context.Context) error {
 		"--skip-name-resolve", "--max-connections=400", fmt.Sprint("--server-id=", s.Port), "--log-bin=binlog", "--relay-log=relay",
 		"--sync-binlog=0", "--innodb-flush-log-at-trx-commit=2", // commits outlive the process, but not the machine
 	}, s.product.running, s.args)
-	if err := s.Launch(testenv.Command(line...)); err != nil {
+	cmd := testenv.Command(line...)
+	cmd.Env = append(os.Environ(), s.product.env...)
+	if err := s.Launch(cmd); err != nil {
 		return err
 	}
 	return s.Await(ctx, func(ctx context.Context) error {

@@ -31,6 +31,11 @@ type wire struct {
 var wireProtocols = map[Kind]func() wire{Postgres: postgresWire, Redis: redisWire, RedisFull: redisFullWire, NATS: natsWire, MySQL: mysqlWire}
 
 func (g *Gateway) serveWire(l net.Listener, target string, speak func() wire) {
+	g.accept(l, func(client net.Conn) { g.relay(client, target, speak()) })
+}
+
+// accept serves each client in a goroutine, until the test ends.
+func (g *Gateway) accept(l net.Listener, serve func(net.Conn)) {
 	g.closeAtEnd(g.ctx, l)
 	g.all.Go(func() {
 		for {
@@ -38,7 +43,7 @@ func (g *Gateway) serveWire(l net.Listener, target string, speak func() wire) {
 			if err != nil {
 				return // closed
 			}
-			g.all.Go(func() { g.relay(client, target, speak()) })
+			g.all.Go(func() { serve(client) })
 		}
 	})
 }

@@ -1,0 +1,110 @@
+//go:build unix
+
+package storeenv
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/sha1" //nolint:gosec // the protocol of the login has it
+	"crypto/subtle"
+	"errors"
+	"io"
+	"net"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+)
+
+// SplitReads returns a way to two servers of MariaDB, through a proxy that works as ProxySQL does with its usual rules. A statement
+// outside of a transaction goes to the replica if toReplica accepts it. All else goes to the primary.
+// Hits counts the statements that went to the replica. The proxy does not harm writes.
+func SplitReads(tb testing.TB, primary, replica *mysqltest.Server, toReplica func(statement string) bool) *Gateway {
+	tb.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	testenv.Check(tb, err)
+	g := &Gateway{URL: mysqltest.URL(mysqltest.User, l.Addr().String()), ctx: tb.Context()}
+	tb.Cleanup(g.all.Wait)
+	g.accept(l, func(client net.Conn) { _ = g.split(client, primary.Addr(), replica.Addr(), toReplica) }) // the client sees the end
+	return g
+}
+
+var (
+	mysqlBegin = regexp.MustCompile(`^(BEGIN|START TRANSACTION)`)
+	mysqlEnd   = regexp.MustCompile(`^(COMMIT|ROLLBACK)$`)
+)
+
+// split serves one client. That has one request at a time, so the replies of the servers do not mix.
+func (g *Gateway) split(client net.Conn, primaryAddr, replicaAddr string, toReplica func(string) bool) error {
+	ctx, hangUp := context.WithCancel(g.ctx)
+	defer hangUp()
+	g.closeAtEnd(ctx, client)
+	var servers []net.Conn
+	for _, addr := range []string{primaryAddr, replicaAddr} {
+		server, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+		if err != nil {
+			return err
+		}
+		g.closeAtEnd(ctx, server)
+		servers = append(servers, server)
+	}
+	primary, replica, requests := servers[0], servers[1], bufio.NewReader(client)
+	pass := func(replies io.Reader) {
+		g.all.Go(func() {
+			defer hangUp()
+			_, _ = io.Copy(client, replies) // until a connection ends
+		})
+	}
+	pass(primary)
+	login, err := readMySQL(requests)
+	if err == nil {
+		err = logIn(replica, login)
+	}
+	if err != nil {
+		return err
+	}
+	pass(replica)
+	// A prepared statement runs where the last statement went. That is right for a client that uses each one once.
+	to, inTransaction := primary, false
+	for request := login; ; {
+		if _, err := to.Write(request); err != nil {
+			return err
+		}
+		if request, err = readMySQL(requests); err != nil {
+			return err
+		}
+		if command, statement := request.command(); command == mysqlQuery || command == mysqlPrepare {
+			inTransaction = mysqlBegin.Match(statement) || inTransaction && !mysqlEnd.Match(statement)
+			if to = primary; g.hit(!inTransaction && toReplica(string(statement))) {
+				to = replica
+			}
+		}
+	}
+}
+
+// logIn repeats a client's login at another server, with the answer of mysql_native_password to that server's challenge.
+func logIn(server net.Conn, login mysqlPacket) error {
+	replies := bufio.NewReader(server)
+	greeting, err := readMySQL(replies)
+	if err != nil {
+		return err
+	}
+	rest := greeting[5+bytes.IndexByte(greeting[5:], 0)+1+4:]        // after the version and the ID of the connection
+	once := sha1.Sum([]byte(mysqltest.Password))                     //nolint:gosec // as above
+	twice := sha1.Sum(once[:])                                       //nolint:gosec // as above
+	mask := sha1.Sum(slices.Concat(rest[:8], rest[27:39], twice[:])) //nolint:gosec // as above
+	const user = 4 + 32                                              // its name has the length of the answer behind it
+	login = slices.Clone(login)
+	subtle.XORBytes(login[user+bytes.IndexByte(login[user:], 0)+2:], once[:], mask[:])
+	if _, err := server.Write(login); err != nil {
+		return err
+	}
+	reply, err := readMySQL(replies)
+	if err == nil && reply[4] != 0 {
+		return errors.New("the replica refuses the login")
+	}
+	return err
+}
