@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // CreateTable makes the table in which [Tx] and [SQLMarks] keep the highest token of each election. Run it once
-// in your database. It is plain SQL, and tested with SQLite and PostgreSQL.
+// in your database. It is plain SQL, and tested with SQLite, PostgreSQL, MySQL and MariaDB.
 const CreateTable = `CREATE TABLE tenure_fences (
 	election VARCHAR(200) NOT NULL PRIMARY KEY,
 	token    DECIMAL(19)  NOT NULL,
@@ -39,7 +41,9 @@ const CreateTable = `CREATE TABLE tenure_fences (
 // PostgreSQL applies no timeout while the paused client is in a long result or in COPY, so give ctx a deadline.
 //
 // If two transactions are the first ever for an election, one of them can fail with an error of the
-// database. Run it again, or call Raise of [SQLMarks] before.
+// database. In MySQL that is a deadlock, and can also happen between the first transactions of different elections, or of
+// the shards of a new count. Run the transaction again after a random pause, or call Raise of [SQLMarks] when
+// the term begins.
 //
 // The shards of a group do not wait for each other, except in the first transaction of each shard. After a change of the
 // count, the first transaction also waits for the open ones of all earlier holders.
@@ -76,7 +80,12 @@ func admit(ctx context.Context, tx *sql.Tx, t Term) error {
 	if err != nil {
 		return err
 	}
-	level, err := floorOf(ctx, tx, t)
+	// In MySQL the first read fixes the rows that all later reads see. Before the floor is locked, other shards can still add theirs,
+	// and raiseFloor would overlook them. So a term that locks the floor anyway reads nothing before.
+	var level tenure.Token
+	if held > 0 || t.Epoch == 0 {
+		level, err = floorOf(ctx, tx, t)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -236,6 +245,26 @@ func (m sqlMarks) Raise(ctx context.Context, t Term) error {
 	if mark, err := recorded(ctx, m.db, t); err == nil && mark == t.Token && level >= t.Epoch {
 		return nil
 	}
+	// MySQL keeps the locks of rows that a statement has only looked for, so shards that begin together run into deadlocks. It
+	// rolls all but one of them back.
+	pauses := retry.Backoff{Min: 2 * time.Millisecond, Max: time.Second, Jitter: retry.Around}
+	for tries := 1; ; tries++ {
+		if err := m.commit(ctx, t); !isDeadlock(err) || tries == maxDeadlocks || !retry.Sleep(ctx, pauses.Next()) {
+			return err
+		}
+	}
+}
+
+const maxDeadlocks = 50
+
+// isDeadlock reports whether the database has rolled a transaction back in favour of another. The drivers' errors have no common
+// type, but their texts have the SQLSTATE.
+func isDeadlock(err error) bool {
+	return err != nil && !errors.Is(err, ErrStale) && strings.Contains(err.Error(), "40001")
+}
+
+// commit commits a transaction that does nothing but [Tx].
+func (m sqlMarks) commit(ctx context.Context, t Term) error {
 	tx, err := m.db.BeginTx(ctx, nil)
 	if err != nil {
 		return failed(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/fence"
 	"github.com/tenure-go/tenure/fence/internal/paused"
 	"github.com/tenure-go/tenure/fence/internal/recount"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // patience ends what hangs.
@@ -77,6 +78,18 @@ func write(ctx context.Context, db *sql.DB, t fence.Term, token tenure.Token, pa
 	}
 	pause(true)
 	return tx.Commit()
+}
+
+// insist is write for leaders that compete, of which the database may roll some back. Without the pauses, those would run into the
+// next deadlock of MySQL together.
+func insist(ctx context.Context, db *sql.DB, t fence.Term, token tenure.Token) (err error) {
+	pauses := retry.Backoff{Min: time.Millisecond, Max: 200 * time.Millisecond, Jitter: retry.Around}
+	for range 100 {
+		if err = write(ctx, db, t, token, func(bool) {}); err == nil || errors.Is(err, fence.ErrStale) || !retry.Sleep(ctx, pauses.Next()) {
+			break
+		}
+	}
+	return err
 }
 
 func last(ctx context.Context, db *sql.DB) (token tenure.Token, err error) {
@@ -170,11 +183,7 @@ func firsts(ctx context.Context, db *sql.DB) error {
 		for i := range leaders {
 			all.Go(func() {
 				t := fence.Term{Election: fmt.Sprint("first-", n), Token: tenure.Token(i + 1)}
-				for range 100 { // the database may have one of them try again
-					if errs[i] = write(ctx, db, t, t.Token, func(bool) {}); errs[i] == nil || errors.Is(errs[i], fence.ErrStale) {
-						return
-					}
-				}
+				errs[i] = insist(ctx, db, t, t.Token)
 			})
 		}
 		all.Wait()
@@ -203,11 +212,7 @@ func counts(ctx context.Context, db *sql.DB) error {
 			epoch := newest - tenure.Token(i%3*10)
 			t := fence.Term{Election: fmt.Sprintf("counts-%d/%d", round/4, (i+round)%leaders), Token: epoch + 1, Epoch: epoch}
 			all.Go(func() {
-				for range 100 { // the database may have one of them try again
-					if errs[i] = write(ctx, db, t, epoch, func(bool) {}); errs[i] == nil || errors.Is(errs[i], fence.ErrStale) {
-						break
-					}
-				}
+				errs[i] = insist(ctx, db, t, epoch)
 				if epoch < newest && errors.Is(errs[i], fence.ErrStale) {
 					errs[i] = nil
 				}
