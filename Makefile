@@ -403,7 +403,7 @@ mysql-suite: mysql ## all tests of mysqlstore on MariaDB with Galera, and then o
 
 .PHONY: s3-suite
 s3-suite: versitygw garage ## the refusal of Garage; hand-overs and jobs over a slow bucket
-	export PATH="$$PATH:$(CURDIR)/bin/garage/bin"; $(GO) test -count=1 -v -timeout 30m -run 'TestGarage|TestSlowBucket' ./store/s3store -s3store.long
+	$(GO) test -count=1 -v -timeout 30m -run 'TestGarage|TestSlowBucket' ./store/s3store -s3store.long
 
 .PHONY: released
 released: $(released) ## build the commands of recent releases from git's history into ./bin, for tests of upgrades
