@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -79,7 +80,7 @@ type tally struct {
 // campaign is one group under strikes.
 type campaign struct {
 	*cell
-	live  []*member // two of this release, and then one of the last
+	live  []*member // two of this release, and then one of the last if that has a driver for the store
 	links map[string]*storeenv.Link
 	harms string
 	// planner is the member that plans at the beginning of the strike.
@@ -88,7 +89,11 @@ type campaign struct {
 
 func newCampaign(c *cell) *campaign {
 	g := &campaign{cell: c, links: map[string]*storeenv.Link{}, harms: c.t.TempDir()}
-	for _, s := range []spec{{ID: "a"}, {ID: "b"}, {ID: "old", Released: lastRelease(c)}} {
+	third := spec{ID: "old", Released: lastRelease(c)}
+	if !hasDriver(c, third.Released) {
+		third = spec{ID: "c"}
+	}
+	for _, s := range []spec{{ID: "a"}, {ID: "b"}, third} {
 		g.links[s.ID] = c.store.Link()
 		s.URL, s.Harms, s.FlapLimit, s.OutlivesProcess = g.links[s.ID].URL, g.harms, -1, true
 		g.live = append(g.live, c.start(s))
@@ -105,6 +110,17 @@ func lastRelease(c *cell) string {
 	path, err := testenv.InBin("tenure-"+commits[len(commits)-1]+"/tenure", "released")
 	c.check(err)
 	return path
+}
+
+// hasDriver reports whether the help of a command names the scheme of the cell's store.
+func hasDriver(c *cell, command string) bool {
+	help, err := exec.CommandContext(c.t.Context(), command, "help", "stores").Output()
+	c.check(err)
+	scheme, _, _ := strings.Cut(c.store.URL, ":")
+	if !strings.Contains(string(help), "sqlite:") {
+		c.t.Fatalf("the help of %s lists no stores:\n%s", command, help)
+	}
+	return strings.Contains(string(help), scheme+":")
 }
 
 func (m *member) isOld() bool { return m.Released != "" }
@@ -334,9 +350,12 @@ func (g *campaign) transfer(m *member) string {
 
 // depose takes a shard from a function that hangs until the next term has begun. For an old holder that must be refused.
 func (g *campaign) depose(m *member) string {
-	work := g.next(workedShard, g.live[2], "")
+	var work note
 	depose := func(ctx context.Context, st store.Store) error { return shard.Depose(ctx, st, group, work.Seat) }
-	g.order(true, depose)
+	if old := g.live[2]; old.isOld() {
+		work = g.next(workedShard, old, "")
+		g.order(true, depose)
+	}
 
 	m = g.live[slices.Index(g.live, m)%2]
 	work = g.next(workedShard, m, "")

@@ -177,7 +177,7 @@ func (o storeOutage) appliesTo(s setup) bool {
 	case *outlastInFull:
 		return true
 	}
-	slowStart := s.kind == storeenv.Kube || s.kind == storeenv.Consul && o.name == "restart"
+	slowStart := s.kind == storeenv.Kube || (s.kind == storeenv.Consul || s.kind == storeenv.MySQL) && o.name == "restart"
 	return !slowStart && o.name != "cut" && s.kind != storeenv.Redis
 }
 

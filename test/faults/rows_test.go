@@ -73,7 +73,7 @@ var rows = []row{
 		{name: "resigns-cut-off", run: resignsCutOff, needs: network},
 	}},
 	{fails: "a watch is silent", faults: []fault{
-		{name: "watch-silent", run: watchSilent, needs: network},
+		{name: "watch-silent", run: watchSilent, needs: network | notifies},
 	}},
 	{fails: "a watch breaks", faults: []fault{
 		{name: "watch-breaks", run: watchBreaks, needs: network, ttl: longTTL},

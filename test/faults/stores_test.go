@@ -18,10 +18,13 @@ import (
 	"github.com/tenure-go/tenure/store/consulstore"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/store/kubestore"
+	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/natsstore"
 	"github.com/tenure-go/tenure/store/pgstore"
 	"github.com/tenure-go/tenure/store/redisstore"
+	"github.com/tenure-go/tenure/store/s3store"
 	"github.com/tenure-go/tenure/store/sqlitestore"
+	"github.com/tenure-go/tenure/store/storeurl"
 )
 
 // feature is something that a fault needs, and that a setup offers. Faults that need a later one take longer.
@@ -29,6 +32,7 @@ type feature uint
 
 const (
 	network    feature = 1 << iota // between a member and its store
+	notifies                       // the server tells its clients of changes
 	plainHTTP                      // a web proxy may stand before the server
 	quickGrant                     // a lease needs one write; see "Known limits" for the stores where it needs more
 	accounts                       // the server can refuse a member
@@ -65,6 +69,8 @@ var setups = []setup{
 	single(storeenv.NATS, served),
 	single(storeenv.Consul, served|plainHTTP),
 	single(storeenv.Kube, served|plainHTTP),
+	single(storeenv.MySQL, served).polling().shortly("leader-killed leader-cut-off connections-silent watch-breaks reply-lost restored"),
+	single(storeenv.S3, served|plainHTTP).polling().shortly("leader-killed leader-cut-off connections-silent proxy-says-404 watch-breaks reply-lost restored"),
 	replicated(storeenv.PostgresAsync, network|switchover|forgetful),
 	replicated(storeenv.PostgresSync, network|switchover|confirming),
 	replicated(storeenv.PostgresQuorum, network|lagging|planned).shortly("failover-to-laggard"),
@@ -76,15 +82,22 @@ var setups = []setup{
 	replicated(storeenv.RedisClusterAsync, network|switchover|forgetful|sharded).shortly("slot-moves"),
 	replicated(storeenv.RedisAsync, network|switchover|forgetful).shortly("primary-demoted"),
 	replicated(storeenv.RedisSentinel, network|confirming|planned).shortly("none"),
+	replicated(storeenv.MySQLAsync, network|switchover|forgetful).polling().shortly("failover-forgets"),
 	replicated(storeenv.NATSCluster, 0), // clients learn of all servers, and so pass by a proxy
 }
 
 func single(kind storeenv.Kind, offers feature) setup {
-	return setup{name: string(kind), kind: kind, offers: offers}
+	return setup{name: string(kind), kind: kind, offers: offers | notifies}
 }
 
 func replicated(r storeenv.Replication, offers feature) setup {
-	return setup{name: string(r), replication: r, offers: offers | failover}
+	return setup{name: string(r), replication: r, offers: offers | notifies | failover}
+}
+
+// polling returns a setup whose clients learn of changes only by reading.
+func (s setup) polling() setup {
+	s.offers &^= notifies
+	return s
 }
 
 // shortly returns a setup of which only these faults run without -long.
@@ -145,6 +158,8 @@ func open(ctx context.Context, address string) (store.Store, error) {
 		return natsstore.Open(ctx, hosts, natsstore.Options{Name: name})
 	case storeenv.Consul:
 		return consulstore.Open(ctx, hosts, consulstore.Options{Name: name})
+	case storeenv.MySQL, storeenv.S3:
+		return storeurl.Open(ctx, address, mysqlstore.Driver(), s3store.Driver())
 	case storeenv.Kube:
 		conf, err := clientcmd.BuildConfigFromFlags("", take("kubeconfig"))
 		if err != nil {
