@@ -3,6 +3,7 @@ package test
 import (
 	"flag"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -33,6 +34,7 @@ func TestCronAsProcessOneRunsJobsAsTheirUsers(t *testing.T) {
 
 var (
 	cronJobs   = flag.Int("cron-jobs", 0, "run this many jobs in the same minute on three replicas of tenure cron, and kill one")
+	cronStore  = flag.String("cron-store", string(storeenv.Postgres), "the kind of store for -cron-jobs, such as mysql or s3")
 	cronBinary = flag.String("cron-binary", "", "the tenure for -cron-jobs, by default the test binary, which needs more memory")
 )
 
@@ -41,8 +43,9 @@ func TestCronUnderLoad(t *testing.T) {
 	if *cronJobs == 0 {
 		return
 	}
-	srv := pgtest.New(t)
-	w := newWorldOver(t, t.TempDir(), srv.URL("postgres"))
+	s := storeenv.Own(t, storeenv.Kind(*cronStore))
+	port := int(netip.MustParseAddrPort(s.Server.(interface{ Addr() string }).Addr()).Port())
+	w := newWorldOver(t, t.TempDir(), s.URL)
 	w.binary = *cronBinary
 	w.crontab()
 	var replicas []*proc
@@ -63,7 +66,7 @@ func TestCronUnderLoad(t *testing.T) {
 	time.Sleep(time.Until(at) - time.Second) // the jobs are scheduled for a full minute
 	idle, peak := make([]usage, len(replicas)), make([]usage, len(replicas))
 	for i, p := range replicas {
-		idle[i] = usageOf(p, srv.Port)
+		idle[i] = usageOf(p, port)
 	}
 	victim, killed := replicas[2], time.Duration(0)
 	var jobs []once.Job
@@ -71,7 +74,7 @@ func TestCronUnderLoad(t *testing.T) {
 		for end := at.Add(patience); time.Now().Before(end); time.Sleep(200 * time.Millisecond) { // the interval of the samples
 			done := 0
 			for i, p := range replicas {
-				peak[i] = peak[i].max(usageOf(p, srv.Port))
+				peak[i] = peak[i].max(usageOf(p, port))
 				done += count(p, " is done")
 			}
 			if killed == 0 && strings.Count(victim.stdout.String(), "works") > *cronJobs/10 {
