@@ -27,9 +27,25 @@ require (
 )
 
 require (
+	filippo.io/edwards25519 v1.2.0 // indirect
 	github.com/armon/go-metrics v0.4.1 // indirect
+	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
+	github.com/aws/aws-sdk-go-v2/config v1.33.1 // indirect
+	github.com/aws/aws-sdk-go-v2/credentials v1.20.1 // indirect
+	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.19.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.19 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/signin v1.7.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sso v1.35.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.40.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sts v1.47.1 // indirect
+	github.com/aws/smithy-go v1.28.1 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/fatih/color v1.19.0 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 	github.com/go-viper/mapstructure/v2 v2.5.0 // indirect
 	github.com/hashicorp/consul/api v1.34.4 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
@@ -108,9 +124,11 @@ require (
 	github.com/tenure-go/tenure/raftlead v0.0.0
 	github.com/tenure-go/tenure/store/consulstore v0.0.0
 	github.com/tenure-go/tenure/store/kubestore v0.0.0
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0
 	github.com/tenure-go/tenure/store/natsstore v0.0.0
 	github.com/tenure-go/tenure/store/pgstore v0.0.0
 	github.com/tenure-go/tenure/store/redisstore v0.0.0
+	github.com/tenure-go/tenure/store/s3store v0.0.0
 	github.com/x448/float16 v0.8.4 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
@@ -151,3 +169,7 @@ replace github.com/tenure-go/tenure/store/consulstore => ../../store/consulstore
 replace github.com/tenure-go/tenure/store/kubestore => ../../store/kubestore
 
 replace github.com/tenure-go/tenure/store/natsstore => ../../store/natsstore
+
+replace github.com/tenure-go/tenure/store/mysqlstore => ../../store/mysqlstore
+
+replace github.com/tenure-go/tenure/store/s3store => ../../store/s3store

@@ -17,9 +17,11 @@ import (
 	"github.com/tenure-go/tenure/store/consulstore"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/store/kubestore"
+	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/natsstore"
 	"github.com/tenure-go/tenure/store/pgstore"
 	"github.com/tenure-go/tenure/store/redisstore"
+	"github.com/tenure-go/tenure/store/s3store"
 	"github.com/tenure-go/tenure/store/sqlitestore"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
@@ -27,11 +29,13 @@ import (
 // kinds has the stores in the order of their rows.
 var kinds = []storeenv.Kind{
 	storeenv.SQLite, storeenv.Etcd, storeenv.Postgres, storeenv.RedisFull, storeenv.Redis, storeenv.NATS, storeenv.Consul, storeenv.Kube,
+	storeenv.MySQL, storeenv.S3,
 }
 
 var titles = map[storeenv.Kind]string{
 	storeenv.SQLite: "SQLite", storeenv.Etcd: "etcd", storeenv.Postgres: "PostgreSQL", storeenv.RedisFull: "Redis",
 	storeenv.Redis: "Redis without `name=`", storeenv.NATS: "NATS", storeenv.Consul: "Consul", storeenv.Kube: "Kubernetes",
+	storeenv.MySQL: "MySQL (MariaDB)", storeenv.S3: "S3 (versitygw)",
 }
 
 // store returns an empty store to measure times on.
@@ -95,6 +99,8 @@ func dial(ctx context.Context, s *storeenv.Store, addr string) (st store.Store, 
 		st, err = natsstore.Open(ctx, "nats://"+addr, natsstore.Options{Name: s.Name})
 	case storeenv.Consul:
 		st, err = consulstore.Open(ctx, addr, consulstore.Options{Name: s.Name})
+	case storeenv.MySQL, storeenv.S3:
+		st, err = storeurl.Open(ctx, strings.Replace(s.URL, addrOf(s), addr, 1), mysqlstore.Driver(), s3store.Driver())
 	case storeenv.Kube:
 		st, err = kubestore.Open(ctx, kubeConfig(s, addr), kubestore.Options{Namespace: "default", Name: s.Name})
 	}
