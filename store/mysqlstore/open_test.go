@@ -2,6 +2,7 @@ package mysqlstore
 
 import (
 	"context"
+	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ func wantError(t *testing.T, err, kind error, text string) {
 // isolated makes a database with an account of the same name, and returns their URL.
 func isolated(t *testing.T, limits string) (name, url string) {
 	t.Helper()
-	name = fmt.Sprint("t", time.Now().UnixNano())
+	name = "t" + strings.ToLower(rand.Text())
 	server(t).Must(t, "CREATE DATABASE "+name, fmt.Sprintf("CREATE USER %s IDENTIFIED BY '%s' %s", name, mysqltest.Password, limits),
 		fmt.Sprintf("GRANT ALL ON %s.* TO %s", name, name))
 	return name, fmt.Sprintf("mysql://%s:%s@%s/%s", name, mysqltest.Password, server(t).Addr(), name)
@@ -42,7 +43,7 @@ func isolated(t *testing.T, limits string) (name, url string) {
 
 func TestProgramKeepsItsOwnSessions(t *testing.T) {
 	t.Parallel()
-	ctx, name := t.Context(), fmt.Sprint("own", time.Now().UnixNano())
+	ctx, name := t.Context(), "own"+rand.Text()
 	db, err := sql.Open("mysql", server(t).DSN()+"?autocommit=0&sql_mode=%27ANSI,NO_BACKSLASH_ESCAPES%27&clientFoundRows=true&charset=latin1")
 	testenv.Check(t, err)
 	defer db.Close()
@@ -69,7 +70,7 @@ func TestProgramKeepsItsOwnSessions(t *testing.T) {
 
 func TestReadTakesNoLockAndSeesNoOpenTransaction(t *testing.T) {
 	t.Parallel()
-	ctx, name := t.Context(), fmt.Sprint("locked", time.Now().UnixNano())
+	ctx, name := t.Context(), rand.Text()
 	db, err := sql.Open("mysql", server(t).DSN())
 	testenv.Check(t, err)
 	defer db.Close()
@@ -86,6 +87,31 @@ func TestReadTakesNoLockAndSeesNoOpenTransaction(t *testing.T) {
 	testenv.Check(t, err)
 	if l, err := st.List(ctx, store.Keys("k")); err != nil || len(l.Entries) != 1 {
 		t.Errorf("read %v, %v", l.Entries, err)
+	}
+}
+
+func TestMembersThatStartTogetherMakeOneStoreInEachDatabase(t *testing.T) {
+	t.Parallel()
+	_, first := isolated(t, "")
+	_, second := isolated(t, "")
+	urls := []string{first, second, second + "?name=Tenure"}
+	var starts sync.WaitGroup
+	for i := range 4 * len(urls) {
+		starts.Go(func() {
+			st, err := OpenURL(t.Context(), urls[i%len(urls)])
+			if err == nil {
+				err = errors.Join(put(t.Context(), st, fmt.Sprint(i)), st.Close())
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	starts.Wait()
+	for _, url := range urls {
+		if l, err := opened(t, url).List(t.Context(), store.Prefix("")); err != nil || len(l.Entries) != 4 {
+			t.Errorf("%s has %v, %v; want 4 keys", url, l.Entries, err)
+		}
 	}
 }
 
