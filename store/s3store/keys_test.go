@@ -25,11 +25,10 @@ func withoutKeys(t *testing.T) {
 }
 
 // fileIn writes a file, and puts its path into a variable.
-func fileIn(t *testing.T, variable, content string) string {
+func fileIn(t *testing.T, variable, content string) {
 	path := filepath.Join(t.TempDir(), "file")
 	testenv.Check(t, os.WriteFile(path, []byte(content), 0o600))
 	t.Setenv(variable, path)
-	return path
 }
 
 // wantingToken returns the options of a store whose server accepts only the session token that has the present number.

@@ -62,7 +62,21 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 	opts, balancer := at(server(t).Endpoint()), testenv.ProxyTo(t, server(t).Addr())
 	other := opened(t, opts)
 	opts.Endpoint = "http://" + balancer.Addr
-	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), opened(t, opts), other, balancer.Silence))
+	st := opened(t, opts)
+	list := func() {
+		if _, err := st.List(t.Context(), store.Keys("a")); err != nil {
+			t.Error(err)
+		}
+	}
+	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, other, func() {
+		var reads sync.WaitGroup
+		for range 8 { // they leave idle connections
+			reads.Go(list)
+		}
+		reads.Wait()
+		list() // or a busy machine would look like a slow network
+		balancer.Silence()
+	}))
 }
 
 func TestAMemberLeadsAgainInAnEmptiedBucket(t *testing.T) {
