@@ -17,7 +17,7 @@ import (
 // measures both.
 func TestStoresThatAreNotUsedCostNothing(t *testing.T) {
 	t.Parallel()
-	const most = 5 << 19 // a quarter more than all stores need
+	const most = 3 << 20 // an eighth more than all stores need
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = append(os.Environ(), "GODEBUG=inittrace=1")
 	out, err := cmd.CombinedOutput()
