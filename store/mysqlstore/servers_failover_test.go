@@ -95,14 +95,14 @@ func (r *rig) work(ctx context.Context, id string, term tenure.Term) {
 	}
 }
 
-// last returns the latest term, and the number of terms.
-func (r *rig) last() (judge.Term, int) {
+// last returns the latest term.
+func (r *rig) last() judge.Term {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.terms) == 0 {
-		return judge.Term{}, 0
+		return judge.Term{}
 	}
-	return r.terms[len(r.terms)-1], len(r.terms)
+	return r.terms[len(r.terms)-1]
 }
 
 // handOver ends a term and waits for the next one, n times.
@@ -115,7 +115,7 @@ func (r *rig) handOver(n int) {
 			r.t.Fatal("nobody leads")
 		}
 		resigned := time.Now()
-		testenv.Eventually(r.t, "a member leads again", func() bool { term, _ := r.last(); return term.Last.After(resigned) })
+		testenv.Eventually(r.t, "a member leads again", func() bool { return r.last().Last.After(resigned) })
 	}
 }
 
@@ -124,8 +124,7 @@ func (r *rig) handTo(id string) {
 	r.t.Helper()
 	testenv.Eventually(r.t, id+" leads", func() bool {
 		r.handOver(1)
-		term, _ := r.last()
-		return term.Member == id
+		return r.last().Member == id
 	})
 }
 
@@ -144,14 +143,13 @@ func TestElectionsGoOnAfterAFailoverThatLosesCommits(t *testing.T) {
 func TestANewMemberWaitsForTheLeaderOfALostCommit(t *testing.T) {
 	t.Parallel()
 	s := storeenv.Replicated(t, storeenv.MySQLAsync)
-	_, err := rigLead(t, s.URL)
-	testenv.Check(t, err)
+	testenv.Check(t, rigLead(t, s.URL))
 	s.Replicas.Detach()
 	r := newRig(t, s.Replicas.PrimaryURL)
 	r.handOver(3)
 	s.Replicas.FailOver()
 	r.join("new", s.URL)
-	testenv.Eventually(t, "the new member leads", func() bool { term, _ := r.last(); return term.Member == "new" })
+	testenv.Eventually(t, "the new member leads", func() bool { return r.last().Member == "new" })
 }
 
 func TestMembersLeaveADemotedWriter(t *testing.T) {

@@ -60,29 +60,29 @@ func rigGet(t *testing.T, st store.Store) (value string) {
 	return value
 }
 
-// rigLead opens a URL, leads for a moment and closes the store. It returns the store's warning, and does not wait out a first error.
-func rigLead(t *testing.T, url string) (warning string, err error) {
+// rigLead opens a URL, leads for a moment and closes the store. It does not wait out a first error.
+func rigLead(t *testing.T, url string) error {
 	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 	defer cancel()
 	st, err := storeurl.Open(ctx, url, mysqlstore.Driver())
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer st.Close()
 	if _, err := st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("first", nil, store.NoLease)}}); err != nil {
-		return "", err
+		return err
 	}
 	m, err := tenure.Join(ctx, st, tenure.Options{TTL: rigTTL})
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer m.Close()
-	return store.Warning(st), m.Lead(ctx, "job", func(context.Context, tenure.Term) error { return nil }, tenure.LeadOptions{})
+	return m.Lead(ctx, "job", func(context.Context, tenure.Term) error { return nil }, tenure.LeadOptions{})
 }
 
 func rigLeads(t *testing.T, url string) {
 	t.Helper()
-	if _, err := rigLead(t, url); err != nil {
+	if err := rigLead(t, url); err != nil {
 		t.Errorf("%s: %v", url, err)
 	}
 }
@@ -90,7 +90,7 @@ func rigLeads(t *testing.T, url string) {
 // rigFails checks that a member gets an error with one of some words, and of a kind if that is not nil.
 func rigFails(t *testing.T, url string, kind error, words ...string) string {
 	t.Helper()
-	_, err := rigLead(t, url)
+	err := rigLead(t, url)
 	text := fmt.Sprint(err)
 	t.Log(text)
 	if err == nil || kind != nil && !errors.Is(err, kind) || strings.Contains(text, mysqltest.Password) ||
