@@ -67,7 +67,7 @@ var badURLs = map[string]string{
 	"mysql://app:hunter2@tcp(db:3306)/shop":                 "DSN",
 	"mysql://app:hunter2@db:70000/shop":                     "65535",
 	"mysql://db/shop/jobs":                                  "?name=",
-	"mysql://db/shop?nmae=jobs&password=hunter2":            `unknown parameter "nmae"`,
+	"mysql://db/shop?names=jobs&password=hunter2":           `unknown parameter "names"`,
 	"mysql://db/shop?name=":                                 "with a value",
 	"mysql://db/shop?name=a&name=b":                         "once",
 	"mysql://db/shop?name=a%27b":                            "invalid name",
