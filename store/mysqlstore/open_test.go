@@ -206,6 +206,17 @@ func TestUnfitTableIsRefused(t *testing.T) {
 	}
 }
 
+func TestGroupWithSeveralPrimariesIsRefused(t *testing.T) {
+	t.Parallel()
+	if server(t).IsMariaDB() {
+		return // it has no Group Replication
+	}
+	srv := mysqltest.New(t, "--plugin-load-add=group_replication.so", "--group-replication-start-on-boot=OFF",
+		"--group-replication-group-name=5c0ffee5-0000-4000-8000-000000000001", "--group-replication-single-primary-mode=OFF")
+	_, err := OpenURL(t.Context(), srv.URL())
+	wantError(t, err, store.ErrUnsupported, "single-primary")
+}
+
 func TestDumpHasTimeToMakeTheTable(t *testing.T) {
 	t.Parallel()
 	name, url := isolated(t, "")
@@ -219,15 +230,17 @@ func TestDumpHasTimeToMakeTheTable(t *testing.T) {
 	testenv.Eventually(t, "the handle makes the table itself", func() bool { return put(t.Context(), st, "c") == nil })
 }
 
-// BenchmarkHandOver measures from the end of one term to the start of the next, among six members.
+// BenchmarkHandOver measures from the end of one term to the start of the next, among members that all poll fast. One that is
+// further back learns its new place only with its next heartbeat.
 func BenchmarkHandOver(b *testing.B) {
+	const size = 3
 	srv := mysqltest.New(b, "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1")
 	ctx, cancel := context.WithCancel(b.Context())
 	var members sync.WaitGroup
 	defer members.Wait()
 	defer cancel()
 	began, stop := make(chan time.Time), make(chan struct{})
-	for i := range 6 {
+	for i := range size {
 		m, err := tenure.Join(ctx, opened(b, srv.URL()), tenure.Options{ID: fmt.Sprint(i)})
 		testenv.Check(b, err)
 		members.Go(func() {
@@ -259,5 +272,5 @@ func BenchmarkHandOver(b *testing.B) {
 	b.ReportMetric(took[len(took)/2].Seconds()*1000, "median-ms")
 	b.ReportMetric(took[len(took)-1].Seconds()*1000, "max-ms")
 	n, _ := strconv.Atoi(srv.Must(b, "SELECT COUNT(*) FROM information_schema.processlist WHERE user = '"+mysqltest.User+"'"))
-	b.ReportMetric(float64(n)/6, "connections/member")
+	b.ReportMetric(float64(n)/size, "connections/member")
 }
