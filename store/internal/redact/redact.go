@@ -11,7 +11,7 @@ const mask = "xxxxx"
 
 var (
 	// secretParameter matches a password among the parameters of a URL.
-	secretParameter = regexp.MustCompile(`(?i)([?&;][a-z_]*(?:password|token|secret|client_key|server_key)=)([^&]*)`)
+	secretParameter = regexp.MustCompile(`(?i)([?&;][a-z_]*(?:password|token|secret[a-z_]*|client_key|server_key)=)([^&]*)`)
 	// userInfo matches the user and the password of a URL in a message.
 	userInfo   = regexp.MustCompile(`(://[^:/@\s]*:)[^@\s]*@`)
 	natsScheme = regexp.MustCompile(`(?i)(nats|tls)://$`)

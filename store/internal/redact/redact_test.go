@@ -12,6 +12,7 @@ func TestMessage(t *testing.T) {
 	for text, want := range map[string]string{
 		"cannot parse postgres://u:Sesame@h/d: bad port":       "cannot parse postgres://u:xxxxx@h/d: bad port",
 		"cannot parse postgres://h/d?password=Sesame&port=x":   "cannot parse postgres://h/d?password=xxxxx&port=x",
+		"s3://b/n?aws_secret_access_key=Sesame&region=x":       "s3://b/n?aws_secret_access_key=xxxxx&region=x",
 		"cannot parse `password=Sesame host=h`":                "cannot parse `password=xxxxx host=h`",
 		`bad settings: sslpassword = 'open \' Sesame' host=h`:  "bad settings: sslpassword = xxxxx host=h",
 		"user=me@corp: password authentication failed (28P01)": "user=me@corp: password authentication failed (28P01)",

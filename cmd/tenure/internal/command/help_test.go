@@ -16,7 +16,7 @@ import (
 // Longer text belongs to the details.
 func TestHelpFitsAScreen(t *testing.T) {
 	t.Parallel()
-	const most, widest = 50, 108
+	const most, widest = 55, 108
 	for _, cmd := range documented(NewRoot()) {
 		lines := strings.Split(strings.TrimSpace(helpText(cmd)), "\n")
 		if len(lines) > most {

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/peer"
 )
 
@@ -18,14 +17,9 @@ type Peers struct {
 }
 
 func (p *Peers) add(flags *pflag.FlagSet) {
-	flags.StringVar(&p.Listen, "peer-listen", "", "UDP `address` for heartbeats between members: HOST:PORT, or an IP\naddress for any free port")
-	flags.StringVar(&p.Advertise, "peer-advertise", "", "`address` at which other members reach --peer-listen, if it differs")
-	flags.DurationVar(&p.Timeout, "peer-timeout", 3*time.Second, "with --peer-listen: time after which a silent member is replaced")
-}
-
-// GroupPeerFlags gives the flags of Peers their own group in the help.
-func GroupPeerFlags(flags *pflag.FlagSet) {
-	cli.GroupFlags(flags, "Flags for heartbeats between members", "peer-listen", "peer-advertise", "peer-timeout")
+	flags.StringVar(&p.Listen, "peer-listen", "", "`IP[:PORT]` for heartbeats between members, over UDP")
+	flags.StringVar(&p.Advertise, "peer-advertise", "", "`IP[:PORT]` at which other members reach --peer-listen, if it differs")
+	flags.DurationVar(&p.Timeout, "peer-timeout", 3*time.Second, "like --ttl, for a member with --peer-listen")
 }
 
 // check refuses empty values too: an unset shell variable must not leave a member with its long TTL alone.

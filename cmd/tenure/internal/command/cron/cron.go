@@ -72,8 +72,8 @@ func New(c *cli.Flags) *cobra.Command {
 	cli.GroupFlags(set, "Flags for the file", "check", "name", "user-column")
 	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
 		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "show-command")
-	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "listen", "listen-anywhere", "raw-output", "quiet")
-	member.GroupPeerFlags(set)
+	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
+		"listen", "listen-anywhere", "raw-output", "quiet")
 	return cmd
 }
 

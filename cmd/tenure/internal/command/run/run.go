@@ -59,8 +59,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --priority)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
-		"id", "ttl", "heartbeat", "endpoint", "grace", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
-	member.GroupPeerFlags(flags)
+		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
+		"endpoint", "grace", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
 }
 
 // check reports invalid flags before anything is created in a store.
