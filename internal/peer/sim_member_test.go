@@ -297,8 +297,8 @@ func (s *session) end(cause error) {
 
 func (s *session) resign() {
 	a := s.holder.Resignation()
-	for i := time.Duration(0); i < 5 && !s.p.w.mut.noResignation; i++ {
-		s.p.after(i*s.p.host.timeout/2, func() { s.p.w.send(s.p, a.To, a.Message) })
+	for i := 0; i < 5 && !s.p.w.mut.noResignation; i++ {
+		s.p.after(time.Duration(i)*s.p.host.timeout/2, func() { s.p.w.send(s.p, a.To, a.Message) })
 	}
 }
 

@@ -40,7 +40,8 @@ func (c *cell) start(s spec) *member {
 	}
 	if s.host != nil {
 		there := testenv.Command(append(s.host.Before(), cmd.Args...)...)
-		there.Env, cmd = append(cmd.Env, "NO_PROXY=*"), there
+		there.Env, cmd = cmd.Env, there
+		cmd.Env = append(cmd.Env, "NO_PROXY=*")
 	}
 	cmd.Env = append(cmd.Env, "GOMAXPROCS=1", "GOGC=400") // a hundred members share the processors
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = m, m, &syscall.SysProcAttr{Setpgid: true}

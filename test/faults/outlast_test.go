@@ -150,15 +150,15 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 					started()
 					servers.Wait()
 					time.Sleep(time.Duration(turns.Add(1)) * ttl / 120) // its turn
-					for try, scale := 1, time.Duration(1); ; try, scale = try+1, 2*scale {
-						err := o.outlast(t, st, scale*ttl, scale*length)
+					for try, ttl, length := 1, ttl, length; ; try, ttl, length = try+1, 2*ttl, 2*length {
+						err := o.outlast(t, st, ttl, length)
 						if err == nil {
 							return
 						}
 						if try >= tries {
-							t.Fatalf("with a TTL of %v: %v", scale*ttl, err)
+							t.Fatalf("with a TTL of %v: %v", ttl, err)
 						}
-						t.Logf("with a TTL of %v: %v", scale*ttl, err)
+						t.Logf("with a TTL of %v: %v", ttl, err)
 					}
 				})
 			})

@@ -154,7 +154,7 @@ func (s *supervisor) keepSessionForFirst() error {
 	err := s.runFirst(r.what.First, r.what.Timeout)
 	if err == nil {
 		cancel()
-		<-dismissed
+		<-dismissed //nolint:errcheck // the session ends now, with or without a deputy
 		return nil
 	}
 	defer time.AfterFunc(releaseTimeout, cancel).Stop()
