@@ -60,7 +60,8 @@ type Member struct {
 // caller closes st, after the member. If an earlier start with the same ID still has a session,
 // most often because its process has just crashed, Join waits until that session has ended: for
 // its TTL and a little more. It ends the session at once if that process is certainly dead: see
-// [Options.OutlivesProcess] and [Options.LockFile].
+// [Options.OutlivesProcess] and [Options.LockFile]. After a failover or a restore without running
+// members, Join can also take a TTL.
 //
 // Errors: [ErrInvalid] for options; [ErrDuplicateMember] if the other process is alive;
 // [store.ErrUnsupported] if the store lacks a capability that elections need; [ErrCorrupt];
@@ -117,7 +118,9 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	m.live.Go(func() { m.notes.Each(ended, m.notify) })
 	var s *session
 	if err = m.openPeers(ctx); err == nil {
-		s, err = m.firstSession(ctx)
+		if s, err = m.firstSession(ctx); endOverdueWait(ctx, st, err) {
+			s, err = m.firstSession(ctx)
+		}
 	}
 	if err != nil {
 		m.cancel()
@@ -143,6 +146,16 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		m.live.Go(func() { m.watchHealth(m.ctx, "", check, m.setUnhealthy) })
 	}
 	return m, nil
+}
+
+// endOverdueWait reports whether it has ended a lease, if err is the wait after a failover or a restore. Without running members, that
+// wait ends only if one handle observes it for a TTL, and a program may close its store each time that Join fails.
+func endOverdueWait(ctx context.Context, st store.Store, err error) bool {
+	if !errors.Is(err, store.ErrWentBack) && !errors.Is(err, protocol.ErrFailedOver) {
+		return false
+	}
+	dead, err := store.AwaitOverdue(ctx, st)
+	return err == nil && len(dead) > 0
 }
 
 // ID returns the member's ID.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"time"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -35,7 +34,7 @@ func (s *Store) Warning() string { return s.warning }
 // connections for itself, so that heartbeats never wait for the program's queries, and closes them afterwards. It leaves db open.
 //
 // Open fails if the server does not answer, is a replica, or refuses this client. Only [store.ErrUnavailable] is worth another try.
-// After a failover without running members, it can take a TTL. For a URL of the command tenure, call [OpenURL].
+// For a URL of the command tenure, call [OpenURL].
 func Open(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 	if db == nil {
 		return nil, fmt.Errorf("%w: mysql: db is nil: pass the result of sql.Open, or call OpenURL", store.ErrInvalid)
@@ -80,22 +79,7 @@ func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	if !opts.ReadOnly {
-		s.endOverdueWait(ctx)
-	}
 	return s, nil
-}
-
-// endOverdueWait ends the wait after a failover or a restore, if no running member has done so. That takes a handle that stays open
-// for a TTL, and a program may close the store each time that Join fails.
-func (s *Store) endOverdueWait(ctx context.Context) {
-	if deadline, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*3/4)
-		defer cancel()
-	}
-	_, _ = s.List(ctx, store.Keys("any")) // every listing shows the leases of those waits; the next request reports a failure
-	_, _ = s.AwaitOverdue(ctx)
 }
 
 // connect returns registers whose table is ready, and the settings of their server. It closes p if it fails.

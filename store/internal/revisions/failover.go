@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -64,8 +65,8 @@ func (s *Store) checkFailover(ctx context.Context) error {
 	if err := s.startTimer(ctx, k); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: it has failed over, and the new primary may lack the last commits; writes and elections go on %v after that was noticed",
-		store.ErrUnavailable, k.failoverWait())
+	return fmt.Errorf("%w: %w, and the new primary may lack the last commits; writes and elections go on %v after that was noticed",
+		store.ErrUnavailable, protocol.ErrFailedOver, k.failoverWait())
 }
 
 // tryTimer is startTimer for a call that needs no commit. Heartbeats start the timer that way, so that the wait is over before the

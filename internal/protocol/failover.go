@@ -1,0 +1,6 @@
+package protocol
+
+import "errors"
+
+// ErrFailedOver comes with store.ErrUnavailable while commits wait after a change of primary.
+var ErrFailedOver = errors.New("it has failed over")

@@ -1,0 +1,76 @@
+package regstore_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/revisions"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// promoted is registers on a new primary, until a handle has recorded the failover.
+type promoted struct {
+	*regstore.Memory
+	recorded bool
+}
+
+func (p *promoted) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if p.recorded {
+		return p.Memory.Swap(ctx, name, old, value)
+	}
+	return "", &revisions.PromotedError{SwapBook: func(ctx context.Context, old string, book []byte) error {
+		_, err := p.Memory.Swap(ctx, regstore.Book, regstore.Version(old), book)
+		p.recorded = err == nil
+		return err
+	}}
+}
+
+func TestAProgramThatOpensTheStoreForEachTryJoinsAfterALoss(t *testing.T) {
+	t.Parallel()
+	const ttl = 6 * time.Second
+	join := func(ctx context.Context, st store.Store) error {
+		m, err := tenure.Join(ctx, st, tenure.Options{TTL: ttl})
+		if err != nil {
+			return err
+		}
+		return m.Close()
+	}
+	for name, lose := range map[string]func(*testing.T, *regstore.Memory, store.Store) regstore.Registers{
+		"failover": func(_ *testing.T, m *regstore.Memory, _ store.Store) regstore.Registers { return &promoted{Memory: m} },
+		"emptied": func(t *testing.T, m *regstore.Memory, witness store.Store) regstore.Registers {
+			_, version, err := m.Load(t.Context(), regstore.Book)
+			testenv.Check(t, err)
+			_, err = m.Swap(t.Context(), regstore.Book, version, nil)
+			testenv.Check(t, err)
+			_, _ = witness.List(t.Context(), store.Keys("any")) // fails, and begins the wait
+			return m
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m := regstore.NewMemory()
+				witness := open(m)
+				testenv.Check(t, join(t.Context(), witness))
+				registers := lose(t, m, witness)
+				testenv.Check(t, witness.Close())
+
+				began := time.Now()
+				ctx, cancel := context.WithTimeout(t.Context(), 3*ttl)
+				defer cancel()
+				testenv.Check(t, store.Await(ctx, func(ctx context.Context) error {
+					st := open(registers)
+					defer func() { _ = st.Close() }()
+					return join(ctx, st)
+				}, nil))
+				if took := time.Since(began); took < ttl {
+					t.Errorf("joined after %v, while an earlier leader may act for %v", took, ttl)
+				}
+			})
+		})
+	}
+}
