@@ -203,7 +203,7 @@ func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write b
 	if err := s.checkOpen(ctx); err != nil {
 		return err
 	}
-	done, err := s.takeTurn(ctx)
+	answered, done, err := s.takeTurn(ctx)
 	if err != nil {
 		return err
 	}
@@ -227,6 +227,7 @@ func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write b
 		if !errors.Is(err, errStale) && !errors.Is(err, ErrRefused) {
 			return err
 		}
+		answered()
 		if try > 0 { // other handles are writing, too
 			if err := s.pause(ctx, mathrand.N(time.Duration(min(try, 20))*time.Millisecond)); err != nil {
 				return err
@@ -235,6 +236,7 @@ func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write b
 		if at, err = s.load(ctx); err != nil {
 			return err
 		}
+		answered()
 		fresh = true
 		// The client of the registers may have repeated a swap whose reply was lost.
 		if slices.Contains(at.book.writes, mine) {

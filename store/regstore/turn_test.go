@@ -54,3 +54,45 @@ func TestTheCommitsOfAHandleDoNotCompete(t *testing.T) {
 		}
 	})
 }
+
+// racing are registers whose swaps take 50 ms. They note if two are in flight.
+type racing struct {
+	*regstore.Memory
+	swaps   atomic.Int64
+	overlap atomic.Bool
+}
+
+func (d *racing) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if d.swaps.Add(1) > 1 {
+		d.overlap.Store(true)
+	}
+	defer d.swaps.Add(-1)
+	time.Sleep(50 * time.Millisecond) // virtual
+	return d.Memory.Swap(ctx, name, old, value)
+}
+
+func TestAChangeThatLosesAgainstOtherHandlesKeepsItsTurn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m := regstore.NewMemory()
+		handles := []*racing{{Memory: m}, {Memory: m}, {Memory: m}}
+		var commits sync.WaitGroup
+		for h, registers := range handles {
+			st := open(registers)
+			t.Cleanup(func() { _ = st.Close() })
+			for i := range 20 {
+				commits.Go(func() {
+					if _, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(fmt.Sprint(h, "-", i), nil, store.NoLease)}}); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+		}
+		commits.Wait()
+		for h, registers := range handles {
+			if registers.overlap.Load() {
+				t.Errorf("the swaps of handle %d have competed with each other", h)
+			}
+		}
+	})
+}
