@@ -33,6 +33,9 @@ type registers struct {
 	seatWatches atomic.Int64
 	hurry       chan struct{} // wakes the poll when a watch of the seats begins
 
+	reads atomic.Int64               // counts the requests of Refresh
+	book  atomic.Pointer[sharedRead] // the last one for the book that has succeeded
+
 	mu       sync.Mutex
 	last     row       // the server and the writer of the last read
 	vanished time.Time // when a read first missed the book that last has
@@ -79,8 +82,27 @@ func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Ver
 
 // Refresh implements regstore.Refresher.
 func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
-	got, err := r.load(ctx, name, "IF(version = "+literal(known)+", NULL, value)")
+	arrived := r.reads.Load()
+	var got row
+	err := r.do(ctx, func(ctx context.Context, c *conn) (err error) {
+		if b := r.book.Load(); name == regstore.Book && b != nil && b.number > arrived && (b.value != nil || b.version == known) {
+			got = b.row
+			return nil
+		}
+		number := r.reads.Add(1)
+		if got, err = r.read(ctx, c, name, "IF(version = "+literal(known)+", NULL, value)"); err == nil && name == regstore.Book {
+			r.book.Store(&sharedRead{got, number})
+		}
+		return err
+	})
 	return got.value, got.version, err
+}
+
+// sharedRead is a read of the book. It also answers the calls that waited for a connection before it was sent. Otherwise each swap
+// would wait behind all of their reads, and another member would change the book meanwhile.
+type sharedRead struct {
+	row
+	number int64 // from registers.reads, taken before the request was sent
 }
 
 func (r *registers) load(ctx context.Context, name, value string) (got row, err error) {
