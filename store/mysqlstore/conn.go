@@ -19,9 +19,10 @@ type conn struct {
 	settings   map[string]string // behind a proxy they may be those of a replica
 }
 
-// The waits for locks are limited, because a server does not notice that the client of a waiting statement has left.
+// The waits for locks are short, because a server does not notice that the client of a waiting statement has left. Such statements
+// would pile up. A client that still waits repeats its statement.
 const sessionSQL = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_select_limit = 1000000,
-	wait_timeout = 600, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5`
+	wait_timeout = 600, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1`
 
 const settingsSQL = `SHOW VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
 	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on',

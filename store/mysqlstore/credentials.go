@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/aes"
 	"encoding/binary"
+	"maps"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -16,13 +17,15 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/urlparams"
 )
 
 // identify gives a new connection its user and password. What the URL leaves out comes from where the client mysql finds it. Each
 // login looks again, so a changed password takes effect.
 func (u mysqlURL) identify(_ context.Context, conf *mysql.Config) error {
 	found := clientOptions{"password": os.Getenv("MYSQL_PWD")}
-	if u.user == "" || u.password == "" {
+	if u.readsOptions() {
 		found.readAll()
 	}
 	conf.User, conf.Passwd = cmp.Or(u.user, found["user"]), cmp.Or(u.password, found["password"])
@@ -34,7 +37,43 @@ func (u mysqlURL) identify(_ context.Context, conf *mysql.Config) error {
 	return nil
 }
 
-// clientOptions are the options in the client's groups of option files. A later one replaces an earlier one.
+func (u mysqlURL) readsOptions() bool { return u.user == "" || u.password == "" }
+
+// verifyServer is the option ssl-verify-server-cert of MariaDB's client.
+const verifyServer = "sslverifyservercert"
+
+// withClientTLS adds the TLS settings of the option files, unless the URL has its own. A password from such a file must not travel
+// with less protection than the file demands.
+func (u mysqlURL) withClientTLS() (mysqlURL, error) {
+	for key := range u.params {
+		if tlsSwitches[key] != nil || slices.Contains(fileParams, key) { // a socket needs no TLS
+			return u, nil
+		}
+	}
+	found := clientOptions{}
+	if u.readsOptions() {
+		found.readAll()
+	}
+	u.params = maps.Clone(u.params)
+	for _, key := range []string{"sslmode", urlparams.CACert, urlparams.Cert, urlparams.CertKey} {
+		u.params[key] = found[key]
+	}
+	switch mode := u.params["sslmode"]; {
+	case mode != "" && tlsSwitches["sslmode"][paramKey(mode)] == 0:
+		return u, refusal(store.ErrInvalid, "an option file such as ~/.my.cnf has an invalid ssl-mode: want one of %s", valuesOf("sslmode"))
+	case slices.Contains([]string{"1", "on", "true"}, strings.ToLower(found[verifyServer])):
+		u.params[verifyServer] = "1"
+	case mode == "" && found[urlparams.CACert] != "": // as for the client
+		u.params["sslmode"] = "VERIFY_CA"
+	}
+	var err error
+	if u.mode, err = modeOf(u.params); err != nil {
+		return u, refusal(store.ErrInvalid, "in an option file such as ~/.my.cnf, %w, or set ssl-mode in the URL", err)
+	}
+	return u, nil
+}
+
+// clientOptions are the options in the client's groups of option files, by paramKey. A later one replaces an earlier one.
 type clientOptions map[string]string
 
 var clientGroups = []string{"client", "mysql", "client-server", "client-mariadb", "mariadb-client"}
@@ -72,7 +111,7 @@ func (o clientOptions) read(file string, depth int) {
 
 var (
 	// option matches a name and its value, which is in double quotes, in single quotes, or ends before a comment.
-	option  = regexp.MustCompile(`^(?:loose[-_])?(user|password)\s*=\s*(?:"((?:\\.|[^\\])*?)"|'((?:\\.|[^\\])*?)'|([^#]*?))\s*(?:#.*)?$`)
+	option  = regexp.MustCompile(`^(?:loose[-_])?(user|password|ssl[-_][-_a-z]+)\s*=\s*(?:"((?:\\.|[^\\])*?)"|'((?:\\.|[^\\])*?)'|([^#]*?))\s*(?:#.*)?$`)
 	escapes = strings.NewReplacer(`\b`, "\b", `\t`, "\t", `\n`, "\n", `\r`, "\r", `\s`, " ", `\\`, `\`, `\"`, `"`, `\'`, `'`)
 )
 
@@ -93,8 +132,10 @@ func (o clientOptions) parse(text string, depth int) {
 		} else if group, ok := strings.CutPrefix(line, "["); ok {
 			group, _, _ = strings.Cut(group, "]")
 			ours = slices.Contains(clientGroups, strings.ToLower(strings.TrimSpace(group)))
+		} else if ours && paramKey(line) == verifyServer { // a switch needs no value
+			o[verifyServer] = "1"
 		} else if m := option.FindStringSubmatch(line); ours && m != nil {
-			o[m[1]] = escapes.Replace(m[2] + m[3] + m[4])
+			o[paramKey(m[1])] = escapes.Replace(m[2] + m[3] + m[4])
 		}
 	}
 }

@@ -42,8 +42,9 @@
 //
 // # Limits
 //
-// Two writable servers that do not replicate are two stores. So is a promoted server that has never received the store, until a member
-// that remembers the old one arrives. Two Galera clusters with one wsrep_cluster_name count as one server.
+// Two writable servers that do not replicate are two stores; OpenURL fails if the URL names both, and both answer within 2 s. A promoted
+// server that has never received the store is another store, too, until a member that remembers the old one arrives.
+// Two Galera clusters with one wsrep_cluster_name count as one server.
 //
 // All elections of a store together have 500 kB, and each change writes all of them, so one store suits some dozens of members. See
 // package regstore.

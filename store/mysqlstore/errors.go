@@ -57,7 +57,7 @@ func number(err error) uint16 {
 func oneOf(err error, numbers ...uint16) bool { return slices.Contains(numbers, number(err)) }
 
 // rolledBack reports whether a statement has lost against another one. On Galera that is the usual end of a race.
-func rolledBack(err error) bool { return oneOf(err, errDeadlock, errRecordChanged) }
+func rolledBack(err error) bool { return oneOf(err, errDeadlock, errRecordChanged, errLockTimeout) }
 
 func tooMany(err error) bool { return oneOf(err, errConnections, errUserConnections, errUserLimit) }
 

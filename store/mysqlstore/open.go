@@ -89,6 +89,11 @@ func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings
 		return nil, nil, errors.Join(err, p.close())
 	}
 	r = &registers{pool: p, opts: opts, hurry: make(chan struct{}, 1)}
+	if len(p.hosts) > 1 && !opts.ReadOnly {
+		if err := r.choosePrimary(ctx); err != nil {
+			return nil, nil, errors.Join(err, p.close())
+		}
+	}
 	var first row
 	err = r.do(ctx, func(ctx context.Context, c *conn) (err error) {
 		settings = c.settings

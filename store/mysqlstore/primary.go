@@ -3,6 +3,7 @@ package mysqlstore
 import (
 	"context"
 	"database/sql"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/retry"
@@ -59,6 +60,56 @@ func (r *registers) refuseReplica(ctx context.Context, c *conn, at row) (unknown
 
 func replicates(server string) string {
 	return server + " is a replica without read_only: name the primary in the URL; if this server has become the primary, run STOP REPLICA on it"
+}
+
+// surveyTime limits the look at all hosts of a URL.
+const surveyTime = 2 * time.Second
+
+// choosePrimary makes the pool begin at the first host that could be the primary. It fails if two servers could: members that name
+// them in another order would elect a second leader. It ignores a host that fails or is slow.
+func (r *registers) choosePrimary(ctx context.Context) error {
+	wait := surveyTime
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/4)
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	servers := make([]string, len(r.pool.hosts))
+	var asking sync.WaitGroup
+	for i := range servers {
+		asking.Go(func() { servers[i] = r.primaryAt(ctx, int64(i)) })
+	}
+	asking.Wait()
+	var primary string
+	for i, server := range servers {
+		switch {
+		case server == "", server == primary:
+		case primary == "":
+			primary = server
+			r.pool.first.Store(int64(i))
+		default:
+			return refusal(store.ErrInvalid, "the URL names two writable servers, %s and %s, and each would elect a leader: "+
+				"set read_only on all but the primary, or take the others out of the URL", primary, server)
+		}
+	}
+	return nil
+}
+
+// primaryAt returns the name of the server at a host, if it is writable and shows no replication.
+func (r *registers) primaryAt(ctx context.Context, host int64) string {
+	c := &conn{host: host}
+	if r.pool.loginAt(ctx, c) != nil {
+		return ""
+	}
+	defer c.discard()
+	server, err := r.ask(ctx, c, "0", new(int))
+	if err == nil {
+		_, err = r.refuseReplica(ctx, c, row{server: server})
+	}
+	if err != nil {
+		return ""
+	}
+	return server
 }
 
 // replicatedWithin is longer than the default heartbeat.

@@ -67,8 +67,14 @@ func (r *registers) do(ctx context.Context, request func(context.Context, *conn)
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	pauses := retry.Backoff{Min: time.Millisecond, Max: 50 * time.Millisecond}
+	var locked error
 	for {
 		err := r.pool.use(ctx, func(c *conn) error { return request(ctx, c) })
+		if number(err) == errLockTimeout {
+			locked = err
+		} else if locked != nil && errors.Is(err, context.DeadlineExceeded) {
+			return r.fail(fmt.Errorf("%w: %w", err, locked))
+		}
 		if !rolledBack(err) || !retry.Sleep(ctx, pauses.Next()) {
 			return r.fail(err)
 		}
@@ -89,9 +95,9 @@ func (r *registers) Refresh(ctx context.Context, name string, known regstore.Ver
 			got = b.row
 			return nil
 		}
-		number := r.reads.Add(1)
+		sent := r.reads.Add(1)
 		if got, err = r.read(ctx, c, name, "IF(version = "+literal(known)+", NULL, value)"); err == nil && name == regstore.Book {
-			r.book.Store(&sharedRead{got, number})
+			r.book.Store(&sharedRead{got, sent})
 		}
 		return err
 	})

@@ -5,7 +5,10 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"maps"
 	"net"
+	"slices"
+	"strings"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -39,6 +42,15 @@ var tlsSwitches = map[string]map[string]tlsMode{
 	"sslverifyidentity":   onOff(verifyIdentity, required),
 	"sslverifyservercert": onOff(verifyIdentity, required),
 	"sslcheckhostname":    onOff(verifyIdentity, verifyCA),
+}
+
+// valuesOf lists the values of a switch, as its client writes them.
+func valuesOf(key string) string {
+	values := strings.Join(slices.Sorted(maps.Keys(tlsSwitches[key])), ", ")
+	if key == "sslmode" {
+		return strings.ToUpper(strings.ReplaceAll(values, "verify", "verify_"))
+	}
+	return strings.NewReplacer("acceptinvalidcerts", "accept_invalid_certs", "skipverify", "skip-verify", "unauthorized", "Unauthorized").Replace(values)
 }
 
 // modeOf returns the strictest mode that the parameters ask for.

@@ -7,7 +7,6 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/url"
 	"regexp"
@@ -177,7 +176,7 @@ func parseParams(query string) (map[string]string, error) {
 		case err != nil || value == "" || params[key] != "":
 			return nil, fmt.Errorf("invalid parameter %q: give it once, with a value, and write %% as %%25", name)
 		case tlsSwitches[key] != nil && tlsSwitches[key][paramKey(value)] == 0:
-			return nil, fmt.Errorf("invalid parameter %q: want one of %s", name, strings.Join(slices.Sorted(maps.Keys(tlsSwitches[key])), ", "))
+			return nil, fmt.Errorf("invalid parameter %q: want one of %s", name, valuesOf(key))
 		}
 		params[key] = value
 	}
@@ -186,6 +185,10 @@ func parseParams(query string) (map[string]string, error) {
 
 // pool sends no request.
 func (u mysqlURL) pool() (*pool, error) {
+	u, err := u.withClientTLS()
+	if err != nil {
+		return nil, err
+	}
 	var connectors []driver.Connector
 	for _, address := range u.addresses {
 		conf := mysql.NewConfig()

@@ -71,7 +71,7 @@ var badURLs = map[string]string{
 	"mysql://db/shop?name=":                                 "with a value",
 	"mysql://db/shop?name=a&name=b":                         "once",
 	"mysql://db/shop?name=a%27b":                            "invalid name",
-	"mysql://db/shop?ssl-mode=on":                           "verifyidentity",
+	"mysql://db/shop?ssl-mode=on":                           "VERIFY_IDENTITY",
 	"mysql://db/shop?ssl-mode=disabled&cacert=ca.pem":       "switches TLS off",
 	"mysql://db/shop?sslidentity=a.p12&sslpassword=hunter2": "PEM",
 }
