@@ -116,7 +116,7 @@ func TestAVersionedBucketGetsAWarning(t *testing.T) {
 
 	administer(t, s, http.MethodDelete, "/app/"+st.registers.folder+"book", "")
 	_, err = st.registers.Swap(t.Context(), "book", "", []byte("a")) // Amazon S3 would accept it
-	fails(t, err, store.ErrUnavailable, "delete markers")
+	fails(t, err, store.ErrDenied, "delete markers")
 }
 
 func TestALifecycleRuleGetsAWarning(t *testing.T) {

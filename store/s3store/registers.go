@@ -126,8 +126,12 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	if old == "" && errors.Is(err, regstore.ErrRefused) {
 		// Some servers take a delete marker for an object. The store would read and write without end.
 		if _, now, failed := r.get(ctx, name, ""); failed == nil && now == "" {
+			kind := store.ErrUnavailable // another member may just have removed a lease
+			if name == regstore.Book {   // only a person deletes it
+				kind = store.ErrDenied
+			}
 			return "", fmt.Errorf("%w: s3: the server refuses to create %s%s, which does not exist; if that lasts, delete all its versions "+
-				"and delete markers, or choose another name", store.ErrUnavailable, r.folder, name)
+				"and delete markers, or choose another name", kind, r.folder, name)
 		}
 	}
 	return version, err
