@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/tenure-go/tenure/internal/credentials"
@@ -64,9 +65,21 @@ func openURL(ctx context.Context, url string, how storeurl.Options) (store.Store
 	}
 	st, err := Open(ctx, conf)
 	if err != nil {
-		return nil, err
+		return nil, hintAtS3(err)
 	}
 	return st, nil
+}
+
+// webAnswers are the texts of errors when a server speaks HTTP, but not gRPC.
+var webAnswers = []string{"looked like an HTTP/1.1 header", "no application protocol", "missing selected ALPN", "unexpected HTTP status code"}
+
+// hintAtS3 helps a user who has given the address of a bucket, because http:// and https:// mean etcd. The error keeps its kind:
+// a proxy before etcd may answer like that during an outage.
+func hintAtS3(err error) error {
+	if slices.ContainsFunc(webAnswers, func(text string) bool { return strings.Contains(err.Error(), text) }) {
+		return fmt.Errorf("%w; this answer is not from etcd: for a bucket of S3, use s3://BUCKET?endpoint=URL", err)
+	}
+	return err
 }
 
 func (u etcdURL) config(password, passwordFile string) (conf Config, err error) {

@@ -1,10 +1,18 @@
 package etcdstore
 
 import (
+	"crypto/tls"
+	"encoding/pem"
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -52,6 +60,30 @@ func TestAStoreAsksForItsProxy(t *testing.T) {
 	}
 	if through, err := proxyOf("env"); through == nil || err != nil {
 		t.Errorf("env: %v", err)
+	}
+}
+
+func TestTheAddressOfABucketGetsAHint(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	for name, protocols := range map[string][]string{"plain": nil, "no ALPN": {}, "HTTP 1": {"http/1.1"}, "HTTP 2": {"h2"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, query := httptest.NewUnstartedServer(http.NotFoundHandler()), ""
+			defer s.Close()
+			s.Config.ErrorLog, s.TLS = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), &tls.Config{NextProtos: protocols}
+			if protocols == nil {
+				s.Start()
+			} else {
+				s.StartTLS()
+				file := filepath.Join(t.TempDir(), "ca.pem")
+				testenv.Check(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
+				query = "?cacert=" + url.QueryEscape(file)
+			}
+			if _, err := OpenURL(t.Context(), s.URL+"/bucket"+query); err == nil || !strings.Contains(err.Error(), "s3://BUCKET?endpoint=") {
+				t.Errorf("got %v", err)
+			}
+		})
 	}
 }
 
