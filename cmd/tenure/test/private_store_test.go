@@ -7,11 +7,13 @@ import (
 	"testing"
 )
 
-// Members with peers are meant for several hosts, and each would lead alone.
-func TestAQuietMemberWithPeersWarnsOfAPrivateStore(t *testing.T) {
+// If TENURE_STORE is misspelt, each host leads alone.
+func TestAQuietMemberWarnsOfAPrivateStore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	p := w.command("run", "n", "-q", "--peer-listen", "127.0.0.1", "--", "sleep", "600").unsetenv("TENURE_STORE").setenv("XDG_STATE_HOME=" + w.dir).begin()
-	p.stderr.await(p, "need a shared --store")
-	p.signal(syscall.SIGTERM)
+	for _, args := range [][]string{{"run", "a", "-q", "--", "sleep", "600"}, {"campaign", "b", "-q", "--on-elected", "true"}} {
+		p := w.command(args...).unsetenv("TENURE_STORE").setenv("XDG_STATE_HOME=" + w.dir).begin()
+		p.stderr.await(p, "need a shared --store")
+		p.signal(syscall.SIGTERM)
+	}
 }

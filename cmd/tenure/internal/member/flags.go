@@ -107,5 +107,5 @@ func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 
 // Log returns the log that the flags ask for.
 func (f *Flags) Log(name string, unattended bool) memberlog.Log {
-	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended, Peers: f.Peers.Listen != ""}
+	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended}
 }

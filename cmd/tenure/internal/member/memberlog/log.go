@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/silence"
 )
 
@@ -22,8 +24,6 @@ type Log struct {
 	// Unattended is for jobs, where a silent wait is a missed run: Quiet then does not hide that
 	// the store is unreachable.
 	Unattended bool
-	// Peers is for members that expect other hosts: Quiet then does not hide that the store is a private file.
-	Peers bool
 }
 
 // LineJSON is the form of a log line with --json.
@@ -47,6 +47,7 @@ func (l Log) Warn(event, format string, args ...any) {
 		_ = cli.PrintJSON(os.Stderr, LineJSON{event, l.Election, text}) // nowhere to report an error
 		return
 	}
+	text = strings.TrimPrefix(text, "tenure: ") // the library's errors begin with it, too
 	fmt.Fprintf(os.Stderr, "tenure: %s: %s\n", cli.Plain(l.Election), cli.OneLine(text))
 }
 
@@ -66,7 +67,7 @@ const (
 // Trace logs the events of a member.
 func (l Log) Trace() *tenure.Trace {
 	trouble := stores.OnNews(func(err error) { // callbacks come one at a time
-		if l.Unattended && unreachable(err) {
+		if refusal.Is(err) || l.Unattended && unreachable(err) { // a refusal needs a person
 			l.Warn("trouble", "%v", err)
 			return
 		}

@@ -3,6 +3,9 @@ package memberlog
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,9 +13,43 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
 )
+
+// stderrOf returns what a function writes to standard error. Its caller must not be parallel.
+func stderrOf(t *testing.T, write func()) string {
+	t.Helper()
+	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, file)
+	defer func(former *os.File) { os.Stderr = former }(os.Stderr)
+	os.Stderr = file
+	write()
+	text, err := os.ReadFile(file.Name())
+	testenv.Check(t, err)
+	return string(text)
+}
+
+func TestAQuietLogShowsARefusalOnce(t *testing.T) {
+	trace := Log{Election: "n", Quiet: true}.Trace()
+	got := stderrOf(t, func() {
+		for _, err := range []error{store.ErrUnavailable, store.ErrDenied, store.ErrDenied} {
+			trace.Trouble("", RequestSession, err)
+		}
+	})
+	if want := "tenure: n: open session: store: denied; trying again\n"; got != want {
+		t.Errorf("got %q; want %q", got, want)
+	}
+}
+
+func TestALineBeginsWithOnePrefix(t *testing.T) {
+	got := stderrOf(t, func() { Log{Election: "n"}.Trace().SessionLost(tenure.SessionInfo{}, tenure.ErrDeposed) })
+	if want := "tenure: n: deposed"; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q; want the prefix %q", got, want)
+	}
+}
 
 // The library passes the codes of its requests as plain strings. If one changed, the command would stop feeding the watchdog of systemd,
 // or wait for ever for a store that refuses it.

@@ -22,8 +22,8 @@ func (l Log) Reach(ctx context.Context, c *cli.Flags, open Open, trace *tenure.T
 		return nil, url, err
 	}
 	text := "uses the store " + cli.Plain(storeurl.Redacted(url))
-	if _, dir, err := c.WhichStore(); err == nil && dir != "" && (l.Peers || !l.Unattended) { // jobs have a warning of their own
-		l.Quiet = l.Quiet && !l.Peers
+	if _, dir, err := c.WhichStore(); err == nil && dir != "" && !l.Unattended { // jobs have a warning of their own
+		l.Quiet = false // each host would lead
 		text += ", a file of this user on this host; members of other users or hosts need a shared --store"
 	}
 	l.Info("store", "%s", text)
