@@ -37,6 +37,7 @@ type Member struct {
 	peers    *peers        // nil: Options.PeerListen is not set, or the store rules peers out
 
 	lossLogged atomic.Bool // since the last heartbeat that was answered
+	unchecked  []order     // of ended sessions; the one session that runs owns it
 
 	mu         sync.Mutex
 	session    *session      // nil while it is being remade

@@ -114,6 +114,9 @@ func (s *session) info() SessionInfo {
 func (s *session) run() {
 	s.watchSeats(false)
 	s.due = s.clock.Now()
+	if len(s.m.unchecked) > 0 {
+		s.wg.Go(s.checkOrders)
+	}
 	s.loop()
 	if p := s.m.peers; p != nil {
 		p.holder.Store(nil)
@@ -125,6 +128,7 @@ func (s *session) run() {
 	s.looks.drop()
 	s.cancel()
 	s.wg.Wait()
+	s.noteOrders()
 }
 
 func (s *session) loop() {

@@ -104,8 +104,9 @@ var shellTold = map[string]string{
 
 // Handle records a log message.
 func (m *shellMember) Handle(_ context.Context, r slog.Record) error {
-	if r.Message == "working without the store" || r.Message == "the outage is over" {
-		return nil // they have no callback
+	switch r.Message {
+	case "working without the store", "the outage is over", "the store may have lost an order":
+		return nil // they have no callback of their own
 	}
 	what, known := shellTold[r.Message]
 	if !known {

@@ -15,6 +15,18 @@ import (
 // transaction that gives a member a seat, so they also apply to members that have not seen them
 // yet.
 
+// Orders returns the elections that the session knows as paused, sorted, and whether the member is
+// drained. It leaves out the elections that have moved. It also works after the session's end.
+func (s *Session) Orders() (paused []string, drained bool) {
+	for _, e := range s.order {
+		if e.paused && !s.moved(e.name) {
+			paused = append(paused, e.name)
+		}
+	}
+	slices.Sort(paused)
+	return paused, s.drain != nil
+}
+
 // standing returns the state that our candidate key must have while we have no seat.
 func (s *Session) standing(now Instant, e *election) CandidateState {
 	switch {
