@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -152,7 +153,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 // endOverdueWait reports whether it has ended a lease, if err is the wait after a failover or a restore. Without running members, that
 // wait ends only if one handle observes it for a TTL, and a program may close its store each time that Join fails.
 func endOverdueWait(ctx context.Context, st store.Store, err error) bool {
-	if !errors.Is(err, store.ErrWentBack) && !errors.Is(err, protocol.ErrFailedOver) {
+	if !errors.Is(err, store.ErrWentBack) && !errors.Is(err, handlestate.ErrFailedOver) {
 		return false
 	}
 	dead, err := store.AwaitOverdue(ctx, st)

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -66,7 +66,7 @@ func (s *Store) checkFailover(ctx context.Context) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w, and the new primary may lack the last commits; writes and elections go on %v after that was noticed",
-		store.ErrUnavailable, protocol.ErrFailedOver, k.failoverWait())
+		store.ErrUnavailable, handlestate.ErrFailedOver, k.failoverWait())
 }
 
 // tryTimer is startTimer for a call that needs no commit. Heartbeats start the timer that way, so that the wait is over before the
