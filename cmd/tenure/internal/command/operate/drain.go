@@ -106,7 +106,7 @@ func NewUndrain(c *cli.Flags) *cobra.Command {
 			if err := tenure.Undrain(cmd.Context(), st, args[0]); err != nil {
 				return err
 			}
-			return c.PrintOrder(cmd, cli.Plain(args[0])+" may lead again", cli.OrderJSON{Event: "undrained", Member: args[0]})
+			return c.PrintOrder(cmd, cli.Plain(args[0])+" is not drained, and may lead", cli.OrderJSON{Event: "undrained", Member: args[0]})
 		},
 	})
 }

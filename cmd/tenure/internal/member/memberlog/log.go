@@ -58,10 +58,11 @@ const (
 	RequestJoin = "join"
 
 	// The library makes these.
-	RequestSession  = "open session"
-	RequestReadRuns = "read runs"
-	requestHistory  = "leave terms out of history" // is not tried again
-	requestDeputy   = "find a deputy"              // peers are off, or none answers
+	RequestSession   = "open session"
+	RequestReadRuns  = "read runs"
+	requestHistory   = "leave terms out of history" // is not tried again
+	requestDeputy    = "find a deputy"              // peers are off, or none answers
+	requestKeepOrder = "keep an order"
 )
 
 // Trace logs the events of a member.
@@ -89,6 +90,9 @@ func (l Log) Trace() *tenure.Trace {
 				err = notOpenError{fmt.Errorf("%w; waiting for it", err)}
 			case requestDeputy:
 				noDeputy(err)
+				return
+			case requestKeepOrder:
+				l.Warn("warning", "%v", err)
 				return
 			case requestHistory:
 				err = fmt.Errorf("%s: %w", request, err)

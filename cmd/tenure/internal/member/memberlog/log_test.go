@@ -44,6 +44,15 @@ func TestAQuietLogShowsARefusalOnce(t *testing.T) {
 	}
 }
 
+func TestAQuietLogShowsALostOrder(t *testing.T) {
+	got := stderrOf(t, func() {
+		Log{Election: "n", Quiet: true}.Trace().Trouble("n", requestKeepOrder, errors.New("the pause is gone"))
+	})
+	if want := "tenure: n: the pause is gone\n"; got != want {
+		t.Errorf("got %q; want %q", got, want)
+	}
+}
+
 func TestALineBeginsWithOnePrefix(t *testing.T) {
 	got := stderrOf(t, func() { Log{Election: "n"}.Trace().SessionLost(tenure.SessionInfo{}, tenure.ErrDeposed) })
 	if want := "tenure: n: deposed"; !strings.HasPrefix(got, want) {
