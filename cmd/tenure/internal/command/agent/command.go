@@ -55,7 +55,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set.StringVar(&f.socket, "socket", "", "path of the Unix socket on which to serve many clients")
 	set.BoolVar(&f.stdio, "stdio", false, "serve one client on standard input and output")
 	set.StringVar(&f.modeText, "socket-mode", "0600", "permissions of the socket, in octal")
-	set.IntVar(&f.maxClients, "max-clients", defaultMaxClients, "most clients at a time; up to 100 share two connections to the store")
+	set.IntVar(&f.maxClients, "max-clients", defaultMaxClients, "most clients at a time; 100 or fewer save connections")
 	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that do not choose one", Peers: true})
 	return cmd
 }

@@ -54,7 +54,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command that succeeds while this member is fit to lead")
-	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long --health-cmd may fail before this member hands over (default --ttl)")
+	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long --health-cmd may fail before a hand-over (default --ttl)")
 	cli.GroupFlags(flags, "Flags for one leader", "restart", "priority", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
 	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --priority)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")

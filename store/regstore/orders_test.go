@@ -1,17 +1,23 @@
-package tenure_test
+package regstore_test
 
 import (
+	"context"
+	"log/slog"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 func TestAMemberWarnsOfTheOrdersThatTheStoreHasLost(t *testing.T) {
-	const election, id = "-it's", "host-a"
+	const election, id, ttl = "-it's", "host-a", tenure.DefaultTTL
 	const advice = " is gone, perhaps because the store was emptied or restored; unless somebody has lifted it, give it again with: "
 	both := []string{
 		`: the drain of member "host-a"` + advice + "tenure drain host-a",
@@ -30,67 +36,77 @@ func TestAMemberWarnsOfTheOrdersThatTheStoreHasLost(t *testing.T) {
 		"lifted before the store fails": {backup: "open", lifted: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
+			synctest.Test(t, func(t *testing.T) {
 				ctx, registers := t.Context(), regstore.NewMemory()
 				open := func() store.Store {
 					st := regstore.New(registers, regstore.Options{Name: "registers"})
 					t.Cleanup(func() { _ = st.Close() })
 					return st
 				}
+				pass := func(d time.Duration) { time.Sleep(d); synctest.Wait() } // in virtual time
 				var backup []byte
 				after := func(step string, err error) {
-					w.must(err)
-					w.pass(ttl)
+					testenv.Check(t, err)
+					pass(ttl)
 					if step == c.backup {
 						backup, _, err = registers.Load(ctx, regstore.Book)
-						w.must(err)
+						testenv.Check(t, err)
 					}
 				}
 				operator := open()
 				view := tenure.NewView(operator, election)
 				after("open", nil)
 
-				var log logged
-				a := &node{w: w, st: faultstore.New(open()), told: &told{}}
-				after("join", a.join(tenure.Options{ID: id, Logger: log.logger(), Trace: &tenure.Trace{
+				var log strings.Builder
+				var told []string
+				link := faultstore.New(open())
+				cut := func() func() { return link.Inject(faultstore.Fault{Kind: faultstore.Fail}) }
+				a, err := tenure.Join(ctx, link, tenure.Options{ID: id, Logger: slog.New(slog.NewTextHandler(&log, nil)), Trace: &tenure.Trace{
 					Trouble: func(election, request string, err error) {
 						if request == "keep an order" {
-							a.told.add("%s: %v", election, err)
+							told = append(told, election+": "+err.Error())
 						}
 					},
-				}}))
-				w.must(view.Pause(ctx, tenure.Reason{}))
-				a.lead(election, tenure.LeadOptions{}, nil)
+				}})
+				after("join", err)
+				t.Cleanup(func() { _ = a.Close() })
+				testenv.Check(t, view.Pause(ctx, tenure.Reason{}))
+				go func() { // ends with ctx, and the bubble waits for it
+					_ = a.Lead(ctx, election, func(ctx context.Context, _ tenure.Term) error { <-ctx.Done(); return nil }, tenure.LeadOptions{})
+				}()
 				after("pause", nil)
 				after("drain", tenure.Drain(ctx, operator, id, tenure.Reason{}))
 				if c.lifted {
-					w.must(view.Unpause(ctx))
+					testenv.Check(t, view.Unpause(ctx))
 					after("lift", tenure.Undrain(ctx, operator, id))
 				}
-				_, err := operator.Commit(ctx, store.Tx{Then: []store.Op{store.Put("data/x", nil, store.NoLease)}})
+				_, err = operator.Commit(ctx, store.Tx{Then: []store.Op{store.Put("data/x", nil, store.NoLease)}})
 				after("write", err) // so that every backup lacks a commit
 
 				heal := func() {}
 				if c.away {
-					heal = a.cut()
+					heal = cut()
 				}
 				_, version, err := registers.Load(ctx, regstore.Book)
-				w.must(err)
+				testenv.Check(t, err)
 				_, err = registers.Swap(ctx, regstore.Book, version, backup)
-				w.must(err)
+				testenv.Check(t, err)
 				_, _ = operator.List(ctx, store.Keys("data/x")) // notices the loss
-				w.pass(6 * ttl)
+				pass(6 * ttl)
 				heal()
-				w.pass(6 * ttl)
-				w.must(a.Healthy())
-				equal(t, "troubles", a.told.all(), c.want)
+				pass(6 * ttl)
+				testenv.Check(t, a.Healthy())
+				if !slices.Equal(told, c.want) {
+					t.Errorf("troubles %q; want %q", told, c.want)
+				}
 
-				heal = a.cut() // a later session repeats nothing
-				w.pass(3 * ttl)
+				heal = cut() // a later session repeats nothing
+				pass(3 * ttl)
 				heal()
-				w.pass(6 * ttl)
-				lines := strings.Join(log.all(), "\n")
-				if n := strings.Count(lines, "WARN the store may have lost an order"); n != len(c.want) {
+				pass(6 * ttl)
+				testenv.Check(t, a.Close()) // waits for the log
+				lines := log.String()
+				if n := strings.Count(lines, `WARN msg="the store may have lost an order"`); n != len(c.want) {
 					t.Errorf("%d warnings; want %d:\n%s", n, len(c.want), lines)
 				}
 			})
