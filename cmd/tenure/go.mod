@@ -9,11 +9,11 @@ require (
 	github.com/prometheus/client_golang v1.24.1
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.10
-	github.com/tenure-go/tenure v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/embedded v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/promtrace v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261226232121-812302da6bd8
+	github.com/tenure-go/tenure v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/embedded v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/promtrace v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261227070721-711841f1b9e9
 	golang.org/x/net v0.61.0
 	golang.org/x/sys v0.49.0
 	golang.org/x/term v0.47.0
@@ -22,10 +22,26 @@ require (
 )
 
 require (
+	filippo.io/edwards25519 v1.2.0 // indirect
 	github.com/armon/go-metrics v0.4.1 // indirect
+	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
+	github.com/aws/aws-sdk-go-v2/config v1.33.1 // indirect
+	github.com/aws/aws-sdk-go-v2/credentials v1.20.1 // indirect
+	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.19.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.19 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/signin v1.7.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sso v1.35.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.40.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sts v1.47.1 // indirect
+	github.com/aws/smithy-go v1.28.1 // indirect
 	github.com/davecgh/go-spew v1.1.2-0.20180830191138-d8f796af33cc // indirect
 	github.com/fatih/color v1.19.0 // indirect
 	github.com/fxamacker/cbor/v2 v2.9.1 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 	github.com/go-viper/mapstructure/v2 v2.5.0 // indirect
 	github.com/hashicorp/consul/api v1.34.4 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
@@ -93,13 +109,13 @@ require (
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/sirupsen/logrus v1.9.4 // indirect
 	github.com/soheilhy/cmux v0.1.5 // indirect
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-00010101000000-000000000000
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/s3store v0.0.0-00010101000000-000000000000
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20261227070721-711841f1b9e9
 	github.com/tmc/grpc-websocket-proxy v0.0.0-20220101234140-673ab2c3ae75 // indirect
 	github.com/xiang90/probing v0.0.0-20221125231312-a49e3df8f510 // indirect
 	go.etcd.io/bbolt v1.5.0 // indirect

@@ -4,15 +4,34 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.23.0
-	github.com/tenure-go/tenure v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261226232121-812302da6bd8
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261226232121-812302da6bd8
+	github.com/tenure-go/tenure v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261227070721-711841f1b9e9
 	k8s.io/client-go v0.37.2
+)
+
+require (
+	filippo.io/edwards25519 v1.2.0 // indirect
+	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
+	github.com/aws/aws-sdk-go-v2/config v1.33.1 // indirect
+	github.com/aws/aws-sdk-go-v2/credentials v1.20.1 // indirect
+	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.19.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.19 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/signin v1.7.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sso v1.35.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.40.1 // indirect
+	github.com/aws/aws-sdk-go-v2/service/sts v1.47.1 // indirect
+	github.com/aws/smithy-go v1.28.1 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 )
 
 require (
@@ -58,8 +77,8 @@ require (
 	github.com/ncruces/go-strftime v1.0.0 // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/spf13/pflag v1.0.10 // indirect
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-00010101000000-000000000000
-	github.com/tenure-go/tenure/store/s3store v0.0.0-00010101000000-000000000000
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20261227070721-711841f1b9e9
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20261227070721-711841f1b9e9
 	github.com/x448/float16 v0.8.4 // indirect
 	go.etcd.io/etcd/api/v3 v3.7.3 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3 // indirect
