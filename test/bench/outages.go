@@ -75,7 +75,7 @@ func (b *bench) outages(t *testing.T) *table {
 func (p plan) hostFailuresOfEach() int { return 2*p.failOvers - 1 }
 
 // settled returns the time of the first renewal after the other trials have started.
-func (b *bench) settled(r rival) time.Duration { return (b.settle/2/r.renewal + 1) * r.renewal }
+func (b *bench) settled(r rival) time.Duration { return (b.settle / 2).Truncate(r.renewal) + r.renewal }
 
 // longestOutage tries outages of several lengths, each on an election of its own.
 func (b *bench) longestOutage(t *testing.T, r rival) string {
@@ -97,7 +97,7 @@ func (b *bench) longestOutage(t *testing.T, r rival) string {
 		drain(t.Context(), r.ttl-lengths[i]+time.Second) // a term that is not renewed has ended by then
 		survived[i] = e.lasted()
 	})
-	if lost := slices.Index(append(survived, false), false); lost > 0 {
+	if lost := slices.Index(slices.Concat(survived, []bool{false}), false); lost > 0 {
 		return inSeconds(lengths[lost-1].Seconds())
 	}
 	return "under " + inSeconds(lengths[0].Seconds())
@@ -179,7 +179,7 @@ func (b *bench) members(kind storeenv.Kind, ttl, heartbeat, timeout time.Duratio
 // awaitDeputies waits until n members have appointed a deputy.
 func awaitDeputies(t *testing.T, s *storeenv.Store, n int) {
 	st := open(t, s, addrOf(s))
-	defer st.Close() // or it could help to end a lease
+	defer st.Close() //nolint:errcheck // an open store could help to end a lease
 	testenv.Eventually(t, "members have deputies", func() bool {
 		drain(t.Context(), 200*time.Millisecond) // each question costs the server a read
 		found, err := st.List(t.Context(), store.Prefix(protocol.DeputiesPrefix))
