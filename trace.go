@@ -55,7 +55,7 @@ type Trace struct {
 // PeerInfo describes a session's short lease with its deputy; see Options.PeerListen.
 type PeerInfo struct {
 	// Deputy is the ID of the member that ends the session when this member falls silent. It is
-	// empty if there is none.
+	// empty while the session has no deputy.
 	Deputy string
 	// Until is the short deadline. It also applies without a deputy. Term.Until is never later.
 	Until time.Time

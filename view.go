@@ -177,7 +177,7 @@ type Status struct {
 	Candidates []Candidate // first the leader, then the waiting ones, next in line first
 	Revision   store.Revision
 	// Deputy is the ID of the member that ends the leader's session when the leader falls silent;
-	// see Options.PeerListen. It is empty if there is none.
+	// see Options.PeerListen. It is empty while the leader has no deputy.
 	Deputy string
 }
 

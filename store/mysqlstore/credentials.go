@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -110,8 +111,11 @@ func (o clientOptions) read(file string, depth int) {
 }
 
 var (
-	// option matches a name and its value, which is in double quotes, in single quotes, or ends before a comment.
-	option  = regexp.MustCompile(`^(?:loose[-_])?(user|password|ssl[-_][-_a-z]+)\s*=\s*(?:"((?:\\.|[^\\])*?)"|'((?:\\.|[^\\])*?)'|([^#]*?))\s*(?:#.*)?$`)
+	// option matches a name and its value, which is in double quotes, in single quotes, or ends before a comment. It is compiled
+	// at its first use, so programs that use another store do not pay for it.
+	option = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:loose[-_])?(user|password|ssl[-_][-_a-z]+)\s*=\s*(?:"((?:\\.|[^\\])*?)"|'((?:\\.|[^\\])*?)'|([^#]*?))\s*(?:#.*)?$`)
+	})
 	escapes = strings.NewReplacer(`\b`, "\b", `\t`, "\t", `\n`, "\n", `\r`, "\r", `\s`, " ", `\\`, `\`, `\"`, `"`, `\'`, `'`)
 )
 
@@ -134,7 +138,7 @@ func (o clientOptions) parse(text string, depth int) {
 			ours = slices.Contains(clientGroups, strings.ToLower(strings.TrimSpace(group)))
 		} else if ours && paramKey(line) == verifyServer { // a switch needs no value
 			o[verifyServer] = "1"
-		} else if m := option.FindStringSubmatch(line); ours && m != nil {
+		} else if m := option().FindStringSubmatch(line); ours && m != nil {
 			o[paramKey(m[1])] = escapes.Replace(m[2] + m[3] + m[4])
 		}
 	}

@@ -43,7 +43,7 @@
 // # Limits
 //
 // Two writable servers that do not replicate are two stores; OpenURL fails if the URL names both, and both answer within 2 s. A promoted
-// server that has never received the store is another store, too, until a member that remembers the old one arrives.
+// server may lack the store's rows altogether. It then counts as a new store, until a member of the old store connects to it.
 // Two Galera clusters with one wsrep_cluster_name count as one server.
 //
 // All elections of a store together have 500 kB, and each change writes all of them, so one store suits some dozens of members. See

@@ -74,7 +74,8 @@ func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
 	case flush == "2", settings["log_bin"] == "ON" && settings["sync_binlog"] != "1":
 		powerLoss = "the last commits, unless innodb_flush_log_at_trx_commit and sync_binlog are 1"
 	}
-	// A member confirms its seat with a write. That write waits after a change of server, which may have lost a later leader.
+	// A new primary may show a seat that another member has taken since. So a member confirms its seat with a write, and writes
+	// wait after a failover.
 	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss, VisibleEarly: true, Forgetful: forgetful})
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())

@@ -234,7 +234,7 @@ func TestAProxyThatSendsReadsToAReplica(t *testing.T) {
 	t.Parallel()
 	primary := mysqltest.New(t)
 	if !primary.IsMariaDB() {
-		t.Skip("the proxy logs in only at MariaDB")
+		t.Skip("the test's proxy cannot log in to MySQL; this test runs on MariaDB")
 	}
 	replica := testenv.Own(t, primary.Replicate)
 	rigLeads(t, primary.URL())
@@ -262,7 +262,7 @@ func TestAProxyThatSendsReadsToAReplica(t *testing.T) {
 func TestMembersAtAllServersOfGalera(t *testing.T) {
 	t.Parallel()
 	if !*rigGalera {
-		t.Skip(`"make long" runs this test`)
+		t.Skip(`"make mysql-suite" runs this test`)
 	}
 	servers := mysqltest.NewGalera(t, 3)
 	writer, reader := rigOpen(t, servers[0].URL(), storeurl.Options{}), rigOpen(t, servers[1].URL(), storeurl.Options{})
@@ -284,7 +284,7 @@ func TestMembersAtAllServersOfGalera(t *testing.T) {
 func TestElectionsGoOnWhenAServerOfGaleraDies(t *testing.T) {
 	t.Parallel()
 	if !*rigGalera {
-		t.Skip(`"make long" runs this test`)
+		t.Skip(`"make mysql-suite" runs this test`)
 	}
 	s := storeenv.Replicated(t, storeenv.MySQLGalera)
 	r := newRig(t, s.URL, s.URL)

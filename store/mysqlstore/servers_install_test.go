@@ -143,7 +143,7 @@ func TestReplicasThatWouldMissWritesAreRefused(t *testing.T) {
 func TestAConnectionThatTheServerHasClosedCostsNoRequest(t *testing.T) {
 	t.Parallel()
 	server := mysqltest.New(t)
-	server.Must(t, "SET GLOBAL init_connect = 'SET wait_timeout = 1'") // not for root, whom a stall would cost the session
+	server.Must(t, "SET GLOBAL init_connect = 'SET wait_timeout = 1'") // root is exempt, so a stall cannot end its session
 	st := rigOpen(t, server.URL(), storeurl.Options{})
 	for _, idle := range []func(){
 		func() { server.Must(t, "DO SLEEP(1.5)") },

@@ -99,9 +99,11 @@ var (
 		preparedstatements statementcachesize interpolateparams multistatements autocommit sqlmode strict localinfile allowpublickeyretrieval`)
 )
 
+var dropSeparators = strings.NewReplacer("-", "", "_", "")
+
 // paramKey returns the one name of a parameter that clients write as ssl-ca, ssl_ca or sslCa.
 func paramKey(name string) string {
-	key := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(name))
+	key := dropSeparators.Replace(strings.ToLower(name))
 	return cmp.Or(otherNames[key], key)
 }
 

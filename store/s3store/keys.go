@@ -22,8 +22,8 @@ import (
 const (
 	defaultRegion = "us-east-1"
 
-	fetchTime  = 15 * time.Second       // limits the wait for credentials while there are none
-	renewTime  = 250 * time.Millisecond // limits it while the former ones may still work; the SDK goes on meanwhile
+	fetchTime  = 15 * time.Second       // limits the wait for the first credentials
+	renewTime  = 250 * time.Millisecond // limits the wait for newer ones; the SDK goes on in the background
 	renewEarly = 5 * time.Minute        // before they expire
 	askPause   = 2 * time.Second        // between two questions to a provider, and between two searches
 )

@@ -14,7 +14,7 @@ import (
 
 func TestGarageIsRefused(t *testing.T) {
 	if !*long {
-		t.Skip("needs -s3store.long")
+		t.Skip(`"make s3-suite" runs this test`)
 	}
 	_, err := OpenURL(t.Context(), s3test.URL(s3test.Garage(t), "jobs"))
 	fails(t, err, store.ErrUnsupported, "ignores If-Match", "two members could lead")

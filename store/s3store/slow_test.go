@@ -72,7 +72,7 @@ func candidates(t *testing.T, opts Options, n int, ttl time.Duration) <-chan ten
 // TestSlowBucket prints figures. It checks only the order of terms, and that each job runs once.
 func TestSlowBucket(t *testing.T) {
 	if !*long {
-		t.Skip("needs -s3store.long")
+		t.Skip(`"make s3-suite" runs this test`)
 	}
 	t.Run("hand-over", func(t *testing.T) {
 		t.Parallel()

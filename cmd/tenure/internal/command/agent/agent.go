@@ -37,6 +37,7 @@ type agent struct {
 
 	clients   sync.Map                     // has each *client as a key
 	toldCalls told                         // for all connections with try or once
+	lastCalls callMemory                   // each call has a connection of its own
 	folder    atomic.Pointer[string]       // of the socket of share
 	away      atomic.Pointer[error]        // why the store is not open yet
 	reopen    func(opened chan<- struct{}) // nil without --stdio

@@ -46,18 +46,10 @@ type jobCall struct {
 // maxJobs is how many jobs a callMemory holds.
 const maxJobs = 4096
 
-// lastCalls outlives the connections, because each call has its own.
-var lastCalls = callMemory{jobs: map[jobKey]lastCall{}}
-
-// callMemory has the last scheduled time for which each job was called.
+// callMemory has the last scheduled time for which each job was called. The zero value is empty.
 type callMemory struct {
 	mu   sync.Mutex
-	jobs map[jobKey]lastCall
-}
-
-type jobKey struct {
-	agent *agent
-	job   string
+	jobs map[string]lastCall
 }
 
 type lastCall struct {
@@ -67,29 +59,32 @@ type lastCall struct {
 }
 
 // begin notes a call. A full memory drops the job whose time is over first.
-func (m *callMemory) begin(key jobKey, next, now time.Time) lastCall {
+func (m *callMemory) begin(job string, next, now time.Time) lastCall {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	last, known := m.jobs[key]
+	if m.jobs == nil {
+		m.jobs = map[string]lastCall{}
+	}
+	last, known := m.jobs[job]
 	if !known && len(m.jobs) >= maxJobs {
-		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b jobKey) int { return m.jobs[a].next.Compare(m.jobs[b].next) }))
+		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b string) int { return m.jobs[a].next.Compare(m.jobs[b].next) }))
 	}
 	if !known || !last.next.Equal(next) {
 		last.next, last.first = next, now
-		m.jobs[key] = last
+		m.jobs[job] = last
 	}
 	return last
 }
 
 // end notes the result of a call, unless one for another time has come since. A success is final.
-func (m *callMemory) end(key jobKey, next time.Time, r once.Record) {
+func (m *callMemory) end(job string, next time.Time, r once.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	last, known := m.jobs[key]
+	last, known := m.jobs[job]
 	final := last.record.State == once.Done && last.record.At.Equal(r.At)
 	if known && last.next.Equal(next) && !final && r.State != "" && r.State != once.Running {
 		last.record = r
-		m.jobs[key] = last
+		m.jobs[job] = last
 	}
 }
 
@@ -116,7 +111,7 @@ func (c *client) call(ctx context.Context, r Request) error {
 		c.trouble("warning", p.warning)
 	}
 	called := time.Now()
-	last := lastCalls.begin(jobKey{c.agent, r.Job}, p.next(called), called)
+	last := c.lastCalls.begin(r.Job, p.next(called), called)
 	if warning := p.mismatch(r.Job, last.first, called); warning != "" {
 		c.trouble("warning", warning)
 	}
@@ -144,7 +139,7 @@ func (c *client) call(ctx context.Context, r Request) error {
 	began := time.Now()
 	j.running.Go(func() { j.release(p.patience(began), opts.Member.TTL) })
 	record, err := once.Do(j.doing, c.st, r.Job, p.schedule, j.work, opts)
-	lastCalls.end(jobKey{c.agent, r.Job}, last.next, record)
+	c.lastCalls.end(r.Job, last.next, record)
 
 	e := Event{Ev: "finished", State: string(record.State), Here: new(record.Member == r.ID), At: stamp(record.At), Message: record.Error}
 	if record.Member != "" {

@@ -302,11 +302,11 @@ func TestAnAgentRestoresTheRunThatTheStoreHasLost(t *testing.T) {
 }
 
 func TestTheMemoryOfCallsIsBounded(t *testing.T) {
-	m, now := callMemory{jobs: map[jobKey]lastCall{}}, time.Now()
+	m, now := callMemory{}, time.Now()
 	for i := range maxJobs + 1 {
-		m.begin(jobKey{job: fmt.Sprint(i)}, now.Add(time.Duration(i)), now)
+		m.begin(fmt.Sprint(i), now.Add(time.Duration(i)), now)
 	}
-	if _, kept := m.jobs[jobKey{job: "0"}]; kept || len(m.jobs) != maxJobs {
+	if _, kept := m.jobs["0"]; kept || len(m.jobs) != maxJobs {
 		t.Errorf("%d jobs; the oldest is kept: %v", len(m.jobs), kept)
 	}
 }

@@ -15,10 +15,8 @@ import (
 
 // The limits of a once. They are those of "tenure once", where it has any.
 const (
-	leastPeriod   = time.Second
-	longest       = 10 * 365 * 24 * time.Hour
-	maxRetries    = 1000
-	maxRetryDelay = 24 * time.Hour
+	leastPeriod = time.Second
+	longest     = 10 * 365 * 24 * time.Hour
 )
 
 // longAfter is how late a call for a cron schedule may come without a warning.
@@ -37,7 +35,7 @@ func (r Request) plan() (p plan, err error) {
 		cli.CheckName("job name", r.Job),
 		r.checkLease(),
 		checkMillis("every_ms", r.Every, leastPeriod, longest),
-		checkMillis("retry_delay_ms", r.RetryDelay, 0, maxRetryDelay),
+		checkMillis("retry_delay_ms", r.RetryDelay, 0, jobopt.MaxGrace),
 		checkMillis("max_runtime_ms", r.MaxRuntime, time.Millisecond, longest),
 		checkMillis("wait_timeout_ms", r.WaitTimeout, time.Millisecond, longest),
 	); err != nil {
@@ -109,8 +107,8 @@ func (r Request) retries() (after func(once.Record) bool, n int, err error) {
 		}
 	}
 	switch {
-	case n < 0 || n > maxRetries:
-		err = fmt.Errorf("invalid retries %d: want 0 to %d", n, maxRetries)
+	case n < 0 || n > jobopt.MaxRetries:
+		err = fmt.Errorf("invalid retries %d: want 0 to %d", n, jobopt.MaxRetries)
 	case r.Retries != nil && (n == 0) != (policy == jobopt.RetryNever):
 		err = fmt.Errorf("retries %d contradicts retry %s: leave one out", n, policy)
 	case r.RetryDelay != 0 && n == 0:

@@ -17,13 +17,13 @@ import (
 // DefaultGrace is the default of --grace.
 const DefaultGrace = 10 * time.Second
 
-// maxGrace limits --grace, --retry-delay and --hook-timeout. More than a day is probably a mistake.
-const maxGrace = 24 * time.Hour
+// MaxGrace limits --grace, --retry-delay and --hook-timeout. More than a day is probably a mistake.
+const MaxGrace = 24 * time.Hour
 
-const (
-	defaultHookTimeout = 30 * time.Second
-	maxRetries         = 1000
-)
+// MaxRetries limits --retries.
+const MaxRetries = 1000
+
+const defaultHookTimeout = 30 * time.Second
 
 // Options are the options of one job.
 type Options struct {
@@ -74,16 +74,16 @@ func (o *Options) Check(flags *pflag.FlagSet) error {
 		}
 	}
 	switch {
-	case o.Retries < 0 || o.Retries > maxRetries:
-		return fmt.Errorf("invalid --retries %d: want 0 to %d", o.Retries, maxRetries)
+	case o.Retries < 0 || o.Retries > MaxRetries:
+		return fmt.Errorf("invalid --retries %d: want 0 to %d", o.Retries, MaxRetries)
 	case flags.Changed("retries") && (o.Retries == 0) != (o.Retry == RetryNever):
 		return fmt.Errorf("--retries %d contradicts --retry %s: leave one out", o.Retries, o.Retry)
-	case o.RetryDelay < 0 || o.RetryDelay > maxGrace:
-		return fmt.Errorf("invalid --retry-delay %v: want 0s to %v", o.RetryDelay, maxGrace)
-	case o.HookTimeout <= 0 || o.HookTimeout > maxGrace:
-		return fmt.Errorf("invalid --hook-timeout %v: want more than 0s and at most %v", o.HookTimeout, maxGrace)
-	case o.Grace < 0 || o.Grace > maxGrace:
-		return fmt.Errorf("invalid --grace %v: want 0s to %v", o.Grace, maxGrace)
+	case o.RetryDelay < 0 || o.RetryDelay > MaxGrace:
+		return fmt.Errorf("invalid --retry-delay %v: want 0s to %v", o.RetryDelay, MaxGrace)
+	case o.HookTimeout <= 0 || o.HookTimeout > MaxGrace:
+		return fmt.Errorf("invalid --hook-timeout %v: want more than 0s and at most %v", o.HookTimeout, MaxGrace)
+	case o.Grace < 0 || o.Grace > MaxGrace:
+		return fmt.Errorf("invalid --grace %v: want 0s to %v", o.Grace, MaxGrace)
 	case o.WaitTimeout < 0:
 		return fmt.Errorf("invalid --wait-timeout %v: want 0s or more, or leave it out", o.WaitTimeout)
 	case o.Timeout < 0:

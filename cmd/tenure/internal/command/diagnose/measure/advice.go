@@ -48,7 +48,7 @@ func (n Need) met(ttl time.Duration, b tenure.Bounds) bool {
 type Advice struct {
 	TTL   time.Duration // the shortest, in whole seconds, that meets all needs
 	Needs []Need
-	// WithHeartbeat has a shorter TTL that meets the needs with a heartbeat of its own. It is nil if there is none.
+	// WithHeartbeat recommends a heartbeat and a shorter TTL. It is nil if no heartbeat allows a shorter TTL.
 	WithHeartbeat *tenure.Options
 }
 
