@@ -32,7 +32,7 @@ var environment = []struct {
 	{stores.StateEnv, "tenure", "the folder that holds tenure/tenure.db, the default store; ~/.local/state without it"},
 	{"NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID", "run, campaign, cron, serve", "set by systemd, to receive the status of the service; not passed on to CMD and hooks"},
 	{"TENURE_AGENT", "clients of agent", "the socket of a running agent; without it, a client starts its own"},
-	{"TENURE_BIN", "clients of agent", "the program that a client starts as its agent; tenure in PATH without it"},
+	{"TENURE_BIN", "clients of agent", "the program that a client starts as its agent; without it, that of its package, or tenure in PATH"},
 	{"TENURE_ELECTION", "CMD of run, hooks, resign", "the name of the election; with shards or slots, a name for this one alone"},
 	{"TENURE_MEMBER", "CMD of run, hooks, resign", "the id of this member"},
 	{"TENURE_GROUP", "CMD of run, resign", "with shards or slots: the name of the group"},
