@@ -151,15 +151,15 @@ func TestOneCommitTakesOverFromACrash(t *testing.T) {
 	})
 }
 
-// A watch does not report a deletion that happened before it began.
+// A watch begins at the revision of the read before it, so it reports a deletion in between.
 func TestASeatThatGoesBeforeItsWatchBeginsIsSeenWhenItDoes(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		const late = 100 * time.Millisecond
 		l := w.join("a").campaign("x")
 		b := w.join("b")
 		b.st.Inject(faultstore.Fault{
-			Kind: faultstore.Delay, Ops: faultstore.OpList, Delay: late,
-			Match: func(c faultstore.Call) bool { return slices.Contains(c.Query.Prefixes, "leaders/") },
+			Kind: faultstore.Delay, Ops: faultstore.OpWatch, Delay: late,
+			Match: func(c faultstore.Call) bool { return c.Prefix == "leaders/x" },
 		})
 		began := time.Now()
 		q := b.queue("x", 0)

@@ -3,7 +3,6 @@ package tenure_test
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -70,8 +69,7 @@ func TestADrainBindsWhoHasNotHeardOfIt(t *testing.T) {
 	})
 }
 
-// A member starts to watch the orders after it has read one. If the order ends in between, the watch
-// reports no deletion.
+// A member starts to watch the orders after it has read one. The order may end in between.
 func TestAnOrderThatEndsBeforeItsWatchBeginsDelaysNoTerm(t *testing.T) {
 	for _, order := range []string{"pause", "drain"} {
 		t.Run(order, func(t *testing.T) {
@@ -79,8 +77,8 @@ func TestAnOrderThatEndsBeforeItsWatchBeginsDelaysNoTerm(t *testing.T) {
 				ctx, v := t.Context(), w.view("x")
 				a := w.join("a")
 				w.pass(0) // the first heartbeat
-				resume := a.st.Inject(faultstore.Fault{Kind: faultstore.Partition, Ops: faultstore.OpList, Match: func(c faultstore.Call) bool {
-					return slices.Contains(c.Query.Prefixes, protocol.ControlPrefix)
+				resume := a.st.Inject(faultstore.Fault{Kind: faultstore.Partition, Ops: faultstore.OpWatch, Match: func(c faultstore.Call) bool {
+					return c.Prefix == protocol.ControlPrefix
 				}})
 				if order == "pause" {
 					w.must(v.Pause(ctx, because))

@@ -90,6 +90,13 @@ func (s *session) look(looks []protocol.Look) {
 	}
 }
 
+func (s *session) fetch(a protocol.Fetch) {
+	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
+	defer cancel()
+	l, err := s.m.st.List(ctx, store.Keys(a.Keys...))
+	s.inbox.Put(protocol.Fetched{Keys: a.Keys, Listing: l, Err: err})
+}
+
 func distinct(names []string) []string {
 	slices.Sort(names)
 	return slices.Compact(names)

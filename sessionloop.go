@@ -35,11 +35,10 @@ type session struct {
 	// Owned by run.
 	deputy  string
 	terms   map[string]*Leadership
-	rounds  map[uint64]roundStart // under way
-	due     protocol.Instant      // the next round
-	unwatch func()                // ends the watch, of its own terms or of all seats
-	ignore  func()                // ends the watch of orders
-	lines   map[string]func()     // ends the watch of a line
+	rounds  map[uint64]roundStart         // under way
+	due     protocol.Instant              // the next round
+	seats   []string                      // the prefixes that show offers: of seats, or of its own copies
+	watches map[string]context.CancelFunc // by prefix
 
 	ctx    context.Context // of all requests and watches
 	cancel context.CancelFunc
@@ -71,9 +70,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		inbox:   inbox.New[protocol.Event](),
 		terms:   map[string]*Leadership{},
 		rounds:  map[uint64]roundStart{},
-		lines:   map[string]func(){},
-		unwatch: func() {},
-		ignore:  func() {},
+		watches: map[string]context.CancelFunc{},
 		stop:    make(chan struct{}),
 
 		peerInbox: inbox.New[peer.Event](),
@@ -93,6 +90,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		Round:    m.opts.round(lease.TTL),
 		Grace:    graceOf(lease.TTL),
 		Near:     near,
+		Watches:  seatWatches(m.st.Capabilities()),
 		Longest:  MaxTTL,
 
 		VisibleEarly: m.st.Capabilities().VisibleEarly,
@@ -112,7 +110,7 @@ func (s *session) info() SessionInfo {
 // run steps the protocol until the session is over or stop is closed. It
 // returns when every request and watch has ended.
 func (s *session) run() {
-	s.watchSeats(false)
+	s.watchSeats(protocol.WatchSeats{})
 	s.due = s.clock.Now()
 	if len(s.m.unchecked) > 0 {
 		s.wg.Go(s.checkOrders)
@@ -162,86 +160,6 @@ func (s *session) loop() {
 	}
 }
 
-// watchSeats makes the session watch all seats, or only the copies of its own.
-func (s *session) watchSeats(on bool) {
-	s.unwatch()
-	prefix := protocol.TermsOf(protocol.SessionID(s.lease.ID))
-	if on {
-		prefix = protocol.LeadersPrefix
-		s.tellHolder(peer.Want{})
-	}
-	ctx, cancel := context.WithCancel(s.ctx)
-	s.unwatch = cancel
-	s.watch(ctx, prefix)
-}
-
-// watchOrders begins or ends the watch of operators' orders.
-func (s *session) watchOrders(on bool) {
-	s.ignore()
-	if !on {
-		return
-	}
-	ctx, cancel := context.WithCancel(s.ctx)
-	s.ignore = cancel
-	s.watch(ctx, protocol.ControlPrefix)
-}
-
-func (s *session) watch(ctx context.Context, prefix string) {
-	s.wg.Go(func() {
-		first := true // the first batch has all keys
-		s.follow(ctx, prefix, func(b store.Batch) {
-			for _, ev := range b.Events {
-				s.inbox.Put(protocol.Watched{Event: ev})
-			}
-			switch {
-			case first && prefix == protocol.LeadersPrefix:
-				s.inbox.Put(protocol.Seats{Listing: listing(b)})
-			case first && prefix == protocol.ControlPrefix:
-				s.inbox.Put(protocol.Orders{Listing: listing(b)})
-			}
-			first = false
-		})
-	})
-}
-
-func listing(b store.Batch) store.Listing {
-	l := store.Listing{Revision: b.Revision}
-	for _, ev := range b.Events {
-		l.Entries = append(l.Entries, ev.Entry)
-	}
-	return l
-}
-
-func (s *session) watchLine(a protocol.WatchLine) {
-	if !a.On {
-		s.lines[a.Election]()
-		delete(s.lines, a.Election)
-		return
-	}
-	ctx, cancel := context.WithCancel(s.ctx)
-	s.lines[a.Election] = cancel
-	s.wg.Go(func() {
-		s.follow(ctx, protocol.CandidatesOf(a.Election), func(b store.Batch) {
-			s.inbox.Put(protocol.Lined{Election: a.Election, Token: a.Token, Batch: b})
-		})
-	})
-}
-
-func (s *session) follow(ctx context.Context, prefix string, each func(store.Batch)) {
-	report := func(err error) {
-		s.m.trouble("", "watch", err)
-	}
-	for batch, err := range store.Follow(ctx, s.m.st, prefix, report) {
-		if err != nil {
-			if ctx.Err() == nil {
-				report(err) // heartbeats and reads go on without the watch
-			}
-			return
-		}
-		each(batch)
-	}
-}
-
 // do carries out one action. It never waits.
 func (s *session) do(action protocol.Action) {
 	switch a := action.(type) {
@@ -252,10 +170,12 @@ func (s *session) do(action protocol.Action) {
 		s.commits.put(a, s.wg.Go)
 	case protocol.Look:
 		s.looks.put(a, s.wg.Go)
+	case protocol.Fetch:
+		s.wg.Go(func() { s.fetch(a) })
 	case protocol.WatchSeats:
-		s.watchSeats(a.On)
+		s.watchSeats(a)
 	case protocol.WatchOrders:
-		s.watchOrders(a.On)
+		s.watchOrders(a)
 	case protocol.WatchLine:
 		s.watchLine(a)
 	case protocol.Remember:

@@ -133,7 +133,8 @@ func handOverTo(b *member) {
 	a.leave(0, true)
 	a.drained(0, 0)
 	a.flow()
-	b.deliver(&b.watch)
+	for b.deliverSeat(0) {
+	}
 }
 
 // proveOnOldPrimary deposes a leader on the promoted server, between the renewal and the read of a

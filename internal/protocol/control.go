@@ -18,11 +18,7 @@ import (
 // Orders returns the elections that the session knows as paused, sorted, and whether the member is
 // drained. It leaves out the elections that have moved. It also works after the session's end.
 func (s *Session) Orders() (paused []string, drained bool) {
-	for _, e := range s.order {
-		if e.paused && !s.moved(e.name) {
-			paused = append(paused, e.name)
-		}
-	}
+	paused = slices.DeleteFunc(s.closedElections(), s.moved)
 	slices.Sort(paused)
 	return paused, s.drain != nil
 }
@@ -79,20 +75,15 @@ func (s *Session) ordered(now Instant, key string, entry *store.Entry, rev store
 	}
 }
 
-// ordersSeen takes the state of all orders at the start of their watch. Without it, an order that
-// ended after our look and before the watch began would apply until the next round.
-func (s *Session) ordersSeen(now Instant, l *store.Listing) {
-	s.checkMarks(now, l)
-	s.drainIs(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
-	s.pausesSeen(now, l)
-}
-
-// pausesSeen takes a listing that has all pauses.
-func (s *Session) pausesSeen(now Instant, l *store.Listing) {
-	for _, e := range slices.Backward(s.order) { // from the end, because reconsider may remove the election
-		key := PauseKey(e.name)
-		s.ordered(now, key, l.Entry(key), l.Revision)
+// closedElections returns the elections that are known to be paused, or to have moved.
+func (s *Session) closedElections() []string {
+	names := s.movedElections()
+	for _, e := range s.order {
+		if e.paused && !s.moved(e.name) {
+			names = append(names, e.name)
+		}
 	}
+	return names
 }
 
 // pause stores whether the election is paused, and reports whether that has changed.
@@ -103,11 +94,6 @@ func (s *Session) pause(e *election, paused bool, rev store.Revision) bool {
 	e.pauseAt = rev
 	news := e.paused != paused
 	e.paused = paused
-	if news && paused {
-		s.pauses++
-	} else if news {
-		s.pauses--
-	}
 	return news
 }
 

@@ -46,10 +46,10 @@
 // Watches only make the protocol faster. Everything that a watch shows, a round or a look shows
 // later.
 //
-// The leader and the first in line (Config.Near) watch all seats (WatchSeats), which also shows
-// offers, and the operators' orders (WatchOrders). Drained members watch the orders, too. The
-// other candidates watch their own copies, for offers. In each round they read the key of
-// their witness, and when it has gone, they look again.
+// The leader and the first in line (Config.Near) watch the seats of their elections (WatchSeats),
+// which also shows offers, and the operators' orders (WatchOrders); see watches.go. Drained
+// members watch the orders, too. The other candidates watch their own copies, for offers. In each
+// round they read the key of their witness, and when it has gone, they look again.
 //
 // A leader also watches the line (WatchLine) if its term lasts, for a few elections at a time.
 // Then it can hand over without a look. The watch ends after the hand-over.

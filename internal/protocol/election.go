@@ -124,7 +124,6 @@ func (s *Session) election(name string) *election {
 func (s *Session) remove(e *election) {
 	s.setFar(e, true)
 	s.unwatchLine(e)
-	s.pause(e, false, e.pauseAt)
 	delete(s.elections, e.name)
 	last := len(s.order) - 1
 	s.order[e.place] = s.order[last]
@@ -394,6 +393,7 @@ func (s *Session) looked(now Instant, e *election, ev Looked) {
 	}
 	at := proof{ev.Sent, l.Revision}
 	e.proof, e.lookedAt = at, now.Mono
+	s.includeSeat(e)
 	s.readOwn(e, l)
 	if !e.lined || l.Revision >= e.line {
 		s.readQueue(e, l)

@@ -87,15 +87,21 @@ type (
 		Listing  store.Listing
 		Err      error
 	}
-	// Watched is one event of the session's watches: of its own copies (TermsOf) or of all
-	// seats, see WatchSeats, and of the operators' orders, see WatchOrders.
+	// Watched is one event of the session's watches: of its own copies (TermsOf) or of seats,
+	// see WatchSeats, and of the operators' orders, see WatchOrders.
 	Watched struct{ Event store.Event }
-	// Seats is the state with which the watch of all seats begins. A seat that is missing there
-	// is free.
-	Seats struct{ Listing store.Listing }
-	// Orders is the state with which the watch of the operators' orders begins. A pause or drain
-	// that is missing there has ended.
-	Orders struct{ Listing store.Listing }
+	// Watching reports that a watch of seats or orders shows the changes after a revision. It
+	// comes first, and again whenever the watch has lost its history.
+	Watching struct {
+		Prefix string
+		After  store.Revision
+	}
+	// Fetched is the reply to a Fetch action.
+	Fetched struct {
+		Keys    []string
+		Listing store.Listing
+		Err     error
+	}
 	// Lined is a batch of events of the watch of an election's candidates. See WatchLine.
 	Lined struct {
 		Election string
@@ -138,8 +144,8 @@ func (Listed) event()    {}
 func (Committed) event() {}
 func (Looked) event()    {}
 func (Watched) event()   {}
-func (Seats) event()     {}
-func (Orders) event()    {}
+func (Watching) event()  {}
+func (Fetched) event()   {}
 func (Lined) event()     {}
 func (Proof) event()     {}
 func (Moved) event()     {}
@@ -175,15 +181,27 @@ type (
 		Query    store.Query
 		Timeout  time.Duration
 	}
+	// Fetch: list the keys, and answer with Fetched.
+	Fetch struct {
+		Keys    []string
+		Timeout time.Duration
+	}
 )
 
-// WatchSeats switches the session's watch between all seats (LeadersPrefix), which include its
-// own, and only its own copies of seats. The watch begins with the state.
-type WatchSeats struct{ On bool }
+// WatchSeats sets the prefixes under which the session watches seats. The watch of a new prefix
+// begins after the revision, without a list; answer with Watching. Without prefixes, the session
+// watches its own copies of seats, and that watch begins with their state.
+type WatchSeats struct {
+	Prefixes []string
+	After    store.Revision
+}
 
-// WatchOrders begins or ends the watch of the operators' orders (ControlPrefix). The watch
-// begins with the state.
-type WatchOrders struct{ On bool }
+// WatchOrders begins or ends the watch of the operators' orders (ControlPrefix). It begins like
+// a watch of seats.
+type WatchOrders struct {
+	On    bool
+	After store.Revision
+}
 
 // WatchLine begins or ends the watch of an election's candidates, for the term with the token.
 // Answer with Lined.
@@ -243,7 +261,7 @@ type (
 	}
 	// Trouble reports a request that failed and will be tried again.
 	Trouble struct {
-		Election string // empty for a round
+		Election string // empty for a round or a watch
 		Move     Move
 		Err      error
 	}
@@ -256,6 +274,7 @@ type (
 func (Round) action()        {}
 func (Commit) action()       {}
 func (Look) action()         {}
+func (Fetch) action()        {}
 func (WatchSeats) action()   {}
 func (WatchOrders) action()  {}
 func (WatchLine) action()    {}
@@ -278,6 +297,7 @@ type Move string
 const (
 	MoveRenew    Move = "renew"
 	MoveLook     Move = "look"
+	MoveWatch    Move = "watch" // also the Fetch at its beginning
 	MoveEnrol    Move = "enrol"
 	MoveTake     Move = "take"
 	MoveHandOver Move = "hand over"

@@ -191,15 +191,17 @@ func (w *fuzzWorld) do(a protocol.Action) []protocol.Event {
 		return []protocol.Event{protocol.Looked{ID: a.ID, Election: a.Election, Sent: w.now, Listing: w.kv.list(a.Query)}}
 	case protocol.Commit:
 		return w.commit(a)
+	case protocol.Fetch:
+		return []protocol.Event{protocol.Fetched{Keys: a.Keys, Listing: w.kv.list(store.Keys(a.Keys...))}}
 	case protocol.WatchSeats:
 		w.watches[1] = protocol.TermsOf(protocol.SessionID(w.own))
-		if a.On {
-			w.watches[1] = protocol.LeadersPrefix
-			return []protocol.Event{protocol.Seats{Listing: w.kv.list(store.Prefix(protocol.LeadersPrefix))}}
+		if len(a.Prefixes) > 0 {
+			w.watches[1] = a.Prefixes[0]
+			return []protocol.Event{protocol.Watching{Prefix: a.Prefixes[0], After: w.kv.rev}}
 		}
 	case protocol.WatchOrders:
 		if a.On {
-			return []protocol.Event{protocol.Orders{Listing: w.kv.list(store.Prefix(protocol.ControlPrefix))}}
+			return []protocol.Event{protocol.Watching{Prefix: protocol.ControlPrefix, After: w.kv.rev}}
 		}
 	case protocol.WatchLine:
 		w.line = 0

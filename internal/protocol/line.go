@@ -205,10 +205,7 @@ func (s *Session) setFar(e *election, far bool) {
 		return
 	}
 	s.near++
-	if !s.watching {
-		s.watching = true
-		s.do(WatchSeats{On: true})
-	}
+	s.includeSeat(e)
 }
 
 // lineSeen takes what a round has shown of the line. If our witness has gone, we may be among

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -107,18 +106,6 @@ func (s *Session) checkMark(now Instant, election string, pause *store.Entry) {
 		Keys:     []string{SeatKey(election), PauseKey(election), ReceiptKey(election)},
 		Prefixes: []string{DrainPrefix}, // as in every look
 	}})
-}
-
-// checkMarks calls checkMark for the pauses of a listing, and for the remembered marks that it lacks.
-func (s *Session) checkMarks(now Instant, l *store.Listing) {
-	for i := range l.Entries {
-		if name, ok := strings.CutPrefix(l.Entries[i].Key, PausePrefix); ok {
-			s.noteMark(Unescape(name), &l.Entries[i])
-		}
-	}
-	for _, name := range s.movedElections() {
-		s.checkMark(now, name, l.Entry(PauseKey(name)))
-	}
 }
 
 // lookedAtMark takes the reply to any look. For the look of checkMark it takes the step of the table above.

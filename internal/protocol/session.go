@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"bytes"
 	"errors"
 	"math"
 	"slices"
@@ -24,6 +23,7 @@ type Config struct {
 	Round    time.Duration // time between two heartbeats
 	Grace    time.Duration // time between the turns of two candidates in line
 	Near     int           // number of candidates in line that watch the seats; at least 1
+	Watches  int           // most watches of seats at once; 0: one watch of all seats in the store
 	Longest  time.Duration // the longest TTL that any session may have
 	// VisibleEarly: the store shows commits that a failover can still lose; see confirm.go.
 	VisibleEarly bool
@@ -32,7 +32,6 @@ type Config struct {
 const (
 	never           = math.MaxInt64
 	maxRounds       = 3                      // in flight at once: a round that hangs must not delay the next
-	maxListedSeats  = 100                    // seats that a round reads by key; with more, it lists all seats
 	maxLines        = 8                      // lines that a session watches; for its other terms, a look shows the line
 	maxFar          = 50                     // elections up to which a session uses witnesses; with more, it watches the seats
 	steady          = 100 * time.Millisecond // see Session.steady
@@ -51,15 +50,13 @@ type Session struct {
 	elections map[string]*election
 	order     []*election // the same, in an order that is equal in each replay
 	near      int         // number of elections whose seats must be watched
-	watching  bool
-	unneeded  int64 // Mono: since when the watch is not needed; 0: it is needed
+	seats     watchState
+	cover     cover // of the watches of the seats
 	orders    watchState
 	lines     int // watched
 
-	drain      error // why we give up our seats and take none; nil: we are not drained
-	drainAt    store.Revision
-	pauses     int    // number of elections that are known to be paused
-	pausesFrom uint64 // if any is paused: the first round that read all pauses; 0: none yet
+	drain   error // why we give up our seats and take none; nil: we are not drained
+	drainAt store.Revision
 
 	marks map[string]*markState // by election; also of ended moves, so that late news cannot revive them
 
@@ -68,15 +65,21 @@ type Session struct {
 	guarded    map[uint64]string
 	unanswered map[string]int
 
-	rounds    map[uint64]Instant // in flight, and when each began
-	nextRound int64              // Mono
-	patient   uint64             // the last round that got the whole trust as its timeout
-	proof     proof              // of the last round
+	rounds    map[uint64]pendingRound // in flight
+	nextRound int64                   // Mono
+	patient   uint64                  // the last round that got the whole trust as its timeout
+	proof     proof                   // of the last round
 
 	lastID  uint64
 	due     int64   // Mono: the earliest time at which an election needs attention
 	lapse   Instant // the earliest time at which a term ends, or a warning is due
 	actions []Action
+}
+
+// pendingRound is a round in flight.
+type pendingRound struct {
+	began  Instant
+	pauses []string // the elections whose pauses it reads
 }
 
 // proof is a read: the time at which it was sent, and its revision. The state at that revision
@@ -94,7 +97,7 @@ func NewSession(cfg Config) *Session {
 		marks:      map[string]*markState{},
 		guarded:    map[uint64]string{},
 		unanswered: map[string]int{},
-		rounds:     map[uint64]Instant{},
+		rounds:     map[uint64]pendingRound{},
 		due:        never,
 		lapse:      Instant{never, never},
 		nextRound:  cfg.Granted.Mono,
@@ -126,6 +129,7 @@ func (s *Session) Step(now Instant, ev Event) []Action {
 	}
 	if !s.over {
 		s.attend(now)
+		s.adjustWatches(now)
 	}
 	return s.actions
 }
@@ -157,10 +161,10 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.with(ev.Election, func(e *election) { s.looked(now, e, ev) })
 	case Watched:
 		s.watched(now, ev.Event)
-	case Seats:
-		s.seatsSeen(now, &ev.Listing)
-	case Orders:
-		s.ordersSeen(now, &ev.Listing)
+	case Watching:
+		s.watching(now, ev)
+	case Fetched:
+		s.fetched(now, ev)
 	case Lined:
 		s.with(ev.Election, func(e *election) { s.lined(now, e, ev) })
 	case Proof:
@@ -278,8 +282,6 @@ func (s *Session) attend(now Instant) {
 			}
 		}
 	}
-	s.endIdleWatch(now)
-	s.followOrders(now)
 	if now.Mono < s.nextRound {
 		return
 	}
@@ -303,13 +305,14 @@ func (s *Session) startRound(now Instant) {
 		return
 	}
 	id := s.nextID()
-	s.rounds[id] = now
+	pauses := s.closedElections()
+	s.rounds[id] = pendingRound{now, pauses}
 	if waits {
 		timeout = min(timeout, maxRounds*s.cfg.Round)
 	} else {
 		s.patient = id
 	}
-	s.do(Round{ID: id, Query: s.roundQuery(id), Timeout: timeout})
+	s.do(Round{ID: id, Query: s.roundQuery(id, pauses), Timeout: timeout})
 }
 
 // frequent reports whether more than maxRounds rounds begin within the trust of one renewal.
@@ -321,70 +324,15 @@ func Patience(trust, round time.Duration) time.Duration {
 	return min(trust-round, max(maxRounds*round, (trust-round)/2))
 }
 
-// endIdleWatch ends the watch of the seats when it has not been needed for a while. So members that
-// come and go keep it.
-func (s *Session) endIdleWatch(now Instant) {
-	switch {
-	case !s.watching || s.near > 0:
-		s.unneeded = 0
-	case s.unneeded == 0:
-		s.unneeded = now.Mono
-		s.due = min(s.due, now.Mono+s.steady())
-	case now.Mono < s.unneeded+s.steady():
-		s.due = min(s.due, s.unneeded+s.steady())
-	default:
-		s.watching, s.unneeded = false, 0
-		s.do(WatchSeats{On: false})
-	}
-}
-
-// watchState is the state of a watch that lasts while it is needed, and a moment longer.
-type watchState struct {
-	on       bool
-	unneeded int64 // Mono: since when; 0: it is needed
-}
-
-// followOrders watches the operators' orders while they are urgent: for the leader, for the
-// first in line, which take the seat when a pause ends, and for a drained member. If all
-// candidates watched, an order to one leader would reach a thousand of them, and its hand-over
-// would wait for that. The others read in each round whether they are drained.
-func (s *Session) followOrders(now Instant) {
-	f := &s.orders
-	switch {
-	case s.near > 0 || s.drain != nil:
-		f.unneeded = 0
-		if !f.on {
-			f.on = true
-			s.do(WatchOrders{On: true})
-		}
-	case !f.on:
-	case f.unneeded == 0:
-		f.unneeded = now.Mono
-		s.due = min(s.due, now.Mono+s.steady())
-	case now.Mono < f.unneeded+s.steady():
-		s.due = min(s.due, f.unneeded+s.steady())
-	default:
-		*f = watchState{}
-		s.do(WatchOrders{On: false})
-	}
-}
-
-// steady is how long a state must last before a watch begins or ends because of it.
-func (s *Session) steady() int64 { return int64(min(steady, s.cfg.Round)) }
-
 // roundQuery returns the read of a round. It has the session's own copies, which show every
 // offer, and the seat of each of its elections. These prove the terms, and show within a round
 // everything that a watch has missed. It also has the operators' orders: drains, the end of
-// pauses, and transfer orders to leaders.
-func (s *Session) roundQuery(id uint64) store.Query {
+// pauses, and transfer orders to leaders. Those are read by prefix, because an order is gone as
+// soon as its leader has obeyed.
+func (s *Session) roundQuery(id uint64, pauses []string) store.Query {
 	q := store.Query{Keys: []string{DrainKey(s.cfg.Member)}, Prefixes: []string{TermsOf(s.cfg.Session)}}
-	if s.pauses == 0 && len(s.movedElections()) == 0 {
-		s.pausesFrom = 0
-	} else {
-		q.Prefixes = append(q.Prefixes, PausePrefix)
-		if s.pausesFrom == 0 {
-			s.pausesFrom = id
-		}
+	for _, name := range pauses {
+		q.Keys = append(q.Keys, PauseKey(name))
 	}
 	leads := false
 	for _, e := range s.order {
@@ -403,9 +351,6 @@ func (s *Session) roundQuery(id uint64) store.Query {
 			}
 		}
 	}
-	if len(q.Keys) > maxListedSeats {
-		q.Keys, q.Prefixes = q.Keys[:1], append(q.Prefixes, LeadersPrefix)
-	}
 	if leads {
 		q.Prefixes = append(q.Prefixes, TransferPrefix)
 	}
@@ -413,10 +358,10 @@ func (s *Session) roundQuery(id uint64) store.Query {
 }
 
 // ordersListed takes the operators' orders from a round.
-func (s *Session) ordersListed(now Instant, round uint64, l *store.Listing) {
+func (s *Session) ordersListed(now Instant, pauses []string, l *store.Listing) {
 	s.drainIs(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
-	if s.pausesFrom != 0 && round >= s.pausesFrom {
-		s.pausesSeen(now, l)
+	for _, name := range pauses {
+		s.ordered(now, PauseKey(name), l.Entry(PauseKey(name)), l.Revision)
 	}
 	for i := range l.Entries {
 		if e := &l.Entries[i]; strings.HasPrefix(e.Key, TransferPrefix) {
@@ -448,7 +393,7 @@ func (s *Session) renewed(now Instant, ev Renewed) {
 
 func (s *Session) roundFailed(now Instant, id uint64, err error) {
 	// A frequent round that has hung already has a successor. More would fill the places, and then leave a gap.
-	if !s.frequent() || now.Mono-s.rounds[id].Mono < int64(s.cfg.Round) {
+	if !s.frequent() || now.Mono-s.rounds[id].began.Mono < int64(s.cfg.Round) {
 		s.nextRound = min(s.nextRound, now.Mono+int64(s.cfg.Round/roundRetryShare))
 	}
 	delete(s.rounds, id)
@@ -461,8 +406,9 @@ func (s *Session) listed(now Instant, ev Listed) {
 		s.roundFailed(now, ev.Round, ev.Err)
 		return
 	}
+	round := s.rounds[ev.Round]
 	if s.cfg.VisibleEarly {
-		ev.Sent = s.rounds[ev.Round] // before the renewal
+		ev.Sent = round.began // before the renewal
 		s.declineOffers(now, ev.Listing.Revision)
 	}
 	delete(s.rounds, ev.Round)
@@ -479,7 +425,9 @@ func (s *Session) listed(now Instant, ev Listed) {
 			e.copyRev, e.copySeenAt = l.Entries[i].Modified, l.Revision
 		}
 	}
-	s.checkMarks(now, &l) // before an offer can begin a term
+	for _, name := range round.pauses { // before an offer can begin a term
+		s.checkMark(now, name, l.Entry(PauseKey(name)))
+	}
 	// From the end, because settle may remove the election.
 	for _, e := range slices.Backward(s.order) {
 		stale := s.recheck(now, e, ev.Round, &l)
@@ -488,7 +436,8 @@ func (s *Session) listed(now Instant, ev Listed) {
 			s.advance(now, e)
 		}
 	}
-	s.ordersListed(now, ev.Round, &l)
+	s.ordersListed(now, round.pauses, &l)
+	s.cover.review = true
 	s.do(RoundDone{ID: ev.Round})
 }
 
@@ -528,52 +477,6 @@ func (s *Session) settleOutside(now Instant, e *election, at proof, round uint64
 	}
 	if unknown {
 		s.advance(now, e)
-	}
-}
-
-// watched takes one event of the session's watches.
-func (s *Session) watched(now Instant, ev store.Event) {
-	rev := ev.Entry.Modified
-	var entry *store.Entry
-	if !ev.Deleted {
-		entry = &ev.Entry
-	}
-	if name, ok := strings.CutPrefix(ev.Entry.Key, PausePrefix); ok {
-		s.checkMark(now, Unescape(name), entry)
-	}
-	if strings.HasPrefix(ev.Entry.Key, ControlPrefix) {
-		s.ordered(now, ev.Entry.Key, entry, rev)
-		return
-	}
-	name, ofSeats := strings.CutPrefix(ev.Entry.Key, LeadersPrefix)
-	if !ofSeats {
-		name = strings.TrimPrefix(ev.Entry.Key, TermsOf(s.cfg.Session))
-	}
-	e := s.elections[Unescape(name)]
-	if e == nil {
-		// The search for our session avoids decoding the seats of all other elections.
-		if rev <= s.seen || !bytes.Contains(ev.Entry.Value, []byte(s.cfg.Session)) || s.decodeSeat(entry).holder != ours {
-			return // the seat of another member, or an old event of a term that was passed on
-		}
-		e = s.election(Unescape(name))
-	}
-	switch {
-	case ofSeats:
-		s.seatSeen(now, e, entry, rev)
-	case entry != nil:
-		if got := s.decodeSeat(entry); got.holder == ours {
-			s.ownSeatSeen(now, e, got, s.proofBefore(e, rev))
-		}
-	case e.phase == leading && rev > e.term.token:
-		s.end(e, ErrDispossessed, false)
-	}
-}
-
-// seatsSeen takes the state of all seats at the start of their watch. Without it, a seat that
-// was deleted after our look and before the watch began would be missed until the next round.
-func (s *Session) seatsSeen(now Instant, l *store.Listing) {
-	for _, e := range slices.Backward(s.order) { // from the end, because seatSeen may remove the election
-		s.seatSeen(now, e, l.Entry(SeatKey(e.name)), l.Revision)
 	}
 }
 

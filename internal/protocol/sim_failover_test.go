@@ -27,7 +27,7 @@ type laggard struct {
 }
 
 func (k *kv) clone() *kv {
-	return &kv{entries: slices.Clone(k.entries), rev: k.rev, leases: slices.Clone(k.leases)}
+	return &kv{entries: slices.Clone(k.entries), rev: k.rev, leases: slices.Clone(k.leases), history: slices.Clip(k.history)}
 }
 
 // lagBehind keeps all later commits from the replica.

@@ -31,7 +31,8 @@ type member struct {
 	deadline protocol.Instant
 	requests []request                 // on their way to the store
 	replies  []reply                   // on their way back
-	watch    watch                     // of its own terms, or of all seats
+	watch    watch                     // of its own terms; without a prefix: it watches seats. If it is stalled, those watches are, too
+	seats    []*watch                  // of seats
 	orders   watch                     // of the operators' orders; without a prefix: none
 	lines    []line                    // by election
 	noLines  bool                      // the watches of the lines are stalled
@@ -84,7 +85,11 @@ type watch struct {
 	known   map[string]store.Revision
 	stalled bool
 	broken  bool // it must list before it continues
-	fresh   bool // it has not listed yet
+
+	// Watches of seats and orders never list. If one is broken, it skips to the present.
+	unlisted bool
+	fresh    bool           // it has not reported its beginning yet
+	after    store.Revision // its beginning
 }
 
 // term is the user's view of a term, from its beginning until its function has returned.
@@ -127,12 +132,12 @@ func (m *member) join() {
 	m.session = protocol.SessionID(m.lease)
 	m.s = protocol.NewSession(protocol.Config{
 		Member: m.name, Session: m.session, Lease: m.lease, TTL: m.host.ttl, Granted: m.instant(),
-		Drift: simDrift, Margin: w.margin, Round: m.host.ttl / 3, Grace: m.host.ttl / 50, Near: w.near, Longest: simLongest,
+		Drift: simDrift, Margin: w.margin, Round: m.host.ttl / 3, Grace: m.host.ttl / 50, Near: w.near, Watches: w.watches, Longest: simLongest,
 		VisibleEarly: w.failover && !w.mutation.unconfirmed,
 	})
 	m.deadline = m.s.Deadline()
 	m.watch, m.noLines = newWatch(protocol.TermsOf(m.session)), false
-	m.orders = watch{}
+	m.orders, m.seats = watch{}, nil
 	m.lines = make([]line, len(w.elections))
 	m.shown = map[string]store.Revision{}
 	m.gone = make([]store.Revision, len(w.elections))
@@ -166,6 +171,7 @@ func (m *member) drop() {
 		m.w.neverKnown(req)
 	}
 	m.s, m.requests, m.replies, m.watch, m.orders, m.lines = nil, m.requests[:0], m.replies[:0], watch{}, watch{}, nil
+	m.seats = nil
 }
 
 // The session.
@@ -198,18 +204,15 @@ func (m *member) do(a protocol.Action) {
 		m.send(a, a.Timeout)
 	case protocol.Look:
 		m.send(a, a.Timeout)
+	case protocol.Fetch:
+		m.send(a, a.Timeout)
 	case protocol.WatchSeats:
-		stalled := m.watch.stalled
-		m.watch = newWatch(protocol.TermsOf(m.session))
-		if a.On {
-			m.watch = newWatch(protocol.LeadersPrefix)
-		}
-		m.watch.stalled = stalled
+		m.watchSeats(a)
 	case protocol.WatchOrders:
 		stalled := m.orders.stalled
 		m.orders = watch{}
 		if a.On {
-			m.orders = newWatch(protocol.ControlPrefix)
+			m.orders = m.watchAfter(protocol.ControlPrefix, a.After)
 		}
 		m.orders.stalled = stalled
 	case protocol.WatchLine:
@@ -259,6 +262,36 @@ func (m *member) do(a protocol.Action) {
 	}
 }
 
+func (m *member) watchSeats(a protocol.WatchSeats) {
+	if len(a.Prefixes) > max(m.w.watches, 1) {
+		m.w.fail(ruleWatch, "%s watches %q, and may have %d watches", m.name, a.Prefixes, m.w.watches)
+	}
+	stalled, before := m.watch.stalled, m.seats
+	m.watch, m.seats = watch{}, nil
+	if len(a.Prefixes) == 0 {
+		m.watch = newWatch(protocol.TermsOf(m.session))
+	}
+	m.watch.stalled = stalled
+	for _, prefix := range a.Prefixes {
+		if i := slices.IndexFunc(before, func(wt *watch) bool { return wt.prefix == prefix }); i >= 0 {
+			m.seats = append(m.seats, before[i])
+		} else {
+			m.seats = append(m.seats, new(m.watchAfter(prefix, a.After)))
+		}
+	}
+}
+
+// watchAfter returns a watch that has the changes after a revision in its queue.
+func (m *member) watchAfter(prefix string, after store.Revision) watch {
+	wt := watch{prefix: prefix, known: map[string]store.Revision{}, unlisted: true, fresh: true, after: after}
+	for _, ev := range m.server().history {
+		if ev.Entry.Modified > after && strings.HasPrefix(ev.Entry.Key, prefix) {
+			wt.queue = append(wt.queue, ev)
+		}
+	}
+	return wt
+}
+
 func (m *member) send(a protocol.Action, timeout time.Duration) {
 	m.requests = append(m.requests, request{by: m.name, action: a, sent: m.instant(), timeout: timeout, lease: m.lease})
 }
@@ -305,7 +338,7 @@ func (m *member) giveUp(req request) {
 func (w *world) neverKnown(req request) {
 	const enough = 64
 	switch req.action.(type) {
-	case protocol.Look, userRead:
+	case protocol.Look, protocol.Fetch, userRead:
 		return
 	}
 	if len(w.late) < enough && !req.listing {
@@ -338,6 +371,12 @@ func (w *world) handle(m *member, req request, err error) reply {
 			w.mutation.show(m, ev.Listing)
 		}
 		return reply{event: ev, query: a.Query}
+	case protocol.Fetch:
+		ev := protocol.Fetched{Keys: a.Keys, Err: err}
+		if err == nil {
+			ev.Listing = m.server().list(store.Keys(a.Keys...))
+		}
+		return reply{event: ev}
 	case protocol.Commit:
 		ev := protocol.Committed{ID: a.ID, Election: a.Election, Sent: req.sent, Err: err}
 		if err == nil {
@@ -424,16 +463,33 @@ func (m *member) reads(r reply) {
 	}
 }
 
-func (m *member) watchesSeats() bool { return m.watch.prefix == protocol.LeadersPrefix }
+func (m *member) watchesSeat(i int) bool {
+	return slices.ContainsFunc(m.seats, func(wt *watch) bool { return strings.HasPrefix(m.w.seats[i], wt.prefix) })
+}
+
+// watches returns all watches but those of the lines.
+func (m *member) watches() []*watch { return append([]*watch{&m.watch, &m.orders}, m.seats...) }
 
 func (m *member) watchesOrders() bool { return m.orders.prefix == protocol.ControlPrefix }
 
 // breakWatches makes all watches list before they continue.
 func (m *member) breakWatches() {
-	m.watch.broken, m.orders.broken = true, true
+	for _, wt := range m.watches() {
+		wt.broken = true
+	}
 	for i := range m.lines {
 		m.lines[i].broken = true
 	}
+}
+
+// deliverSeat delivers the next event of the watch of the copies, or of a watch of seats. It tries them from the given one on.
+func (m *member) deliverSeat(from int) bool {
+	for i := range m.seats {
+		if m.deliver(m.seats[(from+i)%len(m.seats)]) {
+			return true
+		}
+	}
+	return m.deliver(&m.watch)
 }
 
 // deliver delivers the next event of a watch.
@@ -441,17 +497,15 @@ func (m *member) deliver(wt *watch) bool {
 	if wt.prefix == "" {
 		return false
 	}
-	if wt.broken {
+	switch {
+	case wt.broken && wt.unlisted:
+		wt.broken, wt.fresh, wt.after, wt.queue = false, true, m.server().rev, nil
+	case wt.broken:
 		wt.list(m.server())
 	}
-	if wt.fresh && wt.prefix == protocol.LeadersPrefix {
+	if wt.fresh {
 		wt.fresh = false
-		m.step(protocol.Seats{Listing: m.server().list(store.Prefix(wt.prefix))})
-		return true
-	}
-	if wt.fresh && wt.prefix == protocol.ControlPrefix {
-		wt.fresh = false
-		m.step(protocol.Orders{Listing: m.server().list(store.Prefix(wt.prefix))})
+		m.step(protocol.Watching{Prefix: wt.prefix, After: wt.after})
 		return true
 	}
 	if len(wt.queue) == 0 {
@@ -514,7 +568,7 @@ func (wt *watch) saw(ev store.Event) {
 
 // newWatch returns a watch that lists before it continues.
 func newWatch(prefix string) watch {
-	return watch{prefix: prefix, known: map[string]store.Revision{}, broken: true, fresh: true}
+	return watch{prefix: prefix, known: map[string]store.Revision{}, broken: true}
 }
 
 // list puts the differences from the last known state into the queue. store.Follow does the same if
@@ -548,7 +602,7 @@ func (m *member) flow() (busy bool) {
 			m.serve(0)
 		case len(m.replies) > 0:
 			m.answer(0)
-		case !m.watch.stalled && m.deliver(&m.watch):
+		case !m.watch.stalled && m.deliverSeat(0):
 		case m.s != nil && !m.orders.stalled && m.deliver(&m.orders):
 		case m.s != nil && !m.noLines && m.followAny():
 		default:

@@ -113,7 +113,7 @@ func (m *member) seesMarks(ev protocol.Event) (before []bool) {
 		l = ev.Listing
 	case protocol.Listed:
 		l = ev.Listing
-	case protocol.Orders:
+	case protocol.Fetched:
 		l = ev.Listing
 	case protocol.Watched:
 		l.Entries = []store.Entry{ev.Event.Entry}

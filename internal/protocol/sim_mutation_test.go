@@ -70,8 +70,9 @@ func (mut mutation) marksIn(m *member, ev protocol.Event) protocol.Event {
 	case protocol.Listed:
 		ev.Listing = listing(ev.Listing)
 		return ev
-	case protocol.Orders:
-		return protocol.Orders{Listing: listing(ev.Listing)}
+	case protocol.Fetched:
+		ev.Listing = listing(ev.Listing)
+		return ev
 	case protocol.Watched:
 		ev.Event.Entry = entry(ev.Event.Entry)
 		return ev

@@ -130,6 +130,7 @@ func makeSchedule(seed uint64, abuse bool, mut mutation) schedule {
 		margin:    pick(r, []time.Duration{time.Millisecond, simTTL / 50, simTTL / 10}),
 		lag:       pick(r, []time.Duration{0, 0, simTTL / 10, simTTL}),
 		near:      1 + int(seed%3),
+		watches:   int(seed / 3 % 4),
 		mutation:  mut,
 		crossing:  seed%8 == 0,
 	}}
@@ -272,7 +273,7 @@ func (w *world) do(o op) {
 		case lines && !m.noLines:
 			m.followAny()
 		case !lines && !m.watch.stalled:
-			m.deliver(&m.watch)
+			m.deliverSeat(x)
 		}
 	case opFlow:
 		m.flow()
@@ -402,8 +403,9 @@ func (w *world) strike(kind opKind, m *member, i int, lines bool, x int) {
 	case opCompact:
 		m.breakWatches()
 	case opCoalesce:
-		m.watch.coalesce()
-		m.orders.coalesce()
+		for _, wt := range m.watches() {
+			wt.coalesce()
+		}
 		for i := range m.lines {
 			m.lines[i].coalesce()
 		}

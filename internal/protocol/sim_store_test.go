@@ -15,7 +15,8 @@ import (
 type kv struct {
 	entries []store.Entry // sorted by key
 	rev     store.Revision
-	leases  []lease // by ID - 1
+	leases  []lease       // by ID - 1
+	history []store.Event // of seats and orders
 
 	// For a broken store: the tokens of a key begin again when the key is deleted.
 	restarting bool
@@ -83,7 +84,17 @@ func (k *kv) write(ops []store.Op) ([]store.Event, error) {
 			events = append(events, k.deleted(op.Key))
 		}
 	}
-	return events, nil
+	return k.record(events), nil
+}
+
+// record adds events to the history, and returns them.
+func (k *kv) record(events []store.Event) []store.Event {
+	for _, ev := range events {
+		if strings.HasPrefix(ev.Entry.Key, protocol.LeadersPrefix) || strings.HasPrefix(ev.Entry.Key, protocol.ControlPrefix) {
+			k.history = append(k.history, ev)
+		}
+	}
+	return events
 }
 
 func (k *kv) deleted(key string) store.Event {
@@ -111,7 +122,7 @@ func (k *kv) expire(id store.LeaseID) []store.Event {
 		}
 		return e.Lease == id
 	})
-	return events
+	return k.record(events)
 }
 
 func (k *kv) list(q store.Query) store.Listing {

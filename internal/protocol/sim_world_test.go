@@ -26,6 +26,7 @@ type setting struct {
 	moving    bool // elections move to another store, and groups take their names
 	members   int
 	elections int
+	watches   int // Config.Watches
 	margin    time.Duration
 	near      int           // the number of candidates in line that watch the seats
 	lag       time.Duration // how late the store ends leases
@@ -177,7 +178,7 @@ func (w *world) notify(events []store.Event, stranded bool) {
 			if m.s == nil || m.stranded != stranded {
 				continue
 			}
-			for _, wt := range []*watch{&m.watch, &m.orders} {
+			for _, wt := range m.watches() {
 				if wt.prefix != "" && strings.HasPrefix(ev.Entry.Key, wt.prefix) {
 					wt.queue = append(wt.queue, ev)
 				}
@@ -530,7 +531,7 @@ func (w *world) mustWatch() {
 		var best protocol.Candidate
 		var since store.Revision
 		for _, m := range w.members {
-			if m.held(i) && !m.watchesSeats() {
+			if m.held(i) && !m.watchesSeat(i) {
 				w.fail(ruleWatch, "%s leads %s, and does not watch its seat", m.name, election)
 			}
 			if m.held(i) && !m.watchesOrders() {
@@ -551,7 +552,7 @@ func (w *world) mustWatch() {
 		if first != nil && w.failover && !first.wants[i] {
 			continue // the key of a lost withdrawal
 		}
-		if first != nil && (!first.watchesSeats() || !first.watchesOrders()) {
+		if first != nil && (!first.watchesSeat(i) || !first.watchesOrders()) {
 			w.fail(ruleWatch, "%s is the first in line for %s, and does not watch its seat and what operators want", first.name, election)
 		}
 	}

@@ -161,7 +161,7 @@ func (tr *transcript) memberCommand(name string, m *member) {
 		m.answer(0)
 	case "watch":
 		for more := true; more; {
-			more = m.deliver(&m.watch) || m.deliver(&m.orders) || m.followAny()
+			more = m.deliverSeat(0) || m.deliver(&m.orders) || m.followAny()
 		}
 	case "cut":
 		m.cut = true
@@ -179,7 +179,7 @@ func (tr *transcript) start(args []string) {
 		tr.t.Fatal(err)
 	}
 	tr.w = newWorld(setting{
-		members: n, elections: 1, margin: 70 * time.Millisecond, near: 3, rate: 1,
+		members: n, elections: 1, margin: 70 * time.Millisecond, near: 3, watches: 8, rate: 1,
 		hosts:    slices.Repeat([]host{{ttl: simTTL, rate: 1}}, n),
 		failover: slices.Contains(args, "visible-early"), moving: slices.Contains(args, "groups"),
 	}, newCoverage(), newTale())
@@ -239,7 +239,13 @@ func details(v any) string {
 	case protocol.Commit:
 		return strconv.Quote(string(v.Move)) + showTx(v.Tx)
 	case protocol.WatchSeats:
-		return strconv.FormatBool(v.On)
+		return fmt.Sprint(v.Prefixes)
+	case protocol.Watching:
+		return fmt.Sprintf("%s after revision %d", v.Prefix, v.After)
+	case protocol.Fetch:
+		return strings.Join(v.Keys, ", ")
+	case protocol.Fetched:
+		return showListing(v.Listing)
 	case protocol.WatchOrders:
 		return strconv.FormatBool(v.On)
 	case protocol.WatchLine:
