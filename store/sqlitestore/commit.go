@@ -14,7 +14,7 @@ func (s database) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 		return store.Result{}, err
 	}
 	var res store.Result
-	err := s.write(ctx, func(t *wtx) error {
+	err := s.write(ctx, func(t *txn) error {
 		if t.moved && len(tx.If) > 0 {
 			// The conditions concern another file. Its revisions may occur in this one, too.
 			return fmt.Errorf("%w: sqlite file %s: was removed or replaced since the last write; nothing was written, read again",
@@ -38,7 +38,7 @@ func (s database) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 	return res, nil
 }
 
-func (t *wtx) holds(conds []store.Cond) (bool, error) {
+func (t *txn) holds(conds []store.Cond) (bool, error) {
 	for _, cond := range conds {
 		row, err := t.first("SELECT modified FROM entries WHERE key = ?", []byte(cond.Key))
 		if err != nil {
@@ -55,7 +55,7 @@ func (t *wtx) holds(conds []store.Cond) (bool, error) {
 	return true, nil
 }
 
-func (t *wtx) get(keys []string) ([]store.Entry, error) {
+func (t *txn) get(keys []string) ([]store.Entry, error) {
 	var out []store.Entry
 	for _, key := range keys {
 		err := t.query(func(row []driver.Value) error {
@@ -70,7 +70,7 @@ func (t *wtx) get(keys []string) ([]store.Entry, error) {
 }
 
 // put writes ops at one new revision, if they change anything.
-func (t *wtx) put(ops []store.Op) error {
+func (t *txn) put(ops []store.Op) error {
 	if err := t.alive(ops); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (t *wtx) put(ops []store.Op) error {
 
 // alive fails if a lease that ops name does not exist. Leases whose time has passed were
 // deleted at the start of the transaction.
-func (t *wtx) alive(ops []store.Op) error {
+func (t *txn) alive(ops []store.Op) error {
 	known := store.NoLease
 	for _, op := range ops {
 		if op.Delete || op.Lease == store.NoLease || op.Lease == known {
@@ -110,7 +110,7 @@ func (t *wtx) alive(ops []store.Op) error {
 	return nil
 }
 
-func (t *wtx) set(op store.Op) error {
+func (t *txn) set(op store.Op) error {
 	value := op.Value
 	if value == nil {
 		value = []byte{}
@@ -124,7 +124,7 @@ func (t *wtx) set(op store.Op) error {
 	return t.log([]byte(op.Key), value, created, int64(op.Lease))
 }
 
-func (t *wtx) remove(key string) error {
+func (t *txn) remove(key string) error {
 	n, err := t.exec("DELETE FROM entries WHERE key = ?", []byte(key))
 	if err != nil || n == 0 {
 		return err
@@ -133,14 +133,14 @@ func (t *wtx) remove(key string) error {
 }
 
 // log records a change at the next revision. advance makes that the present one.
-func (t *wtx) log(key, value []byte, created, lease int64) error {
+func (t *txn) log(key, value []byte, created, lease int64) error {
 	t.n++
 	t.logged += int64(len(key) + len(value))
 	_, err := t.exec("INSERT INTO log VALUES (?, ?, ?, ?, ?, ?)", t.revision+1, t.n, key, value, created, lease)
 	return err
 }
 
-func (t *wtx) advance() {
+func (t *txn) advance() {
 	if t.n > 0 {
 		t.revision++
 		t.n = 0

@@ -10,6 +10,8 @@ import (
 
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/tenure-go/tenure/store"
 )
 
 // conn is one SQLite connection with its prepared statements, for one goroutine at a time. It
@@ -25,6 +27,8 @@ type conn struct {
 	durability durability // of the next commits; empty: synced
 	database   int64      // see Store.number
 	dating     dating
+
+	ranges map[string][]store.Entry // by prefix, for the reads that share the present snapshot; nil outside of one
 
 	// For read-only handles.
 	found presence

@@ -85,6 +85,6 @@
 // The package works on Linux and macOS; on other systems Open returns ErrUnsupported. The TTL
 // of a lease is at least 10 milliseconds, a value is at most 1 MiB, and a transaction has at
 // most 512 operations. The history for watches has the last Options.History revisions, but at
-// most 64 MiB of keys and values. Commits are serial, so their rate depends on how long the
-// disk takes to sync.
+// most 64 MiB of keys and values. Writes that wait in one handle share a sync of the disk. Those
+// of different handles take turns, so their rate depends on how long the disk takes to sync.
 package sqlitestore

@@ -28,11 +28,11 @@ const (
 // then ends with ErrCompacted. The store drops history older than Options.History revisions by
 // itself.
 func (s *Store) Compact(ctx context.Context) error {
-	return s.write(ctx, func(t *wtx) error { return t.compact(t.revision) })
+	return s.write(ctx, func(t *txn) error { return t.compact(t.revision) })
 }
 
 // trim drops old history from time to time.
-func (s *Store) trim(t *wtx) error {
+func (s *Store) trim(t *txn) error {
 	cut := t.compacted // drops nothing
 	if t.revision-t.compacted >= s.history+trimEvery {
 		cut = t.revision - s.history
@@ -49,7 +49,7 @@ func (s *Store) trim(t *wtx) error {
 
 // heaviest returns the revision up to which the log holds that many bytes. It keeps the present
 // revision, which no watch can have seen.
-func (t *wtx) heaviest(bytes int64) (int64, error) {
+func (t *txn) heaviest(bytes int64) (int64, error) {
 	cut := t.compacted
 	err := t.query(func(row []driver.Value) error {
 		n := numbers(row)
@@ -63,7 +63,7 @@ func (t *wtx) heaviest(bytes int64) (int64, error) {
 	return cut, err
 }
 
-func (t *wtx) compact(upto int64) error {
+func (t *txn) compact(upto int64) error {
 	if upto <= t.compacted {
 		return nil
 	}

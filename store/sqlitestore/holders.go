@@ -59,7 +59,7 @@ func (s *Store) HolderFile() (*os.File, error) {
 }
 
 // held records who holds a lease that was just granted.
-func (t *wtx) held(lease int64, h *holding) error {
+func (t *txn) held(lease int64, h *holding) error {
 	if h == nil {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (s *Store) endDead(ctx context.Context, d *deaths) error {
 	if err := s.wait(ctx, rand.N(spread/2)); err != nil {
 		return err
 	}
-	return s.write(ctx, func(t *wtx) error {
+	return s.write(ctx, func(t *txn) error {
 		leases, err := d.dead(t.conn)
 		for _, id := range leases {
 			if err == nil {

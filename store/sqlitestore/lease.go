@@ -28,7 +28,7 @@ func (s database) Grant(ctx context.Context, ttl time.Duration) (store.Lease, er
 		}
 	}
 	var id int64
-	err := s.write(ctx, func(t *wtx) error {
+	err := s.write(ctx, func(t *txn) error {
 		t.dirty = true
 		id = randomLease()
 		if _, err := t.exec("INSERT INTO leases VALUES (?, ?, ?)", id, int64(ttl), t.expiry(ttl)); err != nil {
@@ -45,7 +45,7 @@ func (s database) Grant(ctx context.Context, ttl time.Duration) (store.Lease, er
 // Renew implements store.Store.
 func (s database) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
 	var ttl time.Duration
-	err := s.write(ctx, func(t *wtx) error {
+	err := s.write(ctx, func(t *txn) error {
 		n, err := t.number("SELECT ttl FROM leases WHERE id = ?", int64(id))
 		if err != nil {
 			return err
@@ -66,7 +66,7 @@ func (s database) Renew(ctx context.Context, id store.LeaseID) (time.Duration, e
 // Revoke implements store.Store. It does not wait for the disk. After a power failure, the lease may
 // be back. Its holder has ended with the host, so it ends after its TTL.
 func (s database) Revoke(ctx context.Context, id store.LeaseID) error {
-	return s.writeAs(ctx, ordered, func(t *wtx) error {
+	return s.writeAs(ctx, ordered, func(t *txn) error {
 		n, err := t.number("SELECT count(*) FROM leases WHERE id = ?", int64(id))
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func randomLease() int64 { return 1 + rand.Int64N(1<<62) }
 func notFound(id store.LeaseID) error { return fmt.Errorf("%w: lease %d", store.ErrLeaseNotFound, id) }
 
 // expiry returns when a lease ends that was requested before t began.
-func (t *wtx) expiry(ttl time.Duration) int64 {
+func (t *txn) expiry(ttl time.Duration) int64 {
 	if t.now > maxTime-ttl {
 		return maxTime
 	}
@@ -93,7 +93,7 @@ func (t *wtx) expiry(ttl time.Duration) int64 {
 }
 
 // expire ends every lease whose time has passed, each at a revision of its own.
-func (t *wtx) expire() error {
+func (t *txn) expire() error {
 	var due []int64
 	err := t.query(func(row []driver.Value) error {
 		due = append(due, numbers(row)[0])
@@ -111,7 +111,7 @@ func (t *wtx) expire() error {
 }
 
 // end deletes a lease and the entries on it.
-func (t *wtx) end(id int64) error {
+func (t *txn) end(id int64) error {
 	t.dirty = true
 	if _, err := t.exec("DELETE FROM leases WHERE id = ?", id); err != nil {
 		return err
@@ -150,5 +150,5 @@ func due(c *conn) (time.Duration, error) {
 // expireDue ends the leases whose time has passed. Every write begins with that, so an empty
 // one is enough.
 func (s *Store) expireDue(ctx context.Context) error {
-	return s.write(ctx, func(*wtx) error { return nil })
+	return s.write(ctx, func(*txn) error { return nil })
 }

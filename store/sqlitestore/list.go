@@ -1,6 +1,7 @@
 package sqlitestore
 
 import (
+	"bytes"
 	"context"
 	"database/sql/driver"
 	"slices"
@@ -65,28 +66,17 @@ func (s *Store) list(ctx context.Context, q store.Query) (l store.Listing, stale
 
 func collect(ctx context.Context, c *conn, keys, prefixes []string) ([]store.Entry, error) {
 	var out []store.Entry
-	scan := func(row []driver.Value) error {
-		e := entry(row)
-		if c.lapse.ended[e.Lease] {
-			return nil
-		}
-		out = append(out, e)
-		if len(out)%256 == 0 {
-			return ctx.Err()
-		}
-		return nil
-	}
 	for _, p := range prefixes {
-		var err error
-		if end := selection.Successor(p); end == "" {
-			err = c.query(scan, selectFrom, []byte(p))
-		} else {
-			err = c.query(scan, selectRange, []byte(p), []byte(end))
-		}
+		found, err := under(ctx, c, p)
 		if err != nil {
 			return nil, err
 		}
+		out = append(out, found...)
 	}
+	for i := range out {
+		out[i].Value = bytes.Clone(out[i].Value) // the caller may change it
+	}
+	scan := appendTo(ctx, c, &out)
 	for batch := range slices.Chunk(keys, keyBatch) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -96,6 +86,38 @@ func collect(ctx context.Context, c *conn, keys, prefixes []string) ([]store.Ent
 		}
 	}
 	return out, nil
+}
+
+// under returns the entries under a prefix. The reads of one snapshot share the result, because
+// members that start together all list the same line.
+func under(ctx context.Context, c *conn, prefix string) (found []store.Entry, err error) {
+	found, ok := c.ranges[prefix]
+	if ok {
+		return found, nil
+	}
+	if end := selection.Successor(prefix); end == "" {
+		err = c.query(appendTo(ctx, c, &found), selectFrom, []byte(prefix))
+	} else {
+		err = c.query(appendTo(ctx, c, &found), selectRange, []byte(prefix), []byte(end))
+	}
+	if err == nil && c.ranges != nil {
+		c.ranges[prefix] = found
+	}
+	return found, err
+}
+
+// appendTo returns a function that appends the entry of a row to out.
+func appendTo(ctx context.Context, c *conn, out *[]store.Entry) func([]driver.Value) error {
+	return func(row []driver.Value) error {
+		e := entry(row)
+		if c.lapse.ended[e.Lease] {
+			return nil
+		}
+		if *out = append(*out, e); len(*out)%256 == 0 {
+			return ctx.Err()
+		}
+		return nil
+	}
 }
 
 // find looks up a batch of keys. For many keys it uses one statement.

@@ -55,6 +55,10 @@ type Store struct {
 	// and returns none.
 	writer, readers, feeder chan *conn
 
+	// The requests that wait for the writer, and for a reader.
+	writes map[durability]chan request
+	reads  chan request
+
 	queue *queue // for the write lock
 
 	done    chan struct{}
@@ -97,6 +101,8 @@ func Open(ctx context.Context, path string, opts Options) (*Store, error) {
 		writer:     make(chan *conn, 1),
 		readers:    make(chan *conn, 2),
 		feeder:     make(chan *conn, 1),
+		reads:      make(chan request),
+		writes:     map[durability]chan request{synced: make(chan request), ordered: make(chan request)},
 		done:       make(chan struct{}),
 	}
 	s.revisionStore = revisions.New(database{s}, opts.ReadOnly)

@@ -15,11 +15,6 @@ const (
 	pauseMin = 200 * time.Microsecond
 	pauseMax = 5 * time.Millisecond
 
-	// SQLite opens the three files one after the other. If one is removed in between, it pairs a log
-	// with the index of another log. Reads then go beyond the end of the log, until a connection has
-	// repaired the files. A read tries this often, for two seconds, before it blames the disk.
-	maxShortReads = 400
-
 	// maxTime is the largest time that a clock can show.
 	maxTime = math.MaxInt64
 )
@@ -27,6 +22,18 @@ const (
 // state is the row that every transaction reads first.
 type state struct {
 	revision, compacted, lease, logged int64
+}
+
+// txn is a transaction.
+type txn struct {
+	*conn
+	state
+
+	// For writes.
+	now   time.Duration // read under the lock, so after the requests were sent
+	moved bool          // the file was replaced since the last write
+	dirty bool
+	n     int64 // changes logged at the present revision
 }
 
 // errAgain means that another process is changing the files at the moment.
@@ -133,13 +140,10 @@ func (s *Store) load(c *conn) (state, error) {
 	return state{revision: n[0], compacted: n[1], lease: n[2], logged: n[3]}, nil
 }
 
-// use runs try with a connection of the pool. If the files of the connection were removed or
-// replaced, try had no effect. It then runs again with another connection, and with moved set.
-func (s *Store) use(ctx context.Context, pool chan *conn, try func(c *conn, moved bool) error) error {
-	c, err := s.take(ctx, pool)
-	if err != nil {
-		return err
-	}
+// use runs try with c, which the caller has taken from the pool, and puts it back. If the files of
+// the connection were removed or replaced, try had no effect. It then runs again with another
+// connection, and with moved set.
+func (s *Store) use(ctx context.Context, pool chan *conn, c *conn, try func(c *conn, moved bool) error) (err error) {
 	defer func() { pool <- c }()
 	for moved := false; ; moved = true {
 		if c == nil {
@@ -164,145 +168,6 @@ func (s *Store) use(ctx context.Context, pool chan *conn, try func(c *conn, move
 		}
 		c = nil
 	}
-}
-
-// read runs fn in a read transaction, on one snapshot of the file. If another process was in
-// the way, fn runs again from the start.
-func (s *Store) read(ctx context.Context, pool chan *conn, fn func(c *conn, st state) error) error {
-	if s.readOnly {
-		return s.peek(ctx, pool, fn)
-	}
-	pauses := retry.Backoff{Min: pauseMin, Max: pauseMax}
-	for failures := 0; ; {
-		err := s.use(ctx, pool, func(c *conn, _ bool) error {
-			return s.persist(ctx, func() error {
-				if _, err := c.exec("BEGIN"); err != nil {
-					return err
-				}
-				defer c.rollback()
-				st, err := s.load(c)
-				if err == nil && (!c.dating.known || c.dating.unnamed) {
-					err = errForeign
-				}
-				if err == nil {
-					err = fn(c, st)
-				}
-				if err != nil && !isOurs(err) && s.inPlace(c) != nil {
-					err = errMoved
-				}
-				return err
-			})
-		})
-		if broken(err) && failures == 0 || shortRead(err) && failures < maxShortReads {
-			_ = s.wait(ctx, pauses.Next()) // the next attempt returns the error
-			failures++
-			continue
-		}
-		if !errors.Is(err, errForeign) {
-			return err
-		}
-		if err := s.expireDue(ctx); err != nil { // any write names the clock
-			return err
-		}
-	}
-}
-
-// wtx is a write transaction.
-type wtx struct {
-	*conn
-	state
-	now   time.Duration // read under the lock, so after the request was sent
-	moved bool          // the file was replaced since the last write
-	dirty bool
-	n     int64 // changes logged at the present revision
-}
-
-// write runs fn in a write transaction. Leases whose time has passed are deleted before, so no
-// condition sees the entries on them. If fn returns an error, nothing is changed.
-func (s *Store) write(ctx context.Context, fn func(t *wtx) error) error {
-	return s.writeAs(ctx, synced, fn)
-}
-
-// writeAs is write with a durability of its own.
-func (s *Store) writeAs(ctx context.Context, d durability, fn func(t *wtx) error) error {
-	if s.readOnly {
-		if err := s.open(ctx); err != nil {
-			return err
-		}
-		return s.refuseWrite()
-	}
-	var t *wtx
-	var before state
-	err := s.use(ctx, s.writer, func(c *conn, moved bool) (err error) {
-		defer s.queue.next()
-		if err := c.keep(d); err != nil {
-			return err
-		}
-		if err := s.lock(ctx, c); err != nil {
-			return err
-		}
-		t = &wtx{conn: c, moved: moved}
-		before, err = s.apply(t, fn)
-		if err != nil || !t.dirty {
-			c.rollback()
-			return err
-		}
-		return s.finish(c)
-	})
-	if err == nil && t.revision != before.revision {
-		s.announce()
-	}
-	return err
-}
-
-// lock begins a write transaction on a file whose times can be read. If necessary, it takes
-// over the file first.
-func (s *Store) lock(ctx context.Context, c *conn) error {
-	for {
-		if err := s.begin(ctx, c); err != nil {
-			return err
-		}
-		_, err := s.load(c)
-		var dirty bool
-		if err == nil {
-			dirty, err = s.adopt(c)
-		}
-		if err == nil && !dirty {
-			return nil
-		}
-		if err != nil {
-			c.rollback()
-		} else {
-			err = s.finish(c)
-		}
-		c.dating = dating{}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-func (s *Store) apply(t *wtx, fn func(t *wtx) error) (before state, err error) {
-	if before, err = s.load(t.conn); err != nil {
-		return before, err
-	}
-	t.state, t.now = before, s.now(t.conn)
-	if err := t.expire(); err != nil {
-		return before, err
-	}
-	if err := fn(t); err != nil {
-		return before, err
-	}
-	if t.state == before {
-		return before, nil
-	}
-	if err := s.trim(t); err != nil {
-		return before, err
-	}
-	t.dirty = true
-	_, err = t.exec("UPDATE state SET revision = ?, compacted = ?, lease = ?, logged = ?",
-		t.revision, t.compacted, t.lease, t.logged)
-	return before, err
 }
 
 func numbers(row []driver.Value) []int64 {

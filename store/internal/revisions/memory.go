@@ -111,14 +111,13 @@ func (m memory) listed(keys []string, l *store.Listing) bool {
 // sampled compares a long listing with the remembered keys. It adds only the newest entries,
 // because a loss takes those first.
 func (m memory) sampled(l *store.Listing) bool {
-	for key := range m {
-		if e := l.Entry(key); e != nil && !m.add(key, present(e, l.Revision)) {
-			return false
-		}
-	}
 	var newest store.Revision
 	for i := range l.Entries {
-		newest = max(newest, l.Entries[i].Modified)
+		e := &l.Entries[i]
+		if _, ok := m[e.Key]; ok && !m.add(e.Key, present(e, l.Revision)) {
+			return false
+		}
+		newest = max(newest, e.Modified)
 	}
 	for i, learnt := 0, 0; i < len(l.Entries) && learnt < maxLearnt; i++ {
 		if e := &l.Entries[i]; e.Modified > newest-maxLearnt {
