@@ -6,12 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/store"
 )
+
+// partsAtOnce is the number of requests that one listing has under way. One after the other, the requests for a
+// heartbeat with 10,000 elections would take 79 round trips.
+const partsAtOnce = 16
 
 // List implements store.Store. It is one request for every 128 keys and prefixes.
 func (s etcd) List(ctx context.Context, q store.Query) (store.Listing, error) {
@@ -21,31 +26,59 @@ func (s etcd) List(ctx context.Context, q store.Query) (store.Listing, error) {
 	return s.list(ctx, q)
 }
 
+// list reads the first part of a query at the present revision, and then the other parts at the same one.
 func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) {
-	var l store.Listing
-	for first := true; first || len(q.Keys)+len(q.Prefixes) > 0; first = false {
-		var part store.Query
-		part.Keys, q.Keys = take(q.Keys, maxOps)
-		part.Prefixes, q.Prefixes = take(q.Prefixes, maxOps-len(part.Keys))
-		res, err := do(ctx, s, "list", s.conns.txn, s.reads(part, l.Revision, fromOneServer(ctx)))
-		if errors.Is(err, store.ErrCompacted) { // between two parts
-			return store.Listing{}, fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	parts := split(q)
+	l, err := s.listPart(ctx, parts[0], 0)
+	if err != nil {
+		return store.Listing{}, err
+	}
+	for some := range slices.Chunk(parts[1:], partsAtOnce) {
+		found, errs := make([]store.Listing, len(some)), make([]error, len(some))
+		var reading sync.WaitGroup
+		for i, part := range some {
+			reading.Go(func() { found[i], errs[i] = s.listPart(ctx, part, l.Revision) })
 		}
-		if err != nil {
+		reading.Wait()
+		if err := cmp.Or(errs...); err != nil {
 			return store.Listing{}, err
 		}
-		if first {
-			l.Revision = store.Revision(res.GetHeader().GetRevision())
-		}
-		for _, r := range res.GetResponses() {
-			for _, kv := range r.GetResponseRange().GetKvs() {
-				l.Entries = append(l.Entries, s.entry(kv))
-			}
+		for _, part := range found {
+			l.Entries = append(l.Entries, part.Entries...)
 		}
 	}
 	slices.SortFunc(l.Entries, func(a, b store.Entry) int { return cmp.Compare(a.Key, b.Key) })
 	l.Entries = slices.CompactFunc(l.Entries, func(a, b store.Entry) bool { return a.Key == b.Key })
 	return l, nil
+}
+
+// listPart reads a query that fits into one transaction. Its entries are not sorted.
+func (s *Store) listPart(ctx context.Context, q store.Query, rev store.Revision) (store.Listing, error) {
+	res, err := do(ctx, s, "list", s.conns.txn, s.reads(q, rev, fromOneServer(ctx)))
+	if errors.Is(err, store.ErrCompacted) { // between two parts
+		err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	}
+	if err != nil {
+		return store.Listing{}, err
+	}
+	l := store.Listing{Revision: store.Revision(res.GetHeader().GetRevision())}
+	for _, r := range res.GetResponses() {
+		for _, kv := range r.GetResponseRange().GetKvs() {
+			l.Entries = append(l.Entries, s.entry(kv))
+		}
+	}
+	return l, nil
+}
+
+// split returns the parts of a query, each for one transaction. There is at least one.
+func split(q store.Query) (parts []store.Query) {
+	for len(parts) == 0 || len(q.Keys)+len(q.Prefixes) > 0 {
+		var part store.Query
+		part.Keys, q.Keys = take(q.Keys, maxOps)
+		part.Prefixes, q.Prefixes = take(q.Prefixes, maxOps-len(part.Keys))
+		parts = append(parts, part)
+	}
+	return parts
 }
 
 // take returns the first n of all, and the rest.

@@ -21,7 +21,8 @@ func TestListOfManyKeys(t *testing.T) {
 	s := opened(t, plain.config(t))
 	var keys []string
 	var ops []store.Op
-	for i := range 300 {
+	const most = (partsAtOnce + 2) * maxOps
+	for i := range most {
 		keys = append(keys, fmt.Sprintf("key/%05d", i))
 		ops = append(ops, store.Put(keys[i], nil, store.NoLease))
 	}
@@ -32,7 +33,7 @@ func TestListOfManyKeys(t *testing.T) {
 		}
 		ops = ops[n:]
 	}
-	for _, n := range []int{1, maxOps - 1, maxOps, maxOps + 1, 2 * maxOps, 300} {
+	for _, n := range []int{1, maxOps - 1, maxOps, maxOps + 1, 2 * maxOps, 300, most} {
 		q := store.Query{Keys: append([]string{"none"}, keys[:n]...), Prefixes: []string{"none/", keys[0]}}
 		l, err := s.List(t.Context(), q)
 		if err != nil || len(l.Entries) != n || l.Entries[0].Key != keys[0] || l.Entries[n-1].Key != keys[n-1] {

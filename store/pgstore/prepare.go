@@ -49,6 +49,7 @@ func (s *Store) prepare(ctx context.Context) error {
 //	the schema has                 a member                                       a reader
 //	no tables                      makes them                                     sees an empty store
 //	tables without timeline_1      upgrades them, or warns if it cannot do that   uses them
+//	a list_1 that scans            upgrades it if it can                          uses it
 //	today's tables                 uses them                                      uses them
 //	other objects of these names   fails                                          fails
 //
@@ -73,6 +74,9 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 			return false, fmt.Sprintf("postgres: database %q has no tables of Tenure in schema %q, so the store is empty; the first member makes them",
 				c.database, s.schema), nil
 		case c.ours && len(missing) == 0 && (c.identity || s.readOnly):
+			if !c.indexed && !s.readOnly && c.owner && c.create {
+				_ = s.install(ctx) // the older function is only slower, and the next start tries again
+			}
 			return true, "", nil
 		case c.ours && (s.readOnly || !c.owner || !c.create):
 			warning, err := s.checkOld(ctx, missing, "this user may not upgrade them")

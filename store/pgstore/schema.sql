@@ -59,7 +59,9 @@ END IF;
 -- A publication refuses to change a table without a primary key, unless it has a replica identity. Elections
 -- wait behind this statement, so it must not wait long for a backup or a fenced transaction.
 SET LOCAL lock_timeout = '200ms';
-ALTER TABLE "tenure".entries REPLICA IDENTITY FULL;
+IF (SELECT relreplident <> 'f' FROM pg_class WHERE oid = to_regclass('"tenure"' || '.entries')) THEN
+	ALTER TABLE "tenure".entries REPLICA IDENTITY FULL;
+END IF;
 
 -- timeline_1 returns a text that changes when a standby is promoted. If the server refuses the WAL functions,
 -- it returns the time of the server's start, so that a restart counts as a promotion, too. The store then keeps
@@ -204,9 +206,12 @@ END $$;
 
 -- list_1 returns the entries in some ranges of keys, with the pulses of their leases, after a row with the
 -- revision and whether the server is the one that has written last. A standby cannot tell.
+--
+-- It finds each row by an index. A connection keeps its plan, so a scan that suits small tables would stay when they
+-- have grown, and a join would read all leases. Only state is scanned, and its penalty must not start the JIT compiler.
 CREATE OR REPLACE FUNCTION "tenure".list_1(low bytea[], high bytea[], standby boolean)
 RETURNS TABLE (revision bigint, same boolean, key bytea, value bytea, created bigint, modified bigint, lease bigint, pulse bigint, ttl bigint)
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS $$
 DECLARE
 	here text;
 BEGIN
@@ -220,7 +225,7 @@ BEGIN
 		SELECT e.* FROM unnest(low, high) AS span(first, last) JOIN "tenure".entries e
 		ON substr(e.key, 1, 1000) BETWEEN substr(first, 1, 1000) AND substr(last, 1, 1000) AND e.key >= first AND e.key < last
 	) e ON true
-	LEFT JOIN "tenure".leases l ON l.id = e.lease AND e.lease <> 0;
+	LEFT JOIN LATERAL (SELECT * FROM "tenure".leases l WHERE l.id = e.lease AND e.lease <> 0 LIMIT 1) l ON true;
 END $$;
 
 -- grant_1 makes a lease.

@@ -82,7 +82,7 @@ func (k *keyspace) pages(ctx context.Context, q store.Query) (entries []store.En
 // update brings entries to the last of the points at which they were read. It returns store.ErrCompacted if the log does not lead
 // through all of them.
 func (k *keyspace) update(ctx context.Context, q store.Query, entries []store.Entry, points []point) ([]store.Entry, error) {
-	changed := map[string]store.Event{}
+	changed, selects := map[string]store.Event{}, selection.Matcher(q)
 	var items []item
 	for at, ahead := points[0], points[1:]; len(ahead) > 0; items = items[1:] {
 		if len(items) == 0 {
@@ -95,7 +95,7 @@ func (k *keyspace) update(ctx context.Context, q store.Query, entries []store.En
 			return nil, store.ErrCompacted
 		}
 		for _, ev := range items[0].Events {
-			if q.Selects(ev.Entry.Key) {
+			if selects(ev.Entry.Key) {
 				changed[ev.Entry.Key] = ev
 			}
 		}

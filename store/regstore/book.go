@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/selection"
 )
 
 const (
@@ -62,8 +63,9 @@ func (b *book) holds(conds []store.Cond) bool {
 // selected returns the entries that q selects, sorted by key. Callers may change their values.
 func (b *book) selected(q store.Query) []store.Entry {
 	var all []store.Entry
+	selects := selection.Matcher(q)
 	for _, e := range b.entries {
-		if q.Selects(e.Key) {
+		if selects(e.Key) {
 			e.Value = slices.Clone(e.Value)
 			all = append(all, e)
 		}

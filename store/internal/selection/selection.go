@@ -23,6 +23,15 @@ func Reduce(q store.Query) (keys, prefixes []string) {
 	return keys, prefixes
 }
 
+// Matcher returns q.Selects for a long query. A call takes logarithmic time.
+func Matcher(q store.Query) func(key string) bool {
+	keys, prefixes := Reduce(q)
+	return func(key string) bool {
+		_, found := slices.BinarySearch(keys, key)
+		return found || covered(prefixes, key)
+	}
+}
+
 // covered reports whether key lies under one of the prefixes. They are sorted, and none begins
 // with another, so only the last one up to key can hold it.
 func covered(prefixes []string, key string) bool {

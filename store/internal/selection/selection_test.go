@@ -20,6 +20,11 @@ func FuzzPrefix(f *testing.F) {
 		if within != strings.HasPrefix(key, prefix) {
 			t.Errorf("%q and prefix %q: within %v; the range ends at %q", key, prefix, within, end)
 		}
+		for _, q := range []store.Query{store.Keys("z", prefix), store.Prefix("z", prefix), {Keys: []string{key}, Prefixes: []string{prefix}}} {
+			if got := selection.Matcher(q)(key); got != q.Selects(key) {
+				t.Errorf("%q matches %q: %v", key, q, got)
+			}
+		}
 		keys, prefixes := selection.Reduce(store.Query{Keys: []string{key, key, prefix}, Prefixes: []string{prefix, prefix, prefix + key}})
 		if len(prefixes) != 1 || prefixes[0] != prefix || (len(keys) == 0) != strings.HasPrefix(key, prefix) {
 			t.Errorf("%q and %q: reduced to keys %q, prefixes %q", key, prefix, keys, prefixes)
