@@ -24,7 +24,7 @@ type plan struct {
 	candidates int           // the only size of an election in the comparisons; 0: their own sizes
 	crowd      int           // the members of a large election, and the nodes of a cluster
 	elections  int           // on one session
-	others     []int         // the numbers of other elections in a Redis store, in rising order
+	others     []int         // the numbers of other elections in a store, in rising order
 	settle     time.Duration // how long members run before they count as idle
 	ttl        time.Duration // of idle members, and of the fail-overs that are compared
 	window     time.Duration // how long idle members are counted

@@ -21,7 +21,7 @@ var (
 	samplesFlag    = flag.Int("samples", 0, "another number of hand-overs")
 	candidatesFlag = flag.Int("candidates", 0, "another size of an election in the comparisons")
 	commandFlag    = flag.String("command", "", "measure this tenure, such as an earlier one, instead of building the command")
-	othersFlag     = flag.Int("others", 0, "another number of other elections in the Redis store, such as 100000")
+	othersFlag     = flag.Int("others", 0, "another number of other elections in the store, such as 100000")
 )
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m, len(parts))) }
