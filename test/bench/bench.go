@@ -83,6 +83,7 @@ var parts = []part{
 	{"redis", (*bench).redis, false},
 	{"kubernetes", (*bench).kubernetes, false},
 	{"many", (*bench).many, false},
+	{"neighbours", (*bench).neighbours, false},
 	{"programs", (*bench).programs, false},
 	{"nodes", (*bench).nodes, false},
 	{"raft", (*bench).raft, false},
