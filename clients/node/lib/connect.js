@@ -16,7 +16,7 @@ const IDLE_MS = 90_000;
 
 /** @type {Map<string, SharedAgent>} */
 const shared = new Map();
-/** @type {Set<() => void>} for each open connection to an agent of this thread, a function that ends its terms and closes it */
+/** @type {Set<(crashed: boolean) => void>} for each open connection, a function that ends its terms and closes it */
 const aborts = new Set();
 let watchesExit = false;
 
@@ -73,9 +73,13 @@ class SharedAgent {
   }
 }
 
-/** When process 1 of a container ends, the kernel kills the agents. So they must free their seats before. */
-function exit() {
-  for (const abort of aborts) abort();
+/**
+ * When process 1 of a container ends, the kernel kills the agents. So they must free their seats before.
+ *
+ * @param {number} code from 128 on, it stands for a signal that the program has handled
+ */
+function exit(code) {
+  for (const abort of aborts) abort(code > 0 && code < 128);
   endAgents();
 }
 
@@ -88,11 +92,30 @@ function exit() {
  * @returns {ReturnType<typeof open>}
  */
 function connect(options, onEvent, onGone) {
-  const socket = options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
-  if (socket) return open(dial(socket), onEvent, onGone);
-
   if (!watchesExit) process.on("exit", exit);
   watchesExit = true;
+  const socket = options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
+  const link = socket ? open(dial(socket), onEvent, onGone) : connectToOwn(options, onEvent, onGone);
+
+  /** @param {boolean} crashed */
+  function abort(crashed) {
+    onGone(new TenureError("shutdown", "the program exits"));
+    void link.close(crashed);
+  }
+
+  aborts.add(abort);
+  return { send: link.send, close: () => (aborts.delete(abort), link.close()) };
+}
+
+/**
+ * Opens a connection to an agent that this thread starts.
+ *
+ * @param {import("./api.js").Options} options
+ * @param {(event: Record<string, any>) => void} onEvent
+ * @param {(error: TenureError) => void} onGone
+ * @returns {ReturnType<typeof open>}
+ */
+function connectToOwn(options, onEvent, onGone) {
   const program = options.program || process.env.TENURE_BIN || packaged() || "tenure";
   const store = options.store || process.env.TENURE_STORE;
   const key = JSON.stringify([program, store]);
@@ -128,19 +151,12 @@ function connect(options, onEvent, onGone) {
     attach();
   }
 
-  function abort() {
-    onGone(new TenureError("shutdown", "the program exits"));
-    void link?.close();
-  }
-
-  aborts.add(abort);
   void agent.socket.then(attach);
   return {
     send: (message) => link?.send(message),
-    async close() {
+    async close(crashed) {
       closed = true;
-      aborts.delete(abort);
-      await link?.close();
+      await link?.close(crashed);
       agent.release();
     },
   };

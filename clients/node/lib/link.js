@@ -20,6 +20,7 @@ const HELLO_SECONDS = 30;
 function open(peer, onEvent, onGone) {
   let greeted = false;
   let over = false;
+  let owesBye = false;
   let rest = "";
 
   /** @param {TenureError} error */
@@ -59,6 +60,12 @@ function open(peer, onEvent, onGone) {
     onEvent(event);
   }
 
+  /** @param {object} message */
+  function send(message) {
+    owesBye ||= "bye" in message;
+    if (!over) peer.output.write(JSON.stringify(message) + "\n");
+  }
+
   // A pause of the program counts as one tick, however long it is. A single timer would blame it on the agent.
   let ticks = 0;
   const hello = setInterval(() => ++ticks === HELLO_SECONDS && broken(new Error(`no greeting within ${HELLO_SECONDS} s`)), 1000);
@@ -77,11 +84,10 @@ function open(peer, onEvent, onGone) {
   });
 
   return {
-    /** @param {object} message */
-    send(message) {
-      if (!over) peer.output.write(JSON.stringify(message) + "\n");
-    },
-    close() {
+    send,
+    /** Without a bye, the agent records a crash. */
+    close(crashed = false) {
+      if (owesBye && !crashed) send({ op: "bye" });
       over = true;
       clearInterval(hello);
       return peer.close(greeted);

@@ -160,7 +160,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
           if (event.ops?.includes(op) || fields.every((field) => request[field] === undefined)) continue;
           warnOnce(`the agent (tenure ${event.agent}) is too old for the options for ${op}, and ignores them: upgrade it`);
         }
-        return link.send(request);
+        return link.send(!isJob && event.ops?.includes("bye") ? { ...request, bye: true } : request);
       }
       case "joined":
       case "leader":

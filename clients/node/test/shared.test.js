@@ -1,7 +1,7 @@
 // The shared agent, and the calls that need today's agent. TENURE_BIN names the real command.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once as event } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -117,3 +117,16 @@ test("a terminated worker frees its seat, and leaves no zombie", linux, async ()
   assert.notEqual(stat(pids()[0]).parent, process.pid);
   assert.equal(await lead("nightly", () => "free", options), "free");
 });
+
+for (const [end, failed] of [["null", false], ["process.exit(0)", false], ["process.exit(1)", true], ["process.kill(process.pid, 9)", true]]) {
+  test(`a leader that ends with ${end} leaves ${failed ? "an" : "no"} outage`, async () => {
+    const env = { ...process.env, TENURE_STORE: sqlite() };
+    const client = JSON.stringify(createRequire(import.meta.url).resolve("tenure-client"));
+    // The agent shares the program's stderr, so "close" also waits for the agent.
+    const child = spawn(process.execPath, ["-e", `require(${client}).lead("nightly", () => ${end}, { ttlMs: 600_000 })`], { env });
+    child.stderr.resume();
+    await event(child, "close");
+    const status = execFileSync(process.env.TENURE_BIN, ["status", "nightly"], { env, encoding: "utf8", stdio: "pipe" });
+    assert.equal(status.includes("outage:"), failed, status);
+  });
+}

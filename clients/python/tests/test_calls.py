@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import sys
 
-from test_agent import LIMIT, TENURE, Case
+from test_agent import LIMIT, PRELUDE, TENURE, Case
 
 import tenure
 
@@ -299,3 +300,22 @@ class NeverSilentTest(Case):
         ):
             with self.assertRaisesRegex((TypeError, ValueError, RuntimeError), message):
                 call()
+
+
+class OutageTest(Case):
+    def test_only_a_crash_of_the_last_member_is_recorded_as_a_failure(self) -> None:
+        lead = 'with tenure.lead("{name}", ttl=600):\n    {end}'
+        ends = {
+            "returns": (lead, "pass", False),
+            "exits": (lead, "sys.exit(0)", False),
+            "raises": (lead, "raise KeyError", True),
+            "killed": (lead, "os.kill(os.getpid(), signal.SIGKILL)", True),
+            "group": ('tenure.shards("{name}", 2, lambda _: {end})', "os._exit(1)", True),
+        }
+        for name, (program, end, failed) in ends.items():
+            with self.subTest(name):
+                # The agent shares the program's stderr, so this also waits for the agent.
+                command = [sys.executable, "-c", PRELUDE + program.format(name=name, end=end)]
+                subprocess.run(command, capture_output=True, timeout=LIMIT)
+                status = subprocess.getoutput(f'"{TENURE}" status {name}')
+                self.assertEqual("outage:" in status, failed, status)

@@ -10,6 +10,7 @@ import logging
 import math
 import os
 import socket
+import sys
 import time
 from typing import Generic
 
@@ -276,6 +277,8 @@ class Link(Generic[T]):
         """Send the output, and hang up if it is time. Report whether it was."""
         session = self.session
         over = (self.leaving or session.failure is not None) and not session.running
+        if over:
+            session.bye()
         if self._socket:
             if session.output:
                 del session.output[: self._socket.offer(session.output)]
@@ -338,6 +341,9 @@ class Link(Generic[T]):
         """Hang up while the interpreter exits, when no other thread runs any more."""
         for term in self.session.terms.values():
             term._cause = term._cause or "cancelled"
+        if self._socket and not isinstance(getattr(sys, "last_value", None), Exception):
+            self.session.bye()
+            self._socket.offer(self.session.output)
         self._hang_up(socket.SHUT_WR if self._process else socket.SHUT_RDWR)
 
     def check(self) -> None:

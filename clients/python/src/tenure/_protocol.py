@@ -178,6 +178,7 @@ class Session(Generic[T]):
         self._kind = kind
         self._sharded = "shards" in first
         self._wanted = [op for op, fields in _OPTIONAL.items() if first.keys() & fields]
+        self._owes_bye = "bye" in first
         self._input = b""
         self._asked: tuple[float, float] | None = None
         self._asked_token: int | None = None
@@ -237,6 +238,12 @@ class Session(Generic[T]):
             done = {"op": "done", "token": term.token, "shard": term.shard}
             error = term._error if term._failed or self._sharded or self.short == "once" else None
             self._send({**done, "error": error, "lost": lost or None})
+
+    def bye(self) -> None:
+        """Say that the close is on purpose. Without this, the agent records a crash."""
+        if self._owes_bye and "bye" in self.ops and not self.failure:
+            self._owes_bye = False
+            self._send({"op": "bye"})
 
     def fail(self, failure: Error) -> None:
         """End all terms at once, because the connection is of no more use."""

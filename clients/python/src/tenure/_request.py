@@ -102,7 +102,7 @@ class Request:
 
 
 def election(name: str, options: Options, timeout: float | None = None) -> Request:
-    request = Request(name, {"op": "lead", "election": name}, options, Options)
+    request = Request(name, {"op": "lead", "election": name, "bye": True}, options, Options)
     if timeout is not None:
         if math.isnan(timeout):
             raise ValueError("timeout is nan; it must be a number of seconds, or None")
@@ -128,7 +128,8 @@ def background(name: str, options: Options) -> Request:
 def group(name: str, count: int, options: ShardOptions) -> Request:
     if count < 1:
         raise ValueError(f"count is {count}; a group needs at least 1 shard")
-    return Request(name, {"op": "lead", "election": name, "shards": count}, options, ShardOptions)
+    first = {"op": "lead", "election": name, "shards": count, "bye": True}
+    return Request(name, first, options, ShardOptions)
 
 
 def job(name: str, schedule: str | float | timedelta, options: OnceOptions) -> Request:

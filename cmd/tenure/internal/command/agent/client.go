@@ -27,6 +27,8 @@ const (
 	linger = time.Second
 	// probeEvery is the time between two checks whether a half-closed client has closed.
 	probeEvery = 5 * time.Millisecond
+	// closeProbes limits awaitClose. Probes are counted, so that a stall of this process does not use up the time.
+	closeProbes = 200
 )
 
 // client is one connection.
@@ -48,6 +50,7 @@ type client struct {
 	told    *told    // limits its trouble lines
 	terms   map[termID]*term
 	silent  bool
+	owesBye bool     // a close now means that the client has died
 	failure *failure // why the last line has been queued
 	closed  bool     // by the client
 }
@@ -72,7 +75,7 @@ func (a *agent) serve(ctx context.Context, conn io.ReadWriteCloser, refusal *fai
 	defer stop()
 	var wg sync.WaitGroup
 	wg.Go(func() { c.read(reading) })
-	wg.Go(c.write)
+	wg.Go(func() { c.write(reading) })
 
 	c.fail(failureOf(c.attend(ctx)))
 	close(c.ready) // nothing is queued after a failure or a close
@@ -152,7 +155,7 @@ func (c *client) handle(r Request) *failure {
 	case r.Op == "share" && !c.stdio:
 		return invalid("share over a socket; connect to this socket for each call instead")
 	case r.opens():
-		c.first, c.told = &r, new(told)
+		c.first, c.told, c.owesBye = &r, new(told), r.Bye && r.Op == "lead"
 		if r.Op == "once" || r.Try { // these come again and again
 			c.told = &c.toldCalls
 		}
@@ -161,6 +164,9 @@ func (c *client) handle(r Request) *failure {
 		return invalid("%s before lead; send lead first", r.Op)
 	case r.Op == "ask":
 		c.answer(r)
+	case r.Op == "bye":
+		c.owesBye = false
+		return nil
 	case r.Shard == "" && c.first.Shards != nil:
 		return invalid("done has no shard; give that of the term, because shards can have the same token")
 	default:
@@ -198,14 +204,28 @@ func (c *client) inputEnded(ctx context.Context, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
-	c.leave(errClosed) // first, or the member would get back in line
+	cause := errClosed
+	if c.owesBye {
+		cause = errDied
+	}
+	c.leave(cause) // first, or the member would get back in line
 	for id := range c.terms {
 		c.finish(id)
 	}
 }
 
+// awaitClose follows a first sign that a client has ended. It gives read the time for the last lines and the close, because
+// those tell a crash from a clean end.
+func awaitClose(ctx context.Context, over func() bool) {
+	for range closeProbes {
+		if over() || !retry.Sleep(ctx, probeEvery) {
+			return
+		}
+	}
+}
+
 // write sends the queued lines.
-func (c *client) write() {
+func (c *client) write(ctx context.Context) {
 	for range c.ready {
 		c.mu.Lock()
 		events := c.queue
@@ -221,6 +241,11 @@ func (c *client) write() {
 			_ = enc.Encode(e) // neither an Event nor a Buffer can fail
 		}
 		if _, err := c.conn.Write(b.Bytes()); err != nil {
+			awaitClose(ctx, func() bool {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				return !c.owesBye || c.over()
+			})
 			c.fail(errUnwritable)
 			return
 		}

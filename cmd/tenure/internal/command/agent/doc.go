@@ -21,7 +21,7 @@
 //	any       over     taken, finished, or the end of a try's term: like failed, without an error
 //	any       leaving  a signal, or a store that refuses the member: terms stop cleanly, asks are answered
 //	any       failed   a bad line, a half-close, an I/O error or a full queue: only done and a close count
-//	any       closed   the client has closed: all terms end at once
+//	any       closed   the client has closed: all terms end at once, as failed if it owed a bye
 //
 // From the states over, leaving, failed and closed the member leaves when its terms have ended. Then the agent
 // closes its end.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -36,7 +37,7 @@ type Event struct {
 }
 
 // ops are the requests and features that hello announces.
-var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers"}
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye"}
 
 // failure is the content of an error line.
 type failure struct{ code, message string }
@@ -54,6 +55,7 @@ var errOver = &failure{"", "the client's request is complete"}
 var (
 	errShutdown = &failure{"shutdown", "the agent stops"}
 	errClosed   = errors.New("the client has closed its connection")
+	errDied     = fmt.Errorf("%w: the client was killed, or has crashed", outage.ErrFailed)
 	errSilent   = errors.New("the client has not asked the agent in time")
 )
 

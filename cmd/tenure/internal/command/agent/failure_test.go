@@ -38,3 +38,30 @@ func TestFailingWorkBacksOffInSightAndEndsAsAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientThatDiesLeavesAnOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		fields  []string
+		last    string
+		outages int
+	}{
+		"dies":          {[]string{`"bye":true`}, "", 1},
+		"leaves":        {[]string{`"bye":true`}, `{"op":"bye"}`, 0},
+		"promises none": {nil, "", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				p := w.agent().leader("p", c.fields...)
+				p.work(time.Second)
+				p.say("%s", c.last)
+				p.close()
+				time.Sleep(ttl) // virtual
+				got, err := outage.Read(w.Context(), w.st)
+				testenv.Check(w.T, err)
+				if len(got) != c.outages {
+					w.Errorf("outages: %+v", got)
+				}
+			})
+		})
+	}
+}

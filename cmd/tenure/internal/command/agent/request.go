@@ -39,6 +39,7 @@ type Request struct {
 	Error     string  `json:"error,omitempty"`
 	Lost      bool    `json:"lost,omitempty"`
 	Try       bool    `json:"try,omitempty"`
+	Bye       bool    `json:"bye,omitempty"`
 
 	PeerListen    string  `json:"peer_listen,omitempty"`
 	PeerAdvertise string  `json:"peer_advertise,omitempty"`
@@ -108,13 +109,13 @@ func parse(line []byte) (Request, *failure) {
 		err = r.checkLead()
 	case "once":
 		_, err = r.plan()
-	case "ask", "share":
+	case "ask", "share", "bye":
 	case "done":
 		if r.Token == nil {
 			return r, invalid("done has no token; give that of the term")
 		}
 	default:
-		return r, invalid("unknown op %.40q: want lead, once, share, ask or done", r.Op)
+		return r, invalid("unknown op %.40q: want lead, once, share, ask, done or bye", r.Op)
 	}
 	if err != nil {
 		return r, invalid("%v", err)

@@ -23,7 +23,12 @@ func (c *client) share(ctx context.Context) error {
 	c.send(Event{Ev: "shared", Socket: l.Addr().String()})
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
-	defer context.AfterFunc(ctx, func() { stop(errShutdown) })()
+	defer context.AfterFunc(ctx, func() {
+		if errors.Is(context.Cause(ctx), errClosed) {
+			awaitClose(serving, func() bool { return !c.anyClient(func(other *client) bool { return !other.over() }) })
+		}
+		stop(errShutdown)
+	})()
 	c.accept(serving, l, defaultMaxClients)
 	return context.Cause(ctx)
 }
