@@ -50,6 +50,7 @@ func TestABackgroundCommandThatAsksForTheTerminal(t *testing.T) {
 		types(t, keys, "\x03") // reaches the command
 		types(t, keys, "echo code $?\n")
 		shell.shows("code 130")
+		w.do("history", "n").expect(0).matches(`told to stop by a signal: interrupt`) // and so no outage
 		hangUp(t, keys)
 		shell.wait()
 		w.expectNoProcess()

@@ -100,7 +100,7 @@ func (s *Signals) handleLocked(sig syscall.Signal) (first bool) {
 		s.forwardLocked(sig)
 	case s.first == 0:
 		s.first, s.firstAt = sig, time.Now()
-		s.cancel(fmt.Errorf("told to stop by a signal: %v", sig)) // the term ends, and then stopCommand forwards the signal ...
+		s.cancel(StoppedBy(sig)) // the term ends, and then stopCommand forwards the signal ...
 		if s.signalled {
 			s.forwardLocked(sig) // ... unless the term has already ended
 		}
@@ -223,3 +223,6 @@ func forwardable(sig os.Signal) bool {
 	}
 	return true
 }
+
+// StoppedBy returns the cause of a term that a signal has ended.
+func StoppedBy(sig os.Signal) error { return fmt.Errorf("told to stop by a signal: %v", sig) }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"syscall"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
@@ -94,7 +95,11 @@ func (r *runner) handOver(t tenure.Term) {
 // ended handles the end of CMD. If others ended the term first, it prepares the run for another
 // term, unless a signal has ended the run as well. After any other end, CMD's exit code counts.
 func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
-	if code := exit.ShellCode(); code != 0 && t.Cause() == nil {
+	switch code := exit.ShellCode(); {
+	case code == 0 || t.Cause() != nil:
+	case code == 128+int(syscall.SIGINT) && guard.HasTerminal(): // Ctrl-C reaches only CMD
+		history.NoteIn(t.Context()).End(member.StoppedBy(os.Interrupt).Error())
+	default:
 		r.failed(t, outage.Exited(code))
 	}
 	// Resign ends the term now, and returns at once inside Lead. Otherwise something else could end
