@@ -73,6 +73,8 @@ func TestOneShardIsTransferredAndDeposed(t *testing.T) {
 	}
 	w.awaitSpread(map[string]int{"a": 0, "b": 1})
 
+	w.do("leader", "g/eu%2Fwest").expect(3).expectSays("is no election", "tenure shards g")
+
 	w.do("pause", "g", "--yes").expect(0)
 	w.do("depose", "g/eu/west", "--yes").expect(1).expectSays("g is paused", "tenure unpause")
 	w.do("unpause", "g").expect(0)

@@ -64,7 +64,7 @@ func NewHistory(c *cli.Flags) *cobra.Command {
 				job, incomplete = snapshot.ReadJob(cmd.Context(), st, args[0])
 				noteIncomplete(cmd, incomplete)
 			} else if err == nil {
-				checkUnknown(cmd.Context(), cmd, url, view)
+				checkUnknown(cmd, st, url, args[0])
 			}
 			if printed := f.print(cmd, args[0], terms, job); printed != nil {
 				return printed

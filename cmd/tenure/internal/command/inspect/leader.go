@@ -39,7 +39,7 @@ up to one TTL. Without a heartbeat, the election has no leader.`,
 			case err != nil:
 				return err
 			case !ok:
-				checkUnknown(cmd.Context(), cmd, url, tenure.NewView(st, args[0]))
+				checkUnknown(cmd, st, url, args[0])
 				return cli.ExitWith(cli.ExitNobody, nil)
 			}
 			return printLeader(c, cmd, args[0], leader)

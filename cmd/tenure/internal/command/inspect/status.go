@@ -70,7 +70,7 @@ Its leader is the member that assigns them. With NAME, each member has a line. L
 			}
 			noteIncomplete(cmd, incomplete)
 			if e.Job == nil && e.Group == nil {
-				noteUnknown(cmd, url, e.Status)
+				noteUnknown(cmd, st, url, e.Status)
 			}
 			return printStatus(c, cmd, e)
 		},

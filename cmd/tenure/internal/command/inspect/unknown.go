@@ -1,13 +1,15 @@
 package inspect
 
 import (
-	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/shard"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -16,12 +18,19 @@ import (
 // the same, so the note does not affect scripts.
 
 // noteUnknown prints that note if the store at url has no leader, candidate, vacancy or pause of
-// the election.
-func noteUnknown(cmd *cobra.Command, url string, s tenure.Status) {
-	if s.Leader == nil && s.Vacancy == nil && s.Paused == nil && len(s.Candidates) == 0 {
-		cmd.PrintErrf("tenure: %s: this election has no leader and no candidates in the store %s\n", cli.Plain(s.Election), cli.Plain(storeurl.Redacted(url)))
-		noteUnnamed(cmd, url)
+// the election. A name such as orders/7 may mean a shard, which is no election.
+func noteUnknown(cmd *cobra.Command, st store.Store, url string, s tenure.Status) {
+	if s.Leader != nil || s.Vacancy != nil || s.Paused != nil || len(s.Candidates) > 0 {
+		return
 	}
+	if i := strings.LastIndexByte(s.Election, '/'); i > 0 {
+		if group, _ := shard.GroupOf(cmd.Context(), st, s.Election[:i]); group == s.Election[:i] {
+			cmd.PrintErrf("tenure: %s is no election: \"tenure shards %s\" shows the holders of that group's shards\n", cli.Plain(s.Election), cli.Plain(group))
+			return
+		}
+	}
+	cmd.PrintErrf("tenure: %s: this election has no leader and no candidates in the store %s\n", cli.Plain(s.Election), cli.Plain(storeurl.Redacted(url)))
+	noteUnnamed(cmd, url)
 }
 
 // noteUnnamed is for a store in which a command has found nothing. It prints a note if the URL may lack the store's name.
@@ -33,8 +42,8 @@ func noteUnnamed(cmd *cobra.Command, url string) {
 
 // checkUnknown is noteUnknown for commands that have not read the status. It ignores errors,
 // because the command already has its result.
-func checkUnknown(ctx context.Context, cmd *cobra.Command, url string, view *tenure.View) {
-	if s, err := view.Status(ctx); err == nil {
-		noteUnknown(cmd, url, s)
+func checkUnknown(cmd *cobra.Command, st store.Store, url, election string) {
+	if s, err := tenure.NewView(st, election).Status(cmd.Context()); err == nil {
+		noteUnknown(cmd, st, url, s)
 	}
 }
