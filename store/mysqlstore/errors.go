@@ -111,7 +111,7 @@ func (r *registers) fail(err error) error {
 	case oneOf(err, errTableDenied, errColumnDenied, errDatabaseDenied):
 		kind, help = store.ErrDenied, r.grant(err)
 	case oneOf(err, errLoginDenied, errSocketLogin):
-		kind, help = store.ErrDenied, "; check the user, and the password in the URL, ~/.my.cnf or MYSQL_PWD; the account may also require TLS or a certificate"
+		kind, help = store.ErrDenied, "; check the user, and the password in the URL, ~/.my.cnf or MYSQL_PWD, of which the first counts; the account may also require TLS or a certificate"
 	case oneOf(err, errHostDenied, errMustSetPassword, errPasswordExpired, errLockedMySQL, errLockedMariaDB):
 		kind = store.ErrDenied
 	case oneOf(err, errNeedsTLS):
