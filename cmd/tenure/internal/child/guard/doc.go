@@ -38,6 +38,12 @@
 // was started with, except 3 and 4. It starts with default signal dispositions and no blocked
 // signals.
 //
+// # After the parent's death
+//
+// The guard learns of the death when the socket closes. After SIGKILL on Linux, it learns earlier, from /proc. It kills all groups,
+// and meanwhile reads the election of the [Release]. When the groups are gone, it hands the seat to the first in line, and then
+// ends the [Session]. The hand-over requires the seat at its token, so a late one changes nothing.
+//
 // # The terminal
 //
 // If the parent's stdin is a terminal and the parent is in the terminal's foreground group when CMD

@@ -57,7 +57,7 @@ func newSupervisor() (*supervisor, error) {
 		return nil, err
 	}
 	adoptOrphans()
-	return &supervisor{commands: lines{fd: commandFD}, children: children, alarm: alarm, groups: map[uint64]*group{}}, nil
+	return &supervisor{commands: lines{fd: commandFD}, parent: watchParent(), children: children, alarm: alarm, groups: map[uint64]*group{}}, nil
 }
 
 func isSocket(fd int) bool {

@@ -186,6 +186,12 @@ func playParent(s *strand) {
 		case "add": // a puppet, to the pool
 			_, err := pool.Run(ctxForever, Command{Args: []string{os.Args[0], cmdArg}}, Streams{}, in(time.Hour))
 			s.say("%v", err)
+		case "share": // the socket, with a puppet that outlives this process
+			c := exec.Command("/proc/self/exe", cmdArg)
+			if raw, err := g.pool.commands.SyscallConn(); err == nil {
+				_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETFD, 0) })
+			}
+			s.say("%v", c.Start())
 		case "keep":
 			session.Keep(arg == "true")
 			s.say("ok")

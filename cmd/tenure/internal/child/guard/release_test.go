@@ -77,6 +77,20 @@ func TestTheSessionOfADeadParentEndsAfterItsCommand(t *testing.T) {
 	st.order("ok")
 }
 
+// The kernel closes the socket of a killed process only after it has freed its memory.
+func TestTheGuardOfAKilledParentDoesNotWaitForTheSocket(t *testing.T) {
+	s, parent, guardPid := heir(t)
+	cmd, st := parent.command(s)
+	parent.ask("share")
+	s.accept()
+	kill(t, parent.pid, syscall.SIGKILL)
+	testenv.Eventually(t, "the end of the command", func() bool {
+		_ = syscall.Kill(guardPid, syscall.SIGCHLD) // the kernel's own signal can come a moment too early
+		return procState(cmd.pid) == ""
+	})
+	parent.expect(st, "revoke 7", "ok")
+}
+
 // When a waiting member crashes, its session ends too. Otherwise the dead member could be elected.
 func TestTheSessionOfADeadCandidateEnds(t *testing.T) {
 	s, parent, _ := heir(t)

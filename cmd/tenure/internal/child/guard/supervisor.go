@@ -20,6 +20,7 @@ import (
 // deadline. So an extension that was written in time counts, however late the guard wakes.
 type supervisor struct {
 	commands lines
+	parent   parent
 	children int // descriptor; readable when a child may have changed state
 	alarm    *alarm
 	closed   bool // no more commands will come
@@ -117,17 +118,19 @@ func (s *supervisor) obey() {
 	if s.closed {
 		return
 	}
+	killed := s.parent.killed() // first, so that the read gets all commands that the parent has sent
 	err := s.commands.read(s.command)
-	if err == nil {
+	if err == nil && !killed {
 		return
 	}
 	s.closed = true
-	if !errors.Is(err, io.EOF) {
+	if err != nil && !errors.Is(err, io.EOF) {
 		s.fail(err)
 		return
 	}
 	s.orphaned = true
 	s.killAll(byOrphaning)
+	s.release.begin()
 }
 
 // fail kills all groups at once: a guard that does not work must not leave CMD running.

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -77,13 +76,11 @@ func livesIn(statPath string, pgid int) bool {
 	if err != nil {
 		return false // the process has ended meanwhile
 	}
-	// The process name is in parentheses, and can itself contain any characters, including
-	// parentheses.
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	if len(fields) < 3 {
+	fields := statFields(stat)
+	if len(fields) <= statGroup {
 		return false
 	}
-	state, group := string(fields[0]), string(fields[2])
+	state, group := string(fields[statState]), string(fields[statGroup])
 	return group == strconv.Itoa(pgid) && state != "Z" && state != "X"
 }
 
