@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -37,6 +36,7 @@ type holder struct {
 	running     map[string]*Term // working or stopping
 	spent       map[string]tenure.Token
 	last        map[string]tenure.Token // the highest token that has been running or spent
+	gatherEnd   <-chan time.Time        // not nil: spent seats wait for others
 
 	// The health of its shards; see health.go.
 	reports     map[string]*failure // not written yet; without setbacks, the record is deleted
@@ -91,10 +91,13 @@ func (h *holder) stay(ctx context.Context) error {
 	h.lookAgain()
 	defer h.lookAgain() // so that the mirror collects no changes meanwhile
 	ending := h.ctx.Done()
-	for {
-		h.takeEvents()
+	for gathered := false; ; {
+		for _, handle := range h.events.TakeAll() {
+			handle()
+		}
 		h.look()
-		if !h.busy && !h.gone {
+		if !h.busy && !h.gone && (gathered || !h.gathering()) {
+			gathered = false
 			h.request()
 		}
 		if h.gone {
@@ -105,6 +108,8 @@ func (h *holder) stay(ctx context.Context) error {
 		case <-h.events.Ready():
 		case <-h.quiet:
 			h.quiet = nil
+		case <-h.gatherEnd:
+			h.gatherEnd, gathered = nil, true
 		case <-ending:
 			ending = nil
 		case <-h.session.Context.Done(): // the seats end with the lease
@@ -116,20 +121,31 @@ func (h *holder) stay(ctx context.Context) error {
 
 func (h *holder) leaving() bool { return h.ctx.Err() != nil }
 
-// takeEvents handles the events. Functions that are told to stop together mostly return together. So it lets them run
-// while more return, and one commit gives all their shards back.
-func (h *holder) takeEvents() {
-	for quiet := 0; ; quiet++ {
-		for _, handle := range h.events.TakeAll() {
-			handle()
-			quiet = 0
-		}
-		const yields = 8
-		if quiet == yields || h.busy || len(h.running) == 0 || len(h.spent) >= h.maxOps() || len(h.spent) == 0 && !h.leaving() {
-			return
-		}
-		runtime.Gosched()
+// gatherTime is how long a seat waits for others that can go back in the same commit.
+const gatherTime = 2 * time.Millisecond
+
+// gathering reports whether the next request waits. Functions that are told to stop together mostly return together. Each
+// further commit would keep their shards free for longer than this wait.
+func (h *holder) gathering() bool {
+	due := len(h.spent) > 0 || h.leaving() && h.marked == 0
+	if !due || len(h.spent) >= h.maxOps()-1 || !h.stopping() {
+		h.gatherEnd = nil
+		return false
 	}
+	if h.gatherEnd == nil {
+		h.gatherEnd = time.After(gatherTime)
+	}
+	return true
+}
+
+// stopping reports whether a function has been told to stop, and still runs.
+func (h *holder) stopping() bool {
+	for _, t := range h.running {
+		if h.leaving() || t.ctx.Err() != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // lookAgain makes the next look cover all seats.
