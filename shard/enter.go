@@ -67,7 +67,7 @@ func (o Options) apply(g reading) (specRecord, error) {
 		return specRecord{}, invalid("the group has shards, and no slots; choose another name for the slots, or stop the group's members and delete it")
 	case o.Slots < g.spec.Len() && g.pause() != nil:
 		return specRecord{}, fmt.Errorf("%w: this member would lower the number of slots from %d to %d, which can stop work; "+
-			"it takes no slot until the group is resumed", tenure.ErrPaused, g.spec.Len(), o.Slots)
+			"it takes no slot until the pause ends", tenure.ErrPaused, g.spec.Len(), o.Slots)
 	}
 	return g.withSlots(min(o.Slots, g.spec.Len())), nil
 }

@@ -76,6 +76,10 @@ func failedShard(op, group, shard string, err error) error {
 	return &tenure.Error{Op: op, Election: group + "/" + shard, Err: err}
 }
 
+func errPaused(harm string) error {
+	return fmt.Errorf(`%w: %s; end the pause first, with "tenure unpause" or View.Unpause`, tenure.ErrPaused, harm)
+}
+
 func errNoShard(shard string) error {
 	return invalid("the group has no shard %.256q; tenure shards and shard.Read list them", shard)
 }
@@ -110,7 +114,7 @@ func command(ctx context.Context, st store.Store, group, shard string, fill func
 		case g.specRev == 0:
 			return store.Tx{}, ErrNoGroup
 		case g.pause() != nil:
-			return store.Tx{}, fmt.Errorf("%w: the shard would stop, and get no new holder; resume the group first", tenure.ErrPaused)
+			return store.Tx{}, errPaused("the shard would stop, and get no new holder")
 		}
 		seat := g.seats[shard]
 		o = order{Format: format, Token: seat.token}

@@ -56,7 +56,7 @@ func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
 	case plan != 0 || time.Since(p.seen) > p.TTL:
 		p.value = nil
 		p.warn("the store may have forgotten the pause", fmt.Errorf("%w: the group was paused before the store forgot it, "+
-			"and is not paused now; pause it again, unless it was resumed on purpose", ErrSpecDiffers))
+			"and is not paused now; pause it again, unless the pause was ended on purpose", ErrSpecDiffers))
 	default:
 		res, err := p.commit(ctx, store.Tx{
 			If:   []store.Cond{store.Absent(p.key), store.Absent(planAt)},

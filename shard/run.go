@@ -33,7 +33,7 @@ type Options struct {
 	Names []string
 	// Slots is the number of members that may work at a time. Each holds at most one slot, and the others wait in line. A
 	// member that starts with fewer slots than the group has lowers the stored number; in a paused group it first waits for
-	// the resume, with the warning [tenure.ErrPaused]. With more, it gets the warning [ErrSpecDiffers]; [Set] raises the
+	// the end of the pause, with the warning [tenure.ErrPaused]. With more, it gets the warning [ErrSpecDiffers]; [Set] raises the
 	// number. A group has either slots or shards.
 	Slots int
 	// Weight is this member's share: with a weight of 2 it holds twice as many shards as a member with 1. Default 1, at

@@ -132,7 +132,7 @@ func (g reading) with(spec Spec) (specRecord, error) {
 	r := recordOf(spec)
 	r.Keyed, r.Edition = g.stored.Keyed, g.nextEdition()
 	if spec.Count > 0 && g.pause() != nil && len(g.seats) > 0 && !r.same(g.stored) {
-		return r, fmt.Errorf("%w: a new count would stop all shards, and start none; resume the group first", tenure.ErrPaused)
+		return r, errPaused("a new count would stop all shards, and start none")
 	}
 	for _, m := range g.members {
 		if r.Empty && m.Level < level {

@@ -223,9 +223,7 @@ func (f *shardsFlags) set(cmd *cobra.Command, st store.Store, s *groups.Group) e
 	if err := f.Confirm("%s has %s%s.\nChange that to %s? %s.", group, specText(s.Spec, s.Slots), pauseNote(s), next, effect); err != nil {
 		return err
 	}
-	if err := shard.Set(cmd.Context(), st, s.Group, f.spec); errors.Is(err, tenure.ErrPaused) {
-		return fmt.Errorf(`%w, with "tenure unpause %s"`, err, group)
-	} else if err != nil {
+	if err := shard.Set(cmd.Context(), st, s.Group, f.spec); err != nil {
 		return err
 	}
 	return f.printChanged(cmd, s, "now has "+next)
