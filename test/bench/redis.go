@@ -29,12 +29,10 @@ func (b *bench) redis(t *testing.T) *table {
 	old := &storeenv.Store{Kind: storeenv.Redis, Name: newName(), Server: s.Server}
 	old.URL = "redis://" + addrOf(s) + "/?key=" + old.Name
 	tab := newTable(fmt.Sprintf("%s, and of %d for redislock.", spread(b.samples), b.few()),
-		"other elections", "candidates", "floor", "Tenure", "times the floor", "floor with as many readers",
-		"the old form", "redislock, which tries every 100 ms")
-	floor, held := streamed(t, addrOf(s), b.samples, 1), 0
-	crowded := map[int]sample{}
+		"other elections", "candidates", "floor, with as many readers", "Tenure", "times the floor", "the old form", "redislock, which tries every 100 ms")
+	floors, held := map[int]sample{}, 0
 	for _, n := range b.sizes(2, 10, 100) {
-		crowded[n] = streamed(t, addrOf(s), b.samples, n)
+		floors[n] = streamed(t, addrOf(s), b.samples, n)
 	}
 	for _, others := range b.others {
 		holdMore(t, s, others-held)
@@ -50,7 +48,7 @@ func (b *bench) redis(t *testing.T) *table {
 				before = b.handOvers(t, old, n)
 				lock = handOvers(t, b.few(), func() (field, error) { return enrolLock(ctx, addrOf(s), n) })
 			}
-			tab.row(others, n, floor, ours, ours.times(floor), crowded[n], before, lock)
+			tab.row(others, n, floors[n], ours, ours.times(floors[n]), before, lock)
 		}
 	}
 	return tab

@@ -29,6 +29,7 @@ type storeRow struct {
 // hand-overs and kills. Failed hosts and idle members mostly wait, so all stores have them at once.
 func (b *bench) stores(t *testing.T) *table {
 	rows, clientGo := map[storeenv.Kind]*storeRow{}, &storeRow{}
+	var flock sample
 	for _, kind := range kinds {
 		rows[kind] = &storeRow{}
 	}
@@ -45,7 +46,12 @@ func (b *bench) stores(t *testing.T) *table {
 		return func() { runAll(true, ours, func() { t.Run(name+"-client-go", theirs) }) }
 	}
 	few, crowd := idle("few", 3, func(r *storeRow) *load { return &r.few }), idle("crowd", b.crowd, func(r *storeRow) *load { return &r.crowd })
+	flocks := func(t *testing.T) {
+		line := flockLine(t, nil)
+		flock = successions(t, syscall.SIGKILL, b.samples, func() []string { return line })
+	}
 	runAll(!b.timed,
+		func() { t.Run("times-flock", flocks) },
 		phase("times", !b.timed, b.timeStore),
 		phase("fits", true, fits), // also starts the shared servers, which would disturb the next phase
 		phase("hosts", true, b.failHosts),
@@ -57,14 +63,16 @@ func (b *bench) stores(t *testing.T) *table {
 		method += fmt.Sprintf("\nOver Kubernetes they move %.1f and %.1f times the bytes of client-go.",
 			kube.few.bytes/clientGo.few.bytes, kube.crowd.bytes/clientGo.crowd.bytes)
 	}
-	tab := newTable(method, "store", "its own delay", "hand-over", "times that delay", "`tenure run` is killed", "its host fails",
+	tab := newTable(method, "store", "its own delay", "hand-over", "times that delay", "`tenure run` is killed", "times `flock`", "its host fails",
 		fmt.Sprintf("idle requests, among 3 / %d", b.crowd), "idle bytes", "what fits")
 	for _, kind := range kinds {
 		if r := rows[kind]; r.fits != "" {
-			tab.row(titles[kind], r.floor, r.handOver, r.handOver.times(r.floor), r.killed, r.failedHost(), r.requests(), r.bytes(), r.fits)
+			tab.row(titles[kind], r.floor, r.handOver, r.handOver.times(r.floor), r.killed, r.killed.figures().times(flock),
+				r.failedHost(), r.requests(), r.bytes(), r.fits)
 		}
 	}
-	tab.row("client-go, to compare", "", "", "", "", "", clientGo.requests(), clientGo.bytes(), "")
+	tab.row("`flock -o`, to compare", "", "", "", flock, "", "", "", "", "")
+	tab.row("client-go, to compare", "", "", "", "", "", "", clientGo.requests(), clientGo.bytes(), "")
 	return tab
 }
 
@@ -149,6 +157,11 @@ func seen(t *testing.T, s *storeenv.Store, rounds int) (times sample) {
 	return times
 }
 
+// flockLine returns the command line of processes that compete for a new lock file.
+func flockLine(t *testing.T, _ *storeenv.Store) []string {
+	return []string{testenv.Program(t, "flock", "util-linux"), "-o", filepath.Join(t.TempDir(), "lock"), "sh", "-c", worker}
+}
+
 // commands compares "tenure run" with other commands that run a program under a lock.
 func (b *bench) commands(t *testing.T) *table {
 	compare := func(kind storeenv.Kind, signal string, sig syscall.Signal, name string, other func(*testing.T, *storeenv.Store) []string) job {
@@ -159,17 +172,14 @@ func (b *bench) commands(t *testing.T) *table {
 			return []any{titles[kind], signal, ours, name, successions(t, sig, b.few(), func() []string { return line })}
 		}}
 	}
-	flock := func(t *testing.T, _ *storeenv.Store) []string {
-		return []string{testenv.Program(t, "flock", "util-linux"), "-o", filepath.Join(t.TempDir(), "lock"), "sh", "-c", worker}
-	}
 	consulLock := func(t *testing.T, s *storeenv.Store) []string {
 		binary, err := consultest.Binary()
 		testenv.Check(t, err)
 		return []string{binary, "lock", "-http-addr=http://" + addrOf(s), newName(), worker}
 	}
 	return newTable(spread(b.few())+".", "store", "signal", "`tenure run`", "other command", "its time").fill(t, !b.timed, []job{
-		compare(storeenv.SQLite, "KILL", syscall.SIGKILL, "`flock -o`", flock),
-		compare(storeenv.SQLite, "TERM", syscall.SIGTERM, "`flock -o`", flock),
+		compare(storeenv.SQLite, "KILL", syscall.SIGKILL, "`flock -o`", flockLine),
+		compare(storeenv.SQLite, "TERM", syscall.SIGTERM, "`flock -o`", flockLine),
 		compare(storeenv.Consul, "TERM", syscall.SIGTERM, "`consul lock`", consulLock),
 	})
 }

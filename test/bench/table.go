@@ -20,13 +20,15 @@ func (s sample) p(percent int) time.Duration {
 	return slices.Sorted(slices.Values(s))[(len(s)*percent+99)/100-1]
 }
 
-// String returns the median and the 90th percentile.
-func (s sample) String() string {
+// figures returns the median and the 90th percentile.
+func (s sample) figures() figures {
 	if len(s) == 0 {
-		return noSample
+		return figures{}
 	}
-	return figures{s.p(50).Seconds(), s.p(90).Seconds()}.String()
+	return figures{s.p(50).Seconds(), s.p(90).Seconds()}
 }
+
+func (s sample) String() string { return s.figures().String() }
 
 // figures are percentiles in seconds, as "tenure bench --json" prints them.
 type figures struct{ P50, P90 float64 }
