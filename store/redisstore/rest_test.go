@@ -17,7 +17,7 @@ import (
 func TestAReaderAmongManyMembersDoesNotAskForEachCommit(t *testing.T) {
 	t.Parallel()
 	const members, commits = 340, 200
-	server := redistest.New(t)
+	server := redistest.New(t, "--appendonly", "no")
 	st, client := opened(t, "redis://"+server.Addr(), Options{Name: "n"}), clientOf(t, server)
 	for range members {
 		_, err := st.Grant(t.Context(), time.Hour)

@@ -210,10 +210,10 @@ func (w *world) expire(id string) {
 // expectEmpty fails if the store holds a key, or a process does not end.
 func (w *world) expectEmpty() {
 	w.t.Helper()
+	w.expectNoProcess() // first, because the guard of a killed member may still have to end its session
 	if keys := w.keys(); len(keys) > 0 {
 		w.t.Errorf("left in the store: %q", keys)
 	}
-	w.expectNoProcess()
 }
 
 // files lists the files in the world's folder.

@@ -236,11 +236,11 @@ func TestAPoolReleasesTheSessionAfterAllCommandsOfADeadParent(t *testing.T) {
 	}
 	kill(t, parent.pid, syscall.SIGKILL)
 	st := s.accept()
-	gone(t, all...)
 	parent.expect(st, "open url", "too many connections")
 	st = s.accept()
 	parent.expect(st, "open url", "ok")
 	parent.expect(st, "revoke 7", "ok")
+	gone(t, all...)
 }
 
 func BenchmarkPoolOf70(b *testing.B) {
