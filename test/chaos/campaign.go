@@ -26,13 +26,14 @@ var (
 	everyElection = []string{steady, brisk, loose, prey, fleet}
 )
 
+// recovery is the time within which every worker must be back, and every election must have a
+// leader, after the end of a fault. It allows for a busy machine, etcd's own election, the TTL of
+// a lease that etcd has extended, and the pauses between attempts to connect and to make a
+// session. A short campaign has a longer one.
+var recovery = 30 * time.Second
+
 const (
-	// recovery is the time within which every worker must be back, and every election must have a
-	// leader, after the end of a fault. It allows for a busy machine, etcd's own election, the TTL of
-	// a lease that etcd has extended, and the pauses between attempts to connect and to make a
-	// session.
-	recovery = 30 * time.Second
-	// progress is the same limit, counted from a moment at which all has recovered.
+	// progress is a limit like recovery, counted from a moment at which all has recovered.
 	progress = 5 * time.Second
 	// asking limits a request of the campaign itself to etcd.
 	asking = 10 * time.Second
@@ -47,6 +48,7 @@ type settings struct {
 	passes  int      // the largest number of passes; 0: as many as the time allows
 	network *network // nil: this host's network
 	faults  []fault
+	short   bool   // no time limit is below recovery
 	broken  string // the way in which all workers are broken
 	log     func(format string, args ...any)
 }
@@ -208,6 +210,12 @@ func (c *campaign) agree() error {
 			}
 		}
 	}
+	if c.short {
+		if err := c.settle(over); err != nil {
+			return err
+		}
+		return c.judge(tenuretest.Expect{})
+	}
 	wait(c.ctx, progress+fresh-time.Duration(clock()-over))
 	return c.judge(tenuretest.Expect{Progress: progress})
 }
@@ -249,6 +257,9 @@ func (c *campaign) finish() error {
 		if !wait(ctx, ttl/4) {
 			return fmt.Errorf("left in etcd: %q", left)
 		}
+	}
+	if c.short {
+		return c.judge(tenuretest.Expect{Finished: true})
 	}
 	return c.judge(tenuretest.Expect{Progress: progress, Finished: true})
 }

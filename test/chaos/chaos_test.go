@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -115,17 +114,4 @@ func rules(err error) (broken []string, text string) {
 		return []string{string(b.rule)}, b.Error()
 	}
 	return nil, ""
-}
-
-// some returns the faults with these names.
-func some(names ...string) (list []fault) {
-	for _, f := range faults {
-		if slices.Contains(names, f.name) {
-			list = append(list, f)
-		}
-	}
-	if len(list) != len(names) {
-		panic(fmt.Sprintf("not all of %q are faults", names))
-	}
-	return list
 }

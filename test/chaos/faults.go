@@ -79,6 +79,26 @@ var faults = []fault{
 	{"node's record deleted by another", false, theFleet, deleteNode, nil, moments},
 }
 
+// fewFaults has the faults of the short campaign: some of each family.
+var fewFaults = some(
+	"worker killed", "worker stopped for longer", "worker cut off", "history compacted behind a worker's back",
+	"server killed", "server's disk stalled", "server cut off from its peers", "all servers restarted",
+	"lease revoked by another", "seat deleted by another", "node's record deleted by another",
+)
+
+// some returns the faults with these names.
+func some(names ...string) (list []fault) {
+	for _, f := range faults {
+		if slices.Contains(names, f.name) {
+			list = append(list, f)
+		}
+	}
+	if len(list) != len(names) {
+		panic(fmt.Sprintf("not all of %q are faults", names))
+	}
+	return list
+}
+
 // aWorker picks a worker that leads.
 func aWorker(c *campaign) (victim, error) { return c.holder(c.account.inOffice()) }
 
