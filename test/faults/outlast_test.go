@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	outlastInFull  = flag.Bool("outlast", false, "outlast outages of 110 s with a TTL of 120 s, in one attempt, on all stores")
+	outlastFlag    = flag.Bool("outlast", false, "run TestALeaderOutlastsAnOutage, which needs an idle machine")
 	outlastControl = flag.Bool("outlast.control", false, "leave the heartbeat at its default, so that every leader loses its term")
 )
 
@@ -116,13 +116,12 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 }
 
 // TestALeaderOutlastsAnOutage takes the store away from a leader and a candidate, for longer than the default heartbeat allows.
-// In the short form a busy machine can cost the term, so a miss is tried again with all times doubled.
+// A busy machine can cost the term, so CI has only TestALeaderWithAHeartbeatOutlastsAnOutage, in virtual time.
 func TestALeaderOutlastsAnOutage(t *testing.T) {
-	testenv.Slow(t)
-	ttl, length, tries := 6*time.Second, 3500*time.Millisecond, *attempts+1
-	if *outlastInFull {
-		ttl, length, tries = 120*time.Second, 110*time.Second, 1
+	if !*outlastFlag {
+		t.Skip(`"make outlast" runs this test`)
 	}
+	const ttl, length = 120 * time.Second, 110 * time.Second
 	// A leader has little time at the end of an outage. So all servers start before the first one, and the outages end one by one.
 	var cells sync.WaitGroup
 	defer cells.Wait()
@@ -143,23 +142,14 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 				defer started()
 				t.Run(o.name+"/"+s.name, func(t *testing.T) {
 					needs := o.needs
-					if *outlastInFull && s.kind != storeenv.Kube { // the held-back logins of one cell would delay another
+					if s.kind != storeenv.Kube { // the held-back logins of one cell would delay another
 						needs |= ownServer
 					}
 					st := s.start(t, needs)
 					started()
 					servers.Wait()
 					time.Sleep(time.Duration(turns.Add(1)) * ttl / 120) // its turn
-					for try, ttl, length := 1, ttl, length; ; try, ttl, length = try+1, 2*ttl, 2*length {
-						err := o.outlast(t, st, ttl, length)
-						if err == nil {
-							return
-						}
-						if try >= tries {
-							t.Fatalf("with a TTL of %v: %v", ttl, err)
-						}
-						t.Logf("with a TTL of %v: %v", ttl, err)
-					}
+					testenv.Check(t, o.outlast(t, st, ttl, length))
 				})
 			})
 		}
@@ -167,18 +157,12 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 }
 
 func (o storeOutage) appliesTo(s setup) bool {
-	switch {
-	case s.replication != "":
-		// The servers of the other replications fail over by themselves, or lose commits.
-		manual := s.replication == storeenv.PostgresSync || s.replication == storeenv.RedisFullQuorum
-		return *outlastInFull && manual && o.needs == failover
-	case !s.offers.has(o.needs):
-		return false
-	case *outlastInFull:
-		return true
+	if s.replication == "" {
+		return s.offers.has(o.needs)
 	}
-	slowStart := s.kind == storeenv.Kube || (s.kind == storeenv.Consul || s.kind == storeenv.MySQL) && o.name == "restart"
-	return !slowStart && o.name != "cut" && s.kind != storeenv.Redis
+	// The servers of the other replications fail over by themselves, or lose commits.
+	manual := s.replication == storeenv.PostgresSync || s.replication == storeenv.RedisFullQuorum
+	return manual && o.needs == failover
 }
 
 // outlaster is a member in this process, with a handle of its own.
