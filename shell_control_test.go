@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -46,6 +47,7 @@ func TestShellUnderInterference(t *testing.T) {
 // the history shows it.
 func TestShellNegativeControls(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	tests := map[string]struct {
 		wrap  func(store.Store) store.Store
 		rules []tenuretest.Rule // some schedule must break one of these first

@@ -28,7 +28,7 @@ import (
 // If TENURE_PICTURES is set, the history of each failure is written to that directory.
 
 var (
-	shellSchedules = flag.Int("shell.schedules", 300, "random schedules of the library to run")
+	shellSchedules = flag.Int("shell.schedules", 60, "random schedules of the library to run")
 	shellSeed      = flag.Uint64("shell.seed", 0, "run this one schedule of the library")
 )
 

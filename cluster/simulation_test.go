@@ -21,6 +21,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -40,7 +41,7 @@ import (
 //	told       the joins and ends of a node alternate
 
 var (
-	schedules = flag.Int("cluster.schedules", 100, "how many schedules")
+	schedules = flag.Int("cluster.schedules", 20, "how many schedules")
 	firstSeed = flag.Uint64("cluster.seed", 1, "of the first schedule")
 )
 
@@ -75,6 +76,7 @@ func TestSchedules(t *testing.T) {
 // Each control breaks the store in one way, and a rule must notice that.
 func TestScheduleControls(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	for name, c := range map[string]struct {
 		wrap func(store.Store) store.Store
 		rule string

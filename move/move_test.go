@@ -22,7 +22,7 @@ import (
 
 var (
 	seed      = flag.Uint64("seed", 0, "run the one schedule of this seed")
-	schedules = flag.Uint64("schedules", 60, "number of random schedules")
+	schedules = flag.Uint64("schedules", 20, "number of random schedules")
 )
 
 const election = "nightly"

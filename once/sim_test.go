@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -30,6 +31,7 @@ const (
 // have two runs.
 func TestManyScheduledTimes(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	for _, again := range []bool{true, false} {
 		t.Run(fmt.Sprintf("again=%v", again), func(t *testing.T) {
 			t.Parallel()

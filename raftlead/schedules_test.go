@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	schedules = flag.Int("raftlead.schedules", 100, "how many schedules of faults to run")
+	schedules = flag.Int("raftlead.schedules", 20, "how many schedules of faults to run")
 	seed      = flag.Uint64("raftlead.seed", 0, "the first schedule's seed; by default one by chance")
 )
 

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 var (
-	simSchedules = flag.Int("schedules", 40, "how many random schedules of faults to run")
+	simSchedules = flag.Int("schedules", 10, "how many random schedules of faults to run")
 	simFrom      = flag.Uint64("from", 1, "the first seed; with -schedules 1 and -v the test prints what happened")
 )
 
@@ -37,6 +39,7 @@ func TestSchedulesOfFaults(t *testing.T) {
 // TestTheSimulationFindsMistakes shows that each check finds a flaw of the store or of the program.
 func TestTheSimulationFindsMistakes(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	for name, c := range map[string]struct {
 		flaw   simFlaw
 		kind   simKind

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -43,6 +44,7 @@ type world struct {
 
 func inWorld(t *testing.T, limit int, f func(w *world)) {
 	t.Parallel()
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{T: t, registers: &limited{regstore.NewMemory(), limit}, runs: map[string]int{}}
 		w.st = regstore.New(w.registers, regstore.Options{Name: "small"})

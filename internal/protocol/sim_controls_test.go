@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
@@ -19,6 +20,7 @@ var drawFlag = flag.String("draw", "", "a folder for pictures of what the negati
 // in package tenuretest must find it, too.
 func TestNegativeControls(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	type control struct {
 		mutation mutation
 		abuse    bool   // the mistake matters only if assumptions are broken

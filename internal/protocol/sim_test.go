@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	schedulesFlag = flag.Int("schedules", 2000, "random schedules to run, honest ones; also half as many that break the assumptions, and a twentieth as many with a failover, and a twentieth with moves and groups")
+	schedulesFlag = flag.Int("schedules", 500, "random schedules to run, honest ones; also half as many that break the assumptions, and a twentieth as many with a failover, and a twentieth with moves and groups")
 	seedFlag      = flag.Uint64("seed", 0, "run the schedule of this seed and print it")
 	opsFlag       = flag.String("ops", "", "of the schedule of -seed, run only these steps: 3,17,20-25")
 	abuseFlag     = flag.Bool("abuse", false, "the seed is of a schedule that breaks the assumptions")

@@ -17,7 +17,10 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-var olderReleasesFlag = flag.Bool("older-releases", false, "run the rolling upgrade from every release, not only from the last one")
+var olderReleasesFlag = flag.Bool("older-releases", false, "run the rolling upgrade from every release and on every store")
+
+// upgradedInLong lists the stores that only "make upgrades" tests. They are small stores, like NATS.
+var upgradedInLong = []storeenv.Kind{storeenv.Consul, storeenv.Kube, storeenv.Redis}
 
 // TestARollingUpgrade replaces members one by one, so that two releases share a store for a while.
 func TestARollingUpgrade(t *testing.T) {
@@ -29,6 +32,9 @@ func TestARollingUpgrade(t *testing.T) {
 	}
 	for _, r := range from {
 		for _, kind := range r.stores() {
+			if !*olderReleasesFlag && slices.Contains(upgradedInLong, kind) {
+				continue
+			}
 			t.Run(r.commit+"/"+string(kind), func(t *testing.T) {
 				t.Parallel()
 				binary := releasedCommand(t, r.commit)

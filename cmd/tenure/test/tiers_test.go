@@ -54,8 +54,6 @@ var mainJob = []string{
 	"TestDrain",
 	"TestPause",
 	"TestResign",
-	// upgrades
-	"TestDataOfEveryReleaseOpens",
 
 	"TestTheMainJobNamesTestsThatExist",
 }
