@@ -145,10 +145,15 @@ upgrades: servers $(call commands,$(releases)) ## the rolling upgrade from every
 SCHEDULES ?= 1000000
 
 .PHONY: simulate
-simulate: ## random schedules of the protocol, a million and half as many that break the assumptions; and of clusters and peers
+simulate: ## random schedules of the protocol, a million and half as many that break the assumptions; and of all that is built on it
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/protocol -schedules $(SCHEDULES)
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./cluster -cluster.schedules $$(($(SCHEDULES) / 200))
 	$(GO) test -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/peer -schedules $$(($(SCHEDULES) / 100))
+	$(GO) test -count=1 -timeout 60m -run '^TestShell$$' . -shell.schedules $$(($(SCHEDULES) / 160))
+	$(GO) test -count=1 -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules $$(($(SCHEDULES) / 1250))
+	$(GO) test -count=1 -timeout 60m -run '^TestSchedules$$' ./raftlead -raftlead.schedules $$(($(SCHEDULES) / 500))
+	$(GO) test -count=1 -timeout 60m -run '^Test(AnElectionMovesWhileItRuns|ElectionsOverAStoreThatGoesBack|LateRepliesAndLaggingWatchesAreNoLoss)$$' \
+		./move ./store/internal/revisions -schedules $$(($(SCHEDULES) / 800))
 
 # "short" for less than a minute, or the name of a case.
 MODEL ?=
@@ -212,12 +217,12 @@ REPEAT ?= 3
 faults: etcd nats consul kube versitygw ## every row of "What fails" on every store, also with replicas; prints the times without a leader
 	$(GO) test -count=$(REPEAT) -v -timeout 90m -run '^TestFaults$$' ./test/faults -long
 
-# For so long: make chaos CHAOS=3m
+# For so long: make chaos CHAOS=3m; CHAOS=short for half of the faults, in a minute
 CHAOS ?= 30m
 
 .PHONY: chaos
 chaos: etcd ## real etcd servers and processes, and everything that can go wrong with them
-	cd test/chaos && $(GO) run . -for $(CHAOS)
+	cd test/chaos && $(GO) run . $(if $(filter short,$(CHAOS)),-short -for 45s -seed 1,-for $(CHAOS))
 
 # For so many: make scheduler KILLS=10
 KILLS ?= 100
@@ -285,7 +290,7 @@ check: fmt lint workflows ## all that reads code without running it
 
 .PHONY: fmt
 fmt: ## fail if gofmt would change a file
-	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then printf 'not formatted:\n%s\n' "$$files" >&2; exit 1; fi
+	@files=$$(gofmt -l $(filter-out bin/ dist/,$(wildcard */ *.go))) && if [ -n "$$files" ]; then printf 'not formatted:\n%s\n' "$$files" >&2; exit 1; fi
 
 # These modules have code, and are not in go.work.
 outside := test/bench test/interop tools/packages

@@ -1,3 +1,9 @@
 module github.com/tenure-go/tenure
 
 go 1.26
+
+// Builds write to these folders, also while a pattern such as ./... is read.
+ignore (
+	./bin
+	./dist
+)
