@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/jobrecord"
 )
 
 // Schedule computes the scheduled times of a job. Next returns the first one after t, or the zero
@@ -27,13 +28,8 @@ func (e every) Next(t time.Time) time.Time {
 	return t.Truncate(p).Add(p)
 }
 
-const (
-	// maxEarlyStart is the most by which a start may come before the time that it is for. A tenth of the
-	// interval between two times is the limit if that is shorter.
-	maxEarlyStart = 5 * time.Second
-	// maxLookBack is how far back to look for a scheduled time. February 29 can be 8 years away.
-	maxLookBack = 10 * 366 * 24 * time.Hour
-)
+// maxLookBack is how far back to look for a scheduled time. February 29 can be 8 years away.
+const maxLookBack = 10 * 366 * 24 * time.Hour
 
 // timeOfStart returns the scheduled time that a start at now is for, and the one after it, which is zero if
 // there is none. It passes only times in the zone of now to the schedule, which may depend on it.
@@ -48,12 +44,11 @@ func timeOfStart(s Schedule, now time.Time) (at, next time.Time, err error) {
 	if err != nil || next.IsZero() {
 		return at, next, err
 	}
-	interval := next.Sub(at)
-	if middle := s.Next(at.Add(interval / 2)); !middle.Equal(next) {
+	if middle := s.Next(at.Add(next.Sub(at) / 2)); !middle.Equal(next) {
 		return at, next, invalid("schedule whose times depend on when it is asked, as those of \"@every\" do: after %v it has %v, and then %v; use Every",
 			at, next, middle)
 	}
-	if next.Sub(now) < min(interval/10, maxEarlyStart) {
+	if jobrecord.IsEarlyStart(now, next, s.Next) {
 		return next, s.Next(next), nil
 	}
 	return at, next, nil

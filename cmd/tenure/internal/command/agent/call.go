@@ -102,11 +102,7 @@ func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), conte
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // call sees to the present scheduled time of a job. It never returns nil.
-func (c *client) call(ctx context.Context, r Request) error {
-	p, err := r.plan()
-	if err != nil {
-		return invalid("%v", err)
-	}
+func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if p.warning != "" {
 		c.trouble("warning", p.warning)
 	}

@@ -37,7 +37,7 @@ type client struct {
 	stdio bool
 	conn  io.ReadWriteCloser      // Close must interrupt Read and Write
 	leave context.CancelCauseFunc // ends the membership; terms last until hold returns
-	lead  chan Request            // the first line
+	lead  chan checked            // the first line
 	spoke chan struct{}           // a line has come
 	ready chan struct{}           // the queue has lines; closed after the last one
 
@@ -62,7 +62,7 @@ func (a *agent) serve(ctx context.Context, conn io.ReadWriteCloser, refusal *fai
 	defer leave(nil)
 	c := &client{
 		agent: a, conn: conn, leave: leave, room: maxUnread, terms: map[termID]*term{},
-		lead: make(chan Request, 1), spoke: make(chan struct{}, 1), ready: make(chan struct{}, 1),
+		lead: make(chan checked, 1), spoke: make(chan struct{}, 1), ready: make(chan struct{}, 1),
 	}
 	_, c.stdio = conn.(stdio)
 	a.clients.Store(c, nil)
@@ -101,14 +101,14 @@ func (c *client) attend(ctx context.Context) error {
 		case r.Op == "share":
 			return c.share(ctx)
 		case r.Op == "once":
-			return c.call(ctx, r)
+			return c.call(ctx, r.Request, r.plan)
 		case r.Try:
-			return c.try(ctx, r)
+			return c.try(ctx, r.Request)
 		}
 		if err := c.awaitStore(ctx); err != nil {
 			return err
 		}
-		return c.participate(ctx, r)
+		return c.participate(ctx, r.Request)
 	case <-late:
 		return &failure{"timeout", fmt.Sprintf("no line within %v; send lead, with a newline, right after connecting", leadTimeout)}
 	case <-ctx.Done():
@@ -144,7 +144,7 @@ func (c *client) read(ctx context.Context) {
 	}
 }
 
-func (c *client) handle(r Request) *failure {
+func (c *client) handle(r checked) *failure {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -155,7 +155,7 @@ func (c *client) handle(r Request) *failure {
 	case r.Op == "share" && !c.stdio:
 		return invalid("share over a socket; connect to this socket for each call instead")
 	case r.opens():
-		c.first, c.told, c.owesBye = &r, new(told), r.Bye && r.Op == "lead"
+		c.first, c.told, c.owesBye = &r.Request, new(told), r.Bye && r.Op == "lead"
 		if r.Op == "once" || r.Try { // these come again and again
 			c.told = &c.toldCalls
 		}
@@ -163,7 +163,7 @@ func (c *client) handle(r Request) *failure {
 	case c.first == nil:
 		return invalid("%s before lead; send lead first", r.Op)
 	case r.Op == "ask":
-		c.answer(r)
+		c.answer(r.Request)
 	case r.Op == "bye":
 		c.owesBye = false
 		return nil
@@ -172,7 +172,7 @@ func (c *client) handle(r Request) *failure {
 	default:
 		id := termID{r.Shard, *r.Token}
 		if t := c.terms[id]; t != nil {
-			t.report, r.Lost = &r, r.Lost || c.over() // an error line has told the client to stop
+			t.report, r.Lost = &r.Request, r.Lost || c.over() // an error line has told the client to stop
 			if c.first.Op == "lead" && (r.Error != "" || t.shard == "") && !t.stopping && !c.over() {
 				t.resign()
 			}

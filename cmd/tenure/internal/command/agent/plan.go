@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/internal/cronfields"
+	"github.com/tenure-go/tenure/internal/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -29,8 +30,8 @@ type plan struct {
 	warning  string // about the zone, or ""
 }
 
-// plan checks a once.
-func (r Request) plan() (p plan, err error) {
+// checkOnce checks a once.
+func (r Request) checkOnce() (p plan, err error) {
 	if err := cmp.Or(
 		cli.CheckName("job name", r.Job),
 		r.checkLease(),
@@ -93,25 +94,19 @@ func withYear(schedule string) string {
 	return schedule
 }
 
-// retries combines retry and retries as "tenure once" does.
+// retries returns the options that retry and retries stand for.
 func (r Request) retries() (after func(once.Record) bool, n int, err error) {
 	policy := jobopt.RetryLost
-	if r.Retries != nil {
-		if n, policy = *r.Retries, jobopt.RetryFailed; n == 0 {
-			policy = jobopt.RetryNever
-		}
-	}
 	if r.Retry != "" {
 		if err := policy.Set(r.Retry); err != nil {
 			return nil, 0, fmt.Errorf("invalid retry %.40q: %w", r.Retry, err)
 		}
 	}
-	switch {
-	case n < 0 || n > jobopt.MaxRetries:
-		err = fmt.Errorf("invalid retries %d: want 0 to %d", n, jobopt.MaxRetries)
-	case r.Retries != nil && (n == 0) != (policy == jobopt.RetryNever):
-		err = fmt.Errorf("retries %d contradicts retry %s: leave one out", n, policy)
-	case r.RetryDelay != 0 && n == 0:
+	if r.Retries != nil {
+		n = *r.Retries
+		policy, err = policy.With(n, r.Retry != "", "")
+	}
+	if err == nil && r.RetryDelay != 0 && n == 0 {
 		err = errors.New("retry_delay_ms needs retries")
 	}
 	return policy.After, n, err
@@ -120,8 +115,7 @@ func (r Request) retries() (after func(once.Record) bool, n int, err error) {
 // next returns the scheduled time after the one that a call at now is for, or zero.
 func (p plan) next(now time.Time) time.Time {
 	next := p.schedule.Next(now)
-	// once.Do takes a start for the next time if that is less than 5 s, and less than a tenth of the interval, away.
-	if gap := next.Sub(now); !next.IsZero() && gap < 5*time.Second && p.schedule.Next(next.Add(-10*gap)).Equal(next) {
+	if jobrecord.IsEarlyStart(now, next, p.schedule.Next) {
 		return p.schedule.Next(next)
 	}
 	return next

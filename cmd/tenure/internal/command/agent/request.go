@@ -86,13 +86,19 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	}
 }
 
+// checked is a valid line.
+type checked struct {
+	Request
+	plan plan // of a once
+}
+
 // parse decodes and checks one line.
-func parse(line []byte) (Request, *failure) {
-	var r Request
+func parse(line []byte) (checked, *failure) {
+	var r checked
 	if !utf8.Valid(line) {
 		return r, invalid("the line %.60q is not UTF-8", line)
 	}
-	err := json.Unmarshal(line, &r) // goes on after a field of the wrong type
+	err := json.Unmarshal(line, &r.Request) // goes on after a field of the wrong type
 	wrong, _ := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case r.opens() && r.V != version && r.V != 0: // first, because its fields may have other types
@@ -108,7 +114,7 @@ func parse(line []byte) (Request, *failure) {
 	case "lead":
 		err = r.checkLead()
 	case "once":
-		_, err = r.plan()
+		r.plan, err = r.checkOnce()
 	case "ask", "share", "bye":
 	case "done":
 		if r.Token == nil {

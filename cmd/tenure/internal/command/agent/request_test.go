@@ -110,11 +110,11 @@ func FuzzRequest(f *testing.F) {
 				}
 				continue
 			}
-			if p, err := r.plan(); r.Op == "once" && (err != nil || p.patience(time.Now()) <= 0) {
-				t.Fatalf("%q cannot wait: %v", line, err)
+			if r.Op == "once" && r.plan.patience(time.Now()) <= 0 {
+				t.Fatalf("%q cannot wait", line)
 			}
-			text, err := json.Marshal(r)
-			if again, bad := parse(text); err != nil || bad != nil || !reflect.DeepEqual(r, again) {
+			text, err := json.Marshal(r.Request)
+			if again, bad := parse(text); err != nil || bad != nil || !reflect.DeepEqual(r.Request, again.Request) {
 				t.Fatalf("%q became %s: %v, %v", line, text, err, bad)
 			}
 		}

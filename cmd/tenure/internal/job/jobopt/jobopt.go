@@ -68,16 +68,13 @@ func (o *Options) AddShared(flags *pflag.FlagSet) {
 
 // Check reports invalid options, and sets the policy that --retries implies. It takes the flags that Add has defined.
 func (o *Options) Check(flags *pflag.FlagSet) error {
-	if flags.Changed("retries") && !flags.Changed("retry") {
-		if o.Retry = RetryFailed; o.Retries == 0 {
-			o.Retry = RetryNever
+	if flags.Changed("retries") {
+		var err error
+		if o.Retry, err = o.Retry.With(o.Retries, flags.Changed("retry"), "--"); err != nil {
+			return err
 		}
 	}
 	switch {
-	case o.Retries < 0 || o.Retries > MaxRetries:
-		return fmt.Errorf("invalid --retries %d: want 0 to %d", o.Retries, MaxRetries)
-	case flags.Changed("retries") && (o.Retries == 0) != (o.Retry == RetryNever):
-		return fmt.Errorf("--retries %d contradicts --retry %s: leave one out", o.Retries, o.Retry)
 	case o.RetryDelay < 0 || o.RetryDelay > MaxGrace:
 		return fmt.Errorf("invalid --retry-delay %v: want 0s to %v", o.RetryDelay, MaxGrace)
 	case o.HookTimeout <= 0 || o.HookTimeout > MaxGrace:
@@ -154,6 +151,22 @@ func (p *Retry) Set(s string) error {
 		return nil
 	}
 	return fmt.Errorf("want %s, %s or %s", RetryNever, RetryLost, RetryFailed)
+}
+
+// With returns the policy for a number of retries that the user has given. If the user has chosen p, too, they must agree. In an
+// error, the names of the two options begin with dashes.
+func (p Retry) With(retries int, chosen bool, dashes string) (Retry, error) {
+	switch {
+	case retries < 0 || retries > MaxRetries:
+		return p, fmt.Errorf("invalid %sretries %d: want 0 to %d", dashes, retries, MaxRetries)
+	case !chosen && retries == 0:
+		return RetryNever, nil
+	case !chosen:
+		return RetryFailed, nil
+	case (retries == 0) != (p == RetryNever):
+		return p, fmt.Errorf("%sretries %d contradicts %[1]sretry %[3]s: leave one out", dashes, retries, p)
+	}
+	return p, nil
 }
 
 // After reports whether CMD runs again after this run.
