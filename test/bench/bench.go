@@ -85,6 +85,7 @@ var parts = []part{
 	{"many", (*bench).many, false},
 	{"neighbours", (*bench).neighbours, false},
 	{"programs", (*bench).programs, false},
+	{"agent", (*bench).agent, false},
 	{"nodes", (*bench).nodes, false},
 	{"raft", (*bench).raft, false},
 	{"serve", (*bench).serve, false},
