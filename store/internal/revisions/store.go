@@ -17,6 +17,7 @@ type Store struct {
 	raw       store.Store
 	readOnly  bool
 	repairing chan struct{} // holds one token while a handle checks and repairs a loss
+	extending chan struct{} // holds one token while a handle writes a longer TTL
 
 	state *handlestate.State // of the members that use this handle
 
@@ -44,7 +45,8 @@ var _ store.Store = (*Store)(nil)
 // New returns a store that wraps raw and closes it. A read-only store adopts the bases that
 // others raise, never raises one itself, and answers requests during a hold.
 func New(raw store.Store, readOnly bool) *Store {
-	s := &Store{raw: raw, readOnly: readOnly, repairing: make(chan struct{}, 1), memory: memory{}, state: &handlestate.State{}}
+	s := &Store{raw: raw, readOnly: readOnly, memory: memory{}, state: &handlestate.State{}}
+	s.repairing, s.extending = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
 	return s
 }
@@ -196,12 +198,30 @@ func (s *Store) Grant(ctx context.Context, ttl time.Duration) (store.Lease, erro
 		if k.TTL >= lease.TTL {
 			return lease, nil
 		}
-		next := k.record
-		next.TTL = lease.TTL
-		if err := s.write(ctx, k, next); err != nil {
+		if err := s.extend(ctx, k, lease.TTL); err != nil {
 			return store.Lease{}, err
 		}
 	}
+}
+
+// extend writes a longer TTL into the record k, unless another call was first. Otherwise all members
+// that start together would write it, and each write would make all of them read it again.
+func (s *Store) extend(ctx context.Context, k known, ttl time.Duration) error {
+	select {
+	case s.extending <- struct{}{}:
+		defer func() { <-s.extending }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	s.mu.Lock()
+	current := s.fresh && s.known.at == k.at
+	s.mu.Unlock()
+	if !current {
+		return nil
+	}
+	next := k.record
+	next.TTL = ttl
+	return s.write(ctx, k, next)
 }
 
 // Renew implements store.Store.
