@@ -89,38 +89,26 @@ UPDATE "tenure".state SET timeline = "tenure".timeline_1('') WHERE timeline = ''
 
 -- write_1 writes at a new revision, under the lock of state. It returns the present revision.
 --
--- These functions loop over one-row statements. For a few keys that is faster than a join, whose plan takes
--- longer to start than to run.
+-- These functions have one statement for all keys, because a loop takes several times as long for a hundred. A subquery with
+-- LIMIT finds each key by the index, whatever the statistics say.
 CREATE OR REPLACE FUNCTION "tenure".write_1(rev bigint, deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[])
 RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-	k      bytea;
-	i      integer := 0;
-	was    bigint;
-	lines  text[];
 	events text;
 BEGIN
-	FOREACH k IN ARRAY keys LOOP
-		i := i + 1;
-		IF deletes[i] THEN
-			DELETE FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k;
-			IF FOUND THEN
-				lines[i] := encode(k, 'hex') || ' 0 0 ';
-			END IF;
-			CONTINUE;
-		END IF;
-		UPDATE "tenure".entries SET value = vals[i], modified = rev + 1, lease = on_lease[i]
-			WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k RETURNING created INTO was;
-		IF NOT FOUND THEN
-			was := rev + 1;
-			INSERT INTO "tenure".entries VALUES (k, vals[i], was, was, on_lease[i]);
-		END IF;
-		lines[i] := concat_ws(' ', encode(k, 'hex'), was, on_lease[i], replace(encode(vals[i], 'base64'), E'\n', ''));
-	END LOOP;
-	IF lines IS NULL THEN
+	WITH op AS (
+		SELECT * FROM unnest(deletes, keys, vals, on_lease) WITH ORDINALITY op(del, k, val, holder, n)
+		LEFT JOIN LATERAL (SELECT ctid AS place, created AS made FROM "tenure".entries
+			WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k LIMIT 1) e ON true),
+	deleted AS (DELETE FROM "tenure".entries WHERE ctid = ANY (ARRAY(SELECT place FROM op WHERE del AND place IS NOT NULL))),
+	updated AS (UPDATE "tenure".entries e SET value = val, modified = rev + 1, lease = holder FROM op WHERE NOT del AND e.ctid = place),
+	added AS (INSERT INTO "tenure".entries SELECT k, val, rev + 1, rev + 1, holder FROM op WHERE NOT del AND place IS NULL)
+	SELECT string_agg(encode(k, 'hex') || ' ' || CASE WHEN del THEN '0 0 '
+			ELSE concat_ws(' ', coalesce(made, rev + 1), holder, replace(encode(val, 'base64'), E'\n', '')) END, E'\n' ORDER BY n)
+		INTO events FROM op WHERE NOT del OR place IS NOT NULL;
+	IF events IS NULL THEN
 		RETURN rev;
 	END IF;
-	events := array_to_string(lines, E'\n');
 	INSERT INTO "tenure".log VALUES (rev + 1, events);
 	UPDATE "tenure".state SET revision = rev + 1;
 	-- A notification takes 8000 bytes. Without the events, watches read the log.
@@ -140,35 +128,27 @@ BEGIN
 	END IF;
 END $$;
 
--- free_1 reports whether no transaction of a user's holds one of these entries; see fence.go.
+-- free_1 locks these entries. It returns false if a transaction of a user's holds one; see fence.go.
 CREATE OR REPLACE FUNCTION "tenure".free_1(keys bytea[]) RETURNS boolean LANGUAGE plpgsql AS $$
-DECLARE
-	k bytea;
 BEGIN
-	FOREACH k IN ARRAY keys LOOP
-		PERFORM FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k FOR UPDATE SKIP LOCKED;
-		CONTINUE WHEN FOUND;
-		PERFORM FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k;
-		IF FOUND THEN
-			RETURN false;
-		END IF;
-	END LOOP;
-	RETURN true;
+	RETURN NOT EXISTS (SELECT FROM unnest(keys) k
+		WHERE (SELECT true FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k LIMIT 1)
+		AND (SELECT true FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k LIMIT 1 FOR UPDATE SKIP LOCKED) IS NULL);
 END $$;
 
 -- commit_1 is store.Store.Commit. Its outcome is
 --
 --	committed    refused    lease (revision has the one that was not found)    busy    promoted
 --
--- Without the generic plan, each of the first five calls of a connection would take a millisecond to plan.
+-- Without the generic plan, each of the first five calls of a connection would take a millisecond to plan. list_1 explains
+-- the other settings.
 CREATE OR REPLACE FUNCTION "tenure".commit_1(
 	if_kind integer[], if_key bytea[], if_revision bigint[],
 	deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[], else_key bytea[],
 	OUT outcome text, OUT revision bigint,
 	OUT found_key bytea[], OUT found_value bytea[], OUT found_created bigint[], OUT found_modified bigint[], OUT found_lease bigint[])
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS $$
 DECLARE
-	was    bigint;
 	here   text;
 	wanted bigint;
 	alive  bigint; -- the lease that was found last
@@ -178,15 +158,16 @@ BEGIN
 		outcome := 'promoted';
 		RETURN;
 	END IF;
-	FOR i IN 1 .. cardinality(if_key) LOOP
-		SELECT modified INTO was FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(if_key[i], 1, 1000) AND key = if_key[i];
-		CONTINUE WHEN CASE if_kind[i] WHEN 1 THEN NOT FOUND WHEN 2 THEN FOUND ELSE FOUND AND was = if_revision[i] END;
+	IF EXISTS (SELECT FROM unnest(if_kind, if_key, if_revision) c(kind, k, expected)
+		LEFT JOIN LATERAL (SELECT modified FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k LIMIT 1) e ON true
+		WHERE CASE kind WHEN 1 THEN modified IS NULL WHEN 2 THEN modified IS NOT NULL ELSE modified = expected END IS NOT TRUE)
+	THEN
 		outcome := 'refused';
 		SELECT array_agg(e.key), array_agg(e.value), array_agg(e.created), array_agg(e.modified), array_agg(e.lease)
 			INTO found_key, found_value, found_created, found_modified, found_lease
 			FROM "tenure".entries e JOIN unnest(else_key) k ON substr(e.key, 1, 1000) = substr(k, 1, 1000) AND e.key = k;
 		RETURN;
-	END LOOP;
+	END IF;
 	FOREACH wanted IN ARRAY on_lease LOOP
 		CONTINUE WHEN wanted = 0 OR wanted = alive;
 		SELECT id INTO alive FROM "tenure".leases WHERE id = wanted;
@@ -238,7 +219,8 @@ END $$;
 -- end_1 ends a lease, if its pulse is still the one that was seen; 0: whatever it is. Its outcome is
 --
 --	ended    lease (there is none)    alive (it was renewed)    busy    promoted
-CREATE OR REPLACE FUNCTION "tenure".end_1(ends bigint, seen bigint) RETURNS text LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+CREATE OR REPLACE FUNCTION "tenure".end_1(ends bigint, seen bigint) RETURNS text
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS $$
 DECLARE
 	rev  bigint;
 	here text;
