@@ -217,7 +217,7 @@ REPEAT ?= 3
 faults: etcd nats consul kube versitygw ## every row of "What fails" on every store, also with replicas; prints the times without a leader
 	$(GO) test -count=$(REPEAT) -v -timeout 90m -run '^TestFaults$$' ./test/faults -long
 
-# For so long: make chaos CHAOS=3m; CHAOS=short for half of the faults, in a minute
+# For so long: make chaos CHAOS=3m; CHAOS=short for nine of the faults, in a minute
 CHAOS ?= 30m
 
 .PHONY: chaos

@@ -48,7 +48,7 @@ type settings struct {
 	passes  int      // the largest number of passes; 0: as many as the time allows
 	network *network // nil: this host's network
 	faults  []fault
-	short   bool   // no time limit is below recovery
+	short   bool   // the load is light, and no time limit is below recovery
 	broken  string // the way in which all workers are broken
 	log     func(format string, args ...any)
 }
@@ -81,6 +81,9 @@ func run(ctx context.Context, s settings) (c *campaign, err error) {
 	c.ctx, cancel = context.WithCancel(ctx)
 	defer cancel()
 	opts := etcdtest.Options{Members: servers, StallableDisks: true, Partitions: s.network == nil}
+	if s.short {
+		opts.ElectionTimeout = time.Second // etcd's default
+	}
 	if s.network != nil {
 		opts.Hosts = s.network.hosts()
 	}
@@ -131,7 +134,7 @@ func (c *campaign) play() (err error) {
 		if err != nil {
 			return err
 		}
-		o.Endpoints, o.Broken = l.endpoints(), c.broken
+		o.Endpoints, o.Broken, o.Calm = l.endpoints(), c.broken, c.short
 		p := &place{orders: o, link: l}
 		c.places = append(c.places, p)
 		if err := c.start(p); err != nil {

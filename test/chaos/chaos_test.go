@@ -86,7 +86,6 @@ func TestAFaultThatStrikesNoLeaderIsAFailure(t *testing.T) {
 		name:  "nothing",
 		aim:   func(*campaign) (victim, error) { return victim{election: "of nobody"}, nil },
 		begin: func(context.Context, *campaign, victim) error { return nil },
-		lasts: [2]time.Duration{1, 2},
 	}}})
 	if err == nil || !strings.Contains(err.Error(), "nothing: struck no leader in office in 5 times") {
 		t.Errorf("got %v", err)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -26,7 +25,7 @@ type fault struct {
 	aim       func(*campaign) (victim, error) // looks for a leader
 	begin     func(context.Context, *campaign, victim) error
 	end       func(context.Context, *campaign, victim) error // nil: there is nothing to repair
-	lasts     [2]time.Duration                               // the shortest and the longest time
+	lasts     [2]float64                                     // the shortest and the longest time, in TTLs
 }
 
 // victim is the target of a fault: a worker, a server of etcd, or the leader of an election. If it
@@ -48,9 +47,9 @@ func (v victim) String() string {
 }
 
 var (
-	moments = [2]time.Duration{ttl / 8, ttl / 2}     // a leader stays leader
-	long    = [2]time.Duration{ttl * 5 / 4, ttl * 2} // a leader loses its term
-	short   = [2]time.Duration{ttl / 4, ttl * 3 / 2} // a leader may lose its term
+	moments = [2]float64{0.125, 0.5} // a leader stays leader
+	long    = [2]float64{1.25, 2}    // a leader loses its term
+	short   = [2]float64{0.25, 1.5}  // a leader may lose its term
 )
 
 // faults lists all faults of a campaign.
@@ -82,8 +81,8 @@ var faults = []fault{
 // fewFaults has the faults of the short campaign: some of each family.
 var fewFaults = some(
 	"worker killed", "worker stopped for longer", "worker cut off", "history compacted behind a worker's back",
-	"server killed", "server's disk stalled", "server cut off from its peers", "all servers restarted",
-	"lease revoked by another", "seat deleted by another", "node's record deleted by another",
+	"server killed", "server cut off from its peers", "all servers restarted",
+	"lease revoked by another", "node's record deleted by another",
 )
 
 // some returns the faults with these names.

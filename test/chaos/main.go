@@ -39,10 +39,11 @@ func main() {
 	history := flag.String("history", "", "a `file` for the whole history")
 	flag.StringVar(&s.broken, "broken", "", "break all workers, to see that it is found: "+strings.Join([]string{believer, unfenced, overtrusting, deaf, stale}, ", "))
 	verbose := flag.Bool("v", false, "tell of each fault")
-	flag.BoolVar(&s.short, "short", false, "make only half of the faults, and allow for a machine that stalls")
+	flag.BoolVar(&s.short, "short", false, "make only nine of the faults, and allow for a machine that stalls")
 	flag.Parse()
 	if s.short {
 		s.faults, recovery = fewFaults, testenv.Patience
+		slowDown()
 	}
 	if *verbose {
 		s.log = func(format string, args ...any) { fmt.Printf(format+"\n", args...) }

@@ -25,7 +25,6 @@ const fleet = "fleet"
 var keys = []string{"load", "jobs/1", "100%"}
 
 const (
-	publishEvery = 600 * time.Millisecond // for each key, on average
 	tagEvery     = 4 * time.Second
 	tick         = 200 * time.Millisecond
 	shortestLife = 10 * time.Second // of a node, from Start to Stop

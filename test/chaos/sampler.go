@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	sampleEvery = 5 * time.Millisecond
 	reportEvery = int64(50 * time.Millisecond)
 	afterwards  = 3 // how many more times Held is called after it has returned false
 )

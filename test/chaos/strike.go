@@ -153,7 +153,7 @@ func (c *campaign) make(b *blow) (err error) {
 	ctx, cancel := context.WithTimeout(c.ctx, asking)
 	defer cancel()
 	if b.failed = b.begin(ctx, c, b.victim); b.failed == nil {
-		wait(c.ctx, b.lasts[0]+c.upTo(b.lasts[1]-b.lasts[0]))
+		wait(c.ctx, time.Duration(float64(ttl)*(b.lasts[0]+c.rand.Float64()*(b.lasts[1]-b.lasts[0]))))
 	}
 	if b.end != nil {
 		err = b.end(c.ctx, c, b.victim)

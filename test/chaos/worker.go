@@ -28,12 +28,24 @@ const (
 )
 
 const (
-	ttl        = 2 * time.Second
-	prefix     = "tenure/"
-	writeEvery = 50 * time.Millisecond
-	lingering  = 100 * time.Millisecond // the longest time that functions take to return
-	workerEnv  = "TENURE_CHAOS_WORKER"  // has the orders of a worker
+	prefix    = "tenure/"
+	lingering = 100 * time.Millisecond // the longest time that functions take to return
+	workerEnv = "TENURE_CHAOS_WORKER"  // has the orders of a worker
 )
+
+// The pace of a campaign.
+var (
+	ttl          = 2 * time.Second
+	publishEvery = 600 * time.Millisecond // for each key, on average
+	writeEvery   = 50 * time.Millisecond
+	sampleEvery  = 5 * time.Millisecond
+)
+
+// slowDown sets the pace of a short campaign, which must get by with little processor time.
+func slowDown() {
+	ttl = 5 * time.Second
+	publishEvery, writeEvery, sampleEvery = 5*publishEvery, 5*writeEvery, 5*sampleEvery
+}
 
 // orders has the settings of a worker.
 type orders struct {
@@ -41,6 +53,7 @@ type orders struct {
 	Nth       int // the number of this start
 	Endpoints []string
 	Elections []string
+	Calm      bool   // it calls slowDown
 	Broken    string // the way in which it is broken; see broken.go
 }
 
@@ -60,6 +73,9 @@ func runWorker(text string) error {
 	var o orders
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		return err
+	}
+	if o.Calm {
+		slowDown()
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
