@@ -32,13 +32,31 @@ func (s *Store) steady(ctx context.Context) (known, error) {
 
 // read reads the record from the store.
 func (s *Store) read(ctx context.Context) error {
-	high := s.highest()
-	l, err := s.raw.List(ctx, store.Prefix(reserved))
-	if err != nil {
-		return s.failed(err)
+	return s.againIfOvertaken(func() error {
+		high := s.highest()
+		l, err := s.raw.List(ctx, store.Prefix(reserved))
+		if err != nil {
+			return s.failed(err)
+		}
+		_, err = s.learn(ctx, &l, high)
+		return err
+	})
+}
+
+// againIfOvertaken repeats a read whose reply looked old only because another call has found a new
+// record meanwhile. That happens when members start together on an empty store.
+func (s *Store) againIfOvertaken(read func() error) error {
+	before := s.life()
+	if err := read(); !errors.Is(err, errOlder) || s.life() == before {
+		return err
 	}
-	_, err = s.learn(ctx, &l, high)
-	return err
+	return read()
+}
+
+func (s *Store) life() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.known.Life
 }
 
 // learn takes the record from a listing. high is the highest revision that was seen before the

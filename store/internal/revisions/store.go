@@ -149,7 +149,15 @@ func (s *Store) same(ctx context.Context, k known, res store.Result) (bool, erro
 }
 
 // List implements store.Store.
-func (s *Store) List(ctx context.Context, q store.Query) (store.Listing, error) {
+func (s *Store) List(ctx context.Context, q store.Query) (l store.Listing, err error) {
+	err = s.againIfOvertaken(func() error {
+		l, err = s.list(ctx, q)
+		return err
+	})
+	return l, err
+}
+
+func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) {
 	high := s.highest()
 	q.Prefixes = append(slices.Clip(q.Prefixes), reserved)
 	audited := s.audit(q)
