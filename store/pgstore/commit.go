@@ -21,14 +21,16 @@ func (s database) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 	if err := tx.Validate(s.Capabilities()); err != nil {
 		return store.Result{}, err
 	}
-	args := arguments(tx)
+	args := argumentsOf(tx)
 	for {
-		var revision int64
-		var found entries
-		outcome, err := s.pastFences(ctx, target{keys: keysOf(tx.Then)}, func(ctx context.Context, before ...statement) (outcome string, err error) {
-			read := firstRow(&outcome, &revision, &found.keys, &found.values, &found.created, &found.modified, &found.leases)
-			err = s.callAfter(ctx, before, read, commitSQL, args...)
-			return outcome, err
+		var r reply
+		outcome, err := s.pastFences(ctx, target{keys: args.keys}, func(ctx context.Context, before ...statement) (_ string, err error) {
+			if len(before) == 0 {
+				r, err = s.commits.Do(ctx, args)
+			} else { // it waits for locks, and no other commit should wait with it
+				r, err = s.sendAlone(ctx, args, before...)
+			}
+			return r.outcome, err
 		})
 		if err != nil {
 			return store.Result{}, err
@@ -36,11 +38,11 @@ func (s database) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 		switch outcome {
 		case "committed":
 			s.nudge()
-			return store.Result{Committed: true, Revision: store.Revision(revision)}, nil
+			return store.Result{Committed: true, Revision: store.Revision(r.revision)}, nil
 		case "refused":
-			return store.Result{Revision: store.Revision(revision), Entries: found.list()}, nil
+			return store.Result{Revision: store.Revision(r.revision), Entries: r.found.list()}, nil
 		case "lease":
-			return store.Result{}, notFound(store.LeaseID(revision))
+			return store.Result{}, notFound(store.LeaseID(r.revision))
 		}
 		if err := s.prepareAgain(ctx, outcome); err != nil {
 			return store.Result{}, err
@@ -52,32 +54,67 @@ var errReadOnly = fmt.Errorf("%w: postgres: the store was opened for reading", s
 
 func notFound(id store.LeaseID) error { return fmt.Errorf("%w: lease %d", store.ErrLeaseNotFound, id) }
 
-// arguments are the arguments of the SQL function commit_1.
-func arguments(tx store.Tx) []any {
-	kinds, ifs, revisions := []int32{}, [][]byte{}, []int64{}
+// reply is the result of the SQL function commit_1.
+type reply struct {
+	outcome  string
+	revision int64
+	found    entries
+}
+
+func (r *reply) fields() []any {
+	return []any{&r.outcome, &r.revision, &r.found.keys, &r.found.values, &r.found.created, &r.found.modified, &r.found.leases}
+}
+
+// sendAlone sends one commit after some statements.
+func (s *Store) sendAlone(ctx context.Context, args *arguments, before ...statement) (r reply, err error) {
+	err = s.callAfter(ctx, before, firstRow(r.fields()...), commitSQL, args.list()...)
+	return r, err
+}
+
+// arguments are the arguments of the SQL function commit_1. They share no memory with the caller's transaction.
+type arguments struct {
+	kinds                    []int32
+	deletes                  []bool
+	revisions, leases        []int64
+	ifs, keys, values, elses [][]byte
+	bytes                    int // of the keys and values
+}
+
+// newArguments returns empty arrays, because nil would be NULL.
+func newArguments() *arguments {
+	return &arguments{[]int32{}, []bool{}, []int64{}, []int64{}, [][]byte{}, [][]byte{}, [][]byte{}, [][]byte{}, 0}
+}
+
+func argumentsOf(tx store.Tx) *arguments {
+	a := newArguments()
 	for _, c := range tx.If {
-		kinds, ifs, revisions = append(kinds, int32(c.Kind)), append(ifs, []byte(c.Key)), append(revisions, int64(c.Revision))
+		a.kinds, a.ifs, a.revisions = append(a.kinds, int32(c.Kind)), append(a.ifs, []byte(c.Key)), append(a.revisions, int64(c.Revision))
+		a.bytes += len(c.Key)
 	}
-	deletes, values, leases, elses := []bool{}, [][]byte{}, []int64{}, [][]byte{}
 	for _, op := range tx.Then {
-		deletes, values = append(deletes, op.Delete), append(values, append([]byte{}, op.Value...))
 		if op.Delete {
 			op.Lease = store.NoLease
 		}
-		leases = append(leases, int64(op.Lease))
+		a.deletes, a.leases = append(a.deletes, op.Delete), append(a.leases, int64(op.Lease))
+		a.keys, a.values = append(a.keys, []byte(op.Key)), append(a.values, append([]byte{}, op.Value...))
+		a.bytes += len(op.Key) + len(op.Value)
 	}
 	for _, key := range tx.Else {
-		elses = append(elses, []byte(key))
+		a.elses = append(a.elses, []byte(key))
+		a.bytes += len(key)
 	}
-	return []any{kinds, ifs, revisions, deletes, keysOf(tx.Then), values, leases, elses}
+	return a
 }
 
-func keysOf(ops []store.Op) [][]byte {
-	keys := [][]byte{}
-	for _, op := range ops {
-		keys = append(keys, []byte(op.Key))
-	}
-	return keys
+// add appends the arrays of another commit.
+func (a *arguments) add(b *arguments) {
+	a.kinds, a.ifs, a.revisions = append(a.kinds, b.kinds...), append(a.ifs, b.ifs...), append(a.revisions, b.revisions...)
+	a.deletes, a.leases = append(a.deletes, b.deletes...), append(a.leases, b.leases...)
+	a.keys, a.values, a.elses = append(a.keys, b.keys...), append(a.values, b.values...), append(a.elses, b.elses...)
+}
+
+func (a *arguments) list() []any {
+	return []any{a.kinds, a.ifs, a.revisions, a.deletes, a.keys, a.values, a.leases, a.elses}
 }
 
 // nothing reads the rows of a statement whose result does not matter.

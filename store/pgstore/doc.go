@@ -52,6 +52,8 @@
 // which it gets notifications. These do not pass a transaction pooler such as PgBouncer in transaction mode.
 // The store notices such a pooler. It then prepares no statements, and watches read the database every 50 ms.
 //
+// Commits that arrive while another one is in flight share one statement, and so one sync of the server's disk.
+//
 // With Options.OneConnection, watches read over the connection for calls instead. A store does the same for some seconds if the server
 // refuses the connection for notifications as one too many. Calls then also share the connections that the store has.
 //

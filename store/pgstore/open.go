@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
 	"github.com/tenure-go/tenure/store/internal/feed"
@@ -53,6 +54,7 @@ type Store struct {
 	ungated     bool // the user may not take advisory locks
 	observer    *expiry.Observer
 	turn        chan struct{} // holds a token while a call uses the connection
+	commits     batch.Queue[*arguments, reply]
 
 	// All goroutines and calls of the store end with this context.
 	ctx     context.Context
@@ -126,6 +128,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err))
 	}
 	s.pool, s.silence = s.pools.own, silence.New(s.pools.retire)
+	s.prepareBatches()
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.observer = expiry.New(leases{database{s}}, opts.ReadOnly)
 	s.revisionStore = revisions.New(database{s}.withStandbys(), opts.ReadOnly)
@@ -174,6 +177,7 @@ func (s *Store) Close() error {
 		}
 		s.mu.Unlock()
 		s.observer.Close()
+		s.commits.Close()
 		s.running.Wait()
 		s.pools.close()
 	})

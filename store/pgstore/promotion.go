@@ -41,7 +41,7 @@ func (s database) promoted(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.call(ctx, nothing, promotedSQL, append(arguments(again), []byte(revisions.RecordKey), []byte(key), int64(lease))...)
+	return s.call(ctx, nothing, promotedSQL, append(argumentsOf(again).list(), []byte(revisions.RecordKey), []byte(key), int64(lease))...)
 }
 
 // rewrite returns the transaction that follows promoted_1, if that has deleted the record.

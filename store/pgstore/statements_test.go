@@ -34,14 +34,14 @@ func TestALargeCommitWritesOnceAndReadsOnlyItsOwnRows(t *testing.T) {
 		CREATE FUNCTION wrote() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('writes'); RETURN NULL; END $$;
 		CREATE TRIGGER wrote AFTER INSERT OR UPDATE OR DELETE ON tenure.entries EXECUTE FUNCTION wrote();
 		INSERT INTO tenure.entries VALUES ('a', '', 1, 1, 0); ANALYZE tenure.entries`)
-	exec(commitSQL, arguments(store.Tx{Then: tx.Then[:1]})...) // the connection keeps the plans for a small table
+	exec(commitSQL, argumentsOf(store.Tx{Then: tx.Then[:1]}).list()...) // the connection keeps the plans for a small table
 	exec(`BEGIN; INSERT INTO tenure.entries SELECT ('k' || i)::bytea, '', 1, 1, 0 FROM generate_series(1, 10000) i`)
 	count := func() (writes, rows int) {
 		testenv.Check(t, conn.QueryRow(ctx, `SELECT currval('writes'), sum(seq_tup_read + idx_tup_fetch)::bigint FROM pg_stat_xact_user_tables`).Scan(&writes, &rows))
 		return writes, rows
 	}
 	writesBefore, rowsBefore := count()
-	exec(commitSQL, arguments(tx)...)
+	exec(commitSQL, argumentsOf(tx).list()...)
 	writes, rows := count()
 	if writes, rows = writes-writesBefore, rows-rowsBefore; writes != 3 || rows > 5*len(tx.Then) {
 		t.Errorf("for %d keys the server has made %d writes, and read %d rows; want one write of each kind", len(tx.Then), writes, rows)

@@ -42,6 +42,8 @@ var directions = []struct {
 }{
 	{unit: "internal/retry",
 		why: "the contract and the drivers pause with it, so it imports only the standard library"},
+	{unit: "internal/batch",
+		why: "a driver and package once form batches with it, so it imports only the standard library"},
 	{unit: "internal/panics",
 		why: "the root and the packages above it catch panics with it, so it imports only the standard library"},
 	{unit: "store", may: []string{"internal/retry"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
@@ -60,7 +62,7 @@ var directions = []struct {
 	{unit: "internal/capacity", may: []string{"store", "internal/history", "internal/jobrecord", "internal/protocol"},
 		tests: []string{".", "move", "once", "store/regstore", "internal/outage"},
 		why:   "regstore -> capacity: the rules read keys alone (its tests hold elections and run jobs)"},
-	{unit: "store/pgstore", may: []string{".", "store", "store/internal", "store/storeurl", "internal/credentials", "internal/leasetime", "internal/protocol", "internal/retry"},
+	{unit: "store/pgstore", may: []string{".", "store", "store/internal", "store/storeurl", "internal/batch", "internal/credentials", "internal/leasetime", "internal/protocol", "internal/retry"},
 		tests: []string{"store/storetest", "store/faultstore", "internal/suites", "cluster", "fence", "shard", "tenuretest"},
 		why:   "like other drivers, and Store.Tx fences a transaction by a term, which a deputy may end"},
 	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/kernel", "internal/credentials", "internal/retry"},
