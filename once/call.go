@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
@@ -30,7 +31,8 @@ type call struct {
 
 	env    environment
 	poller *poller
-	stop   context.Context // after its end no run begins
+	reads  *batch.Queue[store.Query, store.Listing] // only in a call of a Scheduler
+	stop   context.Context                          // after its end no run begins
 	// mayBegin is the last check of a Scheduler before a run; nil in other calls.
 	mayBegin func(jobState, tenure.Token) bool
 }
@@ -43,6 +45,8 @@ type environment interface {
 	delay(l *store.Listing) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.
 	handOver() time.Duration
+	// slots returns a semaphore, or nil. The loop fills one slot before each campaign, and the campaign frees it.
+	slots() chan<- struct{}
 	// campaign is tenure.Member.Lead for the job's election. After errAgain the call waits on.
 	campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error
 	// runBegun is called in a turn, when a run has been recorded as running.

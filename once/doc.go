@@ -68,8 +68,8 @@
 //
 // # The scheduler
 //
-// A Scheduler starts a call for each time of each task. Its calls share one member, and one request reads
-// for 30 of them. At most 16 campaign at a time, unless a campaign takes more than a second.
+// A Scheduler starts a call for each time of each task. Its calls share one member, and their reads share
+// requests. At most 64 campaign at a time (16 in a small store), unless a campaign takes more than a second.
 //
 // Each scheduler announces itself with a key on its lease, until it stops. A hash of the job and the member
 // puts the schedulers that are not drained in an order. The first one campaigns at once, and each further one

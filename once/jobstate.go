@@ -25,7 +25,7 @@ type jobState struct {
 	trimmed                    time.Time     // spec.Trimmed; only from observeAll
 }
 
-// list reads all that the store has about the job.
+// list reads all that the store has about the job. The listing may also have the keys of other jobs, and other calls may share it.
 func (c *call) list(ctx context.Context) (store.Listing, error) {
 	keys := append(c.controlKeys(), protocol.SeatKey(c.job), protocol.DataPrefix+specKey(c.job))
 	if c.request != "" {
@@ -34,10 +34,14 @@ func (c *call) list(ctx context.Context) (store.Listing, error) {
 	if c.mayBegin != nil {
 		keys = append(keys, guardKey)
 	}
-	return listWithin(ctx, c.st, store.Query{
+	q := store.Query{
 		Keys:     keys,
 		Prefixes: []string{protocol.DataPrefix + keysOf(c.job), protocol.DataPrefix + handKeys(c.job), protocol.DataPrefix + outputKeys(c.job)},
-	})
+	}
+	if c.reads != nil {
+		return c.reads.Do(ctx, q)
+	}
+	return listWithin(ctx, c.st, q)
 }
 
 // awaitList is list, and retries while the store does not answer.

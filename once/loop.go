@@ -18,7 +18,8 @@ import (
 //	-----------  -------------------------------------------------------  -----------
 //	starting     poll: the environment admits the call                    waiting, with the same poll
 //	             poll: the environment skips this time                    ended
-//	waiting      poll: the seat is free, a try is due, the delay is over  campaigning
+//	waiting      poll: the seat is free, a try is due, the delay is over  waiting, for a slot
+//	             a slot is free, or the call needs none                   campaigning
 //	             poll: the record is final, or the read failed for good   ended
 //	campaigning  the member is elected                                    inTurn
 //	             poll: the seat is out of reach; or the scheduler stops   withdrawing
@@ -81,6 +82,7 @@ type loop struct {
 	firstRound int              // waiting ignores the polls of earlier rounds
 	freeSince  time.Time        // in waiting: since when the seat is free; zero if it is not
 	timer      <-chan time.Time // in waiting: the end of the delay; in backingOff: the end of the pause
+	slots      chan<- struct{}  // in waiting: not nil while the call lacks only a slot
 
 	cancelCampaign context.CancelFunc
 	campaignEnds   chan error
@@ -126,6 +128,8 @@ func (l *loop) run() {
 			l.onPoll(p)
 		case <-l.timer:
 			l.onTimer()
+		case l.slots <- struct{}{}:
+			l.campaign()
 		case turnStarts <- turn{progress: l.progress, deadline: l.wait.deadline}:
 			l.turns++
 			l.enter(inTurn)
@@ -148,12 +152,18 @@ func (l *loop) run() {
 // enter changes the state. No other function does.
 func (l *loop) enter(s state) {
 	l.state, l.timer, l.freeSince = s, nil, time.Time{}
+	l.queueFor(nil)
+}
+
+// queueFor makes the call wait for a slot, or with nil for none.
+func (l *loop) queueFor(slots chan<- struct{}) {
+	l.slots = slots
 	l.poller.update(l.polls, l.interest())
 }
 
 // interest returns the keys that the call needs from the poller in its state.
 func (l *loop) interest() interest {
-	in := interest{record: l.key(), spec: l.state == starting && !l.byHand, paused: l.state == inTurn}
+	in := interest{record: l.key(), spec: l.state == starting && !l.byHand, paused: l.state == inTurn || l.state == releasing, queued: l.slots != nil}
 	if l.awaitsRequest() {
 		in.record = l.request
 	}
@@ -180,6 +190,9 @@ func (l *loop) onPoll(p poll) {
 			return
 		}
 		l.enter(waiting)
+	}
+	if l.slots != nil { // this poll decides anew
+		l.queueFor(nil)
 	}
 	// The store may not have acknowledged an end that this call has written without a reply. Only a turn can tell.
 	unconfirmed := l.pending != nil && js.record.Member == l.opts.Member.ID
@@ -211,15 +224,22 @@ func (l *loop) needsCampaign(js jobState) bool {
 	return !js.taken() && js.pause == nil && (js.drain == nil || l.pending != nil)
 }
 
-// campaignAfter begins a campaign if the seat has been free for delay. Otherwise it sets the timer.
+// campaignAfter begins a campaign, or waits for a slot, if the seat has been free for delay. Otherwise it sets the timer.
 func (l *loop) campaignAfter(delay time.Duration) {
 	if l.freeSince.IsZero() {
 		l.freeSince = time.Now()
 	}
 	if left := delay - time.Since(l.freeSince); left > 0 && l.pending == nil {
 		l.timer = time.After(left)
-		return
+	} else if slots := l.env.slots(); slots != nil {
+		l.queueFor(slots)
+	} else {
+		l.campaign()
 	}
+}
+
+// campaign begins a campaign. The environment frees its slot.
+func (l *loop) campaign() {
 	ctx, cancel := context.WithCancel(history.OnRequest(l.ctx))
 	l.cancelCampaign, l.ranInCampaign = cancel, false
 	l.enter(campaigning)

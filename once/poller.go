@@ -19,6 +19,9 @@ const (
 	shortestPause = 50 * time.Millisecond
 	// callsPerRead is how many calls share a request. Their keys fit into one transaction of etcd.
 	callsPerRead = 30
+	// queuedPause is the shortest time between two reads for a call that waits for a slot. Every start begins a round, so many jobs
+	// that are due together would cost the square of their number.
+	queuedPause = time.Second
 )
 
 // errGroup ends a call whose job would share its election with the planner of a group.
@@ -52,6 +55,7 @@ type subscription struct {
 	results chan poll // holds the latest
 
 	served       bool // a read has succeeded
+	readAt       time.Time
 	seat, record store.Revision
 }
 
@@ -60,6 +64,7 @@ type interest struct {
 	record string // the key
 	spec   bool
 	paused bool // the poller reads nothing
+	queued bool // see queuedPause
 }
 
 func newPoller(st store.Store, member tenure.Options, shared store.Query, report func(error)) *poller {
@@ -143,9 +148,12 @@ func (p *poller) beginRound() (map[*subscription]interest, int) {
 	return maps.Clone(p.interests), p.round
 }
 
-// read does one round, for all subscriptions that are not paused.
+// read does one round, for all subscriptions that need one.
 func (p *poller) read(ctx context.Context, interests map[*subscription]interest, round int) (changed bool, err error) {
-	active := slices.DeleteFunc(slices.Collect(maps.Keys(interests)), func(s *subscription) bool { return interests[s].paused })
+	now := time.Now()
+	active := slices.DeleteFunc(slices.Collect(maps.Keys(interests)), func(s *subscription) bool {
+		return interests[s].paused || interests[s].queued && now.Sub(s.readAt) < queuedPause
+	})
 	for some := range slices.Chunk(active, callsPerRead) {
 		q := store.Query{Keys: slices.Clone(p.shared.Keys), Prefixes: p.shared.Prefixes}
 		for _, s := range some {
@@ -170,7 +178,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 			}
 			seat, record := modified(listing.Entry(protocol.SeatKey(s.job))), modified(listing.Entry(interests[s].record))
 			changed = changed || seat != s.seat || record != s.record
-			s.served, s.seat, s.record = true, seat, record
+			s.served, s.readAt, s.seat, s.record = true, time.Now(), seat, record
 			s.deliver(poll{Listing: listing, round: round})
 		}
 	}

@@ -192,6 +192,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	})
 	r.startCalls(stop, context.WithoutCancel(ctx))
 	r.calls.Wait()
+	r.reads.Close()
 	dismiss()
 	helpers.Wait()
 	if r.member == nil {

@@ -91,7 +91,7 @@ func (r *replica) pursue(ctx context.Context, ro *roster, d *duty, p *progress, 
 		tc.register = func(spec *store.Entry, lookBack store.Revision) {
 			r.calls.Go(func() { r.register(ctx, ro, c, spec, lookBack) })
 		}
-		c.env, c.poller, c.stop, c.called, c.mayBegin = tc, r.poller, ro.valid, called, r.mayBegin
+		c.env, c.poller, c.reads, c.stop, c.called, c.mayBegin = tc, r.poller, &r.reads, ro.valid, called, r.mayBegin
 		if d.isScheduled() {
 			c.planAt(t.Schedule, d.at, t.Schedule.Next(d.at.In(d.now.Location())), d.now)
 		} else {
@@ -217,12 +217,9 @@ func (tc *taskCall) handOver() time.Duration {
 
 func (tc *taskCall) runBegun() { tc.release() }
 
+func (tc *taskCall) slots() chan<- struct{} { return tc.r.starts }
+
 func (tc *taskCall) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
-	select {
-	case tc.r.starts <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 	tc.release = sync.OnceFunc(func() { <-tc.r.starts })
 	defer tc.release()
 	defer time.AfterFunc(longestStart, tc.release).Stop()

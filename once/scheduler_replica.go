@@ -12,18 +12,21 @@ import (
 	"sync/atomic"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
 
 // maxStarts and maxRegisters are how many calls of a scheduler campaign, or record their schedules, at a time.
-const maxStarts, maxRegisters = 16, 2
+// Each candidate takes room, so fewer campaign in a small store.
+const maxStarts, maxSmallStarts, maxRegisters = 64, 16, 2
 
 // replica is a Scheduler during one call of Run.
 type replica struct {
 	*Scheduler
 	stop              context.Context // ends when the scheduler stops
 	poller            *poller
+	reads             batch.Queue[store.Query, store.Listing]
 	starts, registers chan struct{} // semaphores
 	calls             sync.WaitGroup
 	member            *tenure.Member // set before the first roster
@@ -41,16 +44,36 @@ type replica struct {
 func newReplica(stop context.Context, s *Scheduler) *replica {
 	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), troubleOf(s.opts.Member, "", "read runs"))
 	poller.persistent = true
+	starts := maxStarts
+	if s.st.Capabilities().MaxTotal != 0 {
+		starts = maxSmallStarts
+	}
 	r := &replica{
 		Scheduler: s, stop: stop, poller: poller,
-		starts: make(chan struct{}, maxStarts), registers: make(chan struct{}, maxRegisters),
+		starts: make(chan struct{}, starts), registers: make(chan struct{}, maxRegisters),
 		rosters: make(chan *roster), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}
+	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1.0 / turnsPerRead }
 	r.peers.Store(new(map[string]peer))
 	r.requests.Store(new([]string))
 	r.settled.Store(new(settlement))
 	r.memory.last = map[string]rememberedRun{}
 	return r
+}
+
+// turnsPerRead is how many calls read their jobs in one request. Their keys fit into one transaction of etcd.
+const turnsPerRead = 16
+
+// listTogether gives each query the listing of all.
+func (r *replica) listTogether(ctx context.Context, queries []store.Query) ([]store.Listing, error) {
+	var all store.Query
+	for _, q := range queries {
+		all.Keys, all.Prefixes = append(all.Keys, q.Keys...), append(all.Prefixes, q.Prefixes...)
+	}
+	slices.Sort(all.Keys)
+	all.Keys = slices.Compact(all.Keys)
+	l, err := listWithin(ctx, r.st, all)
+	return slices.Repeat([]store.Listing{l}, len(queries)), err
 }
 
 // allPrefix covers all keys of this package.
@@ -59,13 +82,13 @@ const allPrefix = protocol.DataPrefix + "once"
 // watchJobs tells the other parts of the replica when replicas, requests and runs come, change or go.
 func (r *replica) watchJobs(ctx context.Context) {
 	replicas, requests := map[string]bool{}, map[string]bool{}
-	for batch, err := range store.Follow(ctx, r.st, allPrefix, nil) {
-		if err != nil || len(batch.Events) == 0 {
+	for changes, err := range store.Follow(ctx, r.st, allPrefix, nil) {
+		if err != nil || len(changes.Events) == 0 {
 			continue
 		}
-		r.memory.noteLife(batch.Events)
+		r.memory.noteLife(changes.Events)
 		news := false
-		for _, ev := range batch.Events {
+		for _, ev := range changes.Events {
 			e := ev.Entry
 			news = news || strings.HasPrefix(e.Key, fleetPrefix)
 			switch job, isRecord := recordIn(e.Key); {

@@ -51,6 +51,8 @@ func (s *standalone) handOver() time.Duration { return s.c.poller.heartbeat + ti
 
 func (*standalone) runBegun() {}
 
+func (*standalone) slots() chan<- struct{} { return nil }
+
 func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
 	c, before := s.c, s.joined
 	s.joined = true
