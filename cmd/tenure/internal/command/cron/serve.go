@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/footprint"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -65,7 +66,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	}
 	defer func() { _ = st.Close() }() // the member has reported errors
 	d.site.opened(st)
-	runner := guarded.New(child.GuardCommand())
+	runner := guarded.New(append(child.GuardCommand(), footprint.GuardArg))
 	defer runner.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -87,11 +88,12 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	if err != nil {
 		return err
 	}
-	var reloading sync.WaitGroup
-	reloading.Go(func() { d.follow(ctx, hangUp) })
+	var helpers sync.WaitGroup
+	helpers.Go(func() { d.follow(ctx, hangUp) })
+	helpers.Go(func() { footprint.Keep(ctx) })
 	err = d.scheduler.Run(ctx)
 	cancel()
-	reloading.Wait()
+	helpers.Wait()
 	d.executor.Background.Wait()
 	return err
 }

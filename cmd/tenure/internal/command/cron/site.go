@@ -121,7 +121,11 @@ func (s *site) works(job string, t tenure.Term) (ends func()) {
 	return func() { s.locked(func() { delete(s.terms, job) }) }
 }
 
+// trace returns nil without --listen, because each job has a dozen series.
 func (s *site) trace() *tenure.Trace {
+	if s.server == nil {
+		return nil
+	}
 	return tenure.MultiTrace(s.metrics.Trace(), &tenure.Trace{
 		SessionStarted: func(i tenure.SessionInfo) {
 			s.locked(func() { s.until, s.lost, s.heartbeat, s.answered = time.Now().Add(i.TTL), nil, i.Heartbeat, time.Now() })
