@@ -33,6 +33,9 @@ nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/
 
 versitygw := bin/versitygw-$(call pinned,versitygw,github.com/versity/versitygw)/versitygw
 
+# The benchmarks compare "tenure cron" with it.
+supercronic := bin/supercronic-$(call pinned,supercronic,github.com/aptible/supercronic)/supercronic
+
 # The commands of releases, which work beside that of today. "make test-all" needs the last one, and
 # d661af1 for the tests that name it.
 commands  = $(patsubst %,bin/tenure-%/tenure,$(1))
@@ -168,7 +171,7 @@ ONLY ?=
 PAGE ?= docs/benchmarks.md
 
 .PHONY: benchmarks
-benchmarks: etcd kube consul nats versitygw ## measure, and write the tables of docs/benchmarks.md; for a quiet machine with Linux
+benchmarks: etcd kube consul nats versitygw supercronic ## measure, and write the tables of docs/benchmarks.md; for a quiet machine with Linux
 	cd test/bench && GOWORK=off $(GO) test -count=1 -v -timeout 60m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
 
 .PHONY: year
@@ -360,6 +363,12 @@ versitygw: $(versitygw) ## build the S3 server that tests run against into ./bin
 
 $(versitygw):
 	cd tools/versitygw && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/versity/versitygw/cmd/versitygw
+
+.PHONY: supercronic
+supercronic: $(supercronic) ## build supercronic into ./bin, for the benchmarks
+
+$(supercronic):
+	cd tools/supercronic && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/aptible/supercronic
 
 .PHONY: kube
 kube: bin/kube-apiserver ## get the API server of Kubernetes into ./bin: in seconds with micromamba, else it is built in minutes

@@ -84,6 +84,7 @@ var parts = []part{
 	{"kubernetes", (*bench).kubernetes, false},
 	{"many", (*bench).many, false},
 	{"neighbours", (*bench).neighbours, false},
+	{"cron", (*bench).cron, false},
 	{"programs", (*bench).programs, false},
 	{"agent", (*bench).agent, false},
 	{"nodes", (*bench).nodes, false},
