@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -161,6 +162,7 @@ func TestAHolderThatIsCutOffStopsWithinItsBounds(t *testing.T) {
 // Crash: the bound holds at every moment of a round, with a store whose clock is as slow as
 // allowed, and with a watch that does not notify the successor.
 func TestTheGapAfterACrashIsWithinItsBound(t *testing.T) {
+	testenv.Slow(t)
 	bounded(t, func(t *testing.T, w *trial) {
 		drifted := time.Duration(float64(w.opts.TTL) * w.opts.Drift)
 		w.lasts = w.opts.TTL + drifted
@@ -324,6 +326,7 @@ func TestTheRequestsThatATakeOverWaitsFor(t *testing.T) {
 // renewals with their reads. That holds whether requests fail or hang, and at any moment. An outage
 // as long as Trust costs every term.
 func TestAnOutageOfLessThanARoundCostsNothing(t *testing.T) {
+	testenv.Slow(t)
 	bounded(t, func(t *testing.T, w *trial) {
 		for kind, away := range map[string]faultstore.Fault{
 			"failing": {Kind: faultstore.Fail},

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
@@ -43,6 +44,7 @@ func move(c faultstore.Call) string {
 // P3: a reply is lost, or a request takes effect after a later request. In each case the
 // right member leads, and in the end nothing is left in the store.
 func TestNothingIsStrandedByALostReply(t *testing.T) {
+	testenv.Slow(t)
 	faults := map[string]faultstore.Fault{
 		"refused":                         {Kind: faultstore.Fail},
 		"done, reply lost":                {Kind: faultstore.LoseReply},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -22,6 +23,7 @@ func off(d time.Duration) func() time.Time { return func() time.Time { return ti
 // TestAClockAYearAhead checks that runs for times to come neither block the present ones nor push
 // their records out, even if the host with the wrong clock has worked alone for long.
 func TestAClockAYearAhead(t *testing.T) {
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, a, b, c *host) {
 		a.opts.Clock = off(365 * 24 * time.Hour)
 		var j journal

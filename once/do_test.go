@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -185,6 +186,7 @@ func TestRecordsOfADeadHost(t *testing.T) {
 // TestAHostDiesInALongRun checks that the others still wait to take over when the next scheduled time
 // has passed.
 func TestAHostDiesInALongRun(t *testing.T) {
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, a, b, _ *host) {
 		var j journal
 		ctx, kill := context.WithCancel(t.Context())

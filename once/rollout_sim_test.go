@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -40,6 +41,7 @@ type rolloutHost struct {
 // the store between two times. Each time of a line that stays must have one success and one hook, and no alert may remain.
 func TestRolloutsWithRetriesAndHooks(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()

@@ -6,12 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 // After any history, the group comes to rest with even loads. On the way no member both gets and loses shards, so no
 // shard moves twice.
 func TestPlanBecomesEvenWithoutDetours(t *testing.T) {
+	testenv.Slow(t)
 	for seed := range uint64(150) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			b := newBoard(t, seed, Spec{Count: 1 + int(seed*7%120)})
@@ -111,6 +113,7 @@ func TestPlanMovesEachShardOnceWhenMembersSettleOneByOne(t *testing.T) {
 }
 
 func TestPlanOfARollingRestart(t *testing.T) {
+	testenv.Slow(t)
 	for _, members := range []int{7, 10, 100} {
 		for _, startFirst := range []bool{true, false} {
 			b := newBoard(t, 1, Spec{Count: 1000})

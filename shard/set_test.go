@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -166,6 +167,7 @@ func TestDeleteNoticesThatTheLastMemberIsDead(t *testing.T) {
 }
 
 func TestTheLargestGroupsFitIntoTheSmallestStore(t *testing.T) {
+	testenv.Slow(t)
 	for group, spec := range map[string]Spec{strings.Repeat("g", 48): {Count: MaxCountSmall}, "tenants": paddedNames(MaxCountSmall, 20)} {
 		onStage(t, func(s stage) {
 			s.st = kubeSizedStore()

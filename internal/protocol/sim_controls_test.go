@@ -107,6 +107,7 @@ func mustViolate(t *testing.T, name string, h *tenuretest.History) {
 // tenuretest.
 func TestHistories(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	for seed := range uint64(500) {
 		tale := newTale()
 		s := makeSchedule(seed+1, false, mutation{})

@@ -20,7 +20,6 @@ var mainJob = []string{
 	"TestTwoMembersWithoutConfiguration",
 	"TestCommandKnowsItsTerm",
 	"TestStreamsPassThrough",
-	"TestExitCodes",
 	"TestTermStopsThenHandsOver",
 	"TestAKilledLeaderIsReplacedAtOnce",
 	"TestStoppedRunJoinsAgain",
@@ -45,15 +44,11 @@ var mainJob = []string{
 	"TestStatus",
 	"TestWatch",
 	"TestWatchKeepsAFile",
-	"TestHistoryAsATable",
 	"TestNodes",
 	"TestStateWatch",
 	// operating
 	"TestDepose",
-	"TestTransfer",
 	"TestDrain",
-	"TestPause",
-	"TestResign",
 
 	"TestTheMainJobNamesTestsThatExist",
 }
