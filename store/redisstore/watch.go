@@ -137,7 +137,6 @@ func (k *keyspace) drain(ctx context.Context, send sender, r *reader, head point
 		if err != nil || len(items) == 0 {
 			return err
 		}
-		watched := false
 		for _, it := range items {
 			if it.previous != r.at.mark {
 				return errOtherHistory
@@ -146,20 +145,9 @@ func (k *keyspace) drain(ctx context.Context, send sender, r *reader, head point
 				k.observer.Saw(store.Lease{ID: ev.Entry.Lease})
 			}
 			r.at = it.point()
-			watched = r.Add(it.Revision, it.Changes) || watched
-		}
-		if rest := restAmong(k.observer.Known()); rest > 0 && !watched && len(items) < itemsPerRead {
-			retry.Sleep(ctx, rest)
+			r.Add(it.Revision, it.Changes)
 		}
 	}
-}
-
-// restAmong returns how long a reader rests after commits that concern none of its watches. Each commit wakes the readers of all
-// members, and their next requests would compete with the replies that are still on their way. The server needs about this long
-// to serve them all.
-func restAmong(members int) time.Duration {
-	const perMember, longest = 30 * time.Microsecond, 10 * time.Millisecond
-	return min(time.Duration(members)*perMember, longest).Truncate(time.Millisecond)
 }
 
 // items reads the next commits after a revision. It returns store.ErrCompacted if the log has a gap.

@@ -151,13 +151,6 @@ func (o *Observer) Saw(seen store.Lease) {
 	}
 }
 
-// Known returns the number of leases that the handle knows. While it has a watch, that is about the number in the store.
-func (o *Observer) Known() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return len(o.ring)
-}
-
 // manyLeases is the number of leases from which a listing of prefixes leaves them to the ring.
 const manyLeases = 16
 
