@@ -13,7 +13,6 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
@@ -62,10 +61,7 @@ func TestEtcd(t *testing.T) {
 	}
 	again.signal(syscall.SIGTERM)
 	again.wait()
-	testenv.Eventually(t, "the last event", func() bool {
-		out := watch.stdout.String()
-		return strings.Count(out, "elected a") == 2 && strings.HasSuffix(out, "vacant\n")
-	})
+	watch.stdout.awaitTimes(watch, "\n", 6)
 	watch.signal(syscall.SIGTERM)
 	watch.expect(0)
 	var events []string
@@ -73,8 +69,7 @@ func TestEtcd(t *testing.T) {
 		event, _, _ := strings.Cut(strings.TrimSpace(l), " token")
 		events = append(events, event)
 	}
-	got := strings.Replace(strings.Join(events, ", "), "b, vacant", "b", 1) // the guard hands over only if etcd answers in time
-	if got != "vacant, elected a, elected b, elected a, vacant" {
+	if got := strings.Join(events, ", "); got != "vacant, elected a, elected b, vacant, elected a, vacant" {
 		t.Errorf("events: %s", got)
 	}
 	w.expectEmpty()

@@ -61,8 +61,8 @@ func connectToRelease(ctx context.Context, url string) (guard.Revoker, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A store may connect, or plan its statements, only with its first commit that succeeds. This one changes nothing.
-	if _, err := st.Commit(ctx, store.Tx{If: []store.Cond{store.Absent("release")}}); err != nil {
+	// A store may connect only with its first write. This write changes nothing.
+	if _, err := st.Commit(ctx, store.Tx{If: []store.Cond{store.Exists("release")}}); err != nil {
 		_ = st.Close() // the first error matters more
 		return nil, err
 	}

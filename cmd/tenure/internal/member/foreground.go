@@ -38,9 +38,6 @@ func (p *Process) NewForeground() *Foreground {
 // ConnectLate makes the guard connect to the store only after this process has died. Call it before the member joins.
 func (f *Foreground) ConnectLate() { f.launcher.Session.Lazy(f.process.flags.TTL) }
 
-// HandOver makes the guard hand over the seat of an election after this process has died. Call it before the member joins.
-func (f *Foreground) HandOver(election string) { f.launcher.Session.HandOver(election) }
-
 // Trace returns the trace that the member must have: without it, no deadline is extended. If this process dies, the guard kills CMD,
 // and then ends the member's session in the store at url.
 func (f *Foreground) Trace(url string) *tenure.Trace {

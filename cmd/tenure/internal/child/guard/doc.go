@@ -41,8 +41,7 @@
 // # After the parent's death
 //
 // The guard learns of the death when the socket closes. After SIGKILL on Linux, it learns earlier, from /proc. It kills all groups,
-// and meanwhile reads the election of the [Release]. When the groups are gone, it hands the seat to the first in line, and then
-// ends the [Session]. The hand-over requires the seat at its token, so a late one changes nothing.
+// and ends the [Session] when they are gone.
 //
 // # The terminal
 //

@@ -17,7 +17,7 @@ import (
 // protocolVersion is the version of the protocol between parent and guard, which sends one JSON
 // object per line. Both ends are the same program, but on systems without /proc/self/exe its file
 // can be replaced while the parent runs. So the guard reports its version.
-const protocolVersion = 4
+const protocolVersion = 3
 
 // maxLine is the maximum length of a line in bytes. On Linux, a command line and its environment
 // have at most 6 MiB, and JSON can double that.
@@ -37,19 +37,18 @@ type command struct {
 
 // releaseCommand is a Release in the form that is sent to the guard.
 type releaseCommand struct {
-	Store    []byte        `json:"store"`
-	Lease    store.LeaseID `json:"lease"`
-	Election string        `json:"election,omitempty"`
-	First    *runCommand   `json:"first,omitempty"`
-	Timeout  time.Duration `json:"timeout,omitempty"`
-	Lazy     time.Duration `json:"lazy,omitempty"`
+	Store   []byte        `json:"store"`
+	Lease   store.LeaseID `json:"lease"`
+	First   *runCommand   `json:"first,omitempty"`
+	Timeout time.Duration `json:"timeout,omitempty"`
+	Lazy    time.Duration `json:"lazy,omitempty"`
 }
 
 func packRelease(r *Release) *releaseCommand {
 	if r == nil {
 		return nil
 	}
-	packed := &releaseCommand{Store: []byte(r.Store), Lease: r.Lease, Election: r.Election, Timeout: r.Timeout, Lazy: r.Lazy}
+	packed := &releaseCommand{Store: []byte(r.Store), Lease: r.Lease, Timeout: r.Timeout, Lazy: r.Lazy}
 	if r.First != nil {
 		packed.First = pack(*r.First, false)
 	}

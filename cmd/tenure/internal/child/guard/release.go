@@ -12,8 +12,6 @@ import (
 type Release struct {
 	Store string        // URL of the store
 	Lease store.LeaseID // lease of the session
-	// Election, if not empty, is an election in which the session may lead. The guard hands that seat over before it ends the session.
-	Election string
 	// First runs before the session is ended, for at most Timeout. If it fails, the guard leaves
 	// the session to its TTL. If it is nil, there is nothing to run. Otherwise the guard
 	// dismisses the session's deputy.

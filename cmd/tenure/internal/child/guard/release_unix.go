@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/internal/peer"
-	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -22,16 +21,11 @@ const (
 	// releaseTimeout bounds the release of a session. If it takes longer, waiting for the TTL is
 	// hardly slower.
 	releaseTimeout = 5 * time.Second
-	// handOverTimeout bounds each of the two requests of a hand-over.
-	handOverTimeout = time.Second
 	// firstPause is the wait before the first attempt to reach the store, unless the store is
 	// needed at once. It keeps the guard from taking CPU time from a command that has just
 	// started. otherPause is the wait before each later attempt.
 	firstPause = 100 * time.Millisecond
 	otherPause = time.Second
-	// headStart is how long the session outlasts a hand-over. Its end keeps the store and all members busy, while the next
-	// leader starts its command.
-	headStart = 5 * time.Millisecond
 	// linger is how long the guard stays after it has ended the session. The end of a process takes
 	// some milliseconds of CPU time, just when the next leader needs it to start its command.
 	linger = 100 * time.Millisecond
@@ -42,7 +36,6 @@ type releaser struct {
 	connect Connect
 	what    *releaseCommand // nil: nothing to release
 	conn    *connection     // nil: none yet
-	planned chan store.Tx   // gets the hand-over, if there is one, and is closed then
 }
 
 // connection is a store that is being opened, or is open.
@@ -110,50 +103,8 @@ func (r *releaser) request(ctx context.Context, limit time.Duration, send func(c
 	return store.Await(ctx, send, nil)
 }
 
-// begin does the part of the release that changes nothing, while the groups of the dead parent end.
-func (r *releaser) begin() {
-	if r.connect == nil || r.what == nil {
-		return
-	}
-	r.prepare()
-	close(r.conn.hurry)
-	r.planned = make(chan store.Tx, 1)
-	go r.plan() // ends soon after the store is open, or with the guard process
-}
-
-// plan finds the transaction that gives the parent's seat to the first in line.
-func (r *releaser) plan() {
-	defer close(r.planned)
-	<-r.conn.ready
-	st, ok := r.conn.st.(store.Store)
-	if !ok || r.what.Election == "" {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), handOverTimeout)
-	defer cancel()
-	if l, err := st.List(ctx, protocol.OrphanQuery(r.what.Election)); err == nil {
-		if tx, ok := protocol.HandOverOrphan(r.what.Election, r.what.Lease, &l); ok {
-			r.planned <- tx
-		}
-	}
-}
-
-// handOver sends that transaction, in its first call only. If it fails, the end of the session frees the seat.
-func (r *releaser) handOver(ctx context.Context) {
-	tx, ok := <-r.planned
-	if !ok {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
-	defer cancel()
-	if res, err := r.conn.st.(store.Store).Commit(ctx, tx); err == nil && res.Committed {
-		time.Sleep(headStart)
-	}
-}
-
-// revoke passes the parent's seat on, and ends its session.
+// revoke ends the parent's session.
 func (r *releaser) revoke(ctx context.Context) error {
-	r.handOver(ctx)
 	err := r.conn.st.Revoke(ctx, r.what.Lease)
 	if errors.Is(err, store.ErrLeaseNotFound) {
 		return nil // the session has already ended
@@ -175,6 +126,8 @@ func (s *supervisor) afterDeath() error {
 	if r.connect == nil || r.what == nil {
 		return nil
 	}
+	r.prepare()
+	close(r.conn.hurry)
 	if r.what.First != nil {
 		if err := s.keepSessionForFirst(); err != nil {
 			return err

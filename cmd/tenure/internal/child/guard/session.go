@@ -26,9 +26,6 @@ func (s *Session) Started(url string, lease store.LeaseID) {
 // it before Started.
 func (s *Session) Lazy(ttl time.Duration) { s.update(func() { s.release.Lazy = ttl }) }
 
-// HandOver makes guards hand over the seat of an election before they release the session. Call it before Started.
-func (s *Session) HandOver(election string) { s.update(func() { s.release.Election = election }) }
-
 // Watch makes g the current guard.
 func (s *Session) Watch(g *Guard) { s.WatchPool(g.pool) }
 

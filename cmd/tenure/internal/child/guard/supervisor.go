@@ -130,7 +130,6 @@ func (s *supervisor) obey() {
 	}
 	s.orphaned = true
 	s.killAll(byOrphaning)
-	s.release.begin()
 }
 
 // fail kills all groups at once: a guard that does not work must not leave CMD running.

@@ -30,9 +30,6 @@ func (r *runner) newForeground() *member.Foreground {
 		r.Log.Info("stopped", "the command has been suspended for %v, the --max-stopped; handing over", r.flags.maxStopped)
 		r.handOver(t)
 	}
-	if !r.flags.group.given() {
-		f.HandOver(r.election)
-	}
 	if r.flags.preStop != "" {
 		f.PreStop = r.preStop
 	}
