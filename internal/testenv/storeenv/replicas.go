@@ -152,7 +152,8 @@ func quorumPostgres(tb testing.TB) *Store {
 		question := "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum' AND replay_lsn >= '" + sql("SELECT pg_current_wal_lsn()") + "'"
 		testenv.Eventually(tb, "both standbys have all commits", func() bool { return sql(question) == "2" })
 	}
-	sql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'", "SELECT pg_reload_conf()")
+	// Each base backup makes a checkpoint, which would remove the WAL that a slow standby still needs.
+	sql("ALTER SYSTEM SET wal_keep_size = '128MB'", "ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'", "SELECT pg_reload_conf()")
 	for range 2 {
 		servers = append(servers, testenv.Own(tb, func(ctx context.Context) (*pgtest.Server, error) { return servers[0].Replicate(ctx) }))
 	}
