@@ -124,8 +124,8 @@ func (h *holder) leaving() bool { return h.ctx.Err() != nil }
 // gatherTime is how long a seat waits for others that can go back in the same commit.
 const gatherTime = 2 * time.Millisecond
 
-// gathering reports whether the next request waits. Functions that are told to stop together mostly return together. Each
-// further commit would keep their shards free for longer than this wait.
+// gathering reports whether the holder delays its next request, so that one commit gives back all shards that are stopping.
+// A second commit would take longer than this delay.
 func (h *holder) gathering() bool {
 	due := len(h.spent) > 0 || h.leaving() && h.marked == 0
 	if !due || len(h.spent) >= h.maxOps()-1 || !h.stopping() {

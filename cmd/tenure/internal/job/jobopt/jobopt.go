@@ -153,8 +153,8 @@ func (p *Retry) Set(s string) error {
 	return fmt.Errorf("want %s, %s or %s", RetryNever, RetryLost, RetryFailed)
 }
 
-// With returns the policy for a number of retries that the user has given. If the user has chosen p, too, they must agree. In an
-// error, the names of the two options begin with dashes.
+// With returns the policy that a number of retries implies. If chosen is true, the user has also set p, and With fails if the two
+// conflict. Errors put dashes before the names of the options.
 func (p Retry) With(retries int, chosen bool, dashes string) (Retry, error) {
 	switch {
 	case retries < 0 || retries > MaxRetries:
