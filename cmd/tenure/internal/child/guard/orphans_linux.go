@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -66,7 +65,7 @@ func orphaned(statPath string) bool {
 	if err != nil {
 		return false // the process is gone
 	}
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // see livesIn
+	fields := statFields(stat)
 	if len(fields) < 3 {
 		return false
 	}
