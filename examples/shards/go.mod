@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/jackc/pgx/v5 v5.12.0
-	github.com/tenure-go/tenure v0.0.0-20261227091012-f6402b30ade1
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261227091012-f6402b30ade1
+	github.com/tenure-go/tenure v0.0.0-20261227131039-48cadc8738ee
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261227131039-48cadc8738ee
 )
 
 require (
