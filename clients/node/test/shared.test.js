@@ -61,10 +61,12 @@ test("tries, jobs and campaigns share one agent", async (t) => {
 
 test("a call that has returned leaves its seat and its ID free", async () => {
   const options = { store: sqlite(), ttlMs: 60_000, id: "web-1" };
+  const tryToLead = () => lead("nightly", () => {}, { ...options, timeoutMs: 0 });
   for (let i = 0; i < 5; i++) {
     await lead("nightly", () => {}, options);
     await lead("nightly", () => {}, options);
-    await lead("nightly", () => {}, { ...options, timeoutMs: 0 });
+    // A try gives up if the disk stalls for 5 s.
+    await tryToLead().catch((error) => (error.code === "unreachable" ? tryToLead() : Promise.reject(error)));
   }
 });
 

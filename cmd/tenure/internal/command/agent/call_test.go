@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -204,6 +206,41 @@ func TestATryGetsOneTermOrTheLeader(t *testing.T) {
 		if e := a.request(tryLine).expect("taken"); *e.Member != "" {
 			w.Errorf("taken in a pause: %+v", e.Event)
 		}
+	})
+}
+
+// slowReplies is a store whose listings arrive when they are out of date.
+type slowReplies struct{ store.Store }
+
+func (s slowReplies) List(ctx context.Context, q store.Query) (store.Listing, error) {
+	defer time.Sleep(100 * time.Millisecond) // virtual
+	return s.Store.List(ctx, q)
+}
+
+func TestATryIsNotRefusedForAClientThatHasClosed(t *testing.T) {
+	t.Run("it leaves during the read", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			a := w.agent()
+			last := a.leader("last")
+			synctest.Wait()
+			a.st = slowReplies{a.st} // for the try alone
+			a.faults.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 10 * time.Millisecond})
+			last.close()
+			p := a.request(tryLine)
+			p.expect("joined")
+			p.begin()
+		})
+	})
+	t.Run("the agent has not read its close yet", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			a := w.agent()
+			last := a.leader("last")
+			testenv.Check(w.T, last.in.Close())
+			p := a.request(tryLine)
+			last.close()
+			p.expect("joined")
+			p.begin()
+		})
 	})
 }
 

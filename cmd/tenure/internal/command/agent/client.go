@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -191,11 +192,7 @@ func (c *client) inputEnded(ctx context.Context, err error) {
 		c.fail(invalid("cannot read from the client: %v", err))
 		return
 	}
-	for !c.stdio {
-		// An empty write sends nothing, but fails if the peer has gone.
-		if _, err := c.conn.Write(nil); errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrClosedPipe) {
-			break
-		}
+	for !c.stdio && !hasHungUp(c.conn) {
 		c.fail(invalid("the client has closed only its sending half; keep both open, and close them when the work has stopped"))
 		if !retry.Sleep(ctx, probeEvery) {
 			return
@@ -296,18 +293,25 @@ func (c *client) failLocked(f *failure) {
 // clip keeps a message within the limit of a line.
 func clip(message string) string { return fmt.Sprintf("%.4000s", message) }
 
-// anyClient reports whether f is true for a connection. It calls f with client.mu held.
-func (a *agent) anyClient(f func(*client) bool) bool {
+// allClients returns the connections that the agent serves now.
+func (a *agent) allClients() (all []*client) {
 	for key := range a.clients.Range {
 		c, _ := key.(*client)
-		c.mu.Lock()
-		found := f(c)
-		c.mu.Unlock()
-		if found {
-			return true
-		}
+		all = append(all, c)
 	}
-	return false
+	return all
+}
+
+// anyClient reports whether f is true for a connection. It calls f with client.mu held.
+func (a *agent) anyClient(f func(*client) bool) bool {
+	return slices.ContainsFunc(a.allClients(), func(c *client) bool { return c.is(f) })
+}
+
+// is calls f with c.mu held.
+func (c *client) is(f func(*client) bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return f(c)
 }
 
 // over reports whether the client gets no more lines. The caller holds c.mu.

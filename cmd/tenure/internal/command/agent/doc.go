@@ -61,7 +61,8 @@
 //     shuts down neither direction while a term lasts, because that would fake this proof.
 //   - A6. Nothing waits for a client while it holds a lock, and the memory for a client is bounded.
 //   - A7. The death of the agent ends no lease: members set OutlivesProcess, and have no guard.
-//   - A8. A try gets elected or its last line, never both, and at most one term.
+//   - A8. A try gets elected or its last line, never both, and at most one term. It is never refused for a
+//     client of the same agent that had closed before.
 //   - A9. A run is a success only after a promise and a plain done. A close after that done does not undo it.
 //   - A10. The next scheduled time ends only a call whose client has not been offered a run.
 //   - A11. The agent exits without waiting for the store only if its input has ended and no term is left.

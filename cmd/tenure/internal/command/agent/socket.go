@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -101,4 +102,15 @@ func removeStale(ctx context.Context, path string) error {
 		return fmt.Errorf("cannot replace the stale socket %q: %w; remove it, or choose another --socket", path, errors.Unwrap(err))
 	}
 	return nil
+}
+
+// hasHungUp reports whether the client has closed its end. An empty write sends nothing, but fails if the peer has gone.
+func hasHungUp(conn io.Writer) bool {
+	var err error
+	if s, ok := conn.(syscall.Conn); !ok {
+		_, err = conn.Write(nil)
+	} else if raw, noFile := s.SyscallConn(); noFile == nil { // Write would wait for a write that is blocked
+		_ = raw.Control(func(fd uintptr) { _, err = syscall.Write(int(fd), nil) }) // fails if this end is closed, which proves nothing
+	}
+	return errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrClosedPipe)
 }

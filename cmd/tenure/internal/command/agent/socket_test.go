@@ -7,10 +7,36 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 )
+
+func TestAHangUpIsSeenWhileAWriteIsBlocked(t *testing.T) {
+	t.Chdir(t.TempDir()) // for a short path
+	l, err := listen(t.Context(), "s", 0o600)
+	testenv.Check(t, err)
+	defer l.Close()
+	theirs, err := net.Dial("unix", "s")
+	testenv.Check(t, err)
+	ours, err := l.Accept()
+	testenv.Check(t, err)
+	defer ours.Close()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { _, _ = ours.Write(make([]byte, 16<<20)) }) // the close ends it
+	_, err = theirs.Read(make([]byte, 1))
+	testenv.Check(t, err)
+	testenv.Check(t, theirs.(*net.UnixConn).CloseWrite())
+	if hasHungUp(ours) {
+		t.Error("a client that can still read has hung up")
+	}
+	testenv.Check(t, theirs.Close())
+	if !hasHungUp(ours) {
+		t.Error("a client that has closed has not hung up")
+	}
+}
 
 func TestListen(t *testing.T) {
 	t.Chdir(t.TempDir()) // for short paths

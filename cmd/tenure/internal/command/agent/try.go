@@ -60,6 +60,7 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 		return &Event{Ev: "taken", Member: &l.Member, Endpoint: l.Endpoint, Token: new(int64(l.Token)), Message: cli.Plain(election) + why}, errOver
 	}
 	for {
+		clients := c.allClients() // before the read, because the leader's client can go while the reply is on its way
 		reading, cancel := context.WithDeadline(ctx, deadline.Add(time.Second)) // the last read has time, too
 		status, err := view.Status(reading)
 		cancel()
@@ -78,7 +79,7 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 		case err != nil && late:
 			return nil, unanswered(tryTimeout, err)
 		case err != nil:
-		case l != nil && c.anyClient(func(o *client) bool { return o.member == l.Member && len(o.terms) == 0 }):
+		case l != nil && slices.ContainsFunc(clients, func(o *client) bool { return o.leadsWithoutWork(l.Member) }):
 			// A client of this agent is about to get its term, or has finished it. It may be the previous call of the same program.
 		case l != nil:
 			return takenBy(*l, " is led by "+cli.Plain(l.Member))
@@ -94,10 +95,19 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 		if late {
 			return nil, &failure{"unreachable", fmt.Sprintf("the store has elected nobody within %v; see \"tenure status %s\"", tryTimeout, cli.Plain(election))}
 		}
-		if !retry.Sleep(ctx, tryEvery) || c.anyClient(func(o *client) bool { return o == c && o.offered }) {
+		if !retry.Sleep(ctx, tryEvery) || c.is(func(c *client) bool { return c.offered }) {
 			return nil, errOver
 		}
 	}
+}
+
+// leadsWithoutWork reports whether this is the client of the leader, and has no term or has closed.
+func (c *client) leadsWithoutWork(leader string) bool {
+	if !c.is(func(c *client) bool { return c.member == leader }) {
+		return false
+	}
+	// In this order: the agent closes its own end only when no term is left.
+	return !c.stdio && hasHungUp(c.conn) || c.is(func(c *client) bool { return len(c.terms) == 0 })
 }
 
 // drainedIn returns the ID of the client's member if an operator has drained it, and otherwise "".
