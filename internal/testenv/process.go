@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
@@ -83,8 +84,14 @@ func (p *Process) Wait() error {
 	return p.err
 }
 
-// Signal sends a signal. It fails if the process has ended.
-func (p *Process) Signal(sig os.Signal) error { return p.Cmd.Process.Signal(sig) }
+// Signal sends a signal. It fails if the process has ended, and then says how.
+func (p *Process) Signal(sig os.Signal) error {
+	err := p.Cmd.Process.Signal(sig)
+	if err != nil && p.HasEnded() {
+		return fmt.Errorf("%s: %w: %v", p.Cmd, err, p.Cmd.ProcessState)
+	}
+	return err
+}
 
 // Kill kills the process, even if it is frozen, and waits for its end.
 func (p *Process) Kill() {
