@@ -60,7 +60,8 @@ func (c *client) judge(ctx context.Context, election string, free chan<- struct{
 		return &Event{Ev: "taken", Member: &l.Member, Endpoint: l.Endpoint, Token: new(int64(l.Token)), Message: cli.Plain(election) + why}, errOver
 	}
 	for {
-		clients := c.allClients() // before the read, because the leader's client can go while the reply is on its way
+		// Before the read, because the leader's client can go while the reply is on its way.
+		clients := c.allClients()
 		reading, cancel := context.WithDeadline(ctx, deadline.Add(time.Second)) // the last read has time, too
 		status, err := view.Status(reading)
 		cancel()
