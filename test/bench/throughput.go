@@ -34,7 +34,7 @@ func (b *bench) many(t *testing.T) *table {
 	for _, c := range []struct {
 		name   string
 		fill   func(ctx context.Context, base string, n int, held, waited *usage) error
-		rotate func(context.Context, *atomic.Int64) error
+		rotate func(context.Context, *rotation) error
 	}{
 		{"Tenure", s.fillTenure, s.rotateTenure},
 		{"etcd's package", s.fillConcurrency, s.rotateConcurrency},
@@ -48,29 +48,33 @@ func (b *bench) many(t *testing.T) *table {
 	return tab
 }
 
-// rate returns the number of hand-overs per second, once all candidates are in line.
-func (b *sessions) rate(ctx context.Context, run func(context.Context, *atomic.Int64) error) (float64, error) {
-	var count atomic.Int64
-	life, stop := context.WithCancel(ctx)
-	defer stop()
-	done := make(chan error, 1)
-	go func() { done <- run(life, &count) }()
-	drain(ctx, b.busy) // until all are in line
-	before, began := count.Load(), time.Now()
-	drain(ctx, b.busy)
-	n, took := count.Load()-before, time.Since(began)
-	stop()
-	return float64(n) / took.Seconds(), <-done
+// rotation has candidates that step down as soon as they lead.
+type rotation struct {
+	count   atomic.Int64 // of terms
+	loops   sync.WaitGroup
+	closers []func() error
 }
 
-func (b *sessions) rotateTenure(ctx context.Context, count *atomic.Int64) (err error) {
-	var closers []func() error
-	var loops sync.WaitGroup
+// rate returns the number of hand-overs per second. The candidates of start run until its context ends.
+func (b *sessions) rate(ctx context.Context, start func(context.Context, *rotation) error) (_ float64, err error) {
+	var r rotation
+	life, stop := context.WithCancel(ctx)
 	defer func() {
-		loops.Wait()
-		err = errors.Join(err, closeAll(closers))
+		stop()
+		r.loops.Wait()
+		err = errors.Join(err, closeAll(r.closers))
 	}()
-	stores, err := openStores(ctx, b.endpoints, "", sharing, &closers)
+	if err := start(life, &r); err != nil {
+		return 0, err
+	}
+	drain(ctx, b.busy) // until all are in line
+	before, began := r.count.Load(), time.Now()
+	drain(ctx, b.busy)
+	return float64(r.count.Load()-before) / time.Since(began).Seconds(), nil
+}
+
+func (b *sessions) rotateTenure(ctx context.Context, r *rotation) error {
+	stores, err := openStores(ctx, b.endpoints, "", sharing, &r.closers)
 	if err != nil {
 		return err
 	}
@@ -80,11 +84,11 @@ func (b *sessions) rotateTenure(ctx context.Context, count *atomic.Int64) (err e
 		if err != nil {
 			return err
 		}
-		closers = append(closers, m.Close)
+		r.closers = append(r.closers, m.Close)
 		for e := range b.elections {
-			loops.Go(func() {
+			r.loops.Go(func() {
 				_ = m.Lead(ctx, fmt.Sprint(base, "-", e), func(context.Context, tenure.Term) error {
-					count.Add(1)
+					r.count.Add(1)
 					return nil
 				}, tenure.LeadOptions{Requeue: true})
 			})
@@ -93,14 +97,8 @@ func (b *sessions) rotateTenure(ctx context.Context, count *atomic.Int64) (err e
 	return nil
 }
 
-func (b *sessions) rotateConcurrency(ctx context.Context, count *atomic.Int64) (err error) {
-	var closers []func() error
-	var loops sync.WaitGroup
-	defer func() {
-		loops.Wait()
-		err = errors.Join(err, closeAll(closers))
-	}()
-	clients, err := openClients(b.endpoints, sharing, &closers)
+func (b *sessions) rotateConcurrency(ctx context.Context, r *rotation) error {
+	clients, err := openClients(b.endpoints, sharing, &r.closers)
 	if err != nil {
 		return err
 	}
@@ -110,13 +108,13 @@ func (b *sessions) rotateConcurrency(ctx context.Context, count *atomic.Int64) (
 		if err != nil {
 			return err
 		}
-		closers = append(closers, s.Close)
+		r.closers = append(r.closers, s.Close)
 		for e := range b.elections {
-			loops.Go(func() {
+			r.loops.Go(func() {
 				election := concurrency.NewElection(s, fmt.Sprint("concurrency/", base, "-", e))
 				for ctx.Err() == nil {
 					if election.Campaign(ctx, "") == nil {
-						count.Add(1)
+						r.count.Add(1)
 						_ = election.Resign(ctx)
 					}
 				}
