@@ -4,7 +4,7 @@
 // the floor of each store, the same times for other systems, and the cost of idle members.
 //
 // "make benchmarks" measures and writes the pages. A plain "go test" takes a few samples of
-// everything at once and writes copies of the pages, to see that the measurements still work.
+// everything and writes copies of the pages, to see that the measurements still work.
 package bench
 
 import (

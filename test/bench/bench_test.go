@@ -15,6 +15,9 @@ import (
 
 const manual = "../../docs/benchmarks.md"
 
+// tablesAtOnce limits the load of the short mode. With all tables at once, the servers on two slow cores miss their timeouts.
+const tablesAtOnce = 4
+
 var (
 	pageFlag       = flag.String("page", "", "measure in full, and write the tables to this file, and to guide/stores.md beside it if that exists")
 	onlyFlag       = flag.String("only", "", "the names of the only tables to measure, with commas between them")
@@ -58,8 +61,11 @@ func TestTables(t *testing.T) {
 	origin := origin(t)
 	var writing sync.Mutex
 	var running sync.WaitGroup
+	slots := make(chan struct{}, tablesAtOnce)
 	for _, p := range chosen {
+		slots <- struct{}{}
 		running.Go(func() {
+			defer func() { <-slots }()
 			t.Run(p.name, func(t *testing.T) {
 				text := p.measure(b, t).markdown(origin)
 				t.Log("\n" + text)

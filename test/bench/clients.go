@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
@@ -51,6 +52,16 @@ func openStores(ctx context.Context, endpoints []string, prefix string, n int, c
 		stores = append(stores, st)
 	}
 	return stores, nil
+}
+
+// joinPatiently retries while the store is unavailable, as a program does. On a busy machine the first request can time out.
+func joinPatiently(ctx context.Context, st store.Store, opts tenure.Options) (*tenure.Member, error) {
+	for began := time.Now(); ; drain(ctx, 100*time.Millisecond) {
+		m, err := tenure.Join(ctx, st, opts)
+		if !errors.Is(err, store.ErrUnavailable) || time.Since(began) > patience {
+			return m, err
+		}
+	}
 }
 
 // connections returns how many connections n candidates share. Up to ten candidates have one each.

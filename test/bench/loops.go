@@ -37,7 +37,7 @@ func (f *loops) close() error {
 func enrolOver(ctx context.Context, stores []store.Store, n int, ttl time.Duration) (*loops, error) {
 	f, life := newLoops(n)
 	for i := range n {
-		m, err := tenure.Join(ctx, stores[i%len(stores)], tenure.Options{ID: fmt.Sprint("m", i), TTL: ttl})
+		m, err := joinPatiently(ctx, stores[i%len(stores)], tenure.Options{ID: fmt.Sprint("m", i), TTL: ttl})
 		if err != nil {
 			return nil, errors.Join(err, f.close())
 		}

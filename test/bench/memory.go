@@ -78,7 +78,7 @@ func (b *sessions) fillTenure(ctx context.Context, base string, n int, held, wai
 	}
 	var members []*tenure.Member
 	for i, st := range stores {
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprint(base, "-", i), TTL: handOverTTL})
+		m, err := joinPatiently(ctx, st, tenure.Options{ID: fmt.Sprint(base, "-", i), TTL: handOverTTL})
 		if err != nil {
 			return err
 		}

@@ -78,7 +78,7 @@ func (b *bench) heartbeats(t *testing.T, st *reading) string {
 		default:
 		}
 	}}
-	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: newName(), TTL: time.Minute, Heartbeat: 100 * time.Millisecond, Trace: trace})
+	m, err := joinPatiently(t.Context(), st, tenure.Options{ID: newName(), TTL: time.Minute, Heartbeat: 100 * time.Millisecond, Trace: trace})
 	testenv.Check(t, err)
 	defer func() { testenv.Check(t, m.Close()) }()
 	terms := make([]*tenure.Leadership, min(ownElections, b.elections))

@@ -61,7 +61,7 @@ const holderTTL = 10 * time.Minute
 // members would take much longer, because each receives the commits of all others.
 func holdMore(t *testing.T, s *storeenv.Store, n int) {
 	st := open(t, s, addrOf(s))
-	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: newName(), TTL: holderTTL})
+	m, err := joinPatiently(t.Context(), st, tenure.Options{ID: newName(), TTL: holderTTL})
 	testenv.Check(t, err)
 	t.Cleanup(func() { _, _ = st.Close(), m.Close() }) // without goodbye, so the member reports the closed store
 	testenv.Check(t, each(n, func(i int) error {

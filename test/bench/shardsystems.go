@@ -94,7 +94,7 @@ func (g *group) prepareTenure(sys system, set setting, addr string, s *sharer) (
 		return nil
 	}
 	return func() error {
-		m, err := tenure.Join(g.t.Context(), st, tenure.Options{ID: s.id, TTL: sys.ttl, Trace: trace})
+		m, err := joinPatiently(g.t.Context(), st, tenure.Options{ID: s.id, TTL: sys.ttl, Trace: trace})
 		if err != nil {
 			return err
 		}

@@ -80,7 +80,7 @@ func (b *sessions) rotateTenure(ctx context.Context, r *rotation) error {
 	}
 	base := newName()
 	for i, st := range stores {
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprint(base, "-", i), TTL: handOverTTL})
+		m, err := joinPatiently(ctx, st, tenure.Options{ID: fmt.Sprint(base, "-", i), TTL: handOverTTL})
 		if err != nil {
 			return err
 		}
