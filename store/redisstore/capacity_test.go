@@ -91,7 +91,7 @@ func TestCapacity(t *testing.T) {
 		}
 	}
 	g.phase(fmt.Sprint(jobs, " jobs, 50 days"), 50*jobs, run(0))
-	members := make([]*tenure.Member, max(elections/20, 1)) // a member with many more elections lists all seats in each heartbeat
+	members := make([]*tenure.Member, max(elections/20, 1))
 	for i := range members {
 		var err error
 		members[i], err = tenure.Join(ctx, held, tenure.Options{TTL: 15 * time.Minute})
