@@ -55,13 +55,14 @@ func openStores(ctx context.Context, endpoints []string, prefix string, n int, c
 }
 
 // joinPatiently retries while the store is unavailable, as a program does. On a busy machine the first request can time out.
-func joinPatiently(ctx context.Context, st store.Store, opts tenure.Options) (*tenure.Member, error) {
-	for began := time.Now(); ; drain(ctx, 100*time.Millisecond) {
-		m, err := tenure.Join(ctx, st, opts)
-		if !errors.Is(err, store.ErrUnavailable) || time.Since(began) > patience {
-			return m, err
-		}
-	}
+func joinPatiently(ctx context.Context, st store.Store, opts tenure.Options) (m *tenure.Member, err error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	err = store.Await(ctx, func(ctx context.Context) (err error) {
+		m, err = tenure.Join(ctx, st, opts)
+		return err
+	}, nil)
+	return m, err
 }
 
 // connections returns how many connections n candidates share. Up to ten candidates have one each.
