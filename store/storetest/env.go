@@ -95,10 +95,14 @@ func runCheck(ctx context.Context, h *Harness, history *gate, run func(*env)) er
 	}
 	err := protect(func() { run(e) })
 	h.TTL = e.TTL
-	if cleanup := protect(func() { e.cleanup(ctx) }); cleanup != nil {
-		err = errors.Join(err, fmt.Errorf("clean up: %w", cleanup))
+	switch cleanup := protect(func() { e.cleanup(ctx) }); {
+	case cleanup == nil:
+		return err
+	case err == nil:
+		return fmt.Errorf("clean up: %w", cleanup)
+	default: // only the check's error is wrapped, so that a broken rule never looks like a lost reply
+		return fmt.Errorf("%w\nclean up: %s", err, cleanup.Error())
 	}
-	return err
 }
 
 // bulk lets one check at a time write a value of the largest size, under the key, which the returned function
