@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/scratch"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storetest"
 )
 
@@ -42,11 +43,15 @@ func Contract() int { return len(storetest.Cases()) }
 
 // Store checks the contract of a store, and returns the results in the order of the contract.
 // Once ctx has ended, the remaining rules count as not exercised.
+//
+// A case that got no answer runs once more, alone. In a store that keeps all keys in one object,
+// a large commit can lose every race against the other cases.
 func Store(ctx context.Context, space *scratch.Space, h storetest.Harness, tell Tell) []Result {
 	h.Open, h.Prefix = space.Whole, space.Prefix()
 	cases := storetest.Cases()
 	results := make([]Result, len(cases))
 	slots := make(chan struct{}, atOnce)
+	var unanswered []int // indexes of cases
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for i, c := range cases {
@@ -57,10 +62,20 @@ func Store(ctx context.Context, space *scratch.Space, h storetest.Harness, tell 
 			results[i] = resultOf(ctx, space, c.Name, c.Rule, err)
 			mu.Lock()
 			defer mu.Unlock()
+			if errors.Is(err, store.ErrUnavailable) {
+				unanswered = append(unanswered, i)
+				return
+			}
 			tell(results[i])
 		})
 	}
 	all.Wait()
+	for _, i := range unanswered {
+		if c := cases[i]; ctx.Err() == nil {
+			results[i] = resultOf(ctx, space, c.Name, c.Rule, c.Run(ctx, h))
+		}
+		tell(results[i])
+	}
 	return results
 }
 

@@ -1,0 +1,83 @@
+package rules_test
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/scratch"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/memstore"
+	"github.com/tenure-go/tenure/store/storetest"
+)
+
+// flaky is a handle on a store whose first commits of a value of 64 KiB go wrong.
+type flaky struct {
+	store.Store
+	faults  *atomic.Int64 // how many commits will still go wrong, over all handles
+	corrupt bool          // such a commit stores another value, and Close fails; otherwise it gets no answer
+	closing error
+}
+
+func (f *flaky) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	if len(tx.Then) != 1 || len(tx.Then[0].Value) != 64<<10 || f.faults.Add(-1) < 0 {
+		return f.Store.Commit(ctx, tx)
+	}
+	if f.corrupt {
+		f.closing = store.ErrUnavailable
+		return f.Store.Commit(ctx, store.Tx{Then: []store.Op{store.Put(tx.Then[0].Key, nil, store.NoLease)}})
+	}
+	<-ctx.Done()
+	return store.Result{}, ctx.Err()
+}
+
+func (f *flaky) Close() error {
+	if err := f.Store.Close(); err != nil {
+		return err
+	}
+	return f.closing
+}
+
+func TestOnlyACaseWithoutAnAnswerRunsAgain(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		faults  int64
+		corrupt bool
+		broken  []string
+	}{
+		"no answer once":  {faults: 1},
+		"no answer twice": {faults: 2, broken: []string{"data/large"}},
+		"a wrong answer once, and none to the clean-up": {faults: 1, corrupt: true, broken: []string{"data/large"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				base := memstore.New()
+				var faults atomic.Int64
+				faults.Store(c.faults)
+				space := scratch.New("test", func(context.Context) (store.Store, error) {
+					return &flaky{Store: base.Open(), faults: &faults, corrupt: c.corrupt}, nil
+				}, 1<<30)
+				told := 0
+				var broken []string
+				for _, r := range rules.Store(t.Context(), space, storetest.Harness{}, func(rules.Result) { told++ }) {
+					if r.Outcome == rules.Broken {
+						broken = append(broken, r.Name)
+					}
+				}
+				if !slices.Equal(broken, c.broken) || faults.Load() > 0 {
+					t.Errorf("broken: %q, want %q; %d faults are unused", broken, c.broken, max(faults.Load(), 0))
+				}
+				if told != rules.Contract() {
+					t.Errorf("%d results were told, want %d", told, rules.Contract())
+				}
+				if err := base.Close(); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}
