@@ -87,6 +87,16 @@ func TestAnOfferThatWasOutlivedOnTheOldPrimaryIsPassedOn(t *testing.T) {
 	}
 }
 
+// A replica that is promoted before the first commit refuses commits like any other, and then a member leads.
+func TestFailoverOfAnEmptyStore(t *testing.T) {
+	t.Parallel()
+	s := makeFailover(11123, mutation{})
+	s.ops = []op{{kind: opLag}, {kind: opFailover}}
+	if harm := s.run(newCoverage(), nil); harm != nil {
+		t.Errorf("%s: %s", harm.rule, harm.text)
+	}
+}
+
 // playFailover plays a story in which the first of three members leads and the second waits.
 func playFailover(mut mutation, play func(*world)) *violation {
 	w := newWorld(setting{

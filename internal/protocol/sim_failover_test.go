@@ -21,9 +21,10 @@ import (
 
 // laggard is the replica that will be promoted.
 type laggard struct {
-	kv      *kv            // nil: it has all commits, or is promoted
-	waitsTo int64          // it refuses commits until then
-	lostTo  store.Revision // the last revision of the old primary that was acknowledged; 0: none is lost
+	kv       *kv            // nil: it has all commits, or is promoted
+	waitsTo  int64          // it refuses commits until then
+	lostTo   store.Revision // the last revision of the old primary that was acknowledged; 0: none is lost
+	promoted bool
 }
 
 func (k *kv) clone() *kv {
@@ -41,7 +42,7 @@ func (w *world) lagBehind() {
 // promoteLaggard replaces the state of the store. Leases get their full time, or keep their last renewal.
 func (w *world) promoteLaggard(prolong bool) {
 	const jump = 1 << 20
-	w.kv, w.laggard = *w.laggard.kv, laggard{lostTo: w.kv.rev}
+	w.kv, w.laggard = *w.laggard.kv, laggard{lostTo: w.kv.rev, promoted: true}
 	for i, l := range w.old.leases {
 		if i >= len(w.kv.leases) {
 			w.kv.leases = append(w.kv.leases, lease{ttl: l.ttl})
@@ -127,7 +128,7 @@ func (w *world) endFailover() {
 		w.kv.rev = w.old.rev + 1
 	}
 	w.old = nil
-	if w.laggard.lostTo == 0 {
+	if !w.laggard.promoted {
 		return
 	}
 	// Elections must be safe after the wait. Progress rests on the drivers: they notice a lost commit, and all sessions end.
