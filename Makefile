@@ -310,10 +310,12 @@ workflows: $(actionlint) ## actionlint on the workflows of GitHub
 	$(actionlint) .github/workflows/*.yml
 
 .PHONY: systems
-systems: ## go vet for macOS and Windows, on the packages with files for those systems that link no server
+systems: ## for macOS and Windows: the imports of all packages, and go vet on those with files for these systems that link no server
 	@packages=$$($(GO) list -f '{{if .IgnoredGoFiles}}{{.ImportPath}} {{.Deps}} {{.TestImports}}{{end}}' work | \
 		grep -vE 'k8s\.io/|etcd/server/|/cmd/tenure/test |/test/browser ' | cut -d' ' -f1) && \
-	for system in darwin windows; do echo "--- $$system"; GOOS=$$system $(GO) vet $$packages || exit; done
+	for system in darwin windows; do \
+		echo "--- $$system"; GOOS=$$system $(GO) list -deps -test work >/dev/null && GOOS=$$system $(GO) vet $$packages || exit; \
+	done
 
 .PHONY: systems-all
 systems-all: $(golangcilint) ## go vet and staticcheck for macOS and Windows, on all packages
