@@ -62,6 +62,8 @@ func TestRedacted(t *testing.T) {
 		"tls://secret@h":                         "tls://xxxxx@h",
 		"nats://secret@h":                        "nats://xxxxx@h",
 		"redis://h/?a=1&sentinel_password=s@t&b": "redis://h/?a=1&sentinel_password=xxxxx&b",
+		"redis://[::1]:6379?password=s@t":        "redis://[::1]:6379?password=xxxxx",
+		"redis://h?ca=C:a.pem&password=s@t":      "redis://h?ca=C:a.pem&password=xxxxx",
 		"host=h password=secret dbname=d":        "host=h password=xxxxx dbname=d",
 		`password = 'a b\' ://c' host=h`:         "password = xxxxx host=h",
 		`"host=h sslpassword=a\ b"`:              `"host=h sslpassword=xxxxx`,
@@ -91,6 +93,8 @@ func FuzzRedacted(f *testing.F) {
 	f.Add("etcds", "a@b", "p:a@s/s?w#d", "h?cacert=x")
 	f.Add("zk", "", "://@", "")
 	f.Add("redis", "app", "a?password=b", "h")
+	f.Add("redis", "who?", "a&password=b", "h")
+	f.Add("redis", "[app]", "a&password=b", "h")
 	f.Fuzz(func(t *testing.T, scheme, user, password, host string) {
 		const mark = "S3CRET"
 		if strings.Contains(scheme+user+host, mark) || strings.ContainsAny(scheme+user, ":/=") || scheme == "sqlite" {

@@ -15,8 +15,10 @@ var (
 	// userInfo matches the user and the password of a URL in a message.
 	userInfo   = regexp.MustCompile(`(://[^:/@\s]*:)[^@\s]*@`)
 	natsScheme = regexp.MustCompile(`(?i)(nats|tls)://$`)
-	// noPort matches a URL after its "//", if its first colon begins neither a port nor a password that has an end.
-	noPort = regexp.MustCompile(`^[^:/?\[]*:\d*[^\d,/?@][^@]*[?&;]`)
+	ipv6       = regexp.MustCompile(`\[[[:xdigit:]:.]*(?:%[^:\]]*)?\]`)
+	// noPort matches a URL after its "//" and without IPv6 addresses, if its first colon is in no parameter, and begins
+	// neither a port nor a password that has an end.
+	noPort = regexp.MustCompile(`^[^:/?]*(?:\?[^:/=]*)?:\d*[^\d,/?@][^@]*[?&;]`)
 	// secretSetting matches a password in a list of settings, as psql takes it.
 	secretSetting = regexp.MustCompile(`(?is)((?:^|[\s"';:\x60(])[a-z_]*(?:password|token|secret|client_key|server_key)\s*=\s*)('(?:[^'\\]|\\.?)*'?|"[^"]*"?|(?:[^\s\\]|\\.?)*)`)
 )
@@ -55,7 +57,7 @@ func split(url string) (redacted string, secrets []string) {
 	// A password may contain any character, even one that would end the host. So it ends at the last "@".
 	whole := rest
 	hide(secretParameter)
-	if user, password, _ := strings.Cut(whole, ":"); strings.Count(rest, "@") < strings.Count(whole, "@") && noPort.MatchString(whole) {
+	if user, password, _ := strings.Cut(whole, ":"); strings.Count(rest, "@") < strings.Count(whole, "@") && noPort.MatchString(ipv6.ReplaceAllString(whole, "")) {
 		return scheme + user + ":" + mask, append(secrets, password) // the password itself looks like a parameter
 	}
 	if scheme == "" || !strings.Contains(rest, "@") {
