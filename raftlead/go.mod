@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/hashicorp/go-hclog v1.6.2
 	github.com/hashicorp/raft v1.7.3
-	github.com/tenure-go/tenure v0.0.0-20261227201859-7220b9a8af53
+	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
 )
 
 require (

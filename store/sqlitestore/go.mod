@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/fsnotify/fsnotify v1.9.0
-	github.com/tenure-go/tenure v0.0.0-20261227201859-7220b9a8af53
+	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
 	golang.org/x/sys v0.49.0
 	modernc.org/sqlite v1.60.1
 )
