@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
@@ -172,9 +173,11 @@ func TestALeaderChangedThatHangsHoldsUpNoHandOver(t *testing.T) {
 // The order of calls must hold for every order of events, with members that are slow, fail, are
 // deposed and are cut off from the store.
 func TestCallbacksAreCalledInTurn(t *testing.T) {
+	seeds.Each(t, seeds.Count(1), callbacksUnderFaults)
+}
+
+func callbacksUnderFaults(t *testing.T, seed uint64) {
 	bubble(t, func(t *testing.T, w *world) {
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
 		rng := rand.New(rand.NewPCG(seed, 0))
 		var nodes []*node
 		var all []*checkedCalls

@@ -3,7 +3,6 @@ package tenure_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -21,18 +21,16 @@ import (
 func TestShellUnderInterference(t *testing.T) {
 	t.Parallel()
 	total := newTally()
-	seeds := shellSeeds(min(*shellSchedules, 60))
+	schedules := min(seeds.Count(60), 60)
 	t.Run("schedules", func(t *testing.T) {
-		for _, seed := range seeds {
-			t.Run(fmt.Sprint(seed), func(t *testing.T) {
-				t.Parallel()
-				found := runShell(t, seed, shellKind{interfere: true})
-				found.report(t)
-				total.add(found.tally)
-			})
-		}
+		seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
+			t.Parallel()
+			found := runShell(t, seed, shellKind{interfere: true})
+			found.report(t)
+			total.add(found.tally)
+		})
 	})
-	if len(seeds) < 50 {
+	if schedules < 50 {
 		return
 	}
 	t.Logf("%v", total)

@@ -2,7 +2,6 @@ package tenure_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
@@ -23,30 +23,23 @@ import (
 // A seed determines every action and its time. It does not determine the order of goroutines that
 // are ready at the same moment, so you may need several runs to repeat a failure:
 //
-//	go test -run TestShell$ -shell.seed 17 -count 20 -v
+//	go test -run TestShell$ -seed 17 -count 20 -v
 //
 // If TENURE_PICTURES is set, the history of each failure is written to that directory.
 
-var (
-	shellSchedules = flag.Int("shell.schedules", 60, "random schedules of the library to run")
-	shellSeed      = flag.Uint64("shell.seed", 0, "run this one schedule of the library")
-)
-
 func TestShell(t *testing.T) {
 	t.Parallel()
-	seeds := shellSeeds(*shellSchedules)
+	schedules := seeds.Count(60)
 	total := newTally()
 	t.Run("schedules", func(t *testing.T) {
-		for _, seed := range seeds {
-			t.Run(fmt.Sprint(seed), func(t *testing.T) {
-				t.Parallel()
-				found := runShell(t, seed, shellKind{})
-				found.report(t)
-				total.add(found.tally)
-			})
-		}
+		seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
+			t.Parallel()
+			found := runShell(t, seed, shellKind{})
+			found.report(t)
+			total.add(found.tally)
+		})
 	})
-	if len(seeds) < 100 {
+	if schedules < 100 {
 		return
 	}
 	// Each of these must have happened at least once.
@@ -84,17 +77,6 @@ func (c *tally) ended(cause error) (n int) {
 		}
 	}
 	return n
-}
-
-func shellSeeds(n int) []uint64 {
-	if *shellSeed != 0 {
-		return []uint64{*shellSeed}
-	}
-	seeds := make([]uint64, n)
-	for i := range seeds {
-		seeds[i] = uint64(i + 1)
-	}
-	return seeds
 }
 
 // outcomes has the results of a schedule.

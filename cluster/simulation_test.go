@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"iter"
 	"maps"
@@ -22,6 +21,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -40,16 +40,11 @@ import (
 //	apart      no two leaders' routines run at the same time, nor two routines of a node
 //	told       the joins and ends of a node alternate
 
-var (
-	schedules = flag.Int("cluster.schedules", 20, "how many schedules")
-	firstSeed = flag.Uint64("cluster.seed", 1, "of the first schedule")
-)
-
 func TestSchedules(t *testing.T) {
 	t.Parallel()
 	total := map[string]int{}
-	for i := range uint64(*schedules) {
-		seed := *firstSeed + i
+	schedules := seeds.Count(20)
+	seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 		s := simulate(t, seed, nil)
 		for what, n := range s.count {
 			total[what] += n
@@ -57,17 +52,14 @@ func TestSchedules(t *testing.T) {
 		for _, p := range s.problems {
 			t.Errorf("seed %d: %s", seed, p)
 		}
-		if t.Failed() {
-			t.Fatalf("replay it: go test ./cluster -run '^TestSchedules$' -cluster.schedules 1 -cluster.seed %d", seed)
-		}
-	}
+	})
 	for _, what := range slices.Sorted(maps.Keys(total)) {
 		t.Logf("%8d  %s", total[what], what)
 	}
-	if *schedules >= 100 {
+	if !t.Failed() && schedules >= 100 {
 		for _, what := range []string{"gaps", "rejoins", "puts that failed", "lost replies", "late requests", "changes of the leader", "lost sessions"} {
 			if total[what] == 0 {
-				t.Errorf("no %s in %d schedules: the faults do not hit what they are for", what, *schedules)
+				t.Errorf("no %s in %d schedules: the faults do not hit what they are for", what, schedules)
 			}
 		}
 	}

@@ -3,7 +3,6 @@ package move_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -13,16 +12,12 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/move"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
 	"github.com/tenure-go/tenure/store/regstore"
-)
-
-var (
-	seed      = flag.Uint64("seed", 0, "run the one schedule of this seed")
-	schedules = flag.Uint64("schedules", 20, "number of random schedules")
 )
 
 const election = "nightly"
@@ -86,16 +81,10 @@ func (s *seat) compete(ctx context.Context, st store.Store, where, id string) {
 // Members of the old store are replaced one by one while the election moves. The call that moves it is
 // interrupted at random and repeated, and requests are lost.
 func TestAnElectionMovesWhileItRuns(t *testing.T) {
-	first, n := uint64(1), *schedules
-	if *seed > 0 {
-		first, n = *seed, 1
-	}
-	for seed := first; seed < first+n; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
-		})
-	}
+	seeds.Each(t, seeds.Count(20), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
+	})
 }
 
 func schedule(t *testing.T, r *rand.Rand) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -42,15 +43,13 @@ type rolloutHost struct {
 func TestRolloutsWithRetriesAndHooks(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
-	for seed := range uint64(2) {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				r := &rollout{t: t, server: regstore.NewMemory(), successes: map[string]int{}, hooks: map[string]int{}}
-				r.run(rand.New(rand.NewPCG(seed, 1)))
-			})
+	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			r := &rollout{t: t, server: regstore.NewMemory(), successes: map[string]int{}, hooks: map[string]int{}}
+			r.run(rand.New(rand.NewPCG(seed, 1)))
 		})
-	}
+	})
 }
 
 func (r *rollout) run(random *rand.Rand) {

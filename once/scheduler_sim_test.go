@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -44,15 +45,13 @@ type mixHost struct {
 // job may overlap with itself, and each time must have one success.
 func TestSchedulersAndCallsUnderRandomFaults(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(3) {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				m := &mix{t: t, st: memstore.New(), works: map[string]string{}, done: map[string]int{}}
-				m.run(rand.New(rand.NewPCG(seed, 0)))
-			})
+	seeds.Each(t, seeds.Count(3), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			m := &mix{t: t, st: memstore.New(), works: map[string]string{}, done: map[string]int{}}
+			m.run(rand.New(rand.NewPCG(seed, 0)))
 		})
-	}
+	})
 }
 
 func (m *mix) run(random *rand.Rand) {

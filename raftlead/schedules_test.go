@@ -3,7 +3,6 @@ package raftlead
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -16,12 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/tenuretest"
-)
-
-var (
-	schedules = flag.Int("raftlead.schedules", 20, "how many schedules of faults to run")
-	seed      = flag.Uint64("raftlead.seed", 0, "the first schedule's seed; by default one by chance")
 )
 
 // TestSchedules runs servers with random faults. It checks that no two terms are held at once,
@@ -31,27 +26,20 @@ var (
 // The same seed gives the same faults. But raft's own random choices and the order of
 // goroutines differ each time.
 func TestSchedules(t *testing.T) {
-	n := *schedules
-	first := *seed
-	if first == 0 {
-		first = rand.Uint64() >> 32
-	}
+	n := seeds.Count(20)
 	terms := 0
 	causes := map[string]int{}
-	for i := range uint64(n) {
-		run := schedule(t, first+i, assumptions{})
+	seeds.Each(t, n, func(t *testing.T, seed uint64) {
+		run := schedule(t, seed, assumptions{})
 		if run.err != nil {
-			t.Errorf("-raftlead.seed %d -raftlead.schedules 1: %v", first+i, run.err)
+			t.Error(run.err)
 		}
 		terms += run.terms
 		for cause, n := range run.causes {
 			causes[cause] += n
 		}
-		if t.Failed() {
-			break
-		}
-	}
-	t.Logf("%d schedules from seed %d: %d terms, ended %v", n, first, terms, causes)
+	})
+	t.Logf("%d schedules: %d terms, ended %v", n, terms, causes)
 	for _, cause := range []error{ErrSteppedDown, tenure.ErrUnproven, tenure.ErrResigned} {
 		if !t.Failed() && n >= 100 && causes[cause.Error()] == 0 {
 			t.Errorf("no term ended with %q: the schedules do not do what they are to", cause)

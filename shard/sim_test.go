@@ -1,39 +1,31 @@
 package shard_test
 
 import (
-	"flag"
-	"fmt"
 	"testing"
 	"testing/synctest"
 
 	"github.com/tenure-go/tenure/internal/testenv"
-)
-
-var (
-	simSchedules = flag.Int("schedules", 10, "how many random schedules of faults to run")
-	simFrom      = flag.Uint64("from", 1, "the first seed; with -schedules 1 and -v the test prints what happened")
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
 // TestSchedulesOfFaults runs members through random faults in virtual time, and checks each simRule.
 func TestSchedulesOfFaults(t *testing.T) {
 	t.Parallel()
-	terms := 0
-	for seed := *simFrom; seed < *simFrom+uint64(*simSchedules); seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := newSimWorld(seed, simFlaw{})
-				w.run()
-				terms += len(w.terms)
-				for rule, text := range w.broken {
-					t.Errorf("%s: %s", rule, text)
-				}
-				if t.Failed() || *simSchedules == 1 {
-					t.Logf("-from %d -schedules 1:\n%v", seed, &w.simLedger)
-				}
-			})
+	schedules, terms := seeds.Count(10), 0
+	seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSimWorld(seed, simFlaw{})
+			w.run()
+			terms += len(w.terms)
+			for rule, text := range w.broken {
+				t.Errorf("%s: %s", rule, text)
+			}
+			if t.Failed() || seeds.Replaying() {
+				t.Logf("\n%v", &w.simLedger)
+			}
 		})
-	}
-	t.Logf("%d schedules, %d faults, %d terms", *simSchedules, *simSchedules*simSteps, terms)
+	})
+	t.Logf("%d schedules, %d faults, %d terms", schedules, schedules*simSteps, terms)
 }
 
 // TestTheSimulationFindsMistakes shows that each check finds a flaw of the store or of the program.

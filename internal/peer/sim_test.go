@@ -1,7 +1,6 @@
 package peer_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -10,12 +9,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/peer"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
-)
-
-var (
-	schedulesFlag = flag.Int("schedules", 50, "random schedules of each kind")
-	seedFlag      = flag.Uint64("seed", 0, "run the schedule of this seed and print it")
 )
 
 // kinds has the kinds of schedules. Each checks the invariant at all times.
@@ -27,23 +22,23 @@ func TestSchedules(t *testing.T) {
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			first, last := uint64(1), uint64(*schedulesFlag)
+			schedules := seeds.Count(50)
 			var log func(string, ...any)
-			if *seedFlag != 0 {
-				first, last, log = *seedFlag, *seedFlag, t.Logf
+			if seeds.Replaying() {
+				log = t.Logf
 			}
 			counts := map[string]int{}
-			for seed := first; seed <= last; seed++ {
+			seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 				w := simulate(kind, seed, mutation{}, log)
 				if v := w.found; v != nil {
-					t.Fatalf("%s: %s\nreplay: go test ./internal/peer -v -run Schedules/%s -seed %d", v.rule, v.text, kind, seed)
+					t.Fatalf("%s: %s", v.rule, v.text)
 				}
 				for name, n := range w.counts {
 					counts[name] += n
 				}
-			}
+			})
 			t.Log(counts)
-			if kind == "chaos" && last-first >= 49 {
+			if kind == "chaos" && schedules >= 50 && !t.Failed() {
 				checkCoverage(t, counts)
 			}
 		})

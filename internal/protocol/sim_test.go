@@ -12,17 +12,10 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
-var (
-	schedulesFlag = flag.Int("schedules", 500, "random schedules to run, honest ones; also half as many that break the assumptions, and a twentieth as many with a failover, and a twentieth with moves and groups")
-	seedFlag      = flag.Uint64("seed", 0, "run the schedule of this seed and print it")
-	opsFlag       = flag.String("ops", "", "of the schedule of -seed, run only these steps: 3,17,20-25")
-	abuseFlag     = flag.Bool("abuse", false, "the seed is of a schedule that breaks the assumptions")
-	failoverFlag  = flag.Bool("failover", false, "the seed is of a schedule with a failover; without a seed, run only such schedules")
-	moveFlag      = flag.Bool("move", false, "the seed is of a schedule with moves and groups; without a seed, run only such schedules")
-	fromFlag      = flag.Uint64("from", 1, "the first seed")
-)
+var opsFlag = flag.String("ops", "", "of the schedule of -seed, run only these steps: 3,17,20-25")
 
 // TestSchedules runs sessions through random schedules of faults. After every step it checks the
 // rules that must always hold. At the end, without faults, each election must have a leader if a
@@ -30,75 +23,53 @@ var (
 // schedule that still shows it.
 func TestSchedules(t *testing.T) {
 	t.Parallel()
-	switch {
-	case *seedFlag != 0 && *failoverFlag:
-		replay(t, makeFailover(*seedFlag, mutation{}))
-		return
-	case *seedFlag != 0 && *moveFlag:
-		replay(t, makeMove(*seedFlag, mutation{}))
-		return
-	case *seedFlag != 0:
-		replay(t, makeSchedule(*seedFlag, *abuseFlag, mutation{}))
-		return
-	case *failoverFlag:
-		searchFailovers(t, *schedulesFlag)
-		return
-	case *moveFlag:
-		searchMoves(t, *schedulesFlag)
-		return
-	}
+	n := seeds.Count(500)
 	t.Run("moves and groups", func(t *testing.T) {
 		t.Parallel()
-		searchMoves(t, *schedulesFlag/20)
+		c := simulate(t, n/20, func(seed uint64) schedule { return makeMove(seed, mutation{}) })
+		t.Logf("%d schedules, %d marks restored, %d campaigns for a group refused", c.schedules, c.restored, c.excluded)
+		if n/20 >= 100 && min(c.restored, c.excluded) == 0 {
+			t.Error("no mark was restored, or no campaign was refused")
+		}
 	})
 	t.Run("failover", func(t *testing.T) {
 		t.Parallel()
-		searchFailovers(t, *schedulesFlag/20)
+		c := simulate(t, n/20, func(seed uint64) schedule { return makeFailover(seed, mutation{}) })
+		if confirm := c.moves[protocol.MoveConfirm]; n >= wholeCoverage && min(confirm.taken, confirm.refused[guardSeat]) == 0 {
+			t.Error("no confirmation was taken, or none was refused")
+		}
 	})
 	t.Run("honest", func(t *testing.T) {
 		t.Parallel()
-		searchAll(t, *schedulesFlag, false)
+		simulateAllFaults(t, n, false)
 	})
 	t.Run("assumptions broken", func(t *testing.T) {
 		t.Parallel()
-		searchAll(t, *schedulesFlag/2, true)
+		simulateAllFaults(t, n/2, true)
 	})
 }
 
-func searchFailovers(t *testing.T, n int) {
-	c, s, found := search(*fromFlag, n, func(seed uint64) schedule { return makeFailover(seed, mutation{}) }, nil)
-	if found != nil {
-		t.Fatal(explain(s, found))
-	}
-	t.Logf("\n%s", c)
-	if confirm := c.moves[protocol.MoveConfirm]; n >= wholeCoverage/20 && min(confirm.taken, confirm.refused[guardSeat]) == 0 {
-		t.Error("no confirmation was taken, or none was refused")
-	}
-}
-
-func searchMoves(t *testing.T, n int) {
-	c, s, found := search(*fromFlag, n, func(seed uint64) schedule { return makeMove(seed, mutation{}) }, nil)
-	if found != nil {
-		t.Fatal(explain(s, found))
-	}
-	t.Logf("%d schedules, %d marks restored, %d campaigns for a group refused", c.schedules, c.restored, c.excluded)
-	if n >= 100 && min(c.restored, c.excluded) == 0 {
-		t.Error("no mark was restored, or no campaign was refused")
-	}
-}
-
-func searchAll(t *testing.T, n int, abuse bool) {
-	c, s, found := search(*fromFlag, n, func(seed uint64) schedule { return makeSchedule(seed, abuse, mutation{}) }, nil)
-	if found != nil {
-		t.Fatal(explain(s, found))
-	}
-	t.Logf("\n%s", c)
+func simulateAllFaults(t *testing.T, n int, abuse bool) {
+	c := simulate(t, n, func(seed uint64) schedule { return makeSchedule(seed, abuse, mutation{}) })
 	if n < wholeCoverage {
 		return
 	}
 	for _, text := range c.missing(abuse) {
 		t.Error(text)
 	}
+}
+
+// simulate runs n schedules of one kind, or replays the schedule of -seed.
+func simulate(t *testing.T, n int, scheduleOf func(seed uint64) schedule) *coverage {
+	if seeds.Replaying() {
+		return replay(t, scheduleOf(seeds.First()))
+	}
+	c, s, found := search(seeds.First(), max(n, 1), scheduleOf, nil)
+	if found != nil {
+		t.Fatal(explain(t, s, found))
+	}
+	t.Logf("\n%s", c)
+	return c
 }
 
 // wholeCoverage is the number of schedules after which every fault must have met every move and
@@ -145,7 +116,7 @@ func search(from uint64, n int, scheduleOf func(seed uint64) schedule, rules []r
 }
 
 // replay runs one schedule and prints it.
-func replay(t *testing.T, s schedule) {
+func replay(t *testing.T, s schedule) *coverage {
 	if *opsFlag != "" {
 		keep, err := parseOps(*opsFlag, len(s.ops))
 		if err != nil {
@@ -153,33 +124,24 @@ func replay(t *testing.T, s schedule) {
 		}
 		s.ops = keepOnly(s.ops, keep)
 	}
-	tale := newTale()
-	found := s.run(newCoverage(), tale)
+	c, tale := newCoverage(), newTale()
+	found := s.run(c, tale)
 	t.Logf("\n%s", tale)
 	if found != nil {
 		t.Errorf("%s: %s", found.rule, found.text)
 	}
+	return c
 }
 
 // explain shortens a schedule and describes it.
-func explain(s schedule, found *violation) string {
+func explain(t *testing.T, s schedule, found *violation) string {
 	keep, short := shrink(s, found.rule)
 	tale := newTale()
 	found = short.run(newCoverage(), tale)
 	if found == nil {
 		found = &violation{ruleReplayable, "the shortened schedule no longer shows it"}
 	}
-	kind := ""
-	switch {
-	case s.abuse:
-		kind = " -abuse"
-	case s.failover:
-		kind = " -failover"
-	case s.moving:
-		kind = " -move"
-	}
-	return fmt.Sprintf("%s: %s\nreplay: go test ./internal/protocol -run Schedules -v -seed %d%s -ops %s\n%s",
-		found.rule, found.text, s.seed, kind, formatOps(keep), tale)
+	return fmt.Sprintf("%s: %s\nreplay: %s -ops %s\n%s", found.rule, found.text, seeds.Command(t, s.seed), formatOps(keep), tale)
 }
 
 // shrink leaves out steps as long as the same rule is still broken.

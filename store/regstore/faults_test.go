@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 	"github.com/tenure-go/tenure/store/regstore/registertest"
@@ -86,7 +87,7 @@ func (f *faulty) Changed(ctx context.Context, name string, version regstore.Vers
 // Each increment counts once, or its outcome is unknown.
 func TestNoCommitIsLostOrDoneTwice(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(40) {
+	seeds.Each(t, seeds.Count(40), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			m := regstore.NewMemory()
 			var sure, unknown int
@@ -129,13 +130,13 @@ func TestNoCommitIsLostOrDoneTwice(t *testing.T) {
 				t.Errorf("seed %d: %d increments took effect; %d were acknowledged, and %d are unknown", seed, got, sure, unknown)
 			}
 		})
-	}
+	})
 }
 
 // Members compete over bad lines. There is one leader at a time, and tokens rise.
 func TestElectionsOverBadLines(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(10) {
+	seeds.Each(t, seeds.Count(10), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			m := regstore.NewMemory()
 			ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute) // virtual
@@ -177,7 +178,7 @@ func TestElectionsOverBadLines(t *testing.T) {
 				t.Errorf("seed %d: %d terms in 5 minutes", seed, terms)
 			}
 		})
-	}
+	})
 }
 
 // muted are registers that lose one reply: that to the first swap for which lose returns true.

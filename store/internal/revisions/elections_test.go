@@ -3,7 +3,6 @@ package revisions_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -12,15 +11,11 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/memstore"
-)
-
-var (
-	seed      = flag.Uint64("seed", 0, "run the one schedule of this seed")
-	schedules = flag.Uint64("schedules", 20, "number of random schedules")
 )
 
 // Members compete over a store that is restored or emptied again and again, while some of them
@@ -28,16 +23,10 @@ var (
 // loss. Therefore at most one member leads at a time, tokens rise, and a member leads after the
 // last loss.
 func TestElectionsOverAStoreThatGoesBack(t *testing.T) {
-	first, n := uint64(1), *schedules
-	if *seed > 0 {
-		first, n = *seed, 1
-	}
-	for seed := first; seed < first+n; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
-		})
-	}
+	seeds.Each(t, seeds.Count(20), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
+	})
 }
 
 func schedule(t *testing.T, r *rand.Rand) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -185,47 +186,41 @@ func (l laggard) Watch(ctx context.Context, prefix string, after store.Revision)
 
 // A false alarm would cost every leader its term.
 func TestLateRepliesAndLaggingWatchesAreNoLoss(t *testing.T) {
-	first, n := uint64(1), *schedules/2
-	if *seed > 0 {
-		first, n = *seed, 1
-	}
-	for seed := first; seed < first+n; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			bubble(t, func(t *testing.T, mem *memstore.Store) {
-				var mu sync.Mutex
-				r := rand.New(rand.NewPCG(seed, 0))
-				random := func(n int) int {
-					mu.Lock()
-					defer mu.Unlock()
-					return r.IntN(n)
-				}
-				open := func() store.Store { return revisions.New(laggard{mem.Open(), random}, false) }
-				ctx, stop := context.WithTimeout(t.Context(), 30*time.Second) // virtual
-				defer stop()
-				var running sync.WaitGroup
-				for range 2 {
-					st := open()
-					defer st.Close()
-					for range 4 {
-						running.Go(func() { use(ctx, t, st, random) })
-					}
-					running.Go(func() {
-						for _, err := range store.Follow(ctx, st, "k", nil) {
-							if err != nil {
-								return
-							}
-						}
-					})
-				}
-				running.Wait()
+	seeds.Each(t, seeds.Count(10), func(t *testing.T, seed uint64) {
+		bubble(t, func(t *testing.T, mem *memstore.Store) {
+			var mu sync.Mutex
+			r := rand.New(rand.NewPCG(seed, 0))
+			random := func(n int) int {
+				mu.Lock()
+				defer mu.Unlock()
+				return r.IntN(n)
+			}
+			open := func() store.Store { return revisions.New(laggard{mem.Open(), random}, false) }
+			ctx, stop := context.WithTimeout(t.Context(), 30*time.Second) // virtual
+			defer stop()
+			var running sync.WaitGroup
+			for range 2 {
 				st := open()
 				defer st.Close()
-				if l := list(t, st); l.Revision == 0 || l.Revision > 10000 {
-					t.Errorf("the store is at revision %d", l.Revision)
+				for range 4 {
+					running.Go(func() { use(ctx, t, st, random) })
 				}
-			})
+				running.Go(func() {
+					for _, err := range store.Follow(ctx, st, "k", nil) {
+						if err != nil {
+							return
+						}
+					}
+				})
+			}
+			running.Wait()
+			st := open()
+			defer st.Close()
+			if l := list(t, st); l.Revision == 0 || l.Revision > 10000 {
+				t.Errorf("the store is at revision %d", l.Revision)
+			}
 		})
-	}
+	})
 }
 
 // use sends random requests until ctx ends.

@@ -1,0 +1,64 @@
+// Package seeds gives every simulation the same two flags:
+//
+//	-seed N        replays the schedule of seed N
+//	-schedules M   runs M schedules, from seed 1 or from -seed
+package seeds
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"regexp"
+	"runtime/debug"
+	"strings"
+	"testing"
+)
+
+var (
+	seedFlag      = flag.Uint64("seed", 0, "replay the schedule of this seed; with -schedules, begin at it")
+	schedulesFlag = flag.Uint("schedules", 0, "run so many random schedules")
+)
+
+// Replaying reports whether the flags ask for one certain schedule. A simulation may then print all its steps.
+func Replaying() bool { return *seedFlag != 0 && *schedulesFlag == 0 }
+
+// First returns the seed of the first schedule.
+func First() uint64 { return cmp.Or(*seedFlag, 1) }
+
+// Count returns the number of schedules to run. Without flags it is byDefault.
+func Count(byDefault int) int {
+	if Replaying() {
+		return 1
+	}
+	return cmp.Or(int(*schedulesFlag), byDefault)
+}
+
+// Each runs a subtest for each of n seeds, where n comes from Count. A subtest that fails prints the command that replays it, and
+// no further subtest starts.
+func Each(t *testing.T, n int, schedule func(t *testing.T, seed uint64)) {
+	t.Helper()
+	for i := range uint64(n) {
+		seed := First() + i
+		passed := t.Run(fmt.Sprint(seed), func(sub *testing.T) {
+			sub.Cleanup(func() {
+				if sub.Failed() {
+					sub.Log("replay:", Command(t, seed))
+				}
+			})
+			schedule(sub, seed)
+		})
+		if !passed {
+			return
+		}
+	}
+}
+
+// Command returns the command line that runs the test with one seed, in any folder of the repository.
+func Command(tb testing.TB, seed uint64) string {
+	pkg := "."
+	if info, ok := debug.ReadBuildInfo(); ok {
+		pkg = strings.TrimSuffix(info.Path, ".test")
+	}
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(tb.Name()), "/", "$/^") + "$"
+	return fmt.Sprintf("go test %s -v -run '%s' -seed %d", pkg, pattern, seed)
+}
