@@ -12,7 +12,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/reaper"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/member/footprint"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
 )
@@ -23,10 +22,8 @@ func Main() {
 	switch {
 	case reaper.Needed():
 		os.Exit(reaper.Main())
-	case len(os.Args) == 3 && os.Args[1] == child.GuardArg && os.Args[2] == footprint.GuardArg:
-		footprint.Shrink()
-		fallthrough
-	case len(os.Args) == 2 && os.Args[1] == child.GuardArg:
+	case len(os.Args) >= 2 && os.Args[1] == child.GuardArg:
+		// An older "tenure cron" adds the argument "small". It starts this program if its file was replaced while it ran.
 		os.Exit(guard.Main(connectToRelease)) // before anything that takes time
 	}
 	os.Exit(Execute(context.Background(), os.Args[1:]))

@@ -66,7 +66,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	}
 	defer func() { _ = st.Close() }() // the member has reported errors
 	d.site.opened(st)
-	runner := guarded.New(append(child.GuardCommand(), footprint.GuardArg))
+	runner := guarded.New(child.GuardCommand())
 	defer runner.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -2,7 +2,6 @@ package footprint
 
 import (
 	"context"
-	"os"
 	"runtime/metrics"
 	"testing"
 	"testing/synctest"
@@ -41,19 +40,4 @@ func TestMemoryReturnsOnlyAfterABusyTime(t *testing.T) {
 			t.Errorf("%d collections afterwards, and %d bytes are kept", n, kept)
 		}
 	})
-}
-
-var counter = 1 // in the program's file, and writable
-
-func TestUnmappingKeepsWhatTheProgramHasWritten(t *testing.T) {
-	counter = os.Getpid()
-	clean := 0
-	for _, m := range mappings() {
-		if m.clean {
-			clean++
-		}
-	}
-	if unmapProgram(); clean == 0 || counter != os.Getpid() {
-		t.Errorf("%d mappings are clean, and a variable has changed from %d to %d", clean, os.Getpid(), counter)
-	}
 }
