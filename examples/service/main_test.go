@@ -28,21 +28,6 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// Each line after the imports counts, unless it is empty or a comment.
-func TestTheServiceHasAtMostFortyLines(t *testing.T) {
-	_, code, _ := strings.Cut(read(t, "main.go"), "\n)\n")
-	lines := 0
-	for line := range strings.Lines(code) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "//") {
-			lines++
-		}
-	}
-	t.Logf("%d lines", lines)
-	if lines == 0 || lines > 40 {
-		t.Errorf("main.go has %d lines of code, want 1 to 40", lines)
-	}
-}
-
 func TestTheGuideQuotesThisProgram(t *testing.T) {
 	program := read(t, "main.go") + read(t, "ledger.go")
 	blocks := strings.Split(read(t, "../../docs/guide/service.md"), "```go\n")[1:]

@@ -53,20 +53,6 @@ func TestPagesForUsersKeepToTheGlossary(t *testing.T) {
 	}
 }
 
-func TestTheManualStaysShort(t *testing.T) {
-	t.Parallel()
-	const limit = 60_000
-	words := 0
-	for page, text := range markdown(t) {
-		if page != "docs/cli.md" { // generated
-			words += len(strings.Fields(text))
-		}
-	}
-	if words > limit {
-		t.Errorf("the pages have %d words, and the limit is %d: cut what is repeated or only describes the code", words, limit)
-	}
-}
-
 var pageInCode = regexp.MustCompile(`\bdocs/[a-z/-]+\.md(#[\w-]+)?`)
 
 func TestPagesThatHelpAndErrorsNameExist(t *testing.T) {

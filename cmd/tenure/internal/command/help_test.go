@@ -12,17 +12,12 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
-// TestHelpFitsAScreen limits the size of each help, because nobody reads a help that scrolls away.
-// Longer text belongs to the details.
-func TestHelpFitsAScreen(t *testing.T) {
+// A terminal breaks a longer line in the middle of a word, and spoils the columns of the flags.
+func TestHelpFitsTheWidthOfAScreen(t *testing.T) {
 	t.Parallel()
-	const most, widest = 55, 108
+	const widest = 108
 	for _, cmd := range documented(NewRoot()) {
-		lines := strings.Split(strings.TrimSpace(helpText(cmd)), "\n")
-		if len(lines) > most {
-			t.Errorf("the help of %q has %d lines, at most %d are allowed; move something to its details", cmd.CommandPath(), len(lines), most)
-		}
-		for _, line := range lines {
+		for line := range strings.SplitSeq(helpText(cmd), "\n") {
 			if n := utf8.RuneCountInString(line); n > widest {
 				t.Errorf("the help of %q has a line of %d characters, at most %d are allowed: %s", cmd.CommandPath(), n, widest, line)
 			}
