@@ -2,10 +2,7 @@ package testenv
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"runtime"
-	"strings"
 	"testing"
 )
 
@@ -13,9 +10,16 @@ import (
 type fake struct {
 	testing.TB
 	skipped, failed string
+	logged          []string
 }
 
 func (*fake) Helper() {}
+
+func (f *fake) Failed() bool { return f.failed != "" }
+
+func (f *fake) Logf(format string, args ...any) {
+	f.logged = append(f.logged, fmt.Sprintf(format, args...))
+}
 
 func (f *fake) Skip(args ...any) {
 	f.skipped = fmt.Sprint(args...)
@@ -51,7 +55,6 @@ func TestSkipFailsWhereTheStoreIsRequired(t *testing.T) {
 		{"all", true},
 	} {
 		t.Run(c.required, func(t *testing.T) {
-			t.Setenv(LogEnv, "")
 			t.Setenv(RequireEnv, c.required)
 			f := skip("etcd")
 			if failed := f.failed != ""; failed != c.fails || failed == (f.skipped != "") {
@@ -62,25 +65,8 @@ func TestSkipFailsWhereTheStoreIsRequired(t *testing.T) {
 }
 
 func TestSkipSaysSo(t *testing.T) {
-	log := filepath.Join(t.TempDir(), "skipped")
-	t.Setenv(LogEnv, log)
 	t.Setenv(RequireEnv, "")
-	skip("etcd")
-	skip("postgres")
-	b, err := os.ReadFile(log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := "NOT TESTED: etcd is missing: install it\nNOT TESTED: postgres is missing: install it\n"
-	if string(b) != want {
-		t.Errorf("got %q, want %q", b, want)
-	}
-}
-
-func TestSkipFailsWhenItCannotSaySo(t *testing.T) {
-	t.Setenv(LogEnv, t.TempDir())
-	t.Setenv(RequireEnv, "")
-	if f := skip("etcd"); !strings.Contains(f.failed, LogEnv) {
-		t.Errorf("failed: %q, skipped: %q", f.failed, f.skipped)
+	if got, want := skip("etcd").skipped, "NOT TESTED: etcd is missing: install it"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
