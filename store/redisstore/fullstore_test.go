@@ -5,7 +5,6 @@ package redisstore
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"testing"
 	"time"
 
@@ -32,9 +31,7 @@ func TestFullStoreConforms(t *testing.T) {
 				Compact: func(ctx context.Context, st store.Store) error { return st.(*Store).Compact(ctx) },
 				TTL:     time.Second,
 			})
-			if errors.Is(err, storetest.ErrNotExercised) {
-				t.Log(err)
-			} else if err != nil {
+			if err != nil {
 				t.Error(err)
 			}
 		})

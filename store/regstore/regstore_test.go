@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/leftout"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 	"github.com/tenure-go/tenure/store/storetest"
@@ -21,6 +22,7 @@ func TestConformance(t *testing.T) {
 	for i, c := range storetest.Cases() {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
+			var err error
 			synctest.Test(t, func(t *testing.T) {
 				m := regstore.NewMemory()
 				h := storetest.Harness{
@@ -28,12 +30,9 @@ func TestConformance(t *testing.T) {
 					Compact: func(ctx context.Context, st store.Store) error { return st.(*regstore.Store).Compact(ctx) },
 				}
 				// Cases of one call wait for each other, which a bubble does not allow.
-				if err := storetest.Cases()[i].Run(t.Context(), h); errors.Is(err, storetest.ErrNotExercised) {
-					t.Skip(err)
-				} else if err != nil {
-					t.Error(err)
-				}
+				err = storetest.Cases()[i].Run(t.Context(), h)
 			})
+			leftout.OverRegisters.Check(t, c.Name, err)
 		})
 	}
 }

@@ -2,7 +2,6 @@ package storetest_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -22,7 +21,6 @@ func ExampleVerify() {
 		},
 		Slack: 5 * time.Second,
 	})
-	busy := errors.Is(err, storetest.ErrNotExercised) // the host was too slow for some rules
-	fmt.Println("the store keeps the rules:", err == nil || busy)
-	// Output: the store keeps the rules: true
+	fmt.Println("rules that are broken or were not exercised:", err)
+	// Output: rules that are broken or were not exercised: <nil>
 }

@@ -2,7 +2,6 @@ package storetest_test
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -39,7 +38,7 @@ func TestCasesKeepToThePrefix(t *testing.T) {
 	}
 	for _, c := range storetest.Cases() {
 		t.Run(c.Name, func(t *testing.T) {
-			if err := c.Run(t.Context(), h); err != nil && !errors.Is(err, storetest.ErrNotExercised) {
+			if err := c.Run(t.Context(), h); err != nil {
 				t.Error(err)
 			}
 		})

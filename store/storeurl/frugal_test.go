@@ -3,12 +3,14 @@ package storeurl_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/leftout"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 	"github.com/tenure-go/tenure/store/storetest"
@@ -90,11 +92,11 @@ func TestAFrugalStoreConforms(t *testing.T) {
 	t.Parallel()
 	for _, c := range storetest.Cases() {
 		t.Run(c.Name, func(t *testing.T) {
+			var err error
 			synctest.Test(t, func(t *testing.T) {
-				if err := c.Run(t.Context(), storetest.Harness{Open: newServer().frugal}); err != nil && !errors.Is(err, storetest.ErrNotExercised) {
-					t.Error(err)
-				}
+				err = c.Run(t.Context(), storetest.Harness{Open: newServer().frugal})
 			})
+			slices.Concat(leftout.OverRegisters, leftout.WithoutCompaction).Check(t, c.Name, err)
 		})
 	}
 }

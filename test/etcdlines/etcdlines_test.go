@@ -172,15 +172,7 @@ func TestConformance(t *testing.T) {
 		},
 		Slack: 5 * time.Second, // the server and several cases share this process
 	}
-	err := storetest.Verify(t.Context(), h)
-	if err == nil {
-		return
-	}
-	for _, err := range err.(interface{ Unwrap() []error }).Unwrap() { // those of errors.Join
-		if errors.Is(err, storetest.ErrNotExercised) { // the machine was too busy
-			t.Log(err)
-		} else {
-			t.Error(err)
-		}
+	if err := storetest.Verify(t.Context(), h); err != nil {
+		t.Error(err)
 	}
 }

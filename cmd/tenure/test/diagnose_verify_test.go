@@ -20,6 +20,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
+	"github.com/tenure-go/tenure/internal/suites/leftout"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
@@ -120,7 +121,12 @@ func passed(t *testing.T, p *proc) diagnose.VerificationJSON {
 		}
 		if r.Outcome == rules.NotExercised {
 			left[r.Name] = true
-			if !strings.Contains(r.Why, "does not compact") && !strings.Contains(r.Why, "too slow") {
+			switch {
+			case slices.Contains(leftout.WithoutCompaction, r.Name) && strings.Contains(r.Why, "does not compact"):
+			// verify must not compact a user's store
+			case strings.Contains(r.Why, "too slow"): // the right answer of verify on a busy machine
+				t.Logf("NOT TESTED: the rule %s: %s", r.Name, r.Why)
+			default:
 				t.Errorf("%+v", r)
 			}
 		}

@@ -32,9 +32,7 @@ func TestConformance(t *testing.T) {
 		for _, c := range storetest.Cases() {
 			t.Run(name+"/"+c.Name, func(t *testing.T) {
 				t.Parallel()
-				if err := c.Run(t.Context(), h); errors.Is(err, storetest.ErrNotExercised) {
-					t.Skip(err)
-				} else if err != nil {
+				if err := c.Run(t.Context(), h); err != nil {
 					t.Error(err)
 				}
 			})
