@@ -18,7 +18,7 @@ func TestStandaloneConforms(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				if err := c.Run(t.Context(), clustertest.Harness{}); err != nil {
+				if err := c.Run(t.Context(), t, clustertest.Harness{}); err != nil {
 					t.Error(err)
 				}
 			})
@@ -34,7 +34,7 @@ func TestClusteredConformsOverMemory(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				st := memstore.New()
 				open := func() store.Store { return faultstore.New(store.Sub(st, "shared/")) } // it can be closed alone
-				if err := c.Run(t.Context(), clustertest.Harness{Open: open, TTL: clustertest.TTL}); err != nil {
+				if err := c.Run(t.Context(), t, clustertest.Harness{Open: open, TTL: clustertest.TTL}); err != nil {
 					t.Error(err)
 				}
 				_ = st.Close()

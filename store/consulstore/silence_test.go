@@ -32,7 +32,7 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 			}
 			balancer := testenv.ProxyTo(t, target)
 			st := opened(t, scheme+balancer.Addr, opts)
-			testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, other, func() {
+			testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, other, func() {
 				var reads sync.WaitGroup
 				for range 8 { // they leave idle connections
 					reads.Go(func() {

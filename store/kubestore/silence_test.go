@@ -21,7 +21,7 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 	st, err := Open(t.Context(), conf, opts)
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, st)
-	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, open(t, kubetest.Admin, opts), balancer.Silence))
+	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, open(t, kubetest.Admin, opts), balancer.Silence))
 
 	// Heartbeats also show changes. Only the watch brings one into the mirror.
 	_, err = open(t, kubetest.Admin, opts).Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("later", nil, store.NoLease)}})

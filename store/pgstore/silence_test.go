@@ -44,7 +44,7 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 			} else {
 				st = open(t, url, Options{})
 			}
-			testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, other, func() {
+			testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, other, func() {
 				var calls sync.WaitGroup
 				for range connections { // they leave idle connections
 					calls.Go(func() {
@@ -81,7 +81,7 @@ func TestTheHostThatWorksIsFound(t *testing.T) {
 	st, err := Open(ctx, strings.Replace(url, "@", fmt.Sprintf("@%s,%s,", silent.Addr(), strings.Join(hosts, ",")), 1)+"&connect_timeout=3600", Options{})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, st)
-	testenv.Check(t, operatetest.OutlivesSilence(ctx, st, open(t, url, Options{}), func() {
+	testenv.Check(t, operatetest.OutlivesSilence(ctx, t, st, open(t, url, Options{}), func() {
 		proxies[0].Cut()
 		proxies = proxies[1:]
 	}))

@@ -278,7 +278,7 @@ func TestACommitThatEndsItsConditionLeavesASilentConnection(t *testing.T) {
 func TestAFullStoreOutlivesSilentConnections(t *testing.T) {
 	t.Parallel()
 	gateway, opts := testenv.ProxyTo(t, server(t).Addr()), Options{Name: rand.Text()}
-	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), opened(t, "redis://"+gateway.Addr, opts), opened(t, address(t), opts), gateway.Silence))
+	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, opened(t, "redis://"+gateway.Addr, opts), opened(t, address(t), opts), gateway.Silence))
 }
 
 func TestASilentWatchGoesOn(t *testing.T) {

@@ -53,7 +53,7 @@ func TestALeaderOutlivesSilentConnections(t *testing.T) {
 		})
 	}
 	requests.Wait()
-	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, opened(t, address(t), Options{Key: "silence"}), gateway.Silence))
+	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, opened(t, address(t), Options{Key: "silence"}), gateway.Silence))
 }
 
 // One address leads to the master. After a switch, the connections to the old master stay open.

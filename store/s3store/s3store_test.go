@@ -68,7 +68,7 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), st, other, func() {
+	testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, other, func() {
 		var reads sync.WaitGroup
 		for range 8 { // they leave idle connections
 			reads.Go(list)

@@ -16,7 +16,7 @@ func TestClusters(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			f := newFile(t)
-			err := c.Run(t.Context(), clustertest.Harness{TTL: clustertest.TTL, Open: func() store.Store {
+			err := c.Run(t.Context(), t, clustertest.Harness{TTL: clustertest.TTL, Open: func() store.Store {
 				s, err := Open(context.WithoutCancel(t.Context()), string(f), Options{})
 				if err != nil {
 					t.Error(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -35,7 +36,7 @@ type Harness struct {
 type Case struct {
 	Name string
 	Rule string
-	Run  func(context.Context, Harness) error
+	Run  func(context.Context, testenv.Reporter, Harness) error
 }
 
 // check is the internal form of a case.
@@ -66,8 +67,8 @@ func OverRegisters() []Case {
 func cases(checks []check) []Case {
 	cases := make([]Case, len(checks))
 	for i, c := range checks {
-		cases[i] = Case{Name: c.name, Rule: c.rule, Run: func(ctx context.Context, h Harness) error {
-			if err := play(ctx, h, c.run); err != nil {
+		cases[i] = Case{Name: c.name, Rule: c.rule, Run: func(ctx context.Context, t testenv.Reporter, h Harness) error {
+			if err := play(ctx, t, h, c.run); err != nil {
 				return fmt.Errorf("%s: %w\n\trule: %s", c.name, err, c.rule)
 			}
 			return nil
@@ -79,6 +80,7 @@ func cases(checks []check) []Case {
 // env is the state of a running case. A failure ends the case with a panic, which play recovers.
 type env struct {
 	ctx   context.Context
+	t     testenv.Reporter
 	h     Harness
 	st    store.Store // the case's own handle; nil: standalone
 	wg    sync.WaitGroup
@@ -88,9 +90,9 @@ type env struct {
 
 type failure struct{ err error }
 
-func play(ctx context.Context, h Harness, run func(*env)) (err error) {
+func play(ctx context.Context, t testenv.Reporter, h Harness, run func(*env)) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
-	e := &env{ctx: ctx, h: h}
+	e := &env{ctx: ctx, t: t, h: h}
 	if h.Open != nil {
 		e.st = h.Open()
 		e.after = append(e.after, e.st.Close)
@@ -162,12 +164,15 @@ func (e *env) start(id string, opts cluster.Options) cluster.Node {
 }
 
 // run starts a node. On a busy host the store can answer too late, so run retries, as a program would.
+// The driver sets the limit of a request, so the attempts have the same times.
 func (e *env) run(n cluster.Node) {
-	err := n.Start(e.ctx)
-	for try := 0; try < 3 && errors.Is(err, store.ErrUnavailable); try++ {
-		err = n.Start(e.ctx)
-	}
-	e.ok(err)
+	e.ok(testenv.Retry(e.t, func(testenv.Scale) error {
+		err := n.Start(e.ctx)
+		if errors.Is(err, store.ErrUnavailable) {
+			return testenv.Latef("start of %s: %w", n.ID(), err)
+		}
+		return err
+	}))
 }
 
 // await calls f every few milliseconds until it returns true.

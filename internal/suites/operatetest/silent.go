@@ -7,26 +7,30 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
 // OutlivesSilence calls silence, which makes all open connections of st fall silent. It fails unless a leader keeps its term, and a
 // watch sees a change. other is a handle of the same store whose connections go on working.
 //
-// A busy machine can also end a term, so there are three tries. A driver that keeps silent connections fails in each.
-func OutlivesSilence(ctx context.Context, st, other store.Store, silence func()) (err error) {
-	for try := range 3 {
-		if err = outlivesSilence(ctx, st, other, silence, fmt.Sprint("silence-", try)); !errors.Is(err, tenure.ErrLost) {
-			break
+// A busy machine can also end a term, so a lost term counts as late. A driver that keeps silent connections loses it in each attempt.
+func OutlivesSilence(ctx context.Context, t testenv.Reporter, st, other store.Store, silence func()) error {
+	t.Helper()
+	return testenv.Retry(t, func(scale testenv.Scale) error {
+		ttl := scale.Of(6 * time.Second)
+		err := outlivesSilence(ctx, st, other, silence, fmt.Sprint("silence-", scale), ttl)
+		if errors.Is(err, tenure.ErrLost) {
+			return testenv.Latef("with a TTL of %v: %w", ttl, err)
 		}
-	}
-	return err
+		return err
+	})
 }
 
-func outlivesSilence(ctx context.Context, st, other store.Store, silence func(), name string) error {
+func outlivesSilence(ctx context.Context, st, other store.Store, silence func(), name string, ttl time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
 	defer cancel()
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 6 * time.Second})
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: ttl})
 	if err != nil {
 		return err
 	}

@@ -7,12 +7,13 @@ package registerstest
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
+	"github.com/tenure-go/tenure/internal/suites/leftout"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 	"github.com/tenure-go/tenure/store/regstore/registertest"
@@ -21,11 +22,11 @@ import (
 
 // T is the part of *testing.T that Run needs.
 type T[Self any] interface {
+	leftout.T
+	testenv.Reporter
 	Cleanup(f func())
 	Context() context.Context
-	Error(args ...any)
 	Fatal(args ...any)
-	Helper()
 	Parallel()
 	Run(name string, f func(Self)) bool
 }
@@ -41,9 +42,7 @@ func Run[Test T[Test], S Store](t Test, registers func(ctx context.Context, name
 	run := func(name string, check func(t Test) error) {
 		t.Run(name, func(t Test) {
 			t.Parallel()
-			if err := check(t); err != nil && !errors.Is(err, storetest.ErrNotExercised) {
-				t.Error(err)
-			}
+			leftout.OverRegisters.Check(t, strings.TrimPrefix(name, "store/"), check(t))
 		})
 	}
 	// opener returns what opens a store until the test ends.
@@ -89,7 +88,7 @@ func Run[Test T[Test], S Store](t Test, registers func(ctx context.Context, name
 	})
 	for _, c := range clustertest.OverRegisters() {
 		run("clusters/"+c.Name, func(t Test) error {
-			return c.Run(t.Context(), clustertest.Harness{TTL: clustertest.TTL, Open: opener(t, named("clusters/"+c.Name))})
+			return c.Run(t.Context(), t, clustertest.Harness{TTL: clustertest.TTL, Open: opener(t, named("clusters/"+c.Name))})
 		})
 	}
 }
