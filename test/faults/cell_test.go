@@ -47,31 +47,30 @@ type missed string
 
 // runCell calls started when the first member works.
 func runCell(t *testing.T, f fault, s setup, started func()) {
-	r := result{ttl: cmp.Or(f.ttl, shortTTL)}
+	var r result
 	defer func() {
 		if r.failed = t.Failed(); !t.Skipped() && (r.failed || r.passed) {
 			results.add(f, s, r)
 		}
 	}()
-	for r.attempt = 1; ; r.attempt, r.ttl = r.attempt+1, 2*r.ttl {
+	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+		r.ttl, r.repeated = scale.Of(cmp.Or(f.ttl, shortTTL)), scale > 1
 		c := newCell(t, s.start(t, f.needs), r.ttl)
 		c.shards, c.started = f.shards, started
 		miss := c.run(f)
 		all := terms(c.notes, c.excused)
 		r.gap = judge.LongestGap(all)
-		switch err := errors.Join(judge.Check(all)...); {
-		case err != nil:
-			t.Fatalf("%v\n%s", err, story(c.notes))
-		case miss == "":
-			if r.passed = true; *stories {
-				t.Logf("\n%s", story(c.notes))
-			}
-			return
-		case r.attempt >= *attempts:
-			t.Fatalf("with a TTL of %v: %s\n%s", r.ttl, miss, story(c.notes))
+		if err := errors.Join(judge.Check(all)...); err != nil {
+			return fmt.Errorf("%w\n%s", err, story(c.notes))
 		}
-		t.Logf("with a TTL of %v: %s\n%s", r.ttl, miss, story(c.notes))
-	}
+		if miss != "" {
+			return testenv.Latef("with a TTL of %v: %s\n%s", r.ttl, miss, story(c.notes))
+		}
+		if r.passed = true; *stories {
+			t.Logf("\n%s", story(c.notes))
+		}
+		return nil
+	}))
 }
 
 // run causes the fault, waits until a leader and the holders of all shards are back, and kills all members.
@@ -136,7 +135,11 @@ func (c *cell) all() []note {
 
 // await returns the first note that matches.
 func (c *cell) await(what string, match func(note) bool) note {
-	timeout := time.After(c.limit())
+	return c.awaitWithin(c.limit(), what, match)
+}
+
+func (c *cell) awaitWithin(limit time.Duration, what string, match func(note) bool) note {
+	timeout := time.After(limit)
 	for seen := 0; ; {
 		notes := c.all()[seen:]
 		if i := slices.IndexFunc(notes, match); i >= 0 {
@@ -146,7 +149,7 @@ func (c *cell) await(what string, match func(note) bool) note {
 		select {
 		case <-c.grown:
 		case <-timeout:
-			c.miss("not within %v: %s", c.limit(), what)
+			c.miss("not within %v: %s", limit, what)
 		}
 	}
 }

@@ -18,9 +18,8 @@ import (
 )
 
 var (
-	long     = flag.Bool("long", false, "also run the cells that take long, or start an API server of their own")
-	stories  = flag.Bool("stories", false, "with -v, print what the members saw also in cells that pass")
-	attempts = flag.Int("attempts", 3, "how often a cell may miss a time limit; each attempt has twice the TTL of the last")
+	long    = flag.Bool("long", false, "also run the cells that take long, or start an API server of their own")
+	stories = flag.Bool("stories", false, "with -v, print what the members saw also in cells that pass")
 )
 
 const (

@@ -59,7 +59,7 @@ func TestPeerCampaign(t *testing.T) {
 		kind, list := peerStores[i%len(peerStores)], slices.Clone(kinds[:min(left, len(kinds))])
 		rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 		run(fmt.Sprintf("%s-%d", kind, i), kind, fault{needs: ownServer, shards: i/len(peerStores)%2 == 1, run: func(c *cell) {
-			newPeerCampaign(c, spec{}).run(list, &total)
+			newPeerCampaign(c, spec{}).run(&list, &total)
 		}})
 	}
 	if groups.Wait(); total.terms > 0 {
@@ -176,32 +176,29 @@ func newPeerCampaign(c *cell, s spec) *peerCampaign {
 	return &peerCampaign{site: newSite(c, s, timeout*3/2), timeout: timeout}
 }
 
-// run makes the strikes. A busy machine can stall a member for a peer timeout, so a strike that misses its outcome is
-// made again, and the report counts that. The judge sees all attempts.
-func (g *peerCampaign) run(list []strike, total *peerTally) {
-	for _, s := range list {
-		for attempt := 1; ; attempt++ {
-			g.aim()
-			first := len(g.all())
-			g.add(note{by: g.leader, At: g.since, Kind: "leads at the strike:", Text: s.name + "; the deputy is " + g.deputy.ID})
-			miss := try(func() { s.do(g) })
-			g.mend()
-			if miss == "" {
-				break
-			}
+// run makes the strikes, and removes each from the list once it has had its outcome. A busy machine can stall a member
+// for a peer timeout. The cell's next attempt then goes on with the strike that has missed, and the report counts that.
+func (g *peerCampaign) run(list *[]strike, total *peerTally) {
+	defer func() { // a miss must not hide a broken promise
+		if err := g.brokenPromise(); err != nil {
+			g.t.Errorf("%v\n%s", err, story(g.all()))
+		}
+		total.count(len(terms(g.all(), g.excused)), 0)
+	}()
+	for _, s := range *list {
+		g.aim()
+		g.add(note{by: g.leader, At: g.since, Kind: "leads at the strike:", Text: s.name + "; the deputy is " + g.deputy.ID})
+		miss := try(func() { s.do(g) })
+		g.mend()
+		if miss != "" {
 			total.count(0, 1)
-			if attempt >= *attempts {
-				g.miss("%s: %s", s.name, miss)
-			}
-			g.t.Logf("%s: %s\n%s", s.name, miss, story(g.all()[first:]))
+			try(func() { g.settled() }) // brokenPromise needs the last notes of the old leader
+			g.miss("%s: %s", s.name, miss)
 		}
 		total.add(s.name, g.gap)
+		*list = (*list)[1:]
 	}
 	g.settled()
-	if err := g.brokenPromise(); err != nil {
-		g.t.Fatalf("%v\n%s", err, story(g.all()))
-	}
-	total.count(len(terms(g.all(), g.excused)), 0)
 }
 
 // aim waits until the site has recovered, and then for a random moment between two pings.
@@ -221,9 +218,9 @@ func (g *peerCampaign) wait(timeouts float64) { time.Sleep(g.timeouts(timeouts))
 
 func (g *peerCampaign) outage(d nettest.Direction) { g.check(g.server.Cut(d)) }
 
-// successorOf returns the first work of the next term.
+// successorOf returns the first work of the next term, which may begin only after the TTL.
 func (g *peerCampaign) successorOf(work note) note {
-	return g.await("a new leader", func(n note) bool { return n.Kind == worked && n.Token > work.Token })
+	return g.awaitWithin(g.ttls(2), "a new leader", func(n note) bool { return n.Kind == worked && n.Token > work.Token })
 }
 
 // replaced checks that another member leads within so many peer timeouts.
@@ -315,5 +312,5 @@ func (t *peerTally) String() string {
 			fmt.Fprintf(&text, ": replaced after %.2f s in the median, %.2f s at most", gaps[(len(gaps)-1)/2].Seconds(), gaps[len(gaps)-1].Seconds())
 		}
 	}
-	return fmt.Sprintf("%d strikes with the expected outcome, %d that missed it and were made again, %d terms%s", strikes, t.misses, t.terms, &text)
+	return fmt.Sprintf("%d strikes with the expected outcome, %d that missed it, %d terms%s", strikes, t.misses, t.terms, &text)
 }

@@ -19,7 +19,7 @@ const tableEnv = "TENURE_FAULTS_TABLE"
 // result is the outcome of the last attempt of a cell.
 type result struct {
 	passed, failed bool
-	attempt        int
+	repeated       bool
 	ttl, gap       time.Duration
 }
 
@@ -99,7 +99,7 @@ func (t *table) cell(f fault, s setup) string {
 		return "long"
 	case !worst.passed:
 		return ""
-	case worst.attempt > 1:
+	case worst.repeated:
 		return fmt.Sprintf("%.1f (TTL %v)", worst.gap.Seconds(), worst.ttl)
 	}
 	return fmt.Sprintf("%.1f", worst.gap.Seconds())
