@@ -115,7 +115,7 @@ func (p *poll) work(n *tenuretest.Node) func(context.Context, tenure.Term) error
 // next waits for a term of any member that is not in except. It returns the term and its node.
 func (p *poll) next(except ...string) (*tenuretest.Node, *tenure.Leadership) {
 	p.t.Helper()
-	timeout := time.After(progress)
+	timeout := time.After(p.ttl + progress)
 	for {
 		select {
 		case l := <-p.elected:
@@ -135,7 +135,7 @@ func (p *poll) next(except ...string) (*tenuretest.Node, *tenure.Leadership) {
 			}
 		case <-timeout:
 			_ = p.History().WriteText(p.t.Output(), nil) // the test fails anyway
-			p.t.Fatalf("no member was elected for %v; %d of %d calls of Lead have returned", progress, len(p.done), p.leads)
+			p.t.Fatalf("no member was elected for %v; %d of %d calls of Lead have returned", p.ttl+progress, len(p.done), p.leads)
 		}
 	}
 }
@@ -143,7 +143,7 @@ func (p *poll) next(except ...string) (*tenuretest.Node, *tenure.Leadership) {
 // lost waits for the end of a term.
 func (p *poll) lost(l *tenure.Leadership, want error) {
 	p.t.Helper()
-	timeout := time.After(progress)
+	timeout := time.After(p.ttl + progress)
 	for l.Context().Err() == nil {
 		select {
 		case <-l.Context().Done():
@@ -349,23 +349,22 @@ func TestElectionsOutliveServers(t *testing.T) {
 // monotonic clock, so this has no effect.
 func TestElectionsWhileTheServersClocksJump(t *testing.T) {
 	t.Parallel()
+	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error { return jumpClocks(t, scale) }))
+}
+
+func jumpClocks(t *testing.T, scale testenv.Scale) error {
 	// Each jump is far longer than any TTL, so the test needs no short one, which a busy host would miss.
-	p := newPollOver(t, 10*time.Second, etcdtest.Options{Members: 3, SettableClocks: true}, nil)
+	p := newPollOver(t, scale.Of(10*time.Second), etcdtest.Options{Members: 3, SettableClocks: true}, nil)
 	n, l := p.next()
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour, 1000 * 24 * time.Hour, -30 * 24 * time.Hour} {
+		p.setClocks(ahead)
+		p.inOffice()
+		p.Pass(scale.Of(electionTTL))
 		// A busy machine may lose a term, too. But if setting the clock caused the loss, it would happen
 		// every time.
-		for try := range 3 {
-			p.setClocks(ahead + time.Duration(try)*time.Hour)
-			p.inOffice()
-			p.Pass(electionTTL)
-			if l.Held() {
-				break
-			}
-			if try == 2 {
-				t.Errorf("with clocks set by %v terms are lost: %v", ahead, l.Cause())
-			}
-			n, l = p.next()
+		if !l.Held() {
+			p.mustFinish(tenuretest.Expect{})
+			return testenv.Latef("with a TTL of %v and clocks set by %v, the term was lost: %w", p.ttl, ahead, l.Cause())
 		}
 	}
 	n.Crash()
@@ -375,6 +374,7 @@ func TestElectionsWhileTheServersClocksJump(t *testing.T) {
 		t.Errorf("token %d after %d", next.Token(), l.Token())
 	}
 	p.mustFinish(tenuretest.Expect{Progress: p.ttl + progress})
+	return nil
 }
 
 // setClocks sets the wall clocks of all servers. The last one is set half as far.

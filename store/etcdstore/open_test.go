@@ -39,29 +39,32 @@ func TestOpenSaysWhoDoesNotAnswer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		endpoint string
 		says     string
+		timeout  time.Duration
 	}{
-		"nobody there":    {closed, "connection refused"},
-		"says nothing":    {deaf(t), ""},
-		"no such address": {"no-such-host.invalid:1", ""},
+		"nobody there":    {closed, "connection refused", 2 * time.Second}, // the refusal must arrive in time
+		"says nothing":    {deaf(t), "", 500 * time.Millisecond},
+		"no such address": {"no-such-host.invalid:1", "", 500 * time.Millisecond},
 	} {
 		for _, user := range []string{"", "root"} {
 			t.Run(name+user, func(t *testing.T) {
 				t.Parallel()
-				conf := Config{Endpoints: []string{tt.endpoint}, DialTimeout: 500 * time.Millisecond}
+				conf := Config{Endpoints: []string{tt.endpoint}}
 				if user != "" {
 					conf.Username, conf.Password = user, password
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 				defer cancel()
-				for ; ; conf.DialTimeout *= 2 { // on a busy machine, the time may be over before the first attempt
+				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+					conf.DialTimeout = scale.Of(tt.timeout)
 					_, err := Open(ctx, conf)
 					if !errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), tt.endpoint) {
 						t.Fatalf("got %v; want ErrUnavailable with %q and %q", err, tt.endpoint, tt.says)
 					}
-					if strings.Contains(err.Error(), tt.says) {
-						break
+					if !strings.Contains(err.Error(), tt.says) {
+						return testenv.Latef("no %q within %v: %w", tt.says, conf.DialTimeout, err)
 					}
-				}
+					return nil
+				}))
 				conf.DialTimeout = testenv.Patience // so that the context ends first
 				ctx, cancel = context.WithTimeout(t.Context(), 100*time.Millisecond)
 				defer cancel()

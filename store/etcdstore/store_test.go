@@ -247,7 +247,8 @@ func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 			}
 		}
 	}
-	for round := 1; ; round++ {
+	// The missed limit is the election timeout of the running servers, so the attempts have the same times.
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 		leader := withLeader()
 		all("at first")
 		if err := leader.Stop(); err != nil {
@@ -265,13 +266,11 @@ func TestFollowGoesOnWithAnotherServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(fmt.Sprint(told), "no sign of life") {
-			break
+			return nil
 		}
 		// On a busy host etcd sometimes elects another leader, which ends that leader's watches.
-		if round == 5 {
-			t.Fatalf("no watch was with the stopped server: %v", told)
-		}
-	}
+		return testenv.Latef("no watch was with the stopped server: %v", told)
+	}))
 	leader := withLeader()
 	leader.Kill()
 	all("while the leader is dead")

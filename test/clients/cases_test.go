@@ -50,9 +50,10 @@ func TestClients(t *testing.T) {
 }
 
 func TestProbe(t *testing.T) {
-	if *probeLine != "" {
-		checkAll(t, strings.Fields(*probeLine))
+	if *probeLine == "" {
+		t.Skip("-probe runs this test for a client of your own; see clients/README.md")
 	}
+	checkAll(t, strings.Fields(*probeLine))
 }
 
 func TestCasesCatchCarelessClients(t *testing.T) {
@@ -77,7 +78,7 @@ func TestCasesCatchCarelessClients(t *testing.T) {
 					wrong.Steps[i].Quiet = int(testenv.Patience.Milliseconds())
 				}
 			}
-			if err := check(carelessProbe(t, c.flaw), wrong); err == nil || !strings.Contains(err.Error(), c.want) {
+			if err := check(t, carelessProbe(t, c.flaw), wrong); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("a client that %s: got %v, want %q", c.flaw, err, c.want)
 			}
 		})
@@ -88,7 +89,7 @@ func checkAll(t *testing.T, probe []string) {
 	for _, c := range loadCases(t) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			if err := check(probe, c); err != nil {
+			if err := check(t, probe, c); err != nil {
 				t.Error(err)
 			}
 		})

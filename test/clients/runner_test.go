@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -65,17 +66,19 @@ type step struct {
 
 const blockTime = 500 * time.Millisecond
 
-// errLate marks a failure that a busy machine can cause.
-var errLate = errors.New("a prompt step has failed")
+// promptScale stretches the times of a case with a prompt step, so that its first attempt bears a stall of a second.
+const promptScale = 4
+
+// errAskedTwice is a failure that no delay can cause, even in a prompt step.
+var errAskedTwice = errors.New("the client has asked again before the answer")
 
 // check runs a case against a probe. After the failure of a prompt step it starts over with longer times.
-func check(probe []string, c protocolCase) (err error) {
-	for _, scale := range []int{1, 4, 16, 64} {
-		if err = play(probe, c, scale); !errors.Is(err, errLate) {
-			break
-		}
+func check(t *testing.T, probe []string, c protocolCase) error {
+	first := 1
+	if slices.ContainsFunc(c.Steps, func(st step) bool { return st.Prompt }) {
+		first = promptScale
 	}
-	return err
+	return testenv.Retry(t, func(scale testenv.Scale) error { return play(probe, c, first*int(scale)) })
 }
 
 // A stage is one run of a case. All its fields belong to the goroutine of play. Readers send it
@@ -149,8 +152,8 @@ func play(probe []string, c protocolCase, scale int) error {
 
 	for i, st := range c.Steps {
 		if err := s.do(st); err != nil {
-			if st.Prompt {
-				err = fmt.Errorf("%w: %w", errLate, err)
+			if st.Prompt && !errors.Is(err, errAskedTwice) {
+				err = testenv.Latef("a prompt step has failed: %w", err)
 			}
 			return fmt.Errorf("step %d, %s: %w\n%s\n%s", i+1, text(st), err, strings.Join(s.log, "\n"), &stderr)
 		}
@@ -235,7 +238,7 @@ func (s *stage) next(timeout <-chan time.Time, want []any) ([]any, error) {
 	s.log = append(s.log, "> "+text(event))
 	if line, ok := event.(map[string]any); ok && line["op"] == "ask" {
 		if slices.ContainsFunc(s.asks, func(ask map[string]any) bool { return ask["token"] == line["token"] }) {
-			return want, errors.New("the client has asked again before the answer")
+			return want, errAskedTwice
 		}
 		if s.asks = append(s.asks, line); s.answerAll != nil {
 			s.answer(*s.answerAll)

@@ -65,8 +65,7 @@ test("a call that has returned leaves its seat and its ID free", async () => {
   for (let i = 0; i < 5; i++) {
     await lead("nightly", () => {}, options);
     await lead("nightly", () => {}, options);
-    // A try gives up if the disk stalls for 5 s.
-    await tryToLead().catch((error) => (error.code === "unreachable" ? tryToLead() : Promise.reject(error)));
+    await tryToLead();
   }
 });
 

@@ -36,12 +36,13 @@ LINE=-twin
 func TestCronRollingDeployment(t *testing.T) {
 	t.Parallel()
 	// A stall of one process can cost a job its second. A fault of the rollout does so in every attempt.
-	for range 3 {
-		if lost := rollOut(t); lost == 0 || t.Failed() {
-			return
+	// The schedule stays the same, because a longer period would hide such a fault.
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+		if lost := rollOut(t); lost > 0 {
+			return testenv.Latef("%d scheduled times have passed without a run", lost)
 		}
-	}
-	t.Error("each attempt has lost times")
+		return nil
+	}))
 }
 
 // rollOut replaces three replicas of the last release one by one, and then again with a changed crontab.

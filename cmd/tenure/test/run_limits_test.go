@@ -81,17 +81,19 @@ func TestWaitTimeoutBoundsEachWait(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var p *proc
-	limit := 2 * time.Second
-	for ; ; limit *= 2 { // on a busy machine the first election may take as long
+	var limit time.Duration
+	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+		limit = scale.Of(4 * time.Second)
 		p = w.start(append([]string{"run", "n", "--id", "a", "--wait-timeout", limit.String()}, forever...)...)
 		testenv.Eventually(t, "an election, or the end of the wait", func() bool {
 			return strings.Contains(p.stdout.String(), "works") || strings.Contains(p.stderr.String(), "gave up waiting")
 		})
 		if strings.Contains(p.stdout.String(), "works") {
-			break
+			return nil
 		}
 		p.expect(cli.ExitRunTimeout)
-	}
+		return testenv.Latef("the first election took more than %v", limit)
+	}))
 	time.Sleep(limit + limit/4) // if the limit still applied, it would be over by now
 	p.stdout.awaitTimes(p, "works", 1)
 	w.expectLeader("n")

@@ -204,7 +204,8 @@ func TestContinuedGuardReadsBeforeItJudges(t *testing.T) {
 	var s *stage
 	var g *Guard
 	var first Deadline
-	for allowed := time.Second; ; allowed *= 2 { // a busy machine may need more time
+	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+		allowed := scale.Of(2 * time.Second)
 		s, g = newStage(t), startGuard(t)
 		first = in(allowed)
 		_, err := g.Run(Command{Args: []string{os.Args[0], cmdArg}}, first)
@@ -212,11 +213,16 @@ func TestContinuedGuardReadsBeforeItJudges(t *testing.T) {
 			_ = syscall.Kill(g.pool.proc.Pid, syscall.SIGSTOP) // the guard may have ended
 			err = g.Extend(in(time.Hour))
 		}
-		if err == nil && bootNow() < first.Boot {
-			break
+		if bootNow() < first.Boot && !errors.Is(err, ErrDeadline) {
+			return err
 		}
 		_ = syscall.Kill(g.pool.proc.Pid, syscall.SIGCONT)
-	}
+		g.Close()
+		if err != nil && !errors.Is(err, ErrDeadline) && !errors.Is(err, os.ErrProcessDone) {
+			return err
+		}
+		return testenv.Latef("the command was not started and extended within %v", allowed)
+	}))
 	stop(t, g.pool.proc.Pid)
 	p := s.accept()
 	testenv.Eventually(t, "the expected state", func() bool { return bootNow() > first.Boot })
