@@ -32,7 +32,14 @@ func TestWorkMoves(t *testing.T) {
 	gaps := map[string][]time.Duration{}
 	// To pass the leadership on is faster, but not every time on a busy machine.
 	best := func(how string) time.Duration { return slices.Min(gaps[how]) }
-	for i := 0; i < 6 || best(told) >= best(killed); i++ {
+	const stops, mostStops = 6, 18
+	for i := 0; i < stops || best(told) >= best(killed); i++ {
+		if i == mostStops {
+			t.Fatalf("no hand-over was faster than a kill: %v", gaps)
+		}
+		if i > 0 && i%stops == 0 {
+			t.Logf("REPEATED: no hand-over was faster than a kill in %d stops", i)
+		}
 		leader, token := f.agreed()
 		client.writesMore(f)
 		how := killed

@@ -82,7 +82,10 @@ func TestNegativeControls(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			// Whether a mistake does harm depends on what happens at the same time.
 			var found []string
-			for range 3 {
+			for i := range 3 {
+				if i > 0 {
+					t.Logf("REPEATED: the mistake has done no harm in campaign %d", i)
+				}
 				r := campaign(t, c.what, c.kills, c.work)
 				found = wrong(r)
 				t.Logf("%d jobs, %d results, %d mistakes: %q", len(r.jobs), len(r.results), len(found), found[:min(3, len(found))])

@@ -101,6 +101,8 @@ func Start(ctx context.Context, opts Options) (*Cluster, error) {
 		if try == attempts || ctx.Err() != nil {
 			return nil, err
 		}
+		// A shared cluster belongs to no test, so there is no log to write to.
+		fmt.Fprintf(os.Stderr, "REPEATED: start %d of %d of etcd has failed: %v\n", try, attempts, err)
 	}
 }
 
