@@ -73,7 +73,7 @@ func (g gauge) phase(name string, n int, work func(i int) error) (megabytes floa
 // in that month. It only prints the times, because they include the pauses of a busy machine. A longest time of 0 means below 1 ms.
 func TestCapacity(t *testing.T) {
 	if *capacity == 0 {
-		return
+		t.Skip(`"make capacity" runs this test`)
 	}
 	ctx, elections, jobs := t.Context(), *capacity, *capacityJobs
 	s := redistest.New(t, "--appendonly", "no", "--save", "", "--slowlog-log-slower-than", "1000", "--slowlog-max-len", "1000")

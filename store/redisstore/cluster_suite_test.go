@@ -18,7 +18,7 @@ var replicated = flag.Bool("replicated", false, "also run TestARedisCluster, and
 
 func TestTheContractHoldsWithReplicas(t *testing.T) {
 	if !*replicated {
-		return
+		t.Skip(`"make capacity" runs this test`)
 	}
 	for _, r := range []storeenv.Replication{storeenv.RedisFullSentinel, storeenv.RedisCluster} {
 		t.Run(string(r), func(t *testing.T) {

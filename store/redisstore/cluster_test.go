@@ -27,7 +27,7 @@ type shardsTest struct {
 // The parts share one cluster, because its start takes seconds.
 func TestARedisCluster(t *testing.T) {
 	if !*replicated {
-		return // it has nine servers; test/faults always has a cluster fail over and move a slot
+		t.Skip(`"make capacity" runs this test`) // it has nine servers; test/faults always has a cluster fail over and move a slot
 	}
 	t.Parallel()
 	certs, err := testenv.NewCerts(t.TempDir())

@@ -60,7 +60,7 @@ var (
 
 func TestCampaign(t *testing.T) {
 	if *changes == 0 {
-		return
+		t.Skip(`"make agents" runs this test`)
 	}
 	needCommand(t)
 	store := storeenv.Own(t, storeenv.RedisFull)

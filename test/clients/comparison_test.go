@@ -35,7 +35,7 @@ type row struct {
 
 func TestComparison(t *testing.T) {
 	if *peers == "" {
-		return
+		t.Skip(`"make agents" runs this test`)
 	}
 	needCommand(t)
 	t.Setenv("NODE_PATH", filepath.Join(*peers, "node_modules"))

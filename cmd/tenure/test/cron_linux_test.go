@@ -41,7 +41,7 @@ var (
 // TestCronUnderLoad waits for a full minute, so it runs only with -cron-jobs.
 func TestCronUnderLoad(t *testing.T) {
 	if *cronJobs == 0 {
-		return
+		t.Skip(`"make jobs" runs this test`)
 	}
 	s := storeenv.Own(t, storeenv.Kind(*cronStore))
 	port := int(netip.MustParseAddrPort(s.Server.(interface{ Addr() string }).Addr()).Port())

@@ -26,7 +26,7 @@ var (
 // twice. Each of these is a new process, which remembers nothing.
 func TestPlannedFailovers(t *testing.T) {
 	if *failoversFlag == 0 {
-		return // test/faults has one failover of each kind
+		t.Skip(`"make failovers" runs this test`) // test/faults has one failover of each kind
 	}
 	for _, r := range []storeenv.Replication{storeenv.RedisFullSentinel, storeenv.RedisCluster, storeenv.PostgresQuorum} {
 		t.Run(string(r), func(t *testing.T) {
