@@ -8,7 +8,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file has what a member does for the groups of package shard.
+// This file has what a member does for the groups of package shard, and for the scheduler of package once.
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
@@ -22,7 +22,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.note, Trouble: m.trouble,
-		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore,
+		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.obey, OrderLost: m.orderLost,
 		Warn: func(message string, args ...any) {
 			m.note(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
 		},

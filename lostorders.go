@@ -2,10 +2,10 @@ package tenure
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"slices"
-	"strings"
 
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -17,48 +17,59 @@ import (
 // It does not write them again. The end of an order leaves no record, so an operator may have lifted it just before the
 // loss, or while the member had no session.
 
-// Requests in Trace.Trouble.
-const (
-	requestReadOrders = "read orders"
-	requestKeepOrder  = "keep an order"
-)
+// requestReadOrders is a request in Trace.Trouble.
+const requestReadOrders = "read orders"
 
-// order is the pause of an election, or the member's own drain if the election is empty.
-type order struct{ election string }
+// obey replaces the orders that the session with this lease obeys without a campaign.
+func (m *Member) obey(lease store.LeaseID, orders []lostorder.Order) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if s := m.session; s != nil && s.lease.ID == lease && !s.over {
+		s.obeyed = orders
+	}
+}
 
 // noteOrders stores the orders of a session that has ended, for the next session.
 func (s *session) noteOrders() {
 	m := s.m
-	add := func(o order) {
-		if !slices.Contains(m.unchecked, o) {
-			m.unchecked = append(m.unchecked, o)
-		}
-	}
+	add := func(o lostorder.Order) { m.unchecked[o.Key] = o }
 	paused, drained := s.core.Orders()
 	if drained {
-		add(order{})
+		add(lostorder.Drain("member", m.opts.ID))
 	}
 	for _, election := range paused {
 		if c := m.candidacy(election); c != nil && !c.planner { // package shard keeps the pause of a group
-			add(order{election})
+			add(lostorder.Pause("election", election))
 		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, o := range s.obeyed { // last, because these know more about the same key
+		add(o)
 	}
 }
 
 // checkOrders warns of the orders of earlier sessions that the store lacks. It tries until the session ends.
 func (s *session) checkOrders() {
 	m := s.m
-	q := store.Query{Keys: []string{protocol.DrainKey(m.opts.ID)}, Prefixes: []string{protocol.PausePrefix}}
+	q := store.Prefix(protocol.PausePrefix, protocol.DrainPrefix)
+	for _, o := range m.unchecked {
+		if o.Witness != "" && !slices.Contains(q.Keys, o.Witness) {
+			q.Keys = append(q.Keys, o.Witness)
+		}
+	}
 	pauses := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}
 	for {
 		ctx, cancel := context.WithTimeout(s.ctx, m.opts.joinTimeout())
 		l, err := m.st.List(ctx, q)
 		cancel()
 		if err == nil {
-			for _, o := range m.unchecked {
-				m.checkOrder(o, &l)
+			for _, o := range slices.SortedFunc(maps.Values(m.unchecked), lostorder.Compare) {
+				if o.LostIn(&l) {
+					m.orderLost(o)
+				}
 			}
-			m.unchecked = nil
+			clear(m.unchecked)
 			return
 		}
 		if s.ctx.Err() == nil {
@@ -70,31 +81,8 @@ func (s *session) checkOrders() {
 	}
 }
 
-// checkOrder warns if the listing lacks the order.
-func (m *Member) checkOrder(o order, l *store.Listing) {
-	verb, of, name, key := "pause", "election", o.election, protocol.PauseKey(o.election)
-	if o.election == "" {
-		verb, of, name, key = "drain", "member", m.opts.ID, protocol.DrainKey(m.opts.ID)
-	}
-	if l.Entry(key) != nil {
-		return
-	}
-	err := fmt.Errorf("the %s of %s %q is gone, perhaps because the store was emptied or restored; "+
-		"unless somebody has lifted it, give it again with: tenure %s %s", verb, of, name, verb, shellArgument(name))
-	m.note(func() {
-		m.opts.Logger.Warn("the store may have lost an order", "member", m.opts.ID, "election", o.election, "error", err)
-	})
-	m.trouble(o.election, requestKeepOrder, err)
-}
-
-// shellArgument returns a name as the last argument of a command that an operator can paste into a shell.
-func shellArgument(name string) string {
-	arg := name
-	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@-") != "" {
-		arg = "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-	}
-	if strings.HasPrefix(name, "-") {
-		return "-- " + arg
-	}
-	return arg
+// orderLost warns that an order is gone.
+func (m *Member) orderLost(o lostorder.Order) {
+	m.note(func() { o.Log(m.opts.Logger, m.opts.ID) })
+	m.trouble(o.Election, lostorder.Request, o.Warning())
 }

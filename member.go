@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/refusal"
@@ -37,8 +38,8 @@ type Member struct {
 	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
 	peers    *peers        // nil: Options.PeerListen is not set, or the store rules peers out
 
-	lossLogged atomic.Bool // since the last heartbeat that was answered
-	unchecked  []order     // of ended sessions; the one session that runs owns it
+	lossLogged atomic.Bool                // since the last heartbeat that was answered
+	unchecked  map[string]lostorder.Order // of ended sessions, by key; the one session that runs owns it
 
 	mu         sync.Mutex
 	session    *session      // nil while it is being remade
@@ -102,6 +103,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		opts:       opts,
 		instance:   nonce(),
 		notes:      inbox.New[func()](),
+		unchecked:  map[string]lostorder.Order{},
 		candidates: map[string]*candidacy{},
 		flaps:      map[string]*flaps{},
 		changed:    make(chan struct{}),

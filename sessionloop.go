@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
@@ -50,8 +51,9 @@ type session struct {
 	looks   *workers[protocol.Look]
 
 	// Guarded by Member.mu.
-	given *Session // what Member.Session returns; nil: not requested yet
-	over  bool
+	given  *Session // what Member.Session returns; nil: not requested yet
+	over   bool
+	obeyed []lostorder.Order // see Member.obey
 }
 
 // roundStart is when a heartbeat began, and how late that was.

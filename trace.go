@@ -40,7 +40,7 @@ type Trace struct {
 	// Trouble: a request failed and will be tried again. That includes the end of the lease of a
 	// dead process ("end a dead lease"). It is also called when a callback ("callback") or a policy
 	// ("ask policy") has panicked, and when terms will be missing in a history ("leave terms out of
-	// history"), and when the store may have lost a pause or the member's drain ("keep an order").
+	// history"), and when the store may have lost a pause or a drain ("keep an order").
 	// The election is empty if the request belongs to the session. A request that only
 	// finds that a lease has ended is not reported.
 	Trouble func(election, request string, err error)

@@ -118,6 +118,9 @@
 // another life, it writes both again, and begins no run in a term from before that. The guard lists the restored jobs, so
 // only the first scheduler restores a job. A backup has the same life, so a pause since the backup stays lost.
 //
+// No host writes a drain again. A scheduler, or a call that waits, warns once of each pause and drain that stays lost: in Warn, and
+// in the Logger and the Trace of its member. A call that begins after the loss knows of no order.
+//
 // # Invariants
 //
 //   - Only the leader writes records, except for restored ones. Each write requires that the seat is

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -53,11 +54,19 @@ func (c *call) awaitList(ctx context.Context, report func(error)) (l store.Listi
 	return l, err
 }
 
-// controlKeys returns the keys with which operators keep this call from running the job: the pause, and then the drains.
-func (c *call) controlKeys() []string {
-	keys := []string{protocol.PauseKey(c.job), protocol.DrainKey(c.opts.Member.ID)}
+// orders returns the orders with which operators keep this call from running the job: the pause, and then the drains.
+func (c *call) orders() []lostorder.Order {
+	orders := []lostorder.Order{lostorder.Pause("job", c.job), lostorder.Drain("member", c.opts.Member.ID)}
 	if (!c.byHand || c.request != "") && c.opts.Host != c.opts.Member.ID {
-		keys = append(keys, protocol.DrainKey(c.opts.Host))
+		orders = append(orders, lostorder.Drain("host", c.opts.Host))
+	}
+	return orders
+}
+
+// controlKeys returns the keys of the call's orders.
+func (c *call) controlKeys() (keys []string) {
+	for _, o := range c.orders() {
+		keys = append(keys, o.Key)
 	}
 	return keys
 }

@@ -95,7 +95,8 @@ type Options struct {
 	// the name. The default is os.Hostname.
 	Host string
 	// Warn, if not nil, gets problems that do not stop the job: other hosts have another schedule or
-	// zone, or the store has no room for the schedule or the output. It must be safe for concurrent use.
+	// zone, the store has no room for the schedule or the output, or it has lost a pause or a drain.
+	// It must be safe for concurrent use.
 	Warn func(error)
 	// Waiting, if not nil, is called once, when the call has read the store and has found that the
 	// job may still need this host.

@@ -35,6 +35,7 @@ type poller struct {
 	shared     store.Query // a part of every request
 	persistent bool        // it retries after all errors that may pass, also if no read has succeeded
 	report     func(error)
+	listed     func(*store.Listing) // if not nil, it gets each listing before the calls do
 	wake       chan struct{}
 
 	mu        sync.Mutex
@@ -170,6 +171,9 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		listing, err := listWithin(ctx, p.st, q)
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)
+		}
+		if p.listed != nil {
+			p.listed(&listing)
 		}
 		for _, s := range some {
 			if !s.served && listing.Entry(protocol.GroupKey(s.job)) != nil {

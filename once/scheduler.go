@@ -183,7 +183,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	var fatal error
 	helpers.Go(func() { r.poller.run(helping) })
 	helpers.Go(func() { r.watchJobs(stop) })
-	helpers.Go(func() { r.watchPauses(stop) })
+	helpers.Go(func() { r.watchOrders(stop) })
 	helpers.Go(func() {
 		if err := r.attend(stop); stop.Err() == nil {
 			fatal = err

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/lostorder"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -125,13 +127,17 @@ func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
 	return term > s.revision
 }
 
-// watchPauses makes the replica reconcile, and so remember the pauses, when one begins or ends.
-func (r *replica) watchPauses(ctx context.Context) {
-	for batch, err := range store.Follow(ctx, r.st, protocol.PausePrefix, nil) {
+// watchOrders makes the replica reconcile, and so remember its orders, when a pause or the drain of its host begins or ends.
+func (r *replica) watchOrders(ctx context.Context) {
+	drain := protocol.DrainKey(r.opts.Host)
+	applies := func(ev store.Event) bool {
+		return ev.Entry.Key == drain || strings.HasPrefix(ev.Entry.Key, protocol.PausePrefix)
+	}
+	for batch, err := range store.Follow(ctx, r.st, protocol.ControlPrefix, nil) {
 		if err != nil {
-			return // the polls still show each pause
+			return // the polls still show each order
 		}
-		if len(batch.Events) > 0 {
+		if slices.ContainsFunc(batch.Events, applies) {
 			signal(r.changed)
 		}
 	}
@@ -151,13 +157,12 @@ func (g *registrar) restorations(ctx context.Context, now guard, life string, ta
 				c.conds, c.ops = append(c.conds, store.Absent(e.Key)), append(c.ops, store.Put(e.Key, e.Value, store.NoLease))
 			}
 		}
-		// Members restore the pause of a move themselves.
-		if pause := g.before.Entry(protocol.PauseKey(job)); pause != nil && pause.Lease == store.NoLease && controlIn(pause).Move == "" {
+		if pause := g.before.Entry(protocol.PauseKey(job)); lostorder.ByOperator(pause) {
 			restore(*pause)
 		}
 		if now.hasRestored(job) {
-			if c.ops != nil {
-				g.warnOnce(job, "unpaused "+life, errors.New("the job was paused before the store lost its data, and is not now; unless somebody has ended the pause, pause it again"))
+			if c.ops != nil && g.isNews(job, "unpaused "+life) {
+				memberapi.MemberOf(g.member).OrderLost(lostorder.Pause("job", job))
 			}
 			continue
 		}

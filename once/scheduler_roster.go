@@ -60,7 +60,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, outdate: func() {},
 		dropped: map[string]bool{}, warned: map[string]bool{},
 	}
-	if r.member, err = join(ctx, r.st, r.opts.Member, troubleOf(r.opts.Member, "", "join")); err != nil {
+	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", "join")); err != nil {
 		return err
 	}
 	defer g.leave(ctx)
@@ -116,7 +116,8 @@ type change struct {
 // reconcile reads the store, chooses the jobs of the tasks, and writes the differences. After an error it must be repeated.
 func (g *registrar) reconcile(ctx context.Context, lease store.LeaseID) error {
 	l, err := listWithin(ctx, g.st, store.Query{
-		Keys: []string{guardKey}, Prefixes: []string{protocol.DataPrefix + protocol.JobNotes, replicasPrefix, peersPrefix, groupsPrefix, protocol.PausePrefix},
+		Keys:     []string{guardKey, protocol.DrainKey(g.opts.Host)},
+		Prefixes: []string{protocol.DataPrefix + protocol.JobNotes, replicasPrefix, peersPrefix, groupsPrefix, protocol.PausePrefix},
 	})
 	if err != nil {
 		return err
@@ -163,6 +164,7 @@ func (g *registrar) reconcile(ctx context.Context, lease store.LeaseID) error {
 		signal(g.changed) // to remember the pauses of this life
 	}
 	g.settled.Store(&settled)
+	g.registerOrders(lease, &l, settled.life, tasks)
 	g.publish(ctx, tasks, lease)
 	g.compare(own, peers)
 	g.findDoubles(stored, peers)
@@ -313,10 +315,17 @@ func (g *registrar) findDoubles(stored map[string]*jobKeys, peers map[string]pee
 }
 
 func (g *registrar) warnOnce(job, topic string, err error) {
-	if key := job + "\x00" + topic; !g.warned[key] {
-		g.warned[key] = true
+	if g.isNews(job, topic) {
 		g.warn(job, err)
 	}
+}
+
+// isNews returns true once for each job and topic.
+func (g *registrar) isNews(job, topic string) bool {
+	key := job + "\x00" + topic
+	known := g.warned[key]
+	g.warned[key] = true
+	return !known
 }
 
 func commitWithin(ctx context.Context, st store.Store, tx store.Tx) (store.Result, error) {

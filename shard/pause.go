@@ -3,12 +3,11 @@ package shard
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -25,6 +24,13 @@ type pauseMemory struct {
 	plan  store.Revision // at which the plan was created, when the pause was last seen; 0: absent
 	seen  time.Time
 }
+
+var errPauseRestored = errors.New("the store had forgotten the group's pause, and this member has written it again")
+
+// pauseError is a warning about the pause. It matches ErrSpecDiffers, because programs test for that, but lacks its text.
+type pauseError struct{ error }
+
+func (e pauseError) Unwrap() []error { return []error{e.error, ErrSpecDiffers} }
 
 // follow raises changed whenever the pause begins or ends.
 func (p *pauseMemory) follow(ctx context.Context) {
@@ -48,15 +54,16 @@ func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
 	switch e := l.Entry(p.key); {
 	case e != nil:
 		p.value, p.plan, p.seen = e.Value, plan, time.Now()
-		if c, _ := protocol.DecodeControl(e.Value); c.Move != "" || leased(*e) { // not an operator's pause
+		if !lostorder.ByOperator(e) {
 			p.value = nil
 		}
 	case p.value == nil, plan == p.plan, p.plan == 0:
 		p.value = nil
 	case plan != 0 || time.Since(p.seen) > p.TTL:
 		p.value = nil
-		p.warn("the store may have forgotten the pause", fmt.Errorf("%w: the group was paused before the store forgot it, "+
-			"and is not paused now; pause it again, unless the pause was ended on purpose", ErrSpecDiffers))
+		order := lostorder.Pause("group", p.group)
+		p.OrderLost(order)
+		p.tell(pauseError{order.Warning()})
 	default:
 		res, err := p.commit(ctx, store.Tx{
 			If:   []store.Cond{store.Absent(p.key), store.Absent(planAt)},
@@ -68,8 +75,7 @@ func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
 		}
 		if res.Committed {
 			p.plan = 0
-			p.warn("the store had forgotten the pause", fmt.Errorf("%w: the store had forgotten the group's pause, and this member "+
-				"has written it again", ErrSpecDiffers))
+			p.warn("the store had forgotten the pause", pauseError{errPauseRestored})
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package shard_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -30,6 +31,19 @@ func (c *crew) said(h *hand, want string) {
 	defer c.mu.Unlock()
 	if got := fmt.Sprint(h.warnings); !strings.Contains(got, want) {
 		c.Fatalf("the warnings are %s, want %q", got, want)
+	}
+}
+
+// checkPauseWarnings checks that warnings about the pause match ErrSpecDiffers, and do not have its text.
+func (c *crew) checkPauseWarnings(h *hand) {
+	c.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, err := range h.warnings {
+		text := err.Error()
+		if strings.Contains(text, "pause") && (!errors.Is(err, shard.ErrSpecDiffers) || strings.Contains(text, shard.ErrSpecDiffers.Error())) {
+			c.Errorf("the warning %q must match ErrSpecDiffers without its text", text)
+		}
 	}
 }
 
@@ -63,8 +77,9 @@ func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 				c.setPause(false)
 				c.pass(5 * crewTTL)
 			case "resumed unseen":
-				c.said(a, "pause it again")
+				c.said(a, "give it again with: tenure pause "+crewGroup)
 			}
+			c.checkPauseWarnings(a)
 			c.counts(2)
 		})
 	}

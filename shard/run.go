@@ -22,7 +22,7 @@ import (
 const DefaultSettle = 30 * time.Second
 
 // ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options, or from those
-// that the member remembers.
+// that the member remembers. The warnings of a lost or restored pause match it, too.
 var ErrSpecDiffers = errors.New("shard: the stored shards differ from this member's")
 
 // Options are the settings of [Run]. Set Count, Names or Slots.
@@ -262,6 +262,11 @@ func permanent(err error) bool {
 // warn reports a problem to the log and to Options.Warn.
 func (r *runner) warn(message string, err error, args ...any) {
 	r.Warn(message, append([]any{"group", r.group, "error", err}, args...)...)
+	r.tell(err)
+}
+
+// tell reports a problem to Options.Warn.
+func (r *runner) tell(err error) {
 	if f := r.opts.Warn; f != nil {
 		r.Notify(func() { f(failed("run shards", r.group, err)) })
 	}

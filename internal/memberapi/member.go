@@ -1,4 +1,4 @@
-// Package memberapi gives package shard the parts of a member that are not public. Package tenure
+// Package memberapi gives packages shard and once the parts of a member that are not public. Package tenure
 // sets the functions when it is initialised.
 package memberapi
 
@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -26,6 +27,11 @@ type Member struct {
 	Trouble func(election, request string, err error)
 	Failed  func(election string, token store.Revision, err error)
 	Overran func(election string, token store.Revision, after time.Duration)
+	// Obey replaces the orders that the session with this lease obeys without a campaign. If the session
+	// is lost, the next one warns of those that are gone.
+	Obey func(lease store.LeaseID, orders []lostorder.Order)
+	// OrderLost gives that warning to the log and the Trace.
+	OrderLost func(lostorder.Order)
 }
 
 // Session is the session in which a term has begun.

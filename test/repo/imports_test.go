@@ -86,6 +86,8 @@ var directions = []struct {
 		why: "tenure -> history -> protocol: it is a format (its tests compare the stored texts with their writers)"},
 	{unit: "internal/web", may: []string{".", "cluster", "once", "store", "internal/*"}, tests: []string{"shard", "store/memstore"},
 		why: "service and the command -> web -> tenure: the pages show elections and clusters over any store"},
+	{unit: "internal/lostorder", may: []string{"store", "internal/protocol"},
+		why: "tenure, shard, once and the command -> lostorder: every kind of member gives the same warning"},
 	{unit: "internal/*", may: []string{"store", "internal/*"},
 		why: "tenure -> internal -> store"},
 	{unit: ".", may: []string{"store", "internal/*"},

@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -161,6 +162,9 @@ func (m *clientMember) campaign(ctx context.Context) error {
 		}, tenure.LeadOptions{Priority: r.Priority, Requeue: true, Retry: true})
 	} else {
 		opts := shard.Options{Count: *r.Shards, Max: r.Max, Weight: r.Weight, Warn: func(err error) {
+			if lostorder.Is(err) { // the trace reports it
+				return
+			}
 			m.log.Warn("warning", "%s", cli.Plain(cli.OneLine(err.Error())))
 			m.warn(err)
 		}}

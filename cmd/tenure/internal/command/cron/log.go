@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -104,7 +105,11 @@ func (l *log) trace(member string) *tenure.Trace {
 			l.Info("waiting", self, "member %s waits for scheduled times", cli.Plain(member))
 		},
 		SessionLost: func(_ tenure.SessionInfo, cause error) { l.Warn("session", self, "%v; joining again", cause) },
-		Trouble:     func(job, request string, err error) { l.add(size, func() { direct.Trouble(job, request, err) }) },
+		Trouble: func(job, request string, err error) {
+			if request != lostorder.Request { // the scheduler's Warn logs it, under the name of the job
+				l.add(size, func() { direct.Trouble(job, request, err) })
+			}
+		},
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/once"
@@ -119,7 +120,11 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 	logged.Elected = nil // a member may be elected only to find that the job is done
 	opts := once.Options{
 		Retry: r.f.job.Retry.After, Retries: r.f.job.Retries, RetryDelay: r.f.job.RetryDelay, Timeout: r.f.job.Timeout, Host: r.f.ID,
-		Warn:    func(err error) { r.Log.Warn("warning", "%s", cli.Plain(err.Error())) },
+		Warn: func(err error) {
+			if !lostorder.Is(err) { // the trace logs it
+				r.Log.Warn("warning", "%s", cli.Plain(err.Error()))
+			}
+		},
 		Waiting: func() { r.Log.Info("waiting", "member %s waits for its turn", r.id) },
 		Member:  r.Options(r.id, logged, foreground.Trace(url), refusals),
 	}

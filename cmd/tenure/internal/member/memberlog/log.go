@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/silence"
 )
@@ -58,11 +59,10 @@ const (
 	RequestJoin = "join"
 
 	// The library makes these.
-	RequestSession   = "open session"
-	RequestReadRuns  = "read runs"
-	requestHistory   = "leave terms out of history" // is not tried again
-	requestDeputy    = "find a deputy"              // peers are off, or none answers
-	requestKeepOrder = "keep an order"
+	RequestSession  = "open session"
+	RequestReadRuns = "read runs"
+	requestHistory  = "leave terms out of history" // is not tried again
+	requestDeputy   = "find a deputy"              // peers are off, or none answers
 )
 
 // Trace logs the events of a member.
@@ -91,7 +91,7 @@ func (l Log) Trace() *tenure.Trace {
 			case requestDeputy:
 				noDeputy(err)
 				return
-			case requestKeepOrder:
+			case lostorder.Request:
 				l.Warn("warning", "%v", err)
 				return
 			case requestHistory:

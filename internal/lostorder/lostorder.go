@@ -1,0 +1,92 @@
+// Package lostorder has the one warning that every kind of member gives when the store may have lost a pause or a drain.
+package lostorder
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// Request is the request in Trace.Trouble.
+const Request = "keep an order"
+
+// Order is a pause or a drain.
+type Order struct {
+	Key      string
+	Election string // empty in a drain
+
+	// Restored, if not nil, gets the entry of the key Witness, or nil. It reports whether another part of the member
+	// writes the lost order again, or gives the warning itself.
+	Restored func(witness *store.Entry) bool
+	Witness  string
+
+	verb, noun, name string
+}
+
+// Pause returns the pause of an "election", a "group" or a "job".
+func Pause(noun, name string) Order {
+	return Order{Key: protocol.PauseKey(name), Election: name, verb: "pause", noun: noun, name: name}
+}
+
+// Drain returns the drain of a "member" or a "host".
+func Drain(noun, name string) Order {
+	return Order{Key: protocol.DrainKey(name), verb: "drain", noun: noun, name: name}
+}
+
+// ByOperator reports whether an entry, which may be nil, is the order of an operator. Moves keep their pauses themselves, and an
+// order on a lease is meant to end.
+func ByOperator(e *store.Entry) bool {
+	if e == nil || e.Lease != store.NoLease {
+		return false
+	}
+	c, _ := protocol.DecodeControl(e.Value) // an order that cannot be read applies, too
+	return c.Move == ""
+}
+
+// Compare sorts drains before pauses, and each by name.
+func Compare(a, b Order) int { return cmp.Or(cmp.Compare(a.verb, b.verb), cmp.Compare(a.name, b.name)) }
+
+// LostIn reports whether a listing from after a possible loss calls for the warning.
+func (o Order) LostIn(l *store.Listing) bool {
+	return l.Entry(o.Key) == nil && (o.Restored == nil || !o.Restored(l.Entry(o.Witness)))
+}
+
+// Warning returns the warning that the order is gone.
+func (o Order) Warning() error {
+	return goneError(fmt.Sprintf("the %s of %s %q is gone, perhaps because the store was emptied or restored; "+
+		"unless somebody has lifted it, give it again with: tenure %s %s", o.verb, o.noun, o.name, o.verb, shellArgument(o.name)))
+}
+
+// Log gives the Warning to the Logger of a member, which may be nil.
+func (o Order) Log(log *slog.Logger, member string) {
+	if log != nil {
+		log.Warn("the store may have lost an order", "member", member, "election", o.Election, "error", o.Warning())
+	}
+}
+
+// Is reports whether err is a Warning. The Trace gets each one, so a command that logs the trace skips the copy for a Warn function.
+func Is(err error) bool {
+	_, ok := errors.AsType[goneError](err)
+	return ok
+}
+
+type goneError string
+
+func (e goneError) Error() string { return string(e) }
+
+// shellArgument returns a name as the last argument of a command that an operator can paste into a shell.
+func shellArgument(name string) string {
+	arg := name
+	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@-") != "" {
+		arg = "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	}
+	if strings.HasPrefix(name, "-") {
+		return "-- " + arg
+	}
+	return arg
+}
