@@ -1,0 +1,127 @@
+package members_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/faultstore"
+)
+
+// host runs one member, and records its work and its words.
+type host struct {
+	c    *cell
+	name string
+	link *faultstore.Store
+	st   store.Store // the member's handle: link, unless a row wraps it
+	stop context.CancelFunc
+
+	// Guarded by cell.mu.
+	words []string // log lines from the level Warn up, and errors that the program was given
+	lost  []string // the lost orders that the Trace was given
+	ended bool
+	err   error // with which the program has ended
+}
+
+func (h *host) start() {
+	var ctx context.Context
+	ctx, h.stop = context.WithCancel(h.c.Context())
+	h.c.live.Go(func() {
+		err := h.c.kind.run(ctx, h)
+		h.report(err)
+		h.c.mu.Lock()
+		defer h.c.mu.Unlock()
+		h.ended, h.err = true, err
+	})
+}
+
+// result reports whether the program has ended, and with which error.
+func (h *host) result() (ended bool, err error) {
+	h.c.mu.Lock()
+	defer h.c.mu.Unlock()
+	return h.ended, h.err
+}
+
+func (h *host) options(id string) tenure.Options {
+	return tenure.Options{
+		ID: id, RefusalLimit: period,
+		Logger: slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Trace: &tenure.Trace{Trouble: func(_, request string, err error) {
+			if request == "keep an order" {
+				h.c.mu.Lock()
+				defer h.c.mu.Unlock()
+				h.lost = append(h.lost, err.Error())
+			}
+		}},
+	}
+}
+
+// Write takes a line of the log.
+func (h *host) Write(line []byte) (int, error) {
+	h.c.mu.Lock()
+	defer h.c.mu.Unlock()
+	h.words = append(h.words, strings.TrimSpace(string(line)))
+	return len(line), nil
+}
+
+func (h *host) report(err error) {
+	if err != nil {
+		_, _ = fmt.Fprint(h, err) // Write cannot fail
+	}
+}
+
+// said returns how many of the host's lines contain the text.
+func (h *host) said(text string) (lines int) {
+	h.c.mu.Lock()
+	defer h.c.mu.Unlock()
+	for _, line := range h.words {
+		if strings.Contains(line, text) {
+			lines++
+		}
+	}
+	return lines
+}
+
+// workOn is the work of a leader: one piece after the other.
+func (h *host) workOn(ctx context.Context, _ tenure.Term) error {
+	for ctx.Err() == nil {
+		if err := h.work(ctx); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// job is the work of a job: one piece.
+func (h *host) job(ctx context.Context, _ once.Run) error { return h.work(ctx) }
+
+// work does one piece of work, or the mishap that a row sends.
+func (h *host) work(ctx context.Context) error {
+	defer h.c.beginWork(h)()
+	select {
+	case <-time.After(piece):
+		return nil
+	case mishap := <-h.c.mishaps:
+		return mishap()
+	case <-ctx.Done():
+	}
+	if !errors.Is(context.Cause(ctx), tenure.ErrLost) {
+		time.Sleep(time.Second) // in virtual time: a successor must wait for work that stops slowly
+	}
+	return ctx.Err()
+}
+
+// sleep reports whether d has passed before the end of ctx.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,103 @@
+package members_test
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/service"
+	"github.com/tenure-go/tenure/shard"
+)
+
+// kind is a column of the table.
+type kind struct {
+	name string
+	// run is the program of a host. It returns when ctx ends, or when the member has ended by itself.
+	run func(ctx context.Context, h *host) error
+	// paused and drained are the words of a warning for the subjects of the two orders.
+	paused, drained string
+	// drainPrefix comes before the host's name in a drain.
+	drainPrefix string
+	// warnsOf has the orders whose loss also goes to the Warn function of the kind's options.
+	warnsOf []order
+}
+
+var kinds = []kind{
+	{name: "Lead", run: runLead, paused: "election", drained: "member"},
+	{name: "service", run: runService, paused: "election", drained: "member"},
+	{name: "shard", run: runShard, paused: "group", drained: "member", warnsOf: []order{pause}},
+	{name: "scheduler", run: runScheduler, paused: "job", drained: "host", warnsOf: []order{pause, drain}},
+	{name: "once.Do", run: runDo, paused: "job", drained: "host", warnsOf: []order{pause, drain}},
+	{name: "cluster", run: runNode, paused: "election", drained: "member", drainPrefix: election + "/"},
+}
+
+func runLead(ctx context.Context, h *host) error {
+	return withMember(ctx, h, func(m *tenure.Member) error { return m.Lead(ctx, election, h.workOn, tenure.LeadOptions{}) })
+}
+
+func runService(ctx context.Context, h *host) error {
+	return service.New(h.st, election, service.Options{Member: h.options(h.name)}).Run(ctx, h.workOn)
+}
+
+func runShard(ctx context.Context, h *host) error {
+	return withMember(ctx, h, func(m *tenure.Member) error {
+		return shard.Run(ctx, m, election, shard.Options{Count: 1, Warn: h.report}, func(ctx context.Context, t *shard.Term) error {
+			return h.workOn(ctx, t)
+		})
+	})
+}
+
+func withMember(ctx context.Context, h *host, f func(*tenure.Member) error) error {
+	m, err := tenure.Join(ctx, h.st, h.options(h.name))
+	if err != nil {
+		return err
+	}
+	return errors.Join(f(m), m.Close())
+}
+
+func runScheduler(ctx context.Context, h *host) error {
+	s, err := once.NewScheduler(h.st, once.SchedulerOptions{
+		Host: h.name, Member: h.options(h.name + "-1"),
+		Warn:  func(_ string, err error) { h.report(err) },
+		Ended: func(_ string, _ once.Record, err error) { h.report(err) },
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.Set([]once.Task{{Name: election, Schedule: once.Every(period), Work: h.job}}); err != nil {
+		return err
+	}
+	return s.Run(ctx)
+}
+
+// runDo calls Do at each scheduled time. It ends with any error other than that of a missed time or a lost run.
+func runDo(ctx context.Context, h *host) error {
+	schedule := once.Every(period)
+	for next := schedule.Next(time.Now()); sleep(ctx, time.Until(next)); {
+		next = schedule.Next(time.Now())
+		_, err := once.Do(ctx, h.st, election, schedule, h.job, once.Options{Host: h.name, Member: h.options(""), Warn: h.report})
+		if err != nil && !errors.Is(err, once.ErrMissed) && !errors.Is(err, once.ErrLost) {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func runNode(ctx context.Context, h *host) error {
+	opts := h.options(h.name)
+	n, err := cluster.New(h.st, election, h.name, cluster.Options{
+		Leader: h.workOn, Logger: opts.Logger, Trace: &cluster.Trace{Leadership: opts.Trace, Membership: opts.Trace},
+	})
+	if err != nil {
+		return err
+	}
+	for err = n.Start(ctx); err == nil && sleep(ctx, ttl); {
+		if err = n.Healthy(); errors.Is(err, tenure.ErrSessionExpired) {
+			err = nil
+		}
+	}
+	return errors.Join(err, n.Close())
+}

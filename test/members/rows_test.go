@@ -1,0 +1,68 @@
+package members_test
+
+// rows has the situations. These results are usual:
+//
+//	holds     no work begins, and no host warns of a lost order
+//	warns     work begins, and each host warns once of the lost order, in its log and its trace
+//	works     work begins; no program has ended, or no host warns of a lost order
+//	idle      a program runs, and no work begins
+//	an error  the programs that were struck have ended with it, or with nil; any other one works
+var rows = []row{
+	{name: "pause, intact", run: ordered(pause, intact), want: "holds"},
+	{name: "pause, in the backup", run: ordered(pause, inBackup), want: "holds"},
+	{name: "pause, emptied", run: ordered(pause, emptied), want: "warns", except: []exception{writesPause}},
+	{name: "pause first, emptied", run: orderedFirst(pause, emptied), want: "warns", except: []exception{writesPause}},
+	{name: "pause, restored", run: ordered(pause, restored), want: "warns"},
+	{name: "pause, lifted", run: ordered(pause, lifted), want: "works"},
+	{name: "pause, lifted, emptied", run: ordered(pause, lifted, emptied), want: "works"},
+	{name: "drain, intact", run: ordered(drain, intact), want: "holds"},
+	{name: "drain, in the backup", run: ordered(drain, inBackup), want: "holds"},
+	{name: "drain, emptied", run: ordered(drain, emptied), want: "warns"},
+	{name: "drain first, emptied", run: orderedFirst(drain, emptied), want: "warns"},
+	{name: "drain, restored", run: ordered(drain, restored), want: "warns"},
+	{name: "drain, lifted", run: ordered(drain, lifted), want: "works"},
+	{name: "drain, lifted, compacted", run: ordered(drain, liftedAndCompacted), want: "works"},
+	{name: "drain, lifted, emptied", run: ordered(drain, lifted, emptied), want: "works"},
+
+	{name: "store away at the start", run: atStart(away), want: "works", except: []exception{
+		{"Lead shard cluster", "ErrUnavailable", "Join and Start try once. A program that wants to wait calls them in store.Await."},
+	}},
+	{name: "store away later", run: later(away, 2*period), want: "works"},
+	{name: "store silent later", run: later(silent, 2*period), want: "works"},
+	{name: "worker cut off", run: cutOff, want: "works"},
+	{name: "refusal at the start", run: atStart(refusal), want: "ErrRefused", except: []exception{
+		readsFirst,
+		{"cluster", "ErrDenied", noRefusalLimit},
+	}},
+	{name: "short refusal", run: later(refusal, 2*ttl), want: "works"},
+	{name: "lasting refusal", run: later(refusal, 3*period), want: "ErrRefused", except: []exception{
+		readsFirst,
+		{"cluster", "works", noRefusalLimit},
+	}},
+	{name: "closed store", run: closedStore, want: "ErrClosed"},
+	{name: "lost replies", run: lostReplies, want: "works"},
+	{name: "store full at the start", run: fullAtStart, want: "works", except: []exception{
+		{"shard once.Do", "ErrTooLarge", "A new group or job needs lasting keys. Only elections have a reserve."},
+		{"scheduler", "idle", "It gives ErrTooLarge to Ended at each time, and goes on for its other jobs."},
+	}},
+	{name: "store full later", run: fullLater, want: "works"},
+	{name: "wrapper, worker cut off", run: wrapped(cutOff), want: "works"},
+	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "warns"},
+
+	{name: "context ends", run: contextEnds, want: "Canceled", except: []exception{
+		{"service scheduler cluster", "nil", "It runs for the life of the program, so a stop is no error."},
+	}},
+	{name: "work fails", run: workEnds(func() error { return errWork }), want: "its error", except: []exception{callsAgain}},
+	{name: "work panics", run: workEnds(func() error { panic(errWork) }), want: "PanicError", except: []exception{callsAgain}},
+	{name: "work hangs", run: workHangs, want: "waits", except: []exception{
+		{"cluster", "gives up", "Close returns ErrDrainTimeout, as Member.Close does. The seat ends with the lease, so the program must exit."},
+	}},
+}
+
+const noRefusalLimit = "A node has no RefusalLimit: Start returns the store's error, and a running node tries for ever."
+
+var (
+	readsFirst  = exception{"once.Do", "ErrDenied", "A call reads the store before it has a member, and ends if its first read is refused."}
+	callsAgain  = exception{"shard scheduler cluster", "works", "The member has other shards, jobs or roles. It reports the failure, and calls the work again."}
+	writesPause = exception{"shard scheduler", "holds", "It has a lasting key that tells an emptied store from a lifted pause, so it writes the pause again."}
+)
