@@ -1,0 +1,89 @@
+// Command testlog reads the events of "go test -json" from its input. Its argument says what it prints:
+//
+//	failures   a line for each package, and the output of the tests that fail, like "go test"
+//	all        all output, like "go test -v"
+//	summary    the slowest packages and tests, each skip, and each repeat
+//	brief      only the number of skips for each reason, and each repeat
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+)
+
+func main() {
+	if err := run(strings.Join(os.Args[1:], " "), os.Stdin, os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, "testlog:", err)
+		os.Exit(2)
+	}
+}
+
+func run(mode string, in io.Reader, out io.Writer) error {
+	var each func(event) string
+	end := func() string { return "" }
+	switch mode {
+	case "all":
+		each = func(e event) string { return e.Output }
+	case "failures":
+		f := failures{}
+		each, end = f.add, f.rest
+	case "summary", "brief":
+		s := newSummary(mode == "brief")
+		each, end = func(e event) string { s.add(e); return "" }, s.String
+	default:
+		return fmt.Errorf("%q is no mode: use failures, all, summary or brief", mode)
+	}
+	for lines := bufio.NewReader(in); ; {
+		line, readErr := lines.ReadBytes('\n')
+		text := each(decode(line))
+		if readErr != nil {
+			text += end()
+		}
+		if _, err := io.WriteString(out, text); err != nil || errors.Is(readErr, io.EOF) {
+			return err
+		}
+		if readErr != nil {
+			return readErr
+		}
+	}
+}
+
+// event is one line of "go test -json": see "go doc test2json".
+type event struct {
+	name
+	Action  string
+	Output  string
+	Elapsed float64 // seconds
+}
+
+// decode takes a line that is no event for output, so that no message is lost.
+func decode(line []byte) (e event) {
+	if json.Unmarshal(line, &e) != nil {
+		return event{Action: "output", Output: string(line)}
+	}
+	return e
+}
+
+// isResult reports whether a test or a package has ended.
+func (e event) isResult() bool { return e.Action == "pass" || e.Action == "fail" || e.Action == "skip" }
+
+// isProgress reports whether the output only says that a test starts, pauses or goes on.
+func (e event) isProgress() bool { return strings.HasPrefix(e.Output, "=== ") }
+
+// name names a test, or a package if Test is empty.
+type name struct{ Package, Test string }
+
+func (n name) String() string {
+	return strings.TrimSpace(strings.Replace(n.Package, "github.com/tenure-go/tenure", ".", 1) + " " + n.Test)
+}
+
+// topLevel returns the name of the test function that contains a subtest.
+func (n name) topLevel() name {
+	n.Test, _, _ = strings.Cut(n.Test, "/")
+	return n
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Tests log these words: see Retry and Missing in internal/testenv.
+const repeatedMark, notTestedMark = "REPEATED: ", "NOT TESTED: "
+
+// slowReason is the reason with which testenv.Slow skips a test.
+const slowReason = `"make test-all" runs this test`
+
+// logged matches the first line of a call of t.Log or t.Skip.
+var logged = regexp.MustCompile(`^ +\S+\.go:\d+: (.*)`)
+
+// summary collects the events of several runs of go test.
+type summary struct {
+	brief     bool
+	seconds   map[name]float64 // of all tests and packages that have run: the longest run
+	lastLog   map[name]string  // of running tests
+	skipped   map[name]string  // the reason
+	notTested map[name]string  // the part that a running test has left out
+	partial   map[name]string  // the same, once the test has passed
+	repeats   []string
+}
+
+func newSummary(brief bool) *summary {
+	return &summary{
+		brief: brief, seconds: map[name]float64{},
+		lastLog: map[name]string{}, skipped: map[name]string{}, notTested: map[name]string{}, partial: map[name]string{},
+	}
+}
+
+func (s *summary) add(e event) {
+	if m := logged.FindStringSubmatch(e.Output); m != nil {
+		s.lastLog[e.name] = m[1]
+	}
+	if _, reason, ok := strings.Cut(e.Output, repeatedMark); ok {
+		s.repeats = append(s.repeats, cmp.Or(e.String(), "go test")+": "+strings.TrimSpace(reason))
+	}
+	if _, reason, ok := strings.Cut(e.Output, notTestedMark); ok {
+		s.notTested[e.name] = notTestedMark + strings.TrimSpace(reason)
+	}
+	if !e.isResult() {
+		return
+	}
+	switch {
+	case e.Action != "skip":
+		s.seconds[e.name] = max(s.seconds[e.name], e.Elapsed)
+		if reason := s.notTested[e.name]; reason != "" {
+			s.partial[e.name] = reason
+		}
+	case e.Test == "": // a package without tests
+	case s.skipped[e.name] == "" || s.lastLog[e.name] != slowReason: // any other reason says more
+		s.skipped[e.name] = cmp.Or(s.lastLog[e.name], "no reason is given")
+	}
+	delete(s.lastLog, e.name)
+	delete(s.notTested, e.name)
+}
+
+func (s *summary) String() string {
+	var text strings.Builder
+	section := func(title string, lines []string) {
+		if len(lines) == 0 {
+			title += " none"
+		}
+		text.WriteString("\n" + strings.Join(append([]string{title}, lines...), "\n  ") + "\n")
+	}
+	if !s.brief {
+		section("Slowest packages:", s.slowest(10, func(n name) bool { return n.Test == "" }))
+		section("Slowest tests:", s.slowest(20, func(n name) bool { return n.Test != "" }))
+	}
+	section("Skipped:", s.skips())
+	section("Repeated:", s.repeats)
+	return text.String()
+}
+
+// slowest lists each test function at most once. The time of a function lacks that of its parallel subtests, so the slowest subtest
+// may stand for it.
+func (s *summary) slowest(count int, chosen func(name) bool) (lines []string) {
+	slowestFirst := func(a, b name) int { return cmp.Or(cmp.Compare(s.seconds[b], s.seconds[a]), byName(a, b)) }
+	listed := map[name]bool{}
+	for _, n := range slices.SortedFunc(maps.Keys(s.seconds), slowestFirst) {
+		if chosen(n) && !listed[n.topLevel()] && len(lines) < count {
+			listed[n.topLevel()] = true
+			lines = append(lines, fmt.Sprintf("%6.1f s  %v", s.seconds[n], n))
+		}
+	}
+	return lines
+}
+
+// skips lists tests by their reasons. It leaves out a test that one run has skipped and another one has run.
+func (s *summary) skips() (lines []string) {
+	tests := map[string][]string{}
+	for n, reason := range s.skipped {
+		if _, ran := s.seconds[n]; !ran {
+			tests[reason] = append(tests[reason], "    "+n.String())
+		}
+	}
+	for n, reason := range s.partial {
+		tests[reason] = append(tests[reason], "    "+n.String())
+	}
+	for _, reason := range slices.Sorted(maps.Keys(tests)) {
+		lines = append(lines, fmt.Sprintf("%s (%d)", reason, len(tests[reason])))
+		if !s.brief {
+			lines = append(lines, slices.Sorted(slices.Values(tests[reason]))...)
+		}
+	}
+	return lines
+}
