@@ -1,0 +1,215 @@
+# The long runs. CI runs short forms of some, and the nightly workflow runs each part of "long" on a machine of its own.
+
+gotest := $(CURDIR)/tools/gotest
+
+long-parts := simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
+	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
+	interop benchmarks-short deb
+
+# With "make -k long", a part that fails does not end the others.
+.PHONY: long
+long: $(long-parts) ## run all long campaigns; takes many hours
+
+.PHONY: long-parts
+long-parts: #: print the names of the parts of "long"
+	@printf '%s\n' $(long-parts)
+
+.PHONY: bench
+bench: #: run every benchmark once
+	$(GO) test -run '^$$' -bench . -benchmem -p 1 work
+
+.PHONY: race-all
+race-all: servers #: the race detector on all tests, also those that only wait for processes
+	@tools/test race-all
+
+.PHONY: campaigns
+campaigns: #: processes that are killed, stopped and told to stop; random schedules of the library
+	$(gotest) -count=1 -v -timeout 60m -run '^TestCampaign$$' ./cmd/tenure/test -rounds 200
+	$(gotest) -count=1 -v -timeout 60m -run '^TestShell' . -schedules 20000
+	$(gotest) -count=1 -v -timeout 60m -run '^TestNoLeaseEndsEarly$$' ./store/sqlitestore -sqlitestore.deaths 1000
+	$(gotest) -count=1 -v -timeout 60m -run '^TestRemovalAtAnyMoment$$' ./store/sqlitestore -sqlitestore.removals 2000
+
+.PHONY: jobs
+jobs: build servers #: three "tenure cron" with 200 jobs over PostgreSQL, and 30 over MySQL and S3, one of them killed; idle connections on every store
+	$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 200 -cron-binary $(CURDIR)/tenure
+	for store in mysql s3; do \
+		$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 30 -cron-store $$store -cron-binary $(CURDIR)/tenure || exit; \
+	done
+	$(gotest) -count=1 ./cmd/tenure/internal/stores -all-servers
+
+.PHONY: shards
+shards: etcd nats consul kube versitygw released #: groups of shards: random schedules, and 440 faults and orders among real processes of two releases
+	$(gotest) -count=1 -v -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules 10000
+	$(gotest) -count=1 -v -timeout 60m -run '^TestShardCampaign$$' ./test/faults -strikes 440
+
+.PHONY: outlast
+outlast: servers #: a leader keeps its term through 110 s without its store: every store, frozen, cut off, silent and restarted
+	$(gotest) -count=1 -v -timeout 20m -run '^TestALeaderOutlastsAnOutage$$' ./test/faults -outlast
+
+# So many: make peers STRIKES=100
+STRIKES ?= 200
+
+.PHONY: peers
+peers: etcd kube #: members with peers on hosts of their own, which fail, freeze and are cut off, and outages of the store; needs root
+	$(gotest) -count=1 -v -timeout 90m -run '^TestPeerCampaign$$' ./test/faults -peer-strikes $(STRIKES)
+
+# For so long: make soak SOAK=3m
+SOAK ?= 30m
+
+.PHONY: soak
+soak: etcd kube #: idle members with peers lose 2 % of their packets, and no term ends; prints their traffic and processor time; needs root
+	$(gotest) -count=1 -v -timeout 24h -run '^TestPeerSoak$$' ./test/faults -soak $(SOAK)
+
+.PHONY: agents
+agents: build etcd #: 300 changes of leader among Python, Node and Go members; hand-overs beside npm's etcd3 and redlock
+	$(gotest) -count=1 -v -timeout 60m -run '^TestCampaign$$' ./test/clients -tenure $(CURDIR)/tenure -changes 300
+	peers=$$(mktemp -d) && trap 'rm -rf "$$peers"' EXIT && \
+	npm install --prefix "$$peers" --ignore-scripts --no-audit --no-fund etcd3@1.1.2 redlock@5.0.0-beta.2 ioredis@6 && \
+	$(gotest) -count=1 -v -timeout 60m -run '^TestComparison$$' ./test/clients -tenure $(CURDIR)/tenure -peers "$$peers"
+
+.PHONY: frameworks
+frameworks: build #: a job each second in gunicorn, uvicorn and NestJS, whose workers are killed and reloaded; no time runs twice
+	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && tools/packages/clients build v0.0.0 "$$packages" tenure && \
+	TENURE_BIN=$(CURDIR)/tenure $(gotest) -count=1 -v -timeout 60m -run '^TestNoTimeRunsTwice$$' ./test/languages -packages "$$packages" -strikes 40
+
+.PHONY: capacity
+capacity: servers #: a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster; moves from each small store to Redis
+	$(gotest) -count=1 -v -timeout 60m -run '^TestCapacity$$' ./store/redisstore -capacity 10000 -capacity-jobs 1000
+	$(gotest) -count=1 -v -timeout 60m ./internal/capacity -capacity.days 30
+	$(gotest) -count=1 -v -run '^Test(ARedisCluster|TheContractHoldsWithReplicas)$$' ./store/redisstore -replicated
+	$(gotest) -count=1 -v -run '^TestASmallStoreOfAReleaseMovesToRedis$$' ./cmd/tenure/test -all-moves
+
+# For so many: make failovers FAILOVERS=3
+FAILOVERS ?= 30
+
+.PHONY: failovers
+failovers: #: planned failovers of Sentinel, a Redis Cluster and PostgreSQL, under short terms and a job that must not run twice
+	$(gotest) -count=1 -v -timeout 60m -parallel 3 -run '^TestPlannedFailovers$$' ./cmd/tenure/test -failovers $(FAILOVERS)
+
+.PHONY: upgrades
+upgrades: servers $(call commands,$(releases)) #: the rolling upgrade from every release, on each of its stores
+	$(gotest) -count=1 -v -timeout 60m -run '^TestARollingUpgrade$$' ./cmd/tenure/test -older-releases
+
+# As many as there is time for: make simulate SCHEDULES=50000
+SCHEDULES ?= 1000000
+
+.PHONY: simulate
+simulate: #: random schedules of the protocol, a million and half as many that break the assumptions; and of all that is built on it
+	$(gotest) -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/protocol -schedules $(SCHEDULES)
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./cluster -schedules $$(($(SCHEDULES) / 200))
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./internal/peer -schedules $$(($(SCHEDULES) / 100))
+	$(gotest) -count=1 -timeout 60m -run '^TestShell$$' . -schedules $$(($(SCHEDULES) / 160))
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules $$(($(SCHEDULES) / 1250))
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./raftlead -schedules $$(($(SCHEDULES) / 500))
+	$(gotest) -count=1 -timeout 60m -run '^Test(AnElectionMovesWhileItRuns|ElectionsOverAStoreThatGoesBack|LateRepliesAndLaggingWatchesAreNoLoss)$$' \
+		./move ./store/internal/revisions -schedules $$(($(SCHEDULES) / 800))
+
+# "short" for less than a minute, or the name of a case.
+MODEL ?=
+
+.PHONY: model
+model: #: the protocol in the model checker spin, and what it finds with each rule taken out
+	test/model/run $(MODEL)
+
+# One table, by the name in its marker: make benchmarks ONLY=stores
+# Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'
+ONLY ?=
+PAGE ?= docs/benchmarks.md
+
+.PHONY: benchmarks
+benchmarks: etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs an idle Linux
+	cd test/bench && GOWORK=off $(gotest) -count=1 -v -timeout 60m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
+
+.PHONY: benchmarks-short
+benchmarks-short: servers supercronic #: every table of the benchmarks with a few samples, into a copy of the page
+	cd test/bench && GOWORK=off $(gotest) -count=1 -timeout 30m .
+
+.PHONY: year
+year: #: the hand-overs of a year over an embedded server, compressed into minutes
+	$(gotest) -count=1 -v -timeout 60m -run '^TestYear$$' ./embedded -embedded.year 525600
+
+# For so long: make outage OUTAGE=5m
+OUTAGE ?= 60s
+
+.PHONY: outage
+outage: etcd #: all etcd servers killed for a minute; nobody leads twice, and all work again soon after
+	$(gotest) -count=1 -v -timeout 60m -run '^TestElectionsOutliveAnOutage$$' ./store/etcdstore -etcdstore.outage $(OUTAGE)
+
+.PHONY: interop
+interop: #: with what others have: managers of controller-runtime, and what docs/coming-from says of others
+	cd test/interop && GOWORK=off $(gotest) -timeout 20m ./...
+
+# "make test-all" runs the tests of 3.7.
+.PHONY: etcdlines
+etcdlines: #: in programs that embed an etcd server of 3.5 or 3.6
+	@cd test/etcdlines && export GOWORK=off && for line in 3.5 3.6; do \
+		$(GO) list -modfile=$$line.mod -m go.etcd.io/etcd/server/v3 go.etcd.io/etcd/client/v3 && \
+		$(GO) mod tidy -modfile=$$line.mod -diff && \
+		$(gotest) -modfile=$$line.mod -timeout 20m ./... || exit; \
+	done
+
+# Each for so long, or for so many inputs: make fuzz FUZZTIME=5m, FUZZTIME=1000x. One that fails with
+# "context deadline exceeded" and nothing else has met go.dev/issue/75804, which Go 1.27 has mended.
+# FUZZ names the packages.
+FUZZTIME ?= 1m
+FUZZ     ?= work
+
+.PHONY: fuzz
+fuzz: #: every fuzz target of every module, one after the other
+	@list=$$($(GO) test -vet=off -list '^Fuzz' $(FUZZ)) || { echo "$$list"; exit 1; }; \
+	echo "$$list" | awk '/^Fuzz/ { f[n++] = $$1 } /^ok/ { while (n) print $$2, f[--n] }' | \
+	while read -r package target; do \
+		echo "--- $$target"; \
+		$(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s -parallel 1 $$package </dev/null || exit; \
+	done
+
+# Each cell so often: make faults REPEAT=1
+REPEAT ?= 3
+
+.PHONY: faults
+faults: etcd nats consul kube versitygw #: every row of "What fails" on every store, also with replicas; prints the times without a leader
+	$(gotest) -count=$(REPEAT) -v -timeout 90m -run '^TestFaults$$' ./test/faults -long
+
+# For so long: make chaos CHAOS=3m; CHAOS=short for nine of the faults, in a minute
+CHAOS ?= 30m
+
+.PHONY: chaos
+chaos: etcd #: real etcd servers and processes, and everything that can go wrong with them
+	cd test/chaos && $(GO) run . $(if $(filter short,$(CHAOS)),-short -for 45s -seed 1,-for $(CHAOS))
+
+# For so many: make scheduler KILLS=10
+KILLS ?= 100
+
+.PHONY: scheduler
+scheduler: #: examples/scheduler, with its processes killed at random; the job count adds up
+	$(gotest) -count=1 -v -timeout 60m -run '^TestNoJobIsLost$$' ./examples/scheduler -kills $(KILLS)
+
+# For so many: make raftkv ROUNDS=4
+ROUNDS ?= 40
+
+.PHONY: raftkv
+raftkv: #: examples/raftkv, whose leader is cut off; its work stops before that of the next one begins
+	$(gotest) -count=1 -v -timeout 60m -run '^TestPartitions$$' ./examples/raftkv -rounds $(ROUNDS)
+
+.PHONY: postgres-suite
+postgres-suite: postgres-new released #: all tests of pgstore on that PostgreSQL
+	export PATH="$(CURDIR)/bin/postgres-new/bin:$$PATH"; $(gotest) -count=1 -timeout 30m ./store/pgstore
+
+.PHONY: mysql-suite
+mysql-suite: mysql #: all tests of mysqlstore on MariaDB with Galera, and then on MySQL
+	$(gotest) -count=1 -timeout 30m ./store/mysqlstore -galera
+	TENURE_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld $(gotest) -count=1 -timeout 30m ./store/mysqlstore
+
+.PHONY: s3-suite
+s3-suite: versitygw garage #: the refusal of Garage; hand-overs and jobs over a slow bucket
+	$(gotest) -count=1 -v -timeout 30m -run 'TestGarage|TestSlowBucket' ./store/s3store -s3store.long
+
+.PHONY: systems-all
+systems-all: $(golangcilint) #: go vet and staticcheck for macOS and Windows, on all packages
+	@for system in darwin windows; do \
+		echo "--- $$system"; GOOS=$$system $(golangcilint) run --enable-only govet,staticcheck $$($(GO) list -m -f '{{.Dir}}/...') || exit; \
+	done
+
+.PHONY: deb
+deb: #: build the .deb as a release does; as root, also install it and let two members take turns
+	.ci/packages

@@ -1,0 +1,117 @@
+# The servers and earlier releases that tests run against.
+
+# The versions are those of the modules below
+# tools, each of which is there to build one. They are not in go.work: what a
+# server requires would choose the versions that everything else is built with.
+pinned        = $(shell sed -n 's|^.*$(2) \(v[^ ]*\).*|\1|p' tools/$(1)/go.mod)
+server        = bin/etcd-$(call pinned,$(1),go.etcd.io/etcd/server/v3)/etcd
+etcd         := $(call server,etcd)
+etcd-oldest  := $(call server,etcd-oldest)
+etcd-guarded := $(call server,etcd-guarded)
+
+kube-version := $(call pinned,kube,k8s.io/kubernetes)
+# conda-forge has this one ready-made.
+KUBE_PACKAGE := kubernetes-server=1.34.3
+# Some tests need a newer PostgreSQL than Debian has.
+POSTGRES_PACKAGE := postgresql=18.6
+# Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
+MYSQL_PACKAGE  := mysql-server=9.6.0
+GARAGE_PACKAGE := garage=2.2.0
+
+consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
+nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/nats-server
+
+versitygw := bin/versitygw-$(call pinned,versitygw,github.com/versity/versitygw)/versitygw
+
+# The benchmarks compare "tenure cron" with it.
+supercronic := bin/supercronic-$(call pinned,supercronic,github.com/aptible/supercronic)/supercronic
+
+# The commands of releases, which work beside that of today. "make test-all" needs the last one, and
+# d661af1 for the tests that name it.
+commands  = $(patsubst %,bin/tenure-%/tenure,$(1))
+releases := $(shell cat tools/released/commits)
+released := $(call commands,d661af1 $(lastword $(releases)))
+
+.PHONY: servers
+servers: etcd nats consul kube versitygw postgres-new released ## build the servers and releases that tests need, into ./bin
+
+.PHONY: etcd
+etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) #: build the etcd servers that tests run against into ./bin
+
+# "go install" refuses modules with replace directives.
+$(etcd): tool := etcd
+$(etcd-oldest): tool := etcd-oldest
+$(etcd-guarded): tool := etcd-guarded
+$(etcd) $(etcd-oldest) $(etcd-guarded):
+	cd tools/$(tool) && GOWORK=off $(GO) build -o $(CURDIR)/$@ go.etcd.io/etcd/server/v3
+
+.PHONY: consul
+consul: $(consul) #: build the Consul server that tests run against into ./bin; takes minutes
+
+$(consul):
+	cd tools/consul && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/hashicorp/consul
+
+.PHONY: nats
+nats: $(nats) #: build the NATS server that tests run against into ./bin
+
+$(nats):
+	cd tools/nats && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/nats-io/nats-server/v2
+
+.PHONY: versitygw
+versitygw: $(versitygw) #: build the S3 server that tests run against into ./bin
+
+$(versitygw):
+	cd tools/versitygw && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/versity/versitygw/cmd/versitygw
+
+.PHONY: supercronic
+supercronic: $(supercronic) #: build supercronic into ./bin, for the benchmarks
+
+$(supercronic):
+	cd tools/supercronic && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/aptible/supercronic
+
+.PHONY: kube
+kube: bin/kube-apiserver #: get the API server of Kubernetes into ./bin: in seconds with micromamba, else it is built in minutes
+
+bin/kube-apiserver: tools/kube/go.mod
+	rm -f $@
+	if command -v micromamba >/dev/null && micromamba create -y -q -p $(CURDIR)/bin/conda-kubernetes -c conda-forge $(KUBE_PACKAGE); then \
+		cp bin/conda-kubernetes/bin/kube-apiserver $@ && rm -r bin/conda-kubernetes; \
+	else \
+		cd tools/kube && GOWORK=off $(GO) build -ldflags '-s -w -X k8s.io/component-base/version.gitVersion=$(kube-version)' \
+			-o $(CURDIR)/$@ k8s.io/kubernetes/cmd/kube-apiserver; \
+	fi
+
+.PHONY: postgres-new
+postgres-new: bin/postgres-new/bin/initdb #: get a new PostgreSQL into ./bin, with micromamba
+
+.PHONY: mysql
+mysql: bin/mysql/bin/mysqld #: get MySQL into ./bin, with micromamba; only "make long" needs it
+
+.PHONY: garage
+garage: bin/garage/bin/garage #: the same for Garage
+
+bin/postgres-new/bin/initdb: package := $(POSTGRES_PACKAGE)
+bin/postgres-new/bin/initdb: title := PostgreSQL 17 or newer
+# The tests also find a PostgreSQL of the system, so "make servers" goes on without this one.
+bin/postgres-new/bin/initdb: optional := yes
+bin/mysql/bin/mysqld: package := $(MYSQL_PACKAGE)
+bin/mysql/bin/mysqld: title := MySQL
+bin/garage/bin/garage: package := $(GARAGE_PACKAGE)
+bin/garage/bin/garage: title := Garage
+# The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
+bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage:
+	if command -v micromamba >/dev/null; then \
+		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
+		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \
+	else \
+		echo 'cannot get $(title) without micromamba: install micromamba, and run make again' >&2; [ '$(optional)' ]; \
+	fi
+
+.PHONY: released
+released: $(released) #: build the commands of recent releases from git's history into ./bin, for tests of upgrades
+
+bin/tenure-%/tenure:
+	tools/released/build $* $@
+
+$(etcd)-faulty: tools/etcd/faulty tools/etcd/testdata/skew.go tools/etcd/testdata/stall.go
+	tools/etcd/faulty $@
