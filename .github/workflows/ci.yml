@@ -46,7 +46,7 @@ jobs:
           path: |
             ~/.cache
             /go/pkg/mod
-          key: ${{ matrix.stage }}-${{ hashFiles('**/go.sum', 'Makefile') }}
+          key: ${{ matrix.stage }}-${{ hashFiles('**/go.sum', 'Makefile', 'tools/*.mk') }}
           restore-keys: ${{ matrix.stage }}-
       - uses: actions/setup-node@v4 # Debian's Node is too old for clients/node
         with:
