@@ -46,7 +46,7 @@ func TestAQuietLogShowsARefusalOnce(t *testing.T) {
 
 func TestAQuietLogShowsALostOrder(t *testing.T) {
 	got := stderrOf(t, func() {
-		Log{Election: "n", Quiet: true}.Trace().Trouble("n", requestKeepOrder, errors.New("the pause is gone"))
+		Log{Election: "n", Quiet: true}.Trace().Trouble("n", "keep an order", errors.New("the pause is gone"))
 	})
 	if want := "tenure: n: the pause is gone\n"; got != want {
 		t.Errorf("got %q; want %q", got, want)
