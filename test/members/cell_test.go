@@ -3,6 +3,7 @@ package members_test
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,6 +32,7 @@ type cell struct {
 	hosts   []*host
 	mishaps chan func() error // to the work that runs
 	live    sync.WaitGroup
+	over    atomic.Bool // ends even the work whose context a faulty member never ends
 
 	mu      sync.Mutex
 	working []*host
@@ -57,6 +59,7 @@ func (c *cell) close() {
 		}
 		c.check(h.link.Close())
 	}
+	c.over.Store(true)
 	c.live.Wait()
 	if c.Failed() {
 		for _, h := range c.hosts {

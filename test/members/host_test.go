@@ -90,7 +90,7 @@ func (h *host) said(text string) (lines int) {
 
 // workOn is the work of a leader: one piece after the other.
 func (h *host) workOn(ctx context.Context, _ tenure.Term) error {
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && !h.c.over.Load() {
 		if err := h.work(ctx); err != nil {
 			return err
 		}
