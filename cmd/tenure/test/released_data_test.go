@@ -50,13 +50,16 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(jobsAndMoves) {
 		w.expectOldRuns(st)
 	}
+	if r.has(peersAndRetries) {
+		w.expectOldPeers(st)
+	}
 	if t.Failed() {
 		return
 	}
 	w.joinsOldNodes()
 	var groups []oldGroup
 	if r.has(groupsAndSchedules) {
-		groups = w.joinsOldGroups(st)
+		groups = w.joinsOldGroups(st, r)
 	}
 	w.goesOn(st)
 	if r.has(jobsAndMoves) {
@@ -66,6 +69,13 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(groupsAndSchedules) {
 		w.continuesOldGroups(st, groups)
 		w.continuesOldSchedules(st)
+	}
+	if r.has(peersAndRetries) {
+		w.continuesOldRetries(st)
+		w.expectNoPeers(st)
+	}
+	if r.has(shardHealth) {
+		w.continuesOldTroubles(st)
 	}
 }
 

@@ -46,6 +46,8 @@ var dumpFormats = map[storeenv.Kind]struct {
 	storeenv.NATS:     {"nats.json", dumpNATS, restoreNATS},
 	storeenv.Consul:   {"consul.json", dumpConsul, restoreConsul},
 	storeenv.Kube:     {"kube.json", dumpKube, restoreKube},
+	storeenv.MySQL:    {"mysql.json", dumpMySQL, restoreMySQL},
+	storeenv.S3:       {"s3.json", dumpS3, restoreS3},
 
 	storeenv.RedisFull: {"redis-full.json", dumpRedisFull, restoreRedisFull},
 }

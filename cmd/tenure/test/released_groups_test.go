@@ -90,6 +90,8 @@ func (w *world) awaitRest(st store.Store) {
 // oldGroup is a group in a data set that a member of this release has joined.
 type oldGroup struct {
 	name   string
+	held   int                     // by the old members
+	slots  bool                    // the new member asks for a slot, so it gets any one of the shards
 	shards []string                // that the new member holds in the end
 	before map[string]tenure.Token // of the old holders
 	terms  func() map[string]tenure.Token
@@ -97,7 +99,7 @@ type oldGroup struct {
 
 // joinsOldGroups adds a member to each group, while the old members are alive. It brings another
 // count, which must not replace the stored shards.
-func (w *world) joinsOldGroups(st store.Store) []oldGroup {
+func (w *world) joinsOldGroups(st store.Store, r release) []oldGroup {
 	w.t.Helper()
 	ctx := w.t.Context()
 	m, err := tenure.Join(ctx, st, tenure.Options{ID: newHolder, TTL: time.Hour})
@@ -107,15 +109,21 @@ func (w *world) joinsOldGroups(st store.Store) []oldGroup {
 	w.t.Cleanup(running.Wait)
 
 	groups := []oldGroup{
-		{name: dataCounted, shards: []string{"0", "1", "2", "3"}},
-		{name: dataNamed, shards: []string{dataTenant, "b", "c"}},
-		{name: dataSlots, shards: []string{"0", "1"}},
+		{name: dataCounted, held: 4, shards: []string{"0", "1", "2", "3"}},
+		{name: dataNamed, held: 2, shards: []string{dataTenant, "b", "c"}},
 		{name: dataStopped, shards: []string{"0", "1"}},
 	}
-	for i, held := range []int{4, 2, 2, 0} {
+	if r.has(shardHealth) {
+		groups = append(groups,
+			oldGroup{name: dataSlots, held: 2, slots: true, shards: []string{"0", "1"}},
+			oldGroup{name: dataStuck, held: 1, shards: []string{"0"}})
+	} else {
+		groups = append(groups, oldGroup{name: dataSlots, held: 2, shards: []string{"0", "1"}})
+	}
+	for i := range groups {
 		g := &groups[i]
-		if g.before = w.tokensOf(st, g.name); len(g.before) != held {
-			w.t.Fatalf("%s: the held shards have the tokens %v; want %d of them", g.name, g.before, held)
+		if g.before = w.tokensOf(st, g.name); len(g.before) != g.held {
+			w.t.Fatalf("%s: the held shards have the tokens %v; want %d of them", g.name, g.before, g.held)
 		}
 		var mu sync.Mutex
 		terms := map[string]tenure.Token{}
@@ -124,8 +132,12 @@ func (w *world) joinsOldGroups(st store.Store) []oldGroup {
 			defer mu.Unlock()
 			return maps.Clone(terms)
 		}
+		opts := shard.Options{Count: 9}
+		if g.slots {
+			opts = shard.Options{Slots: 9}
+		}
 		running.Go(func() {
-			err := shard.Run(ctx, m, g.name, shard.Options{Count: 9}, func(ctx context.Context, t *shard.Term) error {
+			err := shard.Run(ctx, m, g.name, opts, func(ctx context.Context, t *shard.Term) error {
 				mu.Lock()
 				terms[t.Name()] = t.Token()
 				mu.Unlock()
@@ -168,10 +180,15 @@ func (w *world) continuesOldGroups(st store.Store, groups []oldGroup) {
 			}
 			testenv.Check(w.t, tenure.NewView(st, g.name).Unpause(w.t.Context()))
 		}
-		testenv.Eventually(w.t, "all shards of "+g.name, func() bool { return len(g.terms()) >= len(g.shards) })
+		want := len(g.shards)
+		if g.slots {
+			want = 1
+		}
+		testenv.Eventually(w.t, "the shards of "+g.name, func() bool { return len(g.terms()) >= want })
 		terms := g.terms()
-		if names := slices.Sorted(maps.Keys(terms)); !slices.Equal(names, g.shards) {
-			w.t.Errorf("%s has the shards %q, want %q", g.name, names, g.shards)
+		unknown := func(name string) bool { return !slices.Contains(g.shards, name) }
+		if names := slices.Sorted(maps.Keys(terms)); len(names) != want || slices.ContainsFunc(names, unknown) {
+			w.t.Errorf("%s has the shards %q, want %d of %q", g.name, names, want, g.shards)
 		}
 		for name, token := range terms {
 			if token <= g.before[name] {

@@ -20,6 +20,10 @@ const (
 	dataListed = "listed" // has a schedule without a text
 	dataTask   = "task"   // belongs to a scheduler that is alive, and has not run yet
 
+	dataScope   = "shop"
+	dataSourced = "export"  // is in the scope, and names its line in a crontab
+	dataRetired = "removed" // was in the scope
+
 	reportSchedule = "CRON_TZ=Asia/Tokyo 0 9 * * *" // at 00:00 UTC
 )
 
@@ -64,18 +68,40 @@ func (w *world) fillWithSchedules() {
 	_, err := once.Now(ctx, st, dataReport, succeeds, hostAt("r2", dataDay(4).Add(time.Hour)))
 	testenv.Check(w.t, err)
 
-	w.schedules(st, "scheduler", dataDay(1).Add(time.Hour), nil, once.Task{Name: dataTask, Schedule: w.schedule("@daily"), Work: succeeds})
+	w.schedules(st, "scheduler", "", dataDay(1).Add(time.Hour), nil, once.Task{Name: dataTask, Schedule: w.schedule("@daily"), Work: succeeds})
 	testenv.Eventually(w.t, "the schedule of the task", func() bool {
 		job, err := once.ReadJob(ctx, st, dataTask)
 		return err == nil && job.Schedule != ""
 	})
 }
 
+// fillWithScope starts a scheduler with a scope, and takes one of its two jobs away.
+func (w *world) fillWithScope() {
+	w.t.Helper()
+	st := w.openStore(w.store)
+	var tasks []once.Task
+	for i, name := range []string{dataSourced, dataRetired} {
+		source := once.Source{File: "/etc/cron.d/shop", Line: i + 1, Command: name + " --to ü", ID: "id-" + name, Digest: "digest-" + name}
+		tasks = append(tasks, once.Task{Name: name, Schedule: w.schedule("@daily"), Work: succeeds, Source: source})
+	}
+	await := func(name string, retired bool) {
+		testenv.Eventually(w.t, "the source and the schedule of "+name, func() bool {
+			job, err := once.ReadJob(w.t.Context(), st, dataScope+"/"+name)
+			return err == nil && job.Schedule != "" && job.Source.File != "" && job.Retired == retired
+		})
+	}
+	s := w.schedules(st, "replica", dataScope, dataDay(1).Add(time.Hour), nil, tasks...)
+	await(dataRetired, false)
+	testenv.Check(w.t, s.Set(tasks[:1]))
+	await(dataRetired, true)
+	await(dataSourced, false)
+}
+
 // schedules runs a scheduler until the test ends, on a host whose clock stands at the given time.
-func (w *world) schedules(st store.Store, host string, now time.Time, warn func(string, error), tasks ...once.Task) {
+func (w *world) schedules(st store.Store, host, scope string, now time.Time, warn func(string, error), tasks ...once.Task) *once.Scheduler {
 	w.t.Helper()
 	opts := hostAt(host, now)
-	s, err := once.NewScheduler(st, once.SchedulerOptions{Member: opts.Member, Host: host, Clock: opts.Clock, Warn: warn})
+	s, err := once.NewScheduler(st, once.SchedulerOptions{Member: opts.Member, Host: host, Scope: scope, Clock: opts.Clock, Warn: warn})
 	testenv.Check(w.t, err)
 	testenv.Check(w.t, s.Set(tasks))
 	var running sync.WaitGroup
@@ -85,6 +111,7 @@ func (w *world) schedules(st store.Store, host string, now time.Time, warn func(
 			w.t.Errorf("the scheduler on %s returns %v", host, err)
 		}
 	})
+	return s
 }
 
 // continuesOldSchedules starts a scheduler after the old hosts have died. It catches up only on jobs
@@ -99,7 +126,7 @@ func (w *world) continuesOldSchedules(st store.Store) {
 		{Name: dataTask, Schedule: w.schedule("@daily"), Work: succeeds, CatchUp: true},
 	}
 	const day = 6
-	w.schedules(st, "later", dataDay(day).Add(time.Hour), func(job string, err error) { w.t.Errorf("%s: %v", job, err) }, tasks...)
+	w.schedules(st, "later", "", dataDay(day).Add(time.Hour), func(job string, err error) { w.t.Errorf("%s: %v", job, err) }, tasks...)
 	for _, task := range tasks {
 		testenv.Eventually(w.t, "the late run of "+task.Name, func() bool {
 			all, err := once.Records(w.t.Context(), st, task.Name)

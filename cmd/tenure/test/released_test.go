@@ -16,9 +16,12 @@ const (
 	jobsAndMoves       = "d661af1" // and all stores besides SQLite and etcd
 	groupsAndSchedules = "e0f03ff" // and the full Redis store
 	storeIDs           = "e0f03ff" // the mark of a move names the new store
+	mySQLAndS3         = "27be66d"
+	peersAndRetries    = "27be66d" // and scopes of jobs
+	shardHealth        = "27be66d" // and slots as a kind of group
 )
 
-var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull)
+var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)
 
 type release struct {
 	commit string
@@ -43,8 +46,10 @@ func (r release) has(features string) bool { return slices.Contains(r.upTo, feat
 
 func (r release) stores() []storeenv.Kind {
 	switch {
-	case r.has(groupsAndSchedules):
+	case r.has(mySQLAndS3):
 		return allStores
+	case r.has(groupsAndSchedules):
+		return append(slices.Clone(storeenv.Kinds), storeenv.RedisFull)
 	case r.has(jobsAndMoves):
 		return storeenv.Kinds
 	}

@@ -31,6 +31,15 @@ func TestARollingUpgrade(t *testing.T) {
 		from = from[len(from)-1:]
 	}
 	for _, r := range from {
+		if r.has(peersAndRetries) {
+			// One store is enough, because packets do not pass through it.
+			for leader, deputy := range map[string]string{"old": "new", "new": "old"} {
+				t.Run(r.commit+"/"+deputy+" deputy", func(t *testing.T) {
+					t.Parallel()
+					newUpgrade(newWorld(t), releasedCommand(t, r.commit)).replacesFrozenPeer(leader, deputy)
+				})
+			}
+		}
 		for _, kind := range r.stores() {
 			if !*olderReleasesFlag && slices.Contains(upgradedInLong, kind) {
 				continue
@@ -240,6 +249,21 @@ func (u *upgrade) sharesGroup() {
 	u.awaitSpread(map[string]int{"new1": 2})
 	joins("old2")
 	u.awaitSpread(map[string]int{"new1": 1, "old2": 1})
+}
+
+// replacesFrozenPeer freezes a leader of one release. Its lease never expires, so its deputy of the
+// other release must have understood both its packets and its keys.
+func (u *upgrade) replacesFrozenPeer(leader, deputy string) {
+	u.t.Helper()
+	first := u.as(leader).lead(leader, args("n", withPeers, forever)...)
+	next := u.as(deputy).member(deputy, args("n", withPeers, forever)...)
+	u.awaitDeputy(deputy)
+	first.signal(syscall.SIGSTOP)
+	if before, after := first.token(), next.token(); after <= before {
+		u.t.Errorf("token %d comes after %d; want it to rise", after, before)
+	}
+	first.signal(syscall.SIGCONT)
+	first.stderr.await(first, "command killed; waiting to lead again")
 }
 
 // expectTurns fails unless each command ended before the next one started, and the next one had a

@@ -54,6 +54,10 @@ func TestWriteReleased(t *testing.T) {
 			w.fillWithRuns()
 			w.fillWithData()
 			w.fillWithSchedules()
+			w.fillWithScope()
+			w.fillWithRetries()
+			w.fillWithPeers()
+			w.fillWithTroubles()
 			w.fillWithGroups()
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, string(kind)+".printed.json"), w.printed(), 0o644))
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, format.file), format.dump(t, s), 0o644))
@@ -210,6 +214,8 @@ func (w *world) printed() []byte {
 		{"nodes", dataCluster}, {"state", "list", dataCluster}, {"state", "get", dataCluster, "n/1", "shards/1 100%"},
 		{"jobs"}, {"jobs", dataJob}, {"jobs", dataReport}, {"jobs", dataListed},
 		{"shards"}, {"status", dataCounted}, {"shards", dataCounted, "--key", "customer-17"}, {"shards", dataNamed, "--key", dataTenant},
+		{"jobs", dataScope + "/" + dataSourced}, {"jobs", dataScope + "/" + dataRetired}, {"jobs", dataRetrying}, {"jobs", dataGivenUp},
+		{"status", dataPeers}, {"status", dataFailing}, {"status", dataStuck},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}
