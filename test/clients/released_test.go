@@ -39,14 +39,31 @@ func bothWays(t *testing.T, test func(t *testing.T, clients, command string)) {
 	}
 }
 
+// inRelease returns those of a client's test files that the release has. Today's versions of them must
+// pass with the agent of the release, so a test that needs a newer agent belongs in a new file.
+func inRelease(t *testing.T, language string, files ...string) (found []string) {
+	t.Helper()
+	for _, file := range files {
+		if _, err := os.Stat(filepath.Join(*releasedClients, language, file)); err == nil {
+			found = append(found, file)
+		}
+	}
+	if len(found) == 0 {
+		t.Fatalf("the release has none of %q", files)
+	}
+	return found
+}
+
 // TestReleasesPassTheTestsOfTheClients runs the tests in which a client starts its own agent: terms,
-// shards, errors, and an agent that dies.
+// shards, errors, and an agent that dies; also tries, jobs, peers and the shared agent, if the release has them.
 func TestReleasesPassTheTestsOfTheClients(t *testing.T) {
 	bothWays(t, func(t *testing.T, clients, command string) {
 		probes := clientProbes(t, clients)
 		for language, line := range map[string][]string{
-			"python": {probes["python"][0], "-S", "-m", "unittest", "tests/test_agent.py"},
-			"node":   {probes["node"][0], "--test", "--test-timeout=180000", "test/start.test.js"},
+			"python": append([]string{probes["python"][0], "-S", "-m", "unittest"},
+				inRelease(t, "python", "tests/test_agent.py", "tests/test_calls.py")...),
+			"node": append([]string{probes["node"][0], "--test", "--test-timeout=180000"},
+				inRelease(t, "node", "test/start.test.js", "test/shared.test.js")...),
 		} {
 			t.Run(language, func(t *testing.T) {
 				t.Parallel()
@@ -54,7 +71,7 @@ func TestReleasesPassTheTestsOfTheClients(t *testing.T) {
 				var out testenv.Output
 				cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(clients, language), &out, &out
 				cmd.Env = append(os.Environ(), "TENURE_BIN="+command, "TENURE_AGENT=", "TENURE_STORE=",
-					"PYTHONPATH=src", "PYTHONDONTWRITEBYTECODE=1")
+					"PYTHONPATH=src:tests", "PYTHONDONTWRITEBYTECODE=1")
 				if err := testenv.Run(t, cmd).Wait(); err != nil {
 					t.Errorf("%q: %v\n%s", line, err, &out)
 				}
