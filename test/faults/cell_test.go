@@ -154,13 +154,6 @@ func (c *cell) awaitWithin(limit time.Duration, what string, match func(note) bo
 	}
 }
 
-// never checks that no note so far matches.
-func (c *cell) never(what string, match func(note) bool) {
-	if slices.ContainsFunc(c.all(), match) {
-		c.miss("%s", what)
-	}
-}
-
 // leader waits until any member does a new piece of work.
 func (c *cell) leader() note { return c.after(note{}) }
 
@@ -183,7 +176,9 @@ func (c *cell) handOver() note {
 func (c *cell) nobodyWorks(ttls float64) {
 	since := time.Now()
 	c.pass(ttls)
-	c.never("a member works", func(n note) bool { return n.Kind == worked && n.At.After(since) })
+	if slices.ContainsFunc(c.all(), func(n note) bool { return n.Kind == worked && n.At.After(since) }) {
+		c.miss("a member works") // after a stall, another term may have begun just before the fault
+	}
 }
 
 // somebodyNotices waits until a member reports trouble with this cause.

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"syscall"
 	"time"
@@ -52,6 +53,9 @@ func (c *cell) start(s spec) *member {
 	return m
 }
 
+// crash matches the first line of a report by Go's runtime. No load excuses it, so the cell fails and is not repeated.
+var crash = regexp.MustCompile(`^(panic: |fatal error: |WARNING: DATA RACE)`)
+
 // Write takes the output of the process.
 func (m *member) Write(b []byte) (int, error) {
 	m.partial = append(m.partial, b...)
@@ -63,6 +67,9 @@ func (m *member) Write(b []byte) (int, error) {
 		n := note{by: m}
 		if json.Unmarshal(line, &n) != nil {
 			n = note{by: m, At: time.Now(), Kind: "printed", Text: string(line)}
+			if crash.Match(line) {
+				m.c.t.Errorf("%s has crashed: %s", m.ID, line)
+			}
 		}
 		m.c.add(n)
 		m.partial = rest

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -222,5 +223,7 @@ func slotMoves(c *cell) {
 	})
 	late.says(joined)
 	c.handOver()
-	c.never("a member reports lost commits", func(n note) bool { return n.Kind == troubled && n.is(tenure.ErrWentBack) })
+	if slices.ContainsFunc(c.all(), func(n note) bool { return n.Kind == troubled && n.is(tenure.ErrWentBack) }) {
+		c.t.Errorf("a member reports lost commits\n%s", story(c.all()))
+	}
 }
