@@ -125,8 +125,8 @@ func (r *runner) restore(ctx context.Context) error {
 		return nil // the caller tries again
 	}
 	if err == nil && forgotten {
-		r.warn("the store had forgotten the shards", fmt.Errorf("%w: the store had forgotten the group's shards, and this member "+
-			"has written the last ones that it saw: %s", ErrSpecDiffers, remembered.spec().describe()))
+		r.warn("the store had forgotten the shards", lossError{fmt.Errorf("the store had forgotten the group's shards, and this member "+
+			"has written the last ones that it saw: %s", remembered.spec().describe())})
 	}
 	return err
 }

@@ -247,9 +247,8 @@ func (m *mirror) audit(ctx context.Context) {
 		}
 		l, err := m.check(ctx, store.Keys(key, pause.key), func(s *state, l *store.Listing) bool { return revisionOf(l.Entry(key)) == s.planRev })
 		if err == nil {
-			err = pause.keep(ctx, l)
+			pause.keep(ctx, l)
 		}
-		pause.excuse(err)
 		if err := m.repair(ctx); err != nil && ctx.Err() == nil {
 			m.r.Trouble(m.r.group, "repair group", err)
 		}

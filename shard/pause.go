@@ -5,14 +5,14 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/store"
 )
 
 // pauseMemory keeps a group's pause when the store is emptied. The plan tells a loss from a resume: a resume leaves that
-// key, and a loss takes it along. A member that may have missed a resume only warns.
+// key, and a loss takes it along. A member that finds a new plan only warns, because the member that came before it may
+// have seen a resume.
 type pauseMemory struct {
 	*runner
 	key     string
@@ -22,15 +22,9 @@ type pauseMemory struct {
 	// The mirror's audit owns these.
 	value []byte         // of the pause; nil: none
 	plan  store.Revision // at which the plan was created, when the pause was last seen; 0: absent
-	seen  time.Time
 }
 
 var errPauseRestored = errors.New("the store had forgotten the group's pause, and this member has written it again")
-
-// pauseError is a warning about the pause. It matches ErrSpecDiffers, because programs test for that, but lacks its text.
-type pauseError struct{ error }
-
-func (e pauseError) Unwrap() []error { return []error{e.error, ErrSpecDiffers} }
 
 // follow raises changed whenever the pause begins or ends.
 func (p *pauseMemory) follow(ctx context.Context) {
@@ -45,7 +39,7 @@ func (p *pauseMemory) follow(ctx context.Context) {
 }
 
 // keep takes a listing of the pause and the plan, and writes a lost pause again.
-func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
+func (p *pauseMemory) keep(ctx context.Context, l store.Listing) {
 	defer func() { p.first.Store(p.value != nil && p.plan != 0) }()
 	planAt, plan := full(planKey(p.group)), store.Revision(0)
 	if e := l.Entry(planAt); e != nil {
@@ -53,17 +47,17 @@ func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
 	}
 	switch e := l.Entry(p.key); {
 	case e != nil:
-		p.value, p.plan, p.seen = e.Value, plan, time.Now()
+		p.value, p.plan = e.Value, plan
 		if !lostorder.ByOperator(e) {
 			p.value = nil
 		}
 	case p.value == nil, plan == p.plan, p.plan == 0:
 		p.value = nil
-	case plan != 0 || time.Since(p.seen) > p.TTL:
+	case plan != 0:
 		p.value = nil
 		order := lostorder.Pause("group", p.group)
 		p.OrderLost(order)
-		p.tell(pauseError{order.Warning()})
+		p.tell(lossError{order.Warning()})
 	default:
 		res, err := p.commit(ctx, store.Tx{
 			If:   []store.Cond{store.Absent(p.key), store.Absent(planAt)},
@@ -71,19 +65,11 @@ func (p *pauseMemory) keep(ctx context.Context, l store.Listing) error {
 		})
 		if err != nil && ctx.Err() == nil {
 			p.Trouble(p.group, "restore pause", err)
-			return err
+			return
 		}
 		if res.Committed {
 			p.plan = 0
-			p.warn("the store had forgotten the pause", pauseError{errPauseRestored})
+			p.warn("the store had forgotten the pause", lossError{errPauseRestored})
 		}
-	}
-	return nil
-}
-
-// excuse keeps the memory fresh while the store refuses requests after its loss, because nobody can resume the group then.
-func (p *pauseMemory) excuse(err error) {
-	if errors.Is(err, store.ErrWentBack) && time.Since(p.seen) <= p.TTL {
-		p.seen = time.Now()
 	}
 }

@@ -34,14 +34,14 @@ func (c *crew) said(h *hand, want string) {
 	}
 }
 
-// checkPauseWarnings checks that warnings about the pause match ErrSpecDiffers, and do not have its text.
-func (c *crew) checkPauseWarnings(h *hand) {
+// checkLossWarnings checks that warnings of a loss match ErrSpecDiffers, and do not have its text.
+func (c *crew) checkLossWarnings(h *hand) {
 	c.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, err := range h.warnings {
 		text := err.Error()
-		if strings.Contains(text, "pause") && (!errors.Is(err, shard.ErrSpecDiffers) || strings.Contains(text, shard.ErrSpecDiffers.Error())) {
+		if (strings.Contains(text, "pause") || strings.Contains(text, "forgotten")) && (!errors.Is(err, shard.ErrSpecDiffers) || strings.Contains(text, shard.ErrSpecDiffers.Error())) {
 			c.Errorf("the warning %q must match ErrSpecDiffers without its text", text)
 		}
 	}
@@ -52,6 +52,7 @@ func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 		onEachStore(t, 2, func(c *crew) {
 			a, heal := c.add("a"), func() {}
 			if c.setPause(true); kind == "resumed unseen" {
+				c.add("b") // it sees the resume, and writes the group again before a is back
 				heal = a.st.Inject(faultstore.Fault{Kind: faultstore.Partition})
 				c.pass(2 * crewTTL)
 			}
@@ -67,10 +68,14 @@ func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 			}
 			_, err := c.st.Commit(c.Context(), lose)
 			c.is(err, nil)
+			if kind == "resumed unseen" {
+				c.pass(5 * crewTTL)
+			}
 			heal()
 			if c.pass(5 * crewTTL); (c.status().Paused != nil) != (kind == "paused") {
 				c.Fatalf("%s: %+v", kind, c.status())
 			}
+			counts := []int{2}
 			switch kind {
 			case "paused":
 				c.counts(0)
@@ -78,9 +83,10 @@ func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 				c.pass(5 * crewTTL)
 			case "resumed unseen":
 				c.said(a, "give it again with: tenure pause "+crewGroup)
+				counts = []int{1, 1}
 			}
-			c.checkPauseWarnings(a)
-			c.counts(2)
+			c.checkLossWarnings(a)
+			c.counts(counts...)
 		})
 	}
 }

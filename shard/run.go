@@ -22,8 +22,13 @@ import (
 const DefaultSettle = 30 * time.Second
 
 // ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options, or from those
-// that the member remembers. The warnings of a lost or restored pause match it, too.
+// that the member remembers. The warnings that the store has lost the shards or the pause match it, too.
 var ErrSpecDiffers = errors.New("shard: the stored shards differ from this member's")
+
+// lossError is a warning that the store has lost data. It matches ErrSpecDiffers, because programs test for that, but lacks its text.
+type lossError struct{ error }
+
+func (e lossError) Unwrap() []error { return []error{e.error, ErrSpecDiffers} }
 
 // Options are the settings of [Run]. Set Count, Names or Slots.
 type Options struct {

@@ -12,6 +12,7 @@ var rows = []row{
 	{name: "pause, in the backup", run: ordered(pause, inBackup), want: "holds"},
 	{name: "pause, emptied", run: ordered(pause, emptied), want: "warns", except: []exception{writesPause}},
 	{name: "pause first, emptied", run: orderedFirst(pause, emptied), want: "warns", except: []exception{writesPause}},
+	{name: "pause, away, emptied", run: ordered(pause, intact, emptied), want: "warns", except: []exception{writesPause}},
 	{name: "pause, restored", run: ordered(pause, restored), want: "warns"},
 	{name: "pause, lifted", run: ordered(pause, lifted), want: "works"},
 	{name: "pause, lifted, emptied", run: ordered(pause, lifted, emptied), want: "works"},
