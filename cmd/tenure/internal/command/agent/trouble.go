@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 )
 
@@ -77,7 +78,12 @@ func (c *client) trouble(code, message string) {
 	}
 }
 
-func (c *client) warn(err error) { c.trouble("warning", err.Error()) }
+// warn passes on a warning of a job or a group. The trace reports lost orders.
+func (c *client) warn(err error) {
+	if !lostorder.Is(err) {
+		c.trouble("warning", err.Error())
+	}
+}
 
 // answered notes an answer of the store.
 func (c *client) answered(written bool) {
@@ -98,7 +104,7 @@ func (c *client) trace() *tenure.Trace {
 			case isAway(err):
 				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())
 			default:
-				c.warn(err)
+				c.trouble("warning", err.Error())
 			}
 		},
 		SessionStarted: func(tenure.SessionInfo) { c.answered(true) },

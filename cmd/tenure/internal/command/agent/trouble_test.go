@@ -4,10 +4,14 @@ package agent
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store/faultstore"
+	"github.com/tenure-go/tenure/store/regstore"
 )
 
 // troubleCodes returns the codes of the trouble lines that have come.
@@ -30,6 +34,33 @@ func TestAClientHearsOfAnOutageOnceAMinute(t *testing.T) {
 		time.Sleep(3 * ttl) // virtual
 		if got := p.troubleCodes(); !slices.Equal(got, []string{"unreachable", "unreachable", "back"}) {
 			w.Errorf("got %v", got)
+		}
+	})
+}
+
+func TestAWaitingJobHearsOfALostPauseOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		server, a := regstore.NewMemory(), w.unopened(defaultMaxClients)
+		testenv.Check(w, a.faults.Close())
+		a.faults = faultstore.New(regstore.New(server, regstore.Options{Name: "memory"}))
+		a.st = a.faults
+		close(a.opened)
+		testenv.Check(w, tenure.NewView(a.st, "e").Pause(w.Context(), tenure.Reason{}))
+		p := a.request(hourly)
+		time.Sleep(ttl) // virtual
+
+		_, version, err := server.Load(w.Context(), regstore.Book)
+		testenv.Check(w, err)
+		_, err = server.Swap(w.Context(), regstore.Book, version, nil)
+		testenv.Check(w, err)
+		warnings := 0
+		for e := <-p.events; e.Token == nil; e = <-p.events { // until the job runs
+			if strings.HasSuffix(e.Message, "tenure pause e") {
+				warnings++
+			}
+		}
+		if warnings != 1 {
+			w.Errorf("%d warnings", warnings)
 		}
 	})
 }
