@@ -287,6 +287,7 @@ func TestDrain(t *testing.T) {
 	}
 	w.do("leader", "n").expect(cli.ExitNobody) // although no other member can lead
 	w.do("status", "n").expect(0).says(table("MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|draining|0|-|-"))
+	w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|drained: a"))
 	b := w.lead("b", append([]string{"n"}, cmd...)...)
 	w.do("undrain", "a").expect(0).says("a is not drained, and may lead\n")
 	w.awaitState("a", "waiting")

@@ -115,7 +115,7 @@ func printSurvey(c *cli.Flags, cmd *cobra.Command, all []snapshot.Entry) error {
 				waiting++
 			}
 		}
-		words := notes(e)
+		words := append(notes(e), drainedNote(e)...)
 		if g := e.Group; g != nil {
 			waiting, words = g.Waiting, slices.Concat(groupNotes(g, shortList), troubleNotes(g, 1), holdersNote(g), words)
 		}
@@ -129,12 +129,13 @@ func printStatus(c *cli.Flags, cmd *cobra.Command, e snapshot.Entry) error {
 		return cli.PrintJSON(cmd.OutOrStdout(), newStatusJSON(e))
 	}
 	var t table
+	words := notes(e)
 	if e.Group != nil {
-		t = groupTable(e.Group)
+		t, words = groupTable(e.Group), append(words, drainedNote(e)...)
 	} else {
 		t = candidateTable(e)
 	}
-	for _, note := range notes(e) {
+	for _, note := range words {
 		t.add(note)
 	}
 	return t.print(cmd.OutOrStdout())
@@ -150,6 +151,26 @@ func candidateTable(e snapshot.Entry) table {
 		t.add(cli.Plain(candidate.Member), cli.Plain(cli.StateOf(e.Status, candidate)), fmt.Sprint(candidate.Priority), token, orDash(candidate.Endpoint))
 	}
 	return t
+}
+
+// drainedNote names the first drained members, for the tables that do not list the candidates.
+func drainedNote(e snapshot.Entry) []string {
+	const most = 3
+	var names []string
+	for _, candidate := range e.Candidates {
+		if candidate.State == "draining" {
+			names = append(names, cli.Plain(candidate.Member))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	slices.Sort(names)
+	note := "drained: " + strings.Join(names[:min(most, len(names))], ", ")
+	if len(names) > most {
+		note += fmt.Sprintf(" and %d more", len(names)-most)
+	}
+	return []string{note}
 }
 
 // notes returns, in words, why an election may have no leader, the leader's deputy, and how its job is doing.
