@@ -72,7 +72,7 @@ func (p *progress) unrecordedError(why error) error {
 
 // missedError returns ErrMissed, with the reasons that the call knows.
 func (p *progress) missedError(js jobState) error {
-	err := fmt.Errorf("%w for %s: not within %v", ErrMissed, stamp(p.at), p.limit)
+	err := fmt.Errorf("%w for %s: not within %v", ErrMissed, stamp(p.at), p.limit.Round(time.Millisecond))
 	for _, e := range slices.Concat(js.scheduled, js.byHand) {
 		if r, unreadable := decode(p.job, e); unreadable == nil && r.State == Running && r.Token == modified(js.seat) {
 			err = fmt.Errorf("%w; the run for %s on %s has not ended", err, stamp(r.At), r.Member)

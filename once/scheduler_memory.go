@@ -167,7 +167,8 @@ func (g *registrar) restorations(ctx context.Context, now guard, life string, ta
 			continue
 		}
 		if c.ops != nil {
-			g.warnOnce(job, "paused "+life, errors.New("the store has lost its data, so this host restores the pause of the job"))
+			g.warnOnce(job, "paused "+life, errors.New("the store has lost its data, so this host restores the pause of the job; "+
+				"a host that has started since the loss may have run the job"))
 		}
 		if run, ok := g.memory.lastRun(job, life); ok {
 			restore(run)
