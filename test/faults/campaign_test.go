@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -80,7 +79,7 @@ type tally struct {
 // campaign is one group under strikes.
 type campaign struct {
 	*cell
-	live  []*member // two of this release, and then one of the last if that has a driver for the store
+	live  []*member // two of this release, and then one of the last
 	links map[string]*storeenv.Link
 	harms string
 	// planner is the member that plans at the beginning of the strike.
@@ -89,11 +88,7 @@ type campaign struct {
 
 func newCampaign(c *cell) *campaign {
 	g := &campaign{cell: c, links: map[string]*storeenv.Link{}, harms: c.t.TempDir()}
-	third := spec{ID: "old", Released: lastRelease(c)}
-	if !hasDriver(c, third.Released) {
-		third = spec{ID: "c"}
-	}
-	for _, s := range []spec{{ID: "a"}, {ID: "b"}, third} {
+	for _, s := range []spec{{ID: "a"}, {ID: "b"}, {ID: "old", Released: lastRelease(c)}} {
 		g.links[s.ID] = c.store.Link()
 		s.URL, s.Harms, s.FlapLimit, s.OutlivesProcess = g.links[s.ID].URL, g.harms, -1, true
 		g.live = append(g.live, c.start(s))
@@ -112,21 +107,8 @@ func lastRelease(c *cell) string {
 	return path
 }
 
-// hasDriver reports whether the help of a command names the scheme of the cell's store.
-func hasDriver(c *cell, command string) bool {
-	help, err := exec.CommandContext(c.t.Context(), command, "help", "stores").Output()
-	c.check(err)
-	scheme, _, _ := strings.Cut(c.store.URL, ":")
-	if !strings.Contains(string(help), "sqlite:") {
-		c.t.Fatalf("the help of %s lists no stores:\n%s", command, help)
-	}
-	return strings.Contains(string(help), scheme+":")
-}
-
-func (m *member) isOld() bool { return m.Released != "" }
-
 func (m *member) release() string {
-	if m.isOld() {
+	if m.Released != "" {
 		return "old"
 	}
 	return "new"
@@ -271,17 +253,15 @@ func (g *campaign) cut(m *member) string {
 	return "partitions of " + g.role(m)
 }
 
-// failHere makes one shard fail on its holder. It must move if both the holder and the planner know about failures.
+// failHere makes one shard fail on its holder. It must move.
 func (g *campaign) failHere(m *member) string {
 	g.recovered()
 	work := g.next(workedShard, m, "")
 	defer g.harm(failure(m.ID, work.Seat))()
 	g.failed(work, 2)
-	if !m.isOld() && !g.planner.isOld() {
-		g.await("the failing shard tries another member", func(n note) bool {
-			return n.Kind == workedShard && n.Seat == work.Seat && n.by != m && n.Token > work.Token
-		})
-	}
+	g.await("the failing shard tries another member", func(n note) bool {
+		return n.Kind == workedShard && n.Seat == work.Seat && n.by != m && n.Token > work.Token
+	})
 	return "shards that fail on one member, " + m.release()
 }
 
@@ -328,53 +308,28 @@ func (g *campaign) failEverywhere(m *member) string {
 	return "shards that fail on all members"
 }
 
-// transfer moves one shard between the new members. A transfer that involves an old member must be refused.
+// transfer moves one shard to the next member.
 func (g *campaign) transfer(m *member) string {
-	i := slices.Index(g.live, m) % 2
-	old, from, to := g.live[2], g.live[i], g.live[1-i]
-	for _, pair := range [][2]*member{{old, to}, {from, old}, {from, to}} {
-		work, target := g.next(workedShard, pair[0], ""), pair[1]
-		refused := pair[0].isOld() || target.isOld() || g.planner.isOld()
-		g.order(refused, func(ctx context.Context, st store.Store) error {
-			return shard.Transfer(ctx, st, group, work.Seat, target.ID)
-		})
-		if !refused {
-			if next := g.successor(work); next.by != target {
-				g.miss("shard %s went to %s, and not to %s", work.Seat, next.by.ID, target.ID)
-			}
-			return "transfers"
-		}
-	}
-	return "refused transfers"
-}
-
-// depose takes a shard from a function that hangs until the next term has begun. For an old holder that must be refused.
-func (g *campaign) depose(m *member) string {
-	var work note
-	depose := func(ctx context.Context, st store.Store) error { return shard.Depose(ctx, st, group, work.Seat) }
-	if old := g.live[2]; old.isOld() {
-		work = g.next(workedShard, old, "")
-		g.order(true, depose)
-	}
-
-	m = g.live[slices.Index(g.live, m)%2]
-	work = g.next(workedShard, m, "")
-	defer g.harm(hang(work.Seat, work.Token))()
-	g.next(hungShard, m, work.Seat)
-	g.order(false, depose)
-	g.successor(work)
-	return "depositions of a shard that hangs"
-}
-
-// order gives an order for a shard, and checks whether it is refused.
-func (g *campaign) order(refused bool, give func(context.Context, store.Store) error) {
+	work, target := g.next(workedShard, m, ""), g.live[(slices.Index(g.live, m)+1)%len(g.live)]
 	g.operate(func(ctx context.Context, st store.Store) error {
-		err := give(ctx, st)
-		if refused && !errors.Is(err, tenure.ErrInvalid) || !refused && err != nil {
-			g.miss("an order while %s plans has the result %v; want a refusal: %v", g.planner.ID, err, refused)
-		}
-		return nil
+		return shard.Transfer(ctx, st, group, work.Seat, target.ID)
 	})
+	if next := g.successor(work); next.by != target {
+		g.miss("shard %s went to %s, and not to %s", work.Seat, next.by.ID, target.ID)
+	}
+	return fmt.Sprintf("transfers from %s to %s", m.release(), target.release())
+}
+
+// depose takes a shard from a function that hangs until the next term has begun. The old member runs a command, which it can kill.
+func (g *campaign) depose(m *member) string {
+	work := g.next(workedShard, m, "")
+	if m.Released == "" {
+		defer g.harm(hang(work.Seat, work.Token))()
+		g.next(hungShard, m, work.Seat)
+	}
+	g.operate(func(ctx context.Context, st store.Store) error { return shard.Depose(ctx, st, group, work.Seat) })
+	g.successor(work)
+	return "depositions of a shard, " + m.release()
 }
 
 // badHost makes all shards fail on one member, which must lose them. It stays bad, so this strike is the last.
