@@ -1,4 +1,4 @@
-// The shared agent, and the calls that need today's agent. TENURE_BIN names the real command.
+// The shared agent, and the calls that the first agent lacked. TENURE_BIN names the real command.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";

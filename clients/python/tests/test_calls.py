@@ -1,4 +1,4 @@
-"""Tries, jobs, handles and the shared agent, in whole programs with today's command."""
+"""Tries, jobs, handles and the shared agent, in whole programs with a real command."""
 
 from __future__ import annotations
 

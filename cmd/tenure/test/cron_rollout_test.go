@@ -45,7 +45,7 @@ func TestCronRollingDeployment(t *testing.T) {
 	}))
 }
 
-// rollOut replaces three replicas of the last release one by one, and then again with a changed crontab.
+// rollOut replaces three replicas of the first release with "tenure cron" one by one, and then again with a changed crontab.
 func rollOut(t *testing.T) (lost int) {
 	w := newWorldOver(t, t.TempDir(), pgtest.New(t).URL("postgres"))
 	for file, text := range map[string]string{"first": firstCrontab, "second": secondCrontab, "witness": "# tenure: n\n@every 1s true\n"} {
