@@ -24,6 +24,7 @@ func TestModes(t *testing.T) {
 	t.Setenv(testenv.AttemptsEnv, "3")
 	short := events(t, "-short", "./testdata/sample")
 	full := events(t, "./testdata/sample", "./testdata/crash", "./testdata/broken")
+	brokenOff, _, _ := bytes.Cut(short, []byte("--- PASS"))
 	const sample = "./tools/testlog/testdata/sample "
 	for title, c := range map[string]struct {
 		mode       string
@@ -36,7 +37,7 @@ func TestModes(t *testing.T) {
 			[]string{"chatter", "=== RUN"},
 		},
 		"input that breaks off": {
-			"failures", short[:bytes.Index(short, []byte("--- PASS"))], []string{"UNFINISHED: " + sample + "TestPasses", "chatter"}, nil,
+			"failures", brokenOff, []string{"UNFINISHED: " + sample + "TestPasses", "chatter"}, nil,
 		},
 		"all tests print": {"all", full, []string{"chatter", "a wrong answer"}, nil},
 		"a test that never ran": {
