@@ -97,13 +97,12 @@ func TestMembersThatStartTogetherLogInOnceEach(t *testing.T) {
 	conf.DialTimeout = 300 * time.Millisecond // replaces the default
 	before := c.Members[0].Logins(t.Context())
 	const members = 20
-	logins := func() int { return c.Members[0].Logins(t.Context()) - before }
 	var all sync.WaitGroup
 	for range members {
 		all.Go(func() {
 			conf := conf
 			s, err := Open(t.Context(), conf)
-			for errors.Is(err, store.ErrUnavailable) && logins() <= members {
+			for errors.Is(err, store.ErrUnavailable) && conf.DialTimeout < testenv.Patience {
 				conf.DialTimeout *= 2 // or the attempts keep a busy machine too busy to connect
 				s, err = Open(t.Context(), conf)
 			}
@@ -116,7 +115,7 @@ func TestMembersThatStartTogetherLogInOnceEach(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if n := logins(); n != members {
+	if n := c.Members[0].Logins(t.Context()) - before; n != members {
 		t.Errorf("%d logins of %d members", n, members)
 	}
 }
