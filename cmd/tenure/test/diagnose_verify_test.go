@@ -396,15 +396,22 @@ func TestVerifyOfAStoreThatHangsComesToAnEnd(t *testing.T) {
 // verify ends at its timeout, and does not report the remaining rules as broken.
 func TestVerifyKeepsItsTime(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.inUse()
-	p := w.start("verify", "--ttl", "500ms", "--timeout", "300ms", "--quiet")
-	p.expect(cli.ExitFailed)
-	if !strings.Contains(p.stdout.String(), "not done within 300ms; see --timeout") || strings.Contains(p.stdout.String(), "BROKEN") {
-		t.Errorf("stdout:\n%s", p.stdout.String())
-	}
-	expectOneError(t, p, "not done within 300ms; see --timeout")
-	w.expectAsBefore(w.sqliteLeases)
+	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+		w, timeout := newWorld(t), scale.Of(time.Second)
+		w.inUse()
+		p := w.start("verify", "--ttl", (2 * timeout).String(), "--timeout", timeout.String(), "--quiet")
+		p.expect(cli.ExitFailed)
+		out, says := p.stdout.String(), "not done within "+timeout.String()+"; see --timeout"
+		expectOneError(t, p, says)
+		if out == "" {
+			return testenv.Latef("verify has not begun its tests within %v", timeout)
+		}
+		if !strings.Contains(out, says) || strings.Contains(out, "BROKEN") {
+			t.Errorf("stdout:\n%s", out)
+		}
+		w.expectAsBefore(w.sqliteLeases)
+		return nil
+	}))
 }
 
 func TestVerifyOfAStoreThatDoesNotAnswer(t *testing.T) {
