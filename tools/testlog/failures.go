@@ -32,6 +32,11 @@ func (f failures) result(e event) string {
 		if e.Action == "fail" {
 			return strings.Join(lines, "")
 		}
+		// go test counts all output after the verdict as part of this test, even the crash of another one.
+		if i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "--- ") }); i >= 0 {
+			pkg := name{Package: e.Package}
+			f[pkg] = append(f[pkg], lines[i+1:]...)
+		}
 		return ""
 	}
 	// After a crash or a timeout, the reason is in the output of a test that has no result.

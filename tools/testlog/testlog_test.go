@@ -72,6 +72,17 @@ func TestModes(t *testing.T) {
 	}
 }
 
+func TestACrashJustAfterAPassedTestIsPrinted(t *testing.T) {
+	f, test := failures{}, name{"p", "TestA"}
+	for _, line := range []string{"chatter\n", "--- PASS: TestA (0.00s)\n", "fatal error: x\n"} {
+		f.add(event{name: test, Action: "output", Output: line})
+	}
+	f.add(event{name: test, Action: "pass"})
+	if got := f.add(event{name: name{Package: "p"}, Action: "fail"}); got != "fatal error: x\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestTheSlowestTestComesFirst(t *testing.T) {
 	s := newSummary(false)
 	for test, seconds := range map[string]float64{"TestA": 1, "TestB": 0, "TestB/x": 2, "TestB/y": 3, "TestC": 0.5} {
