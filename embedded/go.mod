@@ -3,8 +3,8 @@ module github.com/tenure-go/tenure/embedded
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261228064225-992ff35b1b51
+	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261228121230-8d5b543d46a0
 	go.etcd.io/bbolt v1.5.0
 	go.etcd.io/etcd/api/v3 v3.7.3
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3

@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/go-logr/logr v1.4.4
-	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261228064225-992ff35b1b51
+	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261228121230-8d5b543d46a0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
 	k8s.io/client-go v0.37.2

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/go-sql-driver/mysql v1.11.0
-	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
+	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
 )
 
 require filippo.io/edwards25519 v1.2.0 // indirect

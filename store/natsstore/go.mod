@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats.go v1.55.0
 	github.com/nats-io/nkeys v0.4.16
-	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
+	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
 )
 
 require (

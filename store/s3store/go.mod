@@ -7,7 +7,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/config v1.33.1
 	github.com/aws/aws-sdk-go-v2/credentials v1.20.1
 	github.com/aws/smithy-go v1.28.1
-	github.com/tenure-go/tenure v0.0.0-20261228064225-992ff35b1b51
+	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
 )
 
 require (
