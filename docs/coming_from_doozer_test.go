@@ -115,13 +115,11 @@ func Example_errorsThatPass() {
 	m := joined(st, "a")
 	errs := make(chan error, 1)
 	calls := tenure.Callbacks{
-		Elected: func(context.Context, tenure.Term) error { return errors.New("not ready") },
-		Error: func(err error) {
-			select {
-			case errs <- err:
-			default: // not ready yet again
-			}
+		Elected: func(ctx context.Context, _ tenure.Term) error {
+			// The pause prevents a second term. If Close met one, Run would end with the result of that term.
+			return errors.Join(errors.New("not ready"), tenure.NewView(st, "service").Pause(ctx, tenure.Reason{}))
 		},
+		Error: func(err error) { errs <- err },
 		Fatal: func(err error) { fmt.Println("fatal:", err) },
 	}
 	ended := make(chan error, 1)
