@@ -73,6 +73,7 @@ func New(st store.Store, election string, opts Options) *Service {
 //
 //	/                             a page for browsers, with all elections of the store
 //	/leader/NAME                  200 while the work runs here in a term that is held, else 503
+//	/livez                        200, also while the store is away
 //	/healthz                      503 if the member has lost its session, has ended, or a dead leader's transaction blocks it
 //	/readyz                       the same, and also 503 until the member has joined
 //	/v1/member                    this member

@@ -31,8 +31,9 @@ spec:
           # Members that wait are ready, too. Otherwise a rolling update would never end.
           readinessProbe:
             httpGet: {path: /readyz, port: tenure}
+          # Unlike /healthz, this succeeds while the store is away, which no restart would mend.
           livenessProbe:
-            httpGet: {path: /healthz, port: tenure}
+            httpGet: {path: /livez, port: tenure}
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}

@@ -3,6 +3,7 @@
 //
 //	/                             for people: a page that shows all elections and jobs
 //	/leader/NAME                  200 on the leader, 503 elsewhere
+//	/livez                        200 while the process answers, whatever the store does
 //	/healthz                      200, or 503 with a reason
 //	/readyz                       200, or 503 with a reason
 //	/metrics                      for Prometheus

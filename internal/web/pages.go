@@ -73,6 +73,7 @@ func Handler(p Pages, anyHost bool) http.Handler {
 			}
 			reply(w, status, standing)
 		},
+		"/livez":   func(w http.ResponseWriter, _ *http.Request, _ string) { replyState(w, nil) },
 		"/healthz": func(w http.ResponseWriter, _ *http.Request, _ string) { replyState(w, p.Healthy()) },
 		"/readyz": func(w http.ResponseWriter, r *http.Request, _ string) {
 			_, err := probes.do(r.Context(), func(ctx context.Context) (any, error) { return nil, p.Ready(ctx) })
@@ -153,6 +154,6 @@ func show(pages map[string]page, w http.ResponseWriter, r *http.Request) {
 }
 
 func replyNoPage(w http.ResponseWriter) {
-	replyError(w, http.StatusNotFound, "no such page; there are / for browsers, /leader/NAME, /healthz, /readyz, /metrics, /v1/member, /v1/jobs, "+
+	replyError(w, http.StatusNotFound, "no such page; there are / for browsers, /leader/NAME, /livez, /healthz, /readyz, /metrics, /v1/member, /v1/jobs, "+
 		"/v1/elections, /v1/elections/NAME, /v1/elections/NAME/leader and /v1/elections/NAME/history, with a slash in NAME as %2F")
 }

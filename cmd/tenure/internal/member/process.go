@@ -39,6 +39,7 @@ type Process struct {
 
 	flags   *Flags
 	inGroup bool
+	port    *port           // nil without --listen
 	ctx     context.Context // ends with the first signal
 	unwatch func() bool
 }
@@ -63,6 +64,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 
 // Close tells the service manager of the end, and gives the signals back.
 func (p *Process) Close() {
+	p.port.close()
 	p.unwatch()
 	p.Status.notifier.Close()
 	p.Signals.close()

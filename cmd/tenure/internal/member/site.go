@@ -4,15 +4,10 @@ package member
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
@@ -26,27 +21,23 @@ type site struct {
 	state    *web.Member
 	metrics  *promtrace.Metrics
 
-	server *web.Server
+	port   *port
 	cancel context.CancelFunc // ends the observation of the leader
 	live   sync.WaitGroup
 }
 
-// openSite starts the HTTP server for the member that will join with these options. Without
-// --listen it returns nil.
+// openSite shows the pages of the member that will join with these options. Without --listen it returns nil.
 func (p *Process) openSite(st store.Store, opts tenure.Options) (*site, error) {
+	if p.port == nil {
+		return nil, nil
+	}
 	f, log := p.flags, p.Log
-	l, err := f.Listen.Listen()
-	if l == nil || err != nil {
+	metrics, err := promtrace.New(p.port.registry, opts.ID, promtrace.Options{Elections: []string{log.Election}})
+	if err != nil {
 		return nil, err
 	}
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), listen.BuildInfo())
-	metrics, err := promtrace.New(registry, opts.ID, promtrace.Options{Elections: []string{log.Election}})
-	if err != nil {
-		return nil, errors.Join(err, l.Close())
-	}
 	metrics.SetPriority(log.Election, f.Priority)
-	s := &site{election: log.Election, inGroup: p.inGroup, state: web.NewMember(st, log.Election, opts), metrics: metrics}
+	s := &site{election: log.Election, inGroup: p.inGroup, state: web.NewMember(st, log.Election, opts), metrics: metrics, port: p.port}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	s.live.Go(func() {
@@ -54,10 +45,7 @@ func (p *Process) openSite(st store.Store, opts tenure.Options) (*site, error) {
 			log.Info("trouble", "%v; trying again in %v", err, pause)
 		})
 	})
-	pages := s.state.Pages()
-	pages.Metrics = listen.MetricsPage(registry)
-	s.server = f.Listen.ServeSite(l, pages, func(trouble string) { log.Info("trouble", "HTTP: %s", trouble) })
-	log.Info("listening", "listening on %s", s.server.URL())
+	s.port.show(s.state.Pages())
 	return s, nil
 }
 
@@ -74,7 +62,7 @@ func (s *site) close() {
 	if s == nil {
 		return
 	}
-	s.server.Close()
+	s.port.close()
 	s.cancel()
 	s.live.Wait()
 }

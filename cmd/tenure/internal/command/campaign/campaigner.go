@@ -61,6 +61,9 @@ func (f *campaignFlags) run(ctx context.Context, election string) error {
 
 // run opens the store, and campaigns or observes until ctx ends.
 func (c *campaigner) run(ctx context.Context) (err error) {
+	if err := c.Listen(); err != nil {
+		return err
+	}
 	if c.st, c.url, err = c.Open(ctx, c.flags.OpenPatiently, c.trace()); err != nil {
 		return err
 	}

@@ -78,6 +78,9 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 
 // run makes this process a member, and leads until the run is over.
 func (r *runner) run(ctx context.Context) (int, error) {
+	if err := r.Listen(); err != nil {
+		return r.Failed(ctx, err)
+	}
 	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)
 	if err != nil {
 		return r.Failed(ctx, err)

@@ -30,7 +30,15 @@ func StorePages(from string, st func() (store.Store, error)) web.Pages {
 
 // ServeSite serves the pages on a listener.
 func (f *Flags) ServeSite(l net.Listener, p web.Pages, report func(string)) *web.Server {
-	return web.Serve(netutil.LimitListener(l, maxConnections), web.Handler(p, f.anywhere), report)
+	return Serve(l, f.Handler(p), report)
+}
+
+// Handler returns the handler of the pages.
+func (f *Flags) Handler(p web.Pages) http.Handler { return web.Handler(p, f.anywhere) }
+
+// Serve answers a limited number of connections at a time.
+func Serve(l net.Listener, h http.Handler, report func(string)) *web.Server {
+	return web.Serve(netutil.LimitListener(l, maxConnections), h, report)
 }
 
 // BuildInfo returns a metric with the version of this program.

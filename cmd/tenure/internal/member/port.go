@@ -1,0 +1,68 @@
+//go:build unix
+
+package member
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
+	"github.com/tenure-go/tenure/internal/web"
+	"github.com/tenure-go/tenure/store"
+)
+
+// port is the HTTP server of --listen. It opens before the store does, so that probes get an answer in an outage.
+type port struct {
+	flags    *listen.Flags
+	registry *prometheus.Registry
+	server   *web.Server
+	handler  atomic.Pointer[http.Handler]
+}
+
+var errNoStore = errors.New("the store has not answered yet")
+
+// Listen answers on the address of --listen, if there is one, until Close. Call it before Open. Join adds the member's pages.
+func (p *Process) Listen() error {
+	l, err := p.flags.Listen.Listen()
+	if l == nil || err != nil {
+		return err
+	}
+	p.port = &port{flags: &p.flags.Listen, registry: prometheus.NewRegistry()}
+	p.port.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), listen.BuildInfo())
+	p.port.show(startingPages())
+	p.port.server = listen.Serve(l, p.port, func(trouble string) { p.Log.Info("trouble", "HTTP: %s", trouble) })
+	p.Log.Info("listening", "listening on %s", p.port.server.URL())
+	return nil
+}
+
+// startingPages returns the pages of a process that waits for its store.
+func startingPages() web.Pages {
+	pages := web.StorePages("a starting member", func() (store.Store, error) { return nil, errNoStore })
+	pages.Standing = func(election string) web.Standing {
+		return web.Standing{Election: election, Reason: errNoStore.Error()}
+	}
+	pages.Healthy = func() error { return nil }
+	pages.Ready = func(context.Context) error { return errNoStore }
+	pages.Member = func() (any, error) { return nil, errNoStore }
+	return pages
+}
+
+// show replaces all pages except the metrics.
+func (p *port) show(pages web.Pages) {
+	pages.Metrics = listen.MetricsPage(p.registry)
+	p.handler.Store(new(p.flags.Handler(pages)))
+}
+
+func (p *port) ServeHTTP(w http.ResponseWriter, r *http.Request) { (*p.handler.Load()).ServeHTTP(w, r) }
+
+// close may be called on a nil port, and more than once.
+func (p *port) close() {
+	if p != nil {
+		p.server.Close()
+	}
+}
