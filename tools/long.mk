@@ -2,7 +2,7 @@
 
 gotest := $(CURDIR)/tools/gotest
 
-long-parts := simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
+long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
 	interop benchmarks-short deb
 
@@ -18,8 +18,15 @@ long-parts: #: print the names of the parts of "long"
 bench: #: run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchmem -p 1 work
 
+# CI runs costly tests on one store, setup or size. These parts run them on all: see testenv.Representative.
+breadth race-all upgrades postgres-suite mysql-suite: export TENURE_BREADTH := full
+
+.PHONY: breadth
+breadth: servers $(call commands,$(releases)) #: "make test-all" on every store, setup, size and release
+	@tools/test slow
+
 .PHONY: race-all
-race-all: servers #: the race detector on all tests, also those that only wait for processes
+race-all: servers $(call commands,$(releases)) #: the race detector on all tests, also those that only wait for processes
 	@tools/test race-all
 
 .PHONY: campaigns
@@ -30,12 +37,11 @@ campaigns: #: processes that are killed, stopped and told to stop; random schedu
 	$(gotest) -count=1 -v -timeout 60m -run '^TestRemovalAtAnyMoment$$' ./store/sqlitestore -sqlitestore.removals 2000
 
 .PHONY: jobs
-jobs: build servers #: three "tenure cron" with 200 jobs over PostgreSQL, and 30 over MySQL and S3, one of them killed; idle connections on every store
+jobs: build servers #: three "tenure cron" with 200 jobs over PostgreSQL, and 30 over MySQL and S3, one of them killed
 	$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 200 -cron-binary $(CURDIR)/tenure
 	for store in mysql s3; do \
 		$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 30 -cron-store $$store -cron-binary $(CURDIR)/tenure || exit; \
 	done
-	$(gotest) -count=1 ./cmd/tenure/internal/stores -all-servers
 
 .PHONY: shards
 shards: etcd nats consul kube versitygw released #: groups of shards: random schedules, and 440 faults and orders among real processes of two releases
@@ -73,11 +79,10 @@ frameworks: build #: a job each second in gunicorn, uvicorn and NestJS, whose wo
 	TENURE_BIN=$(CURDIR)/tenure $(gotest) -count=1 -v -timeout 60m -run '^TestNoTimeRunsTwice$$' ./test/languages -packages "$$packages" -strikes 40
 
 .PHONY: capacity
-capacity: servers #: a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster; moves from each small store to Redis
+capacity: servers #: a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster
 	$(gotest) -count=1 -v -timeout 60m -run '^TestCapacity$$' ./store/redisstore -capacity 10000 -capacity-jobs 1000
 	$(gotest) -count=1 -v -timeout 60m ./internal/capacity -capacity.days 30
 	$(gotest) -count=1 -v -run '^Test(ARedisCluster|TheContractHoldsWithReplicas)$$' ./store/redisstore -replicated
-	$(gotest) -count=1 -v -run '^TestASmallStoreOfAReleaseMovesToRedis$$' ./cmd/tenure/test -all-moves
 
 # For so many: make failovers FAILOVERS=3
 FAILOVERS ?= 30
@@ -87,8 +92,8 @@ failovers: #: planned failovers of Sentinel, a Redis Cluster and PostgreSQL, und
 	$(gotest) -count=1 -v -timeout 60m -parallel 3 -run '^TestPlannedFailovers$$' ./cmd/tenure/test -failovers $(FAILOVERS)
 
 .PHONY: upgrades
-upgrades: servers $(call commands,$(releases)) #: the rolling upgrade from every release, on each of its stores
-	$(gotest) -count=1 -v -timeout 60m -run '^TestARollingUpgrade$$' ./cmd/tenure/test -older-releases
+upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores
+	$(gotest) -count=1 -v -timeout 60m -run '^Test(ARollingUpgrade|DataOfEveryReleaseOpens)$$' ./cmd/tenure/test
 
 # As many as there is time for: make simulate SCHEDULES=50000
 SCHEDULES ?= 1000000

@@ -16,6 +16,18 @@ func Slow(tb testing.TB) {
 	}
 }
 
+// FullBreadth reports whether tests run on all their stores, setups and sizes, as in "make breadth".
+func FullBreadth() bool { return os.Getenv("TENURE_BREADTH") == "full" }
+
+// Representative skips one of several similar cases, unless it is chosen to stand for the others in
+// CI. "make breadth" runs them all.
+func Representative(tb testing.TB, chosen bool) {
+	tb.Helper()
+	if !chosen && !FullBreadth() {
+		tb.Skip(`"make breadth" runs this case`)
+	}
+}
+
 // Main runs the tests of a package, closes its shared servers, and returns the exit code.
 //
 // By default Go runs one test for each core. Tests with servers mostly wait, so Main runs up to

@@ -3,7 +3,6 @@
 package test
 
 import (
-	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -13,8 +12,6 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-var allMovesFlag = flag.Bool("all-moves", false, "move each small store of the release d661af1 to a full Redis store, not only the old form of Redis")
-
 // TestASmallStoreOfAReleaseMovesToRedis takes the steps of docs/guide/move.md, while members of two
 // releases share an election. The old form of Redis moves within its server, and keeps its name.
 func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
@@ -22,7 +19,7 @@ func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
 	testenv.Slow(t)
 	binary := releasedCommand(t, "d661af1") // the last release without the full Redis store
 	kinds := []storeenv.Kind{storeenv.Redis}
-	if *allMovesFlag {
+	if testenv.FullBreadth() {
 		kinds = append(kinds, storeenv.NATS, storeenv.Consul, storeenv.Kube)
 	}
 	for _, kind := range kinds {

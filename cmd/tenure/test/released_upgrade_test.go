@@ -3,7 +3,6 @@
 package test
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,17 +16,12 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-var olderReleasesFlag = flag.Bool("older-releases", false, "run the rolling upgrade from every release and on every store")
-
-// upgradedInLong lists the stores that only "make upgrades" tests. They are small stores, like NATS.
-var upgradedInLong = []storeenv.Kind{storeenv.Consul, storeenv.Kube, storeenv.Redis}
-
 // TestARollingUpgrade replaces members one by one, so that two releases share a store for a while.
 func TestARollingUpgrade(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
 	from := releases(t)
-	if !*olderReleasesFlag {
+	if !testenv.FullBreadth() {
 		from = from[len(from)-1:]
 	}
 	for _, r := range from {
@@ -41,10 +35,8 @@ func TestARollingUpgrade(t *testing.T) {
 			}
 		}
 		for _, kind := range r.stores() {
-			if !*olderReleasesFlag && slices.Contains(upgradedInLong, kind) {
-				continue
-			}
 			t.Run(r.commit+"/"+string(kind), func(t *testing.T) {
+				testenv.Representative(t, kind == storeenv.SQLite || kind == storeenv.NATS) // a full store and a small one
 				t.Parallel()
 				binary := releasedCommand(t, r.commit)
 				fresh := func() *upgrade {

@@ -4,7 +4,6 @@ package stores
 
 import (
 	"context"
-	"flag"
 	"os"
 	"strings"
 	"testing"
@@ -19,8 +18,6 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-var allServers = flag.Bool("all-servers", false, "also count connections to the servers that take long to start")
-
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 8)) }
 
 func must(t *testing.T, err error) {
@@ -33,7 +30,7 @@ func must(t *testing.T, err error) {
 func TestAnIdleFrugalStoreHoldsNoConnection(t *testing.T) {
 	t.Parallel()
 	kinds := []storeenv.Kind{storeenv.Postgres, storeenv.Redis, storeenv.NATS}
-	if *allServers {
+	if testenv.FullBreadth() {
 		kinds = append(kinds, storeenv.Etcd, storeenv.Consul, storeenv.Kube, storeenv.MySQL, storeenv.S3)
 	}
 	for _, kind := range kinds {
@@ -71,7 +68,7 @@ func TestTooManyConnectionsPass(t *testing.T) {
 		"maxclients":      func(t *testing.T) (string, string) { return "redis", redistest.New(t, "--maxclients", "4").Addr() },
 		"max_connections": func(t *testing.T) (string, string) { return "nats", natstest.New(t, 1, "max_connections: 4")[0].Addr() },
 	}
-	if *allServers {
+	if testenv.FullBreadth() {
 		servers["http_max_conns_per_client"] = func(t *testing.T) (string, string) {
 			return "consul", consultest.New(t, 1, "-hcl", "limits { http_max_conns_per_client = 4 }")[0].Addr()
 		}
