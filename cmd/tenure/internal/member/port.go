@@ -34,6 +34,7 @@ func (p *Process) Listen() error {
 	}
 	p.port = &port{flags: &p.flags.Listen, registry: prometheus.NewRegistry()}
 	p.port.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), listen.BuildInfo())
+	p.port.registry.MustRegister(p.UnstoppedMetric())
 	p.port.show(startingPages())
 	p.port.server = listen.Serve(l, p.port, func(trouble string) { p.Log.Info("trouble", "HTTP: %s", trouble) })
 	p.Log.Info("listening", "listening on %s", p.port.server.URL())

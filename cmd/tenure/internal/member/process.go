@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -42,6 +43,8 @@ type Process struct {
 	port    *port           // nil without --listen
 	ctx     context.Context // ends with the first signal
 	unwatch func() bool
+
+	unstopped unstopped.Reporter
 }
 
 // Start takes over the signals of this process, and returns a context that ends when one of them stops it. Unless it returns an error,
@@ -65,6 +68,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 // Close tells the service manager of the end, and gives the signals back.
 func (p *Process) Close() {
 	p.port.close()
+	p.unstopped.Close()
 	p.unwatch()
 	p.Status.notifier.Close()
 	p.Signals.close()
@@ -73,12 +77,18 @@ func (p *Process) Close() {
 // Open opens the store, and retries for as long as it is unreachable. The log, the service manager and the trace, which may be nil, get
 // the failed attempts.
 func (p *Process) Open(ctx context.Context, open memberlog.Open, trace *tenure.Trace) (store.Store, string, error) {
-	return p.Log.Reach(ctx, p.flags.Flags, open, tenure.MultiTrace(p.Status.trace(), trace))
+	st, url, err := p.Log.Reach(ctx, p.flags.Flags, open, tenure.MultiTrace(p.Status.trace(), trace))
+	if err == nil {
+		p.unstopped.SetStore(st)
+	}
+	return st, url, err
 }
 
-// Options is Flags.Options for a member that reports its state to the service manager.
+// Options is Flags.Options for a member that reports its state to the service manager, and its unstopped work to the store.
+// An empty ID is replaced by a new one.
 func (p *Process) Options(id string, traces ...*tenure.Trace) tenure.Options {
-	return p.flags.Options(id, p.filter(p.Status.trace()), tenure.MultiTrace(traces...))
+	id = cmp.Or(id, tenure.NewID())
+	return p.flags.Options(id, p.reportAs(id), p.filter(p.Status.trace()), tenure.MultiTrace(traces...))
 }
 
 // filter removes the reports of terms from the trace of a group. The elections inside a group say nothing about CMD.

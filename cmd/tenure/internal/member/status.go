@@ -41,6 +41,8 @@ type Status struct {
 	ready   bool
 	state   string
 	trouble string // the current trouble with the store
+
+	unstopped string // see unstoppedText
 }
 
 // Set reports what the member does now.
@@ -103,7 +105,7 @@ func (s *Status) setTrouble(text string) {
 }
 
 func (s *Status) showLocked() {
-	text := s.state
+	text := s.unstopped + s.state
 	if s.trouble != "" {
 		text += "; " + s.trouble
 	}

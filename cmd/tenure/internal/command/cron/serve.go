@@ -60,6 +60,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 		return err
 	}
 	defer d.site.close()
+	d.site.registry.MustRegister(p.UnstoppedMetric())
 	st, url, err := p.Open(ctx, d.OpenPatiently, nil) // no lease yet, so its log may wait
 	if err != nil {
 		return err
