@@ -98,6 +98,8 @@
 //
 //	tenure_election_outage                     gauge  1, by election, if it has lost all its members; stays until
 //	                                                  a member joins or its history is cleared
+//	tenure_unstopped_work                      gauge  1, by election (or shard, or job) and member, while the member fails to
+//	                                                  stop that work; "tenure run" and "tenure cron" also serve their own
 //	tenure_store_readable                      gauge  by records: jobs, elections or groups; 0 if the store did not
 //	                                                  answer within 4 s, or has a corrupt record
 //
@@ -146,6 +148,12 @@
 //	        for: 1m
 //	        annotations:
 //	          summary: "{{ $labels.election }} has lost all its members"
+//	      - alert: WorkNotStopped
+//	        # Scrape the members too: one that is cut off from the store cannot tell "tenure ui".
+//	        expr: max by (election, member) (tenure_unstopped_work) == 1
+//	        for: 1m
+//	        annotations:
+//	          summary: "{{ $labels.member }} cannot stop the work of {{ $labels.election }}"
 //	      - alert: ShardsWithoutHolder
 //	        # A shard that moves has no holder for a moment. For a group that must never stop,
 //	        # not even cleanly, use tenure_group_free_shards.

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -15,14 +16,14 @@ import (
 // registry may call two collectors in turn.
 const scrapeTimeout = 4 * time.Second
 
-// storeCollector reads one part of a snapshot at each scrape. An error becomes a metric, because a
+// storeCollector reads some parts of a snapshot at each scrape. An error becomes a metric, because a
 // failed scrape would also hide all other metrics of the process.
 type storeCollector struct {
 	st       store.Store
 	part     snapshot.Parts
 	readable *prometheus.Desc
 	descs    []*prometheus.Desc
-	render   func(snapshot.Entry) []prometheus.Metric // each entry has the part
+	render   func(snapshot.Entry) []prometheus.Metric // each entry has one of the parts
 }
 
 func readableDesc(records string) *prometheus.Desc {
@@ -53,13 +54,22 @@ func (c *storeCollector) Collect(ch chan<- prometheus.Metric) {
 
 var electionOutage = prometheus.NewDesc("tenure_election_outage", "1 for an election that has lost all its members.", []string{"election"}, nil)
 
+var unstoppedWork = prometheus.NewDesc("tenure_unstopped_work", unstopped.MetricHelp, []string{"election", "member"}, nil)
+
 // Outages returns a collector for the elections of st that have lost all their members, and whose
 // last term did not end cleanly. Jobs and paused elections do not count. It needs members with
-// tenure.Options.History. Each scrape reads the store, for at most 4 s.
+// tenure.Options.History. The collector also has the work that members of the command tenure have
+// failed to stop. Each scrape reads the store, for at most 4 s.
 func Outages(st store.Store) prometheus.Collector {
-	return &storeCollector{st, snapshot.Outages, readableDesc("elections"), []*prometheus.Desc{electionOutage}, outageMetrics}
+	return &storeCollector{st, snapshot.Outages | snapshot.Unstopped, readableDesc("elections"), []*prometheus.Desc{electionOutage, unstoppedWork}, outageMetrics}
 }
 
-func outageMetrics(e snapshot.Entry) []prometheus.Metric {
-	return []prometheus.Metric{gauge(electionOutage, 1, label(e.Election))}
+func outageMetrics(e snapshot.Entry) (all []prometheus.Metric) {
+	if e.Outage != nil {
+		all = append(all, gauge(electionOutage, 1, label(e.Election)))
+	}
+	for _, w := range e.Unstopped {
+		all = append(all, gauge(unstoppedWork, 1, label(w.Election), label(w.Member)))
+	}
+	return all
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -22,8 +23,8 @@ const (
 )
 
 // Cache takes snapshots for a caller that asks every second. Each costs one request for the elections, and one for
-// the groups while they do not change. Jobs and outages cost a request each, which is repeated less often. A part
-// that cannot be read keeps its last state.
+// the groups while they do not change. Jobs, outages and unstopped work cost a request each, which is repeated less
+// often. A part that cannot be read keeps its last state.
 //
 // The zero value is ready. Only one call may run at a time.
 type Cache struct {
@@ -31,6 +32,8 @@ type Cache struct {
 	jobs    cachedRead[once.Job]
 	outages cachedRead[outage.Outage]
 	groups  groups.Cache
+
+	unstopped cachedRead[unstopped.Work]
 }
 
 // Read is like the function Read with All.
@@ -49,6 +52,7 @@ func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
 	r.outages, r.outagesErr = c.outages.get(ctx, st, changed, outage.Read)
 	r.jobs, r.jobsErr = c.jobs.get(ctx, st, changed, once.Jobs)
 	r.groups, r.groupsErr = c.groups.Read(ctx, st, slices.Collect(maps.Keys(tokens)))
+	r.unstopped, r.unstoppedErr = c.unstopped.get(ctx, st, changed, unstopped.Read)
 	return r.merge(), err
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -47,6 +48,8 @@ type JobJSON struct {
 	// Runs and Missed are there if the command line names the job.
 	Runs   []RunJSON   `json:"runs,omitzero"`
 	Missed []time.Time `json:"missed,omitzero"`
+
+	Unstopped []unstopped.Work `json:"unstopped,omitempty"` // only from "tenure jobs"
 }
 
 // RunJSON is the JSON form of a run.

@@ -5,6 +5,7 @@
 //
 //   - An election with a member or a pause is no outage, and neither is a job or a group.
 //   - The entry of a group replaces the elections of its members.
+//   - Unstopped work of a shard belongs to the entry of its group.
 package snapshot
 
 import (
@@ -18,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -31,14 +33,15 @@ const (
 	Jobs
 	Outages
 	Groups
+	Unstopped
 
-	All = Elections | Jobs | Outages | Groups
+	All = Elections | Jobs | Outages | Groups | Unstopped
 )
 
 // Snapshot is the state of a store.
 type Snapshot struct {
 	Entries []Entry // by name, with numbers in names as numbers
-	// Incomplete is why jobs, outages or groups may be missing or old.
+	// Incomplete is why jobs, outages, groups or unstopped work may be missing or old.
 	Incomplete error
 }
 
@@ -50,6 +53,8 @@ type Entry struct {
 	Job    *once.Job
 	Outage *outage.Outage
 	Group  *groups.Group // the election chooses its planner
+
+	Unstopped []unstopped.Work // the oldest first
 }
 
 // Read reads some parts of a store. Its error is that of the part Elections, and the other parts report in
@@ -71,12 +76,28 @@ func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 	if parts&Groups != 0 {
 		r.groups, r.groupsErr = groups.All(ctx, st)
 	}
+	if parts&Unstopped != 0 {
+		r.unstopped, r.unstoppedErr = unstopped.Read(ctx, st)
+	}
 	return r.merge(), err
 }
 
-// Complete returns the entry of one election, whose status the caller has read. It stops at the first part that
-// has the name. With an error the entry may lack its group, job or outage.
+// Complete returns the entry of one election, whose status the caller has read. With an error the entry may lack its
+// group, job, outage or unstopped work.
 func Complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
+	e, err := identify(ctx, st, s)
+	if !Readable(err) && !errors.Is(err, store.ErrDenied) {
+		return e, err
+	}
+	all, unread := unstopped.Read(ctx, st)
+	if e.Unstopped = unstopped.Of(all, s.Election); e.Group != nil {
+		e.Unstopped = unstopped.OfGroup(all, s.Election)
+	}
+	return e, errors.Join(err, unread)
+}
+
+// identify reads the group, job or outage of an election. It stops at the first part that has the name.
+func identify(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
 	e := Entry{Status: s, Present: s.Leader != nil || s.Vacancy != nil || s.Paused != nil || len(s.Candidates) > 0}
 	var err error
 	if e.Group, err = groups.Read(ctx, st, s.Election); e.Group != nil || err != nil {
@@ -110,14 +131,15 @@ func ReadJob(ctx context.Context, st store.Store, election string) (*once.Job, e
 // Readable reports whether a read has returned all records that can be read.
 func Readable(err error) bool { return err == nil || errors.Is(err, tenure.ErrCorrupt) }
 
-// results are the results of the reads of the four parts.
+// results are the results of the reads of the parts.
 type results struct {
 	elections []tenure.Status
 	jobs      []once.Job
 	outages   []outage.Outage
 	groups    []groups.Group
+	unstopped []unstopped.Work
 
-	jobsErr, outagesErr, groupsErr error
+	jobsErr, outagesErr, groupsErr, unstoppedErr error
 }
 
 // merge applies the rules in the package comment.
@@ -143,7 +165,14 @@ func (r *results) merge() Snapshot {
 			e.Outage = &r.outages[i]
 		}
 	}
-	s := Snapshot{Incomplete: errors.Join(r.jobsErr, r.outagesErr, r.groupsErr)}
+	for _, w := range r.unstopped {
+		e := byName[w.Group()]
+		if own := byName[w.Election]; e == nil || e.Group == nil || own != nil && own.Job != nil {
+			e = entry(w.Election)
+		}
+		e.Unstopped = append(e.Unstopped, w)
+	}
+	s := Snapshot{Incomplete: errors.Join(r.jobsErr, r.outagesErr, r.groupsErr, r.unstoppedErr)}
 	for _, election := range slices.SortedFunc(maps.Keys(byName), name.Compare) {
 		if e := byName[election]; e.Group != nil || e.Job != nil || !groups.IsPart(election, r.groups) {
 			s.Entries = append(s.Entries, *e)

@@ -132,3 +132,15 @@ tests:
         exp_alerts:
           - {exp_labels: {instance: a}, exp_annotations: {summary: "a has refused its crontab, and runs the earlier jobs"}}
       - {alertname: CrontabRefused, eval_time: 4m}
+  - name: unstopped work fires once, until it has stopped
+    interval: 1m
+    input_series:
+      - {series: 'tenure_unstopped_work{election="app",member="a",instance="a"}', values: 1 1 stale}
+      - {series: 'tenure_unstopped_work{election="app",member="a",instance="ui"}', values: 1 1 stale}
+    alert_rule_test:
+      - {alertname: WorkNotStopped, eval_time: 0m}
+      - alertname: WorkNotStopped
+        eval_time: 1m
+        exp_alerts:
+          - {exp_labels: {election: app, member: a}, exp_annotations: {summary: a cannot stop the work of app}}
+      - {alertname: WorkNotStopped, eval_time: 2m}

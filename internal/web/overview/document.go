@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/unstopped"
 )
 
 // Document is what the page shows. Only the page reads it, so it may change with the page. Times
@@ -20,6 +21,8 @@ type Document struct {
 	Elections []Election `json:"elections"`         // outages first, and then the others without a leader; no jobs or groups
 	Groups    []Group    `json:"groups"`            // those with unserved shards first
 	Jobs      []Job      `json:"jobs"`              // those with problems first, and the retired ones last
+
+	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
 }
 
 // Election is one election of the Document.

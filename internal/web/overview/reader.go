@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -81,15 +82,17 @@ func (r *Reader) Read(ctx context.Context) (*Document, error) {
 	}
 	var jobs []snapshot.Entry
 	var sharded []groups.Group
+	var left []unstopped.Work
 	elections := map[string]snapshot.Entry{}
 	for _, e := range s.Entries {
+		left = append(left, e.Unstopped...)
 		if e.Group != nil {
 			sharded = append(sharded, *e.Group)
 		}
 		if e.Job != nil {
 			jobs = append(jobs, e)
 			delete(r.known, e.Election)
-		} else if e.Group == nil {
+		} else if e.Group == nil && (e.Present || e.Outage != nil) {
 			elections[e.Election] = e
 		}
 	}
@@ -97,7 +100,7 @@ func (r *Reader) Read(ctx context.Context) (*Document, error) {
 	maps.DeleteFunc(r.known, func(election string, _ *election) bool { return groups.IsPart(election, sharded) })
 	r.track(elections, time.Now())
 	r.readDetails(ctx, st)
-	doc := &Document{From: r.from, Elections: make([]Election, 0, len(r.known)), Groups: renderGroups(sharded), Jobs: renderJobs(jobs)}
+	doc := &Document{From: r.from, Elections: make([]Election, 0, len(r.known)), Groups: renderGroups(sharded), Jobs: renderJobs(jobs), Unstopped: left}
 	if err := errors.Join(err, s.Incomplete); err != nil {
 		doc.Trouble = troubleText(err)
 	}

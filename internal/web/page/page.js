@@ -7,6 +7,7 @@ const pause = 1000; // between two requests, in ms; after failures it doubles, u
 const longPause = 15000;
 const patience = 8000; // with one request
 const fewCards = 4; // so many elections, or failed jobs, are open from the start
+const fewUnstopped = 10; // so many get a line
 const fewJobs = 20; // so many are shown from the start, and five times as many after each click
 
 const $ = (id) => document.getElementById(id);
@@ -333,6 +334,18 @@ const lists = {
   elections: new List("elections", electionKind),
 };
 
+const countUnstopped = (all) => all.reduce((n, w) => n + 1 + (w.more ?? 0), 0);
+
+// showUnstopped lists the work that members have failed to stop. It may run twice, so no search hides it.
+function showUnstopped({unstopped = []}) {
+  const lines = unstopped.slice(0, fewUnstopped).map((w) => node("p", "", node("strong", "bad", "Not stopped: "),
+    named(w.election), " on ", named(w.member, "member"), ago(w.since, " for ", ""), ": ", node("bdi", "", w.reason)));
+  const more = countUnstopped(unstopped) - lines.length;
+  if (more) lines.push(node("p", "", `and ${more} more`));
+  $("unstopped").replaceChildren(...lines);
+  $("unstopped").hidden = !lines.length;
+}
+
 // show brings the page to the state of the overview, the search and the filter.
 function show() {
   if (!overview) return;
@@ -356,11 +369,12 @@ function show() {
   $("empty").hidden = Object.values(lists).some((list) => !list.element.parentElement.hidden);
   $("empty").textContent = total ? "Nothing matches." : "The store has no election and no job yet.";
   $("from").textContent = `Shown by ${overview.from}.`;
+  showUnstopped(overview);
   summarize(overview);
 }
 
 // summarize counts the elections, groups and jobs, and their problems.
-function summarize({elections, groups, jobs: withOld, trouble}) {
+function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) {
   const jobs = withOld.filter((j) => !j.retired);
   const count = (all, test) => all.filter(test).length;
   const many = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
@@ -390,7 +404,9 @@ function summarize({elections, groups, jobs: withOld, trouble}) {
   for (const [n, words] of [[count(jobs, (j) => j.retrying), "retrying"], [count(jobs, deserted), "without a replica"]]) {
     if (n) summary.append(", ", node("strong", "warn", `${n} ${words}`));
   }
-  const problems = outages + free + short + count(jobs, jobKind.troubled);
+  const left = countUnstopped(unstopped);
+  if (left) summary.append(". ", node("span", "bad", `${left} not stopped`));
+  const problems = left + outages + free + short + count(jobs, jobKind.troubled);
   document.title = `${problems ? `(${problems}) ` : ""}Tenure`;
 }
 

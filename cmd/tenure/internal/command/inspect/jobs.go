@@ -11,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storeurl"
@@ -27,6 +28,7 @@ Times are in UTC. States of a job:
     retrying      a try has failed or was lost, and the next one waits or runs
     failed        the last run that has ended failed, was lost, or could not start
     late          a scheduled time has passed, and no run has begun
+    unstopped     a host fails to stop its work; a line below the table says why
     paused        see "tenure pause"
     no-replica    no live "tenure cron" has the job
     retired       it was edited or removed in its crontab; these jobs come last
@@ -78,7 +80,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed and late jobs, and end with exit code 6 if there are any")
+	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed, late and unstopped jobs, and end with exit code 6 if there are any")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "with --run: wait for the result, and end with exit code 6 unless it is a success")
@@ -128,6 +130,7 @@ func (f *jobsFlags) remove(cmd *cobra.Command, st store.Store, job string) error
 func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args []string) error {
 	var jobs []once.Job
 	var drains store.Listing
+	var left []unstopped.Work
 	var corrupt error
 	err := readLiving(cmd, st, listPatience, func(st store.Store) (err error) {
 		if len(args) == 0 {
@@ -135,6 +138,11 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 		} else {
 			jobs = make([]once.Job, 1)
 			jobs[0], err = once.ReadJob(cmd.Context(), st, args[0])
+		}
+		if err == nil || errors.Is(err, tenure.ErrCorrupt) {
+			var unread error
+			left, unread = readUnstopped(cmd.Context(), st)
+			err = errors.Join(err, unread)
 		}
 		if corrupt = nil; errors.Is(err, tenure.ErrCorrupt) {
 			corrupt, err = err, nil
@@ -152,17 +160,20 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	if len(jobs) == 0 {
 		cmd.PrintErrf("tenure: the store %s has no jobs\n", where)
 	}
+	left = slices.DeleteFunc(left, func(w unstopped.Work) bool {
+		return !slices.ContainsFunc(jobs, func(j once.Job) bool { return j.Name == w.Election })
+	})
 	if f.check {
-		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool { return !failedOrLate(j) })
+		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool { return !failedOrLate(j) && len(unstopped.Of(left, j.Name)) == 0 })
 	}
 	switch out := cmd.OutOrStdout(); {
 	case f.JSON:
-		err = printJobsJSON(out, jobs, len(args) == 1)
+		err = printJobsJSON(out, jobs, left, len(args) == 1)
 	case f.check && len(jobs) == 0:
 	case f.check || len(args) == 0:
-		err = printJobs(out, jobs, &drains)
+		err = printJobs(out, jobs, left, &drains)
 	default:
-		err = printJob(out, jobs[0], &drains)
+		err = printJob(out, jobs[0], left, &drains)
 	}
 	switch {
 	case err != nil:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -22,9 +23,10 @@ func runWithOutput(r once.Record) RunJSON {
 	return out
 }
 
-func printJobsJSON(w io.Writer, jobs []once.Job, withRuns bool) error {
+func printJobsJSON(w io.Writer, jobs []once.Job, left []unstopped.Work, withRuns bool) error {
 	for _, j := range jobs {
 		out := snapshot.NewJobJSON(j)
+		out.Unstopped = unstopped.Of(left, j.Name)
 		if withRuns {
 			out.Runs, out.Missed = make([]RunJSON, len(j.Runs)), append([]time.Time{}, j.Missed...)
 			for i, r := range j.Runs {

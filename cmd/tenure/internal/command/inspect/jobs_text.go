@@ -12,12 +12,13 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
 
 // printJobs prints one line for each job, the retired ones last. Only a store with schedulers gets the last two columns.
-func printJobs(w io.Writer, jobs []once.Job, drains *store.Listing) error {
+func printJobs(w io.Writer, jobs []once.Job, left []unstopped.Work, drains *store.Listing) error {
 	t := table{{"JOB", "STATE", "SCHEDULE", "NEXT", "LAST RUN", "HOST", "TOOK", "RESULT"}}
 	wide := slices.ContainsFunc(jobs, func(j once.Job) bool { return len(j.Replicas) > 0 || j.Source != once.Source{} })
 	if wide {
@@ -29,7 +30,7 @@ func printJobs(w io.Writer, jobs []once.Job, drains *store.Listing) error {
 		if r := j.Last; r != nil {
 			began, host, took, result = moment(r.Began), hostOf(*r), tookText(*r), resultText(*r)
 		}
-		row := []string{cli.Plain(j.Name), stateText(j), scheduleText(j), moment(cmp.Or(j.RetryAt, j.Next)), began, host, took, result}
+		row := []string{cli.Plain(j.Name), stateText(j, left), scheduleText(j), moment(cmp.Or(j.RetryAt, j.Next)), began, host, took, result}
 		if wide {
 			replicas, source := "-", cmp.Or(sourceText(j.Source), "-")
 			if snapshot.NeedsReplicas(j) {
@@ -47,7 +48,7 @@ func printJobs(w io.Writer, jobs []once.Job, drains *store.Listing) error {
 		}
 	}
 	t = append(t, retired...)
-	return t.print(w)
+	return cmp.Or(t.print(w), printUnstopped(w, left))
 }
 
 var runColumns = []string{"SCHEDULED", "BEGAN", "HOST", "TOOK", "RESULT"}
@@ -67,13 +68,13 @@ func (t *table) addRun(r once.Record) {
 }
 
 // printJob prints the runs and the missed times of a job, their kept output, and then its state.
-func printJob(w io.Writer, j once.Job, drains *store.Listing) error {
+func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.Listing) error {
 	t := table{runColumns}
 	for _, r := range timeline(j) {
 		t.addRun(r)
 	}
 	t.add("")
-	t.add("state:     " + stateText(j) + dueText(j))
+	t.add("state:     " + stateText(j, left) + dueText(j))
 	t.add("schedule:  " + scheduleText(j))
 	t.add("next:      " + moment(j.Next))
 	if source := sourceText(j.Source); source != "" {
@@ -89,7 +90,7 @@ func printJob(w io.Writer, j once.Job, drains *store.Listing) error {
 		}
 		t.add("replicas:  " + cmp.Or(strings.Join(hosts, ", "), "none; start one, or remove the job with --delete") + drainedText(j, drains))
 	}
-	return t.print(w)
+	return cmp.Or(t.print(w), printUnstopped(w, left))
 }
 
 // drainedText lists the drained hosts among the replicas of a job, or returns "".
@@ -133,7 +134,7 @@ func timeline(j once.Job) []once.Record {
 	return all
 }
 
-func stateText(j once.Job) string {
+func stateText(j once.Job, left []unstopped.Work) string {
 	var words []string
 	for _, state := range []struct {
 		word  string
@@ -141,6 +142,7 @@ func stateText(j once.Job) string {
 	}{
 		{"failed", j.Failed()}, {"late", j.Late}, {"retrying", snapshot.Retrying(j)}, {"running", j.Last != nil && j.Last.State == once.Running},
 		{"paused", j.Paused}, {"no-replica", snapshot.NeedsReplicas(j) && len(j.Replicas) == 0}, {"retired", j.Retired}, {"unreadable", j.Err != nil},
+		{"unstopped", len(unstopped.Of(left, j.Name)) > 0},
 	} {
 		if state.holds {
 			words = append(words, state.word)
@@ -221,8 +223,8 @@ func outcomeText(r once.Record) string {
 }
 
 // jobNote describes a job in the output of "tenure status".
-func jobNote(j once.Job) string {
-	note := "job " + stateText(j) + dueText(j)
+func jobNote(j once.Job, left []unstopped.Work) string {
+	note := "job " + stateText(j, left) + dueText(j)
 	if r := j.LastEnded; r != nil {
 		note += fmt.Sprintf("; run for %s on %s: %s", moment(r.At), hostOf(*r), resultText(*r))
 	}

@@ -134,7 +134,9 @@ func (f *shardsFlags) checkChange(cmd *cobra.Command) (err error) {
 // list prints all groups. A corrupt group is reported after the others.
 func (f *shardsFlags) list(cmd *cobra.Command, st store.Store, where string) error {
 	var all []groups.Group
+	var living store.Store // st without dead members
 	corrupt := readLiving(cmd, st, listPatience, func(st store.Store) (err error) {
+		living = st
 		all, err = groups.All(cmd.Context(), st)
 		return err
 	})
@@ -144,10 +146,11 @@ func (f *shardsFlags) list(cmd *cobra.Command, st store.Store, where string) err
 	case len(all) == 0 && corrupt == nil:
 		cmd.PrintErrf("tenure: the store %s has no groups of shards\n", where)
 	}
+	left, unread := readUnstopped(cmd.Context(), living)
 	if f.JSON {
-		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), all...), corrupt)
+		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, all...), corrupt, unread)
 	}
-	return errors.Join(printGroupList(cmd.OutOrStdout(), all), corrupt)
+	return errors.Join(printGroupList(cmd.OutOrStdout(), all, left), corrupt, unread)
 }
 
 // one prints or changes one group.
@@ -174,10 +177,11 @@ func (f *shardsFlags) one(cmd *cobra.Command, st store.Store, group string) erro
 		return f.set(cmd, st, s)
 	}
 	err = s.ReadUnavailable(cmd.Context(), living) // reported after the rest
+	left, unread := readUnstopped(cmd.Context(), living)
 	if f.JSON {
-		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), *s), err)
+		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, *s), err, unread)
 	}
-	return errors.Join(printHolders(cmd.OutOrStdout(), s), err)
+	return errors.Join(printHolders(cmd.OutOrStdout(), s, left), err, unread)
 }
 
 // lookUp prints the shard of --key and its holder.

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/groups"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -28,6 +30,7 @@ type (
 		Troubles []groups.TroubleJSON `json:"troubles,omitempty"`
 
 		Unavailable []groups.Unavailable `json:"unavailable,omitempty"` // only with NAME
+		Unstopped   []unstopped.Work     `json:"unstopped,omitempty"`
 	}
 	ShardKeyJSON struct {
 		Group    string       `json:"group"`
@@ -39,13 +42,13 @@ type (
 	}
 )
 
-func printGroupsJSON(w io.Writer, all ...groups.Group) error {
+func printGroupsJSON(w io.Writer, left []unstopped.Work, all ...groups.Group) error {
 	for _, s := range all {
 		short := s.JSON()
 		out := ShardsJSON{
 			Group: s.Group, Count: s.Spec.Len(), Planner: s.Planner,
 			Members: short.Members, Free: short.Free, State: s.State, Working: s.Working, Slots: s.Slots, Troubles: short.Troubles,
-			Unavailable: s.Unavailable,
+			Unavailable: s.Unavailable, Unstopped: unstopped.OfGroup(left, s.Group),
 		}
 		if !s.Slots {
 			out.Names = s.Spec.Names
@@ -60,20 +63,22 @@ func printGroupsJSON(w io.Writer, all ...groups.Group) error {
 	return nil
 }
 
-func printGroupList(w io.Writer, all []groups.Group) error {
+func printGroupList(w io.Writer, all []groups.Group, left []unstopped.Work) error {
 	if len(all) == 0 {
 		return nil
 	}
 	var t table
 	t.add("GROUP", "SHARDS", "FREE", "MEMBERS", "FAILING", "STUCK", "STATE", "PLANNER")
+	var ofGroups []unstopped.Work
 	for _, s := range all {
+		ofGroups = append(ofGroups, unstopped.OfGroup(left, s.Group)...)
 		t.add(cli.Plain(s.Group), strconv.Itoa(s.Spec.Len()), strconv.Itoa(len(s.Free)), strconv.Itoa(len(s.Members)),
 			strconv.Itoa(len(s.Failing)), strconv.Itoa(len(s.Stuck)), s.State, plannerText(s.Status))
 	}
-	return t.print(w)
+	return cmp.Or(t.print(w), printUnstopped(w, ofGroups))
 }
 
-func printHolders(w io.Writer, s *groups.Group) error {
+func printHolders(w io.Writer, s *groups.Group, left []unstopped.Work) error {
 	var t table
 	t.add(fmt.Sprintf("%s: %s, planner %s", cli.Plain(s.Group), specText(s.Spec, s.Slots), plannerText(s.Status)))
 	if len(s.Members)+len(s.Unavailable) > 0 {
@@ -103,7 +108,7 @@ func printHolders(w io.Writer, s *groups.Group) error {
 		t.add(cli.Plain(why))
 	}
 	t.addTroubles(s)
-	return t.print(w)
+	return cmp.Or(t.print(w), printUnstopped(w, unstopped.OfGroup(left, s.Group)))
 }
 
 func specText(s shard.Spec, slots bool) string {

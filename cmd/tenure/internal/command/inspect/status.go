@@ -24,7 +24,7 @@ func NewStatus(c *cli.Flags) *cobra.Command {
 		Long: `Without NAME, prints every election that has a leader or a candidate, or is paused. The table also
 has failed and late jobs, and begins with the outages: elections that have lost all their members
 without a clean end. "tenure history NAME --clear" removes an outage. --json lists neither of the
-two while it has no members.
+two while it has no members. Work that a member fails to stop is noted as "not stopped".
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
 tell of a deposed leader, a pause, an outage, the leader's deputy, and the last run of a job. States:
@@ -69,7 +69,7 @@ Its leader is the member that assigns them. With NAME, each member has a line. L
 				return err
 			}
 			noteIncomplete(cmd, incomplete)
-			if e.Job == nil && e.Group == nil {
+			if e.Job == nil && e.Group == nil && len(e.Unstopped) == 0 {
 				noteUnknown(cmd, st, url, e.Status)
 			}
 			return printStatus(c, cmd, e)
@@ -94,7 +94,7 @@ func showAll(c *cli.Flags, cmd *cobra.Command, st store.Store, url string) error
 func printSurvey(c *cli.Flags, cmd *cobra.Command, all []snapshot.Entry) error {
 	if c.JSON {
 		for _, e := range all {
-			if !e.Present && e.Group == nil { // scripts take each value for an election with members
+			if !e.Present && e.Group == nil && len(e.Unstopped) == 0 { // scripts take each value for an election with members
 				continue
 			}
 			if err := cli.PrintJSON(cmd.OutOrStdout(), newStatusJSON(e)); err != nil {
@@ -119,6 +119,7 @@ func printSurvey(c *cli.Flags, cmd *cobra.Command, all []snapshot.Entry) error {
 		if g := e.Group; g != nil {
 			waiting, words = g.Waiting, slices.Concat(groupNotes(g, shortList), troubleNotes(g, 1), holdersNote(g), words)
 		}
+		words = append(unstoppedNotes(e.Unstopped, 1), words...)
 		t.add(cli.Plain(e.Election), leader, token, endpoint, fmt.Sprint(waiting), cmp.Or(strings.Join(words, "; "), "-"))
 	}
 	return t.print(cmd.OutOrStdout())
@@ -135,7 +136,7 @@ func printStatus(c *cli.Flags, cmd *cobra.Command, e snapshot.Entry) error {
 	} else {
 		t = candidateTable(e)
 	}
-	for _, note := range words {
+	for _, note := range append(unstoppedNotes(e.Unstopped, troubleLines), words...) {
 		t.add(note)
 	}
 	return t.print(cmd.OutOrStdout())
@@ -189,7 +190,7 @@ func notes(e snapshot.Entry) []string {
 		all = append(all, "deputy: "+cli.Plain(e.Deputy))
 	}
 	if e.Job != nil {
-		all = append(all, jobNote(*e.Job))
+		all = append(all, jobNote(*e.Job, e.Unstopped))
 	}
 	return all
 }

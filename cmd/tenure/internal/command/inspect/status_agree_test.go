@@ -18,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/internal/web/overview"
 	"github.com/tenure-go/tenure/once"
@@ -131,5 +132,23 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 		if len(list.Elections) != 1 || list.Elections[0].Paused == nil || len(list.Groups) != 1 || list.Groups[0].Unserved != 5 {
 			t.Errorf("/v1/elections: %+v", list)
 		}
+
+		lease, err := st.Grant(t.Context(), time.Hour)
+		testenv.Check(t, err)
+		var r unstopped.Reporter
+		defer r.Close()
+		r.SetStore(st)
+		r.SetSession("b", lease.ID)
+		left := []string{"app", "orders/1", "report"} // an election without candidates, a shard, and a good job
+		for _, election := range left {
+			r.Set(election, "exit code 1")
+		}
+		time.Sleep(time.Minute) // of virtual time
+		out.Reset()
+		testenv.Check(t, showAll(&cli.Flags{}, cmd, st, "mem:"))
+		expect("status", factsIn(out.String(), map[string]string{`^(\S+) .*not stopped: (\S+) on b since .*: exit code 1`: "$1: $2"}),
+			"app: app", "orders: orders/1", "report: report")
+		expect("the page", factsIn(get("/overview.json"), map[string]string{`"election":"([^"]*)","member":"b"`: "$1"}), left...)
+		expect("/metrics", factsIn(get("/metrics"), map[string]string{`^tenure_unstopped_work\{election="(.*)",member="b"} 1`: "$1"}), left...)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -21,10 +22,12 @@ type StatusJSON struct {
 	Job    *JobJSON     `json:"job,omitempty"`
 	Group  *groups.JSON `json:"group,omitempty"`
 	Outage bool         `json:"outage,omitempty"`
+
+	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
 }
 
 func newStatusJSON(e snapshot.Entry) StatusJSON {
-	out := StatusJSON{StatusJSON: cli.NewStatusJSON(e.Status), Outage: e.Outage != nil}
+	out := StatusJSON{StatusJSON: cli.NewStatusJSON(e.Status), Outage: e.Outage != nil, Unstopped: e.Unstopped}
 	if e.Job != nil {
 		out.Job = snapshot.NewJobJSON(*e.Job)
 	}
@@ -34,14 +37,14 @@ func newStatusJSON(e snapshot.Entry) StatusJSON {
 	return out
 }
 
-// statusRows returns the entries that "tenure status" lists: all but the idle jobs that are well. Outages and troubled
-// groups come first.
+// statusRows returns the entries that "tenure status" lists: all but the idle jobs that are well. Outages, unstopped
+// work and troubled groups come first.
 func statusRows(s snapshot.Snapshot) []snapshot.Entry {
 	rows := slices.DeleteFunc(s.Entries, func(e snapshot.Entry) bool {
-		return e.Job != nil && !failedOrLate(*e.Job) && !e.Present && e.Group == nil
+		return e.Job != nil && !failedOrLate(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0
 	})
 	rank := func(e snapshot.Entry) int {
-		if e.Outage != nil || e.Group != nil && e.Group.Troubled() {
+		if e.Outage != nil || len(e.Unstopped) > 0 || e.Group != nil && e.Group.Troubled() {
 			return 0
 		}
 		return 1
