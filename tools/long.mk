@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	interop benchmarks-short deb
+	interop etcdlines benchmarks-short deb
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -24,6 +24,7 @@ breadth race-all upgrades postgres-suite mysql-suite: export TENURE_BREADTH := f
 .PHONY: breadth
 breadth: servers $(call commands,$(releases)) #: "make test-all" on every store, setup, size and release
 	@tools/test slow
+	.ci/modules releases
 
 .PHONY: race-all
 race-all: servers $(call commands,$(releases)) #: the race detector on all tests, also those that only wait for processes
