@@ -142,7 +142,7 @@ func TestHelpSaysWhatOneMustKnow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, c := range []struct{ args, parts []string }{
-		{[]string{"help", "run"}, []string{"Exit codes:", "124: `--wait-timeout`", "128+N", "126", "127", "125", "daemons that call `setsid`", "Signals:",
+		{[]string{"help", "run"}, []string{"Exit codes:", "124: `--wait-timeout`", "128+N", "126", "127", "125", "Stop command:", "Signals:",
 			"TENURE_ENDPOINT", "NOTIFY_SOCKET", "`--pre-stop` is", "`--health-cmd` is", "`--max-hold` limits", "`--wait-timeout` limits"}},
 		{[]string{"run", "--help"}, []string{"TENURE_TOKEN", "\"tenure help run\" has more: Leadership", "\nFlags for shards:\n      --shards "}},
 		{[]string{"once", "--help"}, []string{"--host ", "old name: --id", "--max-runtime ", "old name: --timeout"}},

@@ -4,6 +4,7 @@
 //	state      event                            step
 //	---------  -------------------------------  -------------------------------------------------------
 //	starting   the guard is lost or late        try a new guard, three in all
+//	starting   a stop command needs the wait    try again after a pause
 //	starting   the context or the term ends     give up; the child has not started
 //	running    the context or the term ends     stopping: call Rules.Stop, once
 //	any        the session is renewed           give the guard the new deadline

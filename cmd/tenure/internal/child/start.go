@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // GuardArg is the argument that starts this program as a guard process.
@@ -18,10 +20,14 @@ func GuardCommand() []string { return []string{os.Args[0], GuardArg} }
 // startAttempts is how many guards Start tries. A guard may be killed while it waits, or start too slowly on a busy host.
 const startAttempts = 3
 
-// Start starts a child: prepare provides a guard, and run starts the child under it. The term is nil if the child needs none. If the
-// term or ctx ends first, Start returns the cause.
-func Start[P Process](ctx context.Context, t tenure.Term, prepare func() error, run func() (P, error)) (p P, err error) {
-	for range startAttempts {
+// startPause is the time between two starts of a child that must wait.
+const startPause = 100 * time.Millisecond
+
+// Start starts the child c: prepare provides a guard, and run starts c under it. The term is nil if the child needs none. If the term or
+// ctx ends first, Start returns the cause.
+func Start[P Process](ctx context.Context, t tenure.Term, c guard.Command, prepare func() error, run func() (P, error)) (p P, err error) {
+	began := time.Now()
+	for failures := 0; failures < startAttempts; {
 		err = prepare()
 		switch {
 		case t != nil && !t.Held():
@@ -30,16 +36,28 @@ func Start[P Process](ctx context.Context, t tenure.Term, prepare func() error, 
 		case ctx.Err() != nil:
 			return p, context.Cause(ctx)
 		case err != nil:
+			failures++
 			continue
 		}
 		p, err = run()
 		late := t != nil && errors.Is(err, guard.ErrDeadline) // the term may have a new deadline
-		if !late && !errors.Is(err, guard.ErrLost) {
-			break
+		switch {
+		case late && c.Stop != nil: // the term is too near to its end for the stop command, so wait for a renewal
+			retry.Sleep(ctx, startPause)
+		case errors.Is(err, guard.ErrBusy) && time.Since(began) < busyLimit(c.Stop):
+			retry.Sleep(ctx, startPause)
+		case late, errors.Is(err, guard.ErrLost):
+			failures++
+		default:
+			return p, err
 		}
 	}
 	return p, err
 }
+
+// busyLimit is how long a child waits for the stop command of an earlier leader on this host. After that, the guard of that leader is
+// probably frozen, and another host should lead.
+func busyLimit(stop *guard.StopCommand) time.Duration { return stop.Timeout + time.Minute }
 
 // Unstartable reports whether an error of Start lies in the command itself, so that another attempt would fail, too.
 func Unstartable(err error) bool {
@@ -75,7 +93,7 @@ func (l *Launcher) Prepare(ctx context.Context, s guard.Streams) (err error) {
 // Start starts c under the prepared guard, or under a new one with the streams s. The caller closes the guard.
 func (l *Launcher) Start(ctx context.Context, c guard.Command, s guard.Streams, r Rules) (*guard.Guard, error) {
 	defer l.Discard() // after an error, the next child may have other streams
-	return Start(ctx, r.Term, func() error { return l.Prepare(ctx, s) }, func() (*guard.Guard, error) {
+	return Start(ctx, r.Term, c, func() error { return l.Prepare(ctx, s) }, func() (*guard.Guard, error) {
 		g := l.standby
 		l.standby = nil
 		if _, err := g.Run(c, guard.DeadlineAt(r.Until())); err != nil {

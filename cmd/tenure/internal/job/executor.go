@@ -30,6 +30,7 @@ type Runner interface {
 
 // Executor runs the jobs of one member. It is safe for concurrent use if its Runner is.
 type Executor struct {
+	Process    *member.Process
 	Runner     Runner
 	Hooks      *guarded.Runner
 	Background *Background // only for jobs with that option
@@ -44,7 +45,7 @@ type Job struct {
 	Name string
 	jobopt.Options
 	Command guard.Command // the executor adds the variables of the run
-	Shell   string        // for the hooks
+	Shell   string        // for the hooks and the stop command
 
 	Stdin *os.File // if nil, the command reads Input
 	Input string
@@ -70,7 +71,13 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 			j.Stdout = io.MultiWriter(tail, j.Stdout)
 		}
 	}
+	ended := e.Process.Attend(&j.Command, member.Work{
+		Election: j.Name, Stop: j.Stop, Shell: j.Shell,
+		Info: func(event, format string, args ...any) { e.Info(event, j.Name, format, args...) },
+		Warn: func(event, format string, args ...any) { e.Warn(event, j.Name, format, args...) },
+	})
 	exit, err := e.execute(ctx, j, r)
+	ended(exit)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", once.ErrUnable, err)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
@@ -103,6 +104,11 @@ func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 		PeerListen: f.Peers.Listen, PeerAdvertise: f.Peers.Advertise, PeerTimeout: f.Peers.Timeout,
 		OutlivesProcess: true, // children and clients may still work when this process has died
 	}
+}
+
+// Lease returns the times that a stop command must fit.
+func (f *Flags) Lease() stopcmd.Lease {
+	return stopcmd.Lease{TTL: f.TTL, Heartbeat: f.Heartbeat, PeerTimeout: f.Peers.Timeout}
 }
 
 // Log returns the log that the flags ask for.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 )
 
 const (
@@ -50,6 +51,9 @@ func catchSignals(ctx context.Context, c Config) (context.Context, *Signals) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // children would inherit signal.Ignore
 	if c.Forward {
 		signal.Notify(s.ch)
+		if watchdog, _ := systemd.Watchdog(); watchdog != 0 { // Start has reported an error
+			signal.Reset(syscall.SIGABRT) // the runtime prints all stacks and exits, even if the rest hangs
+		}
 	} else {
 		signal.Notify(s.ch, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
 	}
@@ -107,7 +111,7 @@ func (s *Signals) handleLocked(sig syscall.Signal) (first bool) {
 		return true
 	case time.Since(s.firstAt) < SameSignal && (sig == s.first || !s.forwards):
 		// One request. Only run and once promise that TERM and INT count as two, however close.
-	case s.cmd != nil:
+	case s.cmd != nil && !s.cmd.Lingers():
 		s.cmd.Kill()
 	case s.onForce == nil:
 		os.Exit(exitCode(sig)) // as safe as a crash

@@ -1,14 +1,26 @@
 package guard
 
-import "syscall"
+import (
+	"sync"
+	"syscall"
+)
 
-// killFirst kills nothing on Linux, where the kernel kills CMD when the guard dies. It notes the groups below the guard of a single
-// command, because they cannot be told from other children of this process afterwards. p.mu must be held.
+// killFirst suspends and claims the descendants of all commands, while they are still below the guard. The kernel kills each CMD when
+// the guard dies, and takeOver kills the rest. p.mu must be held.
 func killFirst(p *Pool) {
+	shared := sync.OnceValue(func() childIndex { return indexChildren(p.proc.Pid) })
 	for _, pr := range p.running {
-		if p.single && !pr.ownGroup {
-			pr.others = groupsBelow(p.proc.Pid)
+		if pr.lineage == nil || pr.stopping {
+			continue
 		}
+		groups, _ := pr.lineage.freeze(func() []int {
+			if !p.single {
+				return pr.lineage.among(shared())
+			}
+			index := indexChildren(p.proc.Pid)
+			return append(pr.lineage.among(index), index[ownSession()]...)
+		})
+		pr.frozen = len(groups) > 0
 	}
 }
 

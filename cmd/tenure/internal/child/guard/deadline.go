@@ -20,6 +20,11 @@ func DeadlineAt(until time.Time) Deadline {
 	return Deadline{Boot: addClamped(boot, time.Until(until)), Wall: wallNano(until)}
 }
 
+// earlier returns the deadline that lies lead before d.
+func (d Deadline) earlier(lead time.Duration) Deadline {
+	return Deadline{Boot: max(d.Boot, 0) - int64(lead), Wall: max(d.Wall, 0) - int64(lead)}
+}
+
 // passed reports whether either clock has reached d.
 func (d Deadline) passed() bool { return d.remaining() <= 0 }
 

@@ -30,13 +30,36 @@
 // command, it can also inherit processes that an earlier command left behind outside its group.
 // [ReapOrphans] reaps those.
 //
-// On Linux, the same holds for other groups that CMD's processes create in its session, as GNU timeout
-// does. The guard signals such a group once the main process has ended and the guard has inherited
-// one of the group's members. So a main process that outlasts its grace leaves them only SIGKILL.
+// On Linux, the same holds for all descendants of CMD: in other groups, as under GNU timeout, and in other sessions, as under su. Before
+// a signal that may end their parents, the guard walks the tree, and notes their sessions and groups. SIGTERM reaches them when the main
+// process has ended. Before SIGKILL, the guard suspends the tree, so that no process can leave it. A daemon that has already left its
+// parent and its session stays.
 //
 // CMD gets the parent's stdin, stdout and stderr, and any other descriptor that the parent itself
 // was started with, except 3 and 4. It starts with default signal dispositions and no blocked
 // signals.
+//
+// # Stop commands
+//
+// A [StopCommand] ends work that is no descendant of CMD. CMD is then only a client, such as "docker run".
+//
+//	state     event                                      step
+//	--------  -----------------------------------------  ------------------------------------------------
+//	starting  another guard has the host lock            fail with ErrBusy
+//	working   CMD's groups are gone                      attempt, as a final one
+//	working   CMD survives SIGKILL for 100 ms            attempt
+//	attempt   a final one succeeds                       over: free the lock, and report the end
+//	attempt   any other end; a kill after its Timeout    pause; free the lock if CMD is gone
+//	pause     it is over, and no other guard has a lock  attempt
+//	pause     it is over, and another guard works        over: that guard now owes the stop
+//	any       the guard dies                             the parent goes on with a new guard, at "pause"
+//
+// The invariants:
+//
+//   - CMD is killed one Timeout before its deadline, and no extension undoes a kill.
+//   - Wait returns, and the [Session] is released, only after the state "over".
+//   - The host lock of [StopCommand].Work is held while CMD runs, and during each attempt. So no attempt runs beside the CMD of another
+//     guard, and the first attempt never waits.
 //
 // # After the parent's death
 //
@@ -81,23 +104,23 @@
 //     has been reaped. To kill a group, the parent asks the guard, and continues it if it is stopped.
 //   - If the guard has not confirmed a kill 100 ms after the command's deadline, or after 10 s, the
 //     parent kills the guard. Only then does the end of one command affect the others. The parent of
-//     a Guard kills it at once.
+//     a Guard without a stop command kills it at once.
 //   - The guard never blocks on a report, so a stopped parent cannot delay a deadline.
 //   - When the guard is gone, the parent kills all groups, and the pool starts no more commands.
 //   - The guard releases the [Session] only when the parent has died and all groups are gone.
 //
 // # Limits
 //
-//   - A process that leaves the session (setsid, a daemon) is not killed. Run commands in the
-//     foreground.
-//   - Other groups are missed without /proc/PID/task/TID/children. Without [Command].NoTerminal, they
-//     are also missed in a Pool, and if another process kills the guard.
+//   - Other groups and sessions are missed without /proc/PID/task/TID/children.
+//   - If another process kills CMD or the guard, no walk precedes that. Then the walk of a recent extension counts, and newer sessions
+//     are missed.
 //   - If the parent, the guard and the group are all stopped or frozen, CMD does not run, and
 //     nothing kills it. After the freeze, CMD may be scheduled first: then it runs for the moment
 //     that the guard needs to wake up.
 //   - A process in uninterruptible sleep (a dead NFS mount) ends only when that sleep ends. Wait
 //     waits for it.
-//   - A parent without privileges cannot kill a process that became another user (setuid).
+//   - A parent without privileges cannot kill a process that became another user (sudo). [Command].Progress reports that, and
+//     Wait waits for the process.
 //   - If the parent and the guard are both killed with SIGKILL at the same moment, CMD itself still
 //     dies on Linux, unless it is setuid or has cleared its parent-death signal. The rest of its
 //     group lives on. On other systems CMD lives on too.

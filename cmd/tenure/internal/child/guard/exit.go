@@ -13,6 +13,7 @@ var (
 	ErrNotExecutable = errors.New("command cannot be executed")
 	ErrDeadline      = errors.New("deadline passed")
 	ErrLost          = errors.New("guard process lost")
+	ErrBusy          = errors.New("another tenure on this host still runs or stops the same work")
 	ErrUnsupported   = errors.New("not supported on this system")
 )
 
@@ -47,6 +48,7 @@ type Exit struct {
 	Detail string // for the log: how the guard process was lost
 	// Leftovers says that the main process exited without being asked to, and left others in its group.
 	Leftovers bool
+	Stop      StopResult
 }
 
 // ShellCode returns the exit code that a shell would report.
@@ -71,6 +73,10 @@ type Command struct {
 	OwnGroupOnly bool
 	// Background lets the rest of the group go on when the main process has ended; see Process.Main.
 	Background bool
+	// Stop, if not nil, must succeed before the command counts as ended. It excludes Background.
+	Stop *StopCommand
+	// Progress, if not nil, holds the latest news about the command's end. It must have room for one value.
+	Progress chan Progress
 }
 
 // Credential is a user with its groups. Only root can run a command as another user.

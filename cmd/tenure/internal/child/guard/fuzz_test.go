@@ -75,7 +75,7 @@ func FuzzReports(f *testing.F) {
 		if json.Unmarshal(line, &got) != nil {
 			return
 		}
-		if err := json.Unmarshal(encode(got), &again); err != nil || got != again {
+		if err := json.Unmarshal(encode(got), &again); err != nil || string(encode(got)) != string(encode(again)) {
 			t.Errorf("%q was read as %+v, and what that is written as, as %+v, %v", line, got, again, err)
 		}
 		_ = failure(got).Error() // must not panic, whatever the report says

@@ -3,6 +3,7 @@
 package guard
 
 import (
+	"fmt"
 	"slices"
 	"syscall"
 	"time"
@@ -22,13 +23,18 @@ type group struct {
 	last     report // how CMD's main process ended
 	outside  bool   // the group has only members that are not children of the guard
 	emptied  bool   // CMD's own group is gone, so its number may belong to another one
-	session  *int   // the guard's children in it belong to this command; nil if other commands share it
-	others   []int  // the other groups of these children, once the main process has ended
+	others   []int  // the other groups of its lineage, once the main process has ended
 	killing  bool
+	frozen   bool // it is suspended, and killFrozen has not killed it yet
 	deadline Deadline
 	grace    int64 // boot time at which the group is killed; 0: it has not been asked to stop
 	graceFor Reason
 	killed   Reason
+
+	lineage    lineage // the guard's children in it belong to this command
+	claimed    bool    // see supervisor.claim
+	surveyed   lineage // see supervisor.survey
+	nextSurvey int64   // boot time
 }
 
 // due returns the time at which the group must be killed.
@@ -79,6 +85,19 @@ func (g *group) verdict() Reason {
 		return NotKilled
 	}
 	return g.killed
+}
+
+// failure returns an error if a command that had this time has ended without success.
+func (g *group) failure(timeout time.Duration) error {
+	switch {
+	case g.killed == ByDeadline:
+		return fmt.Errorf("killed, because it has not ended within %v", timeout)
+	case g.last.Signal != 0:
+		return fmt.Errorf("ended by signal %d", g.last.Signal)
+	case g.last.Code != 0:
+		return fmt.Errorf("exit code %d", g.last.Code)
+	}
+	return nil
 }
 
 // stoppedBy returns the signal that has stopped a process. On some systems, Go's WaitStatus

@@ -62,12 +62,12 @@ func (g *Guard) finish() {
 		g.exit.Signal = 0 // there was no process to kill
 	}
 	g.tty.takeBack(g.process.Pid())
-	g.Kill() // this process has stopped being a subreaper, so it inherits no daemon that the guard has adopted
+	g.pool.kill(ByKill, "") // this process has stopped being a subreaper, so it inherits no daemon that the guard has adopted
 }
 
 // Run starts cmd and returns its process id, which is also the id of its group. It returns when
 // cmd runs, when cmd cannot be started, or when d has passed. The error is ErrNotFound,
-// ErrNotExecutable, ErrDeadline, ErrLost or a system error. After an error, the next command needs
+// ErrNotExecutable, ErrDeadline, ErrBusy, ErrLost or a system error. After an error, the next command needs
 // a new guard.
 func (g *Guard) Run(cmd Command, d Deadline) (pid int, err error) {
 	pr, err := g.begin(cmd, d)
@@ -99,7 +99,7 @@ func (g *Guard) begin(cmd Command, d Deadline) (*Process, error) {
 	}
 	run := pack(cmd, tty != nil)
 	run.Inherit = true
-	pr, err := g.pool.begin(run, nil, d)
+	pr, err := g.pool.begin(cmd, run, nil, d)
 	if err != nil {
 		return nil, err
 	}
@@ -138,9 +138,24 @@ func (g *Guard) Stop(grace time.Duration) {
 	}
 }
 
-// Kill kills the group at once. It does so by killing the guard: CMD dies with the guard, and this
-// process kills the rest of the group. So Kill works even if the guard no longer responds.
-func (g *Guard) Kill() { g.pool.kill(ByKill, "") }
+// Kill kills the group at once. Without a stop command it does so by killing the guard: CMD dies with the guard, and this process
+// kills the rest of the group. Kill works even if the guard no longer responds.
+func (g *Guard) Kill() {
+	if g.with(func(pr *Process) error { pr.Kill(); return nil }) != nil {
+		g.pool.kill(ByKill, "")
+	}
+}
+
+// Lingers reports whether Kill would not help: the stop command has begun, or a process has refused the kill.
+func (g *Guard) Lingers() (lingers bool) {
+	_ = g.with(func(pr *Process) error { // without a command, nothing lingers
+		g.pool.mu.Lock()
+		defer g.pool.mu.Unlock()
+		lingers = pr.lingers && !pr.over
+		return nil
+	})
+	return lingers
+}
 
 // Done returns a channel that is closed when the command and everything in its group are gone, or
 // when the guard has ended without running a command.

@@ -205,7 +205,7 @@ func TestStdioPassesThrough(t *testing.T) {
 	})
 	p.ask("start")
 	p.ask("run 3600000 cat")
-	if got := p.read(); got != `exit {"Code":0,"Signal":0,"Killed":"","Detail":"","Leftovers":false}` {
+	if got := p.read(); got != `exit {"Code":0,"Signal":0,"Killed":"","Detail":"","Leftovers":false,"Stop":""}` {
 		t.Error(got)
 	}
 	_ = p.c.Close() // this ends the parent

@@ -87,7 +87,7 @@ func TestParentStoppedPastTheDeadline(t *testing.T) {
 		late(t, f, deadline)
 	}
 	kill(t, parent.pid, syscall.SIGCONT)
-	if got := parent.read(); got != `exit {"Code":0,"Signal":9,"Killed":"deadline passed","Detail":"","Leftovers":false}` {
+	if got := parent.read(); got != `exit {"Code":0,"Signal":9,"Killed":"deadline passed","Detail":"","Leftovers":false,"Stop":""}` {
 		t.Errorf("parent says %q", got)
 	}
 }

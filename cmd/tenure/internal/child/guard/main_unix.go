@@ -57,7 +57,10 @@ func newSupervisor() (*supervisor, error) {
 		return nil, err
 	}
 	adoptOrphans()
-	return &supervisor{commands: lines{fd: commandFD}, parent: watchParent(), children: children, alarm: alarm, groups: map[uint64]*group{}}, nil
+	return &supervisor{
+		commands: lines{fd: commandFD}, parent: watchParent(), children: children, alarm: alarm,
+		groups: map[uint64]*group{}, stoppers: map[uint64]*stopper{}, logged: map[string]bool{},
+	}, nil
 }
 
 func isSocket(fd int) bool {
@@ -70,15 +73,9 @@ func isSocket(fd int) bool {
 // signals. Catching also resets the signals that this process itself inherited as ignored. The
 // returned descriptor becomes readable when a child may have changed state.
 func watchSignals() (int, error) {
-	var fds [2]int
-	if err := unix.Pipe(fds[:]); err != nil {
-		return 0, fmt.Errorf("pipe: %w", err)
-	}
-	for _, fd := range fds {
-		unix.CloseOnExec(fd)
-		if err := unix.SetNonblock(fd, true); err != nil {
-			return 0, fmt.Errorf("pipe: %w", err)
-		}
+	r, w, err := pipe()
+	if err != nil {
+		return 0, err
 	}
 	others := make(chan os.Signal, 1) // never read: signals beyond the first are dropped
 	signal.Notify(others)
@@ -86,8 +83,8 @@ func watchSignals() (int, error) {
 	signal.Notify(changed, syscall.SIGCHLD)
 	go func() {
 		for range changed {
-			_, _ = unix.Write(fds[1], []byte{0}) // a full pipe wakes the guard as well
+			_, _ = unix.Write(w, []byte{0}) // the guard empties the pipe whenever it wakes
 		}
 	}()
-	return fds[0], nil
+	return r, nil
 }

@@ -38,7 +38,7 @@ func (p parent) killed() bool {
 }
 
 // Indexes into the result of statFields; see proc_pid_stat(5).
-const statState, statParent, statGroup, statExit = 0, 1, 2, 49
+const statState, statParent, statGroup, statStart, statExit = 0, 1, 2, 19, 49
 
 // statFields returns the fields of a file /proc/PID/stat that follow the name. The name is in parentheses, and can itself contain
 // any characters, including parentheses.

@@ -16,8 +16,9 @@ import (
 // Pool is the parent's handle on a guard process that runs many commands at a time. All methods
 // are safe for concurrent use.
 type Pool struct {
-	// single is set for a Guard. No other command depends on the guard process, so a kill ends that process at once.
-	single   bool
+	single   bool          // set for a Guard
+	args     []string      // start a guard
+	rescues  chan struct{} // see stopWithNewGuard
 	proc     *os.Process
 	commands *net.UnixConn
 	reports  *os.File
@@ -60,6 +61,7 @@ func StartPool(ctx context.Context, args ...string) (*Pool, error) {
 func (p *Pool) start(ctx context.Context, s Streams, args []string) error {
 	p.hello, p.stops, p.turn = make(chan report, 1), make(chan syscall.Signal, 1), make(chan struct{}, 1)
 	p.done, p.running = make(chan struct{}), map[uint64]*Process{}
+	p.args, p.rescues = args, make(chan struct{}, maxRescues)
 	err := p.spawn(s, args)
 	if err != nil {
 		return fmt.Errorf("start guard process: %w", err)
@@ -111,7 +113,7 @@ func (p *Pool) spawn(s Streams, args []string) (err error) {
 // for the turn, and d bounds the start itself.
 //
 // After an error, cmd has certainly not started. The error is ErrNotFound, ErrNotExecutable,
-// ErrDeadline, ErrLost, the cause of ctx or a system error. Only after ErrLost does the next command
+// ErrDeadline, ErrBusy, ErrLost, the cause of ctx or a system error. Only after ErrLost does the next command
 // need a new pool. If the guard is lost while it starts cmd, cmd may have run for a moment. Then
 // Run returns a process that has ended.
 func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Process, error) {
@@ -131,7 +133,7 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	if err != nil {
 		return nil, err
 	}
-	pr, err := p.begin(pack(cmd, false), rights, d)
+	pr, err := p.begin(cmd, pack(cmd, false), rights, d)
 	if err != nil {
 		return nil, err
 	}
@@ -142,11 +144,12 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 }
 
 // begin sends the request to run a command. rights has its streams, unless it inherits them.
-func (p *Pool) begin(run *runCommand, rights []byte, d Deadline) (*Process, error) {
+func (p *Pool) begin(cmd Command, run *runCommand, rights []byte, d Deadline) (*Process, error) {
+	d = d.earlier(cmd.stopTime())
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case len(run.Args) == 0:
+	case run.invalid():
 		return nil, errors.New("no command given")
 	case p.ended != NotKilled:
 		return nil, ErrLost
@@ -160,7 +163,10 @@ func (p *Pool) begin(run *runCommand, rights []byte, d Deadline) (*Process, erro
 	}
 	p.lastID++
 	pr := newProcess(p, p.lastID, d)
-	pr.ownGroup = run.OwnGroup
+	pr.command = cmd
+	if !cmd.OwnGroupOnly {
+		pr.lineage = lineage{}
+	}
 	p.running[pr.id] = pr
 	adoptOrphans() // before the fork, so that this process always inherits the guard's orphans
 	p.send(message{line: line, rights: rights, starts: pr})

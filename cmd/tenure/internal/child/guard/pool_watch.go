@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"sync"
 	"syscall"
@@ -71,11 +72,17 @@ func (p *Pool) note(r report) bool {
 	switch r.Op {
 	case opStarted:
 		pr.pgid = r.Pid
+		if pr.lineage != nil {
+			pr.lineage[r.Pid] = ""
+		}
 		close(pr.started)
 	case opFailed:
 		pr.err, pr.exit = failure(r), Exit{Code: r.Code, Killed: r.Killed}
 		pr.finish()
 	case opStopped:
+		if p.ended != NotKilled {
+			break // see killFirst
+		}
 		select {
 		case <-p.stops:
 		default:
@@ -90,8 +97,21 @@ func (p *Pool) note(r report) bool {
 		pr.endMain()
 	case opEmptied:
 		pr.emptied = true
+	case opClaimed:
+		delete(r.Lineage, ownSession()) // here it also has the guards
+		maps.Copy(pr.lineage, r.Lineage)
+	case opSurveyed:
+		pr.surveyed = r.Lineage
+	case opStopping:
+		pr.stopping, pr.killing, pr.exit.Killed = true, true, r.Killed
+		pr.tell(Progress{})
+	case opProgress:
+		pr.tell(r.Progress)
 	case opGone:
-		pr.exit.Killed = r.Killed
+		if pr.emptied = true; pr.frozen {
+			break // killFirst may have suspended processes that the guard has missed, so takeOver ends the command
+		}
+		pr.exit.Killed, pr.exit.Stop = r.Killed, r.Stop
 		pr.finish()
 	default:
 		return false
@@ -103,6 +123,8 @@ func failure(r report) error {
 	switch {
 	case r.Killed == ByDeadline:
 		return ErrDeadline
+	case r.Busy:
+		return ErrBusy
 	case r.Code == CodeNotFound:
 		return &startError{sentinel: ErrNotFound, text: r.Error}
 	case r.Code == CodeNotExecutable:
@@ -121,8 +143,44 @@ type startError struct {
 func (e *startError) Error() string { return e.text }
 func (e *startError) Unwrap() error { return e.sentinel }
 
-// takeOver ends a group of the dead guard. The writer and follow have ended.
+// takeOver ends a command of the dead guard. The writer and follow have ended.
 func (p *Pool) takeOver(pr *Process) {
+	// The caller of RunStop gives up with Close. Every other stop command must succeed.
+	abandoned := len(pr.command.Args) == 0 && p.ended == ByKill
+	mustStop := pr.command.Stop != nil && pr.sent && !abandoned
+	if !pr.stopping {
+		if p.killInherited(pr) && mustStop {
+			p.stopWithNewGuard(pr) // only this can end the survivor
+		}
+		p.collectInherited(pr)
+	}
+	stop := NoStop
+	if mustStop {
+		stop = p.stopWithNewGuard(pr)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pr.exit.Stop = stop
+	if !pr.sent {
+		pr.err = ErrLost
+	}
+	pr.finish()
+}
+
+// killInherited kills the descendants that the dead guard has left, and reports whether one has refused that.
+func (p *Pool) killInherited(pr *Process) (refused bool) {
+	if p.ended == ByLoss {
+		maps.Copy(pr.lineage, pr.surveyed)
+	}
+	survivor := pr.lineage.kill(pr.lineage.inherited)
+	if survivor != 0 {
+		p.tell(pr, mayNotKill(survivor))
+	}
+	return survivor != 0
+}
+
+// collectInherited waits until the groups of a command are gone, and notes how it has ended.
+func (p *Pool) collectInherited(pr *Process) {
 	// If the end of CMD stays unknown, the guard has reaped CMD and died before it could report that, or this system has no subreapers.
 	exit := Exit{Signal: syscall.SIGKILL}
 	if pr.pgid != 0 && !pr.emptied {
@@ -130,7 +188,7 @@ func (p *Pool) takeOver(pr *Process) {
 			exit = exited(status).exit()
 		}
 	}
-	collectOthers(pr.others, pr.pgid)
+	pr.lineage.collect()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if pr.exited {
@@ -138,10 +196,6 @@ func (p *Pool) takeOver(pr *Process) {
 	}
 	pr.exit = p.lost(pr.killed)
 	pr.exit.Code, pr.exit.Signal, pr.exit.Leftovers = exit.Code, exit.Signal, exit.Leftovers
-	if !pr.sent {
-		pr.err = ErrLost
-	}
-	pr.finish()
 }
 
 // lost returns why a command has ended with its guard. An earlier reason to kill the command comes first. The guard is gone, so its

@@ -21,6 +21,7 @@ const stopSlack = 100 * time.Millisecond
 type Process struct {
 	pool     *Pool
 	id       uint64
+	command  Command
 	started  chan struct{}
 	done     chan struct{}
 	mainDone chan struct{}
@@ -34,12 +35,15 @@ type Process struct {
 	expiry    *time.Timer // at the deadline; after a request to kill, at the end of the patience
 	grace     *time.Timer
 	graceEnd  time.Time
-	killed    Reason // the first reason to kill the group
-	killing   bool   // the guard has confirmed the kill
-	exited    bool   // exit says how the main process ended
-	ownGroup  bool   // see Command.OwnGroupOnly
-	emptied   bool   // see group.emptied
-	others    []int  // see killFirst
+	killed    Reason  // the first reason to kill the group
+	killing   bool    // the guard has confirmed the kill
+	exited    bool    // exit says how the main process ended
+	emptied   bool    // see group.emptied
+	stopping  bool    // all groups are gone, and the stop command has begun
+	frozen    bool    // killFirst has suspended some of its processes
+	lingers   bool    // see Guard.Lingers
+	lineage   lineage // as in the guard, but without the session of this process
+	surveyed  lineage
 	exit      Exit
 	err       error // why the command has not started
 	over      bool
@@ -63,11 +67,14 @@ func (pr *Process) after(d time.Duration, f func()) *time.Timer {
 	return time.AfterFunc(d, func() {
 		pr.pool.mu.Lock()
 		defer pr.pool.mu.Unlock()
-		if !pr.over && (!pr.killing || pr.pool.single) {
+		if !pr.over && (!pr.killing || pr.killsGuard()) {
 			f()
 		}
 	})
 }
+
+// killsGuard reports whether a kill ends the guard process at once, because nothing else depends on it.
+func (pr *Process) killsGuard() bool { return pr.pool.single && pr.command.Stop == nil }
 
 // Pid returns the command's process id, which is also the id of its group. It returns 0 if the
 // guard was lost before it reported the id.
@@ -105,8 +112,8 @@ func (pr *Process) extend(d Deadline) error {
 	case pr.killed != NotKilled:
 		return os.ErrProcessDone
 	}
-	pr.deadline = d
-	pr.expiry.Reset(d.remaining())
+	pr.deadline = d.earlier(pr.command.stopTime())
+	pr.expiry.Reset(pr.deadline.remaining())
 	if !pr.extending {
 		pr.extending = true
 		pr.pool.send(message{extends: pr})
@@ -159,11 +166,11 @@ func (pr *Process) Kill() {
 // kill has the guard kill the group, because only the guard knows whether the group's number is
 // still in use. If the guard does not confirm that in time, this process kills the guard.
 func (pr *Process) kill(why Reason) {
-	if pr.pool.single {
+	if pr.killsGuard() {
 		pr.pool.end(why, "")
 		return
 	}
-	if pr.over || pr.killed != NotKilled {
+	if pr.over || pr.stopping || pr.killed != NotKilled {
 		return
 	}
 	pr.killed = why

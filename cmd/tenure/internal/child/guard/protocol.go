@@ -17,7 +17,7 @@ import (
 // protocolVersion is the version of the protocol between parent and guard, which sends one JSON
 // object per line. Both ends are the same program, but on systems without /proc/self/exe its file
 // can be replaced while the parent runs. So the guard reports its version.
-const protocolVersion = 3
+const protocolVersion = 4
 
 // maxLine is the maximum length of a line in bytes. On Linux, a command line and its environment
 // have at most 6 MiB, and JSON can double that.
@@ -58,28 +58,57 @@ func packRelease(r *Release) *releaseCommand {
 // runCommand is a Command in the form that is sent to the guard. It holds bytes, because arguments
 // need not be valid UTF-8 and JSON strings must be.
 type runCommand struct {
-	Args       [][]byte    `json:"args"`
-	Env        [][]byte    `json:"env"` // null: the guard's own environment
-	Dir        []byte      `json:"dir,omitempty"`
-	Foreground bool        `json:"foreground,omitempty"` // give CMD the terminal on stdin
-	Inherit    bool        `json:"inherit,omitempty"`    // CMD gets the streams of the guard, and its stops are reported
-	Credential *Credential `json:"credential,omitempty"`
-	NoTerminal bool        `json:"no_terminal,omitempty"`
-	Background bool        `json:"background,omitempty"`
-	OwnGroup   bool        `json:"own_group,omitempty"`
+	Args       [][]byte     `json:"args"`
+	Env        [][]byte     `json:"env"` // null: the guard's own environment
+	Dir        []byte       `json:"dir,omitempty"`
+	Foreground bool         `json:"foreground,omitempty"` // give CMD the terminal on stdin
+	Inherit    bool         `json:"inherit,omitempty"`    // CMD gets the streams of the guard, and its stops are reported
+	Credential *Credential  `json:"credential,omitempty"`
+	NoTerminal bool         `json:"no_terminal,omitempty"`
+	Background bool         `json:"background,omitempty"`
+	OwnGroup   bool         `json:"own_group,omitempty"`
+	Stop       *stopCommand `json:"stop,omitempty"` // with it, Args may be empty: see Pool.RunStop
+}
+
+// stopCommand is a StopCommand in the form that is sent to the guard.
+type stopCommand struct {
+	Args    [][]byte      `json:"args"`
+	Timeout time.Duration `json:"timeout"`
+	Work    []byte        `json:"work"`
+}
+
+func packStop(s *StopCommand) *stopCommand {
+	if s == nil {
+		return nil
+	}
+	return &stopCommand{convert[[]byte](s.Args), s.Timeout, []byte(s.Work)}
+}
+
+func (s *stopCommand) unpack() *StopCommand {
+	if s == nil {
+		return nil
+	}
+	return &StopCommand{convert[string](s.Args), s.Timeout, string(s.Work)}
+}
+
+func (r *runCommand) invalid() bool {
+	if r.Stop != nil {
+		return len(r.Stop.Args) == 0 || r.Stop.Timeout <= 0
+	}
+	return len(r.Args) == 0
 }
 
 func pack(cmd Command, foreground bool) *runCommand {
 	return &runCommand{
 		Args: convert[[]byte](cmd.Args), Env: convert[[]byte](cmd.Env),
 		Dir: []byte(cmd.Dir), Foreground: foreground, Credential: cmd.Credential, NoTerminal: cmd.NoTerminal, Background: cmd.Background,
-		OwnGroup: cmd.OwnGroupOnly,
+		OwnGroup: cmd.OwnGroupOnly, Stop: packStop(cmd.Stop),
 	}
 }
 
 func (r *runCommand) unpack() Command {
 	return Command{
-		Args: convert[string](r.Args), Env: convert[string](r.Env),
+		Args: convert[string](r.Args), Env: convert[string](r.Env), Stop: r.Stop.unpack(),
 		Dir: string(r.Dir), Credential: r.Credential, NoTerminal: r.NoTerminal, Background: r.Background, OwnGroupOnly: r.OwnGroup,
 	}
 }
@@ -118,8 +147,13 @@ type report struct {
 	Pid      int    `json:"pid,omitempty"`      // started
 	Code     int    `json:"code,omitempty"`     // exited, failed
 	Signal   int    `json:"signal,omitempty"`   // exited, stopped
-	Killed   Reason `json:"killed,omitempty"`   // killing, gone
+	Killed   Reason `json:"killed,omitempty"`   // killing, stopping, gone
 	Error    string `json:"error,omitempty"`    // failed, fault
+	Busy     bool   `json:"busy,omitempty"`     // failed: see ErrBusy
+
+	Lineage  lineage    `json:"lineage,omitempty"` // claimed, surveyed
+	Progress Progress   `json:"progress,omitzero"` // progress
+	Stop     StopResult `json:"stop,omitempty"`    // gone
 }
 
 const (
@@ -131,8 +165,13 @@ const (
 	opLeft    = "left"    // it has left other processes in its group
 	opKilling = "killing" // the guard has sent SIGKILL to the group
 	opEmptied = "emptied" // the own group of the command is gone, but others are left
-	opGone    = "gone"    // CMD's group is empty
+	opGone    = "gone"    // CMD's groups are empty, and its stop command has ended
 	opFault   = "fault"   // the guard failed or got a malformed command; it kills the group
+
+	opClaimed  = "claimed"  // see supervisor.claim
+	opSurveyed = "surveyed" // see supervisor.survey
+	opStopping = "stopping" // CMD's groups are empty, and its stop command begins
+	opProgress = "progress" // the work has not stopped
 )
 
 // exit returns the end of the main process that an opExited reports.
@@ -171,7 +210,7 @@ func (c command) validate() error {
 	var bad bool
 	switch c.Op {
 	case opRun:
-		bad = c.Until == nil || c.Run == nil || len(c.Run.Args) == 0
+		bad = c.Until == nil || c.Run == nil || c.Run.invalid()
 	case opExtend:
 		bad = c.Until == nil
 	case opSignal:

@@ -179,13 +179,5 @@ func (s *supervisor) runFirst(cmd *runCommand, timeout time.Duration) error {
 	if err := s.loop(); err != nil {
 		return err
 	}
-	switch {
-	case g.killed == ByDeadline:
-		return fmt.Errorf("killed, because it has not ended within %v", timeout)
-	case g.last.Signal != 0:
-		return fmt.Errorf("ended by signal %d", g.last.Signal)
-	case g.last.Code != 0:
-		return fmt.Errorf("exit code %d", g.last.Code)
-	}
-	return nil
+	return g.failure(timeout)
 }

@@ -3,12 +3,13 @@
 package guard
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
-	"sync"
 	"syscall"
 	"time"
 
@@ -28,8 +29,11 @@ type supervisor struct {
 	fault    error
 	release  releaser
 
-	groups map[uint64]*group // by id; only groups that are not empty
-	unsent []byte            // see report
+	groups   map[uint64]*group   // by id; only groups that are not empty
+	stoppers map[uint64]*stopper // by the id of their commands
+	index    childIndex          // one list of children serves all commands; nil when it may be out of date
+	logged   map[string]bool     // see progress
+	unsent   []byte              // see report
 }
 
 func (s *supervisor) serve() error {
@@ -44,19 +48,21 @@ func (s *supervisor) serve() error {
 	return s.afterDeath()
 }
 
-// loop returns when no more commands will come and all groups are empty.
+// loop returns when no more commands will come, all groups are empty, and all stop commands have ended.
 func (s *supervisor) loop() error {
 	for {
 		if err := s.wait(); err != nil {
 			s.fail(err)
 			return s.fault
 		}
+		s.index = nil
 		s.obey()
-		s.flush()
+		s.killFrozen()
 		s.reap()
 		s.judge()
+		s.advanceStoppers()
 		s.flush()
-		if s.closed && len(s.groups) == 0 {
+		if s.closed && len(s.groups)+len(s.stoppers) == 0 {
 			return s.fault
 		}
 	}
@@ -75,6 +81,14 @@ func (s *supervisor) wait() error {
 	}
 	if len(s.unsent) > 0 {
 		pause = groupPoll
+	}
+	for _, st := range s.stoppers {
+		if st.attempt != nil {
+			fds = append(fds, st.attempt.r)
+		} else if st.due != 0 {
+			left := max(time.Duration(st.due-bootNow()), time.Millisecond)
+			pause = min(cmp.Or(pause, left), left)
+		}
 	}
 	err := s.alarm.wait(fds, s.next(), pause)
 	var buf [64]byte
@@ -112,6 +126,7 @@ func (s *supervisor) judge() {
 			s.kill(g, g.graceFor)
 		}
 	}
+	s.killFrozen()
 }
 
 func (s *supervisor) obey() {
@@ -161,9 +176,16 @@ func (s *supervisor) command(line []byte) error {
 	switch c.Op {
 	case opExtend:
 		g.deadline = *c.Until
+		s.survey(g)
 	case opSignal:
+		if sig := syscall.Signal(c.Signal); sig == syscall.SIGINT || sig == syscall.SIGTERM || sig == syscall.SIGQUIT {
+			s.claim(g)
+		} else {
+			s.survey(g)
+		}
 		g.signal(syscall.Signal(c.Signal))
 	case opStop:
+		s.claim(g)
 		g.stop(c.Grace, ByGrace)
 	case opKill:
 		s.kill(g, c.Why)
@@ -171,63 +193,41 @@ func (s *supervisor) command(line []byte) error {
 	return nil
 }
 
-func (s *supervisor) run(c command) error {
-	if s.groups[c.ID] != nil {
-		return fmt.Errorf("command %d runs already", c.ID)
-	}
-	files := ownStreams
-	if !c.Run.Inherit {
-		files = s.commands.takeFiles()
-		defer closeAll(files)
-	}
-	failed := report{Op: opFailed, ID: c.ID, Code: CodeNotStarted}
-	switch {
-	case c.Until.passed():
-		failed.Error, failed.Killed = ErrDeadline.Error(), ByDeadline
-	case len(files) != len(ownStreams):
-		failed.Error = "the guard did not get the command's streams; raise the limit on open files"
-	default:
-		pid, code, err := start(c.Run.unpack(), files, c.Run.Foreground)
-		if err == nil {
-			g := &group{id: c.ID, pgid: pid, inherits: c.Run.Inherit, lingers: c.Run.Background, deadline: *c.Until}
-			if c.Run.NoTerminal {
-				g.session = &pid
-			} else if own, err := unix.Getsid(0); err == nil && g.inherits && !c.Run.OwnGroup {
-				g.session = &own
-			}
-			s.started(g)
-			return nil
-		}
-		failed.Code, failed.Error = code, err.Error()
-	}
-	s.report(failed)
-	return nil
-}
-
-func (s *supervisor) started(g *group) {
-	s.groups[g.id] = g
-	s.report(report{Op: opStarted, ID: g.id, Pid: g.pgid})
-	if g.inherits {
-		// Writing to a terminal from the background must not stop the guard. CMD has been forked
-		// already and does not inherit this setting, and no other command follows. runFirst resets it before it forks.
-		signal.Ignore(syscall.SIGTTOU)
-	}
-	s.release.anticipate()
-}
-
+// killAll kills all commands, but no stop command.
 func (s *supervisor) killAll(why Reason) {
 	for _, g := range s.groups {
-		s.kill(g, why)
+		if g.id&attemptBit == 0 {
+			s.kill(g, why)
+		}
 	}
+	s.killFrozen()
 }
 
+// kill suspends a command, so that its descendants can still be found. killFrozen must follow.
 func (s *supervisor) kill(g *group, why Reason) {
 	if g.killing {
 		return
 	}
-	g.killing, g.killed = true, why
-	g.signal(syscall.SIGKILL)
+	g.killing, g.frozen, g.killed = true, true, why
+	g.signal(syscall.SIGSTOP)
+	s.index = nil
 	s.report(report{Op: opKilling, ID: g.id, Killed: g.verdict()})
+}
+
+func (s *supervisor) killFrozen() {
+	s.flush() // the parent waits only briefly for opKilling, and the walks of many commands take time
+	for _, g := range s.groups {
+		if !g.frozen {
+			continue
+		}
+		g.frozen = false
+		survivor := g.lineage.kill(func() []int { return s.roots(g) })
+		g.signal(syscall.SIGKILL)
+		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
+		if survivor != 0 {
+			s.progress(g.id, mayNotKill(survivor))
+		}
+	}
 }
 
 // reap reaps all children that have ended, including those that left their group, and handles
@@ -237,15 +237,12 @@ func (s *supervisor) reap() {
 	for _, g := range s.groups {
 		g.outside = g.ended && !g.emptied && !s.reapIn(-g.pgid)
 	}
-	// One list serves all commands. It follows all reaping, so it has the orphans of every process that is gone.
-	children := sync.OnceValue(childrenBySession)
+	s.index = nil // the next list follows all reaping, so it has the orphans of every process that is gone
 	for _, g := range s.groups {
 		if !g.ended {
 			continue
 		}
-		if g.session != nil {
-			g.setOthers(groupsOf(children()[*g.session], g.pgid))
-		}
+		g.setOthers(groupsOf(s.roots(g), g.pgid))
 		s.checkGroup(g)
 	}
 }
@@ -269,7 +266,7 @@ func (s *supervisor) reapIn(which int) (left bool) {
 
 func (s *supervisor) mainChanged(g *group, status syscall.WaitStatus) {
 	switch sig, stopped := stoppedBy(status); {
-	case (stopped || continued(status)) && !g.inherits:
+	case (stopped || continued(status)) && (!g.inherits || g.killing):
 	case stopped && sig == syscall.SIGTSTP:
 		g.signal(syscall.SIGCONT)
 		go fmt.Fprintln(os.Stderr, "tenure: a leader cannot be suspended; continued")
@@ -281,6 +278,9 @@ func (s *supervisor) mainChanged(g *group, status syscall.WaitStatus) {
 		g.ended, g.last = true, exited(status)
 		g.last.ID = g.id
 		s.report(g.last)
+		if status.Signaled() && !g.killing && !g.claimed {
+			maps.Copy(g.lineage, g.surveyed) // another process has killed it
+		}
 	}
 }
 
@@ -295,7 +295,9 @@ func (s *supervisor) checkGroup(g *group) {
 	switch {
 	case g.emptied && len(g.others) == 0:
 		delete(s.groups, g.id)
-		s.report(report{Op: opGone, ID: g.id, Killed: g.verdict()})
+		if s.stoppers[g.id] == nil {
+			s.report(report{Op: opGone, ID: g.id, Killed: g.verdict()})
+		}
 	case g.killing:
 		g.signal(syscall.SIGKILL) // a process may have joined the group since the last kill
 	case g.grace == 0 && !g.left:
@@ -303,6 +305,7 @@ func (s *supervisor) checkGroup(g *group) {
 			s.report(report{Op: opLeft, ID: g.id})
 		}
 		if !g.left || !g.lingers {
+			s.claim(g)
 			g.stop(LeftoverGrace, byLeftovers)
 		}
 	}
@@ -310,7 +313,11 @@ func (s *supervisor) checkGroup(g *group) {
 
 // report queues a report for flush, because a stopped parent must not block the guard. That also lets obey
 // return between two starts, because the parent sends the next one only after the answer.
-func (s *supervisor) report(r report) { s.unsent = append(s.unsent, encode(r)...) }
+func (s *supervisor) report(r report) {
+	if r.ID&attemptBit == 0 {
+		s.unsent = append(s.unsent, encode(r)...)
+	}
+}
 
 // flush sends as much of the waiting reports as the pipe takes.
 func (s *supervisor) flush() {

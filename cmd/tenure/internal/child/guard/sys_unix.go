@@ -59,3 +59,20 @@ func waitOutside(pgid int) {
 		time.Sleep(groupPoll)
 	}
 }
+
+func ownSession() int {
+	session, _ := unix.Getsid(0) // cannot fail
+	return session
+}
+
+// pipe returns a pipe whose reading end does not block. Only the thread that forks may call it.
+func pipe() (r, w int, err error) {
+	var fds [2]int
+	if err := unix.Pipe(fds[:]); err != nil {
+		return 0, 0, fmt.Errorf("pipe: %w", err)
+	}
+	unix.CloseOnExec(fds[0])
+	unix.CloseOnExec(fds[1])
+	_ = unix.SetNonblock(fds[0], true) // fails only for a closed descriptor
+	return fds[0], fds[1], nil
+}

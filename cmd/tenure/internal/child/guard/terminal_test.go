@@ -120,7 +120,7 @@ func TestControlCReachesTheCommandOnly(t *testing.T) {
 		t.Errorf("command says %q", got)
 	}
 	cmd.order("exit 130")
-	if got := parent.read(); got != `exit {"Code":130,"Signal":0,"Killed":"","Detail":"","Leftovers":false}` {
+	if got := parent.read(); got != `exit {"Code":130,"Signal":0,"Killed":"","Detail":"","Leftovers":false,"Stop":""}` {
 		t.Errorf("parent says %q", got)
 	}
 	if got := tty.foreground(); got != parent.pgid {
@@ -196,7 +196,7 @@ func TestControlZDoesNotSuspendALeader(t *testing.T) {
 			t.Errorf("command says %q", got)
 		}
 		cmd.order("exit 0")
-		if got := parent.read(); got != `exit {"Code":0,"Signal":0,"Killed":"","Detail":"","Leftovers":false}` {
+		if got := parent.read(); got != `exit {"Code":0,"Signal":0,"Killed":"","Detail":"","Leftovers":false,"Stop":""}` {
 			t.Errorf("parent says %q", got)
 		}
 	}

@@ -134,7 +134,7 @@ func (r *Runner) start(ctx context.Context, t tenure.Term, until func() time.Tim
 	r.receivers[to] = struct{}{}
 	r.mu.Unlock()
 	var pool *guard.Pool
-	p, err := child.Start(ctx, t, func() (err error) {
+	p, err := child.Start(ctx, t, c, func() (err error) {
 		pool, err = r.guard(ctx)
 		return err
 	}, func() (*guard.Process, error) { return pool.Run(ctx, c, s, guard.DeadlineAt(until())) })

@@ -16,6 +16,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/lastline"
 )
 
 // Command is a command line for the shell. Its standard input is empty.
@@ -38,7 +39,7 @@ func (c Command) Run(ctx context.Context, until func() time.Time, renewals *chil
 	if c.Out != nil {
 		return c.run(ctx, rules, c.Out)
 	}
-	var last lastLine
+	var last lastline.Writer
 	out, err := child.NewOutput(&last, nil)
 	if err != nil {
 		return err

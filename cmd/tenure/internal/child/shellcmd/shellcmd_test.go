@@ -17,6 +17,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/lastline"
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -41,7 +42,7 @@ func run(t *testing.T, ctx context.Context, line string, until time.Time) error 
 
 func TestACommandThatFailsSaysWhy(t *testing.T) {
 	t.Parallel()
-	long := strings.Repeat("x", maxLine)
+	long := strings.Repeat("x", lastline.Max)
 	for _, c := range []struct{ name, line, want string }{
 		{"success", "echo fine", ""},
 		{"its code and last line", "echo first; echo last; exit 3", "exit code 3: last"},

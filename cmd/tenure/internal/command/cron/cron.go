@@ -71,7 +71,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set.Lookup("grace").Usage = "time for a job to finish at a stop, and from TERM to KILL"
 	cli.GroupFlags(set, "Flags for the file", "check", "name", "user-column")
 	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
-		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "show-command")
+		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "show-command", "stop-cmd", "stop-timeout")
 	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
 		"listen", "listen-anywhere", "raw-output", "quiet")
 	return cmd
@@ -119,7 +119,7 @@ func (f *flags) complete(cmd *cobra.Command) error {
 }
 
 func (f *flags) read(file string) (*crontab.Table, error) {
-	s := crontab.Settings{Defaults: f.defaults, Host: crontab.ThisHost()}
+	s := crontab.Settings{Defaults: f.defaults, Host: crontab.ThisHost(), Lease: f.Lease()}
 	if !f.guessUsers {
 		s.UserColumn = &f.userColumn
 	}

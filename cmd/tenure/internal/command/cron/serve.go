@@ -72,7 +72,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	d.url, d.executor = url, job.Executor{
-		Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, runner),
+		Process: p, Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, runner),
 		Member: d.member, Info: d.log.Info, Warn: d.log.Warn, Throttle: d.log.awaitRoom,
 	}
 	d.scheduler, err = once.NewScheduler(st, once.SchedulerOptions{

@@ -48,7 +48,7 @@ func (f *onceFlags) add(cmd *cobra.Command) {
 	f.Add(cmd, member.FlagSet{Host: true, Quiet: "log errors and warnings only"})
 	cli.GroupFlags(flags, "Flags for the schedule", "schedule", "time-zone", "every", "now", "again")
 	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
-		"wait-timeout", "keep-output")
+		"wait-timeout", "keep-output", "stop-cmd", "stop-timeout")
 	cli.GroupFlags(flags, "Flags for this host", "host", "ttl", "heartbeat", "elsewhere-exit", "quiet")
 }
 
@@ -58,6 +58,9 @@ func (f *onceFlags) check(cmd *cobra.Command, job string) (plan, error) {
 		return plan{}, fmt.Errorf("invalid --elsewhere-exit %d: want 0 to %d", f.elsewhere, maxExitCode)
 	}
 	if err := cmp.Or(f.job.Check(cmd.Flags()), cli.CheckName("election name", job), f.Check(cmd)); err != nil {
+		return plan{}, err
+	}
+	if err := f.job.Stop.CheckAlone(cmd.Flags(), f.Lease()); err != nil {
 		return plan{}, err
 	}
 	if f.job.RetryDelay > 0 && f.job.Retries == 0 {

@@ -55,7 +55,7 @@ func runOnce(ctx context.Context, f *onceFlags, name string, when plan, argv []s
 	defer p.Close()
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
-	for _, warning := range []string{jobopt.WarnPrivateStore(f.Flags.Flags), when.warning} {
+	for _, warning := range []string{jobopt.WarnPrivateStore(f.Flags.Flags), when.warning, f.job.Stop.Warning(argv...)} {
 		if warning != "" {
 			p.Log.Warn("warning", "%s", warning)
 		}
@@ -112,7 +112,7 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 	hooks := guarded.New(child.GuardCommand()) // as above
 	defer hooks.Close()
 	r.executor = job.Executor{
-		Runner: foreground, Hooks: hooks, Member: r.id,
+		Process: r.Process, Runner: foreground, Hooks: hooks, Member: r.id,
 		Info: func(event, _, format string, args ...any) { r.Log.Info(event, format, args...) },
 		Warn: func(event, _, format string, args ...any) { r.Log.Warn(event, format, args...) },
 	}

@@ -21,21 +21,29 @@ func (r *runner) termEnvironment(t tenure.Term) []string {
 	if !ok {
 		return r.environment(t.Token())
 	}
-	return r.environmentOf(s.Election(), s.Token(),
-		"TENURE_SHARD="+s.Name(), "TENURE_SHARD_INDEX="+strconv.Itoa(s.Index()), "TENURE_SHARDS="+strconv.Itoa(s.Count()),
-		"TENURE_SHARD_EPOCH="+strconv.FormatInt(int64(s.Epoch()), 10))
+	epoch := "TENURE_SHARD_EPOCH=" + strconv.FormatInt(int64(s.Epoch()), 10)
+	return r.environmentOf(s.Election(), s.Token(), append(shardVariables(s.Name(), s.Index(), s.Count()), epoch)...)
+}
+
+func shardVariables(name string, index, count int) []string {
+	return []string{"TENURE_SHARD=" + name, "TENURE_SHARD_INDEX=" + strconv.Itoa(index), "TENURE_SHARDS=" + strconv.Itoa(count)}
 }
 
 func (r *runner) environmentOf(election string, token tenure.Token, vars ...string) []string {
-	vars = append(vars, "TENURE_ELECTION="+election, "TENURE_MEMBER="+r.member.ID(), "TENURE_STORE="+r.url)
+	if token != 0 {
+		vars = append(vars, "TENURE_TOKEN="+strconv.FormatInt(int64(token), 10))
+	}
+	return r.environmentAs(r.member.ID(), r.url, election, vars...)
+}
+
+// environmentAs also works before the member has joined.
+func (r *runner) environmentAs(member, url, election string, vars ...string) []string {
+	vars = append(vars, "TENURE_ELECTION="+election, "TENURE_MEMBER="+member, "TENURE_STORE="+url)
 	if r.flags.group.given() {
 		vars = append(vars, "TENURE_GROUP="+r.election)
 	}
 	if r.flags.Endpoint != "" {
 		vars = append(vars, "TENURE_ENDPOINT="+r.flags.Endpoint)
-	}
-	if token != 0 {
-		vars = append(vars, "TENURE_TOKEN="+strconv.FormatInt(int64(token), 10))
 	}
 	return childenv.With(vars...)
 }

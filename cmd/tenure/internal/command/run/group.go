@@ -14,7 +14,7 @@ import (
 
 // groupOptions returns the options that shards and slots share.
 func (r *runner) groupOptions() shard.Options {
-	return shard.Options{DrainTimeout: r.flags.grace + KillGrace, Warn: r.warn}
+	return shard.Options{DrainTimeout: r.drainTimeout(), Warn: r.warn}
 }
 
 // warn logs a warning of package shard.

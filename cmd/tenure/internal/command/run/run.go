@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/shard"
@@ -39,6 +40,7 @@ type runFlags struct {
 	maxHold     time.Duration
 	maxStopped  time.Duration
 	preStop     string
+	stop        stopcmd.Options
 	healthCmd   string
 	healthGrace time.Duration
 }
@@ -53,6 +55,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.maxHold, "max-hold", 0, "stop CMD and hand over after leading for this time")
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
+	f.stop.Add(flags)
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command that succeeds while this member is fit to lead")
 	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long --health-cmd may fail before a hand-over (default --ttl)")
 	cli.GroupFlags(flags, "Flags for one leader", "restart", "priority", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
@@ -60,7 +63,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
-		"endpoint", "grace", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
+		"endpoint", "grace", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
 }
 
 // check reports invalid flags before anything is created in a store.
@@ -92,7 +95,7 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 			return err
 		}
 	}
-	return cmp.Or(cli.CheckName("election name", election), f.Check(cmd))
+	return cmp.Or(cli.CheckName("election name", election), f.Check(cmd), f.stop.CheckAlone(cmd.Flags(), f.Lease()))
 }
 
 // New returns the command "tenure run".
@@ -105,6 +108,7 @@ func New(c *cli.Flags) *cobra.Command {
 		Example: `  tenure run nightly -- ./backup.sh
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --restart always -- ./server
   tenure run worker --health-cmd ./healthy -- ./worker
+  tenure run app --stop-cmd 'systemctl stop app' -- systemctl start --wait app
   tenure run orders --shards 16 -- ./worker`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			election, argv, err := cli.SplitCommand(cmd, args)

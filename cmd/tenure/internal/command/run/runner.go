@@ -31,13 +31,14 @@ const (
 // runner runs one "tenure run": a member that runs CMD whenever it leads.
 type runner struct {
 	*member.Process
-	flags    runFlags
-	election string
-	argv     []string
-	url      string
-	view     *tenure.View
-	wait     *waitLimit
-	health   *healthCheck // nil without --health-cmd
+	flags     runFlags
+	election  string
+	argv      []string
+	url       string
+	view      *tenure.View
+	wait      *waitLimit
+	health    *healthCheck // nil without --health-cmd
+	leftovers leftovers
 
 	member *member.Member // valid after joined is closed
 	joined chan struct{}
@@ -46,10 +47,11 @@ type runner struct {
 	commands *guarded.Runner // with --shards: runs all commands, and replaces the fields below
 
 	foreground   *member.Foreground
-	exit         *guard.Exit // of CMD, unless others ended its term first
-	failure      error       // of CMD in its last term, or nil
-	gaveUp       bool        // a signal ended the run while it led, and it gave up the leadership
-	limitReached atomic.Bool // CMD was stopped because of --max-hold or --max-stopped
+	working      context.Context // of the present term; ends when its stop command begins
+	exit         *guard.Exit     // of CMD, unless others ended its term first
+	failure      error           // of CMD in its last term, or nil
+	gaveUp       bool            // a signal ended the run while it led, and it gave up the leadership
+	limitReached atomic.Bool     // CMD was stopped because of --max-hold or --max-stopped
 }
 
 // run returns the exit code of "tenure run", and an error to report.
@@ -70,6 +72,10 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 		return cli.ExitRunTimeout, errors.Join(p.NotElected(f.waitTimeout), err)
 	case p.Signals.Stopping() && err == nil && f.group.given():
 		p.Log.Info("ended", "stopped by a signal; left the group")
+	case p.Signals.Stopping() && err == nil && r.exit != nil && r.exit.Killed == guard.ByDeadline:
+		p.Log.Info("ended", "stopped by a signal; the lease was not renewed in time, so the command was killed before the end of its grace")
+	case p.Signals.Stopping() && err == nil && r.exit != nil && r.exit.Killed != guard.NotKilled:
+		p.Log.Info("ended", "stopped by a signal; the command was killed, and the term is over")
 	case p.Signals.Stopping() && err == nil:
 		p.LogStop(r.gaveUp)
 	}
@@ -81,6 +87,10 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if err := r.Listen(); err != nil {
 		return r.Failed(ctx, err)
 	}
+	if warning := r.flags.stop.Warning(r.argv...); warning != "" {
+		r.Log.Warn("warning", "%s", warning)
+	}
+	defer r.stopLeftovers(ctx)()
 	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)
 	if err != nil {
 		return r.Failed(ctx, err)
@@ -103,6 +113,9 @@ func (r *runner) run(ctx context.Context) (int, error) {
 		return r.Failed(ctx, err)
 	}
 	close(r.joined)
+	if err := r.awaitLeftovers(ctx, st); err != nil {
+		return r.Failed(ctx, errors.Join(err, r.member.Close()))
+	}
 	code, err := lead(ctx, r.member.Member)
 	r.foreground.Close()
 	return code, errors.Join(err, r.member.Close())
@@ -123,7 +136,7 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 			return r.term(ctx, t)
 		})
 		switch {
-		case errors.Is(err, errLate) && ctx.Err() == nil:
+		case (errors.Is(err, errLate) || errors.Is(err, errStopTime)) && ctx.Err() == nil:
 			r.Log.Info("lost", "%v; waiting to lead again", err)
 			continue
 		case r.exit == nil:
@@ -157,7 +170,15 @@ func (r *runner) campaign(ctx context.Context, m *tenure.Member, work func(conte
 	return m.Lead(history.OnRequest(ctx), r.election, func(ctx context.Context, t tenure.Term) error {
 		history.NoteIn(t.Context()).Keep()
 		return work(ctx, t)
-	}, tenure.LeadOptions{Priority: r.flags.Priority, DrainTimeout: r.flags.grace + KillGrace})
+	}, tenure.LeadOptions{Priority: r.flags.Priority, DrainTimeout: r.drainTimeout()})
+}
+
+// drainTimeout returns how long the orderly end of a term may take.
+func (r *runner) drainTimeout() time.Duration {
+	if r.flags.stop.Given() {
+		return r.flags.grace + KillGrace + r.flags.stop.Time(r.flags.Lease())
+	}
+	return r.flags.grace + KillGrace
 }
 
 // ready waits until this member may campaign.
@@ -176,3 +197,6 @@ func (p restartPolicy) again(code int) bool {
 // errLate ends a term whose CMD was killed at an old deadline: the leadership had been renewed, but
 // the guard was notified too late.
 var errLate = errors.New("command killed: its guard learned too late that the leadership was renewed")
+
+// errStopTime ends a term that was still held when its stop command had to begin.
+var errStopTime = errors.New("command killed: the lease was not renewed, and only the --stop-timeout was left of it")

@@ -78,7 +78,12 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 		})
 	}
 	cmd := guard.Command{Args: s.argv, Env: s.termEnvironment(t), NoTerminal: true} // its session tells the guard which processes are its own
+	ended := s.Attend(&cmd, s.workFor(t.Election()))
 	exit, err := s.commands.Run(ctx, t, cmd, guard.Streams{Out: os.Stdout, Err: os.Stderr}, s.flags.grace)
+	ended(exit)
+	if exit.Stop != guard.NoStop {
+		defer func() { _ = t.Resign(ctx) }() // no term outlasts its stop command; Resign always returns nil
+	}
 	s.update(func() { s.terms[t] = false })
 	s.forget(t)
 	switch {
@@ -89,6 +94,9 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 			s.Log.Warn("restart", "shard %s: command not started: %v; trying again", name, err)
 		}
 		return fmt.Errorf("%w: %w", outage.ErrFailed, notStartedError{err})
+	case exit.Killed == guard.ByDeadline && exit.Stop != guard.NoStop:
+		s.Log.Info("lost", "shard %s: %v", name, errStopTime)
+		return nil
 	case exit.ShellCode() == 0:
 		s.Log.Info("restart", "shard %s: command %s; starting it again", name, child.Describe(exit))
 		return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/shard"
 )
 
 // ownStreams returns the streams of this process, which CMD shares.
@@ -46,7 +47,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	r.failure = nil
 	r.token.Store(int64(t.Token()))
 	defer r.token.Store(0)
-	exit, err := r.foreground.Run(ctx, t, guard.Command{Args: r.argv, Env: r.termEnvironment(t)}, ownStreams(), r.flags.grace)
+	exit, err := r.execute(ctx, t)
 	switch {
 	case err == nil:
 		return r.ended(exit, t)
@@ -59,6 +60,22 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	return err
 }
 
+// execute runs CMD, and then its stop command.
+func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error) {
+	work := r.workFor(r.election)
+	if slot, ok := t.(*shard.Term); ok {
+		work = r.workFor(slot.Election())
+	}
+	working, stopping := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopping()
+	r.working, work.OnStopping = working, stopping
+	cmd := guard.Command{Args: r.argv, Env: r.termEnvironment(t)}
+	ended := r.Attend(&cmd, work)
+	exit, err := r.foreground.Run(ctx, t, cmd, ownStreams(), r.flags.grace)
+	ended(exit)
+	return exit, err
+}
+
 // failed makes a failure of CMD the recorded cause of a term's end.
 func (r *runner) failed(t tenure.Term, failure error) {
 	r.failure = failure
@@ -67,14 +84,15 @@ func (r *runner) failed(t tenure.Term, failure error) {
 
 // started shows with --listen that CMD runs, and applies --max-hold, until ended is called.
 func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
-	hide := r.member.Works(t)
+	hide := sync.OnceFunc(r.member.Works(t))
+	context.AfterFunc(r.working, hide)
 	if r.flags.maxHold == 0 {
 		return hide
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var timer sync.WaitGroup
 	timer.Go(func() {
-		if retry.Sleep(ctx, r.flags.maxHold) {
+		if retry.Sleep(ctx, r.flags.maxHold) && r.working.Err() == nil {
 			r.Log.Info("held", "has led for %v, the --max-hold; handing over", r.flags.maxHold)
 			r.handOver(t)
 		}
@@ -97,6 +115,8 @@ func (r *runner) handOver(t tenure.Term) {
 func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	switch code := exit.ShellCode(); {
 	case code == 0 || t.Cause() != nil:
+	case exit.Killed == guard.ByDeadline && r.flags.stop.Given():
+		history.NoteIn(t.Context()).End(tenure.ErrSessionExpired.Error())
 	case code == 128+int(syscall.SIGINT) && guard.HasTerminal(): // Ctrl-C reaches only CMD
 		history.NoteIn(t.Context()).End(member.StoppedBy(os.Interrupt).Error())
 	default:
@@ -112,6 +132,9 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	r.gaveUp = r.Signals.Stopping() && !errors.Is(t.Cause(), tenure.ErrLost)
 	switch {
 	case exit.Killed == guard.ByDeadline && !r.limitReached.Load() && !r.Signals.Stopping():
+		if r.flags.stop.Given() {
+			return errStopTime
+		}
 		return errLate
 	case exit.Killed == guard.ByLoss:
 		return fmt.Errorf("command killed: %s: %s", exit.Killed, exit.Detail)

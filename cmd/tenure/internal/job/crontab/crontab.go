@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/once"
@@ -77,6 +78,7 @@ type Settings struct {
 	Defaults   Options
 	UserColumn *bool // nil: guess
 	Host       Host
+	Lease      stopcmd.Lease // each stop command must fit it
 }
 
 // Problem is a message about a line, or about a whole file if Line is 0.

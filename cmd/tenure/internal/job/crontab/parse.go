@@ -44,6 +44,7 @@ func parseFiles(files []source, s Settings) (*Table, error) {
 		complete := one.read(all)
 		one.users()
 		one.commands()
+		one.stopCommands()
 		p.refused, p.envSize = one.refused, one.envSize
 		if p.table.add(&one.table); !complete {
 			break

@@ -47,3 +47,13 @@ func (j *Job) set(text string) error {
 	}
 	return j.Check(flags)
 }
+
+// stopCommands warns of jobs that lack a stop command, and refuses those whose stop command does not fit the lease.
+func (p *parser) stopCommands() {
+	p.keep(func(j *Job) error {
+		if warning := j.Stop.Warning(j.Command); warning != "" {
+			p.warn(j.Line, `%s; write that after "# tenure:" above the job`, warning)
+		}
+		return j.Stop.Fits(p.Lease)
+	})
+}

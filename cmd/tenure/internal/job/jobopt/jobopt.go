@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/once"
 )
@@ -33,6 +34,7 @@ type Options struct {
 	RetryDelay                  time.Duration
 	OnFailure, OnSuccess        string
 	HookTimeout                 time.Duration
+	Stop                        stopcmd.Options
 	KeepOutput                  bool
 	Background, ShowCommand     bool   // only in a crontab
 	Zone                        string // "" if none was given
@@ -63,6 +65,7 @@ func (o *Options) AddShared(flags *pflag.FlagSet) {
 	flags.Var((*duration)(&o.Timeout), "max-runtime", "stop CMD after this time, and fail the run")
 	cli.AddOldName(flags, "max-runtime", "timeout")
 	flags.Var((*duration)(&o.Grace), "grace", "time for CMD to end before it is killed")
+	o.Stop.Add(flags)
 	flags.BoolVar(&o.KeepOutput, "keep-output", o.KeepOutput, "keep the last 2 KiB of a failed run's standard error in the store")
 }
 
@@ -74,7 +77,12 @@ func (o *Options) Check(flags *pflag.FlagSet) error {
 			return err
 		}
 	}
+	if err := o.Stop.Check(flags); err != nil {
+		return err
+	}
 	switch {
+	case o.Background && o.Stop.Given():
+		return errors.New("--background lets work go on that --stop-cmd would stop: give the job --background=false or --stop-cmd none")
 	case o.RetryDelay < 0 || o.RetryDelay > MaxGrace:
 		return fmt.Errorf("invalid --retry-delay %v: want 0s to %v", o.RetryDelay, MaxGrace)
 	case o.HookTimeout <= 0 || o.HookTimeout > MaxGrace:

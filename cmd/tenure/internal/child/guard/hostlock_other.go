@@ -1,0 +1,47 @@
+//go:build unix && !linux
+
+package guard
+
+import (
+	"errors"
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
+
+// Here the host lock is a lock on the first byte of a file in /tmp. Its holder also locks the second byte if it works.
+
+func openLock(work string) (int, error) {
+	return unix.Open("/tmp/"+lockName(work), unix.O_RDWR|unix.O_CREAT|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0o600)
+}
+
+// lockHost returns a descriptor that holds the lock, or ErrBusy.
+func lockHost(work string, works bool) (int, error) {
+	fd, err := openLock(work)
+	if err != nil {
+		return noLock, fmt.Errorf("lock /tmp/%s of the stop command: %w", lockName(work), err)
+	}
+	lock := unix.Flock_t{Type: unix.F_WRLCK, Len: 1}
+	if works {
+		lock.Len = 2
+	}
+	if err = unix.FcntlFlock(uintptr(fd), unix.F_SETLK, &lock); err == nil {
+		return fd, nil
+	}
+	_ = unix.Close(fd)
+	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
+		return noLock, ErrBusy
+	}
+	return noLock, fmt.Errorf("lock of the stop command: %w", err)
+}
+
+// Works reports whether a guard on this host runs a command with this StopCommand.Work.
+func Works(work string) bool {
+	fd, err := openLock(work)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = unix.Close(fd) }()
+	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: 1, Len: 1}
+	return unix.FcntlFlock(uintptr(fd), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}

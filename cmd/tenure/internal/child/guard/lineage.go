@@ -1,0 +1,75 @@
+//go:build unix
+
+package guard
+
+import (
+	"fmt"
+	"maps"
+	"syscall"
+	"time"
+)
+
+// lineage holds the numbers of the sessions and process groups that belong to a command. An orphan keeps both numbers, so they identify
+// it after its parent has died. Each value is the start time of the process with that number, which shows a reuse of the number. It is
+// empty until the first walk.
+//
+// A nil lineage belongs to a command with Command.OwnGroupOnly, and finds nothing.
+type lineage map[int]string
+
+// childIndex lists the children of one process, by the numbers of their sessions and of their groups.
+type childIndex map[int][]int
+
+// descendant is a process below a command.
+type descendant struct{ pid, pgid, session int }
+
+// The guard surveys a running command at most once in minSurveyGap, and spends at most one part in surveyShare of its time on that.
+const (
+	minSurveyGap = 100 * time.Millisecond
+	surveyShare  = 200
+)
+
+// roots returns the children of the guard that belong to g.
+func (s *supervisor) roots(g *group) []int {
+	if g.lineage == nil {
+		return nil
+	}
+	if s.index == nil {
+		s.index = indexChildren(syscall.Getpid())
+	}
+	return g.lineage.among(s.index)
+}
+
+// claim makes all present descendants end with g. It must precede a signal that may kill their parents.
+func (s *supervisor) claim(g *group) {
+	g.claimed = true
+	if g.lineage.claim(descendantsOf(s.roots(g))) {
+		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
+	}
+}
+
+// survey notes the sessions and groups below a running command. They count only if another process kills the command or its guard,
+// because no claim precedes that.
+func (s *supervisor) survey(g *group) {
+	began := bootNow()
+	if began < g.nextSurvey {
+		return
+	}
+	seen := lineageOf(descendantsOf(s.roots(g)))
+	if !maps.Equal(seen, g.surveyed) {
+		g.surveyed = seen
+		s.report(report{Op: opSurveyed, ID: g.id, Lineage: seen})
+	}
+	took := time.Duration(bootNow() - began)
+	g.nextSurvey = addClamped(began, max(minSurveyGap, took*surveyShare*time.Duration(len(s.groups))))
+}
+
+// mayNotKill describes a process that has become another user.
+func mayNotKill(pid int) Progress {
+	return Progress{
+		Failure: fmt.Sprintf("tenure may not kill process %d, which runs as another user", pid),
+		Detail:  "end it by hand; to prevent this, run tenure as that user or as root, or add a --stop-cmd that ends it",
+	}
+}
+
+// inherited returns the children of this process that belong to the lineage.
+func (l lineage) inherited() []int { return l.among(indexChildren(syscall.Getpid())) }

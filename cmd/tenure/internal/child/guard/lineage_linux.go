@@ -1,0 +1,198 @@
+package guard
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// procIsOurs reports whether /proc shows the PID namespace of this process. Otherwise its numbers mean other processes.
+var procIsOurs = sync.OnceValue(func() bool {
+	self, err := os.Readlink("/proc/self")
+	return err == nil && self == strconv.Itoa(os.Getpid())
+})
+
+// childrenOf lists the children of a process. It finds none without /proc, or if the kernel lacks CONFIG_PROC_CHILDREN.
+func childrenOf(pid int) (children []int) {
+	if !procIsOurs() {
+		return nil
+	}
+	threads, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task") // after an error, the process is gone
+	for _, thread := range threads {
+		list, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "task", thread.Name(), "children")) // as above
+		for word := range strings.FieldsSeq(string(list)) {
+			if child, err := strconv.Atoi(word); err == nil {
+				children = append(children, child)
+			}
+		}
+	}
+	return children
+}
+
+// noProcess is the result of statOf for a number that no process has.
+const noProcess = "-"
+
+// statOf returns one field of /proc/PID/stat.
+func statOf(pid, field int) string {
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // after an error, the process is gone
+	if fields := statFields(stat); field < len(fields) {
+		return string(fields[field])
+	}
+	return noProcess
+}
+
+func lookUp(pid int) (d descendant, exists bool) {
+	session, err := unix.Getsid(pid)
+	if err != nil {
+		return d, false
+	}
+	pgid, err := unix.Getpgid(pid)
+	return descendant{pid, pgid, session}, err == nil
+}
+
+// indexChildren lists the children of a process, including zombies.
+func indexChildren(parent int) childIndex {
+	index := childIndex{}
+	for _, pid := range childrenOf(parent) {
+		if d, exists := lookUp(pid); exists {
+			index[d.session] = append(index[d.session], pid)
+			index[d.pgid] = append(index[d.pgid], pid)
+		}
+	}
+	return index
+}
+
+// descendantsOf returns these processes and all below them, each after its parent.
+func descendantsOf(roots []int) (all []descendant) {
+	for _, pid := range roots {
+		if d, exists := lookUp(pid); exists {
+			all = append(append(all, d), descendantsOf(childrenOf(pid))...)
+		}
+	}
+	return all
+}
+
+// ownNumbers returns the session and the groups that tenure itself and its caller are in. No command may claim them.
+func ownNumbers() []int {
+	parents, _ := unix.Getpgid(os.Getppid()) // after an error, the parent is gone
+	return []int{0, 1, ownSession(), unix.Getpgrp(), parents}
+}
+
+// lineageOf returns the present sessions and groups of these processes.
+func lineageOf(all []descendant) lineage {
+	l, own := lineage{}, ownNumbers()
+	for _, d := range all {
+		l.add(own, d.pgid, d.session)
+	}
+	return l
+}
+
+// claim adds the sessions and groups of these processes, and those that they may still create. It reports whether any was new.
+func (l lineage) claim(all []descendant) (grown bool) {
+	before, own := len(l), ownNumbers()
+	for _, d := range all {
+		l.add(own, d.pid, d.pgid, d.session)
+	}
+	return len(l) > before
+}
+
+func (l lineage) add(except []int, numbers ...int) {
+	for _, n := range numbers {
+		if l[n] == "" && !slices.Contains(except, n) {
+			l[n] = statOf(n, statStart)
+		}
+	}
+}
+
+// among returns the children that belong to the lineage.
+func (l lineage) among(index childIndex) (children []int) {
+	for n := range l {
+		if len(index[n]) > 0 && !l.reused(n) {
+			children = append(children, index[n]...)
+		}
+	}
+	slices.Sort(children)
+	return slices.Compact(children)
+}
+
+// reused reports whether a later process has got the number.
+func (l lineage) reused(n int) bool {
+	if l[n] == "" {
+		return false
+	}
+	start := statOf(n, statStart)
+	return start != noProcess && start != l[n]
+}
+
+// freeze suspends and claims the roots and all below them. A process can fork until it is suspended, so freeze walks again until it
+// finds no new group. It returns the groups, and the processes of the last walk.
+func (l lineage) freeze(roots func() []int) (groups []int, all []descendant) {
+	const maxWalks = 100 // a process of another user may fork without end
+	own := ownNumbers()
+	for range maxWalks {
+		before := len(groups)
+		all = descendantsOf(roots())
+		for _, d := range all {
+			if !slices.Contains(groups, d.pgid) && !slices.Contains(own, d.pgid) {
+				_ = syscall.Kill(-d.pgid, syscall.SIGSTOP) // kill finds the processes that refuse it
+				groups = append(groups, d.pgid)
+			}
+		}
+		l.claim(all)
+		if len(groups) == before {
+			break
+		}
+	}
+	return groups, all
+}
+
+// kill kills the roots and all below them. It returns a process that it may not kill, or 0.
+func (l lineage) kill(roots func() []int) (survivor int) {
+	groups, all := l.freeze(roots)
+	// Children first: the kernel continues a suspended group when its parent dies.
+	for _, pgid := range slices.Backward(groups) {
+		_ = syscall.Kill(-pgid, syscall.SIGKILL) // it succeeds if it reaches any member, so ask each one below
+	}
+	for _, d := range slices.Backward(all) {
+		if errors.Is(syscall.Kill(d.pid, 0), syscall.EPERM) && statOf(d.pid, statState) != "Z" {
+			return d.pid
+		}
+	}
+	return 0
+}
+
+// groupsOf returns the groups of these children, except one. They are safe to signal until this process reaps a child.
+func groupsOf(children []int, except int) (groups []int) {
+	for _, pid := range children {
+		if pgid, err := unix.Getpgid(pid); err == nil && pgid != except && !slices.Contains(groups, pgid) && adopted(pgid) {
+			groups = append(groups, pgid)
+		}
+	}
+	return groups
+}
+
+// adopted reports whether a group has a child of this process, and is not the group of this process or of its parent.
+func adopted(pgid int) bool {
+	return !slices.Contains(ownNumbers(), pgid) &&
+		unix.Waitid(unix.P_PGID, pgid, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
+}
+
+// collect waits for the groups that this process has inherited from a dead guard.
+func (l lineage) collect() {
+	for l != nil {
+		groups := groupsOf(l.inherited(), 0)
+		if len(groups) == 0 {
+			return
+		}
+		for _, pgid := range groups {
+			collect(pgid)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+//go:build unix
+
+package guard
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/lastline"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+const (
+	// killWait is how long a stop command waits for a killed command to end. A client under sudo ends only through the stop command.
+	killWait = 100 * time.Millisecond
+	// The pause after a failed attempt doubles from minStopPause to maxStopPause.
+	minStopPause, maxStopPause = 100 * time.Millisecond, 5 * time.Second
+	// attemptBit is set in the id of an attempt's group. The parent gets no reports about such a group.
+	attemptBit = 1 << 63
+	noLock     = -1
+)
+
+// lockName names the host lock. Releases that run side by side must agree on it.
+func lockName(work string) string { return fmt.Sprintf("tenure-%.16x", sha256.Sum256([]byte(work))) }
+
+// stopper is the guard's state for one stop command. The package comment has its states and invariants.
+type stopper struct {
+	id      uint64
+	command Command
+	timeout time.Duration
+	work    string
+
+	lock    int      // descriptor of the host lock, or noLock
+	client  *group   // the command that starts the work; nil when it is gone
+	verdict Reason   // of the client
+	attempt *attempt // nil between attempts
+	due     int64    // boot time of the next attempt; 0 while the client may run
+	pauses  retry.Backoff
+	busy    int64 // boot time since which another stop command holds the lock, or 0
+}
+
+// attempt is one run of a stop command.
+type attempt struct {
+	*group
+	final  bool // it began after the client was gone
+	r, w   int  // its output; w stays open, so that r is never readable without data
+	output lastline.Writer
+}
+
+func newStopper(id uint64, c Command) *stopper {
+	return &stopper{
+		id: id, timeout: c.Stop.Timeout, work: c.Stop.Work, lock: noLock, pauses: retry.Backoff{Min: minStopPause, Max: maxStopPause},
+		command: Command{Args: c.Stop.Args, Env: c.Env, Dir: c.Dir, Credential: c.Credential, NoTerminal: true},
+	}
+}
+
+func (st *stopper) unlock() {
+	if st.lock != noLock {
+		_ = unix.Close(st.lock)
+		st.lock = noLock
+	}
+}
+
+// advanceStoppers takes the steps that are due. It follows the reaping and the kills.
+func (s *supervisor) advanceStoppers() {
+	for _, st := range s.stoppers {
+		s.followClient(st)
+		if a := st.attempt; a != nil {
+			a.read()
+			if s.groups[a.id] != nil {
+				continue
+			}
+			s.endAttempt(st)
+		}
+		if s.stoppers[st.id] != nil && st.due != 0 && bootNow() >= st.due {
+			s.beginAttempt(st)
+		}
+	}
+}
+
+// followClient makes an attempt due when the client has ended or was killed.
+func (s *supervisor) followClient(st *stopper) {
+	switch {
+	case st.client == nil:
+	case s.groups[st.id] == nil:
+		st.verdict, st.client = st.client.verdict(), nil
+		s.clientGone(st)
+	case st.client.killing && st.due == 0:
+		st.due = addClamped(bootNow(), killWait)
+	}
+}
+
+func (s *supervisor) clientGone(st *stopper) {
+	st.due = bootNow()
+	s.report(report{Op: opStopping, ID: st.id, Killed: st.verdict})
+}
+
+func (s *supervisor) beginAttempt(st *stopper) {
+	var err error
+	if st.lock == noLock {
+		st.lock, err = lockHost(st.work, false)
+	}
+	if errors.Is(err, ErrBusy) {
+		s.lockBusy(st)
+		return
+	}
+	st.busy = 0
+	if err == nil {
+		st.attempt, err = st.start()
+	}
+	if err != nil {
+		s.attemptFailed(st, Progress{Failure: "the stop command cannot start", Detail: err.Error()})
+		return
+	}
+	s.groups[st.attempt.id] = st.attempt.group
+}
+
+// lockBusy leaves the work to a leader on this host, or waits for the attempt of another guard.
+func (s *supervisor) lockBusy(st *stopper) {
+	now := bootNow()
+	st.due = addClamped(now, minStopPause)
+	switch {
+	case Works(st.work):
+		s.endStopper(st, StopSkipped)
+	case st.busy == 0:
+		st.busy = now
+	case time.Duration(now-st.busy) > 2*st.timeout:
+		s.attemptFailed(st, Progress{Failure: "the stop command waits for that of another tenure on this host"})
+	}
+}
+
+func (st *stopper) start() (*attempt, error) {
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = null.Close() }()
+	// The output goes to the guard: the command's own streams may be pipes to a dead or frozen parent.
+	a := &attempt{final: st.client == nil}
+	if a.r, a.w, err = pipe(); err != nil {
+		return nil, err
+	}
+	command := st.command
+	if command.Dir != "" && isDir(command.Dir) != nil {
+		command.Dir = "/" // a deployment may have removed the folder
+	}
+	deadline := DeadlineAt(time.Now().Add(st.timeout))
+	pid, _, err := start(command, []uintptr{null.Fd(), uintptr(a.w), uintptr(a.w)}, false)
+	if err != nil {
+		a.close()
+		return nil, err
+	}
+	a.group = &group{id: st.id | attemptBit, pgid: pid, lineage: lineage{pid: ""}, deadline: deadline}
+	return a, nil
+}
+
+// read takes as much output as a pipe holds by default.
+func (a *attempt) read() {
+	var buf [64 << 10]byte
+	if n, _ := unix.Read(a.r, buf[:]); n > 0 {
+		_, _ = a.output.Write(buf[:n]) // never fails
+	}
+}
+
+func (a *attempt) close() { _, _ = unix.Close(a.r), unix.Close(a.w) }
+
+func (s *supervisor) endAttempt(st *stopper) {
+	a := st.attempt
+	a.close()
+	st.attempt = nil
+	switch err := a.failure(st.timeout); {
+	case err != nil:
+		s.attemptFailed(st, Progress{Failure: "the stop command has failed: " + err.Error(), Detail: a.output.String()})
+	case a.final:
+		s.endStopper(st, StopSucceeded)
+	case st.client != nil: // otherwise the final attempt is already due
+		st.due = addClamped(bootNow(), st.pauses.Next())
+	}
+}
+
+func (s *supervisor) attemptFailed(st *stopper, p Progress) {
+	if st.client == nil {
+		st.unlock()
+	}
+	st.due = addClamped(bootNow(), st.pauses.Next())
+	s.progress(st.id, p)
+}
+
+func (s *supervisor) endStopper(st *stopper, result StopResult) {
+	st.unlock()
+	delete(s.stoppers, st.id)
+	s.report(report{Op: opGone, ID: st.id, Killed: st.verdict, Stop: result})
+}
+
+// progress tells the parent why the work of a command goes on. Without a parent it logs that itself, once for each reason.
+func (s *supervisor) progress(id uint64, p Progress) {
+	if !s.orphaned {
+		s.report(report{Op: opProgress, ID: id &^ attemptBit, Progress: p})
+	} else if !s.logged[p.Failure] {
+		s.logged[p.Failure] = true
+		// The write may block, so its goroutine ends with the guard process.
+		go fmt.Fprintf(os.Stderr, "tenure: guard: the leader has died, and its work may go on: %v\n", p)
+	}
+}

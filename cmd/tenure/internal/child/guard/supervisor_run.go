@@ -1,0 +1,83 @@
+//go:build unix
+
+package guard
+
+import (
+	"errors"
+	"fmt"
+	"os/signal"
+	"syscall"
+)
+
+// run handles opRun. It reports a command that cannot start, and returns only errors of the protocol.
+func (s *supervisor) run(c command) error {
+	if s.groups[c.ID] != nil || s.stoppers[c.ID] != nil {
+		return fmt.Errorf("command %d runs already", c.ID)
+	}
+	cmd := c.Run.unpack()
+	if len(cmd.Args) == 0 {
+		s.stoppers[c.ID] = newStopper(c.ID, cmd)
+		s.clientGone(s.stoppers[c.ID])
+		return nil
+	}
+	files := ownStreams
+	if !c.Run.Inherit {
+		files = s.commands.takeFiles()
+		defer closeAll(files)
+	}
+	failed := report{Op: opFailed, ID: c.ID, Code: CodeNotStarted}
+	switch {
+	case c.Until.passed():
+		failed.Error, failed.Killed = ErrDeadline.Error(), ByDeadline
+	case len(files) != len(ownStreams):
+		failed.Error = "the guard did not get the command's streams; raise the limit on open files"
+	default:
+		code, err := s.launch(c, cmd, files)
+		if err == nil {
+			return nil
+		}
+		failed.Code, failed.Error, failed.Busy = code, err.Error(), errors.Is(err, ErrBusy)
+	}
+	s.report(failed)
+	return nil
+}
+
+// launch starts a command. With a stop command, it takes the host lock first.
+func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, err error) {
+	g := &group{id: c.ID, inherits: c.Run.Inherit, lingers: cmd.Background, deadline: *c.Until}
+	var st *stopper
+	if cmd.Stop != nil {
+		st = newStopper(c.ID, cmd)
+		if st.lock, err = lockHost(st.work, true); err != nil {
+			return CodeNotStarted, err
+		}
+	}
+	if g.pgid, code, err = start(cmd, files, c.Run.Foreground); err != nil {
+		if st != nil {
+			st.unlock()
+		}
+		return code, err
+	}
+	if st != nil {
+		st.client, s.stoppers[c.ID] = g, st
+	}
+	if !cmd.OwnGroupOnly {
+		g.lineage, g.nextSurvey = lineage{g.pgid: ""}, addClamped(bootNow(), minSurveyGap)
+		if g.inherits { // no other command shares the guard's session
+			g.lineage[ownSession()] = ""
+		}
+	}
+	s.started(g)
+	return 0, nil
+}
+
+func (s *supervisor) started(g *group) {
+	s.groups[g.id], s.index = g, nil
+	s.report(report{Op: opStarted, ID: g.id, Pid: g.pgid})
+	if g.inherits {
+		// Writing to a terminal from the background must not stop the guard. CMD has been forked
+		// already and does not inherit this setting, and a stop command has no terminal. runFirst resets it before it forks.
+		signal.Ignore(syscall.SIGTTOU)
+	}
+	s.release.anticipate()
+}

@@ -1,0 +1,63 @@
+package stopcmd
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// clients has the programs whose work runs under a daemon, each with an example of a stop command.
+var clients = map[string]string{
+	"docker": "docker rm -f NAME", "podman": "podman rm -f -i NAME", "nerdctl": "nerdctl rm -f NAME",
+	"docker-compose": "docker-compose stop", "podman-compose": "podman-compose stop",
+	"systemctl": "systemctl stop UNIT", "systemd-run": "systemctl stop UNIT",
+}
+
+// wrappers lists the programs and the words of the shell that run one of their arguments.
+var wrappers = strings.Fields(`sh bash dash ash zsh ksh exec command time if then else do while until ! {
+	env sudo doas su runuser setpriv gosu nice ionice nohup setsid stdbuf timeout flock chronic cronic systemd-cat xargs`)
+
+// Client returns the program in args whose work would outlive it, or "". It is a guess, and does not look into scripts. With any
+// --stop-cmd, it returns "".
+func (o Options) Client(args ...string) string {
+	if o.Line != "" {
+		return ""
+	}
+	for command := range strings.FieldsFuncSeq(strings.Join(args, " "), func(r rune) bool { return strings.ContainsRune(";&|()`\n", r) }) {
+		if name := clientIn(strings.Fields(command)); name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// clientIn returns the client that a simple command runs, or "".
+func clientIn(words []string) string {
+	wrapped := false
+	for _, word := range words {
+		dir, name := path.Split(strings.Trim(word, `"'`))
+		// An argument of a wrapper may also be a folder, such as /var/lib/docker.
+		isProgram := !wrapped || dir == "" || strings.HasSuffix(dir, "bin/")
+		switch {
+		case strings.Contains(word, "="): // a variable or an option
+		case clients[name] != "" && isProgram:
+			return name
+		case slices.Contains(wrappers, name):
+			wrapped = true
+		case !wrapped:
+			return ""
+		}
+	}
+	return ""
+}
+
+// Warning returns the warning about a client without a stop command, or "". Log it also with -q.
+func (o Options) Warning(args ...string) string {
+	name := o.Client(args...)
+	if name == "" {
+		return ""
+	}
+	return fmt.Sprintf("tenure cannot stop work that %s starts, so it may run on two hosts at once; "+
+		"add a stop command, such as --stop-cmd '%s', or --stop-cmd none if no work outlives the command", name, clients[name])
+}

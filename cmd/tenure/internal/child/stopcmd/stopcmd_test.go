@@ -1,0 +1,62 @@
+package stopcmd
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestClient(t *testing.T) {
+	for line, want := range map[string]string{
+		"docker run --rm app":                       "docker",
+		"/opt/tools/podman run app":                 "podman",
+		"cd /srv && A=b docker compose up >log":     "docker",
+		"sudo -u app /usr/bin/systemctl start app":  "systemctl",
+		`sh -c 'exec docker-compose up'`:            "docker-compose",
+		"timeout 1h flock /run/x docker exec db ls": "docker",
+		"./backup.sh docker":                        "",
+		"nice du /var/lib/docker":                   "",
+		"TOOL=/usr/bin/docker ./report":             "",
+		"docker-gc":                                 "",
+	} {
+		if got := (Options{}).Client(line); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+		if got := (Options{Line: none}).Warning(line); got != "" {
+			t.Errorf("%s with none: %s", line, got)
+		}
+	}
+}
+
+func FuzzClient(f *testing.F) {
+	f.Add("A=b sudo 'docker' run; ls")
+	f.Fuzz(func(t *testing.T, line string) {
+		if got := (Options{}).Client(line); got != "" && (clients[got] == "" || !strings.Contains(line, got)) {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestARefusalNamesALeaseThatFits(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		timeout     time.Duration
+		short, fits Lease
+		remedy      string
+	}{
+		{0, Lease{TTL: 3 * s}, Lease{TTL: 9 * s}, "least --ttl 9s,"},
+		{15 * s, Lease{TTL: 49 * s}, Lease{TTL: 50 * s}, "least --ttl 50s,"},
+		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "least --ttl 19s,"},
+		{0, Lease{TTL: 120 * s, PeerTimeout: 3 * s}, Lease{TTL: 120 * s, PeerTimeout: 8 * s}, "least --peer-timeout 8s,"},
+		{5 * s, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: 25 * s, PeerTimeout: 20 * s}, "least --peer-timeout 20s and --ttl 25s,"},
+		{maxTimeout, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: time.Hour, PeerTimeout: 40 * time.Minute}, "--peer-timeout 40m0s and"},
+	} {
+		o := Options{Line: "true", Timeout: c.timeout}
+		if err := o.Fits(c.short); err == nil || !strings.Contains(err.Error(), c.remedy) {
+			t.Errorf("%v in %+v: got %v, want %q", c.timeout, c.short, err, c.remedy)
+		}
+		if err := o.Fits(c.fits); err != nil {
+			t.Errorf("%v in %+v: %v", c.timeout, c.fits, err)
+		}
+	}
+}

@@ -1,0 +1,125 @@
+//go:build unix
+
+package run
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/shard"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file runs the stop command at the start, for work that a crash or a reboot has left on this host.
+
+// parallelStops is how many shards are stopped at a time.
+const parallelStops = 16
+
+// leftovers is the run of the stop command that needs no store.
+type leftovers struct {
+	running sync.WaitGroup
+	err     error
+}
+
+// stopLeftovers begins to stop the work that the flags describe. It does not wait for the store, because another host may lead while
+// this one cannot reach it. The caller must call end.
+func (r *runner) stopLeftovers(ctx context.Context) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	if r.flags.stop.Given() {
+		r.leftovers.running.Go(func() { r.leftovers.err = r.stopAll(ctx, r.workOf(r.flags.group.spec())) })
+	}
+	return func() {
+		cancel()
+		r.leftovers.running.Wait()
+	}
+}
+
+// awaitLeftovers returns when this member may campaign. It also stops the shards that only the store knows.
+func (r *runner) awaitLeftovers(ctx context.Context, st store.Store) error {
+	r.leftovers.running.Wait()
+	if r.leftovers.err != nil || !r.flags.stop.Given() || !r.flags.group.given() {
+		return r.leftovers.err
+	}
+	var stored shard.Status
+	err := store.Await(ctx, func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, r.flags.TTL)
+		defer cancel()
+		stored, err = shard.Read(ctx, st, r.election)
+		return err
+	}, nil)
+	if err != nil && !errors.Is(err, shard.ErrNoGroup) {
+		return err
+	}
+	rest := r.workOf(stored.Spec)
+	for election := range r.workOf(r.flags.group.spec()) {
+		delete(rest, election)
+	}
+	return r.stopAll(ctx, rest)
+}
+
+// spec returns the shards or slots that the flags name.
+func (f *groupFlags) spec() shard.Spec { return shard.Spec{Count: f.shards + f.slots, Names: f.names} }
+
+// workOf returns the elections of these shards, or the run's only election, each with its own variables.
+func (r *runner) workOf(spec shard.Spec) map[string][]string {
+	if !r.flags.group.given() {
+		return map[string][]string{r.election: nil}
+	}
+	// A member has one slot at a time, so its stop command may ignore the slot. It would then also stop the holder of another one.
+	ignoresSlot := !r.flags.group.sharded() && !strings.Contains(r.flags.stop.Line, "TENURE_")
+	work := map[string][]string{}
+	for i := range spec.Len() {
+		election := r.election + "/" + protocol.Escape(spec.Name(i))
+		if ignoresSlot && guard.Works(r.WorkName(election)) {
+			return nil
+		}
+		work[election] = shardVariables(spec.Name(i), i, spec.Len())
+	}
+	return work
+}
+
+// stopAll runs the stop command for each election until it succeeds.
+func (r *runner) stopAll(ctx context.Context, work map[string][]string) error {
+	if len(work) == 0 {
+		return nil
+	}
+	pool, err := guard.StartPool(ctx, child.GuardCommand()...)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var stops sync.WaitGroup
+	turns := make(chan struct{}, parallelStops)
+	for election, vars := range work {
+		if turns <- struct{}{}; ctx.Err() != nil {
+			break
+		}
+		stops.Go(func() {
+			defer func() { <-turns }()
+			cmd := guard.Command{Env: r.environmentAs(r.flags.ID, r.StoreURL(), election, vars...)}
+			ended := r.Attend(&cmd, r.workFor(election))
+			result, err := pool.RunStop(ctx, cmd)
+			ended(guard.Exit{Stop: result})
+			if err != nil {
+				fail(err)
+			}
+		})
+	}
+	stops.Wait()
+	return context.Cause(ctx)
+}
+
+// workFor describes CMD in an election, which may be that of a shard.
+func (r *runner) workFor(election string) member.Work {
+	log := r.Log
+	log.Election = election
+	return member.Work{Election: election, Stop: r.flags.stop, Info: log.Info, Warn: log.Warn}
+}

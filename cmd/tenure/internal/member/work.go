@@ -1,0 +1,94 @@
+//go:build unix
+
+package member
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/store/storeurl"
+)
+
+// repeatWarning is how often the log repeats that work has not stopped.
+const repeatWarning = time.Minute
+
+// Work describes the command of an election, a shard or a job.
+type Work struct {
+	Election   string
+	Stop       stopcmd.Options
+	Shell      string // for the stop command; default /bin/sh
+	Info, Warn func(event, format string, args ...any)
+	OnStopping func() // if not nil, is called when the stop command has begun, or a process has survived its kill
+}
+
+// StoreURL returns the URL of the store, also before it is open.
+func (p *Process) StoreURL() string {
+	url, _, _ := p.flags.WhichStore() // Open reports the error
+	return stores.Absolute(url)
+}
+
+// WorkName returns the guard.StopCommand.Work of an election.
+func (p *Process) WorkName(election string) string {
+	return storeurl.Redacted(p.StoreURL()) + "\n" + election
+}
+
+// Attend gives c the stop command of w, and reports for as long as the work does not stop. Call ended when c has ended or has failed
+// to start.
+func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
+	if w.Stop.Given() {
+		c.Stop = &guard.StopCommand{
+			Args: []string{cmp.Or(w.Shell, "/bin/sh"), "-c", w.Stop.Line}, Timeout: w.Stop.Time(p.flags.Lease()), Work: p.WorkName(w.Election),
+		}
+	}
+	c.Progress = make(chan guard.Progress, 1)
+	done, failed := make(chan struct{}), false
+	var watching sync.WaitGroup
+	watching.Go(func() { failed = p.watchProgress(w, c.Progress, done) })
+	return func(exit guard.Exit) {
+		close(done)
+		watching.Wait()
+		log := w.Info
+		if failed {
+			p.SetUnstopped(w.Election, "")
+			log = w.Warn // a log with the failure must also have its end
+		}
+		switch {
+		case exit.Stop == guard.StopSucceeded:
+			log("stop-cmd", "the stop command has succeeded")
+		case exit.Stop == guard.StopSkipped:
+			log("stop-cmd", "skipped the stop command, because another member on this host leads")
+		case failed && c.Stop == nil:
+			log("unstopped", "all processes of the command have ended")
+		case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
+			w.Warn("warning", "a signal has ended only the client %s; its work may go on, because there is no --stop-cmd", w.Stop.Client(c.Args...))
+		}
+	}
+}
+
+// watchProgress reports failures until done is closed, and returns whether there was any.
+func (p *Process) watchProgress(w Work, progress <-chan guard.Progress, done <-chan struct{}) bool {
+	logged := map[string]time.Time{}
+	for {
+		select {
+		case <-done:
+			return len(logged) > 0
+		case news := <-progress:
+			if w.OnStopping != nil {
+				w.OnStopping()
+			}
+			if news.Failure == "" {
+				continue
+			}
+			p.SetUnstopped(w.Election, news.Failure)
+			if time.Since(logged[news.Failure]) >= repeatWarning {
+				logged[news.Failure] = time.Now()
+				w.Warn("unstopped", "%s; the work may still run, so this member waits, and tries again", cli.Plain(news.String()))
+			}
+		}
+	}
+}
