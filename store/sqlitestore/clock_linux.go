@@ -25,7 +25,10 @@ type bootClock struct {
 
 func newClock() (clock, error) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
+	if _, noProc := os.Stat("/proc/self/ns"); err != nil && noProc == nil {
+		boot = []byte(kernel.ID()) // systemd's ProcSubset=pid hides /proc/sys, but not the time namespace
+	}
+	if err != nil && len(boot) == 0 {
 		return nil, fmt.Errorf("%w: sqlite: no identity of this boot; is /proc mounted? %w", store.ErrUnsupported, err)
 	}
 	ns, err := os.Readlink("/proc/self/ns/time")

@@ -18,7 +18,13 @@ import (
 // childBoot names a file that a child reads instead of its boot ID, as in a container.
 const childBoot = "SQLITESTORE_TEST_BOOT"
 
+// noBoot, as the value of childBoot, hides the boot ID as systemd's ProcSubset=pid does.
+const noBoot = "none"
+
 func enterContainer() error {
+	if os.Getenv(childBoot) == noBoot {
+		return unix.Mount("proc", "/proc", "proc", 0, "subset=pid")
+	}
 	if path := os.Getenv(childBoot); path != "" {
 		return unix.Mount(path, "/proc/sys/kernel/random/boot_id", "", unix.MS_BIND, "")
 	}
@@ -30,13 +36,24 @@ func enterContainer() error {
 func TestContainerAndHostShareAFile(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
+	boot := filepath.Join(t.TempDir(), "boot_id")
+	write(t, boot, "00000000-1111-2222-3333-444444444444\n")
+	shareWithContainer(t, boot)
+}
+
+func TestAProcessWithoutABootIDSharesAFile(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	shareWithContainer(t, noBoot)
+}
+
+func shareWithContainer(t *testing.T, boot string) {
+	t.Helper()
 	f := newFile(t)
 	s := f.open(t, Options{})
 	if kernel, _ := s.clock.kernel(); kernel == "" {
 		t.Skip("this kernel does not say which it is; TestTakeOverPutsNobodyOut is for such")
 	}
-	boot := filepath.Join(t.TempDir(), "boot_id")
-	write(t, boot, "00000000-1111-2222-3333-444444444444\n")
 	cmd := f.command("put")
 	cmd.Env = append(cmd.Env, childBoot+"="+boot)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
