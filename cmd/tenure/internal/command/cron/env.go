@@ -4,8 +4,11 @@ package cron
 
 import (
 	"os"
+	"os/user"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
@@ -27,6 +30,8 @@ func (d *daemon) command(j *crontab.Job) guard.Command {
 		} else {
 			c.Dir = "/" // many users of services have no home
 		}
+	} else {
+		c.Env = childenv.Set(c.Env, missingLogin()...)
 	}
 	if home, _ := j.Variable("HOME"); home != "" {
 		c.Dir = home
@@ -34,6 +39,18 @@ func (d *daemon) command(j *crontab.Job) guard.Command {
 	c.Env = childenv.Set(childenv.Set(c.Env, j.Env...), "SHELL="+j.Shell())
 	return c
 }
+
+// missingLogin returns those of cron's variables that this process lacks, as it does in a unit without User=.
+var missingLogin = sync.OnceValue(func() []string {
+	u, err := user.LookupId(strconv.Itoa(os.Geteuid()))
+	if err != nil {
+		return nil // the user of a container may have no name
+	}
+	return slices.DeleteFunc([]string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}, func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return os.Getenv(name) != ""
+	})
+})
 
 // isPublic reports whether a job of another user inherits a variable. Any other one may hold a secret of root.
 func isPublic(variable string) bool {
