@@ -333,6 +333,20 @@ func TestPagesOfAMemberThatWaitsToJoin(t *testing.T) {
 	s.awaitStatus("/leader/n", http.StatusOK)
 }
 
+func TestProbesAreAnsweredBeforeTheStoreAnswers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.crontab("@daily true")
+	for _, line := range [][]string{args("run", "n", listening, forever), args("campaign", "n", listening), args("cron", "crontab", listening)} {
+		s := w.command(line...).setenv("TENURE_STORE=redis://" + testenv.Addresses(t, 1)[0]).begin().site()
+		for path, want := range map[string]int{"/livez": 200, "/healthz": 200, "/metrics": 200, "/readyz": 503, "/leader/n": 503} {
+			if got := s.status(path); got != want {
+				t.Errorf("%s: %s answers %d, want %d", line[0], path, got, want)
+			}
+		}
+	}
+}
+
 func TestPagesWhileTheStoreIsAway(t *testing.T) {
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{Members: 1})
@@ -349,6 +363,7 @@ func TestPagesWhileTheStoreIsAway(t *testing.T) {
 	}
 	s.awaitStatus("/leader/n", http.StatusServiceUnavailable)
 	s.awaitStatus("/healthz", http.StatusServiceUnavailable)
+	s.awaitStatus("/livez", http.StatusOK)
 	s.awaitStatus("/readyz", http.StatusServiceUnavailable)
 	if code, body := s.ask("GET", "/v1/elections"); code < 500 || !strings.Contains(body, `"error"`) {
 		t.Errorf("the elections: %d, %s", code, body)

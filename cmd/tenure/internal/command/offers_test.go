@@ -305,7 +305,7 @@ func (o *offers) pages(t *testing.T) {
 			if page != "/metrics" {
 				answer := ask(pages, http.MethodGet, page)
 				o.add("GET "+page, "status %d", answer.Code)
-				if err != nil || page == "/healthz" || page == "/readyz" {
+				if err != nil || page == "/livez" || page == "/healthz" || page == "/readyz" {
 					o.body(t, fmt.Sprintf("GET %s, status %d", page, answer.Code), answer.Body.Bytes())
 				}
 			}

@@ -24,7 +24,7 @@ type port struct {
 	handler  atomic.Pointer[http.Handler]
 }
 
-var errNoStore = errors.New("the store has not answered yet")
+var errNoStore = errors.New("has not joined yet: the store has not answered")
 
 // Listen answers on the address of --listen, if there is one, until Close. Call it before Open. Join adds the member's pages.
 func (p *Process) Listen() error {
