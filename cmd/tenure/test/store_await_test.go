@@ -78,14 +78,10 @@ func TestMembersWaitForAStoreThatComesLater(t *testing.T) {
 		p.stderr.await(p, "; waiting for it\n")
 	}
 	campaign.stdout.await(campaign, "error: open store: ")
-	m.await("EXTEND_TIMEOUT_USEC=") // otherwise systemd ends a start after 90 s
 	m.await("STATUS=joins the members of n; store ")
-	if m.has("READY=1") {
-		t.Error("it is ready before it has joined")
-	}
+	m.await("READY=1") // otherwise the boot waits for the store
 	start()
 	run.stdout.await(run, "works")
-	m.await("READY=1")
 	campaign.stdout.await(campaign, "elected\n")
 	observe.stdout.await(observe, "b leads\n")
 	for _, p := range []*proc{run, campaign, observe} {

@@ -53,7 +53,7 @@ func (s *Status) Set(format string, args ...any) {
 	s.showLocked()
 }
 
-// Ready reports that the member has a session. Only the first call has an effect.
+// Ready reports that the start is over. Only the first call has an effect.
 func (s *Status) Ready() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +78,7 @@ func (s *Status) Reloading() (done func()) {
 func (s *Status) Alive() { s.notifier.Alive() }
 
 // extend reports that the member works, and will report again within next. The service manager
-// limits the time until a service is ready, and a store may be unreachable for longer than that.
+// limits the time until a service is ready, and an old lease of the same ID may last longer than that.
 func (s *Status) extend(next time.Duration) {
 	s.Alive()
 	s.mu.Lock()
@@ -86,6 +86,13 @@ func (s *Status) extend(next time.Duration) {
 	if !s.ready {
 		s.notifier.Starting(next)
 	}
+}
+
+// awaitsStore reports a failed attempt to reach the store. It ends the start, because the boot of the host waits for that.
+func (s *Status) awaitsStore(trouble string) {
+	s.setTrouble(trouble)
+	s.Ready()
+	s.Alive()
 }
 
 // storeTrouble returns the trouble that keeps the member from its store, or "".
@@ -144,11 +151,9 @@ func (s *Status) trace() *tenure.Trace {
 		Trouble: func(_, request string, err error) {
 			switch request {
 			case memberlog.RequestOpen, memberlog.RequestJoin:
-				s.extend(LeastWatchdog(s.ttl))
-				s.setTrouble(err.Error()) // the error names the store
+				s.awaitsStore(err.Error()) // the error names the store
 			case memberlog.RequestSession:
-				s.extend(LeastWatchdog(s.ttl))
-				s.setTrouble(fmt.Sprintf("the store does not answer: %v", err))
+				s.awaitsStore(fmt.Sprintf("the store does not answer: %v", err))
 			}
 		},
 		DuplicateWait: func(_, _ string, atMost time.Duration) { s.extend(atMost + LeastWatchdog(s.ttl)) },
