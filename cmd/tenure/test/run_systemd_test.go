@@ -186,6 +186,20 @@ func TestWatchdogFollowsTheRenewals(t *testing.T) {
 	m.await("WATCHDOG=1")
 }
 
+func TestTheWatchdogsSignalEndsAMember(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	const work = `trap 'exit 7' ABRT; echo works; while :; do sleep 0.05; done`
+	abort := func(election string, env ...string) *proc {
+		p := w.command("run", election, "--ttl", keptTTL, "--", "sh", "-c", work).setenv(env...).begin()
+		p.stdout.await(p, "works")
+		p.signal(syscall.SIGABRT)
+		return p
+	}
+	abort("watched", "WATCHDOG_USEC=40000000000").expect(2).expectSays("SIGABRT", "goroutine ")
+	abort("unwatched").expect(7)
+}
+
 // TestWatchdogThatIsTooShortIsRefused checks a watchdog that would kill a healthy member.
 func TestWatchdogThatIsTooShortIsRefused(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,7 @@
 //	TERM, INT  stopping, CMD runs          kill CMD; the command then ends in order
 //	TERM, INT  stopping                    exit with 128 plus the signal; the guard kills all children
 //	HUP, QUIT  stopping                    as TERM, in a process that forwards no signals
+//	ABRT       under systemd's watchdog    print all stacks and exit; the guard kills all children
 //	any other  CMD or a shard starts       keep it until CMD runs, or has failed to start
 //	any other  CMD or shards run           forward it
 //	PIPE       any                         nothing: the member outlives the reader of its output
