@@ -29,6 +29,16 @@ type marker struct {
 
 const markerVersion = 1
 
+// NameIn returns the name of the server that a data directory belongs to. It returns "" for a new directory, and for one that
+// cannot be read, which [Start] reports.
+func NameIn(dir string) string {
+	var m marker
+	if text, err := os.ReadFile(filepath.Join(dir, markerFile)); err != nil || json.Unmarshal(text, &m) != nil {
+		return ""
+	}
+	return m.Name
+}
+
 // dir is a data directory in use.
 type dir struct {
 	path string

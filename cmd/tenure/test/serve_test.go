@@ -200,6 +200,16 @@ func TestServeAlone(t *testing.T) {
 	expectOneError(t, s.w.do("serve", "--name", "b", "--data", s.w.path("data-b"), "--client", s.clients["a"]).expect(cli.ExitFailed), "in use", s.clients["a"])
 }
 
+// A host may be renamed, and the data must not depend on its name.
+func TestServeTakesItsNameFromItsData(t *testing.T) {
+	t.Parallel()
+	s := newServing(t, "former-host")
+	s.start("former-host")
+	s.kill("former-host")
+	p := s.w.start("serve", "--data", s.w.path("data-former-host"), "--client", s.clients["former-host"])
+	p.stdout.await(p, "former-host serves")
+}
+
 func TestServeRefuses(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -208,7 +218,7 @@ func TestServeRefuses(t *testing.T) {
 		says string
 	}{
 		{[]string{"extra"}, "want no arguments, got 1"},
-		{nil, "no name"},
+		{nil, "no data directory"},
 		{[]string{"--name", "a"}, "no data directory"},
 		{[]string{"--name", "a", "--data", "d", "--peers", "a"}, "want NAME=HOST:PORT"},
 		{[]string{"--name", "a", "--data", "d", "--peers", "a=127.0.0.1:1,a=127.0.0.1:2"}, `--peers names "a" twice`},

@@ -2,16 +2,19 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/url"
+	"os"
 	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +28,7 @@ import (
 func NewServe(c *cli.Flags) *cobra.Command {
 	var f serveFlags
 	cmd := &cobra.Command{
-		Use:   "serve --name NAME --data DIR",
+		Use:   "serve --data DIR",
 		Short: "Run a store server, alone or as one of three or five",
 		Long: `Runs a server that stores elections, for use without an etcd cluster. It prints the --store to
 use once it serves, and runs until a signal stops it.
@@ -63,7 +66,7 @@ type serveFlags struct {
 
 func (f *serveFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.conf.Name, "name", "", "name of this server, the same at every start")
+	flags.StringVar(&f.conf.Name, "name", "", "name of this server (default that in --data, or the host's)")
 	flags.StringVar(&f.conf.Dir, "data", "", "folder for the data of this server alone")
 	flags.BoolVar(&f.conf.Adopt, "adopt", false, "take over the data of a stopped etcd server in --data")
 	flags.StringSliceVar(&f.peers, "peers", nil, "all servers of a new cluster, as NAME=HOST:PORT,...")
@@ -93,6 +96,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 
 func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {
 	conf := f.conf
+	conf.Name = cmp.Or(conf.Name, embedded.NameIn(conf.Dir), shortHostname())
 	for address, files := range map[*string]embedded.TLS{
 		&conf.Client: conf.ClientTLS, &conf.ListenClient: conf.ClientTLS, &conf.Peer: conf.PeerTLS, &conf.ListenPeer: conf.PeerTLS,
 	} {
@@ -124,6 +128,12 @@ func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {
 	return conf, nil
 }
 
+func shortHostname() string {
+	host, _ := os.Hostname() // embedded.Start refuses an empty name
+	short, _, _ := strings.Cut(host, ".")
+	return short
+}
+
 // hostPort returns an address without the scheme and trailing slash of a URL, as etcd needs it. An
 // address with a scheme that does not match the server's TLS setting stays unchanged, and is
 // refused later.
@@ -139,6 +149,9 @@ func hostPort(address string, files embedded.TLS) string {
 	return address
 }
 
+// startLimit is how long the service manager, and so the boot, waits for a server. The first of three cannot serve without a second.
+const startLimit = 10 * time.Second
+
 // serve runs a server until a signal stops it or it fails.
 func serve(c *cli.Flags, cmd *cobra.Command, f *serveFlags, conf embedded.Config) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
@@ -146,6 +159,8 @@ func serve(c *cli.Flags, cmd *cobra.Command, f *serveFlags, conf embedded.Config
 	notify := systemd.Start(func(err error) { conf.Logger.Warn(err.Error()) })
 	defer notify.Close()
 	defer context.AfterFunc(ctx, notify.Stopping)()
+	notify.Status("does not serve yet")
+	defer time.AfterFunc(startLimit, notify.Ready).Stop()
 	site, err := f.openSite(conf)
 	if err != nil {
 		return err
