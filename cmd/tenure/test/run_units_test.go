@@ -64,8 +64,7 @@ func (s service) start(w *world, m *manager, replace ...string) *proc {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	short, _, _ := strings.Cut(host, ".")
-	line := strings.NewReplacer(append(replace, "%i", "nightly", "%H", host, "%l", short)...).Replace(s["ExecStart"])
+	line := strings.NewReplacer(append(replace, "%i", "nightly", "%H", host)...).Replace(s["ExecStart"])
 	args := strings.Fields(line)
 	if args[0] != "/usr/local/bin/tenure" {
 		w.t.Fatalf("ExecStart=%s", s["ExecStart"])
@@ -95,10 +94,10 @@ func TestUnitOfAMember(t *testing.T) {
 	m.await("STATUS=leads nightly, token ")
 	m.await("WATCHDOG=1")
 	p.stdout.await(p, "works nightly \n")
-	if s["Type"] != "notify" || s["KillMode"] != "mixed" {
+	if s["Type"] != "notify" || s["KillMode"] != "process" {
 		t.Errorf("Type=%s, KillMode=%s", s["Type"], s["KillMode"])
 	}
-	p.signal(syscall.SIGTERM) // only to the main process, as with KillMode=mixed
+	p.signal(syscall.SIGTERM) // only to the main process, as with KillMode=process
 	m.await("STOPPING=1")
 	code := p.wait()
 	if !slices.Contains(strings.Fields(s["SuccessExitStatus"]), fmt.Sprint(code)) {
@@ -152,7 +151,7 @@ func TestUnitsAreVerified(t *testing.T) {
 	t.Parallel()
 	verify := testenv.Program(t, "systemd-analyze", "systemd")
 	dir := t.TempDir()
-	for _, name := range []string{"tenure@.service", "tenure-serve.service"} {
+	for _, name := range []string{"tenure@.service", "tenure-cron@.service", "tenure-serve.service"} {
 		text, err := os.ReadFile(filepath.Join(unitsDir, name))
 		if err != nil {
 			t.Fatal(err)
@@ -163,7 +162,8 @@ func TestUnitsAreVerified(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"), filepath.Join(dir, "tenure-serve.service")).CombinedOutput()
+	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"),
+		filepath.Join(dir, "tenure-cron@shop.service"), filepath.Join(dir, "tenure-serve.service")).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v: %s", err, out)
 	}

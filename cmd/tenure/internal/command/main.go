@@ -12,12 +12,13 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/reaper"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/stoppost"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
 )
 
-// Main is the main function of the command. The same program also runs as a guard, and as process 1 of a
-// container.
+// Main is the main function of the command. The same program also runs as a guard, at the end of a unit,
+// and as process 1 of a container.
 func Main() {
 	switch {
 	case reaper.Needed():
@@ -25,6 +26,8 @@ func Main() {
 	case len(os.Args) >= 2 && os.Args[1] == child.GuardArg:
 		// An older "tenure cron" adds the argument "small". It starts this program if its file was replaced while it ran.
 		os.Exit(guard.Main(connectToRelease)) // before anything that takes time
+	case len(os.Args) >= 2 && os.Args[1] == stoppost.Arg:
+		os.Exit(stoppost.Main(os.Args[2:], child.GuardArg))
 	}
 	os.Exit(Execute(context.Background(), os.Args[1:]))
 }

@@ -1,0 +1,110 @@
+// Package stoppost is the ExecStopPost= of the units. It waits for the guards of a tenure that has ended, and then kills all that is
+// left in the unit.
+//
+// No setting of systemd does both. KillMode=mixed kills a guard together with its parent, before it has stopped the work. With
+// KillMode=process alone, or ExitType=cgroup, the work goes on if the guard was killed too.
+package stoppost
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Arg is the argument that selects Main. Units that users have copied contain it, so it must stay.
+const Arg = "__stop-post"
+
+const pause = 50 * time.Millisecond
+
+// Main returns the exit code. Its one argument is the name of the unit. Guards have guardArg as their first argument.
+// TimeoutStopSec= limits its time.
+func Main(args []string, guardArg string) int {
+	if err := run(args, guardArg); err != nil {
+		fmt.Fprintf(os.Stderr, "tenure: %s: %v\n", Arg, err)
+		return 1
+	}
+	return 0
+}
+
+func run(args []string, guardArg string) error {
+	if len(args) != 1 || os.Getenv("SERVICE_RESULT") == "" {
+		return fmt.Errorf("this command is for a unit: ExecStopPost=+tenure %s %%n", Arg)
+	}
+	own, err := os.ReadFile("/proc/self/cgroup")
+	if err != nil {
+		return err
+	}
+	folder := folderOf(args[0], string(own))
+	if folder == "" {
+		return fmt.Errorf("this process is not in the service %q", args[0])
+	}
+	for ; ; time.Sleep(pause) {
+		left, err := others(folder)
+		if err != nil || len(left) == 0 {
+			return err
+		}
+		if slices.ContainsFunc(left, func(pid int) bool { return isOrphanedGuard(pid, guardArg, left) }) {
+			continue
+		}
+		for _, pid := range left {
+			if p, err := os.FindProcess(pid); err == nil {
+				_ = p.Kill() // a process that survives is found again
+				_ = p.Release()
+			}
+		}
+	}
+}
+
+// folderOf returns the control group of a service, or "" if the text of /proc/PID/cgroup names another one.
+func folderOf(unit, cgroups string) string {
+	for _, h := range []struct{ controller, mount string }{{"name=systemd", "/sys/fs/cgroup/systemd"}, {"", "/sys/fs/cgroup"}} {
+		for line := range strings.Lines(cgroups) {
+			fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
+			if len(fields) != 3 || fields[1] != h.controller {
+				continue
+			}
+			path := strings.TrimSuffix(fields[2], "/.control") // with Delegate=
+			if strings.HasSuffix(unit, ".service") && strings.HasSuffix(path, "/"+unit) {
+				return h.mount + path
+			}
+		}
+	}
+	return ""
+}
+
+// others returns the processes in a control group and below it, except this one.
+func others(folder string) (pids []int, err error) {
+	err = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
+		var list []byte
+		if err == nil && d.Name() == "cgroup.procs" {
+			list, err = os.ReadFile(path)
+		}
+		for field := range strings.FieldsSeq(string(list)) {
+			if pid, _ := strconv.Atoi(field); pid > 0 && pid != os.Getpid() { // 0 is a process of another namespace
+				pids = append(pids, pid)
+			}
+		}
+		if path != folder && errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return pids, err
+}
+
+// isOrphanedGuard reports whether a process is a guard whose parent has ended. The guard of a daemon that a job has left behind
+// would never end.
+func isOrphanedGuard(pid int, guardArg string, unit []int) bool {
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // after an error, the process is gone
+	if args := strings.Split(string(line), "\x00"); len(args) < 2 || args[1] != guardArg {
+		return false
+	}
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // as above
+	return !slices.ContainsFunc(unit, func(parent int) bool { return strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", parent)) })
+}
