@@ -13,6 +13,8 @@ COPY --from=build /out/tenure /usr/local/bin/tenure
 COPY examples/container/work /usr/local/bin/work
 RUN mkdir /data && chown 65532:65532 /data
 USER 65532:65532
+# The default store is in the home folder.
+ENV HOME=/data
 # The form with brackets: a shell between would be process 1, and keep signals to itself.
 ENTRYPOINT ["tenure"]
 CMD ["run", "nightly", "--", "work"]

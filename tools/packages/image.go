@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -69,11 +70,17 @@ func writeImage(out, parts string, r release, date time.Time) error {
 		return err
 	}
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
+	var forDocker tarball.Manifest
 	for _, b := range binaries {
 		image, err := platformImage(filepath.Join(parts, b.Name()), b.Name(), r, date)
 		if err != nil {
 			return fmt.Errorf("image for %s: %w", b.Name(), err)
 		}
+		entry, err := dockerEntry(image, "tenure:"+r.Version+"-"+b.Name())
+		if err != nil {
+			return err
+		}
+		forDocker = append(forDocker, entry)
 		platform := v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: b.Name()}}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: runnable{image}, Descriptor: platform})
 	}
@@ -93,6 +100,13 @@ func writeImage(out, parts string, r release, date time.Time) error {
 		return err
 	}
 	if err := l.AppendIndex(index, layout.WithAnnotations(name)); err != nil {
+		return err
+	}
+	manifest, err := json.Marshal(forDocker)
+	if err != nil {
+		return err
+	}
+	if err := l.WriteFile("manifest.json", manifest, 0o644); err != nil {
 		return err
 	}
 	archive := filepath.Join(dir, "archive")

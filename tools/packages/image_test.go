@@ -14,9 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
@@ -57,6 +59,22 @@ func TestImageHasEveryPlatform(t *testing.T) {
 	}
 	if !slices.Equal(found, []string{"linux/amd64", "linux/arm64"}) {
 		t.Errorf("platforms: %v", found)
+	}
+}
+
+func TestImageIsInDockersOwnFormatToo(t *testing.T) {
+	t.Parallel()
+	archive := buildImage(t)
+	for _, arch := range []string{"amd64", "arm64"} {
+		tag, err := name.NewTag("tenure:1.2.3-" + arch)
+		if err != nil {
+			t.Fatal(err)
+		}
+		image, err := tarball.Image(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }, &tag)
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkImage(t, image, arch)
 	}
 }
 

@@ -1,0 +1,23 @@
+package main
+
+import (
+	"path"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+)
+
+// dockerEntry describes an image of the OCI archive for manifest.json, without which Docker's classic image store loads nothing.
+// That store has no image for several platforms, so each needs a tag of its own.
+func dockerEntry(image v1.Image, tag string) (tarball.Descriptor, error) {
+	manifest, err := image.Manifest()
+	if err != nil {
+		return tarball.Descriptor{}, err
+	}
+	blob := func(d v1.Descriptor) string { return path.Join("blobs", d.Digest.Algorithm, d.Digest.Hex) }
+	entry := tarball.Descriptor{Config: blob(manifest.Config), RepoTags: []string{tag}}
+	for _, layer := range manifest.Layers {
+		entry.Layers = append(entry.Layers, blob(layer))
+	}
+	return entry, nil
+}
