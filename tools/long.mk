@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	interop etcdlines benchmarks-short deb
+	interop etcdlines benchmarks-short deb hosts
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -219,3 +219,12 @@ systems-all: $(golangcilint) #: go vet and staticcheck for macOS and Windows, on
 .PHONY: deb
 deb: #: build the .deb as a release does; as root, also install it and let two members take turns
 	.ci/packages
+
+# Some of the tests: make hosts HOSTS=TheWorkRunsOnOneHost/unit
+HOSTS ?= .
+
+.PHONY: hosts
+hosts: compose #: the .deb and the manual's recipes under systemd and Docker, in an emulated machine; needs root on Debian for amd64
+	test/hosts/vm image
+	test/hosts/files
+	$(gotest) -count=1 -v -timeout 90m -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts

@@ -17,6 +17,8 @@ POSTGRES_PACKAGE := postgresql=18.6
 # Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
 MYSQL_PACKAGE  := mysql-server=9.6.0
 GARAGE_PACKAGE := garage=2.2.0
+# Debian 12 has no "docker compose".
+COMPOSE_PACKAGE := docker-compose=2.26.1
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/nats-server
@@ -90,6 +92,9 @@ mysql: bin/mysql/bin/mysqld #: get MySQL into ./bin, with micromamba; only "make
 .PHONY: garage
 garage: bin/garage/bin/garage #: the same for Garage
 
+.PHONY: compose
+compose: bin/compose/bin/docker-compose #: the same for Docker Compose
+
 bin/postgres-new/bin/initdb: package := $(POSTGRES_PACKAGE)
 bin/postgres-new/bin/initdb: title := PostgreSQL 17 or newer
 # The tests also find a PostgreSQL of the system, so "make servers" goes on without this one.
@@ -98,8 +103,10 @@ bin/mysql/bin/mysqld: package := $(MYSQL_PACKAGE)
 bin/mysql/bin/mysqld: title := MySQL
 bin/garage/bin/garage: package := $(GARAGE_PACKAGE)
 bin/garage/bin/garage: title := Garage
+bin/compose/bin/docker-compose: package := $(COMPOSE_PACKAGE)
+bin/compose/bin/docker-compose: title := Docker Compose
 # The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
-bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage:
+bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compose/bin/docker-compose:
 	if command -v micromamba >/dev/null; then \
 		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
 		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \

@@ -1,0 +1,43 @@
+package hosts
+
+import "testing"
+
+func TestAJobInARunningContainerStops(t *testing.T) {
+	g := newGuest(t)
+	g.follow("exec script")
+	g.run("stop-job web report; docker run -d --name web -v /srv/app:/data your-image sleep 1000; stop-job web report")
+	g.write("your-crontab", fromManual(t, "exec job"))
+	g.follow("cron")
+	g.eventually("a run by hand", func() bool { return g.tenure("jobs", "shop/report", "--run").Run() == nil })
+	g.awaitWork("guest")
+	g.run("pgrep -ox report >/run/old")
+	g.signal("tenure-cron@shop", "KILL")
+	g.await("systemctl show -p NRestarts tenure-cron@shop | grep -x NRestarts=1")
+	g.run("docker exec web true; ! kill -0 $(cat /run/old)")
+}
+
+func TestTheImages(t *testing.T) {
+	g := newGuest(t)
+	g.step("of a release", func() {
+		g.run("docker load -i /mnt/image.tar; docker run --rm tenure:0.0.0-amd64 run n -- tenure version")
+	})
+	g.step("of the example, with Compose", func() {
+		const works = "cd examples/container; docker compose logs --since 3s worker | grep 'works, token'"
+		g.run("/mnt/base-images; cp -r /mnt/examples .; mkdir -p cmd/tenure")
+		g.follow("example up")
+		g.await(works)
+		g.run("cd examples/container\n" + fromManual(t, "example kill"))
+		g.await(works)
+		g.run("cd examples/container; [ $(docker compose ps -q worker | wc -l) = 2 ]; docker compose kill")
+	})
+	g.step("of the example, with its default command", func() {
+		g.run("docker run -d --name default tenure-example")
+		g.await("docker logs default | grep 'works, token'")
+	})
+	g.step("of the guide to cron", func() {
+		g.write("cron/Dockerfile", "FROM your-image\n"+fromManual(t, "cron image"))
+		g.write("cron/crontab", "@every 2s echo I am $((6 * 7))")
+		g.run("cp /mnt/tenure cron; docker build -t cron cron; docker run -d --name cron -e TENURE_STORE=etcd://" + storeAddress + " cron")
+		g.await("docker logs cron | grep 'I am 42'")
+	})
+}
