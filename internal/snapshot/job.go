@@ -49,7 +49,7 @@ type JobJSON struct {
 	Runs   []RunJSON   `json:"runs,omitzero"`
 	Missed []time.Time `json:"missed,omitzero"`
 
-	Unstopped []unstopped.Work `json:"unstopped,omitempty"` // only from "tenure jobs"
+	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
 }
 
 // RunJSON is the JSON form of a run.

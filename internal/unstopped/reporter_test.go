@@ -126,7 +126,7 @@ func TestManyFailuresFitIntoOneKey(t *testing.T) {
 			r.Set(fmt.Sprint("orders/", i), strings.Repeat("€", 1000))
 		}
 		all := OfGroup(w.settled(), "orders")
-		if n := len(all); n < 50 || n*maxReason > room || n+all[n-1].More != 1000 || w.commits.Load() > 2 {
+		if n := len(all); n < 50 || n > 100 || n+all[n-1].More != 1000 || w.commits.Load() > 2 {
 			t.Errorf("%d reports after %d commits", n, w.commits.Load())
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/jsonform"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/internal/web/overview"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -96,9 +97,15 @@ func StorePages(from string, st func() (store.Store, error)) Pages {
 			if !snapshot.Readable(err) { // a corrupt record is the error of its job
 				return nil, err
 			}
+			left, err := unstopped.Read(ctx, st)
+			if !snapshot.Readable(err) && !errors.Is(err, store.ErrDenied) {
+				return nil, err
+			}
 			found := JobsJSON{Jobs: []*snapshot.JobJSON{}}
 			for _, j := range jobs {
-				found.Jobs = append(found.Jobs, snapshot.NewJobJSON(j))
+				out := snapshot.NewJobJSON(j)
+				out.Unstopped = unstopped.Of(left, j.Name)
+				found.Jobs = append(found.Jobs, out)
 			}
 			return found, nil
 		},

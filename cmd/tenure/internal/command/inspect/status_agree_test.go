@@ -148,6 +148,7 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 		testenv.Check(t, showAll(&cli.Flags{}, cmd, st, "mem:"))
 		expect("status", factsIn(out.String(), map[string]string{`^(\S+) .*not stopped: (\S+) on b since .*: exit code 1`: "$1: $2"}),
 			"app: app", "orders: orders/1", "report: report")
+		expect("/v1/jobs", factsIn(get("/v1/jobs"), map[string]string{`"election":"([^"]*)","member":"b"`: "$1"}), "report")
 		expect("the page", factsIn(get("/overview.json"), map[string]string{`"election":"([^"]*)","member":"b"`: "$1"}), left...)
 		expect("/metrics", factsIn(get("/metrics"), map[string]string{`^tenure_unstopped_work\{election="(.*)",member="b"} 1`: "$1"}), left...)
 	})

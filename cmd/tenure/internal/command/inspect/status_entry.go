@@ -30,6 +30,7 @@ func newStatusJSON(e snapshot.Entry) StatusJSON {
 	out := StatusJSON{StatusJSON: cli.NewStatusJSON(e.Status), Outage: e.Outage != nil, Unstopped: e.Unstopped}
 	if e.Job != nil {
 		out.Job = snapshot.NewJobJSON(*e.Job)
+		out.Job.Unstopped = e.Unstopped
 	}
 	if e.Group != nil {
 		out.Group, out.Outage = e.Group.JSON(), e.Group.State == groups.Outage
