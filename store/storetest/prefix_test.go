@@ -16,6 +16,10 @@ import (
 // refuses.
 func TestCasesKeepToThePrefix(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, casesKeepToThePrefix)
+}
+
+func casesKeepToThePrefix(t *testing.T) {
 	const prefix = "scratch/"
 	base := memstore.New()
 	h := harness(base)
@@ -37,11 +41,9 @@ func TestCasesKeepToThePrefix(t *testing.T) {
 		return b, nil
 	}
 	for _, c := range storetest.Cases() {
-		t.Run(c.Name, func(t *testing.T) {
-			if err := c.Run(t.Context(), h); err != nil {
-				t.Error(err)
-			}
-		})
+		if err := c.Run(t.Context(), h); err != nil {
+			t.Errorf("%s: %v", c.Name, err)
+		}
 	}
 	if written == 0 {
 		t.Error("nothing was written")

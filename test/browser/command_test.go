@@ -48,7 +48,7 @@ func build(t testing.TB) string {
 			return
 		}
 		command.path = filepath.Join(dir, "tenure")
-		build := exec.CommandContext(context.WithoutCancel(t.Context()), "go", "build", "-o", command.path, ".")
+		build := exec.CommandContext(context.WithoutCancel(t.Context()), "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", command.path, ".")
 		build.Dir = "../../cmd/tenure"
 		if out, err := build.CombinedOutput(); err != nil {
 			command.err = fmt.Errorf("%w\n%s", err, out)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -21,20 +22,23 @@ func TestConformance(t *testing.T) {
 			return errors.Join(store.Raise(ctx, st, 1000), st.Close())
 		},
 	} {
-		mem := memstore.New()
-		if err := prepare(t.Context(), mem); err != nil {
-			t.Fatal(err)
-		}
-		h := storetest.Harness{
-			Open:    func(context.Context) (store.Store, error) { return revisions.New(mem.Open(), false), nil },
-			Compact: func(context.Context, store.Store) error { mem.Compact(1 << 40); return nil },
-		}
-		for _, c := range storetest.Cases() {
+		for i, c := range storetest.Cases() {
 			t.Run(name+"/"+c.Name, func(t *testing.T) {
 				t.Parallel()
-				if err := c.Run(t.Context(), h); err != nil {
-					t.Error(err)
-				}
+				synctest.Test(t, func(t *testing.T) {
+					mem := memstore.New()
+					if err := prepare(t.Context(), mem); err != nil {
+						t.Fatal(err)
+					}
+					h := storetest.Harness{
+						Open:    func(context.Context) (store.Store, error) { return revisions.New(mem.Open(), false), nil },
+						Compact: func(context.Context, store.Store) error { mem.Compact(1 << 40); return nil },
+					}
+					// Cases of one call wait for each other, which a bubble does not allow.
+					if err := storetest.Cases()[i].Run(t.Context(), h); err != nil {
+						t.Error(err)
+					}
+				})
 			})
 		}
 	}
