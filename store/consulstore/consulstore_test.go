@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -11,7 +12,7 @@ import (
 func TestDriver(t *testing.T) {
 	t.Parallel()
 	addr := address(t)
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(_ context.Context, name string) (regstore.Registers, error) {
 			return connect(addr, Options{Name: name})
 		},

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storetest"
 )
@@ -18,6 +19,7 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	for name, lab := range conforming {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "three nodes" || name == "password")
 			t.Parallel()
 			conf := lab.config(t)
 			conf.Prefix = "conformance/"

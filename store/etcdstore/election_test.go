@@ -208,7 +208,7 @@ func (p *poll) mustFinish(x tenuretest.Expect) {
 	}
 }
 
-// polled lists the clusters over which the elections run.
+// polled lists the clusters over which the elections run. In CI, each test takes another one.
 var polled = map[string]etcdtest.Options{
 	"one node":            {},
 	"three nodes":         {Members: 3},
@@ -220,6 +220,7 @@ func TestElectionsHandOver(t *testing.T) {
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "client certificates")
 			t.Parallel()
 			mustHandOver(t, newPollOver(t, electionTTL, opts, nil))
 		})
@@ -246,6 +247,7 @@ func TestElectionsFailOver(t *testing.T) {
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "three nodes")
 			t.Parallel()
 			mustFailOver(t, newPollOver(t, electionTTL, opts, nil))
 		})
@@ -432,6 +434,7 @@ func TestOperatingOnElections(t *testing.T) {
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "password")
 			t.Parallel()
 			open := handlesOn(t, configOf(t, etcdtest.New(t, opts), opts))
 			if err := operatetest.Run(t.Context(), open, electionTTL); err != nil {

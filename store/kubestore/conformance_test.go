@@ -6,6 +6,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -14,7 +15,7 @@ import (
 func TestDriver(t *testing.T) {
 	t.Parallel()
 	conf, ns := config(t, kubetest.Member), namespace(t, allVerbs)
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(_ context.Context, name string) (regstore.Registers, error) {
 			return newObjects(conf, Options{Namespace: ns, Name: name})
 		},

@@ -6,6 +6,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -17,7 +18,7 @@ func TestDriver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(ctx context.Context, name string) (regstore.Registers, error) {
 			p, err := u.pool()
 			if err != nil {

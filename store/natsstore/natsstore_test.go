@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/store"
@@ -19,7 +20,7 @@ import (
 func TestDriver(t *testing.T) {
 	t.Parallel()
 	url := address(t)
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.OverRegisters(),
 		func(ctx context.Context, name string) (regstore.Registers, error) {
 			return connect(ctx, url, Options{Name: name})
 		},

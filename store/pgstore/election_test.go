@@ -22,7 +22,7 @@ func TestElections(t *testing.T) {
 
 func TestClusters(t *testing.T) {
 	t.Parallel()
-	for _, c := range clustertest.Clustered() {
+	for _, c := range clustertest.Sample(clustertest.Clustered()) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			url := newDatabase(t)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
@@ -57,7 +58,7 @@ func connect(ctx context.Context, address string, opts Options) (*registers, err
 func TestDriver(t *testing.T) {
 	t.Parallel()
 	url := address(t)
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(ctx context.Context, name string) (regstore.Registers, error) {
 			return connect(ctx, url, Options{Key: name})
 		},

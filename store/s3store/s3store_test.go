@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -22,7 +23,7 @@ import (
 func TestDriver(t *testing.T) {
 	t.Parallel()
 	endpoint := server(t).Endpoint()
-	registerstest.Run(t,
+	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(ctx context.Context, name string) (regstore.Registers, error) {
 			return connect(ctx, s3test.Bucket, Options{Name: name, Endpoint: endpoint})
 		},

@@ -12,7 +12,7 @@ import (
 func TestClusters(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	for _, c := range clustertest.Clustered() {
+	for _, c := range clustertest.Sample(clustertest.Clustered()) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			f := newFile(t)

@@ -55,6 +55,7 @@ func TestNegativeControls(t *testing.T) {
 		"publishes again what it has taken back": {stale, []string{string(inOrder), string(atItsWord)}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, tt.broken == believer || tt.broken == deaf) // one for elections, and one for clusters
 			admit(t, tt.broken != "")
 			c, err := run(t.Context(), settings{
 				seed: 1, length: 2 * time.Minute, broken: tt.broken, log: t.Logf,

@@ -213,6 +213,7 @@ func TestVerifyNamesTheRuleThatIsBroken(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "unfenced" || name == "unsorted-lists") // as JSON, and as text
 			t.Parallel()
 			w := newWorldOver(t, t.TempDir(), "broken:"+name)
 			asJSON := name != "unsorted-lists"

@@ -57,6 +57,10 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 		return
 	}
 	w.joinsOldNodes()
+	// Each format has been read and written by now. For the rest, CI takes a full store and a small one.
+	if kind != storeenv.SQLite && kind != storeenv.NATS && !testenv.FullBreadth() {
+		return
+	}
 	var groups []oldGroup
 	if r.has(groupsAndSchedules) {
 		groups = w.joinsOldGroups(st, r)

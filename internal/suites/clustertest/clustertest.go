@@ -64,6 +64,17 @@ func OverRegisters() []Case {
 	return slices.DeleteFunc(Clustered(), func(c Case) bool { return overRegisters[c.Name] != "" })
 }
 
+// Sample returns the cases that CI runs over every real store, or all under "make breadth". etcd and
+// NATS always run all, as the representatives of full and small stores.
+func Sample(all []Case) []Case {
+	if testenv.FullBreadth() {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(c Case) bool {
+		return !slices.Contains([]string{"one/limits", "many/state", "many/watch", "many/death"}, c.Name)
+	})
+}
+
 func cases(checks []check) []Case {
 	cases := make([]Case, len(checks))
 	for i, c := range checks {

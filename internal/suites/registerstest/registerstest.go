@@ -37,8 +37,9 @@ type Store interface {
 	Compact(ctx context.Context) error
 }
 
-// Run runs the suites. The functions open the registers and the store that have a name of letters, digits and "-".
-func Run[Test T[Test], S Store](t Test, registers func(ctx context.Context, name string) (regstore.Registers, error), open func(ctx context.Context, name string) (S, error)) {
+// Run runs the suites, with the given cases of clusters. The functions open the registers and the store
+// that have a name of letters, digits and "-".
+func Run[Test T[Test], S Store](t Test, clusters []clustertest.Case, registers func(ctx context.Context, name string) (regstore.Registers, error), open func(ctx context.Context, name string) (S, error)) {
 	run := func(name string, check func(t Test) error) {
 		t.Run(name, func(t Test) {
 			t.Parallel()
@@ -86,7 +87,7 @@ func Run[Test T[Test], S Store](t Test, registers func(ctx context.Context, name
 	run("elections", func(t Test) error {
 		return operatetest.Run(t.Context(), opener(t, named(rand.Text())), 4*time.Second) // the history begins with the store
 	})
-	for _, c := range clustertest.OverRegisters() {
+	for _, c := range clusters {
 		run("clusters/"+c.Name, func(t Test) error {
 			return c.Run(t.Context(), t, clustertest.Harness{TTL: clustertest.TTL, Open: opener(t, named("clusters/"+c.Name))})
 		})
