@@ -20,7 +20,7 @@ var files = flag.String("files", "", "absolute path of the folder that ./files h
 const (
 	storeAddress = "10.78.0.1:2379"
 	shellAddress = "10.78.0.2:23"
-	patience     = 3 * time.Minute
+	patience     = 2 * time.Minute
 )
 
 // guest is a machine with the package, and the store outside it.
@@ -167,7 +167,7 @@ func (g *guest) awaitStatus(unit, pattern string) {
 // eventually asks less often than testenv.Eventually, whose questions would leave the machine no time to work.
 func (g *guest) eventually(what string, ok func() bool) {
 	g.t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Second) {
+	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Second) { //nolint:forbidigo // the machine sends no events
 		if time.Now().After(end) {
 			g.t.Fatalf("not within %v: %s", patience, what)
 		}
