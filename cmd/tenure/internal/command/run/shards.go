@@ -88,7 +88,7 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 	s.forget(t)
 	switch {
 	case ctx.Err() != nil || s.Signals.Stopping():
-		return nil //nolint:nilerr // the end of the term is no failure
+		return nil // the end of the term is no failure
 	case err != nil:
 		if !child.Unstartable(err) { // that ends the run, with a message of its own
 			s.Log.Warn("restart", "shard %s: command not started: %v; trying again", name, err)
