@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // Campaign waits until this member leads the election. The term lasts until Resign, Close or a
@@ -333,7 +334,7 @@ func (m *Member) termEnded(l *Leadership) {
 	}
 	m.history.ended(l)
 	m.note(func() {
-		m.opts.Logger.Info("term ended", "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
+		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), "term ended", "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
 		if f := m.opts.Trace.Ended; f != nil {
 			f(info, cause)
 		}

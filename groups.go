@@ -23,9 +23,7 @@ func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.note, Trouble: m.trouble,
 		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.obey, OrderLost: m.orderLost,
-		Warn: func(message string, args ...any) {
-			m.note(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
-		},
+		Warn: m.logWarning,
 		Failed: func(election string, token Token, err error) {
 			if f := m.opts.Trace.Failed; f != nil {
 				m.note(func() { f(TermInfo{election, m.opts.ID, token}, err) })

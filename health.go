@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// requestHealth stands for a health check in Trace.Trouble.
+const requestHealth = "health check"
+
 // watchHealth calls a health check until ctx ends, and passes each result to report: nil, or an
 // ErrUnhealthy.
 func (m *Member) watchHealth(ctx context.Context, election string, check func(context.Context) error, report func(error)) {
@@ -26,7 +29,7 @@ func (m *Member) watchHealth(ctx context.Context, election string, check func(co
 			failing = began
 			fallthrough
 		default:
-			m.trouble(election, "health check", err)
+			m.trouble(election, requestHealth, err)
 			if time.Since(failing) >= m.opts.HealthGrace {
 				report(fmt.Errorf("%w: %w", ErrUnhealthy, err))
 			}

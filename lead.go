@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -123,6 +124,7 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 		return r.outcome, r.err
 	case <-l.ctx.Done():
 	}
+	defer warn.IfLate(l.Cause(), l.s.m.logWarning, "election", l.c.election, "token", l.token)()
 	timer := time.NewTimer(opts.DrainTimeout)
 	defer timer.Stop()
 	select {

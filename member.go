@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -33,6 +34,7 @@ type Member struct {
 	opts     Options
 	instance string
 	notes    *inbox.Inbox[func()]
+	failures *warn.Failures
 	history  *historian    // nil: Options.History is not set
 	moves    *moveMarks    // set before the first session
 	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
@@ -102,6 +104,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		st:         st,
 		opts:       opts,
 		instance:   nonce(),
+		failures:   warn.NewFailures(opts.Logger, opts.TTL),
 		notes:      inbox.New[func()](),
 		unchecked:  map[string]lostorder.Order{},
 		candidates: map[string]*candidacy{},
@@ -269,7 +272,7 @@ func (m *Member) began(s *session) {
 	m.note(func() {
 		m.opts.Logger.Info("session started", "member", m.opts.ID, "session", info.ID, "ttl", info.TTL)
 		if info.TTL > m.opts.TTL {
-			m.opts.Logger.Warn("the store granted a longer TTL than asked for", "asked", m.opts.TTL, "granted", info.TTL)
+			m.opts.Logger.Info("the store granted a longer TTL than asked for", "asked", m.opts.TTL, "granted", info.TTL)
 		}
 		if f := m.opts.Trace.SessionStarted; f != nil {
 			f(info)
@@ -426,6 +429,11 @@ func (m *Member) working(open []*candidacy) bool {
 // goroutine of its own, so they delay nothing else.
 func (m *Member) note(f func()) { m.notes.Put(f) }
 
+// logWarning queues a warning for the Logger.
+func (m *Member) logWarning(message string, args ...any) {
+	m.note(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
+}
+
 // notify calls a queued function.
 func (m *Member) notify(f func()) {
 	if err := guarded(f); err != nil {
@@ -449,6 +457,9 @@ func (m *Member) trouble(election, request string, err error) {
 	loss := errors.Is(err, ErrWentBack) && !m.lossLogged.Swap(true)
 	m.note(func() {
 		m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
+		if request != requestHealth { // its errors are not the store's
+			m.failures.Add(m.opts.ID, request, err)
+		}
 		if loss {
 			m.opts.Logger.Error("the store has lost commits: restored from a backup, or emptied?", "member", m.opts.ID, "error", err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -82,8 +83,9 @@ type Options struct {
 	// to end. Default TTL/10, at most 1 s. Margin and TTL x Drift together may take up to a
 	// quarter of the TTL. The rest is long enough to survive one unanswered renewal.
 	Margin time.Duration
-	// Logger gets state changes at level Info, and retries at level Debug. By default nothing
-	// is logged.
+	// Logger gets dangers at the levels Warn and Error, state changes at Info, and retries at Debug.
+	// By default the dangers go to slog.Default, with at most five lines of a kind in ten minutes.
+	// For silence, set slog.New(slog.DiscardHandler).
 	Logger *slog.Logger
 	// Trace has callbacks for metrics, tests and alerts.
 	Trace *Trace
@@ -226,9 +228,7 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	}
 	o.HealthGrace = cmp.Or(o.HealthGrace, o.TTL)
 	o.FlapLimit = cmp.Or(o.FlapLimit, DefaultFlapLimit)
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.Logger = warn.Logger(o.Logger)
 	if o.Trace == nil {
 		o.Trace = &Trace{}
 	}

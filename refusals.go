@@ -10,7 +10,7 @@ import (
 // optionalRequests are the requests that a member can lead without, and the calls that do not go to the store.
 var optionalRequests = []string{
 	"watch", "watch shards", "observe", "write history", "leave terms out of history", "end a dead lease",
-	"callback", "ask policy", "health check", "use the lock file", requestReadOrders, lostorder.Request,
+	"callback", "ask policy", requestHealth, "use the lock file", requestReadOrders, lostorder.Request,
 }
 
 // refusalTrace returns the trace that applies Options.RefusalLimit. A new session or a heartbeat ends the streak of the session's

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -87,7 +88,7 @@ type Options struct {
 	// NeverLead keeps the node from competing.
 	NeverLead bool
 
-	// Logger gets state changes at Info and retries at Debug. By default nothing is logged.
+	// Logger gets state changes at Info and retries at Debug. The default is as in [tenure.Options].
 	Logger *slog.Logger
 	// Trace has callbacks for metrics, tests and alerts.
 	Trace *Trace
@@ -99,9 +100,7 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	o.DrainTimeout = cmp.Or(o.DrainTimeout, tenure.DefaultDrainTimeout)
 	o.TTL = cmp.Or(o.TTL, max(tenure.DefaultTTL, caps.MinTTL))
 	o.NodeTTL = cmp.Or(o.NodeTTL, max(o.TTL*4/5, caps.MinTTL, min(o.TTL, tenure.MinTTL)))
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.Logger = warn.Logger(o.Logger)
 	if o.Trace == nil {
 		o.Trace = &Trace{}
 	}

@@ -8,8 +8,10 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
+	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -141,8 +143,19 @@ func (c *call) register(ctx context.Context, known *store.Entry) {
 }
 
 func (c *call) warn(err error) {
-	if err != nil && c.opts.Warn != nil {
+	switch {
+	case err == nil:
+	case c.opts.Warn != nil:
 		c.opts.Warn(err)
+	default:
+		logProblem(c.opts.Member, c.job, err)
+	}
+}
+
+// logProblem stands in for a missing Warn function.
+func logProblem(member tenure.Options, job string, err error) {
+	if !lostorder.Is(err) { // the Logger has got it already
+		warn.Logger(member.Logger).Warn("a job needs attention", "job", job, "member", member.ID, "error", err)
 	}
 }
 
@@ -153,7 +166,9 @@ func (c *call) trouble(request string) func(error) {
 }
 
 func troubleOf(member tenure.Options, job, request string) func(error) {
+	failures := warn.NewFailures(member.Logger, member.TTL)
 	return func(err error) {
+		failures.Add(member.ID, request, err)
 		if t := member.Trace; t != nil && t.Trouble != nil {
 			t.Trouble(job, request, err)
 		}

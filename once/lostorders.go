@@ -6,6 +6,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -17,11 +18,11 @@ func ordersIn(l *store.Listing, orders []lostorder.Order) []lostorder.Order {
 	return slices.DeleteFunc(orders, func(o lostorder.Order) bool { return !lostorder.ByOperator(l.Entry(o.Key)) })
 }
 
-// withOrderWarnings returns options whose trace also gives each lost order to warn.
-func withOrderWarnings(member tenure.Options, warn func(job string, err error)) tenure.Options {
+// withOrderWarnings returns options whose trace also gives each lost order to report.
+func withOrderWarnings(member tenure.Options, report func(job string, err error)) tenure.Options {
 	member.Trace = tenure.MultiTrace(member.Trace, &tenure.Trace{Trouble: func(job, request string, err error) {
 		if request == lostorder.Request {
-			warn(job, err)
+			report(job, err)
 		}
 	}})
 	return member
@@ -64,7 +65,7 @@ func (s *seenOrders) note(l *store.Listing) {
 
 func (s *seenOrders) warn(o lostorder.Order) {
 	member := s.c.memberOptions()
-	o.Log(member.Logger, member.ID)
+	o.Log(warn.Logger(member.Logger), member.ID)
 	member.Trace.Trouble(o.Election, lostorder.Request, o.Warning())
 }
 

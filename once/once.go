@@ -96,7 +96,7 @@ type Options struct {
 	Host string
 	// Warn, if not nil, gets problems that do not stop the job: other hosts have another schedule or
 	// zone, the store has no room for the schedule or the output, or it has lost a pause or a drain.
-	// It must be safe for concurrent use.
+	// It must be safe for concurrent use. Without it, the member's Logger gets these problems.
 	Warn func(error)
 	// Waiting, if not nil, is called once, when the call has read the store and has found that the
 	// job may still need this host.

@@ -59,7 +59,7 @@ type SchedulerOptions struct {
 	// Ended, if not nil, gets what Do would return, when a scheduled time needs this scheduler no more.
 	// So it also gets the runs of other hosts: compare Record.Member with Member.ID. It is not called for
 	// skipped times, or for times that still wait when the scheduler stops. Ended and Warn get the name of
-	// Run.Job, and must be safe for concurrent use.
+	// Run.Job, and must be safe for concurrent use. Without Ended, the member's Logger gets the errors.
 	Ended func(job string, r Record, err error)
 	// Warn is as in [Options]. The job is empty if the problem concerns all jobs.
 	Warn func(job string, err error)
@@ -159,6 +159,8 @@ func (s *Scheduler) newCall(job string, t Task) (*call, error) {
 func (s *Scheduler) warn(job string, err error) {
 	if s.opts.Warn != nil {
 		s.opts.Warn(job, err)
+	} else {
+		logProblem(s.opts.Member, job, err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -68,11 +69,21 @@ func (r *replica) start(ctx context.Context, ro *roster, d duty) {
 		if errors.Is(err, errGroup) && (!d.wanted || r.opts.Ended == nil) { // do not stay silent until the next time
 			r.warn(d.job, err)
 		}
-		if r.opts.Ended != nil && d.wanted && (ranHere || !stopped) {
-			r.opts.Ended(d.job, p.last, err)
+		if d.wanted && (ranHere || !stopped) {
+			r.reportEnd(d.job, p.last, err)
 		}
 		p.finish(ctx)
 	})
+}
+
+// reportEnd gives the end of a scheduled time to Ended. Without that function, it logs an error.
+func (r *replica) reportEnd(job string, last Record, err error) {
+	switch {
+	case r.opts.Ended != nil:
+		r.opts.Ended(job, last, err)
+	case err != nil && !errors.Is(err, errGroup): // start has warned of that
+		warn.Logger(r.opts.Member.Logger).Warn("a job is not done", "job", job, "member", r.opts.Member.ID, "error", err)
+	}
 }
 
 // pursue does the calls of a duty. Each one goes on with the progress of the one before.

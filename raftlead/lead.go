@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/panics"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // Lead calls work whenever this server leads and has applied a barrier. See Campaign. The
@@ -103,6 +104,7 @@ func (l *Leadership) outcome(result <-chan error) error {
 		return err
 	case <-l.ctx.Done():
 	}
+	defer warn.IfLate(l.Cause(), l.e.opts.Logger.Warn, "server", l.e.id, "token", l.token)()
 	overrun := time.NewTimer(l.e.opts.DrainTimeout)
 	defer overrun.Stop()
 	select {

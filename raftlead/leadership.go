@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // Leadership is one term of this server. It is a tenure.Term.
@@ -122,7 +123,7 @@ func (l *Leadership) attend() {
 	}
 	<-l.ctx.Done() // at once
 	l.e.present.CompareAndSwap(l, nil)
-	l.e.opts.Logger.Info("term ended", "server", l.e.id, "raft_term", l.at.Term, "token", l.token, "cause", l.Cause())
+	l.e.opts.Logger.Log(l.ctx, warn.LevelOfEnd(l.Cause()), "term ended", "server", l.e.id, "raft_term", l.at.Term, "token", l.token, "cause", l.Cause())
 }
 
 // lose makes Held false, and then cancels the term's context. When a caller sees the context

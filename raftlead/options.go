@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // Options are the settings of an Elector. The zero value works.
@@ -24,7 +26,7 @@ type Options struct {
 	// DrainTimeout is how long a function of Lead may run after the end of its term before a
 	// warning is logged. Lead waits for it however long it takes. Default 10 s.
 	DrainTimeout time.Duration
-	// Logger gets the terms at Info, and retries at Debug. By default nothing is logged.
+	// Logger gets the terms at Info, and retries at Debug. The default is as in [tenure.Options].
 	Logger *slog.Logger
 }
 
@@ -40,9 +42,7 @@ func (o Options) withDefaults(r *raft.Raft) (Options, error) {
 	if o.DrainTimeout == 0 {
 		o.DrainTimeout = 10 * time.Second
 	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.Logger = warn.Logger(o.Logger)
 	return o, nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/route/internal/endpoint"
 	"github.com/tenure-go/tenure/store"
 )
@@ -56,7 +57,7 @@ type Options struct {
 	// request has its URL, the Host of the client, and X-Forwarded headers.
 	Rewrite func(*httputil.ProxyRequest)
 	// Logger gets what keeps requests from every leader at level Error, and single requests at level
-	// Debug. By default nothing is logged.
+	// Debug. The default is as in [tenure.Options].
 	Logger *slog.Logger
 }
 
@@ -121,9 +122,7 @@ func New(st store.Store, election string, opts Options) (*Router, error) {
 	opts.Wait = cmp.Or(opts.Wait, DefaultLeaderWait)
 	opts.Drain = cmp.Or(opts.Drain, DefaultDrain)
 	opts.MaxWaiting = cmp.Or(opts.MaxWaiting, DefaultMaxWaiting)
-	if opts.Logger == nil {
-		opts.Logger = slog.New(slog.DiscardHandler)
-	}
+	opts.Logger = warn.Logger(opts.Logger)
 	r := &Router{
 		election: election, opts: opts, disconnectDelay: 500 * time.Millisecond, transit: 2 * time.Second,
 		waiting: make(chan struct{}, opts.MaxWaiting), passed: make(chan struct{}, opts.MaxWaiting),

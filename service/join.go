@@ -1,15 +1,14 @@
 package service
 
 import (
-	"cmp"
 	"context"
-	"log/slog"
 	"net/netip"
 	"net/url"
 	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,11 +19,10 @@ const (
 	warnEvery = time.Minute
 )
 
-// join makes the member, and waits for a store that is away. Its warnings explain a replica that does not work, so they are logged
-// even without a Logger.
+// join makes the member, and waits for a store that is away.
 func (s *Service) join(ctx context.Context) (m *tenure.Member, err error) {
 	opts := s.opts.Member
-	log := cmp.Or(opts.Logger, slog.Default()).With("election", s.election, "member", opts.ID)
+	log := warn.Logger(opts.Logger).With("election", s.election, "member", opts.ID)
 	if address := listenOnly(opts.Endpoint); address != "" {
 		log.Warn("other hosts cannot reach the endpoint, because it names no host; set it to this host's name or address, such as 10.0.0.1:8001",
 			"endpoint", address)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/store"
 )
@@ -105,8 +106,7 @@ func (s *Service) Member() *tenure.Member { return s.state.Joined() }
 //
 // Run waits for a store that is away, also at its start. If the store refuses the replica, for
 // example after a change of the password, Run returns [tenure.ErrRefused]. It warns of the wait, and
-// of an endpoint such as ":8001" that other hosts cannot reach. Without a Logger, these two
-// warnings go to the default logger of package slog.
+// of an endpoint such as ":8001" that other hosts cannot reach.
 //
 // Each server listens on its Addr, with TLS if it has a TLSConfig. The ports are open before the
 // member joins, so a replica that cannot listen never leads. If a server ends early, the replica
@@ -167,9 +167,7 @@ func (s *Service) observe(ctx context.Context) (stop func()) {
 	var live sync.WaitGroup
 	live.Go(func() {
 		s.state.Observe(ctx, s.opts.Metrics.Observe, func(err error, pause time.Duration) {
-			if log := s.opts.Member.Logger; log != nil {
-				log.Warn("cannot follow the leader", "election", s.election, "error", err, "pause", pause)
-			}
+			warn.Logger(s.opts.Member.Logger).Warn("cannot follow the leader", "election", s.election, "error", err, "pause", pause)
 		})
 	})
 	return func() {

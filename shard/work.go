@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // The pauses between two calls of the function.
@@ -57,7 +58,10 @@ func (h *holder) attend(t *Term, f failure) (gaveUp bool) {
 			}
 		}
 	}
-	<-t.ctx.Done() // at once, if Held has just noticed a deadline
+	<-t.ctx.Done()                                                                                           // at once, if Held has just noticed a deadline
+	if cause := t.Cause(); errors.Is(cause, tenure.ErrLost) && !errors.Is(cause, tenure.ErrSessionExpired) { // the member logs a lost session
+		h.Warn("shard lost", "group", h.group, "shard", t.name, "token", t.token, "cause", cause)
+	}
 	return false
 }
 
@@ -85,6 +89,7 @@ func (h *holder) call(t *Term, f failure, mended func()) (early bool, err error)
 			ended = true
 		}
 	}
+	defer warn.IfLate(t.Cause(), h.Warn, "group", h.group, "shard", t.name, "token", t.token)()
 	since := time.Now().UTC()
 	select {
 	case <-done:

@@ -1,9 +1,11 @@
 package tenuretest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -109,6 +111,7 @@ func (a *Arena) JoinOver(ctx context.Context, l *Link, opts tenure.Options) (*No
 	n := &Node{Link: l, calls: map[string]int{}, releases: map[tenure.Token]bool{}}
 	opts.ID = l.name
 	opts.Trace = n.trace(opts.Trace)
+	opts.Logger = cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)) // the faults of a test are no danger
 	m, err := tenure.Join(ctx, l.Store(), opts)
 	if err != nil {
 		return nil, err

@@ -62,11 +62,9 @@ func (o Order) Warning() error {
 		"unless somebody has lifted it, give it again with: tenure %s %s", o.verb, o.noun, o.name, o.verb, shellArgument(o.name)))
 }
 
-// Log gives the Warning to the Logger of a member, which may be nil.
+// Log gives the Warning to the Logger of a member.
 func (o Order) Log(log *slog.Logger, member string) {
-	if log != nil {
-		log.Warn("the store may have lost an order", "member", member, "election", o.Election, "error", o.Warning())
-	}
+	log.Warn("the store may have lost an order", "member", member, "election", o.Election, "error", o.Warning())
 }
 
 // Is reports whether err is a Warning. The Trace gets each one, so a command that logs the trace skips the copy for a Warn function.

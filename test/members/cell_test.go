@@ -27,12 +27,13 @@ const (
 // cell is one situation for one kind: a store and two hosts.
 type cell struct {
 	*testing.T
-	kind    kind
-	server  server
-	hosts   []*host
-	mishaps chan func() error // to the work that runs
-	live    sync.WaitGroup
-	over    atomic.Bool // ends even the work whose context a faulty member never ends
+	kind     kind
+	server   server
+	noLogger bool
+	hosts    []*host
+	mishaps  chan func() error // to the work that runs
+	live     sync.WaitGroup
+	over     atomic.Bool // ends even the work whose context a faulty member never ends
 
 	mu      sync.Mutex
 	working []*host

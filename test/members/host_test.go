@@ -49,6 +49,9 @@ func (h *host) result() (ended bool, err error) {
 }
 
 func (h *host) options(id string) tenure.Options {
+	if h.c.noLogger {
+		return tenure.Options{ID: id}
+	}
 	return tenure.Options{
 		ID: id, RefusalLimit: period,
 		Logger: slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn})),

@@ -58,6 +58,15 @@ var rows = []row{
 	{name: "work hangs", run: workHangs, want: "waits", except: []exception{
 		{"cluster", "gives up", "Close returns ErrDrainTimeout, as Member.Close does. The seat ends with the lease, so the program must exit."},
 	}},
+
+	noLogger("healthy", "", healthy),
+	noLogger("unsafe store", "confirm nothing", unsafely),
+	noLogger("outage", "is unavailable", lasting(away)),
+	noLogger("silent store", "is unavailable", lasting(silent)),
+	noLogger("away at the start", "unavailable", awayFromTheStart, exception{"Lead shard cluster", "silent", "Join and Start return the error."}),
+	noLogger("refusal", "keeps refusing", lasting(refusal)),
+	noLogger("lost term", "session lost", func(c *cell) { cutOff(c) }),
+	noLogger("late work", "goes on after its term", outlivesItsTerm),
 }
 
 const noRefusalLimit = "A node has no RefusalLimit: Start returns the store's error, and a running node tries for ever."

@@ -16,6 +16,7 @@ type row struct {
 	run    func(*cell) string
 	want   string
 	except []exception
+	alone  bool // it changes the state of the process
 }
 
 // exception gives some kinds another result. The cell fails if the exception is no longer true.
@@ -45,7 +46,9 @@ func TestTable(t *testing.T) {
 	for i, r := range rows {
 		results[i] = make([]string, len(kinds))
 		t.Run(r.name, func(t *testing.T) {
-			t.Parallel()
+			if !r.alone {
+				t.Parallel()
+			}
 			for j, k := range kinds {
 				t.Run(k.name, func(t *testing.T) {
 					defer func() {

@@ -103,9 +103,9 @@ var directions = []struct {
 		why: "examples are copied: they import what their readers can; its tests need a PostgreSQL server"},
 	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "store", "store/*", "tenuretest"},
 		why: "examples are copied: they import what their readers can"},
-	{unit: "service", may: []string{".", "store", "internal/web"}, tests: []string{"route", "store/memstore", "store/faultstore"},
+	{unit: "service", may: []string{".", "store", "internal/warn", "internal/web"}, tests: []string{"route", "store/memstore", "store/faultstore"},
 		why: "service -> tenure: a service runs over any store, and its program chooses routing and metrics"},
-	{unit: "route", may: []string{".", "store", "internal/cutoff", "internal/name", "internal/retry"}, tests: []string{"store/memstore"},
+	{unit: "route", may: []string{".", "store", "internal/cutoff", "internal/name", "internal/retry", "internal/warn"}, tests: []string{"store/memstore"},
 		why: "route -> tenure: requests reach the leader over any store"},
 	{unit: "*", may: []string{".", "*", "*/*"}},   // cluster and its like
 	{unit: "*/*", may: []string{".", "*", "*/*"}}, // commands

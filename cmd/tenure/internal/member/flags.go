@@ -3,6 +3,7 @@ package member
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"time"
 	"unicode/utf8"
 
@@ -102,7 +103,8 @@ func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	return tenure.Options{
 		ID: id, Endpoint: f.Endpoint, TTL: f.TTL, Heartbeat: f.Heartbeat, History: true, RefusalLimit: RefusalLimit, Trace: tenure.MultiTrace(traces...),
 		PeerListen: f.Peers.Listen, PeerAdvertise: f.Peers.Advertise, PeerTimeout: f.Peers.Timeout,
-		OutlivesProcess: true, // children and clients may still work when this process has died
+		Logger:          slog.New(slog.DiscardHandler), // the command logs the trace
+		OutlivesProcess: true,                          // children and clients may still work when this process has died
 	}
 }
 

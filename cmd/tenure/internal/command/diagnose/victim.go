@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -79,7 +80,8 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 	}
 	say := func(line string) { _, _ = fmt.Fprintln(os.Stdout, line) } // fails only if bench has gone
 	m, err := tenure.Join(ctx, store.Sub(st, f.prefix), tenure.Options{
-		ID: "victim-" + strconv.Itoa(os.Getpid()), TTL: f.ttl,
+		Logger: slog.New(slog.DiscardHandler),
+		ID:     "victim-" + strconv.Itoa(os.Getpid()), TTL: f.ttl,
 		Trace: &tenure.Trace{Round: func(r tenure.RoundInfo) {
 			if r.Err == nil {
 				sent := r.Until.Add(-bounds.Trust)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 
 	"github.com/tenure-go/tenure"
@@ -26,7 +27,7 @@ func join(ctx context.Context, plan Plan) (members, error) {
 		if err != nil {
 			return all, err
 		}
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprintf("member-%d", i+1), TTL: plan.TTL})
+		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprintf("member-%d", i+1), TTL: plan.TTL, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			return all, errors.Join(err, st.Close())
 		}

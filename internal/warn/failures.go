@@ -1,0 +1,71 @@
+package warn
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/store"
+)
+
+// A series of failures lasts when it has minFailures over at least minLength. A pause of maxGap ends it, unless the TTL is longer.
+const (
+	minFailures = 3
+	minLength   = 10 * time.Second
+	maxGap      = 30 * time.Second
+	repeatAfter = 5 * time.Minute
+)
+
+// Failures logs a lasting outage or refusal of the store. It is safe for concurrent use.
+type Failures struct {
+	log *slog.Logger
+	gap time.Duration
+
+	mu               sync.Mutex
+	outage, refusals series
+}
+
+type series struct {
+	first, last, logged time.Time
+	failures            int
+}
+
+// NewFailures returns the Failures of one client of the store. The logger may be nil.
+func NewFailures(log *slog.Logger, ttl time.Duration) *Failures {
+	return &Failures{log: Logger(log), gap: max(maxGap, ttl)}
+}
+
+// Add records a request that has failed and will be repeated.
+func (f *Failures) Add(member, request string, err error) {
+	switch {
+	case refusal.Is(err), errors.Is(err, store.ErrTooLarge):
+		if lasts := f.extend(&f.refusals); lasts > 0 {
+			f.log.Error("the store keeps refusing requests", "member", member, "for", lasts, "request", request, "error", err)
+		}
+	case errors.Is(err, store.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
+		if lasts := f.extend(&f.outage); lasts > 0 {
+			f.log.Warn("the store is unavailable", "member", member, "for", lasts, "request", request, "error", err)
+		}
+	}
+}
+
+// extend adds a failure. It returns the length of the series if a line is due, and otherwise 0.
+func (f *Failures) extend(s *series) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	now := time.Now()
+	if now.Sub(s.last) > f.gap {
+		*s = series{first: now}
+	}
+	s.last = now
+	s.failures++
+	lasting := s.failures >= minFailures && now.Sub(s.first) >= minLength
+	if !lasting || now.Sub(s.logged) < repeatAfter {
+		return 0
+	}
+	s.logged = now
+	return now.Sub(s.first).Round(time.Second)
+}
