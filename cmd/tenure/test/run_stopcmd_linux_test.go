@@ -120,6 +120,17 @@ func TestStopCommandRunsAtTheStart(t *testing.T) {
 		w.daemonMember("a") // it cannot join before its old session has ended
 		w.tool("flock", "held", "true").begin().expect(0)
 	})
+	t.Run("of cron, for a daemon that got a warning", func(t *testing.T) {
+		t.Parallel()
+		w := newWorld(t)
+		w.write("go", "")
+		p := w.once(daemonClient, "-q").expect(0)
+		p.printed(&p.stderr, "has left the daemon")
+		w.tool("flock", "-n", "held", "true").begin().expect(1)
+		w.crontab("# tenure: n --stop-cmd '"+stopDaemon+"'", "@yearly true")
+		w.cron()
+		w.tool("flock", "held", "true").begin().expect(0)
+	})
 	t.Run("for the shards of the flags and of the store", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)

@@ -42,7 +42,8 @@ type Executor struct {
 
 // Job is the command of a job, with its options and streams.
 type Job struct {
-	Name string
+	Name      string
+	LocalName string // see member.Work
 	jobopt.Options
 	Command guard.Command // the executor adds the variables of the run
 	Shell   string        // for the hooks and the stop command
@@ -53,6 +54,15 @@ type Job struct {
 	Stdout, Stderr io.Writer
 	// Flush, if not nil, is called after the last write. Only background processes write after Run has returned.
 	Flush func()
+}
+
+// Work describes the job for its stop command.
+func (j Job) Work(info, warn func(event, job, format string, args ...any)) member.Work {
+	return member.Work{
+		Election: j.Name, LocalName: j.LocalName, Stop: j.Stop, Shell: j.Shell,
+		Info: func(event, format string, args ...any) { info(event, j.Name, format, args...) },
+		Warn: func(event, format string, args ...any) { warn(event, j.Name, format, args...) },
+	}
 }
 
 // Run runs one try of a job. It returns how the command has ended, or nil if it has not started, and the result for package once.
@@ -71,11 +81,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 			j.Stdout = io.MultiWriter(tail, j.Stdout)
 		}
 	}
-	ended := e.Process.Attend(&j.Command, member.Work{
-		Election: j.Name, Stop: j.Stop, Shell: j.Shell,
-		Info: func(event, format string, args ...any) { e.Info(event, j.Name, format, args...) },
-		Warn: func(event, format string, args ...any) { e.Warn(event, j.Name, format, args...) },
-	})
+	ended := e.Process.Attend(&j.Command, j.Work(e.Info, e.Warn))
 	exit, err := e.execute(ctx, j, r)
 	ended(exit)
 	switch {

@@ -20,6 +20,7 @@ const repeatWarning = time.Minute
 // Work describes the command of an election, a shard or a job.
 type Work struct {
 	Election   string
+	LocalName  string // identifies the work on this host; default Election
 	Stop       stopcmd.Options
 	Shell      string // for the stop command; default /bin/sh
 	Info, Warn func(event, format string, args ...any)
@@ -42,7 +43,8 @@ func (p *Process) WorkName(election string) string {
 func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 	if w.Stop.Given() {
 		c.Stop = &guard.StopCommand{
-			Args: []string{cmp.Or(w.Shell, "/bin/sh"), "-c", w.Stop.Line}, Timeout: w.Stop.Time(p.flags.Lease()), Work: p.WorkName(w.Election),
+			Args: []string{cmp.Or(w.Shell, "/bin/sh"), "-c", w.Stop.Line}, Timeout: w.Stop.Time(p.flags.Lease()),
+			Work: p.WorkName(cmp.Or(w.LocalName, w.Election)),
 		}
 	}
 	c.Progress = make(chan guard.Progress, 1)
@@ -64,6 +66,8 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 			log("stop-cmd", "skipped the stop command, because another member on this host leads")
 		case failed && c.Stop == nil:
 			log("unstopped", "all processes of the command have ended")
+		case exit.Daemon != 0 && w.Stop.Line == "":
+			w.Warn("warning", "the command has left the daemon %d, which goes on; keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
 		case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
 			w.Warn("warning", "a signal has ended only the client %s; its work may go on, because there is no --stop-cmd", w.Stop.Client(c.Args...))
 		}

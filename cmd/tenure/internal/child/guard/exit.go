@@ -49,6 +49,8 @@ type Exit struct {
 	// Leftovers says that the main process exited without being asked to, and left others in its group.
 	Leftovers bool
 	Stop      StopResult
+	// Daemon is a process that has left the command of a Guard, and goes on. It is 0 if none is known.
+	Daemon int `json:",omitempty"`
 }
 
 // ShellCode returns the exit code that a shell would report.

@@ -63,6 +63,16 @@ func (s *supervisor) survey(g *group) {
 	g.nextSurvey = addClamped(began, max(minSurveyGap, took*surveyShare*time.Duration(len(s.groups))))
 }
 
+// daemonOf returns a child of the guard that is left after the end of g, or 0. In a pool, it could belong to any command.
+func (s *supervisor) daemonOf(g *group) int {
+	if g.inherits {
+		for _, children := range s.index {
+			return children[0]
+		}
+	}
+	return 0
+}
+
 // mayNotKill describes a process that has become another user.
 func mayNotKill(pid int) Progress {
 	return Progress{

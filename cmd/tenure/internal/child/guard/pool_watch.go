@@ -111,7 +111,7 @@ func (p *Pool) note(r report) bool {
 		if pr.emptied = true; pr.frozen {
 			break // killFirst may have suspended processes that the guard has missed, so takeOver ends the command
 		}
-		pr.exit.Killed, pr.exit.Stop = r.Killed, r.Stop
+		pr.exit.Killed, pr.exit.Stop, pr.exit.Daemon = r.Killed, r.Stop, r.Daemon
 		pr.finish()
 	default:
 		return false

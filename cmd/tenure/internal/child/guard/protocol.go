@@ -153,6 +153,7 @@ type report struct {
 
 	Lineage  lineage    `json:"lineage,omitempty"` // claimed, surveyed
 	Progress Progress   `json:"progress,omitzero"` // progress
+	Daemon   int        `json:"daemon,omitempty"`  // gone
 	Stop     StopResult `json:"stop,omitempty"`    // gone
 }
 

@@ -296,7 +296,7 @@ func (s *supervisor) checkGroup(g *group) {
 	case g.emptied && len(g.others) == 0:
 		delete(s.groups, g.id)
 		if s.stoppers[g.id] == nil {
-			s.report(report{Op: opGone, ID: g.id, Killed: g.verdict()})
+			s.report(report{Op: opGone, ID: g.id, Killed: g.verdict(), Daemon: s.daemonOf(g)})
 		}
 	case g.killing:
 		g.signal(syscall.SIGKILL) // a process may have joined the group since the last kill

@@ -3,6 +3,7 @@ package stopcmd
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -11,7 +12,7 @@ import (
 var clients = map[string]string{
 	"docker": "docker rm -f NAME", "podman": "podman rm -f -i NAME", "nerdctl": "nerdctl rm -f NAME",
 	"docker-compose": "docker-compose stop", "podman-compose": "podman-compose stop",
-	"systemctl": "systemctl stop UNIT", "systemd-run": "systemctl stop UNIT",
+	"systemctl": "systemctl stop UNIT", "systemd-run": "systemctl stop UNIT", "service": "service NAME stop",
 }
 
 // wrappers lists the programs and the words of the shell that run one of their arguments.
@@ -41,6 +42,8 @@ func clientIn(words []string) string {
 		isProgram := !wrapped || dir == "" || strings.HasSuffix(dir, "bin/")
 		switch {
 		case strings.Contains(word, "="): // a variable or an option
+		case name == "service" && !slices.Contains(words, "start"): // many users' programs have this name
+			return ""
 		case clients[name] != "" && isProgram:
 			return name
 		case slices.Contains(wrappers, name):
@@ -52,8 +55,19 @@ func clientIn(words []string) string {
 	return ""
 }
 
-// Warning returns the warning about a client without a stop command, or "". Log it also with -q.
+// detached matches a line that ends with a client which does not wait for its work.
+var detached = regexp.MustCompile(`\b(docker|podman|nerdctl|compose) (run|up|exec)( --\S+)* (-d|--detach)( [^;&|\n]*)?$`)
+
+// IgnoresShard reports whether the stop command is a client that stops the same work for every shard.
+func (o Options) IgnoresShard() bool {
+	return !strings.Contains(o.Line, "$") && !strings.Contains(o.Line, "compose") && Options{}.Client(o.Line) != ""
+}
+
+// Warning returns the warning about a client without a stop command or with a wrong option, or "". Log it also with -q.
 func (o Options) Warning(args ...string) string {
+	if o.Given() && detached.MatchString(strings.Join(args, " ")) {
+		return "with -d the command ends at once, and the stop command then ends its work; leave out -d"
+	}
 	name := o.Client(args...)
 	if name == "" {
 		return ""

@@ -17,6 +17,8 @@ func TestClient(t *testing.T) {
 		"./backup.sh docker":                        "",
 		"nice du /var/lib/docker":                   "",
 		"TOOL=/usr/bin/docker ./report":             "",
+		"service app start":                         "service",
+		"./service --port 80":                       "",
 		"docker-gc":                                 "",
 	} {
 		if got := (Options{}).Client(line); got != want {
@@ -24,6 +26,21 @@ func TestClient(t *testing.T) {
 		}
 		if got := (Options{Line: none}).Warning(line); got != "" {
 			t.Errorf("%s with none: %s", line, got)
+		}
+	}
+}
+
+func TestDoubtfulStopCommands(t *testing.T) {
+	for line, want := range map[string]bool{
+		"docker run --rm -d app": true, "docker compose up -d": true, "docker run app psql -d db": false, "docker run -d app && docker wait app": false,
+	} {
+		if got := (Options{Line: "true"}).Warning(line); (got != "") != want {
+			t.Errorf("%s: %q", line, got)
+		}
+	}
+	for line, want := range map[string]bool{"docker rm -f app": true, "docker rm -f app-$TENURE_SHARD": false, "./stop": false} {
+		if got := (Options{Line: line}).IgnoresShard(); got != want {
+			t.Errorf("%s ignores the shard: %v", line, got)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (d *daemon) job(name string, j *crontab.Job) job.Job {
 	stdout := &lineWriter{lines: func(text string) { d.log.output("stdout", name, text) }}
 	stderr := &lineWriter{lines: func(text string) { d.log.output("stderr", name, text) }}
 	return job.Job{
-		Name: name, Options: j.Options.Options, Command: d.command(j), Shell: j.Shell(),
+		Name: name, LocalName: d.localName(j), Options: j.Options.Options, Command: d.command(j), Shell: j.Shell(),
 		Input: j.Input, Stdout: stdout, Stderr: stderr, Flush: func() { stdout.flush(); stderr.flush() },
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -17,9 +16,6 @@ import (
 )
 
 // This file runs the stop command at the start, for work that a crash or a reboot has left on this host.
-
-// parallelStops is how many shards are stopped at a time.
-const parallelStops = 16
 
 // leftovers is the run of the stop command that needs no store.
 type leftovers struct {
@@ -86,35 +82,13 @@ func (r *runner) workOf(spec shard.Spec) map[string][]string {
 
 // stopAll runs the stop command for each election until it succeeds.
 func (r *runner) stopAll(ctx context.Context, work map[string][]string) error {
-	if len(work) == 0 {
-		return nil
-	}
-	pool, err := guard.StartPool(ctx, child.GuardCommand()...)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	var stops sync.WaitGroup
-	turns := make(chan struct{}, parallelStops)
-	for election, vars := range work {
-		if turns <- struct{}{}; ctx.Err() != nil {
-			break
-		}
-		stops.Go(func() {
-			defer func() { <-turns }()
-			cmd := guard.Command{Env: r.environmentAs(r.flags.ID, r.StoreURL(), election, vars...)}
-			ended := r.Attend(&cmd, r.workFor(election))
-			result, err := pool.RunStop(ctx, cmd)
-			ended(guard.Exit{Stop: result})
-			if err != nil {
-				fail(err)
+	return r.StopLeftovers(ctx, func(yield func(member.Work, guard.Command) bool) {
+		for election, vars := range work {
+			if !yield(r.workFor(election), guard.Command{Env: r.environmentAs(r.flags.ID, r.StoreURL(), election, vars...)}) {
+				return
 			}
-		})
-	}
-	stops.Wait()
-	return context.Cause(ctx)
+		}
+	})
 }
 
 // workFor describes CMD in an election, which may be that of a shard.

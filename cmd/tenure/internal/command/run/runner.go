@@ -90,6 +90,9 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if warning := r.flags.stop.Warning(r.argv...); warning != "" {
 		r.Log.Warn("warning", "%s", warning)
 	}
+	if r.flags.group.sharded() && r.flags.stop.IgnoresShard() {
+		r.Log.Warn("warning", "--stop-cmd runs for each shard, but does not name it; use $TENURE_SHARD, inside single quotation marks")
+	}
 	defer r.stopLeftovers(ctx)()
 	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)
 	if err != nil {

@@ -52,7 +52,7 @@ func (j *Job) set(text string) error {
 func (p *parser) stopCommands() {
 	p.keep(func(j *Job) error {
 		if warning := j.Stop.Warning(j.Command); warning != "" {
-			p.warn(j.Line, `%s; write that after "# tenure:" above the job`, warning)
+			p.warn(j.Line, `%s (options of tenure follow "# tenure:" above the job)`, warning)
 		}
 		return j.Stop.Fits(p.Lease)
 	})
