@@ -15,7 +15,6 @@ const crontab = `# tenure: login
 
 func TestTheShippedUnits(t *testing.T) {
 	g := newGuest(t)
-	g.run("systemctl disable --no-reload app")
 	g.step("a member", func() {
 		g.write("your-program", "#!/bin/sh\n/mnt/work &\necho $! >/run/child\nwait")
 		g.follow("member")

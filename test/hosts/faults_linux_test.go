@@ -92,6 +92,9 @@ func TestTheWorkRunsOnOneHost(t *testing.T) {
 	}{{"unit", all}, {"container", all}, {"compose", []fault{transfer, kill, cut}}} {
 		t.Run(c.recipe, func(t *testing.T) {
 			g := newGuest(t)
+			if c.recipe == "unit" {
+				g.run("systemctl enable --no-reload app") // the recipe must undo this
+			}
 			g.follow("prepare", c.recipe)
 			g.addOther()
 			for _, f := range c.faults {

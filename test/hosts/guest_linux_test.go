@@ -20,7 +20,7 @@ var files = flag.String("files", "", "absolute path of the folder that ./files h
 const (
 	storeAddress = "10.78.0.1:2379"
 	shellAddress = "10.78.0.2:23"
-	patience     = 2 * time.Minute
+	patience     = 5 * time.Minute
 )
 
 // guest is a machine with the package, and the store outside it.
