@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Codes of JetStream that the client does not name.
+// Codes of JetStream that the client does not name in every version.
 const (
 	codeAccountFull      jetstream.ErrorCode = 10002
 	codeNoPeers          jetstream.ErrorCode = 10005
@@ -29,6 +29,7 @@ const (
 	codeMaxBytesRequired jetstream.ErrorCode = 10113
 	codeNoTier           jetstream.ErrorCode = 10120
 	codeStreamTooLarge   jetstream.ErrorCode = 10122
+	codeWrongSequence    jetstream.ErrorCode = 10164
 )
 
 const moreStorage = "free some storage, or raise max_file of the account or of the server"
@@ -125,7 +126,7 @@ func judge(err error) (kind error, remedy string) { //nolint:revive,staticcheck 
 		return store.ErrDenied, "name a client certificate that the server trusts with cert=FILE and certkey=FILE"
 	case errors.Is(err, nats.ErrSecureConnWanted):
 		return store.ErrInvalid, "the server has no TLS: enable it there, or use nats:// without certificates"
-	case errors.Is(err, nats.ErrMixingWebsocketSchemes):
+	case strings.Contains(err.Error(), "mixing of websocket and non websocket URLs"): // older clients have no name for it
 		return store.ErrInvalid, "use one scheme for all servers"
 	case errors.Is(err, nats.ErrMaxPayload):
 		return store.ErrTooLarge, "raise max_payload of the server or of the account"

@@ -150,7 +150,7 @@ func (c *connection) publish(ctx context.Context, name string, m *nats.Msg, last
 		ack, err = c.client.PublishMsg(ctx, m, jetstream.WithExpectLastSequencePerSubject(last), jetstream.WithRetryAttempts(0))
 		return err
 	})
-	if code := codeOf(err); code == jetstream.JSErrCodeStreamWrongLastSequence || code == jetstream.JSErrCodeStreamWrongLastSequenceConstant {
+	if code := codeOf(err); code == jetstream.JSErrCodeStreamWrongLastSequence || code == codeWrongSequence {
 		return 0, regstore.ErrRefused
 	}
 	if err != nil {

@@ -129,13 +129,23 @@ func (c *connection) createFirst(ctx context.Context) (jetstream.Stream, error) 
 	}
 }
 
+// lacksJetStream reports whether the server has said so. Older clients do not pass that on.
+func (c *connection) lacksJetStream() bool {
+	client, ok := any(c.Conn).(interface{ ConnectedServerJetStream() (bool, int) })
+	if !ok {
+		return false
+	}
+	enabled, _ := client.ConnectedServerJetStream()
+	return !enabled && c.IsConnected()
+}
+
 // explainSilence says why nobody listens to the requests for JetStream.
 func (c *connection) explainSilence(ctx context.Context) error {
 	if c.opts.Domain != "" { // a wrong name looks like a hub that is away
 		return fmt.Errorf("%w: nats: JetStream does not answer in the domain %q: check the name, and the link of the leaf node",
 			store.ErrUnavailable, c.opts.Domain)
 	}
-	if enabled, _ := c.ConnectedServerJetStream(); !enabled && c.IsConnected() {
+	if c.lacksJetStream() {
 		return fmt.Errorf("%w: nats: JetStream is not enabled: start the server with -js, or on a leaf node name the hub with domain=NAME",
 			store.ErrUnsupported)
 	}
@@ -146,5 +156,6 @@ func (c *connection) explainSilence(ctx context.Context) error {
 	if codeOf(err) == jetstream.JSErrCodeJetStreamNotEnabledForAccount {
 		return fail(err)
 	}
-	return fmt.Errorf("%w: nats: JetStream does not answer: the server is stopping, or the account of the user has no JetStream", store.ErrUnavailable)
+	return fmt.Errorf("%w: nats: JetStream does not answer: the server is stopping or runs without -js, or the account of the user has no JetStream",
+		store.ErrUnavailable)
 }

@@ -190,7 +190,7 @@ func readAll(rows pgx.Rows, read func(pgx.Rows) error) (begun bool, err error) {
 
 // unsent reports whether a statement has not left this process. pgx also says so of a connection that closed while it
 // read the answer.
-func unsent(err error) bool { return pgconn.SafeToRetry(err) && !errors.Is(err, pgconn.ErrConnClosed) }
+func unsent(err error) bool { return pgconn.SafeToRetry(err) && !connClosed(err) }
 
 // turnTimeout is how long a call waits for other calls before it opens a second connection. Opening one
 // takes longer, and a server allows few connections.

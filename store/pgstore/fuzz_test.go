@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/newer"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -75,12 +76,19 @@ func FuzzURLParameters(f *testing.F) {
 	})
 }
 
+// parsesAsLibpq is true since pgx 5.11, which also has this field.
+var parsesAsLibpq = newer.Has(&pgconn.Config{}, "MaxProtocolMessageBodyLen")
+
 // paramsOf and withParam agree with pgx, which passes unknown settings on to the server.
 func FuzzListsOfSettings(f *testing.F) {
 	f.Add("", "it's")
 	f.Add(`x=1 y = 'a \' x=2'x=3 z=`, `C:\certs\`)
 	f.Add(`y=a\ b\`, "")
-	only := pgconn.ParseConfigOptions{ConnStringAllowedKeys: []string{"x", "y", "z"}} // none names a file
+	if !parsesAsLibpq {
+		f.Skip("make test: it has the newest pgx")
+	}
+	var only pgconn.ParseConfigOptions
+	*newer.Field[[]string](&only, "ConnStringAllowedKeys") = []string{"x", "y", "z"} // none names a file
 	f.Fuzz(func(t *testing.T, list, value string) {
 		before, err := pgconn.ParseConfigWithOptions(list, only)
 		if err != nil || libpqURL.MatchString(list) || strings.Contains(value, "\x00") {

@@ -52,10 +52,8 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1                  // a store that ends the session of a dead process must not have to log in first
 	conf.MaxConnIdleTime = time.Minute // closes extra connections after a busy time
-	conf.PingTimeout = cmp.Or(conf.PingTimeout, pingTimeout)
-	conf.ShouldPing = func(_ context.Context, p pgxpool.ShouldPingParams) bool {
-		return p.IdleDuration > longIdle // heartbeats come sooner, and are repeated if a connection has died
-	}
+	// Heartbeats come sooner, and are repeated if a connection has died.
+	pingAfter(conf, longIdle, pingTimeout)
 	if severalHosts(&conf.ConnConfig.Config) {
 		conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, hostTimeout)
 	}
@@ -76,6 +74,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 		}
 		c.DialFunc = dialWhile(open, c.DialFunc)
 		c.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {} // pgx would keep those that a pooler passes on
+		closeOnce(&c.Config)
 		if opts.Synchronous {
 			noteCancelledWaits(&c.Config)
 		}

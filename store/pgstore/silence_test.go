@@ -148,7 +148,7 @@ func TestTheFeedEndsWhenTheDatabaseHasLostCommits(t *testing.T) {
 func TestOneLostCallRetiresAllConnections(t *testing.T) {
 	t.Parallel()
 	url, proxy := newDatabase(t), testenv.ProxyTo(t, server(t).Addr())
-	st := open(t, strings.Replace(url, server(t).Addr(), proxy.Addr, 1)+"&pool_ping_timeout=1h", Options{})
+	st := open(t, strings.Replace(url, server(t).Addr(), proxy.Addr, 1), Options{})
 	var releases []func()
 	for range connections {
 		_, release, err := st.pools.acquire(t.Context())

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/newer"
 )
 
 var errReplica = fmt.Errorf("%w: redis: the server is a replica; give the address of the master, or those of the sentinels", store.ErrUnavailable)
@@ -35,7 +36,7 @@ func dialIf(ctx context.Context, conf redis.Options, suits func(context.Context,
 	m := &master{conf: conf}
 	conf.MaxRetries, conf.ContextTimeoutEnabled = -1, true
 	conf.DialerRetries = cmp.Or(conf.DialerRetries, 1) // the link dials again
-	conf.PipelinePoolSize = -1                         // all requests are pipelines, so one pool is enough
+	*newer.Field[int](&conf, "PipelinePoolSize") = -1  // all requests are pipelines, so one pool is enough
 	conf.Username = loginName(conf.Username, conf.Password)
 	m.Client = redis.NewClient(&conf)
 	m.AddHook(fullServer{})

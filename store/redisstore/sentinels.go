@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/newer"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -70,9 +71,10 @@ func (s *sentinels) dial(ctx context.Context, _ int) (*master, error) {
 	c := s.conf
 	conf := s.options(address, c.Username, c.Password)
 	conf.DB, conf.Protocol = c.DB, c.Protocol
-	conf.PoolFIFO, conf.PoolSize, conf.PoolTimeout, conf.MaxConcurrentDials = c.PoolFIFO, c.PoolSize, c.PoolTimeout, c.MaxConcurrentDials
+	conf.PoolFIFO, conf.PoolSize, conf.PoolTimeout = c.PoolFIFO, c.PoolSize, c.PoolTimeout
 	conf.MinIdleConns, conf.MaxIdleConns, conf.MaxActiveConns = c.MinIdleConns, c.MaxIdleConns, c.MaxActiveConns
-	conf.ConnMaxIdleTime, conf.ConnMaxLifetime, conf.ConnMaxLifetimeJitter = c.ConnMaxIdleTime, c.ConnMaxLifetime, c.ConnMaxLifetimeJitter
+	conf.ConnMaxIdleTime, conf.ConnMaxLifetime = c.ConnMaxIdleTime, c.ConnMaxLifetime
+	newer.Copy(conf, c, "MaxConcurrentDials", "ConnMaxLifetimeJitter")
 	return dial(ctx, *conf)
 }
 
@@ -83,7 +85,8 @@ func (s *sentinels) options(address, user, password string) *redis.Options {
 		Addr: address, Username: loginName(user, password), Password: password, TLSConfig: tlsFor(c.TLSConfig, address),
 		ClientName: c.ClientName, DisableIdentity: c.DisableIdentity, IdentitySuffix: c.IdentitySuffix,
 		DialTimeout: c.DialTimeout, ReadTimeout: c.ReadTimeout, WriteTimeout: c.WriteTimeout,
-		DialerRetries: max(c.DialerRetries, 1), DialerRetryTimeout: c.DialerRetryTimeout, MaxRetries: -1, ContextTimeoutEnabled: true,
+		DialerRetries: max(*newer.Field[int](c, "DialerRetries"), 1), DialerRetryTimeout: *newer.Field[time.Duration](c, "DialerRetryTimeout"),
+		MaxRetries: -1, ContextTimeoutEnabled: true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
 }

@@ -3,10 +3,12 @@ package sqlitestore
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"database/sql/driver"
 	"errors"
 	"io"
 	"net/url"
+	"sync"
 
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
@@ -42,17 +44,26 @@ type rawStmt interface {
 	driver.StmtQueryContext
 }
 
+// sqliteDriver returns the driver that has the program's hooks and functions. Older versions export it in no other way.
+var sqliteDriver = sync.OnceValues(func() (driver.Driver, error) {
+	db, err := sql.Open("sqlite", "") // it opens no file
+	if err != nil {
+		return nil, err
+	}
+	return db.Driver(), db.Close()
+})
+
 // dial opens the existing file at path. The path is passed as a URI, because a '?' in a plain
 // name would end it. mode=rw keeps SQLite from making the file.
 func dial(path string) (*conn, error) { return dialAs(path, "mode=rw") }
 
 func dialAs(path, query string) (*conn, error) {
 	u := url.URL{Scheme: "file", Path: path, RawQuery: query + "&_error_rc=1&_dqs=0"}
-	connector, err := sqlite.NewConnector(u.String())
+	registered, err := sqliteDriver()
 	if err != nil {
 		return nil, err
 	}
-	raw, err := connector.Connect(context.Background())
+	raw, err := registered.Open(u.String())
 	if err != nil {
 		return nil, err
 	}
