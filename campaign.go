@@ -59,6 +59,7 @@ type candidacy struct {
 	election string
 	opts     CampaignOptions
 	planner  bool             // it may use the name of a group of shards
+	try      bool             // it never gets in line, and has at most one term
 	attended bool             // Lead runs the campaign, and reports when the work of a term has stopped
 	drain    time.Duration    // how long its function may take to return
 	won      chan *Leadership // buffers one term
@@ -98,7 +99,7 @@ func (m *Member) bar(c *candidacy, reason *error, err error) {
 
 // campaignEvent returns the event that tells the protocol what a candidacy wants. Member.mu is held.
 func (m *Member) campaignEvent(c *candidacy) protocol.Campaign {
-	ev := protocol.Campaign{Election: c.election, Priority: c.priority, Yield: c.preemptAfter}
+	ev := protocol.Campaign{Election: c.election, Priority: c.priority, Yield: c.preemptAfter, Try: c.try}
 	for _, reason := range []error{m.unhealthy, c.unhealthy, c.ineligible} {
 		if ev.Barred == nil {
 			ev.Barred = reason
@@ -136,21 +137,26 @@ func (m *Member) amendCampaign(c *candidacy) {
 	}
 }
 
-// enter registers a candidacy and lets it campaign.
-func (m *Member) enter(ctx context.Context, c *candidacy) (*candidacy, error) {
+// checkCandidacy refuses a call that cannot campaign.
+func (m *Member) checkCandidacy(ctx context.Context, c *candidacy) error {
 	if err := checkName("election name", c.election); err != nil {
-		return nil, err
+		return err
 	}
 	if err := c.opts.validate(); err != nil {
-		return nil, err
+		return err
 	}
 	if err := checkConds(c.opts.If, m.st.Capabilities()); err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// enter registers a candidacy and lets it campaign.
+func (m *Member) enter(ctx context.Context, c *candidacy) (*candidacy, error) {
+	if err := m.checkCandidacy(ctx, c); err != nil {
 		return nil, err
 	}
 	c.opts.If = slices.Clone(c.opts.If)
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
 	if p := c.opts.Policy; p != nil {
 		if may, _ := mayCampaign(p, m.identity()); may != Yes { // followPolicy asks again, and reports errors
 			c.ineligible = ErrIneligible

@@ -52,6 +52,9 @@ var (
 	// store does not answer, the member can remain a candidate for a while after Campaign or
 	// Lead has returned. Then try again later.
 	ErrAlreadyCandidate = errors.New("tenure: already a candidate")
+	// ErrTaken: Member.TryLead has not called its function, because the seat is not free for this
+	// call. The message says who leads, or what else is in the way.
+	ErrTaken = errors.New("tenure: the election is taken")
 	// ErrDuplicateMember: another live process has the same member ID.
 	ErrDuplicateMember = errors.New("tenure: duplicate member id")
 	// ErrRefused: the store refuses this member, and the member has given up; see
@@ -74,7 +77,7 @@ var (
 	// ErrNotCandidate: the member is not in line for the seat, or is not allowed to have it.
 	ErrNotCandidate = errors.New("tenure: not a candidate")
 	// ErrPaused: the election is paused, so no member can be elected; see View.Pause.
-	ErrPaused = errors.New("tenure: the election is paused")
+	ErrPaused = protocol.ErrPaused
 	// ErrWentElsewhere: the seat was passed on, but not to the named member.
 	ErrWentElsewhere = errors.New("tenure: the seat went to another")
 	// ErrCorrupt: this program cannot read a record in the store.

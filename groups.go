@@ -8,10 +8,11 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file has what a member does for the groups of package shard, and for the scheduler of package once.
+// This file has what a member does for the groups of package shard, for the scheduler of package once, and for the agent.
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
+	memberapi.CheckFree = checkFree
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
 	memberapi.SessionOf = func(l any) memberapi.Session {
 		s := l.(*Leadership).s

@@ -42,14 +42,10 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 // [ErrDuplicateMember], [ErrRefused], [ErrConditionFailed], [ErrDrainTimeout], the error of ctx if
 // it ends during the wait, and errors of the store that another try cannot fix.
 func (m *Member) Lead(ctx context.Context, election string, work func(context.Context, Term) error, opts LeadOptions) error {
-	opts, err := opts.withDefaults()
-	if err == nil && work == nil {
-		err = invalid("nil function; give one to call while this member leads")
+	c, opts, err := leadCandidacy(election, work, opts)
+	if err == nil {
+		_, err = m.enter(ctx, c)
 	}
-	if err != nil {
-		return &Error{Op: "lead", Election: election, Err: err}
-	}
-	c, err := m.enter(ctx, &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, attended: true, drain: opts.DrainTimeout})
 	if err != nil {
 		return &Error{Op: "lead", Election: election, Err: err}
 	}
@@ -65,6 +61,15 @@ func (m *Member) Lead(ctx context.Context, election string, work func(context.Co
 	}
 }
 
+// leadCandidacy returns the candidacy of a call of Lead or TryLead, and its options with their defaults.
+func leadCandidacy(election string, work func(context.Context, Term) error, opts LeadOptions) (*candidacy, LeadOptions, error) {
+	opts, err := opts.withDefaults()
+	if err == nil && work == nil {
+		err = invalid("nil function; give one to call while this member leads")
+	}
+	return &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, attended: true, drain: opts.DrainTimeout}, opts, err
+}
+
 // outcome is how a call of work has ended.
 type outcome int
 
@@ -75,14 +80,19 @@ const (
 	abandoned                // it still runs, so its seat ends with the lease (Member.Close)
 )
 
+// byOthers reports whether work has returned after others had ended its term.
+func (o outcome) byOthers(cause error) bool {
+	return o == stopped && (errors.Is(cause, ErrLost) || errors.Is(cause, ErrYielded))
+}
+
 // leadAgain decides what follows a term, and returns true if Lead is to campaign again: if
 // others have ended the term, or if the options keep the member in line, unless work still
 // runs. Otherwise it ends the candidacy, and waits until the seat has been passed on.
 func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end outcome, err error, opts LeadOptions) bool {
 	l.released.Store(true)
 	cause := l.Cause()
-	byOthers := end == stopped && (errors.Is(cause, ErrLost) || errors.Is(cause, ErrYielded))
-	stays := byOthers || opts.Requeue && err == nil || opts.Retry && err != nil
+	byOthers := end.byOthers(cause)
+	stays := byOthers && !c.try || opts.Requeue && err == nil || opts.Retry && err != nil
 	m.mu.Lock()
 	again := end <= stopped && stays && ctx.Err() == nil && !c.dismissed
 	if again && err != nil && !byOthers {

@@ -1,4 +1,4 @@
-// Package memberapi gives packages shard and once the parts of a member that are not public. Package tenure
+// Package memberapi gives packages shard and once, and the agent, the parts of a member that are not public. Package tenure
 // sets the functions when it is initialised.
 package memberapi
 

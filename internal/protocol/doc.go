@@ -68,6 +68,7 @@
 //	  no mark, and exists or may still
 //	  appear
 //	not wanted                             done
+//	a try                                  take, wait for a vacancy, or give up
 //	seat free, or its vacancy may be       take
 //	  taken; election not paused; our
 //	  turn
@@ -113,4 +114,6 @@
 //	P5  The write with which a member enters an election requires that the keys
 //	    of Campaign.Unless are absent. So only a planner campaigns for the name of
 //	    a group of shards.
+//	P6  A try never enrols, so nobody hands it a seat. It ends when its facts or a
+//	    refused take show another leader; see try.go.
 package protocol

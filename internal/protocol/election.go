@@ -39,6 +39,7 @@ type election struct {
 		barred   error         // why we must not lead; nil: we may
 		aside    int64         // Mono: until then we back off
 		unless   []string      // keys that must be absent when we enter
+		try      bool          // we never enrol
 	}
 	refusal error // why the campaign ends although the user has not asked for that
 
@@ -51,6 +52,7 @@ type election struct {
 		proof  proof          // of ours
 		named  bool           // a seat of ours: a transfer named us
 		bare   bool           // a seat of ours: it has no copy at its token
+		last   seatState      // as last read; a try names the leader from it
 	}
 	vacancy vacancy // while the seat is vacant
 	paused  bool
@@ -146,7 +148,7 @@ func (s *Session) campaign(now Instant, ev Campaign) {
 	e := s.election(ev.Election)
 	e.wish.wanted = e.wish.wanted || !ev.Amend
 	e.wish.priority, e.wish.yields, e.wish.barred = ev.Priority, ev.Yield, ev.Barred
-	e.wish.unless = ev.Unless
+	e.wish.unless, e.wish.try = ev.Unless, ev.Try
 	if !ev.Amend {
 		e.refusal = nil
 	}
@@ -270,7 +272,7 @@ func (s *Session) seatSeen(now Instant, e *election, entry *store.Entry, rev sto
 
 // seatIs stores the state of the seat as a fact.
 func (s *Session) seatIs(now Instant, e *election, got seatState, rev store.Revision) {
-	e.seat.holder, e.seat.rev, e.seat.bare = got.holder, rev, got.vacated
+	e.seat.holder, e.seat.rev, e.seat.bare, e.seat.last = got.holder, rev, got.vacated, got
 	s.question(now, e, got)
 	switch {
 	case got.vacated:
@@ -426,7 +428,7 @@ func (s *Session) looked(now Instant, e *election, ev Looked) {
 		if e.seat.holder == ours && e.seat.token == e.term.token && now.Before(e.term.until) && !s.cfg.VisibleEarly {
 			s.extend(e, ev.Sent)
 		}
-	case e.open() && e.enrolled(s.standing(now, e)):
+	case e.open() && (e.enrolled(s.standing(now, e)) || e.wish.try && e.wish.wanted && s.obstacle(e) == nil):
 		e.due = max(now.Mono, e.outlived(s.cfg.Drift)) + int64(e.ahead())*int64(s.cfg.Grace)
 	}
 	s.advance(now, e)
@@ -484,12 +486,10 @@ func (s *Session) advance(now Instant, e *election) {
 	case !e.wish.wanted:
 		s.remove(e)
 		s.do(Done{Election: e.name, Err: e.refusal})
+	case e.wish.try:
+		s.try(now, e)
 	case standing == Waiting && s.mayTake(now, e) && (enrolled || e.ahead() == 0):
-		move := MoveTake
-		if e.seat.holder == vacant {
-			move = MoveOutlive
-		}
-		s.send(now, e, move, s.takeTx(e))
+		s.take(now, e)
 	case !enrolled:
 		s.send(now, e, MoveEnrol, s.enrolTx(e, standing))
 	case standing == Aside:
@@ -497,6 +497,14 @@ func (s *Session) advance(now Instant, e *election) {
 	case standing == Waiting && !s.closed(e) && e.seat.holder == vacant && !e.doubt.pending:
 		s.wake(e, e.outlived(s.cfg.Drift)+int64(e.ahead())*int64(s.cfg.Grace))
 	}
+}
+
+func (s *Session) take(now Instant, e *election) {
+	move := MoveTake
+	if e.seat.holder == vacant {
+		move = MoveOutlive
+	}
+	s.send(now, e, move, s.takeTx(e))
 }
 
 // wake makes attend call advance again at the given time.
@@ -601,6 +609,7 @@ func (s *Session) committed(now Instant, e *election, ev Committed) {
 		return
 	case !ev.Result.Committed:
 		e.known = false
+		s.beaten(e, ev)
 		if slices.ContainsFunc(e.wish.unless, func(key string) bool { return ev.Result.Entry(key) != nil }) {
 			e.wish.wanted, e.refusal = false, ErrExcluded // it leaves as after Withdraw
 		}

@@ -32,6 +32,9 @@ type (
 		// Unless has keys that must be absent when the member enters the election (P5). If one
 		// exists, the campaign ends with ErrExcluded.
 		Unless []string
+		// Try keeps the member out of the line (P6). If it cannot take the seat, the campaign ends with
+		// a *LeaderError, ErrPaused, ErrDrained or Barred. It does not back off.
+		Try bool
 	}
 	// Withdraw ends a Campaign outside a term. A term is ended with Resign.
 	Withdraw struct{ Election string }

@@ -72,6 +72,9 @@ func (s *Session) takeTx(e *election) store.Tx {
 			tx.If = append(tx.If, store.Absent(CandidateKey(e.name, e.vacancy.victim)))
 		}
 	}
+	if e.wish.try {
+		tx.Else = []string{SeatKey(e.name)} // for beaten
+	}
 	return e.entering(tx)
 }
 
@@ -131,7 +134,7 @@ func (s *Session) leaveOp(e *election, leaves CandidateState) store.Op {
 // again (P3). Then leaveOp writes a mark, which the store deletes with the session.
 func (s *Session) leaving(now Instant, e *election) CandidateState {
 	switch {
-	case e.wish.wanted:
+	case e.wish.wanted && !e.wish.try:
 		return s.standing(now, e)
 	case s.unanswered[e.name] > 0:
 		return Withdrawn

@@ -1,0 +1,68 @@
+package protocol
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A try is a campaign that never enrols (P6). It takes an open seat with the same transaction, and
+// after the same wait, as a candidate that has just got in line.
+
+// ErrPaused: the election is paused, or has moved.
+var ErrPaused = errors.New("tenure: the election is paused")
+
+// LeaderError ends a try that has found a leader. Its fields are zero if the leader is unknown.
+type LeaderError struct {
+	Member, Endpoint string
+	Token            Token
+}
+
+func (e *LeaderError) Error() string {
+	if e.Member == "" {
+		return "another member leads"
+	}
+	return fmt.Sprintf("member %q leads", e.Member)
+}
+
+func (got seatState) leaderError() error {
+	seat, err := DecodeSeat(got.value)
+	if err != nil || got.holder != others {
+		return &LeaderError{}
+	}
+	return &LeaderError{seat.Member, seat.Endpoint, got.token}
+}
+
+// obstacle returns why a try must end, or nil. The facts are known.
+func (s *Session) obstacle(e *election) error {
+	switch {
+	case e.seat.holder == others:
+		return e.seat.last.leaderError()
+	case s.closed(e):
+		return ErrPaused
+	default:
+		return cmp.Or(s.drain, e.wish.barred)
+	}
+}
+
+// try is the next step of a try whose seat is not ours.
+func (s *Session) try(now Instant, e *election) {
+	switch err := s.obstacle(e); {
+	case err != nil:
+		e.wish.wanted, e.refusal = false, err
+		s.advance(now, e)
+	case s.mayTake(now, e):
+		s.take(now, e)
+	case !e.doubt.pending:
+		s.wake(e, e.outlived(s.cfg.Drift)+int64(time.Duration(e.ahead())*s.cfg.Grace))
+	}
+}
+
+// beaten ends a try whose take was refused because of another member's seat. That member may have
+// finished before the next look, and the try would then repeat its work.
+func (s *Session) beaten(e *election, ev Committed) {
+	if got := s.decodeSeat(ev.Result.Entry(SeatKey(e.name))); e.wish.try && e.wish.wanted && got.holder == others {
+		e.wish.wanted, e.refusal = false, got.leaderError()
+	}
+}

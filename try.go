@@ -1,0 +1,217 @@
+package tenure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// The states of a try:
+//
+//	state     next     event
+//	settling  reading  the member's previous campaign has left the store
+//	reading   over     a live leader, a pause, or no answer
+//	reading   taking   none of these
+//	taking    leaving  another leader, a pause, a drain, a member that may not lead, or no seat in time
+//	taking    leading  the seat is ours
+//	leading   leaving  work has returned
+//	leaving   over     the store has confirmed it, or the member goes on with it in the background
+//
+// Invariants:
+//
+//   - T1. A try is never in line, so nobody hands it a seat (P6 in internal/protocol).
+//   - T2. It calls work at most once, and never if it refuses.
+//   - T3. It writes nothing before it has read that nobody leads, except to end dead leases.
+//   - T4. ErrTaken follows only an answer of the store.
+//   - T5. Each state before leading has a time limit.
+
+// TryLead calls work if this member can lead the election now, and otherwise returns [ErrTaken]. It never gets in line, and
+// calls work at most once. Apart from that it is like [Member.Lead], and returns the result of work. If others end the term
+// before work returns, the error also has the cause, an [ErrLost] or [ErrYielded], even if work returns nil.
+//
+// A try keeps runs from overlapping. A member that tries after work has returned runs it again. For one run for each
+// scheduled time, use package once.
+//
+// TryLead waits up to 5 s for a deposed leader to stop. If the leader looks dead, it may observe it for up to a TTL, and then
+// takes its seat; see [store.AwaitOverdue]. It does not back off after lost terms (Options.FlapLimit).
+//
+// It returns these errors without calling work:
+//
+//   - [ErrTaken]: another member or another call of this member has the election. After an operator's order, it comes with
+//     [ErrPaused] or [ErrDrained].
+//   - [store.ErrUnavailable]: it cannot tell, because a step has had no answer for 5 s, or until the deadline of ctx.
+//   - [ErrNotCandidate], with [ErrUnhealthy] or [ErrIneligible]: the seat is free, but this member may not lead.
+//   - [ErrInvalid], also for LeadOptions.Requeue and Retry, and the other errors of Lead.
+func (m *Member) TryLead(ctx context.Context, election string, work func(context.Context, Term) error, opts LeadOptions) error {
+	fail := func(err error) error { return &Error{Op: "try", Election: election, Err: err} }
+	c, opts, err := leadCandidacy(election, work, opts)
+	if err != nil {
+		return fail(err)
+	}
+	if opts.Requeue || opts.Retry {
+		return fail(invalid("a try has only one term; leave out Requeue and Retry, or call Lead"))
+	}
+	c.try = true
+	l, err := m.try(ctx, c)
+	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, ErrNotCandidate) {
+		err = fmt.Errorf("%w: no answer in time: %w", store.ErrUnavailable, err)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	end, err := l.runWork(ctx, work, opts)
+	m.leadAgain(ctx, c, l, end, err, opts) // never true for a try
+	if cause := l.Cause(); end.byOthers(cause) && !errors.Is(err, cause) {
+		return errors.Join(fail(cause), err)
+	}
+	return err
+}
+
+// try returns the term of a try, or why it gets none.
+func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
+	if err := m.checkCandidacy(ctx, c); err != nil {
+		return nil, err
+	}
+	if err := m.settle(ctx, c.election); err != nil {
+		return nil, err
+	}
+	reading, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.ctx, cancel)()
+	err := checkFree(reading, m.st, c.election, storeAway)
+	if m.ctx.Err() != nil {
+		return nil, ErrClosed
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m.take(ctx, c)
+}
+
+// settle waits for a campaign that has ended, so that a try does not take it for a rival.
+func (m *Member) settle(ctx context.Context, election string) error {
+	m.mu.Lock()
+	last, err := m.candidates[election], m.err
+	leaving := last != nil && last.leaving()
+	m.mu.Unlock()
+	if err != nil || !leaving {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
+	defer cancel()
+	select {
+	case <-last.done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// take campaigns for a seat that has just had no leader.
+func (m *Member) take(ctx context.Context, c *candidacy) (l *Leadership, err error) {
+	waiting, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
+	defer cancel()
+	if _, err = m.enter(ctx, c); err == nil {
+		l, err = m.await(waiting, c)
+	}
+	switch _, led := errors.AsType[*protocol.LeaderError](err); {
+	case errors.Is(err, ErrUnhealthy), errors.Is(err, ErrIneligible):
+		return nil, fmt.Errorf("%w: %w", ErrNotCandidate, err)
+	case led, errors.Is(err, ErrPaused), errors.Is(err, ErrDrained), errors.Is(err, ErrAlreadyCandidate):
+		return nil, taken(err)
+	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
+		return nil, whyNotElected(ctx, NewView(m.st, c.election))
+	}
+	return l, err
+}
+
+// whyNotElected returns the error of a try that has got no seat in time.
+func whyNotElected(ctx context.Context, v *View) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	switch status, err := v.Status(ctx); {
+	case storeAway(err):
+		return &memberapi.UnansweredError{Last: err}
+	case err != nil:
+		return err
+	case status.Vacancy != nil:
+		return taken(memberapi.ErrVacancy)
+	}
+	return fmt.Errorf("%w: %w; check that it accepts writes", store.ErrUnavailable, memberapi.ErrNobodyElected)
+}
+
+// checkFree is memberapi.CheckFree.
+func checkFree(ctx context.Context, st store.Store, election string, away func(error) bool) error {
+	v := NewView(st, election)
+	status, err := v.awaitStatus(ctx, away)
+	if err != nil {
+		return err
+	}
+	dead, err := awaitDead(ctx, st, status)
+	if dead || err != nil && away(err) {
+		status, err = v.awaitStatus(ctx, away)
+	}
+	switch l := status.Leader; {
+	case err != nil:
+		return err
+	case l != nil:
+		return taken(&protocol.LeaderError{Member: l.Member, Endpoint: l.Endpoint, Token: l.Token})
+	case status.Paused != nil:
+		return taken(ErrPaused)
+	}
+	return nil
+}
+
+// awaitStatus reads the election until the store answers, or the time of a try is over.
+func (v *View) awaitStatus(ctx context.Context, away func(error) bool) (Status, error) {
+	reading, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
+	defer cancel()
+	var last error
+	for {
+		status, err := v.Status(reading)
+		if err == nil || !away(err) {
+			return status, err
+		}
+		if last == nil || !errors.Is(err, context.DeadlineExceeded) { // a timeout says less
+			last = err
+		}
+		if retry.Sleep(reading, memberapi.TryEvery) {
+			continue
+		}
+		if ctx.Err() != nil {
+			return Status{}, ctx.Err()
+		}
+		return Status{}, &memberapi.UnansweredError{Last: last}
+	}
+}
+
+// awaitDead reports whether members that looked dead have ended. Most stores end a lease only when somebody has observed it
+// for a TTL, so tries alone would find a dead leader for ever.
+func awaitDead(ctx context.Context, st store.Store, status Status) (bool, error) {
+	ttl := DefaultTTL
+	switch {
+	case status.Leader != nil:
+		ttl = status.Leader.TTL
+	case status.Vacancy != nil:
+		ttl = status.Vacancy.Victim.TTL
+	case len(status.Candidates) == 0:
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, ttl+memberapi.TryTimeout)
+	defer cancel()
+	dead, err := store.AwaitOverdue(ctx, st)
+	return len(dead) > 0, err
+}
+
+func storeAway(err error) bool {
+	return errors.Is(err, store.ErrUnavailable) && !refusal.Is(err) || errors.Is(err, context.DeadlineExceeded)
+}
+
+func taken(why error) error { return fmt.Errorf("%w: %w", ErrTaken, why) }
