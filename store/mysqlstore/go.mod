@@ -3,8 +3,8 @@ module github.com/tenure-go/tenure/store/mysqlstore
 go 1.26.0
 
 require (
-	github.com/go-sql-driver/mysql v1.11.0
+	github.com/go-sql-driver/mysql v1.8.1
 	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
 )
 
-require filippo.io/edwards25519 v1.2.0 // indirect
+require filippo.io/edwards25519 v1.1.0 // indirect
