@@ -117,6 +117,7 @@ func TestCloseOfAMemberClosesItsPort(t *testing.T) {
 	}
 	p := newProcess(Flags{TTL: time.Second, Listen: listen.Flags{Address: address}})
 	st := memstore.New()
+	testenv.Check(t, p.Listen())
 	m, err := p.Join(t.Context(), st, "mem:", p.Options("a"))
 	if err != nil {
 		t.Fatal(err)
@@ -133,6 +134,7 @@ func TestCloseOfAMemberClosesItsPort(t *testing.T) {
 	if err := st.Close(); err != nil {
 		t.Error(err)
 	}
+	testenv.Check(t, p.Listen())
 	if _, err := p.Join(t.Context(), st, "mem:", p.Options("a")); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("over a store that is closed: %v", err)
 	}

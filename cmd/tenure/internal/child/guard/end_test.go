@@ -235,7 +235,7 @@ func TestMemberWithAParentElsewhere(t *testing.T) {
 		middle.ask("leave")
 		if byGuard {
 			p.order("exit 6")
-			expect(t, g, Exit{Code: 6, Leftovers: true})
+			expect(t, g, Exit{Code: 6, Leftovers: true, Daemon: middle.pid})
 		} else {
 			kill(t, g.pool.proc.Pid, syscall.SIGKILL)
 			expect(t, g, Exit{Signal: syscall.SIGKILL, Killed: ByLoss})
@@ -260,8 +260,7 @@ func TestOrphansAreReapedWhileTheCommandRuns(t *testing.T) {
 	expect(t, g, Exit{})
 }
 
-// A process with a session of its own is not killed with the group. This test documents that
-// limit.
+// A process that has left its parent and its session is reported, and not killed.
 func TestDaemonOutlivesTheGroup(t *testing.T) {
 	s := newStage(t)
 	g := startGuard(t)
@@ -269,7 +268,7 @@ func TestDaemonOutlivesTheGroup(t *testing.T) {
 	p.order("spawn-session")
 	daemon := s.accept()
 	p.order("exit 0")
-	expect(t, g, Exit{})
+	expect(t, g, Exit{Daemon: daemon.pid})
 	g.Close()
 	if got := daemon.ask("ignore %d", syscall.SIGUSR1); got != "ok" {
 		t.Errorf("daemon says %q", got)
