@@ -262,6 +262,18 @@ func TestOneOfManyTriesWins(t *testing.T) {
 	})
 }
 
+func TestATryNamesAWinnerWithItsOwnID(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		a.faults.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 10 * time.Millisecond})
+		a.request(tryLine + `,"id":"me"`)
+		time.Sleep(15 * time.Millisecond) // virtual; it has joined, and does not lead yet
+		if e := a.request(tryLine + `,"id":"me"`).expect("taken"); e.Message != "e is led by me" {
+			w.Errorf("got %q", e.Message)
+		}
+	})
+}
+
 func TestATryNamesThePauseOrTheDrainAtOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, began := w.agent(), time.Now()

@@ -15,7 +15,7 @@
 //	in line   pausing  the client has resigned at once, several times in a row
 //	pausing   in line  the pause is over
 //	new       trying   a lead with try
-//	trying    joining  the election is free; the agent goes on reading it until the client is elected
+//	trying    joining  the election is free; the agent goes on reading it until Member.TryLead takes over
 //	new       calling  a once
 //	new       sharing  a share over stdio: the agent accepts connections until this one ends
 //	any       over     taken, finished, or the end of a try's term: like failed, without an error

@@ -156,11 +156,13 @@ func (m *clientMember) campaign(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	in := campaign{ctx: ctx, end: end, round: round, margin: m.opts.Margin}
-	if r := m.req; r.Shards == nil {
-		err = m.Lead(history.OnRequest(ctx), r.Election, func(_ context.Context, t tenure.Term) error {
-			return m.work(in, t, "the election")
-		}, tenure.LeadOptions{Priority: r.Priority, Requeue: true, Retry: true})
-	} else {
+	work := func(_ context.Context, t tenure.Term) error { return m.work(in, t, "the election") }
+	switch r := m.req; {
+	case r.Try:
+		m.tryLead(history.OnRequest(ctx), work)
+	case r.Shards == nil:
+		err = m.Lead(history.OnRequest(ctx), r.Election, work, tenure.LeadOptions{Priority: r.Priority, Requeue: true, Retry: true})
+	default:
 		opts := shard.Options{Count: *r.Shards, Max: r.Max, Weight: r.Weight, Warn: func(err error) {
 			if lostorder.Is(err) { // the trace reports it
 				return
