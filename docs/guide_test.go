@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"context"
+	"errors"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
@@ -25,4 +26,12 @@ func leadAsMember(ctx context.Context, st store.Store, work func(context.Context
 	return m.Lead(ctx, "nightly", work, tenure.LeadOptions{Retry: true})
 }
 
-var _, _ = leadOne, leadAsMember
+func leadIfFree(ctx context.Context, m *tenure.Member, work func(context.Context, tenure.Term) error) error {
+	err := m.TryLead(ctx, "reindex", work, tenure.LeadOptions{})
+	if errors.Is(err, tenure.ErrTaken) {
+		return nil // another replica leads, or an operator has ordered a pause or a drain
+	}
+	return err
+}
+
+var _, _, _ = leadOne, leadAsMember, leadIfFree
