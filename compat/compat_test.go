@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// runReceiver is the first step of docs/coming-from/doozer.md.
+// runReceiver is the first step of docs/coming-from/doozer.md, without the exit.
 func runReceiver(ctx context.Context, st store.Store, addr net.Addr, receiver compat.MasterElectionEventReceiver) error {
 	m, err := tenure.Join(ctx, st, tenure.Options{Endpoint: addr.String()})
 	if err != nil {

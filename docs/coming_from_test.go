@@ -449,8 +449,7 @@ func Example_lock() {
 	// again: <nil>
 }
 
-// A try is a campaign that does not wait for long. It needs time for a few
-// requests, also when nobody holds the lock.
+// A try does not wait for the holder.
 func Example_tryLock() {
 	ctx := context.Background()
 	st := memstore.New()
@@ -470,22 +469,20 @@ func Example_tryLock() {
 		log.Fatal(err)
 	}
 
-	try := func(patience time.Duration) {
-		short, cancel := context.WithTimeout(ctx, patience)
-		defer cancel()
-		_, err := b.Campaign(short, "locks/report", tenure.CampaignOptions{})
-		switch {
-		case err == nil:
+	try := func() {
+		err := b.TryLead(ctx, "locks/report", func(context.Context, tenure.Term) error {
 			fmt.Println("locked")
-		case errors.Is(err, context.DeadlineExceeded):
+			return nil
+		}, tenure.LeadOptions{})
+		if errors.Is(err, tenure.ErrTaken) {
 			fmt.Println("somebody else has it")
-		default:
+		} else if err != nil {
 			log.Fatal(err)
 		}
 	}
-	try(50 * time.Millisecond)
+	try()
 	_ = lock.Resign(ctx)
-	try(5 * time.Second)
+	try()
 	// Output:
 	// somebody else has it
 	// locked

@@ -16,6 +16,8 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/klog/v2"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // These tests show on client-go itself how it differs from Tenure. They use a lock in memory, and
@@ -24,7 +26,11 @@ import (
 
 func TestMain(m *testing.M) {
 	klog.SetSlogLogger(slog.New(slog.DiscardHandler))
-	os.Exit(m.Run())
+	if recipe := os.Getenv(recipeEnv); recipe != "" {
+		runReplica(recipe, os.Args[1:])
+		return
+	}
+	os.Exit(testenv.Main(m, 12))
 }
 
 // The durations that the core components of Kubernetes use.

@@ -2,7 +2,10 @@ package interop
 
 import (
 	"context"
+	"log"
+	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -14,18 +17,28 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/compat"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/kubestore"
 )
 
-// This is the code of client-go.md, controller-runtime.md and consul.md in docs/coming-from. It is
-// here so that it is compiled.
-var (
-	_ = beforeFromClientGo
-	_ = fromClientGo
-	_ = fromControllerRuntime
-	_ = beforeFromConsul
-	_ = fromConsul
-)
+// This is the code of docs/coming-from.md, and of its pages on Kubernetes, Consul and Doozer.
+
+var _, _ = beforeFromClientGo, beforeFromConsul // only compiled
+
+func exitIfLate(t tenure.Term) (returned func()) {
+	var done atomic.Bool
+	context.AfterFunc(t.Context(), func() {
+		for !done.Load() && time.Until(t.Until()) > 0 { // a hand-over waits for the work
+			time.Sleep(50 * time.Millisecond)
+		}
+		time.Sleep(500 * time.Millisecond) // half of Options.Margin
+		if !done.Load() {
+			log.Fatal("the work has not stopped: ", t.Cause())
+		}
+	})
+	return func() { done.Store(true) }
+}
 
 func beforeFromClientGo(ctx context.Context, lock resourcelock.Interface, work func(context.Context)) {
 	leaderelection.RunOrDie(ctx, leaderelection.LeaderElectionConfig{
@@ -42,14 +55,38 @@ func beforeFromClientGo(ctx context.Context, lock resourcelock.Interface, work f
 }
 
 func fromClientGo(ctx context.Context, st store.Store, work func(context.Context)) error {
+	return tenure.Lead(ctx, st, "jobs", func(ctx context.Context, _ tenure.Term) error {
+		go work(ctx)
+		<-ctx.Done()
+		os.Exit(1) // OnStoppedLeading
+		return nil
+	})
+}
+
+func fromClientGoWithAHandOver(ctx context.Context, st store.Store, work func(context.Context)) error {
 	return tenure.Lead(ctx, st, "jobs", func(ctx context.Context, t tenure.Term) error {
+		defer exitIfLate(t)()
 		work(ctx)
 		return nil
 	})
 }
 
+func holdingAnOldLease(ctx context.Context, m *tenure.Member, conf *rest.Config, work func(context.Context)) error {
+	return m.Lead(ctx, "jobs", func(ctx context.Context, _ tenure.Term) error {
+		lock, err := kubestore.LockLease(ctx, conf, kubestore.OldLease{Namespace: "jobs", Name: "operator", Election: "jobs"})
+		if err != nil {
+			return err
+		}
+		go work(lock.Context())
+		<-lock.Context().Done()
+		os.Exit(1) // OnStoppedLeading
+		return nil
+	}, tenure.LeadOptions{Retry: true})
+}
+
 func fromControllerRuntime(ctx context.Context, st store.Store, kube *rest.Config, addControllers func(manager.Manager) error) error {
-	return tenure.Lead(ctx, st, "operator", func(ctx context.Context, _ tenure.Term) error {
+	return tenure.Lead(ctx, st, "operator", func(ctx context.Context, t tenure.Term) error {
+		defer exitIfLate(t)()
 		mgr, err := manager.New(kube, manager.Options{
 			Metrics:                 server.Options{BindAddress: "0"}, // served by a manager beside Lead
 			GracefulShutdownTimeout: new(time.Duration(-1)),           // wait for all work
@@ -80,6 +117,18 @@ func beforeFromConsul(ctx context.Context, client *api.Client, work func(<-chan 
 
 func fromConsul(ctx context.Context, st store.Store, work func(<-chan struct{}) error) error {
 	return tenure.Lead(ctx, st, "jobs", func(ctx context.Context, t tenure.Term) error {
+		defer exitIfLate(t)()
 		return work(ctx.Done())
 	})
+}
+
+func fromDoozer(ctx context.Context, st store.Store, addr net.Addr, receiver compat.MasterElectionEventReceiver) error {
+	m, err := tenure.Join(ctx, st, tenure.Options{Endpoint: addr.String()})
+	if err != nil {
+		return err
+	}
+	defer m.Close()
+	callbacks := compat.Doozer(m, receiver)
+	callbacks.Lost = func(_ tenure.Term, cause error) { log.Fatal(cause) }
+	return callbacks.Run(ctx, m, "jobs", tenure.LeadOptions{})
 }

@@ -237,10 +237,13 @@ func wrongCode(page string, repo *contents) (wrong []string) {
 	return wrong
 }
 
-// whole reports whether code is a sequence of statements. A part of a test can stop anywhere, also
-// inside a block.
+// whole reports whether code is a sequence of statements or of functions. A part of a test can stop
+// anywhere, also inside a block.
 func whole(code string) bool {
-	_, err := parser.ParseFile(token.NewFileSet(), "", "package p\nfunc _() {\n"+code+"}", 0)
+	if !strings.HasPrefix(code, "func ") {
+		code = "func _() {\n" + code + "}"
+	}
+	_, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+code, 0)
 	return err == nil
 }
 

@@ -1,4 +1,4 @@
-package etcdstore_test
+package interop
 
 import (
 	"context"
@@ -11,16 +11,9 @@ import (
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
-// This is the code of docs/coming-from.md and of its pages etcd-concurrency.md and pd.md. It is
-// here so that it is compiled.
-var (
-	_ = beforeFromConcurrency
-	_ = fromConcurrency
-	_ = fromConcurrencyWithBoth
-	_ = fencedSTM
-	_ = fromPD
-	_ = holdingAnOldKey
-)
+// This is the code of docs/coming-from.md and of its pages etcd-concurrency.md and pd.md.
+
+var _, _ = beforeFromConcurrency, fencedSTM // only compiled
 
 func beforeFromConcurrency(ctx context.Context, client *clientv3.Client, work func(context.Context) error) error {
 	s, err := concurrency.NewSession(client, concurrency.WithTTL(10))
@@ -41,12 +34,14 @@ func fromConcurrency(ctx context.Context, client *clientv3.Client, work func(con
 	}
 	defer st.Close()
 	return tenure.Lead(ctx, st, "jobs", func(ctx context.Context, t tenure.Term) error {
+		defer exitIfLate(t)()
 		return work(ctx)
 	})
 }
 
 func fromConcurrencyWithBoth(ctx context.Context, m *tenure.Member, client *clientv3.Client, value string, work func(context.Context, int64) error) error {
-	err := m.Lead(ctx, "jobs", func(ctx context.Context, _ tenure.Term) error {
+	err := m.Lead(ctx, "jobs", func(ctx context.Context, t tenure.Term) error {
+		defer exitIfLate(t)()
 		s, err := concurrency.NewSession(client, concurrency.WithTTL(10))
 		if err != nil {
 			return err
