@@ -5,7 +5,7 @@
 //
 // The URL means what it means to psql, with several hosts, the variables PGHOST, PGUSER and so on, and password and service
 // files. Open refuses a parameter that asks for security which the store lacks, such as gssencmode=require or sslcrl. OpenURL
-// takes the URL of the command tenure. New takes the settings of a pool that the program has.
+// takes the URL of the command tenure. New takes the settings of a pool that the program has, and FromDB those of a *sql.DB.
 //
 // # Fencing
 //

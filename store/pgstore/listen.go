@@ -14,12 +14,14 @@ import (
 func (s *Store) listen(ctx context.Context) (*pgx.Conn, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	conf := s.pools.own.Config() // a copy
-	if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
-		return nil, 0, err
-	}
-	conf.ConnConfig.OnNotification = nil // a handler of the program would take the notifications
-	conn, err := pgx.ConnectConfig(ctx, conf.ConnConfig)
+	conn, err := withAccount(ctx, s.pools.lender, func(ctx context.Context) (*pgx.Conn, error) {
+		conf := s.pools.own.Config() // a copy
+		if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
+			return nil, err
+		}
+		conf.ConnConfig.OnNotification = nil // a handler of the program would take the notifications
+		return pgx.ConnectConfig(ctx, conf.ConnConfig)
+	})
 	if err != nil {
 		return nil, 0, err
 	}

@@ -23,6 +23,11 @@ func (s *Store) login(ctx context.Context) error {
 		release()
 		return nil
 	}
+	return s.failLogin(ctx, err)
+}
+
+// failLogin is fail for a first login.
+func (s *Store) failLogin(ctx context.Context, err error) error {
 	if remedy, kind := lasting(err); kind != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w: postgres: %s; %s", kind, withoutSecrets(err), remedy)
 	}

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/batch"
@@ -19,7 +21,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
 
-// Options are the settings of Open and New. The zero value works.
+// Options are the settings of Open, New and FromDB. The zero value works.
 type Options struct {
 	// Schema holds the tables. Each schema is a store of its own. Default: "tenure".
 	Schema string
@@ -35,7 +37,8 @@ type Options struct {
 	// connection for a moment, so that a slow statement cannot hold up a renewal.
 	OneConnection bool
 
-	oneIdle bool // calls behave as with OneConnection, but watches keep their own connection
+	oneIdle bool    // calls behave as with OneConnection, but watches keep their own connection
+	lender  *lender // of FromDB
 }
 
 // Store is a store in one schema of a PostgreSQL database. It implements store.Store.
@@ -106,9 +109,36 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 // program's queries. Close leaves the pool open.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
 	conf := pool.Config() // a copy
-	notePoolers(conf, false)
-	return newStore(ctx, conf, opts)
+	notePoolers(conf, !opts.ReadOnly)
+	s, err := newStore(ctx, conf, opts)
+	if err != nil && strings.Contains(err.Error(), notPrimary) { // only the text of a failed login is kept
+		return newOnStandby(ctx, pool.Config(), opts)
+	}
+	return s, err
 }
+
+// newOnStandby opens a store without a primary, for programs that only read or that start during a failover. If there are several
+// hosts, later logins look for the primary.
+func newOnStandby(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, error) {
+	var opened atomic.Bool
+	if severalHosts(&conf.ConnConfig.Config) {
+		conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+			if !opened.Load() {
+				return nil
+			}
+			return onPrimary(ctx, conn)
+		}
+	}
+	notePoolers(conf, false)
+	s, err := newStore(ctx, conf, opts)
+	if err == nil {
+		opened.Store(true)
+		s.warning = strings.TrimSuffix(standbyWarning+"; "+s.warning, "; ")
+	}
+	return s, err
+}
+
+const standbyWarning = "postgres: the pool has led to a standby or a read-only server, where no member can lead: name the primary, or set Options.ReadOnly"
 
 // newStore opens a store that makes its connections from conf.
 func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, error) {

@@ -37,6 +37,7 @@ const (
 type pools struct {
 	own    *pgxpool.Pool
 	hosts  hosts
+	lender *lender            // nil without a DB of the program
 	single bool               // calls share one connection, unless one is overdue
 	polls  bool               // watches use it, too
 	cut    context.CancelFunc // closes all sockets of the own pool
@@ -47,7 +48,7 @@ type pools struct {
 
 // newPools makes the own pool from conf, which it changes. It opens no connection.
 func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, error) {
-	p := &pools{single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection, slots: make(chan struct{}, connections)}
+	p := &pools{lender: opts.lender, single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection, slots: make(chan struct{}, connections)}
 	open, cut := context.WithCancel(context.Background())
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1                  // a store that ends the session of a dead process must not have to log in first
@@ -101,7 +102,7 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 		case <-ctx.Done():
 			return nil, nil, ctx.Err()
 		}
-		pooled, err := p.own.Acquire(ctx)
+		pooled, err := withAccount(ctx, p.lender, p.own.Acquire)
 		if err == nil {
 			return pooled.Conn(), func() {
 				p.release(ctx, pooled)
