@@ -58,7 +58,8 @@ type standalone struct {
 
 // reach connects to a server, or to the master that sentinels name.
 func (t target) reach(ctx context.Context, opts Options) (s *standalone, err error) {
-	s = &standalone{replicas: newQuorum(opts, t.sentinels != nil)}
+	s = &standalone{replicas: newQuorum(opts, t.sentinels != nil || t.hidesSentinels())}
+	s.replicas.noCensus = t.hidesSentinels()
 	if t.sentinels == nil {
 		s.database = t.server.DB
 		conf := *t.server
@@ -68,7 +69,7 @@ func (t target) reach(ctx context.Context, opts Options) (s *standalone, err err
 	if c := t.sentinels; c.ReplicaOnly || c.RouteByLatency || c.RouteRandomly {
 		return nil, fmt.Errorf("%w: redis: all requests must go to the master: remove replica_only, route_by_latency and route_randomly", store.ErrInvalid)
 	}
-	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, replicas: s.replicas}
+	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, client: t.client, replicas: s.replicas}
 	if s.link, err = redial.Open(ctx, s.sentinels.dial); err != nil {
 		s.sentinels.asking.Wait()
 		return nil, err

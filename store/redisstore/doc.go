@@ -7,7 +7,7 @@
 //
 //	redis://sentinel1:26379/0?name=billing&master_name=main&addr=sentinel2:26379&addr=sentinel3:26379
 //
-// [Open] takes the URL of go-redis instead, and [New] its options. Both take the name from Options.Name.
+// [Open] takes the URL of go-redis instead, [FromClient] a client, and [New] its options. They take the name from Options.Name.
 //
 // # Rights
 //

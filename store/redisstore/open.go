@@ -27,6 +27,9 @@ type Options struct {
 	NoReplicas bool
 }
 
+// automatic reports whether the store chooses how many replicas confirm a write.
+func (o Options) automatic() bool { return o.Replicas <= 0 && !o.NoReplicas }
+
 // maxName is the longest name of a full store, in bytes.
 const maxName = 128
 
@@ -63,9 +66,15 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	return s, err
 }
 
-// New opens a store by the options of a client.
+// New opens a store by the options of a client. It finds the sentinels of a Sentinel client as [FromClient] does. If it cannot, the
+// default majority is that of the replicas that the master lists, and the store has a Warning.
 func New(ctx context.Context, conf *redis.Options, opts Options) (*Store, error) {
-	return target{server: conf}.open(ctx, opts, mayWrite)
+	t, unknown := target{server: conf}.withSentinels(ctx)
+	s, err := t.open(ctx, opts, mayWrite)
+	if err == nil && unknown != nil && opts.automatic() {
+		s.warning = strings.TrimSuffix(fmt.Sprintf("redis: two members may lead if one starts while replicas are away: %v; %s", unknown, s.warning), "; ")
+	}
+	return s, err
 }
 
 // target is a server, or the sentinels of one. Either server or sentinels is nil.
@@ -73,6 +82,7 @@ type target struct {
 	nodes     []string // more nodes of the Redis Cluster of server
 	server    *redis.Options
 	sentinels *redis.FailoverOptions
+	client    *redis.Options // of the program's client, if that has led to the sentinels
 }
 
 // open opens the form that opts choose.

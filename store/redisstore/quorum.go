@@ -31,6 +31,7 @@ const (
 type quorum struct {
 	automatic bool // the majority follows the replicas that the sentinels know
 	inCluster bool // or those that the shard of the store has in a Redis Cluster
+	noCensus  bool // or those that the master has listed, because the sentinels are unknown
 	failsOver bool // sentinels or a Redis Cluster can promote a replica
 	forgetful bool // see store.Capabilities; examine sets it before the store is open
 
@@ -43,7 +44,7 @@ type quorum struct {
 
 func newQuorum(opts Options, sentinel bool) *quorum {
 	n := max(opts.Replicas, 0)
-	return &quorum{automatic: sentinel && n == 0 && !opts.NoReplicas, failsOver: sentinel, number: n, highest: n, followers: map[string]*followers{}}
+	return &quorum{automatic: sentinel && opts.automatic(), failsOver: sentinel, number: n, highest: n, followers: map[string]*followers{}}
 }
 
 // majority returns how many of the replicas make a majority of all servers, together with the master.
@@ -131,12 +132,12 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 }
 
 // listed takes the number of replicas that a master lists as online, and returns how many byAll waits for. A Redis Cluster gives a
-// census only to a new connection, so there a replica that joins raises the majority here.
+// census only to a new connection, so there a replica that joins raises the majority here. So it does without any census.
 func (q *quorum) listed(master string, online int) (all int) {
 	all, joined := q.followersOf(master).expect(online)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if joined && online >= 2 && q.automatic && q.inCluster {
+	if joined && online >= 2 && q.automatic && (q.inCluster || q.noCensus) {
 		q.number = max(q.number, majority(online))
 		q.highest = max(q.highest, q.number)
 	}
@@ -157,6 +158,9 @@ func (q *quorum) origin() string {
 	if !q.automatic {
 		return ""
 	}
+	if q.noCensus {
+		return " (a majority of those that the master has had; a failover may be under way; if replicas are gone for good, set Options.Replicas)"
+	}
 	if q.inCluster {
 		return " (a majority of the shard; a failover may be under way; if this lasts and replicas are gone for good, run CLUSTER FORGET, or set replicas=N)"
 	}
@@ -167,6 +171,9 @@ func (q *quorum) origin() string {
 func (q *quorum) undecided() string {
 	if !q.automatic || q.waits() {
 		return ""
+	}
+	if q.noCensus {
+		return "redis: the master has fewer than two replicas, so writes wait for none"
 	}
 	if q.inCluster {
 		return "redis: the shard of the store has fewer than two replicas, or this user may not call CLUSTER NODES, so writes wait for none, " +

@@ -35,6 +35,7 @@ const sentinelCommands = "+sentinel|get-master-addr-by-name +sentinel|master +se
 // another one has answered.
 type sentinels struct {
 	conf      *redis.FailoverOptions
+	client    *redis.Options // see target
 	replicas  *quorum
 	asking    sync.WaitGroup // one goroutine for each open question
 	stopWatch func()
@@ -60,13 +61,26 @@ type report struct {
 	err    error
 }
 
-// dial connects to the master that the sentinels name. It asks on new connections, because the old ones may be silent.
-func (s *sentinels) dial(ctx context.Context, _ int) (*master, error) {
+// locate returns the address of the master. It asks on new connections, because the old ones may be silent.
+func (s *sentinels) locate(ctx context.Context) (string, error) {
 	clients := s.connect(s.addresses())
-	address, err := s.survey(ctx, clients, withPeers)
-	closeAll(clients)
+	defer closeAll(clients)
+	return s.survey(ctx, clients, withPeers)
+}
+
+// dial connects to the master that the sentinels name.
+func (s *sentinels) dial(ctx context.Context, try int) (*master, error) {
+	if s.client != nil && try == 3 { // once in a search that takes long; the other tries go on
+		s.rediscover(ctx)
+	}
+	address, err := s.locate(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if s.client != nil {
+		conf := loginOf(s.client)
+		conf.Addr, conf.Dialer = address, nil
+		return dial(ctx, *conf)
 	}
 	c := s.conf
 	conf := s.options(address, c.Username, c.Password)

@@ -13,6 +13,9 @@ func tlsFor(shared *tls.Config, address string) *tls.Config {
 	if shared == nil || shared.InsecureSkipVerify || host == shared.ServerName {
 		return shared
 	}
+	if shared.VerifyConnection != nil || shared.VerifyPeerCertificate != nil { // the program's own checks must stay
+		return shared
+	}
 	conf := shared.Clone()
 	if net.ParseIP(host) == nil {
 		conf.ServerName = host

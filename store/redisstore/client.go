@@ -1,0 +1,78 @@
+package redisstore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// FromClient opens a store on the servers of a client that the program has: one server, Sentinel, or a Redis Cluster. Set Options.Name.
+// The defaults and the errors are those of [Open].
+//
+// The store opens connections of its own, with the client's addresses, database, credentials, TLS and OnConnect. The client's pool,
+// retries, timeouts, limiter, hooks and reads from replicas do not apply. Close leaves the client open. Close the store first.
+//
+// A Sentinel client does not tell its sentinels, so the store waits for up to 2 s until one announces itself to the server. If it
+// cannot ask them for the replicas, FromClient fails, unless Options.Replicas or Options.NoReplicas is set.
+//
+// A Ring, a client with ClusterSlots (as from NewFailoverClusterClient), and other types are refused with [store.ErrInvalid].
+func FromClient(ctx context.Context, client redis.UniversalClient, opts Options) (*Store, error) {
+	t, err := targetOf(client)
+	if err != nil {
+		return nil, err
+	}
+	if opts.Name == "" && opts.Key == "" {
+		return nil, fmt.Errorf("%w: redis: the store has no name: set Options.Name, to the same value for all members", store.ErrInvalid)
+	}
+	t, err = t.withSentinels(ctx)
+	if err != nil && opts.automatic() {
+		return nil, err
+	}
+	return t.open(ctx, opts, mayWrite)
+}
+
+func targetOf(client redis.UniversalClient) (target, error) {
+	switch c := client.(type) {
+	case interface{ Options() *redis.Options }:
+		if client != (*redis.Client)(nil) {
+			return target{server: loginOf(c.Options())}, nil
+		}
+	case interface{ Options() *redis.ClusterOptions }:
+		if client != (*redis.ClusterClient)(nil) {
+			return clusterOf(c.Options())
+		}
+	case *redis.Ring:
+		return target{}, fmt.Errorf("%w: redis: a Ring moves keys to another server when one is silent, so two members could lead: "+
+			"pass redis.NewClient for one of its servers", store.ErrInvalid)
+	}
+	return target{}, fmt.Errorf("%w: redis: the client (%T) is nil or hides its options: pass a *redis.Client or a *redis.ClusterClient, or call OpenURL",
+		store.ErrInvalid, client)
+}
+
+// loginOf returns the options that are needed to reach a server and to log in.
+func loginOf(c *redis.Options) *redis.Options {
+	return &redis.Options{
+		Network: c.Network, Addr: c.Addr, Dialer: c.Dialer, TLSConfig: c.TLSConfig, DB: c.DB, Protocol: c.Protocol, OnConnect: c.OnConnect,
+		Username: c.Username, Password: c.Password, CredentialsProvider: c.CredentialsProvider,
+		CredentialsProviderContext: c.CredentialsProviderContext, StreamingCredentialsProvider: c.StreamingCredentialsProvider,
+		ClientName: c.ClientName, DisableIdentity: c.DisableIdentity, IdentitySuffix: c.IdentitySuffix,
+	}
+}
+
+func clusterOf(c *redis.ClusterOptions) (target, error) {
+	if c.ClusterSlots != nil || len(c.Addrs) == 0 {
+		return target{}, fmt.Errorf("%w: redis: the client has ClusterSlots or no Addrs, so its master is unknown: "+
+			"for Sentinel, pass redis.NewFailoverClient without RouteByLatency and RouteRandomly; or call OpenURL", store.ErrInvalid)
+	}
+	node := c.NewClient(&redis.Options{ // the program's function may add credentials
+		Addr: c.Addrs[0], Dialer: c.Dialer, TLSConfig: c.TLSConfig, Protocol: c.Protocol, OnConnect: c.OnConnect,
+		Username: c.Username, Password: c.Password, CredentialsProvider: c.CredentialsProvider,
+		CredentialsProviderContext: c.CredentialsProviderContext, StreamingCredentialsProvider: c.StreamingCredentialsProvider,
+		ClientName: c.ClientName, DisableIdentity: c.DisableIdentity, IdentitySuffix: c.IdentitySuffix,
+	})
+	defer func() { _ = node.Close() }() // it has sent nothing
+	return target{server: loginOf(node.Options()), nodes: c.Addrs[1:]}, nil
+}
