@@ -4,6 +4,8 @@
 //	conf, err := rest.InClusterConfig() // of k8s.io/client-go
 //	st, err := kubestore.Open(ctx, conf, kubestore.Options{Namespace: "jobs", Name: "nightly"})
 //
+// [FromClient] takes a client instead of its configuration.
+//
 // # Rights
 //
 // The role that kubebuilder makes for leader election is enough. Otherwise the service account needs this rule
