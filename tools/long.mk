@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	interop etcdlines benchmarks-short deb hosts
+	interop lowest adoption etcdlines benchmarks-short deb hosts
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -144,6 +144,17 @@ outage: etcd #: all etcd servers killed for a minute; nobody leads twice, and al
 .PHONY: interop
 interop: #: with what others have: managers of controller-runtime, and what docs/coming-from says of others
 	cd test/interop && GOWORK=off $(gotest) -timeout 20m ./...
+
+# Some of them: make lowest LIBRARIES=store/pgstore
+LIBRARIES ?= $(filter-out cmd/% examples/% test/%,$(shell sed -n 's|^[[:space:]]*\./||p' go.work))
+
+.PHONY: lowest
+lowest: servers #: the tests of each library with the third-party versions of its own go.mod
+	@status=0; for library in $(LIBRARIES); do tools/lowest $$library -count=1 -timeout 30m ./... || status=1; done; exit $$status
+
+.PHONY: adoption
+adoption: etcd kube #: programs with old dependencies get HEAD from git; prints the upgrades that this forces
+	tools/published $(gotest) -count=1 -v -timeout 30m ./test/adoption -commit $$(git rev-parse HEAD)
 
 # "make test-all" runs the tests of 3.7.
 .PHONY: etcdlines
