@@ -167,7 +167,7 @@ func (g *guest) awaitStatus(unit, pattern string) {
 // eventually asks less often than testenv.Eventually, whose questions would leave the machine no time to work.
 func (g *guest) eventually(what string, ok func() bool) {
 	g.t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Second) { //nolint:forbidigo // the machine sends no events
+	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Second) { // the machine sends no events
 		if time.Now().After(end) {
 			g.t.Fatalf("not within %v: %s", patience, what)
 		}
