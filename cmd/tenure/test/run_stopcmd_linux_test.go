@@ -127,9 +127,13 @@ func TestStopCommandRunsAtTheStart(t *testing.T) {
 		p := w.once(daemonClient, "-q").expect(0)
 		p.printed(&p.stderr, "has left the daemon")
 		w.tool("flock", "-n", "held", "true").begin().expect(1)
-		w.crontab("# tenure: n --stop-cmd '"+stopDaemon+"'", "@yearly true")
-		w.cron()
-		w.tool("flock", "held", "true").begin().expect(0)
+		w.write("broken", "")
+		defer func() { _ = os.Remove(w.path("broken")) }() // as in daemonMember
+		w.crontab("# tenure: j --stop-timeout 2s --stop-cmd '"+stopDaemon+"'", "@every 1s "+checkAlone)
+		p = w.cron()
+		p.stderr.await(p, "has not succeeded since the start")
+		w.remove("broken")
+		p.worksAlone()
 	})
 	t.Run("for the shards of the flags and of the store", func(t *testing.T) {
 		t.Parallel()

@@ -38,6 +38,8 @@ func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.C
 			ended(guard.Exit{Stop: result})
 			if err != nil {
 				fail(err)
+			} else if work.OnCleared != nil {
+				work.OnCleared()
 			}
 		})
 	}

@@ -25,6 +25,7 @@ type Work struct {
 	Shell      string // for the stop command; default /bin/sh
 	Info, Warn func(event, format string, args ...any)
 	OnStopping func() // if not nil, is called when the stop command has begun, or a process has survived its kill
+	OnCleared  func() // if not nil, StopLeftovers calls it when no leftover of this work can run any more
 }
 
 // StoreURL returns the URL of the store, also before it is open.

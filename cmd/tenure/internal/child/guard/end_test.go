@@ -241,7 +241,7 @@ func TestMemberWithAParentElsewhere(t *testing.T) {
 			expect(t, g, Exit{Signal: syscall.SIGKILL, Killed: ByLoss})
 		}
 		member.ended()
-		middle.order("exit 0")
+		_, _ = middle.c.Write([]byte("exit 0\n")) // the parent of a lost guard has killed it, if p was slow to die
 		middle.ended()
 	}
 }

@@ -195,15 +195,24 @@ func (s *supervisor) endStopper(st *stopper, result StopResult) {
 	st.unlock()
 	delete(s.stoppers, st.id)
 	s.report(report{Op: opGone, ID: st.id, Killed: st.verdict, Stop: result})
+	if s.orphaned && result == StopSucceeded {
+		s.logOnce(string(result), "the stop command has succeeded")
+	}
 }
 
 // progress tells the parent why the work of a command goes on. Without a parent it logs that itself, once for each reason.
 func (s *supervisor) progress(id uint64, p Progress) {
 	if !s.orphaned {
 		s.report(report{Op: opProgress, ID: id &^ attemptBit, Progress: p})
-	} else if !s.logged[p.Failure] {
-		s.logged[p.Failure] = true
-		// The write may block, so its goroutine ends with the guard process.
-		go fmt.Fprintf(os.Stderr, "tenure: guard: the leader has died, and its work may go on: %v\n", p)
+		return
+	}
+	s.logOnce(p.Failure, "its work may go on: "+p.String())
+}
+
+// logOnce logs for a dead parent. The write may block, so its goroutine ends with the guard process.
+func (s *supervisor) logOnce(key, text string) {
+	if !s.logged[key] {
+		s.logged[key] = true
+		go fmt.Fprintln(os.Stderr, "tenure: guard: the leader has died, and", text)
 	}
 }

@@ -32,7 +32,7 @@ type supervisor struct {
 	groups   map[uint64]*group   // by id; only groups that are not empty
 	stoppers map[uint64]*stopper // by the id of their commands
 	index    childIndex          // one list of children serves all commands; nil when it may be out of date
-	logged   map[string]bool     // see progress
+	logged   map[string]bool     // see logOnce
 	unsent   []byte              // see report
 }
 

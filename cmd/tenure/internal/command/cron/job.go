@@ -52,6 +52,9 @@ func (d *daemon) job(name string, j *crontab.Job) job.Job {
 
 // work runs one try of a job. It returns when the output of the job is in the log.
 func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) error {
+	if err := d.awaitLeftover(ctx, j); err != nil {
+		return err
+	}
 	defer d.site.works(r.Job, r.Term)()
 	exit, err := d.executor.Run(ctx, d.job(r.Job, j), r)
 	if cause := context.Cause(ctx); exit != nil && cause != nil && !errors.Is(cause, once.ErrTimeout) { // a time limit is logged as a failure

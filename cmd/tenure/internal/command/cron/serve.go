@@ -22,12 +22,13 @@ import (
 // daemon is one running "tenure cron".
 type daemon struct {
 	*flags
-	file   string
-	member string
-	log    *log
-	site   *site
-	status *member.Status
-	watch  watch
+	file    string
+	member  string
+	log     *log
+	site    *site
+	status  *member.Status
+	watch   watch
+	cleared map[string]chan struct{} // by local name; see stopLeftovers
 
 	// These are set when the store is open, before the first job begins.
 	url       string

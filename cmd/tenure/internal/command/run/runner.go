@@ -139,7 +139,9 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 			return r.term(ctx, t)
 		})
 		switch {
-		case (errors.Is(err, errLate) || errors.Is(err, errStopTime)) && ctx.Err() == nil:
+		case errors.Is(err, errStopTime) && ctx.Err() == nil:
+			continue
+		case errors.Is(err, errLate) && ctx.Err() == nil:
 			r.Log.Info("lost", "%v; waiting to lead again", err)
 			continue
 		case r.exit == nil:

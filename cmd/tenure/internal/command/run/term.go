@@ -133,6 +133,7 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	switch {
 	case exit.Killed == guard.ByDeadline && !r.limitReached.Load() && !r.Signals.Stopping():
 		if r.flags.stop.Given() {
+			r.Log.Info("lost", "%v; waiting to lead again", errStopTime) // now, because Lead may wait for the store
 			return errStopTime
 		}
 		return errLate
