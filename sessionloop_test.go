@@ -220,7 +220,7 @@ func TestLogsSayWhatChanged(t *testing.T) {
 			"INFO elected election=x member=a token=2",
 			"INFO term ended election=x member=a token=2 cause=tenure: resigned",
 			"DEBUG request failed member=a election=x request=take error=store: unavailable",
-			fmt.Sprintf("INFO term ended election=x member=a token=%d cause=tenure: seat taken away", l.Token()),
+			fmt.Sprintf("WARN term ended election=x member=a token=%d cause=tenure: seat taken away", l.Token()),
 			"WARN session lost member=a session=0000000000000001 cause=tenure: session expired",
 			"INFO session started member=a session=0000000000000002 ttl=10s",
 		} {
