@@ -186,6 +186,8 @@ REPEAT ?= 3
 .PHONY: faults
 faults: etcd nats consul kube versitygw #: every row of "What fails" on every store, also with replicas; prints the times without a leader
 	$(gotest) -count=$(REPEAT) -v -timeout 90m -run '^TestFaults$$' ./test/faults -long
+	TENURE_FAULTS_HANDLES=1 $(gotest) -count=1 -v -timeout 40m ./test/faults -long -run \
+		'^TestHandlesConform$$|^TestFaults$$/^(failover.*|primary-demoted|slot-moves|reply-lost|connections-silent|server-restarts)$$/^(postgres|redis-full|redis-cluster|kube)'
 
 # For so long: make chaos CHAOS=3m; CHAOS=short for nine of the faults, in a minute
 CHAOS ?= 30m

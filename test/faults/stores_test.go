@@ -149,11 +149,11 @@ func open(ctx context.Context, address string) (store.Store, error) {
 		return etcdstore.Open(ctx, etcdstore.Config{Endpoints: strings.Split(hosts, ","), Prefix: name + "/"})
 	case storeenv.Postgres:
 		opts := pgstore.Options{Schema: take("schema"), Synchronous: take("synchronous") == "on"}
-		return pgstore.Open(ctx, "postgres:"+rest+"?"+params.Encode(), opts)
+		return openPostgres(ctx, "postgres:"+rest+"?"+params.Encode(), opts)
 	case storeenv.Redis:
 		opts := redisstore.Options{Key: take("key"), Name: take("name")}
 		opts.Replicas, _ = strconv.Atoi(take("replicas")) // 0 without the parameter
-		return redisstore.Open(ctx, "redis://"+hosts+"/0?"+params.Encode(), opts)
+		return openRedis(ctx, "redis://"+hosts+"/0?"+params.Encode(), opts)
 	case storeenv.NATS:
 		return natsstore.Open(ctx, hosts, natsstore.Options{Name: name})
 	case storeenv.Consul:
@@ -165,7 +165,7 @@ func open(ctx context.Context, address string) (store.Store, error) {
 		if err != nil {
 			return nil, err
 		}
-		return kubestore.Open(ctx, conf, kubestore.Options{Namespace: hosts, Name: name})
+		return openKube(ctx, conf, kubestore.Options{Namespace: hosts, Name: name})
 	}
 	return nil, fmt.Errorf("no driver for %q", scheme)
 }
