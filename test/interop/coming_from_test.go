@@ -29,8 +29,8 @@ var _, _ = beforeFromClientGo, beforeFromConsul // only compiled
 func exitIfLate(t tenure.Term) (returned func()) {
 	var done atomic.Bool
 	context.AfterFunc(t.Context(), func() {
-		for !done.Load() && time.Until(t.Until()) > 0 { // a hand-over waits for the work
-			time.Sleep(50 * time.Millisecond)
+		for !done.Load() && time.Until(t.Until()) > 0 {
+			time.Sleep(50 * time.Millisecond) // a hand-over waits for the work
 		}
 		time.Sleep(500 * time.Millisecond) // half of Options.Margin
 		if !done.Load() {

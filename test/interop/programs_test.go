@@ -167,7 +167,7 @@ func (p *program) startElector() (_ gocron.Elector, stop func()) {
 			return withAdvisoryLock(ctx, db, func(ctx context.Context) error { e.leads.Store(true); <-ctx.Done(); return nil })
 		})
 	}()
-	return &e, func() { cancel(); <-ended }
+	return &e, func() { cancel(); fmt.Println("the elector has ended:", <-ended) }
 }
 
 // roles has the callbacks of Doozer and of HoraeMeta. It works until a callback tells it to stop.

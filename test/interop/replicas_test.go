@@ -111,14 +111,14 @@ func runReplica(recipe string, args []string) {
 		if err := p.run(ctx, recipe, st, m); err != nil {
 			log.Print(err)
 		}
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(50 * time.Millisecond) // lets another replica get the lock
 	}
 }
 
 // while is one run of the work.
 func (p *program) while(may func() bool) error {
 	run := p.id + "/" + rand.Text()[:8]
-	for began := time.Now(); time.Since(began) < p.job && may(); time.Sleep(50 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) < p.job && may(); time.Sleep(50 * time.Millisecond) { // one step
 		if _, err := fmt.Fprintln(p.steps, run); err != nil {
 			return err
 		}
