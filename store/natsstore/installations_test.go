@@ -131,7 +131,11 @@ func TestLeafNodes(t *testing.T) {
 func TestASmallMaxPayloadBehindALeafNodeWithoutJetStream(t *testing.T) {
 	t.Parallel()
 	_, leaf := natstest.NewLeaf(t, "", "max_payload: 32KB")
-	refused(t, leaf.URL(), store.ErrUnsupported, "domain=")
+	if _, ok := any(&nats.Conn{}).(tellsOfJetStream); ok {
+		refused(t, leaf.URL(), store.ErrUnsupported, "domain=")
+	} else {
+		waits(t, leaf.URL(), "domain=")
+	}
 	url := leaf.URL() + "?domain=hub"
 	st := opened(t, url)
 	var err error

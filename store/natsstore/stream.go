@@ -129,15 +129,8 @@ func (c *connection) createFirst(ctx context.Context) (jetstream.Stream, error) 
 	}
 }
 
-// lacksJetStream reports whether the server has said so. Older clients do not pass that on.
-func (c *connection) lacksJetStream() bool {
-	client, ok := any(c.Conn).(interface{ ConnectedServerJetStream() (bool, int) })
-	if !ok {
-		return false
-	}
-	enabled, _ := client.ConnectedServerJetStream()
-	return !enabled && c.IsConnected()
-}
+// tellsOfJetStream is a client that is new enough to say whether its server has JetStream.
+type tellsOfJetStream interface{ ConnectedServerJetStream() (bool, int) }
 
 // explainSilence says why nobody listens to the requests for JetStream.
 func (c *connection) explainSilence(ctx context.Context) error {
@@ -145,9 +138,12 @@ func (c *connection) explainSilence(ctx context.Context) error {
 		return fmt.Errorf("%w: nats: JetStream does not answer in the domain %q: check the name, and the link of the leaf node",
 			store.ErrUnavailable, c.opts.Domain)
 	}
-	if c.lacksJetStream() {
-		return fmt.Errorf("%w: nats: JetStream is not enabled: start the server with -js, or on a leaf node name the hub with domain=NAME",
-			store.ErrUnsupported)
+	const enable = "start the server with -js, or on a leaf node name the hub with domain=NAME"
+	causes := "the server is stopping, or the account of the user has no JetStream"
+	if client, ok := any(c.Conn).(tellsOfJetStream); !ok {
+		causes += "; otherwise " + enable
+	} else if enabled, _ := client.ConnectedServerJetStream(); !enabled && c.IsConnected() {
+		return fmt.Errorf("%w: nats: JetStream is not enabled: %s", store.ErrUnsupported, enable)
 	}
 	err := c.refusals.ask(ctx, "API.INFO", func(ctx context.Context) error {
 		_, err := c.client.AccountInfo(ctx)
@@ -156,6 +152,5 @@ func (c *connection) explainSilence(ctx context.Context) error {
 	if codeOf(err) == jetstream.JSErrCodeJetStreamNotEnabledForAccount {
 		return fail(err)
 	}
-	return fmt.Errorf("%w: nats: JetStream does not answer: the server is stopping or runs without -js, or the account of the user has no JetStream",
-		store.ErrUnavailable)
+	return fmt.Errorf("%w: nats: JetStream does not answer: %s", store.ErrUnavailable, causes)
 }

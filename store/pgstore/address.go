@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/tenure-go/tenure/store/internal/urlparams"
@@ -63,29 +64,41 @@ func paramsOf(address string) map[string]string {
 		return params
 	}
 	for param := range strings.SplitSeq(strings.TrimPrefix(parts[1], "?"), "&") {
-		name, value, _ := strings.Cut(param, "=")
-		name, _ = url.PathUnescape(strings.Trim(name, " "))
-		params[name], _ = url.PathUnescape(strings.Trim(value, " "))
+		name, value := splitParam(param)
+		params[name] = value
 	}
 	return params
 }
 
-// withParam sets a parameter of an address. It overrides an earlier one of that name.
+// withParam sets a parameter of an address. It leaves no other value of that name, and adds no space at the end: older versions of
+// pgx take the first value in a URL, and refuse that space.
 func withParam(address, name, value string) string {
-	switch parts := libpqURL.FindStringSubmatch(address); {
-	case parts == nil:
-		others := libpqSetting.ReplaceAllStringFunc(address, func(setting string) string {
+	parts := libpqURL.FindStringSubmatch(address)
+	if parts == nil {
+		own := name + "='" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value) + "'"
+		if address == "" {
+			return own
+		}
+		// It goes first: after "password=" it would become the password.
+		return own + " " + libpqSetting.ReplaceAllStringFunc(address, func(setting string) string {
 			if libpqSetting.FindStringSubmatch(setting)[1] == name {
-				return ""
+				return own
 			}
 			return setting
 		})
-		// It goes first: after "password=" it would become the password.
-		return name + "='" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value) + "' " + others
-	case parts[1] == "":
-		address += "?"
-	case parts[1] != "?" && !strings.HasSuffix(parts[1], "&"):
-		address += "&"
 	}
-	return address + name + "=" + strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	params := slices.DeleteFunc(strings.Split(strings.TrimPrefix(parts[1], "?"), "&"), func(param string) bool {
+		other, _ := splitParam(param)
+		return param == "" || other == name
+	})
+	params = append(params, name+"="+strings.ReplaceAll(url.QueryEscape(value), "+", "%20"))
+	return strings.TrimSuffix(address, parts[1]) + "?" + strings.Join(params, "&")
+}
+
+// splitParam decodes one parameter of a URL.
+func splitParam(param string) (name, value string) {
+	name, value, _ = strings.Cut(param, "=")
+	name, _ = url.PathUnescape(strings.Trim(name, " "))
+	value, _ = url.PathUnescape(strings.Trim(value, " "))
+	return name, value
 }

@@ -30,7 +30,7 @@ func parseConfig(address string) (*pgxpool.Config, error) {
 	defer c.removeCopies()
 	// A bad file counts only if pgx fails, too: it may not need the file, or may have the key's passphrase.
 	bad := cmp.Or(c.service(), c.authorities(), c.pair(), c.passwords())
-	conf, err := pgxpool.ParseConfig(c.address)
+	conf, err := parsePool(c.address)
 	if err != nil {
 		err = withoutAddress(err)
 		if bad != nil {

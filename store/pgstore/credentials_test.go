@@ -65,7 +65,7 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("%s with another authority: %v", mode, err)
 		}
 	}
-	if _, err := Open(t.Context(), url("require", renewed)+"&sslcertmode=disable", Options{}); !errors.Is(err, store.ErrDenied) {
+	if _, err := Open(t.Context(), url("require", renewed)+"&sslcert=&sslkey=", Options{}); !errors.Is(err, store.ErrDenied) {
 		t.Errorf("without a client certificate: %v", err)
 	}
 	_, err := Open(t.Context(), url("require", renewed)+"&sslrootcert="+renewed.ClientKey, Options{})

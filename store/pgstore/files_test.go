@@ -24,6 +24,10 @@ func newHome(t *testing.T) string {
 	}
 	home := t.TempDir()
 	t.Setenv("HOME", home)
+	if !parsesAsLibpq { // that pgx asks the system for the home folder
+		t.Setenv("PGPASSFILE", filepath.Join(home, ".pgpass"))
+		t.Setenv("PGSERVICEFILE", filepath.Join(home, ".pg_service.conf"))
+	}
 	return home
 }
 

@@ -76,9 +76,6 @@ func FuzzURLParameters(f *testing.F) {
 	})
 }
 
-// parsesAsLibpq is true since pgx 5.11, which also has this field.
-var parsesAsLibpq = newer.Has(&pgconn.Config{}, "MaxProtocolMessageBodyLen")
-
 // paramsOf and withParam agree with pgx, which passes unknown settings on to the server.
 func FuzzListsOfSettings(f *testing.F) {
 	f.Add("", "it's")

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/url"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -14,6 +17,37 @@ import (
 )
 
 // This file evens out the versions of pgx, so that a program can keep the one that it has.
+
+// parsesAsLibpq is true since pgx 5.11, which also has this field.
+var parsesAsLibpq = newer.Has(&pgconn.Config{}, "MaxProtocolMessageBodyLen")
+
+// urlParts matches the scheme, the login, the hosts with the database, and the parameters.
+var urlParts = regexp.MustCompile(`(?s)^(postgres(?:ql)?://)([^@/]*@)?([^?]*)\??(.*)$`)
+
+// parsePool is pgxpool.ParseConfig. An older pgx reads URLs with net/url, which takes the first of two values, and drops parameters
+// that it cannot decode: either could lose an sslmode. So it gets the URL in a form that has only one meaning.
+func parsePool(address string) (*pgxpool.Config, error) {
+	parts := urlParts.FindStringSubmatch(address)
+	switch {
+	case parsesAsLibpq:
+		return pgxpool.ParseConfig(address)
+	case parts == nil && strings.TrimSpace(libpqSetting.ReplaceAllString(address, "")) != "":
+		return nil, errors.New(listAdvice) // it would send the second word of a password as a name, which the server quotes
+	case parts == nil:
+		return pgxpool.ParseConfig(address)
+	}
+	if _, err := url.PathUnescape(address); err != nil { // it may quote a piece of the password
+		return nil, errors.New(`the URL has a "%" that begins no escape: write it as %25`)
+	}
+	params := url.Values{}
+	for param := range strings.FieldsFuncSeq(parts[4], func(r rune) bool { return r == '&' }) {
+		if !strings.Contains(param, "=") {
+			return nil, errors.New("a parameter of the URL has no value: write it as NAME=VALUE")
+		}
+		params.Set(splitParam(param))
+	}
+	return pgxpool.ParseConfig(parts[1] + strings.NewReplacer("#", "%23", "?", "%3F").Replace(parts[2]+parts[3]) + "?" + params.Encode())
+}
 
 // pingAfter makes a pool check a connection that has been idle for so long. The check takes at most limit, unless conf has its own.
 func pingAfter(conf *pgxpool.Config, idle, limit time.Duration) {

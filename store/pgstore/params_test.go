@@ -60,6 +60,11 @@ func TestParametersOfLibpqAndOfORMs(t *testing.T) {
 		failsForGood(t, url+"&"+param, store.ErrInvalid, says)
 	}
 	failsForGood(t, url+"&sslmode=require", store.ErrUnsupported, "ssl=on")
+	if !parsesAsLibpq { // the lowest pgx knows neither, so the server refuses them
+		failsForGood(t, url+"&channel_binding=require", store.ErrInvalid, "channel_binding")
+		failsForGood(t, url+"&require_auth=md5", store.ErrInvalid, "require_auth")
+		return
+	}
 	failsForGood(t, url+"&channel_binding=require", store.ErrDenied, "needs TLS")
 	failsForGood(t, url+"&require_auth=md5", store.ErrDenied, "pg_hba.conf")
 }

@@ -21,6 +21,8 @@ var (
 	strayAt = regexp.MustCompile(`^postgres(?:ql)?://[^:/]*:[^@/]*[@/](?:[^?]*|[^?]*\?[^=]*)@`)
 )
 
+const listAdvice = "want a URL, or settings such as host=db dbname='two words'"
+
 const escapeAdvice = `the URL has an "@" after its host begins: in a password, write "@" as %40, "/" as %2F and "?" as %3F`
 
 // withoutSecrets returns the text of an error of pgx on one line, and without passwords.
@@ -50,7 +52,7 @@ func withoutAddress(err error) error {
 	parse.ConnString = ""
 	text := strings.TrimPrefix(parse.Error(), "cannot parse ``: ")
 	if strings.HasPrefix(text, "failed to parse as keyword/value") { // it quotes the second word of a password
-		text = "want a URL, or settings such as host=db dbname='two words'"
+		text = listAdvice
 	}
 	return errors.New(text)
 }
