@@ -17,13 +17,17 @@ const (
 	batchCommits, batchBytes = 32, 64 << 10
 
 	// batchSQL has the arguments of all commits in the arrays of commit_1. Three more arrays say where the conditions, the writes and
-	// the reads of each commit begin.
+	// the reads of each commit begin. Each use has a cast, because with the simple protocol pgx puts a literal in its place.
 	batchSQL = `SELECT outcome, revision, found_key, found_value, found_created, found_modified, found_lease, i
 	FROM generate_series(1, cardinality($9::integer[]) - 1) i, LATERAL "tenure".commit_1(
-		($1::integer[])[$9[i] + 1 : $9[i + 1]], ($2::bytea[])[$9[i] + 1 : $9[i + 1]], ($3::bigint[])[$9[i] + 1 : $9[i + 1]],
-		($4::boolean[])[($10::integer[])[i] + 1 : $10[i + 1]], ($5::bytea[])[$10[i] + 1 : $10[i + 1]],
-		($6::bytea[])[$10[i] + 1 : $10[i + 1]], ($7::bigint[])[$10[i] + 1 : $10[i + 1]],
-		($8::bytea[])[($11::integer[])[i] + 1 : $11[i + 1]])`
+		($1::integer[])[($9::integer[])[i] + 1 : ($9::integer[])[i + 1]],
+		($2::bytea[])[($9::integer[])[i] + 1 : ($9::integer[])[i + 1]],
+		($3::bigint[])[($9::integer[])[i] + 1 : ($9::integer[])[i + 1]],
+		($4::boolean[])[($10::integer[])[i] + 1 : ($10::integer[])[i + 1]],
+		($5::bytea[])[($10::integer[])[i] + 1 : ($10::integer[])[i + 1]],
+		($6::bytea[])[($10::integer[])[i] + 1 : ($10::integer[])[i + 1]],
+		($7::bigint[])[($10::integer[])[i] + 1 : ($10::integer[])[i + 1]],
+		($8::bytea[])[($11::integer[])[i] + 1 : ($11::integer[])[i + 1]])`
 )
 
 // prepareBatches sets up s.commits.

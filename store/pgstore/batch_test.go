@@ -80,3 +80,14 @@ func TestCommitsThatArriveTogetherShareTransactions(t *testing.T) {
 		})
 	}
 }
+
+func TestABatchWorksInEachModeOfPgx(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	for _, mode := range []string{"cache_describe", "describe_exec", "exec", "simple_protocol"} {
+		s := open(t, url+"&default_query_exec_mode="+mode, Options{})
+		if _, err := s.sendBatch(t.Context(), []*arguments{newArguments(), newArguments()}); err != nil {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+}
