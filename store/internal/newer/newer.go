@@ -7,7 +7,7 @@ import "reflect"
 // address of a new zero value.
 func Field[T, S any](settings *S, name string) *T {
 	if Has(settings, name) {
-		if field, ok := reflect.ValueOf(settings).Elem().FieldByName(name).Addr().Interface().(*T); ok {
+		if field, ok := reflect.TypeAssert[*T](reflect.ValueOf(settings).Elem().FieldByName(name).Addr()); ok {
 			return field
 		}
 	}
