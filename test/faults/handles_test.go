@@ -45,7 +45,7 @@ func openPostgres(ctx context.Context, url string, opts pgstore.Options) (store.
 	if !throughHandles {
 		return pgstore.Open(ctx, url, opts)
 	}
-	db, err := sql.Open("pgx", url+"&default_query_exec_mode=simple_protocol") // as GORM's PreferSimpleProtocol
+	db, err := sql.Open("pgx", url)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +99,9 @@ func TestHandlesConform(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			url := s.start(t, 0).URL
+			if s.kind == storeenv.Postgres { // as GORM's PreferSimpleProtocol; the gateway of the faults does not know its requests
+				url += "&default_query_exec_mode=simple_protocol"
+			}
 			var may leftout.Cases
 			if s.kind == storeenv.Kube {
 				may = leftout.OverRegisters
