@@ -11,7 +11,7 @@ import (
 )
 
 func lead(ctx context.Context, client redis.UniversalClient) error {
-	st, err := redisstore.FromClient(ctx, client, redisstore.Options{})
+	st, err := redisstore.FromClient(ctx, client, redisstore.Options{Name: "program"})
 	if err != nil {
 		return err
 	}
