@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -170,6 +171,9 @@ func TestAStandbyStopsWhileAnOldReplicaLeads(t *testing.T) {
 }
 
 func TestADeniedRoleIsTriedOnceInARetryPeriod(t *testing.T) {
+	if _, ok := reflect.TypeFor[manager.Manager]().MethodByName("GetEventRecorder"); !ok {
+		t.Skip("make test-all: in controller-runtime 0.22, the election does not use the manager's logger")
+	}
 	both(t, "denied", func(p *program, construct maker) {
 		const period = 500 * time.Millisecond
 		var mu sync.Mutex
