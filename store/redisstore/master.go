@@ -22,6 +22,7 @@ type master struct {
 	*redis.Client
 	roleCommand string // tells whether the server is the master; empty: this user may call none
 	dialTime    time.Duration
+	requests    requests
 	online      atomic.Int64  // the number of replicas in the last answer to ROLE
 	conf        redis.Options // as dial got them
 }
@@ -40,6 +41,7 @@ func dialIf(ctx context.Context, conf redis.Options, suits func(context.Context,
 	conf.Username = loginName(conf.Username, conf.Password)
 	m.Client = redis.NewClient(&conf)
 	m.AddHook(fullServer{})
+	m.AddHook(&m.requests)
 	began := time.Now()
 	stop := context.AfterFunc(ctx, func() { _ = m.Close() }) // a request does not watch its context
 	err := suits(ctx, m)
