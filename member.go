@@ -457,7 +457,7 @@ func (m *Member) trouble(election, request string, err error) {
 	loss := errors.Is(err, ErrWentBack) && !m.lossLogged.Swap(true)
 	m.note(func() {
 		m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
-		if request != requestHealth { // its errors are not the store's
+		if endangers(request, err) {
 			m.failures.Add(m.opts.ID, request, err)
 		}
 		if loss {

@@ -13,6 +13,12 @@ var optionalRequests = []string{
 	"callback", "ask policy", requestHealth, "use the lock file", requestReadOrders, lostorder.Request,
 }
 
+// endangers reports whether a failed request needs a warning if it keeps failing. A broken watch does not: a healthy server may
+// close idle connections.
+func endangers(request string, err error) bool {
+	return !slices.Contains(optionalRequests, request) || request != requestHealth && refusal.Is(err)
+}
+
 // refusalTrace returns the trace that applies Options.RefusalLimit. A new session or a heartbeat ends the streak of the session's
 // requests. A won election ends that of the elections' requests, too.
 func (m *Member) refusalTrace() *Trace {

@@ -56,6 +56,12 @@ func unsafely(c *cell) {
 	c.startWork()
 }
 
+func noWatches(c *cell) {
+	defer c.inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpWatch})()
+	c.start()
+	c.pass(2 * period)
+}
+
 func lasting(f faultstore.Fault) func(*cell) {
 	return func(c *cell) {
 		c.startWork()

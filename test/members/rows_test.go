@@ -60,6 +60,7 @@ var rows = []row{
 	}},
 
 	noLogger("healthy", "", healthy),
+	noLogger("broken watches", "", noWatches),
 	noLogger("unsafe store", "confirm nothing", unsafely),
 	noLogger("outage", "is unavailable", lasting(away)),
 	noLogger("silent store", "is unavailable", lasting(silent)),
