@@ -155,6 +155,10 @@ func checkFree(ctx context.Context, st store.Store, election string, away func(e
 		return err
 	}
 	dead, err := awaitDead(ctx, st, status)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("%w: the context ended during the check for a dead leader, which can take its whole TTL; "+
+			"give the try that time, or keep the store open between tries: %w", store.ErrUnavailable, ctx.Err())
+	}
 	if dead || err != nil && away(err) {
 		status, err = v.awaitStatus(ctx, away)
 	}

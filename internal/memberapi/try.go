@@ -26,6 +26,9 @@ var (
 type UnansweredError struct{ Last error }
 
 func (e *UnansweredError) Error() string {
+	if errors.Is(e.Last, store.ErrWentBack) { // the store answers, and says how long the wait lasts
+		return e.Last.Error()
+	}
 	return fmt.Sprintf("the store has not answered within %v; check its URL and its server: %v", TryTimeout, e.Last)
 }
 
