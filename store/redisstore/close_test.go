@@ -32,7 +32,7 @@ func TestCloseWaitsForAnAnswerOnItsWay(t *testing.T) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
 		return lateConn{conn, reads}, err
 	}
-	testenv.Retry(t, func(testenv.Scale) error {
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 		m, err := dial(t.Context(), *conf)
 		testenv.Check(t, err)
 		for len(reads) > 0 {
@@ -46,5 +46,5 @@ func TestCloseWaitsForAnAnswerOnItsWay(t *testing.T) {
 			return testenv.Latef("no answer within %v: %v", closePatience, err)
 		}
 		return nil
-	})
+	}))
 }
