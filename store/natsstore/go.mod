@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats.go v1.46.1
 	github.com/nats-io/nkeys v0.4.11
-	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
+	github.com/tenure-go/tenure v0.0.0-20261228151617-3efe566151ec
 )
 
 require (

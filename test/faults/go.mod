@@ -4,14 +4,14 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.23.0
-	github.com/tenure-go/tenure v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261228121230-8d5b543d46a0
+	github.com/tenure-go/tenure v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20261228151617-3efe566151ec
 	k8s.io/client-go v0.37.2
 )
 
@@ -61,7 +61,7 @@ require (
 	github.com/hashicorp/serf v0.10.4 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
-	github.com/jackc/pgx/v5 v5.12.0 // indirect
+	github.com/jackc/pgx/v5 v5.12.0
 	github.com/jackc/puddle/v2 v2.2.3 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/klauspost/compress v1.20.3 // indirect
@@ -77,8 +77,8 @@ require (
 	github.com/ncruces/go-strftime v1.0.0 // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/spf13/pflag v1.0.10 // indirect
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20261228121230-8d5b543d46a0
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20261228121230-8d5b543d46a0
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20261228151617-3efe566151ec
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20261228151617-3efe566151ec
 	github.com/x448/float16 v0.8.4 // indirect
 	go.etcd.io/etcd/api/v3 v3.7.3 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3 // indirect
@@ -104,7 +104,7 @@ require (
 	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	k8s.io/api v0.37.2 // indirect
-	k8s.io/apimachinery v0.37.2 // indirect
+	k8s.io/apimachinery v0.37.2
 	k8s.io/klog/v2 v2.140.0 // indirect
 	k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad // indirect
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd // indirect
