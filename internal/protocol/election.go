@@ -263,6 +263,7 @@ func (s *Session) seatSeen(now Instant, e *election, entry *store.Entry, rev sto
 		return
 	}
 	s.seatIs(now, e, got, rev)
+	e.beaten(got)
 	if got.holder != others {
 		e.known = false // a look shows whose turn it is, and which candidate gets a seat of ours
 	}
@@ -609,7 +610,7 @@ func (s *Session) committed(now Instant, e *election, ev Committed) {
 		return
 	case !ev.Result.Committed:
 		e.known = false
-		s.beaten(e, ev)
+		e.beaten(s.decodeSeat(ev.Result.Entry(SeatKey(e.name))))
 		if slices.ContainsFunc(e.wish.unless, func(key string) bool { return ev.Result.Entry(key) != nil }) {
 			e.wish.wanted, e.refusal = false, ErrExcluded // it leaves as after Withdraw
 		}

@@ -52,6 +52,8 @@ func TestNegativeControls(t *testing.T) {
 		"a loss counts as an unpause":     {mutation{lossIsUnpause: true}, false, 1, []rule{ruleMoved}, false},
 		"a lost mark stays lost":          {mutation{marksNotRestored: true}, false, 1, []rule{ruleMarked}, false},
 		"anybody enters a group":          {mutation{unguardedEntry: true}, false, 1, []rule{ruleGroup}, false},
+		"a try stands in line":            {mutation{triesEnrol: true}, false, 1, []rule{ruleTryLine}, false},
+		"a beaten try goes on":            {mutation{blindRefusals: true}, false, 700, []rule{ruleTryBeaten}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -61,6 +63,9 @@ func TestNegativeControls(t *testing.T) {
 				}
 				if slices.Contains([]rule{ruleMoved, ruleMarked, ruleGroup}, c.rules[0]) {
 					return makeMove(seed, c.mutation)
+				}
+				if c.mutation.triesEnrol || c.mutation.blindRefusals {
+					return makeTries(seed, c.mutation)
 				}
 				return makeSchedule(seed, c.abuse, c.mutation)
 			}, c.rules)

@@ -16,6 +16,7 @@ import (
 type coverage struct {
 	schedules, steps   int
 	begins             int
+	tries, triesWon    int
 	restored, excluded int // marks of moves; campaigns for the name of a group
 	moves              map[protocol.Move]*moveCount
 	lateEffects        map[protocol.Move]int
@@ -115,6 +116,8 @@ func (c *coverage) add(o *coverage) {
 	c.schedules += o.schedules
 	c.steps += o.steps
 	c.begins += o.begins
+	c.tries += o.tries
+	c.triesWon += o.triesWon
 	c.restored += o.restored
 	c.excluded += o.excluded
 	for move, n := range o.moves {

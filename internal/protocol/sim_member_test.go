@@ -41,6 +41,7 @@ type member struct {
 
 	terms    []term // by election
 	wants    []bool
+	attempts []attempt
 	priority []int
 	yields   []time.Duration
 	barred   []bool
@@ -172,6 +173,9 @@ func (m *member) drop() {
 	}
 	m.s, m.requests, m.replies, m.watch, m.orders, m.lines = nil, m.requests[:0], m.replies[:0], watch{}, watch{}, nil
 	m.seats = nil
+	for i := range m.attempts {
+		m.attempts[i].open = false
+	}
 }
 
 // The session.
@@ -181,12 +185,14 @@ func (m *member) step(ev protocol.Event) {
 		return
 	}
 	before := m.seesMarks(ev)
-	actions := m.s.Step(m.instant(), m.w.mutation.marksIn(m, ev))
+	m.seesRivals(ev)
+	actions := m.s.Step(m.instant(), m.w.mutation.marksIn(m, m.w.mutation.triesIn(ev)))
 	if m.w.onStep != nil {
 		m.w.onStep(m, ev, actions)
 	}
 	for _, a := range actions {
 		m.judgeMoved(a)
+		m.judgeTry(a)
 		m.do(a)
 	}
 	if m.s == nil {
@@ -629,12 +635,13 @@ var errResigned = errors.New("resigned")
 
 func (m *member) campaign(i int) {
 	m.wants[i] = true
+	m.attempts[i] = attempt{try: m.attempts[i].try, open: true}
 	m.w.tale.wants(m, i)
 	m.step(m.wish(i))
 }
 
 func (m *member) wish(i int) protocol.Campaign {
-	ev := protocol.Campaign{Election: m.w.elections[i], Priority: m.priority[i], Yield: m.yields[i]}
+	ev := protocol.Campaign{Election: m.w.elections[i], Priority: m.priority[i], Yield: m.yields[i], Try: m.attempts[i].try}
 	if m.barred[i] {
 		ev.Barred = protocol.ErrIneligible
 	}

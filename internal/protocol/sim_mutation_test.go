@@ -38,6 +38,23 @@ type mutation struct {
 	lossIsUnpause       bool // a missing receipt counts as one that is there
 	marksNotRestored    bool // a lost mark is not written again
 	unguardedEntry      bool // no move has a condition on the group
+
+	// With tries.
+	triesEnrol    bool // a try is an ordinary campaign
+	blindRefusals bool // a refused take does not show the seat
+}
+
+// triesIn returns an event of a try as it reaches the session.
+func (mut mutation) triesIn(ev protocol.Event) protocol.Event {
+	if c, ok := ev.(protocol.Campaign); ok && mut.triesEnrol {
+		c.Try = false
+		return c
+	}
+	if c, ok := ev.(protocol.Committed); ok && mut.blindRefusals {
+		c.Result.Entries = nil
+		return c
+	}
+	return ev
 }
 
 // marksIn returns an event with the marks and receipts as they reach the session.

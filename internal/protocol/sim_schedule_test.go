@@ -81,6 +81,8 @@ const (
 	opMove
 	opForget
 	opGroup
+	// Only makeTries has this step.
+	opTry
 
 	opKinds
 )
@@ -94,13 +96,13 @@ var opNames = [opKinds]string{
 	"store restarted", "crash",
 	"lease revoked by another", "seat deleted by another", "seat overwritten by another", "candidate deleted by another",
 	"failover", "depose on the old primary", "promoted server reached", "a replica lags",
-	"election moved", "move forgotten", "group made or deleted",
+	"election moved", "move forgotten", "group made or deleted", "try",
 }
 
 func (k opKind) String() string { return opNames[k] }
 
 // fault reports whether the step is a fault.
-func (k opKind) fault() bool { return k >= opLoseReply }
+func (k opKind) fault() bool { return k >= opLoseReply && k != opTry }
 
 // in reports whether the step may occur in schedules that break the assumptions (abuse), or in
 // those that do not.
@@ -201,6 +203,7 @@ func (s schedule) run(c *coverage, tale *tale) (found *violation) {
 		w.endMoves()
 	}
 	w.run(boundOf(w.setting))
+	w.endTries()
 	w.mustLead()
 	w.mustWatch()
 	w.tale.end()
@@ -280,7 +283,8 @@ func (w *world) do(o op) {
 	case opPass:
 		w.pass(time.Duration(x) * (simTTL / 8) / (1 << 16))
 	case opCampaign:
-		if m.terms[i].token == 0 && m.running() {
+		if a := &m.attempts[i]; m.terms[i].token == 0 && m.running() && (!a.try || !a.open) {
+			a.try = false
 			m.priority[i] = x % 2
 			m.yields[i] = time.Duration(x/2%2) * simTTL / 4
 			m.campaign(i)
@@ -335,6 +339,8 @@ func (w *world) do(o op) {
 		w.moveOut(i, x%4 > 0)
 	case opForget:
 		w.forget(i)
+	case opTry:
+		m.try(i)
 	case opGroup:
 		w.toggleGroup(i)
 	default:

@@ -39,6 +39,14 @@ func TestSchedules(t *testing.T) {
 			t.Error("no confirmation was taken, or none was refused")
 		}
 	})
+	t.Run("tries", func(t *testing.T) {
+		t.Parallel()
+		c := simulate(t, n/20, func(seed uint64) schedule { return makeTries(seed, mutation{}) })
+		t.Logf("%d tries, %d of them led", c.tries, c.triesWon)
+		if n/20 >= 100 && (c.triesWon == 0 || c.triesWon == c.tries) {
+			t.Error("no try has led, or all have")
+		}
+	})
 	t.Run("honest", func(t *testing.T) {
 		t.Parallel()
 		simulateAllFaults(t, n, false)

@@ -87,7 +87,7 @@ func newWorld(s setting, c *coverage, tale *tale) *world {
 			w: w, name: fmt.Sprintf("m%d", i), host: s.hosts[i],
 			terms: make([]term, s.elections), wants: make([]bool, s.elections), priority: make([]int, s.elections),
 			yields: make([]time.Duration, s.elections), barred: make([]bool, s.elections),
-			marks: make([]protocol.Mark, s.elections), sawMark: make([]bool, s.elections),
+			marks: make([]protocol.Mark, s.elections), sawMark: make([]bool, s.elections), attempts: make([]attempt, s.elections),
 		}
 		w.members = append(w.members, m)
 		m.join()
@@ -383,6 +383,9 @@ const (
 	ruleMoved      rule = "no leader in a store that the election has left"
 	ruleMarked     rule = "a forgotten move is written again"
 	ruleGroup      rule = "only the planner campaigns for the name of a group"
+	ruleTryLine    rule = "a try never gets in line"
+	ruleTryBeaten  rule = "a try that has seen another leader begins no term"
+	ruleTryEnds    rule = "a try leads, or ends with a reason"
 	ruleReplayable rule = "a seed replays"
 )
 

@@ -59,10 +59,11 @@ func (s *Session) try(now Instant, e *election) {
 	}
 }
 
-// beaten ends a try whose take was refused because of another member's seat. That member may have
-// finished before the next look, and the try would then repeat its work.
-func (s *Session) beaten(e *election, ev Committed) {
-	if got := s.decodeSeat(ev.Result.Entry(SeatKey(e.name))); e.wish.try && e.wish.wanted && got.holder == others {
+// beaten ends a try if a refused take, a watch or a round shows another member's seat. That member
+// may have finished before the next look, and the try would then repeat its work. Before the first
+// look nothing counts, because a slow watch may show a term that had ended when the try began.
+func (e *election) beaten(got seatState) {
+	if e.wish.try && e.wish.wanted && e.proof != (proof{}) && got.holder == others {
 		e.wish.wanted, e.refusal = false, got.leaderError()
 	}
 }
