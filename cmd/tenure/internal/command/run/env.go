@@ -30,10 +30,11 @@ func shardVariables(name string, index, count int) []string {
 }
 
 func (r *runner) environmentOf(election string, token tenure.Token, vars ...string) []string {
+	env := r.environmentAs(r.member.ID(), r.url, election, vars...)
 	if token != 0 {
-		vars = append(vars, "TENURE_TOKEN="+strconv.FormatInt(int64(token), 10))
+		env = append(env, "TENURE_TOKEN="+strconv.FormatInt(int64(token), 10))
 	}
-	return r.environmentAs(r.member.ID(), r.url, election, vars...)
+	return env
 }
 
 // environmentAs also works before the member has joined.
