@@ -245,6 +245,7 @@ func TestProcessOfAnotherUserHoldsUpTheHandOver(t *testing.T) {
 			testenv.Check(t, w.program("weak", fmt.Appendf(nil, "#!/bin/sh\nexec setpriv --bounding-set -kill --inh-caps -kill %q \"$@\"\n", self(t))))
 			w.binary = w.path("weak")
 			w.write("run", "")
+			defer func() { _ = os.Remove(w.path("run")) }() // or the work outlives a failed test
 			work := []string{"--", "flock", "held", "setsid", "setpriv", "--reuid", "65534", "sh", "-c", "echo works; while [ -e run ]; do sleep 0.02; done"}
 			a := w.lead("a", slices.Concat([]string{"n", "--grace", "0s", "--ttl", keptTTL}, flags, work)...)
 			a.stdout.await(a, "works")

@@ -26,6 +26,7 @@ type group struct {
 	others   []int  // the other groups of its lineage, once the main process has ended
 	killing  bool
 	frozen   bool // it is suspended, and killFrozen has not killed it yet
+	refused  bool // a process has refused the kill, and that has been reported
 	deadline Deadline
 	grace    int64 // boot time at which the group is killed; 0: it has not been asked to stop
 	graceFor Reason

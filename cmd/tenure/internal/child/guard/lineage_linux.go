@@ -132,20 +132,22 @@ func (l lineage) reused(n int) bool {
 }
 
 // freeze suspends and claims the roots and all below them. A process can fork until it is suspended, so freeze walks again until it
-// finds no new group. It returns the groups, and the processes of the last walk.
+// finds no new group. It returns the groups, and the processes of all walks:
+// one walk misses a process whose parent dies meanwhile.
 func (l lineage) freeze(roots func() []int) (groups []int, all []descendant) {
 	const maxWalks = 100 // a process of another user may fork without end
 	own := ownNumbers()
 	for range maxWalks {
 		before := len(groups)
-		all = descendantsOf(roots())
-		for _, d := range all {
+		found := descendantsOf(roots())
+		for _, d := range found {
 			if !slices.Contains(groups, d.pgid) && !slices.Contains(own, d.pgid) {
 				_ = syscall.Kill(-d.pgid, syscall.SIGSTOP) // kill finds the processes that refuse it
 				groups = append(groups, d.pgid)
 			}
 		}
-		l.claim(all)
+		l.claim(found)
+		all = append(all, found...)
 		if len(groups) == before {
 			break
 		}

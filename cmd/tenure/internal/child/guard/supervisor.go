@@ -217,16 +217,24 @@ func (s *supervisor) kill(g *group, why Reason) {
 func (s *supervisor) killFrozen() {
 	s.flush() // the parent waits only briefly for opKilling, and the walks of many commands take time
 	for _, g := range s.groups {
-		if !g.frozen {
-			continue
+		if g.frozen {
+			g.frozen = false
+			s.killTree(g)
 		}
-		g.frozen = false
-		survivor := g.lineage.kill(func() []int { return s.roots(g) })
-		g.signal(syscall.SIGKILL)
+	}
+}
+
+// killTree kills a command with all its descendants, and reports one that refuses that.
+func (s *supervisor) killTree(g *group) {
+	before := len(g.lineage)
+	survivor := g.lineage.kill(func() []int { return s.roots(g) })
+	g.signal(syscall.SIGKILL)
+	if len(g.lineage) > before {
 		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
-		if survivor != 0 {
-			s.progress(g.id, mayNotKill(survivor))
-		}
+	}
+	if survivor != 0 && !g.refused {
+		g.refused = true
+		s.progress(g.id, mayNotKill(survivor))
 	}
 }
 
@@ -299,7 +307,7 @@ func (s *supervisor) checkGroup(g *group) {
 			s.report(report{Op: opGone, ID: g.id, Killed: g.verdict(), Daemon: s.daemonOf(g)})
 		}
 	case g.killing:
-		g.signal(syscall.SIGKILL) // a process may have joined the group since the last kill
+		s.killTree(g) // a process may have joined the group, or lost its parent during the last walk
 	case g.grace == 0 && !g.left:
 		if g.left = g.last.Signal == 0; g.left { // otherwise the others may be dying of the same signal
 			s.report(report{Op: opLeft, ID: g.id})
