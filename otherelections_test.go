@@ -108,7 +108,10 @@ func TestWatchesBeginWithoutARead(t *testing.T) {
 		w.must(n.join(tenure.Options{ID: "a"}))
 		synctest.Wait()
 		m.take()
+		resume := n.st.Inject(faultstore.Fault{Kind: faultstore.Stall}) // an event that overtakes the commit's reply can cost a read
 		l := n.campaign("x")
+		synctest.Wait()
+		resume()
 		synctest.Wait()
 		if got := m.take().requests; got != 4 {
 			t.Errorf("%d requests; want a read, a commit and two watches", got)
