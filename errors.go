@@ -53,7 +53,7 @@ var (
 	// Lead has returned. Then try again later.
 	ErrAlreadyCandidate = errors.New("tenure: already a candidate")
 	// ErrTaken: Member.TryLead has not called its function, because the seat is not free for this
-	// call. The message says who leads, or what else is in the way.
+	// call. The message names the leader, or gives another reason.
 	ErrTaken = errors.New("tenure: the election is taken")
 	// ErrDuplicateMember: another live process has the same member ID.
 	ErrDuplicateMember = errors.New("tenure: duplicate member id")

@@ -8,7 +8,7 @@ import (
 )
 
 // dockerEntry describes an image of the OCI archive for manifest.json, without which Docker's classic image store loads nothing.
-// That store has no image for several platforms, so each needs a tag of its own.
+// That store cannot hold multi-platform images, so each platform needs its own tag.
 func dockerEntry(image v1.Image, tag string) (tarball.Descriptor, error) {
 	manifest, err := image.Manifest()
 	if err != nil {

@@ -235,7 +235,7 @@ func TestBadStopCommandsAreRefused(t *testing.T) {
 func TestProcessOfAnotherUserHoldsUpTheHandOver(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
-		t.Skip("only root can change the user")
+		testenv.Missing(t, "root", "run the tests as root, who may change the user")
 	}
 	for name, flags := range map[string][]string{"TERM": nil, "INT": nil, "stop command": {"--stop-cmd", "[ ! -e armed ] || rm -f run"}} {
 		t.Run(name, func(t *testing.T) {

@@ -3,7 +3,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,9 +24,8 @@ type Member struct {
 }
 
 // Join makes this process a member of its election or group. It logs and shows (with --listen) the events of the member, including
-// those while it waits to join. An empty ID is replaced by a new one.
+// those while it waits to join. The options come from Process.Options.
 func (p *Process) Join(ctx context.Context, st store.Store, url string, opts tenure.Options) (*Member, error) {
-	opts.ID = cmp.Or(opts.ID, tenure.NewID())
 	site, err := p.openSite(st, opts)
 	if err != nil {
 		return nil, err

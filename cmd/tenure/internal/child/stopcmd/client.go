@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // clients has the programs whose work runs under a daemon, each with an example of a stop command.
@@ -56,7 +57,9 @@ func clientIn(words []string) string {
 }
 
 // detached matches a line that ends with a client which does not wait for its work.
-var detached = regexp.MustCompile(`\b(docker|podman|nerdctl|compose) (run|up|exec)( --\S+)* (-d|--detach)( [^;&|\n]*)?$`)
+var detached = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\b(docker|podman|nerdctl|compose) (run|up|exec)( --\S+)* (-d|--detach)( [^;&|\n]*)?$`)
+})
 
 // IgnoresShard reports whether the stop command is a client that stops the same work for every shard.
 func (o Options) IgnoresShard() bool {
@@ -65,7 +68,7 @@ func (o Options) IgnoresShard() bool {
 
 // Warning returns the warning about a client without a stop command or with a wrong option, or "". Log it also with -q.
 func (o Options) Warning(args ...string) string {
-	if o.Given() && detached.MatchString(strings.Join(args, " ")) {
+	if o.Given() && detached().MatchString(strings.Join(args, " ")) {
 		return "with -d the command ends at once, and the stop command then ends its work; leave out -d"
 	}
 	name := o.Client(args...)

@@ -90,7 +90,7 @@ func (m *clientMember) tryLead(ctx context.Context, work func(context.Context, t
 	why := memberapi.ErrNobodyElected
 	for began := time.Now(); ctx.Err() == nil && time.Since(began) < tryTimeout; {
 		err := m.TryLead(ctx, m.req.Election, work, tenure.LeadOptions{Priority: m.req.Priority})
-		// A term that ends before the client is told of it does not count. Any other term ends ctx.
+		// Try again if the term ended before the client got it. Otherwise its end cancels ctx.
 		if ended := err == nil || errors.Is(err, tenure.ErrLost) || errors.Is(err, tenure.ErrYielded); !ended || errors.Is(err, tenure.ErrTaken) {
 			why = err
 			break

@@ -70,16 +70,24 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 		return cli.ExitRunFailed, why
 	case notElected(ctx):
 		return cli.ExitRunTimeout, errors.Join(p.NotElected(f.waitTimeout), err)
-	case p.Signals.Stopping() && err == nil && f.group.given():
-		p.Log.Info("ended", "stopped by a signal; left the group")
-	case p.Signals.Stopping() && err == nil && r.exit != nil && r.exit.Killed == guard.ByDeadline:
-		p.Log.Info("ended", "stopped by a signal; the lease was not renewed in time, so the command was killed before the end of its grace")
-	case p.Signals.Stopping() && err == nil && r.exit != nil && r.exit.Killed != guard.NotKilled:
-		p.Log.Info("ended", "stopped by a signal; the command was killed, and the term is over")
 	case p.Signals.Stopping() && err == nil:
-		p.LogStop(r.gaveUp)
+		r.logStop()
 	}
 	return code, err
+}
+
+// logStop logs the last line of a run that a signal has stopped.
+func (r *runner) logStop() {
+	switch {
+	case r.flags.group.given():
+		r.Log.Info("ended", "stopped by a signal; left the group")
+	case r.exit == nil || r.exit.Killed == guard.NotKilled:
+		r.LogStop(r.gaveUp)
+	case r.exit.Killed == guard.ByDeadline:
+		r.Log.Info("ended", "stopped by a signal; the lease was not renewed in time, so the command was killed before the end of its grace")
+	default:
+		r.Log.Info("ended", "stopped by a signal; the command was killed, and the term is over")
+	}
 }
 
 // run makes this process a member, and leads until the run is over.
