@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/fsnotify/fsnotify v1.7.0
-	github.com/tenure-go/tenure v0.0.0-20261228153950-5aec81c670ed
+	github.com/tenure-go/tenure v0.0.0-20261228162530-719682aadf0c
 	golang.org/x/sys v0.42.0
 	modernc.org/sqlite v1.46.2
 )
