@@ -149,7 +149,7 @@ type Capabilities struct {
 	// a seat with a write of its own before its term begins.
 	VisibleEarly bool
 	// Forgetful: a failover can lose an acknowledged commit, and other commits can follow before a
-	// member notices the loss. A driver judges this by the servers that it finds when it opens.
+	// member notices the loss. It follows the settings of the servers, so it can change while a member runs.
 	Forgetful bool
 	// MaxOps is the largest number of conditions, of writes and of reads in one transaction.
 	// MaxValue is the largest size of a value, in bytes. Zero means no limit.

@@ -41,8 +41,8 @@ type connection interface {
 	// listen calls follow with a connection of its own, on which XREAD may block until the deadline of the command. That
 	// connection is closed, and the context of follow ends, as soon as ctx ends or another server becomes the master.
 	listen(ctx context.Context, follow func(context.Context, sender) error) error
-	// examine refuses a master that may evict keys, and returns a warning about its replicas.
-	examine(ctx context.Context) (warning string, err error)
+	// examine refuses a master that may evict keys; see quorum.examine.
+	examine(ctx context.Context) error
 	quorum() *quorum
 	// close ends all calls, and waits for all goroutines.
 	close()
@@ -94,10 +94,7 @@ func (s *standalone) listen(ctx context.Context, follow func(context.Context, se
 	return err
 }
 
-func (s *standalone) examine(ctx context.Context) (warning string, err error) {
-	m, _ := s.link.Current()
-	return m.examine(ctx, s.replicas)
-}
+func (s *standalone) examine(ctx context.Context) error { return s.replicas.examine(ctx, s.link) }
 
 func (s *standalone) quorum() *quorum { return s.replicas }
 
@@ -107,4 +104,5 @@ func (s *standalone) close() {
 		s.sentinels.stopWatch()
 	}
 	s.link.Close()
+	s.replicas.settings.Close()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -88,15 +89,48 @@ func (r *registers) checkWrites(ctx context.Context) error {
 	return r.explain(err)
 }
 
-// examine reads the settings of the server on which the guarantees depend.
-func (m *master) examine(ctx context.Context, wanted *quorum) (warning string, err error) {
-	text, err := m.Info(ctx).Result()
+// situation is what each request shows about the server. If it changes, the settings are examined again.
+type situation struct {
+	master *master
+	online int64
+	needed int
+}
+
+func (q *quorum) notice(now situation) {
+	if before := q.last.Swap(&now); before != nil && *before != now {
+		q.settings.Expire()
+	}
+}
+
+// examine refuses a master that may evict keys, and keeps q.settings up to date from then on. Eviction that begins later only gives a
+// warning: the store still works, and members notice if it is emptied.
+func (q *quorum) examine(ctx context.Context, link *redial.Link[*master]) error {
+	m, _ := link.Current()
+	first, eviction, err := m.examine(ctx, q)
 	if err != nil {
-		if answered(err, noPermission) || answered(err, unknownCommand) {
-			wanted.forgetful = true
-			return wanted.warningWithoutInfo(), nil
-		}
-		return "", fail(err)
+		return err
+	}
+	if eviction != "" {
+		return fmt.Errorf("%w: %s", store.ErrInvalid, eviction)
+	}
+	q.notice(situation{m, m.online.Load(), q.needed(m.conf.Addr)})
+	q.settings.Start(first, func(ctx context.Context) (recheck.Verdict, error) {
+		m, _ := link.Current()
+		v, eviction, err := m.examine(ctx, q)
+		v.Warning = recheck.Join(eviction, v.Warning)
+		return v, err
+	})
+	return nil
+}
+
+// examine reads the settings of the server on which the guarantees depend. eviction is a warning if the server may evict the store.
+func (m *master) examine(ctx context.Context, wanted *quorum) (v recheck.Verdict, eviction string, err error) {
+	text, err := m.Info(ctx).Result()
+	if answered(err, noPermission) || answered(err, unknownCommand) {
+		return recheck.Verdict{Warning: wanted.warningWithoutInfo(), Forgetful: true}, "", nil
+	}
+	if err != nil {
+		return v, "", fail(err)
 	}
 	info, replicas := map[string]string{}, 0
 	for line := range strings.Lines(text) {
@@ -107,10 +141,8 @@ func (m *master) examine(ctx context.Context, wanted *quorum) (warning string, e
 		}
 	}
 	if policy := info["maxmemory_policy"]; strings.HasPrefix(policy, "allkeys-") && info["maxmemory"] != "0" {
-		return "", fmt.Errorf("%w: redis: the server may evict the store (maxmemory-policy %s): set maxmemory-policy to noeviction or volatile-lru, or use another server",
-			store.ErrInvalid, policy)
+		eviction = "redis: the server may evict the store (maxmemory-policy " + policy + "): set maxmemory-policy to noeviction or volatile-lru, or use another server"
 	}
 	wanted.listed(m.conf.Addr, replicas)
-	wanted.forgetful = !wanted.waits() && (wanted.failsOver || replicas > 0) // only writes that wait record their master
-	return wanted.warning(m.conf.Addr, replicas), nil
+	return recheck.Verdict{Warning: wanted.warning(m.conf.Addr, replicas), Forgetful: info["master_replid"] == ""}, eviction, nil
 }

@@ -18,7 +18,7 @@ import (
 //		floor              the log has the revisions above this one
 //		bytes, segments    the bytes that were ever logged, and the points at which the log will be trimmed
 //		dying              the number of ended leases that still have hidden entries
-//		master             the replication ID of the server that has written last, if writes have waited for replicas
+//		master, process    the replication ID of the server that has written last, and its whole record; see promotion.lua
 //		eKEY               an entry: "CREATED MODIFIED ID VALUE"
 //		lID                a lease: "TTL PULSE"
 //		sID                how far the entries of an ended lease are swept

@@ -15,8 +15,7 @@ import (
 // fullStore is a full store, with revisions that never go back.
 type fullStore struct {
 	*revisions.Store
-	raw     *keyspace
-	warning string
+	raw *keyspace
 }
 
 // keyspace is a full store with its own revisions. It implements store.Store.
@@ -45,7 +44,7 @@ func (t target) openFull(ctx context.Context, opts Options, how access) (*fullSt
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	k.observer = expiry.New(leases{k}, k.readOnly)
 	s := &fullStore{Store: revisions.New(k, k.readOnly), raw: k}
-	if s.warning, err = k.conn.examine(ctx); err == nil {
+	if err = k.conn.examine(ctx); err == nil {
 		err = s.Reach(ctx)
 	}
 	if err == nil && how == mustWrite {
@@ -58,7 +57,7 @@ func (t target) openFull(ctx context.Context, opts Options, how access) (*fullSt
 }
 
 // Warning implements the interface that store.Warning looks for.
-func (s *fullStore) Warning() string { return s.warning }
+func (s *fullStore) Warning() string { return s.raw.conn.quorum().settings.Warning() }
 
 // AwaitOverdue implements the interface that store.AwaitOverdue looks for.
 func (s *fullStore) AwaitOverdue(ctx context.Context) (dead []store.LeaseID, err error) {
@@ -103,7 +102,7 @@ func (k *keyspace) checkWrites(ctx context.Context) error {
 func (k *keyspace) Capabilities() store.Capabilities {
 	return store.Capabilities{
 		Name: "redis", MultiKey: true, ForeignLease: true, ForeignRevoke: true, EveryChange: true, VisibleEarly: k.conn.quorum().mayWait(),
-		MaxOps: 128, MaxValue: 1 << 20, MinTTL: 100 * time.Millisecond, PowerLoss: powerLoss, Forgetful: k.conn.quorum().forgetful,
+		MaxOps: 128, MaxValue: 1 << 20, MinTTL: 100 * time.Millisecond, PowerLoss: powerLoss, Forgetful: k.conn.quorum().settings.Forgetful(),
 	}
 }
 

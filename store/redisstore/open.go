@@ -95,7 +95,7 @@ func (t target) open(ctx context.Context, opts Options, how access) (*Store, err
 		if err != nil {
 			return nil, err
 		}
-		return &Store{full: full, warning: full.warning}, nil
+		return &Store{full: full, settings: &full.raw.conn.quorum().settings}, nil
 	}
 	r, err := t.connect(ctx, opts)
 	if err != nil {
@@ -131,11 +131,10 @@ const powerLoss = `up to a second with "appendonly yes", nothing with "appendfsy
 
 // open opens a store of the old form.
 func open(ctx context.Context, r *registers, how access) (*Store, error) {
-	m, _ := r.link.Current()
-	warning, err := m.examine(ctx, r.replicas)
-	s := &Store{warning: warning, Store: regstore.New(r, regstore.Options{
+	err := r.replicas.examine(ctx, r.link)
+	s := &Store{settings: &r.replicas.settings, Store: regstore.New(r, regstore.Options{
 		WhenFull: `move to a store without this limit: "tenure move --from redis://HOST/DB --to redis://HOST/DB?name=NAME"; PostgreSQL and etcd have no limit either`,
-		Name:     "redis", PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(), Forgetful: r.replicas.forgetful,
+		Name:     "redis", PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(),
 	})}
 	if err == nil {
 		err = r.checkKey(ctx)

@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
@@ -32,8 +34,9 @@ type quorum struct {
 	automatic bool // the majority follows the replicas that the sentinels know
 	inCluster bool // or those that the shard of the store has in a Redis Cluster
 	noCensus  bool // or those that the master has listed, because the sentinels are unknown
-	failsOver bool // sentinels or a Redis Cluster can promote a replica
-	forgetful bool // see store.Capabilities; examine sets it before the store is open
+
+	settings recheck.Settings          // the verdict of examine
+	last     atomic.Pointer[situation] // of the last write
 
 	mu        sync.Mutex
 	master    string                // the address to which the last census applies
@@ -44,7 +47,7 @@ type quorum struct {
 
 func newQuorum(opts Options, sentinel bool) *quorum {
 	n := max(opts.Replicas, 0)
-	return &quorum{automatic: sentinel && opts.automatic(), failsOver: sentinel, number: n, highest: n, followers: map[string]*followers{}}
+	return &quorum{automatic: sentinel && opts.automatic(), number: n, highest: n, followers: map[string]*followers{}}
 }
 
 // majority returns how many of the replicas make a majority of all servers, together with the master.
@@ -74,11 +77,11 @@ func (q *quorum) mayWait() bool { return q.automatic || q.waits() }
 func (q *quorum) duty() string {
 	switch {
 	case q.waits():
-		return "record"
-	case q.automatic:
-		return "compare"
+		return "waits"
+	case q.settings.Forgetful(): // each refused INFO would appear in the server's ACL LOG
+		return ""
 	}
-	return ""
+	return "asynchronous"
 }
 
 // learn takes a census of the replicas of a master. One replica is too few for a majority: no write would succeed after a failover.
@@ -100,6 +103,9 @@ func (q *quorum) learn(master string, c census) {
 func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by confirmation) (confirmed func() error) {
 	all := q.listed(m.conf.Addr, int(m.online.Load()))
 	needed, others := q.needed(m.conf.Addr), q.followersOf(m.conf.Addr)
+	if by != byNone {
+		q.notice(situation{m, m.online.Load(), needed})
+	}
 	if needed == 0 || by == byNone {
 		return func() error { return nil }
 	}
@@ -196,7 +202,7 @@ func (q *quorum) warning(master string, online int) string {
 	case needed > online:
 		return fmt.Sprintf("redis: the server has %d replicas, and %d must confirm each write%s", online, needed, q.origin())
 	case needed == 0 && online > 0 && !q.automatic:
-		return fmt.Sprintf("redis: the server has %d replicas, which may lack the newest writes after a failover, so two members may lead: let %d confirm each write (replicas=%d)",
+		return fmt.Sprintf("redis: the server has %d replicas, which may lack the newest writes after a failover, so two members may lead if the old master runs on: let %d confirm each write (replicas=%d)",
 			online, majority(online), majority(online))
 	}
 	return q.undecided()

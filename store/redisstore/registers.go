@@ -27,7 +27,7 @@ const counter = "#"
 // stamp is the field with the counter and the version of the book, as of the last change that this release has counted.
 const stamp = "#book"
 
-// masterField has the replication ID of the server that has written last. Its value begins like a version with a tag, so that earlier
+// masterField records the server that has written last; see promotion.lua. Its value begins like a version with a tag, so that earlier
 // releases do not take the field for a pulse without one.
 const masterField = "#master"
 
@@ -45,7 +45,7 @@ const masterField = "#master"
 // with full memory judges a script by its first write.
 var swap = promotionScript + `
 local recorded = redis.call('HGET', KEYS[1], '` + masterField + `')
-local master, promoted = newMaster(recorded and string.match(recorded, '%x+$'), ARGV[7])
+local master, promoted = newMaster(recorded, ARGV[7])
 if promoted and ARGV[8] ~= '1' then return 'promoted' end
 local now = redis.call('HGET', KEYS[1], ARGV[1])
 local version = now and string.match(now, '^[^ ]*') or ''
@@ -194,5 +194,6 @@ func (r *registers) Close() error {
 		r.sentinels.stopWatch()
 	}
 	r.link.Close()
+	r.replicas.settings.Close()
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -13,8 +14,9 @@ import (
 type Store struct {
 	// Store is nil for a full store. Call the methods of the outer type, which serve both forms.
 	*regstore.Store
-	full    *fullStore // nil for the old form
-	warning string
+	full     *fullStore // nil for the old form
+	warning  string     // about the URL or the client
+	settings *recheck.Settings
 }
 
 // form is a full store, or one of the old form.
@@ -35,7 +37,7 @@ func (s Store) form() form {
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.warning }
+func (s *Store) Warning() string { return recheck.Join(s.warning, s.settings.Warning()) }
 
 // Commit implements store.Store.
 func (s Store) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
@@ -66,7 +68,11 @@ func (s Store) Renew(ctx context.Context, id store.LeaseID) (time.Duration, erro
 func (s Store) Revoke(ctx context.Context, id store.LeaseID) error { return s.form().Revoke(ctx, id) }
 
 // Capabilities implements store.Store.
-func (s Store) Capabilities() store.Capabilities { return s.form().Capabilities() }
+func (s Store) Capabilities() store.Capabilities {
+	c := s.form().Capabilities()
+	c.Forgetful = s.settings.Forgetful()
+	return c
+}
 
 // Close implements store.Store.
 func (s Store) Close() error { return s.form().Close() }

@@ -45,7 +45,7 @@ local planned = {}
 local function plan(...) planned[#planned + 1] = {...} end
 
 local function load()
-  local f = call('HMGET', DATA, 'format', 'revision', 'mark', 'ring', 'floor', 'bytes', 'segments', 'dying', 'master')
+  local f = call('HMGET', DATA, 'format', 'revision', 'mark', 'ring', 'floor', 'bytes', 'segments', 'dying', 'master', 'process')
   if not f[1] then
     if call('EXISTS', DATA) == 1 or (range('-', '+', 1)[1] or '') ~= '' then error('TENURE foreign', 0) end
     head = {new = true, revision = 0, mark = '0', ring = '1', floor = 0, bytes = 0, segments = '', dying = 0}
@@ -53,7 +53,7 @@ local function load()
   end
   if f[1] ~= FORMAT then error(string.find(f[1], '^[1-9]%d*$') and 'TENURE newer' or 'TENURE foreign', 0) end
   head = {revision = tonumber(f[2]), mark = f[3], ring = f[4], floor = tonumber(f[5]), bytes = tonumber(f[6]), segments = f[7], dying = tonumber(f[8])}
-  head.master = f[9]
+  head.master = f[10] and string.match(f[10], '%x+$') == f[9] and f[10] or f[9] -- earlier releases write only 'master'
   if not (head.revision and head.mark and head.ring and head.floor and head.bytes and head.segments and head.dying)
       or call('EXISTS', INDEX) == 0 then
     error('TENURE damaged', 0)
@@ -179,8 +179,8 @@ end
 -- recordFailover does what package revisions demands of a driver on a new master. It returns true if it has written, and the caller
 -- must then send its operation again.
 local function recordFailover()
-  local id, promoted = newMaster(head.master, DUTY)
-  if id then plan('HSET', DATA, 'master', id) end
+  local server, promoted = newMaster(head.master, DUTY)
+  if server then plan('HSET', DATA, 'master', string.match(server, '%x+$'), 'process', server) end
   if not promoted then return false end
   head.revision = head.revision + FAILOVER_JUMP
   local revision, events = int(head.revision + 1), {}
@@ -315,6 +315,7 @@ end
 
 -- revoke takes an ID, and the pulse that the lease must have, or ''.
 function operations.revoke()
+  if recordFailover() then return answer('again') end
   local id = ARGV[3]
   if not lease(id) then return answer('gone', {id}) end
   local ttl, pulse = string.match(lease(id), '^(%d*) ?(.*)')

@@ -63,7 +63,7 @@ func Driver() storeurl.Driver {
 func OpenURL(ctx context.Context, url string) (*Store, error) {
 	st, err := storeurl.Open(ctx, url, Driver())
 	if full, ok := st.(*fullStore); ok {
-		return &Store{full: full, warning: full.warning}, nil
+		return &Store{full: full, settings: &full.raw.conn.quorum().settings}, nil
 	}
 	opened, _ := st.(*Store) // nil with an error
 	return opened, err
