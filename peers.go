@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/clock"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -182,7 +183,7 @@ func (p *peers) request(owner context.Context, r peer.Request) peer.Done {
 			})
 		}
 	default:
-		res, err := m.st.Commit(ctx, r.Tx)
+		res, err := m.st.Commit(failover.Vouch(ctx, r.Vouch), r.Tx)
 		done.OK, done.Revision, done.Err = res.Committed, res.Revision, err
 	}
 	if done.Err != nil && owner.Err() == nil {
@@ -217,6 +218,8 @@ func (s *session) stepHolder(ev peer.Event) error {
 			m.peers.endpoint.Send(a)
 		case peer.Request:
 			s.wg.Go(func() { s.peerInbox.Put(m.peers.request(s.ctx, a)) })
+		case peer.Vouched:
+			s.inbox.Put(protocol.FailedOver{Timer: a.Timer})
 		case peer.Find:
 			m.peers.findSoon()
 		case peer.Unreached:

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -70,7 +71,7 @@ func (s *session) commit(one []protocol.Commit) {
 	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
 	defer cancel()
 	sent := s.clock.Now()
-	res, err := s.m.st.Commit(ctx, a.Tx)
+	res, err := s.m.st.Commit(failover.Vouch(ctx, a.Vouch), a.Tx)
 	s.inbox.Put(protocol.Committed{ID: a.ID, Election: a.Election, Sent: sent, Result: res, Err: err})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/clock"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/peer"
@@ -79,7 +80,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 	}
 	s.commits = &workers[protocol.Commit]{limit: maxCommits, atOnce: 1, work: s.commit}
 	s.looks = &workers[protocol.Look]{limit: maxReads, atOnce: maxLooksPerRead, work: s.look}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.ctx, s.cancel = context.WithCancel(failover.Observe(context.Background(), s.sawWait))
 	s.core = protocol.NewSession(protocol.Config{
 		Member:   m.opts.ID,
 		Endpoint: m.opts.Endpoint,

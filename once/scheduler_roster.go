@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -18,7 +19,7 @@ import (
 
 const (
 	// guardKey orders the commits of all reconciliations. Its value is a guard.
-	guardKey = protocol.DataPrefix + "once-guard"
+	guardKey = protocol.DataPrefix + protocol.JobNames
 	// groupsPrefix has the keys that mark groups of shards, whose names no job may take.
 	groupsPrefix = protocol.DataPrefix + protocol.Shards
 	// changesAtOnce is the most changes in one commit of a reconciliation.
@@ -221,7 +222,8 @@ func (g *registrar) retirements(l *store.Listing, stored map[string]*jobKeys, pe
 // commit writes changes as long as no other replica does. guard follows its commits. A change that the store refuses for
 // good causes a warning, because the jobs must still run.
 func (g *registrar) commit(ctx context.Context, guard *guard, changes []change) error {
-	size := max(min(changesAtOnce, (cmp.Or(g.st.Capabilities().MaxOps, 2*changesAtOnce+1)-1)/2), 1)
+	const reserved = 1 + failover.Conditions // of the guard and the driver
+	size := max(min(changesAtOnce, (cmp.Or(g.st.Capabilities().MaxOps, 2*changesAtOnce+reserved)-reserved)/2), 1)
 	for len(changes) > 0 {
 		some := changes[:min(size, len(changes))]
 		next := guard.after(some)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -303,13 +304,13 @@ func (r *runner) list(ctx context.Context, q store.Query) (store.Listing, error)
 	return r.Store.List(ctx, q)
 }
 
-// maxOps is the number of conditions, of writes and of reads in one commit. It leaves one condition for the driver, which
-// needs it to notice a restore.
+// maxOps is the number of conditions, of writes and of reads in one commit. It leaves some conditions for the driver, which
+// needs them to notice a restore or a failover.
 func (r *runner) maxOps() int { return maxOps(r.Store) }
 
 func maxOps(st store.Store) int {
 	const most = 512 // so that no commit keeps the heartbeats of others waiting
-	return min(cmp.Or(st.Capabilities().MaxOps, most), most) - 1
+	return min(cmp.Or(st.Capabilities().MaxOps, most), most) - failover.Conditions
 }
 
 // full turns a key as seen through tenure.Data into a key of the store itself.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
@@ -115,7 +116,7 @@ func (t *Term) Guard() tenure.Guard {
 // Commit applies your transaction only while the term is current. Its keys, results and errors are
 // those of [tenure.Leadership.Commit].
 func (t *Term) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
-	res, err := t.commit(ctx, tx, t.Held())
+	res, err := t.commit(ctx, tx, t.Held)
 	if err != nil {
 		return store.Result{}, &tenure.Error{Op: "commit", Election: t.Election(), Err: err}
 	}
@@ -125,15 +126,9 @@ func (t *Term) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 // Checkpoint is Commit that also works while the term ends cleanly, until its function has returned. It never works
 // after a cause that is [tenure.ErrLost].
 func (t *Term) Checkpoint(ctx context.Context, tx store.Tx) (store.Result, error) {
-	lost := errors.Is(t.Cause(), tenure.ErrLost) || t.deposed.Load() != nil || !time.Now().Before(t.Until())
-	allowed := !lost
-	select {
-	case <-t.returned:
-		allowed = false
-	default:
-	}
-	res, err := t.commit(ctx, tx, allowed)
-	if lost && !errors.Is(err, tenure.ErrLost) { // the loss has followed a clean end
+	lost := t.lost()
+	res, err := t.commit(ctx, tx, t.mayCheckpoint)
+	if lost && err != nil && !errors.Is(err, tenure.ErrLost) { // the loss has followed a clean end
 		err = tenure.ErrLost
 	}
 	if err != nil {
@@ -142,8 +137,21 @@ func (t *Term) Checkpoint(ctx context.Context, tx store.Tx) (store.Result, error
 	return res, nil
 }
 
-func (t *Term) commit(ctx context.Context, tx store.Tx, allowed bool) (store.Result, error) {
-	if !allowed {
+func (t *Term) lost() bool {
+	return errors.Is(t.Cause(), tenure.ErrLost) || t.deposed.Load() != nil || !time.Now().Before(t.Until())
+}
+
+func (t *Term) mayCheckpoint() bool {
+	select {
+	case <-t.returned:
+		return false
+	default:
+		return !t.lost()
+	}
+}
+
+func (t *Term) commit(ctx context.Context, tx store.Tx, allowed func() bool) (store.Result, error) {
+	if !allowed() {
 		return store.Result{}, t.lossCause()
 	}
 	// With the prefix, a forbidden empty key would pass.
@@ -157,6 +165,9 @@ func (t *Term) commit(ctx context.Context, tx store.Tx, allowed bool) (store.Res
 	ctx, cancel := context.WithDeadline(ctx, t.leaseUntil())
 	defer cancel()
 	res, err := t.st.Commit(ctx, tx)
+	if wait, ok := errors.AsType[*failover.Error](err); ok && allowed() { // the term has outlasted the old primary (F3)
+		res, err = t.st.Commit(failover.Vouch(ctx, wait.Timer), tx)
+	}
 	if err != nil || res.Committed {
 		return res, err
 	}

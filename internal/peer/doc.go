@@ -19,7 +19,7 @@
 //	    requires that no mark exists, so only one of the two succeeds.
 //	D6  An appointment requires the holder's record at its known revision, and a dismissal rewrites the record. So an
 //	    appointment whose reply was lost cannot take effect after its dismissal. No nonce is appointed twice.
-//	D7  A failover can lose a dismissal, but the store then refuses commits for the longest TTL. A holder stops when a
+//	D7  A failover can lose a dismissal, but the store then refuses the mark for the longest TTL. A holder stops when a
 //	    heartbeat shows an appointment that it has dismissed, or the mark. Its deadline is less than a TTL after the
 //	    last heartbeat that showed neither. A deputy drops an appointment on store.ErrWentBack, and after the holder's TTL.
 //	    It may always drop one: the TTL then applies.
@@ -28,6 +28,8 @@
 //	    the lease must hold a record with the sender's key. It marks the session if that record exists, and revokes as in D5.
 //	D9  A deputy that stops answers no more, and prompts its holders. It releases one that pings, whose appointment is gone,
 //	    or whose appointment it cannot read. For the others it follows D4 and D5, for at most 2 F: they may have failed.
+//	D10 During the wait after a failover, a holder pings its deputy with a newer nonce. Only after the answer does it vouch for
+//	    its commits, so that they pass. It then dismisses and appoints anew, and the store lets a deputy use that appointment.
 //
 // # Keys
 //
@@ -39,13 +41,13 @@
 //
 // # States of a holder
 //
-// The events are Tick, Want, Renewed, Listed, Found, Received and Done. A holder begins as dismissing, but free: that
-// commit publishes its record.
+// The events are Tick, Want, Renewed, Listed, FailedOver, Found, Received and Done. A holder begins as dismissing, but free:
+// that commit publishes its record.
 //
 //	free        -> appointing  it wants a deputy, a peer has answered a probe, and both reach the store
 //	appointing  -> appointed   the commit is acknowledged
 //	appointing  -> dismissing  any other outcome
-//	either      -> dismissing  no answer for F/2, or a release
+//	either      -> dismissing  no answer for F/2, a release, or D10
 //	appointed   -> dismissing  the deputy alone has lost the store, a farther peer has answered, or the appointment is gone
 //	dismissing  -> free        one of the repeated commits is acknowledged; until then answers still count
 //	any         -> over        the deadline has passed, a dismissal is refused, or D7

@@ -97,6 +97,8 @@ type (
 		Sent    protocol.Instant // of the heartbeat's renewal
 		Listing store.Listing
 	}
+	// FailedOver says that a read has shown the running timer of a failover.
+	FailedOver struct{ Timer store.LeaseID }
 	// Found has all records, in a random order. It may come without a Find.
 	Found struct{ Peers []Peer }
 	// Received is an authenticated message.
@@ -130,7 +132,10 @@ type (
 		Op      Op
 		Tx      store.Tx
 		Timeout time.Duration
+		Vouch   store.LeaseID // the timer for failover.Vouch
 	}
+	// Vouched answers FailedOver when no deputy can use an appointment from before that timer.
+	Vouched struct{ Timer store.LeaseID }
 	// Find asks for a Found. It is repeated if none comes.
 	Find struct{}
 	// Short gives the short deadline and the deputy's member ID, when either has changed.

@@ -61,6 +61,7 @@ type Holder struct {
 	bound    bool  // only answers extend the deadline
 	short    Short // the deadline, and the deputy once it is acknowledged
 	deputy   link  // the present or the last one
+	failover failover
 
 	seq, nonce uint64
 	pings      []sentPing // of the last F
@@ -139,6 +140,8 @@ func (h *Holder) handle(now protocol.Instant, ev Event) {
 		h.renewals.add(ev.Sent)
 	case Listed:
 		h.listed(now, ev)
+	case FailedOver:
+		h.failedOver(now, ev.Timer)
 	case Found:
 		h.found(now, ev.Peers)
 	case Received:
@@ -175,7 +178,7 @@ func (h *Holder) keep(now protocol.Instant) {
 	f := h.cfg.Timeout
 	switch {
 	case h.bound && h.every(now, &h.nextPing, f/20): // an answer puts the next one off
-		h.ping(now, h.deputy)
+		h.ping(now, h.pinged())
 	case !h.bound && h.every(now, &h.nextPing, f/5):
 		h.extend(now)
 	}
@@ -199,8 +202,12 @@ func (h *Holder) ping(now protocol.Instant, to link) {
 }
 
 func (h *Holder) received(now protocol.Instant, from ID, m Message) {
-	ours := h.bound && from == h.deputy.ID && m.Nonce == h.deputy.nonce
+	ours := h.bound && from == h.deputy.ID && (m.Nonce == h.deputy.nonce || m.Nonce == h.pinged().nonce)
 	i := slices.IndexFunc(h.pings, func(p sentPing) bool { return p.seq == m.Seq })
+	if ours && m.Lease == h.cfg.Lease && h.isFarewell(m) {
+		h.vouch(now)
+		h.dismiss(now)
+	}
 	switch {
 	case m.Lease != h.cfg.Lease:
 	case ours && m.Kind == Release:
@@ -233,7 +240,7 @@ func (h *Holder) write(move Move) Request {
 	return Request{Op{move, h.cfg.Lease, h.deputy.nonce, h.now}, store.Tx{
 		If:   []store.Cond{store.Absent(endedKey(h.cfg.Lease))},
 		Then: []store.Op{store.Put(Op{Lease: h.cfg.Lease}.Record(), protocol.Encode(h.cfg.Self), h.cfg.Lease)},
-	}, max(h.cfg.Timeout, h.cfg.Heartbeat)}
+	}, max(h.cfg.Timeout, h.cfg.Heartbeat), h.failover.vouched}
 }
 
 // Dismissal returns the commit that dismisses the deputy. A member also sends it when it stops, but must keep its lease.
@@ -269,6 +276,7 @@ func (h *Holder) dismiss(now protocol.Instant) {
 
 func (h *Holder) unbind(now protocol.Instant) {
 	h.bound, h.short.Deputy, h.nextPing = false, "", now.Mono
+	h.failover.farewell = 0
 }
 
 func (h *Holder) done(now protocol.Instant, ev Done) {

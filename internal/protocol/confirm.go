@@ -2,7 +2,6 @@ package protocol
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -21,11 +20,7 @@ import (
 //   - A read proves a term only as of the renewal before it. The server that acknowledged that
 //     renewal was the primary then, and may have been replaced by the time of the read.
 //
-// A promoted replica can also lack acknowledged commits. The driver then refuses commits until the
-// terms on the old primary are over (store/internal/revisions). That leaves one rule for a session:
-//
-//   - If no round has succeeded for Trust, a seat of ours from before the next round is passed on.
-//     We may have been deposed and outlived on the old primary, and the promoted one lacks both.
+// A promoted replica can also lack acknowledged commits; see clear.go.
 
 // confirmTx writes our candidate key, if the seat is ours at its token. It leaves the seat as it
 // is, because a write would change the token.
@@ -60,32 +55,8 @@ func (s *Session) unseated(e *election) []store.Cond {
 	}
 }
 
-// blind reports whether a vacancy of ours can have been outlived since the last round.
-func (s *Session) blind(now Instant) bool {
-	return !now.Before(later(s.proof.sent, s.cfg.Granted).Add(s.trust(s.cfg.TTL)))
-}
-
-// declineOffers makes a blind session pass on the seats that it has got up to a round's revision.
-func (s *Session) declineOffers(now Instant, upTo store.Revision) {
-	if !s.blind(now) {
-		return
-	}
-	for _, e := range slices.Backward(s.order) { // from the end, because advance may remove the election
-		if e.phase != outside {
-			continue
-		}
-		if e.term.ended = max(e.term.ended, upTo); e.seat.holder == ours {
-			e.known = false // a look must find a successor
-			s.advance(now, e)
-		}
-	}
-}
-
-// confirm sends a confirmation. A blind session waits for a round instead.
+// confirm sends a confirmation.
 func (s *Session) confirm(now Instant, e *election) {
-	if s.blind(now) {
-		return
-	}
 	e.request.token = e.seat.token
 	s.send(now, e, MoveConfirm, s.confirmTx(e))
 }

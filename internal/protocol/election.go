@@ -77,10 +77,12 @@ type election struct {
 
 	order *store.Entry // the last transfer order that came outside a term
 
-	// Only with Config.VisibleEarly.
 	acknowledged proof // the last write of ours that proves a seat; rev is the seat's token
-	doubt        doubt
-	leftOver     []store.Cond // that our copy is left from an earlier seat; nil: we know of no such copy
+	clearance    clearance
+
+	// Only with Config.VisibleEarly.
+	doubt    doubt
+	leftOver []store.Cond // that our copy is left from an earlier seat; nil: we know of no such copy
 
 	term struct {
 		token  Token
@@ -184,8 +186,12 @@ func (s *Session) stopped(now Instant, e *election, ev Stopped) {
 // Terms.
 
 // begin starts the term of the seat's token. If its evidence has run out, a look or a
-// confirmation comes first.
+// confirmation comes first. A blind session waits for a round, unless it has just written itself.
 func (s *Session) begin(now Instant, e *election) {
+	written := e.acknowledged.rev == e.seat.token && now.Before(e.acknowledged.sent.Add(s.trust(s.cfg.TTL)))
+	if s.blind(now) && !written {
+		return
+	}
 	p := s.evidence(e)
 	until := p.sent.Add(s.trust(s.cfg.TTL))
 	if p.rev == 0 || !now.Before(until) {
@@ -596,6 +602,10 @@ func Permanent(err error) bool {
 
 // committed takes the reply to one of our own commits.
 func (s *Session) committed(now Instant, e *election, ev Committed) {
+	if e.clearance.request == ev.ID {
+		s.cleared(e, ev)
+		return
+	}
 	if e.request.id != ev.ID {
 		// A watch was faster than the reply. The reply may still be the newer proof.
 		if e.phase == leading && ev.Err == nil && ev.Result.Committed && ev.Result.Revision == e.term.token {
@@ -683,7 +693,11 @@ func (s *Session) failed(now Instant, e *election, move Move, err error) {
 		s.nextRound = now.Mono // our lease may have ended; only a renewal can confirm that
 	}
 	e.failures++
-	s.wake(e, now.Mono+int64(s.retryAfter(e.failures)))
+	pause := s.retryAfter(e.failures)
+	if wait, ok := errors.AsType[waitError](err); ok {
+		pause = min(pause, wait.RetryAfter())
+	}
+	s.wake(e, now.Mono+int64(pause))
 	s.do(Trouble{Election: e.name, Move: move, Err: err})
 }
 

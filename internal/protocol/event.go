@@ -127,6 +127,8 @@ type (
 		Election string
 		Mark     Mark
 	}
+	// FailedOver: a read has shown the running timer of a failover. It comes with each such read.
+	FailedOver struct{ Timer store.LeaseID }
 	// Lapsed: a caller has seen that a deadline of the term has passed. That is final, whatever
 	// reply comes later.
 	Lapsed struct {
@@ -137,23 +139,24 @@ type (
 	Expire struct{ Cause error }
 )
 
-func (Campaign) event()  {}
-func (Withdraw) event()  {}
-func (Resign) event()    {}
-func (Stopped) event()   {}
-func (Tick) event()      {}
-func (Renewed) event()   {}
-func (Listed) event()    {}
-func (Committed) event() {}
-func (Looked) event()    {}
-func (Watched) event()   {}
-func (Watching) event()  {}
-func (Fetched) event()   {}
-func (Lined) event()     {}
-func (Proof) event()     {}
-func (Moved) event()     {}
-func (Lapsed) event()    {}
-func (Expire) event()    {}
+func (Campaign) event()   {}
+func (Withdraw) event()   {}
+func (Resign) event()     {}
+func (Stopped) event()    {}
+func (Tick) event()       {}
+func (Renewed) event()    {}
+func (Listed) event()     {}
+func (Committed) event()  {}
+func (Looked) event()     {}
+func (Watched) event()    {}
+func (Watching) event()   {}
+func (Fetched) event()    {}
+func (Lined) event()      {}
+func (Proof) event()      {}
+func (Moved) event()      {}
+func (FailedOver) event() {}
+func (Lapsed) event()     {}
+func (Expire) event()     {}
 
 // Action is an output of the protocol. The shell carries out actions in order. Requests run
 // concurrently, each within its Timeout. Each is answered with exactly one event, a Round with
@@ -175,6 +178,7 @@ type (
 		Election string
 		Move     Move
 		Tx       store.Tx
+		Vouch    store.LeaseID // the timer for failover.Vouch; only MoveClear has one
 		Timeout  time.Duration
 	}
 	// Look: list the query, and answer with Looked.
@@ -308,6 +312,7 @@ const (
 	MoveWithdraw Move = "withdraw"
 	MoveOutlive  Move = "outlive"   // take the seat of a deposed leader
 	MoveConfirm  Move = "confirm"   // write our candidate key before a term; see Config.VisibleEarly
+	MoveClear    Move = "clear"     // let our election go on after a failover; see clear.go
 	MoveKeepMark Move = "keep move" // read or write the mark of an election that has moved; see moved.go
 	MoveDepose   Move = "depose"    // by any client; see Depose
 )

@@ -6,3 +6,6 @@ const (
 	JobRuns  = "once/"      // one record for each scheduled time; released hosts trim every key here
 	JobNotes = "once-jobs/" // the schedule, the source, runs by hand, and output
 )
+
+// JobNames is the key, below DataPrefix, whose revision orders the choices of jobs' names.
+const JobNames = "once-guard"

@@ -171,6 +171,8 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.proved(now, e, ev) })
 	case Moved:
 		s.setMark(ev.Election, ev.Mark)
+	case FailedOver:
+		s.failedOver(now, ev.Timer)
 	case Lapsed:
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.end(e, ErrUnproven, false) })
 	case Expire:
@@ -409,8 +411,8 @@ func (s *Session) listed(now Instant, ev Listed) {
 	round := s.rounds[ev.Round]
 	if s.cfg.VisibleEarly {
 		ev.Sent = round.began // before the renewal
-		s.declineOffers(now, ev.Listing.Revision)
 	}
+	s.declineOffers(now, ev.Listing.Revision)
 	delete(s.rounds, ev.Round)
 	l := ev.Listing
 	s.saw(l.Revision, nil)

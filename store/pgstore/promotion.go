@@ -14,8 +14,8 @@ const promotedSQL = `SELECT "tenure".compact_1(CASE WHEN $11::bigint = 0 THEN 0 
 // promoted takes note that a standby was promoted:
 //
 //	replication                    the standby                      the store
-//	asynchronous                   may lack any commit              raises the base and holds all requests
-//	synchronous, spare standbys    may lack what another confirmed  writes revisions.FailoverKey, so commits wait
+//	asynchronous                   may lack any commit              writes revisions.FailoverKey, so some commits wait
+//	synchronous, spare standbys    may lack what another confirmed  does the same
 //	synchronous, no spare standby  has every commit                 goes on
 //
 // In the first two cases promoted_1 deletes the record of the base, so that every handle notices. Tokens would fall without the base, so
@@ -25,35 +25,36 @@ func (s database) promoted(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	key, lossy := revisions.HoldKey, true
+	lossy := true
 	if s.synchronous {
 		n, err := s.countStandbys(ctx)
 		if err != nil {
 			return err
 		}
-		key, lossy = revisions.FailoverKey, n.spare()
+		lossy = n.spare()
 	}
 	var lease store.LeaseID
 	var again store.Tx
 	if lossy {
 		lease = s.observer.NewID()
-		if again, err = s.rewrite(l.Entry(revisions.RecordKey)); err != nil {
+		if again, err = s.rewrite(l.Entry(revisions.RecordKey), l.Revision); err != nil {
 			return err
 		}
 	}
-	return s.call(ctx, nothing, promotedSQL, append(argumentsOf(again).list(), []byte(revisions.RecordKey), []byte(key), int64(lease))...)
+	return s.call(ctx, nothing, promotedSQL, append(argumentsOf(again).list(), []byte(revisions.RecordKey), []byte(revisions.FailoverKey), int64(lease))...)
 }
 
 // rewrite returns the transaction that follows promoted_1, if that has deleted the record.
-func (s database) rewrite(record *store.Entry) (tx store.Tx, err error) {
+func (s database) rewrite(record *store.Entry, before store.Revision) (tx store.Tx, err error) {
 	if record == nil {
 		return tx, nil
 	}
 	value := record.Value
+	tx.Then = revisions.Jump(before)
 	if s.synchronous {
-		tx.Then = []store.Op{store.Put(revisions.FailoverKey, nil, store.NoLease), store.Delete(standbysKey)}
+		tx.Then = append(tx.Then, store.Delete(standbysKey))
 	} else {
-		value, err = revisions.NewLife(value)
+		value, err = revisions.RenameLife(value)
 	}
 	tx.If, tx.Then = []store.Cond{store.Absent(record.Key)}, append(tx.Then, store.Put(record.Key, value, store.NoLease))
 	return tx, err

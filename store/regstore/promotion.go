@@ -31,7 +31,7 @@ func (s *Store) recordFailover(ctx context.Context, promoted *revisions.Promoted
 	if err != nil {
 		return err
 	}
-	next, ops := at.book.clone(), []store.Op{store.Put(revisions.FailoverKey, nil, store.NoLease)}
+	next, ops := at.book.clone(), revisions.Jump(at.book.revision)
 	if record := next.entry(revisions.RecordKey); record != nil {
 		ops = append(ops, store.Put(record.Key, record.Value, store.NoLease))
 	}

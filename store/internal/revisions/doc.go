@@ -33,18 +33,21 @@
 //
 // After a loss, a seat may look free although a leader holds it, because its entry was lost.
 // That leader stops at the latest one TTL after the last reply from before the loss. So a hold
-// follows each loss: the store answers no requests of members for one TTL, the longest that
-// any lease of the store has had. The key HoldKey marks the hold. It is on a lease of that
-// length, so it disappears by itself, even if the handle that wrote it has died.
+// follows each loss. The key HoldKey marks it. It is on a lease of the longest TTL that the store
+// has had, so it disappears by itself, even if the handle that wrote it has died.
+//
+// A handle first answers no requests of members. Later it admits the commits of each election whose
+// own TTL has passed. Package internal/failover has the rules, F1 to F10. Older releases obey the
+// whole hold.
 //
 // # Failovers
 //
 // A majority that confirms each write does not make a failover safe. The promoted replica may lack confirmed commits, and the other
-// replicas may go on confirming the writes of the old primary. A new process cannot notice that loss. So a driver whose writes wait
-// for replicas records which server has written last. Before the first commit on another server, it does these things in one step:
+// replicas may go on confirming the writes of the old primary. A new process cannot notice that loss. So a driver
+// records which server has written last. Before the first commit on another server, it does these things in one step:
 //
 //   - It skips FailoverJump revisions, and drops the history for watches.
-//   - It puts FailoverKey, without a lease.
+//   - It puts FailoverKey and JumpKey, without a lease.
 //   - It puts the record again, if there is one. So the store refuses the commits of handles that have not seen FailoverKey.
 //
 // The key then has these states:
@@ -53,19 +56,19 @@
 //	timed     a majority has confirmed a write of the new primary; after that a handle has put the key on a lease of the longest TTL
 //	gone      the lease has ended, and with it every term that rests on the old primary
 //
-// While the key exists, commits with writes fail with store.ErrUnavailable, so no term begins. Renewals and listings pass, so a term
-// that the new primary knows goes on. No lost commit can have given its seat away: its holder would have stopped first. A handle
-// that remembers a lost commit raises the base, as after any other loss.
+// While the key exists, commits that may meet a hidden holder fail with store.ErrUnavailable. Renewals and listings pass, so a term
+// that the new primary knows goes on, and clears its election. A handle that remembers a lost commit raises the base, as after any
+// other loss.
 //
 // # States of a handle
 //
 //	new       it has not read the record
 //	steady    it knows the record; requests pass
-//	held      a loss was noticed; requests fail with store.ErrWentBack until HoldKey is gone
+//	held      a loss was noticed; requests fail with store.ErrWentBack
 //
 //	new    -> steady, held   the first read of the record
 //	steady -> held           a reply shows a loss, or a record with another base
-//	held   -> steady         a read that does not find HoldKey
+//	held   -> steady         a read that does not find HoldKey, or the end of F10
 //
 // # Invariants
 //
@@ -73,8 +76,8 @@
 //   - A commit takes effect only if it was sent under the store's current base: the revision
 //     of the record is one of its conditions. If a transaction has no room for one more
 //     condition, only the revision of its result can show a loss.
-//   - After a base is raised, no handle that knows of bases commits anything until the longest
-//     TTL has passed.
+//   - After a base is raised, no handle that knows of bases gives a seat until the longest
+//     TTL of its election has passed.
 //   - A watch that began under another base ends with store.ErrCompacted, so that its consumer
 //     lists again.
 //

@@ -1,13 +1,12 @@
 package revisions
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -16,11 +15,13 @@ const (
 	FailoverKey = reserved + "failover"
 	// FailoverJump is the number of revisions that a driver skips when it writes FailoverKey. The old primary may have used them.
 	FailoverJump = 1 << 20
+	// JumpKey has the store's own revision from before the last jump, in decimal.
+	JumpKey = reserved + "jump"
 
 	// assumedTTL is the length of the wait in a store that has had no lease. The old primary may have had some.
 	assumedTTL = 10 * time.Second
-	// timerPatience limits the time that a listing spends on starting the timer.
-	timerPatience = ReplicaGrace + time.Second
+	// sideWriteTimeout limits the time that a listing spends on a write.
+	sideWriteTimeout = ReplicaGrace + time.Second
 )
 
 // PromotedError is the error of registers whose server has changed. They accept no swap before regstore has called SwapBook.
@@ -31,57 +32,63 @@ type PromotedError struct {
 
 func (*PromotedError) Error() string { return "another server has written last" }
 
-// failover is the state of FailoverKey.
-type failover struct {
-	at    store.Revision // the store's own revision of the key's last Put; 0: there is no key
-	timer time.Duration  // the TTL of the key's lease; 0: no handle has started the timer
+// Jump returns the writes that record a failover, except for the record. before is the store's last revision before the jump.
+func Jump(before store.Revision) []store.Op {
+	return []store.Op{store.Put(FailoverKey, nil, store.NoLease), store.Put(JumpKey, strconv.AppendInt(nil, int64(before), 10), store.NoLease)}
 }
 
-func failoverOf(e store.Entry) failover {
-	timer, _ := strconv.ParseInt(string(e.Value), 10, 64) // a driver writes no value
-	return failover{at: e.Modified, timer: time.Duration(timer)}
-}
+// jump has the store's own revisions that the last failover has skipped: those above from, up to to.
+type jump struct{ from, to store.Revision }
 
-// failoverWait returns how long commits wait after a failover.
-func (k known) failoverWait() time.Duration {
-	if k.TTL == 0 {
-		return assumedTTL
+func jumpOf(e store.Entry) jump {
+	before, err := strconv.ParseInt(string(e.Value), 10, 64)
+	if err != nil {
+		return jump{}
 	}
-	return k.TTL
+	return jump{store.Revision(before), min(store.Revision(before)+FailoverJump, e.Modified-1)}
+}
+
+// skipped reports whether a caller's revision belongs to a commit that the last failover has lost (F6).
+func (k known) skipped(rev store.Revision) bool {
+	return k.jump.from < rev-k.Base && rev-k.Base <= k.jump.to
+}
+
+// failoverOf returns the wait of FailoverKey, in a store whose longest TTL is ttl.
+func failoverOf(e store.Entry, ttl time.Duration) wait {
+	timer, _ := strconv.ParseInt(string(e.Value), 10, 64) // a driver writes no value
+	length := cmp.Or(ttl, assumedTTL)
+	return wait{waitID: waitID{e.Modified, e.Lease}, length: length, timed: time.Duration(timer) >= length}
 }
 
 // needsTimer reports whether FailoverKey lacks a lease that outlasts every term on the old primary.
-func (k known) needsTimer() bool { return k.failover.at != 0 && k.failover.timer < k.failoverWait() }
+func (k known) needsTimer() bool { return k.failover.exists() && !k.failover.timed }
 
-// checkFailover returns nil if the wait after a failover is over.
-func (s *Store) checkFailover(ctx context.Context) error {
-	if err := s.read(ctx); err != nil {
-		return err
+// timer returns the running timer of a failover, or store.NoLease.
+func (k known) timer() store.LeaseID {
+	if !k.failover.timed {
+		return store.NoLease
 	}
-	k, err := s.steady(ctx)
-	if err != nil || k.failover.at == 0 {
-		return err
-	}
-	if err := s.startTimer(ctx, k); err != nil {
-		return err
-	}
-	return fmt.Errorf("%w: %w, and the new primary may lack the last commits; writes and elections go on %v after that was noticed",
-		store.ErrUnavailable, handlestate.ErrFailedOver, k.failoverWait())
+	return k.failover.timer
 }
 
 // tryTimer is startTimer for a call that needs no commit. Heartbeats start the timer that way, so that the wait is over before the
-// next hand-over.
-func (s *Store) tryTimer(ctx context.Context, k known) {
+// next hand-over. It reports whether the timer may just have started.
+func (s *Store) tryTimer(ctx context.Context, k known) bool {
 	if s.readOnly || !k.needsTimer() {
-		return
+		return false
 	}
-	limit := timerPatience
+	ctx, cancel := sideWrite(ctx)
+	defer cancel()
+	return s.startTimer(ctx, k) == nil // the next commit reports a failure
+}
+
+// sideWrite returns the context for a write that a listing can do without.
+func sideWrite(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := sideWriteTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline)/2)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	_ = s.startTimer(ctx, k) // the next commit reports the failure
+	return context.WithTimeout(ctx, limit)
 }
 
 // startTimer puts FailoverKey on a lease, unless another handle or call is first.
@@ -90,7 +97,7 @@ func (s *Store) startTimer(ctx context.Context, k known) error {
 		return nil
 	}
 	defer s.startingTimer.Store(false)
-	lease, err := s.raw.Grant(ctx, k.failoverWait())
+	lease, err := s.raw.Grant(ctx, k.failover.length)
 	if err != nil {
 		return s.failed(err)
 	}
@@ -99,7 +106,7 @@ func (s *Store) startTimer(ctx context.Context, k known) error {
 	if _, err = s.raw.Renew(ctx, lease.ID); err == nil {
 		_, err = s.raw.Commit(ctx, store.Tx{
 			If:   []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
-			Then: []store.Op{store.Put(FailoverKey, strconv.AppendInt(nil, int64(lease.TTL), 10), lease.ID)},
+			Then: []store.Op{store.Put(FailoverKey, strconv.AppendInt(nil, int64(lease.TTL), 10), lease.ID), putProgress(lease.ID, progress{Began: time.Now()})},
 		})
 	}
 	if errors.Is(err, store.ErrLeaseNotFound) { // the caller would take it for its own lease

@@ -64,7 +64,9 @@ func TestALongerTTLProlongsTheWaitAfterAFailover(t *testing.T) {
 		testenv.Check(t, err)
 		_, err = st.Renew(t.Context(), lease.ID)
 		testenv.Check(t, err)
-		list(t, st)
+		if _, err = st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, lease.ID)}}); !errors.Is(err, store.ErrUnavailable) {
+			t.Fatalf("a key on the new lease: %v", err)
+		}
 		waitsFor(t, st, 3*ttl)
 	})
 }

@@ -15,13 +15,13 @@ import (
 const baseMargin = 1 << 20
 
 // steady returns the record under which requests are to be sent. It reads the record if the
-// handle does not know it or knows of a hold.
+// handle does not know it or is locked out.
 func (s *Store) steady(ctx context.Context) (known, error) {
 	for {
 		s.mu.Lock()
-		k, fresh := s.known, s.fresh
+		k, usable := s.known, s.fresh && !s.lockedOut(s.known)
 		s.mu.Unlock()
-		if fresh && (s.readOnly || !k.held) {
+		if usable {
 			return k, nil
 		}
 		if err := s.read(ctx); err != nil {
@@ -56,7 +56,7 @@ func (s *Store) againIfOvertaken(read func() error) error {
 func (s *Store) life() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.known.Life
+	return s.known.life()
 }
 
 // learn takes the record from a listing. high is the highest revision that was seen before the
@@ -68,13 +68,9 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 		return k, err
 	}
 	if !s.cache(k, l.Revision+k.Base, high) {
-		return k, s.repair(ctx)
+		return known{}, s.repair(ctx)
 	}
-	if k.held && !s.readOnly {
-		s.tryTimer(ctx, k) // so that both waits pass together
-		return k, wentBack(k.TTL)
-	}
-	return k, nil
+	return k, s.checkHold(ctx, k)
 }
 
 // cache caches a record that was read at revision rev. It returns false if the record shows that
@@ -82,7 +78,10 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 func (s *Store) cache(k known, rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	lost := rev < high || k.Base < s.forked || s.otherLife(k) && (k.Base < high || k.TTL < s.known.TTL)
+	if !s.readOnly && k.Base == s.known.Base && k.skipped(s.high) {
+		s.forked, s.fresh = max(s.forked, s.high), false
+	}
+	lost := rev < high || k.Base < s.forked || s.otherLife(k) && (k.Base < high || !k.covers(s.known.record))
 	if lost && !s.readOnly {
 		return false
 	}
@@ -95,7 +94,8 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 			s.endEpoch(store.ErrCompacted)
 			s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
 		}
-		s.gap = s.gap || k.failover.at != 0 && s.known.failover.at == 0 // the audit finds what the failover has lost
+		s.gap = s.gap || k.failover.exists() && !s.known.failover.exists() // the audit finds what the failover has lost
+		s.noteTimers(k)
 		s.known, s.fresh, s.from = k, true, rev
 	}
 	s.high, s.requestFailed = max(s.high, rev), false
@@ -104,7 +104,7 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 
 // otherLife reports whether k has another life than the known record: the record was deleted and
 // made again, or another handle has raised the base. The caller holds s.mu.
-func (s *Store) otherLife(k known) bool { return s.known.Life != "" && k.Life != s.known.Life }
+func (s *Store) otherLife(k known) bool { return s.known.Life != "" && k.life() != s.known.life() }
 
 func (s *Store) highest() store.Revision {
 	s.mu.Lock()
@@ -129,16 +129,6 @@ func (s *Store) failed(err error) error {
 		s.requestFailed, s.gap = true, s.gap || breaks(err)
 	}
 	return err
-}
-
-// wentBack returns the error for every request during a hold.
-func wentBack(ttl time.Duration) error {
-	when := "when every earlier leader has stopped"
-	if ttl > 0 {
-		when = fmt.Sprintf("%v after that was noticed, %s", ttl, when)
-	}
-	return fmt.Errorf("%w: %w: it was restored from a backup, emptied or failed over; elections go on %s",
-		store.ErrUnavailable, store.ErrWentBack, when)
 }
 
 // errOlder is the error for a request whose reply was older than an earlier reply, if a second
@@ -166,8 +156,8 @@ func (s *Store) repair(ctx context.Context) error {
 			return err
 		}
 		if s.cache(k, l.Revision+k.Base, high) {
-			if raised || k.held {
-				return wentBack(k.TTL)
+			if raised || k.hold.exists() {
+				return s.wentBack(k)
 			}
 			return errOlder
 		}
@@ -181,7 +171,7 @@ func (s *Store) repair(ctx context.Context) error {
 // has changed the record, and the caller must read it again.
 func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 	s.mu.Lock()
-	ttl, proven := max(k.TTL, s.known.TTL), s.otherLife(k) || k.Base < s.forked
+	next, proven := k.merged(s.known.record), s.otherLife(k) || k.Base < s.forked
 	s.mu.Unlock()
 	// A read may be stale, but a commit cannot be. So a commit shows whether the store has gone
 	// back.
@@ -195,15 +185,15 @@ func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 		return errOlder
 	}
 	var hold []store.Op
-	if ttl > 0 {
-		lease, err := s.raw.Grant(ctx, ttl)
+	if next.TTL > 0 {
+		lease, err := s.raw.Grant(ctx, next.TTL)
 		if err != nil {
 			return s.failed(err)
 		}
-		hold = append(hold, store.Put(HoldKey, nil, lease.ID))
+		hold = append(hold, store.Put(HoldKey, nil, lease.ID), putProgress(lease.ID, progress{Began: time.Now()}))
 	}
 	// The base must exceed what other handles have seen under the present one, or they would raise it again, and so on in turn.
-	return s.write(ctx, k, record{Life: rand.Text(), Base: max(high, k.Base+res.Revision) + baseMargin, TTL: ttl}, hold...)
+	return s.write(ctx, k, next.reborn(max(high, k.Base+res.Revision)+baseMargin), hold...)
 }
 
 // Raise makes every later revision higher than the given one; see store.Raise. Nothing is lost, so no hold
@@ -221,7 +211,7 @@ func (s *Store) Raise(ctx context.Context, above store.Revision) error {
 		if l.Revision < k.Base {
 			continue // another handle has raised the base since
 		}
-		if err := s.write(ctx, k, record{Life: rand.Text(), Base: above + baseMargin, TTL: k.TTL}); err != nil {
+		if err := s.write(ctx, k, k.reborn(above+baseMargin)); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package revisions
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -26,6 +27,20 @@ type record struct {
 	Life   string         `json:"life"` // random, new with each base: two bases may be equal by chance
 	Base   store.Revision `json:"base"` // added to the store's revisions
 	TTL    time.Duration  `json:"ttl"`  // in nanoseconds; the longest TTL of any lease so far
+
+	// Older releases drop these fields when they write the record.
+	Floor  time.Duration `json:"floor,omitempty"`  // see floor
+	Scopes scopeTTLs     `json:"scopes,omitempty"` // those with a TTL above the floor
+	Origin string        `json:"origin,omitempty"` // the life that goes on under a new name; see RenameLife
+}
+
+// life identifies the base.
+func (r record) life() string { return cmp.Or(r.Origin, r.Life) }
+
+// reborn returns r with another life, and this base.
+func (r record) reborn(base store.Revision) record {
+	r.Life, r.Origin, r.Base = rand.Text(), "", base
+	return r
 }
 
 func (r record) encode() []byte {
@@ -46,7 +61,7 @@ func decode(value []byte) (record, error) {
 	case r.Format > format:
 		return r, fmt.Errorf("%w: key %q has format %d, and this program reads format %d; upgrade it",
 			store.ErrUnsupported, RecordKey, r.Format, format)
-	case r.Format < 1 || r.Base < 0 || r.TTL < 0:
+	case r.Format < 1 || r.Base < 0 || r.TTL < 0 || r.Floor < 0:
 		return r, fmt.Errorf("%w: key %q is corrupt: impossible values; restore or delete it", store.ErrUnavailable, RecordKey)
 	}
 	return r, nil
@@ -57,21 +72,30 @@ func decode(value []byte) (record, error) {
 // the base, and a new handle goes on from the old base.
 func NewLife(value []byte) ([]byte, error) {
 	r, err := decode(value)
-	r.Life = rand.Text()
+	return r.reborn(r.Base).encode(), err
+}
+
+// RenameLife is NewLife for the handles of older releases alone. They lack F6 and F7, so their terms must not outlast a failover
+// of a store without Capabilities.VisibleEarly.
+func RenameLife(value []byte) ([]byte, error) {
+	r, err := decode(value)
+	r.Origin, r.Life = r.life(), rand.Text()
 	return r.encode(), err
 }
 
-// known is a record with its revision and the state of the hold, as one read has shown them.
+// known is a record with its revision and the state of the waits, as one read has shown them.
 type known struct {
 	record
-	at       store.Revision // the store's own revision of the record's last Put; 0: there is no record
-	held     bool           // HoldKey exists
-	failover failover
+	at             store.Revision // the store's own revision of the record's last Put; 0: there is no record
+	hold, failover wait
+	jump           jump
+	timers         map[string][]byte // the keys under timersPrefix
 }
 
 // find extracts the record from the entries of a listing or of a refused transaction.
 func find(entries []store.Entry) (known, error) {
 	var k known
+	var hold, failedOver store.Entry
 	for _, e := range entries {
 		switch e.Key {
 		case RecordKey:
@@ -81,10 +105,22 @@ func find(entries []store.Entry) (known, error) {
 			}
 			k.record, k.at = r, e.Modified
 		case HoldKey:
-			k.held = true
+			hold = e
 		case FailoverKey:
-			k.failover = failoverOf(e)
+			failedOver = e
+		case JumpKey:
+			k.jump = jumpOf(e)
 		}
+		if strings.HasPrefix(e.Key, timersPrefix) {
+			if k.timers == nil {
+				k.timers = map[string][]byte{}
+			}
+			k.timers[e.Key] = e.Value
+		}
+	}
+	k.hold = wait{waitID: waitID{hold.Modified, hold.Lease}, loss: true, length: k.TTL, timed: hold.Lease != store.NoLease}
+	if failedOver.Key != "" {
+		k.failover = failoverOf(failedOver, k.TTL)
 	}
 	return k, nil
 }

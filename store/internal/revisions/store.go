@@ -19,7 +19,8 @@ type Store struct {
 	repairing chan struct{} // holds one token while a handle checks and repairs a loss
 	extending chan struct{} // holds one token while a handle writes a longer TTL
 
-	state *handlestate.State // of the members that use this handle
+	state  *handlestate.State // of the members that use this handle
+	leases *ownLeases
 
 	startingTimer atomic.Bool // a call runs startTimer
 
@@ -33,6 +34,10 @@ type Store struct {
 	epoch          context.Context
 	endEpoch       context.CancelCauseFunc // ends the epoch, and so all watches
 
+	started        map[waitID]time.Time // the latest time at which each timer can have started; replaced, never changed
+	admittedIn     waitID               // the hold that no longer locks this handle out
+	refreshedAfter waitID               // the failover after which it has renewed its leases
+
 	memory    memory
 	forked    store.Revision // a base below this belongs to a history that contradicts the memory
 	heard     time.Time      // when the last listing or commit began
@@ -45,7 +50,7 @@ var _ store.Store = (*Store)(nil)
 // New returns a store that wraps raw and closes it. A read-only store adopts the bases that
 // others raise, never raises one itself, and answers requests during a hold.
 func New(raw store.Store, readOnly bool) *Store {
-	s := &Store{raw: raw, readOnly: readOnly, memory: memory{}, state: &handlestate.State{}}
+	s := &Store{raw: raw, readOnly: readOnly, memory: memory{}, state: &handlestate.State{}, leases: newOwnLeases()}
 	s.repairing, s.extending = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
 	return s
@@ -63,28 +68,27 @@ func (s *Store) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 		return store.Result{}, err
 	}
 	for {
-		k, err := s.steady(ctx)
+		k, sameWaits, err := s.admit(ctx, tx)
 		if err != nil {
 			return store.Result{}, err
 		}
-		if k.failover.at != 0 && len(tx.Then) > 0 && !s.readOnly {
-			if err := s.checkFailover(ctx); err != nil {
-				return store.Result{}, err
-			}
-			continue
+		own, err := s.withClearance(ctx, k, s.translate(k, tx))
+		if err != nil {
+			return store.Result{}, err
 		}
+		own.If = append(own.If, sameWaits...)
 		high := s.highest()
-		res, err := s.raw.Commit(ctx, s.translate(k, tx))
+		res, err := s.raw.Commit(ctx, own)
 		if err != nil {
 			return store.Result{}, s.failed(err)
 		}
 		if !res.Committed {
-			same, err := s.same(ctx, k, res)
+			same, err := s.same(ctx, k, sameWaits, res)
 			if err != nil {
 				return store.Result{}, err
 			}
 			if !same {
-				continue // refused because the record changed, so nothing of tx took effect
+				continue // refused because the record or a wait changed, so nothing of tx took effect
 			}
 		}
 		res.Revision += k.Base
@@ -133,9 +137,12 @@ func (s *Store) hasRoom(n int) bool {
 	return most == 0 || n < most
 }
 
-// same reports whether the record was still k when a transaction was refused. If it was not, the
-// handle knows the new record afterwards.
-func (s *Store) same(ctx context.Context, k known, res store.Result) (bool, error) {
+// same reports whether the record was still k when a transaction was refused, and its waits still
+// lasted. If not, the handle knows the new state afterwards.
+func (s *Store) same(ctx context.Context, k known, sameWaits []store.Cond, res store.Result) (bool, error) {
+	if changed, err := s.waitsChanged(ctx, sameWaits); changed || err != nil {
+		return false, err
+	}
 	now, err := find(res.Entries)
 	if err != nil || now.at == k.at && now.Life == k.Life {
 		return err == nil, err
@@ -150,14 +157,35 @@ func (s *Store) same(ctx context.Context, k known, res store.Result) (bool, erro
 
 // List implements store.Store.
 func (s *Store) List(ctx context.Context, q store.Query) (l store.Listing, err error) {
-	err = s.againIfOvertaken(func() error {
-		l, err = s.list(ctx, q)
-		return err
-	})
-	return l, err
+	for triedTimer := false; ; triedTimer = true {
+		var k known
+		refreshed := s.lastRefresh()
+		err = s.againIfOvertaken(func() error {
+			l, k, err = s.list(ctx, q)
+			return err
+		})
+		if err != nil {
+			s.report(ctx, k, q)
+			return store.Listing{}, err
+		}
+		if !triedTimer && s.tryTimer(ctx, k) {
+			continue // so that a leader sees the timer at once
+		}
+		// F5: without VisibleEarly, a read alone can begin a term.
+		if k.failover.exists() && k.failover.waitID != refreshed && !s.Capabilities().VisibleEarly {
+			if err := s.refresh(ctx, k); err != nil {
+				return store.Listing{}, err
+			}
+			continue
+		}
+		s.recordRivals(ctx, k, l.Entries)
+		s.report(ctx, k, q)
+		return l, nil
+	}
 }
 
-func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) {
+// list reads once. It also returns the state of this package's keys, even if the handle is locked out.
+func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, known, error) {
 	high := s.highest()
 	q.Prefixes = append(slices.Clip(q.Prefixes), reserved)
 	audited := s.audit(q)
@@ -165,19 +193,18 @@ func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) 
 	l, err := s.raw.List(ctx, q)
 	if err != nil {
 		s.postpone(audited)
-		return store.Listing{}, s.failed(err)
+		return store.Listing{}, known{}, s.failed(err)
 	}
 	k, err := s.learn(ctx, &l, high)
 	if err != nil {
 		s.postpone(audited)
-		return store.Listing{}, err
+		return store.Listing{}, k, err
 	}
 	l.Revision += k.Base
 	l.Entries = k.visible(l.Entries)
 	if !s.agrees(k, func(m memory) bool { return m.listed(q.Keys, &l) }) {
-		return store.Listing{}, s.repair(ctx)
+		return store.Listing{}, known{}, s.repair(ctx)
 	}
-	s.tryTimer(ctx, k)
 	if len(audited) > 0 {
 		slices.Sort(audited)
 		l.Entries = slices.DeleteFunc(l.Entries, func(e store.Entry) bool {
@@ -185,65 +212,7 @@ func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) 
 			return found
 		})
 	}
-	return l, nil
-}
-
-// Grant implements store.Store. It returns the lease only once the record has the lease's TTL or
-// a longer one. So the record knows the longest TTL before a caller can put a key on the lease.
-func (s *Store) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) {
-	if _, err := s.steady(ctx); err != nil {
-		return store.Lease{}, err
-	}
-	lease, err := s.raw.Grant(ctx, ttl)
-	if err != nil {
-		return store.Lease{}, s.failed(err)
-	}
-	for {
-		k, err := s.steady(ctx)
-		if err != nil {
-			return store.Lease{}, err // the lease expires by itself
-		}
-		if k.TTL >= lease.TTL {
-			return lease, nil
-		}
-		if err := s.extend(ctx, k, lease.TTL); err != nil {
-			return store.Lease{}, err
-		}
-	}
-}
-
-// extend writes a longer TTL into the record k, unless another call was first. Otherwise all members
-// that start together would write it, and each write would make all of them read it again.
-func (s *Store) extend(ctx context.Context, k known, ttl time.Duration) error {
-	select {
-	case s.extending <- struct{}{}:
-		defer func() { <-s.extending }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	s.mu.Lock()
-	current := s.fresh && s.known.at == k.at
-	s.mu.Unlock()
-	if !current {
-		return nil
-	}
-	next := k.record
-	next.TTL = ttl
-	return s.write(ctx, k, next)
-}
-
-// Renew implements store.Store.
-func (s *Store) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
-	if _, err := s.steady(ctx); err != nil {
-		return 0, err
-	}
-	ttl, err := s.raw.Renew(ctx, id)
-	return ttl, s.failed(err)
-}
-
-// Revoke implements store.Store. It also works during a hold, because it only removes entries.
-func (s *Store) Revoke(ctx context.Context, id store.LeaseID) error {
-	return s.failed(s.raw.Revoke(ctx, id))
+	return l, k, nil
 }
 
 // Capabilities implements store.Store.

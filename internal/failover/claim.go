@@ -1,0 +1,65 @@
+package failover
+
+import (
+	"slices"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// Claim names the parts of a store that must have no hidden holder for a commit. The zero Claim never waits. Elections and groups
+// go by the key of their seat, with all prefixes.
+type Claim struct {
+	Elections    []string // pass if they are cleared
+	Groups       []string // whose keys it writes
+	Shards       []string // groups in which it only requires a seat; they pass if the sender vouches
+	Appointments []string // keys that it requires, writes or deletes
+	EndsSession  bool     // a deputy marks a session
+	Shared       bool     // it chooses names of jobs, or writes data outside any term
+}
+
+// Empty reports whether the claim names nothing.
+func (c Claim) Empty() bool {
+	return len(c.Elections)+len(c.Groups)+len(c.Shards)+len(c.Appointments) == 0 && !c.Shared
+}
+
+// ClaimOf returns the claim of a transaction, as a handle receives it.
+func ClaimOf(tx store.Tx) Claim {
+	var c Claim
+	if len(tx.Then) == 0 {
+		return c
+	}
+	for _, cond := range tx.If {
+		switch kind, seat := classify(cond.Key); {
+		case kind == seatKey:
+			c.Elections = with(c.Elections, seat)
+		case kind == groupKey && cond.Kind != store.CondAbsent: // every enrolment requires that no group has the name
+			c.Shards = with(c.Shards, seat)
+		case kind == appointmentKey:
+			c.Appointments, c.EndsSession = with(c.Appointments, cond.Key), true
+		}
+	}
+	data := false
+	for _, op := range tx.Then {
+		switch kind, seat := classify(op.Key); kind {
+		case seatKey, electionKey:
+			c.Elections = with(c.Elections, seat)
+		case groupKey:
+			c.Groups = with(c.Groups, seat)
+		case appointmentKey:
+			c.Appointments = with(c.Appointments, op.Key)
+		case namesKey:
+			c.Shared = true
+		case dataKey:
+			data = true
+		}
+	}
+	c.Shared = c.Shared || data && len(c.Elections)+len(c.Groups)+len(c.Shards) == 0
+	return c
+}
+
+func with(keys []string, key string) []string {
+	if slices.Contains(keys, key) {
+		return keys
+	}
+	return append(keys, key)
+}

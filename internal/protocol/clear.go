@@ -1,0 +1,76 @@
+package protocol
+
+import (
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// After a failover, the store refuses the moves of an election that may have a hidden leader. A term that is still held proves
+// that its election has none. Package failover has all rules; this file has F2 and F7.
+
+// waitError is the refusal of a store that knows when its wait ends.
+type waitError interface {
+	error
+	RetryAfter() time.Duration
+}
+
+// clearance is the state of our request to clear an election.
+type clearance struct {
+	timer   store.LeaseID // the wait for which it was sent or has succeeded
+	request uint64
+}
+
+// failedOver clears each election whose seat is certainly ours now. Step has just checked the session's deadline. The request does
+// not count as the election's one request: it changes no fact, and stays true however late it arrives.
+func (s *Session) failedOver(now Instant, timer store.LeaseID) {
+	for _, e := range s.order {
+		if !e.unbroken(now) || e.clearance.timer == timer {
+			continue
+		}
+		e.clearance = clearance{timer, s.nextID()}
+		s.do(Commit{ID: e.clearance.request, Election: e.name, Move: MoveClear, Vouch: timer, Timeout: s.timeout(now), Tx: store.Tx{
+			If: []store.Cond{
+				store.ModifiedAt(SeatKey(e.name), e.term.token),
+				store.ModifiedAt(TermKey(s.cfg.Session, e.name), e.term.token),
+			},
+		}})
+	}
+}
+
+// unbroken reports whether we hold the term, or keep its seat while the function stops.
+func (e *election) unbroken(now Instant) bool {
+	return (e.phase == leading || e.phase == stopping && e.term.clean) && now.Before(e.term.until)
+}
+
+// cleared takes the reply to MoveClear. After a failure, the next FailedOver tries again.
+func (s *Session) cleared(e *election, ev Committed) {
+	if ev.Err != nil || !ev.Result.Committed {
+		e.clearance = clearance{}
+	}
+	if ev.Err != nil {
+		s.do(Trouble{Election: e.name, Move: MoveClear, Err: ev.Err})
+	}
+}
+
+// blind reports whether a vacancy of ours can have been outlived since the last round (F7).
+func (s *Session) blind(now Instant) bool {
+	return !now.Before(later(s.proof.sent, s.cfg.Granted).Add(s.trust(s.cfg.TTL)))
+}
+
+// declineOffers makes a blind session pass on the seats that it has got up to a round's revision.
+func (s *Session) declineOffers(now Instant, upTo store.Revision) {
+	if !s.blind(now) {
+		return
+	}
+	for _, e := range slices.Backward(s.order) { // from the end, because advance may remove the election
+		if e.phase != outside {
+			continue
+		}
+		if e.term.ended = max(e.term.ended, upTo); e.seat.holder == ours {
+			e.known = false // a look must find a successor
+			s.advance(now, e)
+		}
+	}
+}

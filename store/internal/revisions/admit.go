@@ -1,0 +1,178 @@
+package revisions
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file decides which requests pass during a wait. Package failover has the rules.
+
+// admit returns the record under which tx may be sent now, and the conditions that tie it to the waits that it passes (F4).
+func (s *Store) admit(ctx context.Context, tx store.Tx) (known, []store.Cond, error) {
+	for reread := false; ; {
+		k, err := s.steady(ctx)
+		if err != nil {
+			return k, nil, err
+		}
+		if news := s.unrecorded(k, tx); len(news) > 0 {
+			if err := s.extend(ctx, k, record{Scopes: news}); err != nil {
+				return k, nil, err
+			}
+			continue
+		}
+		sameWaits, err := s.passWaits(ctx, k, tx)
+		if _, waits := errors.AsType[*failover.Error](err); !waits {
+			return k, sameWaits, err
+		}
+		if reread {
+			if failed := s.startTimer(ctx, k); failed != nil {
+				err = failed
+			}
+			return k, nil, err
+		}
+		if err := s.read(ctx); err != nil { // the wait may be over, or the election cleared
+			return k, nil, err
+		}
+		reread = true
+	}
+}
+
+// passWaits returns a *failover.Error if tx must wait.
+func (s *Store) passWaits(ctx context.Context, k known, tx store.Tx) (sameWaits []store.Cond, err error) {
+	waits := k.waits()
+	if len(waits) == 0 || s.readOnly {
+		return nil, nil
+	}
+	claim := failover.ClaimOf(tx)
+	if claim.Empty() {
+		return nil, nil
+	}
+	for _, w := range waits {
+		ttl, err := s.requiredWait(ctx, k, w, claim)
+		if err != nil {
+			return nil, err
+		}
+		if !s.hasRoom(len(tx.If) + len(waits)) {
+			ttl = w.length
+		}
+		if !s.outlasts(w, ttl) {
+			return nil, s.refusal(k, w, ttl)
+		}
+		if err := s.saveProgress(ctx, k, w, ttl); err != nil {
+			return nil, err
+		}
+		sameWaits = append(sameWaits, store.Exists(progressKey(w.timer)))
+	}
+	if k.failover.exists() {
+		err = s.refresh(ctx, k)
+	}
+	return sameWaits, err
+}
+
+// requiredWait returns the TTL that a wait must have outlasted for a claim.
+func (s *Store) requiredWait(ctx context.Context, k known, w wait, c failover.Claim) (time.Duration, error) {
+	vouched := !w.loss && w.timed && failover.Vouched(ctx) == w.timer
+	newSession := w.loss && !c.EndsSession // F10: no holder is older than the hold
+	if len(c.Appointments) > 0 && !vouched && !newSession {
+		if recent, err := s.writtenDuring(ctx, w, c.Appointments); !recent {
+			return w.length, err // F8, F9
+		}
+	}
+	return k.hiddenTTL(w, c, vouched), nil
+}
+
+// writtenDuring reports whether all keys were written after the timer's start.
+func (s *Store) writtenDuring(ctx context.Context, w wait, keys []string) (bool, error) {
+	l, err := s.raw.List(ctx, store.Keys(keys...))
+	older := slices.ContainsFunc(l.Entries, func(e store.Entry) bool { return e.Modified <= w.at })
+	return w.timed && len(l.Entries) == len(keys) && !older, s.failed(err)
+}
+
+// hiddenTTL returns the longest TTL that a hidden holder of a claim may have, or 0 if there can be none (F1, F3).
+func (k known) hiddenTTL(w wait, c failover.Claim, vouched bool) (ttl time.Duration) {
+	seats := slices.Clone(c.Groups)
+	if !vouched {
+		seats = append(seats, c.Shards...)
+	}
+	for _, seat := range c.Elections {
+		if w.loss || !w.timed || !k.cleared(seat) {
+			seats = append(seats, seat)
+		}
+	}
+	for _, seat := range seats {
+		ttl = max(ttl, k.ttlOf(failover.Scope(seat)))
+	}
+	if c.Shared {
+		ttl = max(ttl, k.ttlOf(failover.Shared))
+	}
+	return ttl
+}
+
+// withClearance adds the clearance to a commit that clears an election (F2). It returns other commits unchanged.
+func (s *Store) withClearance(ctx context.Context, k known, own store.Tx) (store.Tx, error) {
+	timer := failover.Vouched(ctx)
+	if len(own.Then) > 0 || timer == store.NoLease || timer != k.timer() {
+		return own, nil
+	}
+	for _, c := range own.If {
+		if c.Kind == store.CondModifiedAt && failover.IsSeat(c.Key) && !k.cleared(c.Key) {
+			own.Then = append(own.Then, store.Put(clearanceKey(timer, c.Key), nil, timer))
+		}
+	}
+	return own, s.refresh(ctx, k)
+}
+
+// waitsChanged reports whether a commit may have been refused only because one of its waits is over.
+func (s *Store) waitsChanged(ctx context.Context, sameWaits []store.Cond) (bool, error) {
+	if len(sameWaits) == 0 {
+		return false, nil
+	}
+	if err := s.read(ctx); err != nil {
+		return false, err
+	}
+	k, err := s.steady(ctx)
+	return slices.ContainsFunc(sameWaits, func(c store.Cond) bool {
+		_, exists := k.timers[c.Key]
+		return !exists
+	}), err
+}
+
+// lockedOut reports whether the handle refuses all requests (F10). The caller holds s.mu.
+func (s *Store) lockedOut(k known) bool {
+	return k.hold.exists() && !s.readOnly && s.admittedIn != k.hold.waitID
+}
+
+// checkHold returns the error for all requests while the handle is locked out. That ends when its leases have run out, and the
+// first elections may go on.
+func (s *Store) checkHold(ctx context.Context, k known) error {
+	s.mu.Lock()
+	lockedOut := s.lockedOut(k)
+	s.mu.Unlock()
+	if !lockedOut {
+		return nil
+	}
+	s.tryTimer(ctx, k) // so that both waits pass together
+	if !s.outlasts(k.hold, k.floor()) {
+		return s.wentBack(k)
+	}
+	saving, cancel := sideWrite(ctx)
+	defer cancel()
+	_ = s.saveProgress(saving, k, k.hold, k.floor()) // otherwise a new process counts by itself
+	if s.leases.anyLive() {
+		return s.wentBack(k)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.admittedIn = k.hold.waitID
+	return nil
+}
+
+// wentBack returns the error of a handle that is locked out.
+func (s *Store) wentBack(k known) error {
+	return s.refusal(k, k.hold, max(k.floor(), s.leases.longest()))
+}

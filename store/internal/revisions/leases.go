@@ -1,0 +1,164 @@
+package revisions
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// ownLeases has the leases that callers of a handle may rely on, for F5 and F10.
+type ownLeases struct {
+	mu      sync.Mutex
+	all     map[store.LeaseID]ownLease
+	pruneAt int // the number of leases at which the expired ones are dropped
+}
+
+type ownLease struct {
+	ttl   time.Duration
+	until time.Time // no caller relies on it after that
+	after waitID    // the last failover that the handle knew of when it sent a renewal
+}
+
+func newOwnLeases() *ownLeases { return &ownLeases{all: map[store.LeaseID]ownLease{}} }
+
+// renewed notes the reply to a caller's grant or renewal, which was sent after a failover.
+func (o *ownLeases) renewed(l store.Lease, after waitID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := time.Now()
+	if len(o.all) >= o.pruneAt {
+		maps.DeleteFunc(o.all, func(_ store.LeaseID, l ownLease) bool { return !now.Before(l.until) })
+		o.pruneAt = 2 * (len(o.all) + 1)
+	}
+	o.all[l.ID] = ownLease{l.TTL, now.Add(l.TTL), after}
+}
+
+// refreshed notes a renewal that no caller has asked for.
+func (o *ownLeases) refreshed(id store.LeaseID, after waitID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if l, ok := o.all[id]; ok {
+		l.after = after
+		o.all[id] = l
+	}
+}
+
+func (o *ownLeases) forget(id store.LeaseID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.all, id)
+}
+
+// ttl returns the TTL of a lease, or 0 if the handle does not know it.
+func (o *ownLeases) ttl(id store.LeaseID) time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.all[id].ttl
+}
+
+func (o *ownLeases) anyLive() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.all {
+		if time.Now().Before(l.until) {
+			return true
+		}
+	}
+	return false
+}
+
+// longest returns the longest TTL of the live leases.
+func (o *ownLeases) longest() (ttl time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.all {
+		if time.Now().Before(l.until) {
+			ttl = max(ttl, l.ttl)
+		}
+	}
+	return ttl
+}
+
+// stale returns the live leases that have had no renewal since a failover.
+func (o *ownLeases) stale(since waitID) (ids []store.LeaseID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for id, l := range o.all {
+		if l.after != since && time.Now().Before(l.until) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// refresh renews the handle's leases on the new primary (F5).
+func (s *Store) refresh(ctx context.Context, k known) error {
+	for _, id := range s.leases.stale(k.failover.waitID) {
+		if _, err := s.raw.Renew(ctx, id); err != nil && !errors.Is(err, store.ErrLeaseNotFound) {
+			return s.failed(err)
+		}
+		s.leases.refreshed(id, k.failover.waitID)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refreshedAfter = k.failover.waitID
+	return nil
+}
+
+// lastRefresh returns the failover after which the handle has last renewed all its leases.
+func (s *Store) lastRefresh() waitID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.refreshedAfter
+}
+
+// Grant implements store.Store. It returns the lease only once the record has the lease's TTL or
+// a longer one. So the record knows the longest TTL before a caller can put a key on the lease.
+func (s *Store) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) {
+	before, err := s.steady(ctx)
+	if err != nil {
+		return store.Lease{}, err
+	}
+	lease, err := s.raw.Grant(ctx, ttl)
+	if err != nil {
+		return store.Lease{}, s.failed(err)
+	}
+	for {
+		k, err := s.steady(ctx)
+		if err != nil {
+			return store.Lease{}, err // the lease expires by itself
+		}
+		if k.TTL >= lease.TTL {
+			s.leases.renewed(lease, before.failover.waitID)
+			return lease, nil
+		}
+		if err := s.extend(ctx, k, record{TTL: lease.TTL, Floor: lowestFloor}); err != nil {
+			return store.Lease{}, err
+		}
+	}
+}
+
+// Renew implements store.Store.
+func (s *Store) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
+	k, err := s.steady(ctx)
+	if err != nil {
+		return 0, err
+	}
+	ttl, err := s.raw.Renew(ctx, id)
+	if err == nil {
+		s.leases.renewed(store.Lease{ID: id, TTL: ttl}, k.failover.waitID)
+	} else if errors.Is(err, store.ErrLeaseNotFound) {
+		s.leases.forget(id)
+	}
+	return ttl, s.failed(err)
+}
+
+// Revoke implements store.Store. It also works during a hold, because it only removes entries.
+func (s *Store) Revoke(ctx context.Context, id store.LeaseID) error {
+	s.leases.forget(id) // whatever the outcome, nothing relies on it
+	return s.failed(s.raw.Revoke(ctx, id))
+}

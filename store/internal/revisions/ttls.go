@@ -1,0 +1,126 @@
+package revisions
+
+import (
+	"cmp"
+	"context"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/store"
+)
+
+// The record has the longest TTL of each scope (F1). Every listing reads the record, so it names only the scopes above a floor, and
+// only a few. Two scopes with one hash share the longer TTL.
+const (
+	lowestFloor = 10 * time.Second // the default TTL, so most stores name no scope
+	maxScopes   = 32               // with more, the floor rises to the shortest of their TTLs
+)
+
+// scopeTTLs has TTLs by the hash of a scope.
+type scopeTTLs map[uint32]time.Duration
+
+func hashScope(scope string) uint32 { return crc32.ChecksumIEEE([]byte(scope)) }
+
+// floor returns the TTL that any scope may have had. Older releases record no scopes, and drop Floor when they write the record.
+func (r record) floor() time.Duration { return max(cmp.Or(r.Floor, r.TTL), lowestFloor) }
+
+// hasScopes reports whether a scope can have a shorter TTL than the store.
+func (r record) hasScopes() bool { return r.floor() < r.TTL }
+
+// ttlOf returns the longest TTL that a scope may have had.
+func (r record) ttlOf(scope string) time.Duration { return max(r.floor(), r.Scopes[hashScope(scope)]) }
+
+// covers reports whether no scope has a longer TTL in other.
+func (r record) covers(other record) bool {
+	for scope, ttl := range other.Scopes {
+		if ttl > max(r.floor(), r.Scopes[scope]) {
+			return false
+		}
+	}
+	return r.TTL >= other.TTL && r.floor() >= other.floor()
+}
+
+// merged returns r with the longer of each TTL.
+func (r record) merged(other record) record {
+	floor, scopes := max(r.floor(), other.floor()), scopeTTLs{}
+	maps.Copy(scopes, r.Scopes)
+	for scope, ttl := range other.Scopes {
+		scopes[scope] = max(scopes[scope], ttl)
+	}
+	if excess := len(scopes) - maxScopes; excess > 0 {
+		floor = max(floor, slices.Sorted(maps.Values(scopes))[excess-1])
+	}
+	maps.DeleteFunc(scopes, func(_ uint32, ttl time.Duration) bool { return ttl <= floor })
+	if r.TTL, r.Floor, r.Scopes = max(r.TTL, other.TTL), floor, scopes; !r.hasScopes() {
+		r.Floor = 0
+	}
+	return r
+}
+
+// note adds the TTL of a seat or a candidate, if r lacks it.
+func (news scopeTTLs) note(r record, key string, value []byte) {
+	if scope, ok := failover.Contender(key); ok && r.ttlOf(scope) < r.TTL {
+		news.add(r, scope, failover.TTLOf(value))
+	}
+}
+
+func (news scopeTTLs) add(r record, scope string, ttl time.Duration) {
+	if ttl = min(ttl, r.TTL); ttl > r.ttlOf(scope) {
+		news[hashScope(scope)] = max(news[hashScope(scope)], ttl)
+	}
+}
+
+// unrecorded returns the TTLs that the record must have before tx is sent.
+func (s *Store) unrecorded(k known, tx store.Tx) scopeTTLs {
+	if s.readOnly || !k.hasScopes() {
+		return nil
+	}
+	news, shared := scopeTTLs{}, failover.ClaimOf(tx).Shared
+	for _, op := range tx.Then {
+		if op.Lease == store.NoLease {
+			continue
+		}
+		news.note(k.record, op.Key, op.Value)
+		if shared {
+			news.add(k.record, failover.Shared, cmp.Or(s.leases.ttl(op.Lease), k.TTL)) // another handle's lease may have any TTL
+		}
+	}
+	return news
+}
+
+// recordRivals records the TTLs that a member's listing shows. Members of older releases do not record their own.
+func (s *Store) recordRivals(ctx context.Context, k known, entries []store.Entry) {
+	if !k.hasScopes() || !s.leases.anyLive() {
+		return
+	}
+	news := scopeTTLs{}
+	for i := range entries {
+		news.note(k.record, entries[i].Key, entries[i].Value)
+	}
+	if len(news) > 0 {
+		ctx, cancel := sideWrite(ctx)
+		defer cancel()
+		_ = s.extend(ctx, k, record{Scopes: news}) // the next listing tries again
+	}
+}
+
+// extend writes longer TTLs into the record k, unless another call was first. Otherwise all members
+// that start together would write it, and each write would make all of them read it again.
+func (s *Store) extend(ctx context.Context, k known, longer record) error {
+	select {
+	case s.extending <- struct{}{}:
+		defer func() { <-s.extending }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	s.mu.Lock()
+	current := s.fresh && s.known.at == k.at
+	s.mu.Unlock()
+	if !current {
+		return nil
+	}
+	return s.write(ctx, k, k.merged(longer))
+}
