@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/reaper"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/stoppost"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
@@ -39,6 +40,7 @@ func Execute(ctx context.Context, args []string) int { return Perform(ctx, NewRo
 func Perform(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
+	memberlog.Stderr.Flush()
 	if err == nil {
 		return 0
 	}

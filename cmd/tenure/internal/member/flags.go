@@ -115,5 +115,5 @@ func (f *Flags) Lease() stopcmd.Lease {
 
 // Log returns the log that the flags ask for.
 func (f *Flags) Log(name string, unattended bool) memberlog.Log {
-	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended}
+	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended, Through: memberlog.Stderr}
 }

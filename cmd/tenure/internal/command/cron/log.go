@@ -32,6 +32,7 @@ type log struct {
 
 func newLog(f *flags) *log {
 	direct := f.Log(self, true)
+	direct.Through = nil // the queue keeps its lines in order with the output of jobs
 	return &log{direct, f.rawOutput, newQueue(func(dropped int) {
 		direct.Warn("warning", "dropped %d bytes of output, because its reader was too slow", dropped)
 	})}

@@ -25,6 +25,8 @@ type Log struct {
 	// Unattended is for jobs, where a silent wait is a missed run: Quiet then does not hide that
 	// the store is unreachable.
 	Unattended bool
+	// Through takes the lines. Without it, each call waits for the reader of standard error.
+	Through *Writer
 }
 
 // LineJSON is the form of a log line with --json.
@@ -43,13 +45,22 @@ func (l Log) Info(event, format string, args ...any) {
 
 // Warn logs a line, even if the log is quiet.
 func (l Log) Warn(event, format string, args ...any) {
+	if text := l.format(event, format, args...); l.Through != nil {
+		l.Through.write(l, text)
+	} else {
+		fmt.Fprint(os.Stderr, text)
+	}
+}
+
+func (l Log) format(event, format string, args ...any) string {
 	text := fmt.Sprintf(format, args...)
 	if l.JSON {
-		_ = cli.PrintJSON(os.Stderr, LineJSON{event, l.Election, text}) // nowhere to report an error
-		return
+		var b strings.Builder
+		_ = cli.PrintJSON(&b, LineJSON{event, l.Election, text}) // strings always encode
+		return b.String()
 	}
 	text = strings.TrimPrefix(text, "tenure: ") // the library's errors begin with it, too
-	fmt.Fprintf(os.Stderr, "tenure: %s: %s\n", cli.Plain(l.Election), cli.OneLine(text))
+	return fmt.Sprintf("tenure: %s: %s\n", cli.Plain(l.Election), cli.OneLine(text))
 }
 
 // Codes of requests in Trace.Trouble on which the command acts.
