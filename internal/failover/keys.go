@@ -40,14 +40,14 @@ var ownedTrees = []struct {
 }
 
 // classify returns the kind of a key, and the seat of the election or group that it belongs to. Any prefix may come before the key,
-// so it reads from the end. Names are escaped, and have no slash.
+// so it reads from the end. Names are escaped, and have no slash. A prefix must not end in one of Tenure's own folders.
 func classify(key string) (kind keyKind, seat string) {
 	folder, last := cutLast(key)
 	parent, owner := cutLast(strings.TrimSuffix(folder, "/"))
 	if prefix, ok := strings.CutSuffix(parent, protocol.CandidatesPrefix); ok && isSession(last) {
 		return candidateKey, prefix + protocol.LeadersPrefix + owner
 	}
-	if strings.HasSuffix(folder, protocol.LeadersPrefix) && !strings.HasSuffix(parent, protocol.Shards) {
+	if strings.HasSuffix(folder, protocol.LeadersPrefix) && !strings.HasSuffix(parent, protocol.DataPrefix+protocol.Shards) {
 		return seatKey, key
 	}
 	for _, tree := range ownedTrees {

@@ -68,8 +68,8 @@
 //   - A Commit with conditions is refused once with ErrConflict.
 //   - Leases of the former file are not found. Lease IDs are random, so no other file has the
 //     same ones.
-//   - Revisions and tokens go on rising, as long as a handle remembers a higher one. For the
-//     longest TTL after the loss all requests fail with [store.ErrWentBack], so that every
+//   - Revisions and tokens go on rising, as long as a handle remembers a higher one. For an
+//     election's TTL after the loss its requests fail with [store.ErrWentBack], so that every
 //     earlier leader has stopped. Then elections go on.
 //
 // If only -wal or -shm was removed, nothing is lost: a handle replaces the file by a copy of

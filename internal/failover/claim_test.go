@@ -1,0 +1,78 @@
+package failover_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+const session = "00000000000000a1"
+
+func writing(keys string, conds ...store.Cond) store.Tx {
+	tx := store.Tx{If: conds}
+	for key := range strings.FieldsSeq(keys) {
+		tx.Then = append(tx.Then, store.Put(key, nil, store.NoLease))
+	}
+	return tx
+}
+
+func TestClaims(t *testing.T) {
+	const appointment = "deputies/" + session + "/0000000000000007"
+	held := store.ModifiedAt("leaders/web", 7)
+	for _, prefix := range []string{"", "app", "/team/app/", "leaders/"} {
+		web, appointed := []string{prefix + "leaders/web"}, []string{prefix + appointment}
+		for name, c := range map[string]struct {
+			tx   store.Tx
+			want failover.Claim
+		}{
+			"a check":                 {tx: writing("", held)},
+			"a session":               {tx: writing("members/a unstopped/a peers/" + session)},
+			"a node":                  {tx: writing("clusters/c/members/a clusters/c/nodes/a clusters/c/state/load/a")},
+			"orders and history":      {tx: writing("control/elections/web control/members/a history/web")},
+			"an enrolment":            {tx: writing("candidates/web/"+session+" sessions/"+session+"/terms/web", store.Absent(protocol.GroupKey("web")))},
+			"a name like a folder":    {tx: writing("candidates/leaders/" + session)},
+			"a resignation":           {tx: writing(protocol.EndedKey(session), store.Exists(protocol.PeerKey(session)))},
+			"a take":                  {writing("leaders/web"), failover.Claim{Elections: web}},
+			"a confirmation":          {writing("candidates/web/"+session, held), failover.Claim{Elections: web}},
+			"a commit through a term": {writing("data/x", held), failover.Claim{Elections: web}},
+			"a job's records":         {writing("data/once/web/2026 data/once-jobs/web/hand/2026"), failover.Claim{Elections: web}},
+			"the receipt of a move":   {writing(protocol.ReceiptKey("web")), failover.Claim{Elections: web}},
+			"a grant of a shard":      {writing("data/.shards/web/s/1 data/.shards/web/plan", held), failover.Claim{Elections: web, Groups: web}},
+			"a commit of a shard":     {writing("data/x", store.ModifiedAt("data/.shards/web/s/1", 7)), failover.Claim{Shards: web}},
+			"names of jobs":           {writing("data/once-guard", held), failover.Claim{Elections: web, Shared: true}},
+			"data outside a term":     {writing("data/members/a"), failover.Claim{Shared: true}},
+			"an appointment":          {writing(appointment), failover.Claim{Appointments: appointed}},
+			"a deputy's mark":         {writing(protocol.EndedKey(session), store.Exists(appointment)), failover.Claim{Appointments: appointed, EndsSession: true}},
+		} {
+			if got := failover.ClaimOf(c.tx.Under(prefix)); !reflect.DeepEqual(got, c.want) {
+				t.Errorf("%s under %q claims %+v, want %+v", name, prefix, got, c.want)
+			}
+		}
+	}
+}
+
+// No name and no prefix lets a seat pass without a claim, or hides its TTL.
+func FuzzClaim(f *testing.F) {
+	f.Add("", "web")
+	f.Add("/data/once/", "members/a")
+	f.Add("deputies/", session)
+	f.Add("x.shards/", "web")
+	f.Add("clusters/c/state/", "%2F")
+	f.Fuzz(func(t *testing.T, prefix, name string) {
+		folder := prefix[:strings.LastIndex(prefix, "/")+1]
+		if strings.HasSuffix(folder, protocol.DataPrefix+protocol.Shards) || strings.HasSuffix(folder, protocol.CandidatesPrefix) {
+			return // only Tenure writes there
+		}
+		seat := prefix + protocol.SeatKey(name)
+		claim := failover.ClaimOf(store.Tx{If: []store.Cond{store.Absent(seat)}, Then: []store.Op{store.Put(seat, nil, 1)}})
+		scope, ok := failover.Contender(seat)
+		if !ok || !slices.Contains(claim.Elections, seat) || scope != failover.Scope(seat) {
+			t.Errorf("the seat %q has the claim %+v and the scope %q", seat, claim, scope)
+		}
+	})
+}
