@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/handlestate"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -28,14 +30,14 @@ func catchUp(t *testing.T, master, replica *redistest.Server) {
 	})
 }
 
-// wantWait commits to both forms with new handles, which remember nothing.
+// wantWait writes a seat in both forms with new handles, which remember nothing.
 func wantWait(t *testing.T, when string, s *redistest.Server, want bool) {
 	t.Helper()
 	for _, opts := range bothForms {
 		st := opened(t, "redis://"+s.Addr(), opts)
 		_, err := st.Grant(t.Context(), time.Hour) // it sets the length of the wait
 		testenv.Check(t, err)
-		_, err = st.Commit(t.Context(), putting("k", "v"))
+		_, err = st.Commit(t.Context(), putting(protocol.SeatKey("job"), "v"))
 		if want && !errors.Is(err, handlestate.ErrFailedOver) || !want && err != nil {
 			t.Errorf("%s, %+v: got %v, want a wait: %v", when, opts, err, want)
 		}
@@ -113,5 +115,37 @@ func TestSettingsThatChangeLaterAreJudged(t *testing.T) {
 		do(t, s, "ACL SETUSER default -info")
 		st.settings.Expire()
 		await("may not call INFO", true)
+	}
+}
+
+// The jump hides the lower revision, and a key whose creation was lost looks deleted. A revocation must not reuse its revision either.
+func TestAHandleNoticesThatTheJumpHasSkippedItsCommit(t *testing.T) {
+	t.Parallel()
+	for _, r := range []storeenv.Replication{storeenv.RedisAsync, storeenv.RedisFullAsync} {
+		s := storeenv.Replicated(t, r)
+		var handles [2]*Store
+		for i := range handles {
+			st, err := OpenURL(t.Context(), s.URL)
+			testenv.Check(t, err)
+			t.Cleanup(func() { _ = st.Close() })
+			handles[i] = st
+		}
+		witness, other := handles[0], handles[1]
+		lease, err := other.Grant(t.Context(), time.Hour)
+		testenv.Check(t, err)
+		_, err = other.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("leased", nil, lease.ID)}})
+		testenv.Check(t, err)
+		s.Replicas.Detach()
+		_, err = witness.Commit(t.Context(), putting("lost", "v"))
+		testenv.Check(t, err)
+		s.Replicas.FailOver()
+		testenv.Eventually(t, "the lease ends", func() bool { return !errors.Is(other.Revoke(t.Context(), lease.ID), store.ErrUnavailable) })
+		testenv.Eventually(t, "the new master answers", func() bool {
+			_, err = witness.List(t.Context(), store.Keys("another"))
+			return err == nil || errors.Is(err, store.ErrWentBack)
+		})
+		if err == nil {
+			t.Errorf("%s: the loss stays unnoticed", r)
+		}
 	}
 }

@@ -23,8 +23,8 @@ var (
 	//go:embed store.lua
 	storeScript string
 
-	script = fmt.Sprintf("local FAILOVER_JUMP, FAILOVER_KEY, RECORD_KEY = %d, %q, %q\n", revisions.FailoverJump, revisions.FailoverKey, revisions.RecordKey) +
-		promotionScript + storeScript
+	script = fmt.Sprintf("local FAILOVER_JUMP, FAILOVER_KEY, JUMP_KEY, RECORD_KEY = %d, %q, %q, %q\n",
+		revisions.FailoverJump, revisions.FailoverKey, revisions.JumpKey, revisions.RecordKey) + promotionScript + storeScript
 	scriptHash = redis.NewScript(script).Hash()
 )
 

@@ -182,7 +182,8 @@ local function recordFailover()
   local server, promoted = newMaster(head.master, DUTY)
   if server then plan('HSET', DATA, 'master', string.match(server, '%x+$'), 'process', server) end
   if not promoted then return false end
-  head.revision = head.revision + FAILOVER_JUMP
+  local before = head.revision
+  head.revision = before + FAILOVER_JUMP
   local revision, events = int(head.revision + 1), {}
   local function put(key, value)
     local record, created, _, old = entry(key)
@@ -193,6 +194,7 @@ local function recordFailover()
     plan('ZADD', INDEX, '0', 'k' .. key)
   end
   put(FAILOVER_KEY, '')
+  put(JUMP_KEY, int(before))
   local record = entry(RECORD_KEY)
   if record then put(RECORD_KEY, string.match(record, '^%d+ %d+ %x+ (.*)$')) end
   apply(false, advance(events)) -- the gap in the log ends all watches
