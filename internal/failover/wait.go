@@ -19,6 +19,8 @@ type Wait struct {
 	Query store.Query
 	// Delay returns the error that a commit with this claim would get, or nil. It trusts wall clocks, so it is only for display.
 	Delay func(Claim) *Error
+	// Longest is that error for a claim with the store's longest TTL.
+	Longest *Error
 }
 
 // Error refuses a request during a wait. The request has had no effect.

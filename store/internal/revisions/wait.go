@@ -153,14 +153,20 @@ func (s *Store) report(ctx context.Context, k known, q store.Query) {
 	if len(waits) == 0 {
 		return
 	}
-	failover.Report(ctx, failover.Wait{Timer: k.timer(), Query: q, Delay: func(c failover.Claim) (longest *failover.Error) {
+	delay := func(ttlIn func(wait) time.Duration) (longest *failover.Error) {
 		for _, w := range waits {
-			ttl := k.hiddenTTL(w, c, false)
+			ttl := ttlIn(w)
 			e := s.refusal(k, w, ttl)
 			if lasts := e.Left > 0 || ttl >= w.length; lasts && (longest == nil || e.Left > longest.Left+time.Second) {
 				longest = e
 			}
 		}
 		return longest
-	}})
+	}
+	failover.Report(ctx, failover.Wait{
+		Timer: k.timer(), Query: q, Longest: delay(func(w wait) time.Duration { return w.length }),
+		Delay: func(c failover.Claim) *failover.Error {
+			return delay(func(w wait) time.Duration { return k.hiddenTTL(w, c, false) })
+		},
+	})
 }
