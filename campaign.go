@@ -12,8 +12,8 @@ import (
 
 // Campaign waits until this member leads the election. The term lasts until Resign, Close or a
 // loss; ctx limits only the wait. If ctx ends first, nothing stays behind in the store.
-// Campaign waits until the candidate is withdrawn, for at most a heartbeat, or 1 s; after that
-// the member goes on trying.
+// Campaign waits until the candidate is withdrawn, for at most 5 s, or about 1 s if the store is
+// away. After that the member goes on trying, and a new campaign for the election waits for it.
 //
 // Errors: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed], [ErrDuplicateMember], [ErrConditionFailed],
 // the error of ctx, and errors of the store that another try cannot fix.
@@ -47,7 +47,7 @@ func (m *Member) startCampaign(ctx context.Context, election string, opts Campai
 
 // cleanUp calls wait after a candidacy has ended, with the timeout of one request.
 func (m *Member) cleanUp(ctx context.Context, wait func(context.Context)) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.opts.requestTimeout())
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(m.opts.requestTimeout(), revokeTimeout))
 	defer cancel()
 	wait(ctx)
 }
@@ -74,6 +74,8 @@ type candidacy struct {
 	blocked      blockedLeaseError
 
 	term      *Leadership // the current term, until its work has stopped
+	idle      *Leadership // an ended term whose function only clears keys away
+	seated    bool        // others wait for the hand-over of its seat
 	dismissed bool        // the candidacy must end
 	finished  bool
 }
@@ -156,6 +158,11 @@ func (m *Member) enter(ctx context.Context, c *candidacy) (*candidacy, error) {
 	if err := m.checkCandidacy(ctx, c); err != nil {
 		return nil, err
 	}
+	if !c.try { // a try has waited already, for a limited time
+		if err := m.awaitFormer(ctx, c.election); err != nil {
+			return nil, err
+		}
+	}
 	c.opts.If = slices.Clone(c.opts.If)
 	if p := c.opts.Policy; p != nil {
 		if may, _ := mayCampaign(p, m.identity()); may != Yes { // followPolicy asks again, and reports errors
@@ -229,12 +236,7 @@ func (m *Member) await(ctx context.Context, c *candidacy) (*Leadership, error) {
 	m.mu.Lock()
 	m.dismiss(c)
 	m.mu.Unlock()
-	m.cleanUp(ctx, func(leave context.Context) {
-		select {
-		case <-c.done:
-		case <-leave.Done():
-		}
-	})
+	m.cleanUp(ctx, func(leave context.Context) { m.awaitEnd(leave, c) })
 	return nil, ctx.Err()
 }
 
@@ -313,7 +315,7 @@ func (m *Member) elected(c *candidacy, l *Leadership) {
 	m.mu.Lock()
 	dismissed := c.dismissed
 	if !dismissed {
-		c.term = l
+		c.term, c.seated = l, true
 		c.won <- l // never blocks: any earlier term has been received
 	}
 	m.mu.Unlock()

@@ -16,7 +16,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
 	memberapi.SessionOf = func(l any) memberapi.Session {
 		s := l.(*Leadership).s
-		return memberapi.Session{Lease: s.lease.ID, Context: s.ctx}
+		return memberapi.Session{Lease: s.lease.ID, Context: s.ctx, Idle: l.(*Leadership).setIdle}
 	}
 }
 
@@ -24,7 +24,7 @@ func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.note, Trouble: m.trouble,
 		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.obey, OrderLost: m.orderLost,
-		Warn: m.logWarning,
+		Warn: m.logWarning, Absence: m.absence, Detach: m.detach,
 		Failed: func(election string, token Token, err error) {
 			if f := m.opts.Trace.Failed; f != nil {
 				m.note(func() { f(TermInfo{election, m.opts.ID, token}, err) })

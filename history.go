@@ -178,7 +178,7 @@ func (h *historian) run(over <-chan struct{}) {
 		<-over
 		return
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(h.m.parting)
 	defer cancel()
 	defer context.AfterFunc(h.m.ctx, func() { time.AfterFunc(h.m.cleanupTimeout(), cancel) })()
 	for h.await(over) {

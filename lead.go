@@ -35,6 +35,9 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 // ended the term (its Cause is [ErrLost] or [ErrYielded]), or with LeadOptions.Requeue or Retry. It
 // waits for work to return before that, so work never runs twice at the same time.
 //
+// If the store is away, Lead tries to hand the seat over until the session ends. With a deputy
+// (Options.PeerListen), it returns about 1 s after ctx has ended and work has returned.
+//
 // If work does not return within LeadOptions.DrainTimeout after its context was cancelled, Lead
 // calls Trace.Overrun and goes on waiting. LeadOptions.ReleaseOverrun is the other choice.
 //
@@ -107,7 +110,7 @@ func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end
 		m.former = slices.DeleteFunc(m.former, func(s *session) bool { return s == l.s }) // it needs the lease
 	}
 	m.clearUp()
-	c.dismissed = !again
+	c.dismissed, c.seated, c.idle = !again, c.seated && !again, nil
 	switch {
 	case end != abandoned && m.session == l.s:
 		m.post(protocol.Stopped{Election: c.election, Token: l.token, Again: again, Aside: m.aside(c.election)})
@@ -118,7 +121,11 @@ func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end
 	}
 	m.mu.Unlock()
 	if !again {
-		<-c.done // ends with the session at the latest
+		select {
+		case <-c.done: // ends with the session at the latest
+		case <-ctx.Done():
+			m.awaitEnd(context.WithoutCancel(ctx), c)
+		}
 	}
 	return again
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/absence"
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/lostorder"
@@ -35,6 +36,7 @@ type Member struct {
 	instance string
 	notes    *inbox.Inbox[func()]
 	failures *warn.Failures
+	absence  *absence.Detector
 	history  *historian    // nil: Options.History is not set
 	moves    *moveMarks    // set before the first session
 	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
@@ -55,6 +57,10 @@ type Member struct {
 
 	ctx       context.Context // until Close has drained every candidacy
 	cancel    context.CancelFunc
+	serving   context.Context // while the member is the deputy of others
+	retire    context.CancelFunc
+	parting   context.Context // of the last requests: until Close finds that the store is away
+	part      context.CancelFunc
 	abandoned chan struct{} // closed when Close stops waiting for functions that overran
 	live      sync.WaitGroup
 	closed    chan struct{} // Close has ended
@@ -121,6 +127,9 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		m.history = newHistorian(m)
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.serving, m.retire = context.WithCancel(m.ctx)
+	m.parting, m.part = context.WithCancel(context.Background())
+	m.absence = absence.New(m.probe)
 	ended := make(chan struct{})
 	m.live.Go(func() { m.notes.Each(ended, m.notify) })
 	var s *session
@@ -231,7 +240,7 @@ func (m *Member) run(s *session) {
 			m.sessionOver(s, ErrClosed)
 			// If a function is still running, do not revoke: let the lease expire.
 			if m.closeErr == nil {
-				m.revoke(s.lease.ID)
+				m.revoke(m.parting, s.lease.ID)
 			} else {
 				s.keepLease()
 			}
@@ -334,7 +343,7 @@ func (m *Member) clearUp() {
 		if m.session == nil {
 			return false // the request would fail
 		}
-		m.live.Go(func() { m.revoke(s.lease.ID) })
+		m.live.Go(func() { m.revoke(m.parting, s.lease.ID) })
 		return true
 	})
 }
@@ -369,6 +378,9 @@ func (m *Member) reopen() *session {
 // lease, after the TTL. The deputy of a silent member first ends that member's lease, within two
 // peer timeouts.
 //
+// If the store is away, Close returns within 2 s, and the member's keys end with its lease. It waits
+// longer only for a function, and for the hand-over of a seat that no deputy would free.
+//
 // Do not call Close from a function given to Lead, or from a Trace. A second call waits for the
 // first and returns the same.
 func (m *Member) Close() error {
@@ -381,7 +393,10 @@ func (m *Member) Close() error {
 	if first {
 		m.closeErr = m.drain()
 		m.cancel()
-		m.live.Wait()
+		m.absence.Do(context.Background(), func(ctx context.Context) {
+			defer context.AfterFunc(ctx, m.part)()
+			m.live.Wait()
+		})
 		m.releaseLock()
 		close(m.closed)
 	}
@@ -391,38 +406,35 @@ func (m *Member) Close() error {
 
 // drain ends every candidacy, and waits until they have ended.
 func (m *Member) drain() error {
-	m.mu.Lock()
-	var open []*candidacy
-	patience := m.opts.joinTimeout() // time to hand over
-	for _, c := range m.candidates {
-		open = append(open, c)
-		patience = max(patience, c.drain+m.opts.joinTimeout())
-		m.dismiss(c)
+	open, seated := m.dismissAll()
+	patience := absence.Patience // to withdraw, which revoking the lease does, too
+	if seated {
+		patience = 0
+		for _, c := range open {
+			patience = max(patience, c.drain+m.opts.joinTimeout()) // to stop and to hand over
+		}
+	} else {
+		m.retire() // first, because the process may be killed soon
 	}
-	m.mu.Unlock()
-	timer := time.NewTimer(patience)
-	defer timer.Stop()
-	for _, c := range open {
-		select {
-		case <-c.done:
-		case <-timer.C:
-			if !m.working(open) {
-				return nil // only the store is slow; revoking the lease ends all seats at once
-			}
-			close(m.abandoned)
-			return &Error{Op: "close", Err: ErrDrainTimeout}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	for i, c := range open {
+		if !m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(open[i:]...) }) {
+			break
 		}
 	}
-	return nil
+	if !m.working(open) {
+		return nil // at worst the store is slow; revoking the lease ends all seats at once
+	}
+	close(m.abandoned)
+	return &Error{Op: "close", Err: ErrDrainTimeout}
 }
 
 // working reports whether the function of one of these candidacies still runs.
 func (m *Member) working(open []*candidacy) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.ContainsFunc(open, func(c *candidacy) bool {
-		return c.attended && c.term != nil && !c.finished
-	})
+	return slices.ContainsFunc(open, func(c *candidacy) bool { return c.atWork() && !c.finished })
 }
 
 // note queues f for the member's notifier. It calls the queued functions in order, on a
@@ -479,6 +491,7 @@ func (m *Member) leaseNotEnded(err error) {
 func (m *Member) roundDone(info RoundInfo) {
 	if info.Err == nil {
 		m.lossLogged.Store(false)
+		m.absence.Answered(info.Took)
 	}
 	if f := m.opts.Trace.Round; f != nil {
 		m.note(func() { f(info) })

@@ -32,7 +32,11 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 	}
 	ctx, handle := handlestate.Ask(ctx, protocol.MemberKey(m.opts.ID))
 	if err := m.register(ctx, lease); err != nil {
-		m.revoke(lease.ID)
+		if errors.Is(ctx.Err(), context.Canceled) {
+			m.absence.Do(m.parting, func(ctx context.Context) { m.revoke(ctx, lease.ID) })
+		} else {
+			m.revoke(m.parting, lease.ID)
+		}
 		return nil, err
 	}
 	if m.moves == nil {
@@ -154,10 +158,13 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 
 // revoke ends a lease on which no needed keys are left. It takes a limited time. If it fails,
 // the lease ends by itself.
-func (m *Member) revoke(id store.LeaseID) {
-	ctx, cancel := context.WithTimeout(context.Background(), m.cleanupTimeout())
+func (m *Member) revoke(ctx context.Context, id store.LeaseID) {
+	ctx, cancel := context.WithTimeout(ctx, m.cleanupTimeout())
 	defer cancel()
 	if err := m.st.Revoke(ctx, id); err != nil {
+		if errors.Is(err, context.Canceled) {
+			err = fmt.Errorf("%w: no answer", store.ErrUnavailable)
+		}
 		m.trouble("", "revoke", err)
 	}
 }

@@ -142,7 +142,7 @@ func (p *peers) serve() {
 	d := peer.NewDeputy(p.clock.Now(), peer.DeputyConfig{Member: m.opts.ID, Heartbeat: m.opts.round(m.opts.TTL), Drift: m.opts.Drift})
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for closing := m.ctx.Done(); !d.Stopped(); timer.Reset(d.Next(p.clock.Now())) {
+	for closing := m.serving.Done(); !d.Stopped(); timer.Reset(d.Next(p.clock.Now())) {
 		select {
 		case <-p.inbox.Ready():
 		case <-timer.C:
@@ -150,6 +150,8 @@ func (p *peers) serve() {
 		case <-closing:
 			p.inbox.Put(peer.Stop{})
 			closing = nil
+		case <-m.parting.Done():
+			p.inbox.Put(peer.Quit{})
 		}
 		for _, ev := range p.inbox.TakeAll() {
 			for _, action := range d.Step(p.clock.Now(), ev) {
@@ -162,6 +164,7 @@ func (p *peers) serve() {
 			}
 		}
 	}
+	<-m.ctx.Done() // the session needs the answers of its own deputy
 }
 
 func (p *peers) request(owner context.Context, r peer.Request) peer.Done {
@@ -203,6 +206,7 @@ func (s *session) startHolder() {
 		Timeout: o.PeerTimeout, Drift: o.Drift, Nonce: rand.Uint64() >> 1,
 	})
 	s.short.Set(s.holder.Deadline())
+	s.tellHolder(peer.Want{}) // also without a seat: a dead member would keep its places in line and its ID
 	p.holder.Store(s.peerInbox)
 }
 
@@ -229,6 +233,7 @@ func (s *session) stepHolder(ev peer.Event) error {
 			s.short.Set(a.Until)
 			info, changed := PeerInfo{Deputy: a.Deputy, Until: t.Add(s.short.Left(now))}, a.Deputy != s.deputy
 			s.deputy = a.Deputy
+			s.hasDeputy.Store(a.Deputy != "")
 			m.note(func() {
 				if changed {
 					m.opts.Logger.Info("deputy changed", "member", m.opts.ID, "deputy", info.Deputy)

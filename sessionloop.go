@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/clock"
@@ -28,10 +29,12 @@ type session struct {
 	core  *protocol.Session
 	inbox *inbox.Inbox[protocol.Event]
 	trust clock.Deadline
+	heirs heirs
 
 	holder    *peer.Holder // nil: the member has no peers; only run steps it
 	peerInbox *inbox.Inbox[peer.Event]
 	short     clock.Deadline
+	hasDeputy atomic.Bool
 	resigned  bool // guarded by Member.mu
 
 	// Owned by run.
@@ -75,6 +78,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		rounds:  map[uint64]roundStart{},
 		watches: map[string]context.CancelFunc{},
 		stop:    make(chan struct{}),
+		heirs:   heirs{leases: map[store.LeaseID]*heir{}},
 
 		peerInbox: inbox.New[peer.Event](),
 	}
@@ -216,7 +220,6 @@ func (s *session) begin(a protocol.Begin) {
 		s.inbox.Put(protocol.Stopped{Election: a.Election, Token: a.Token})
 		return
 	}
-	s.tellHolder(peer.Want{})
 	l := newLeadership(s, c, a.Token, a.Until)
 	s.terms[a.Election] = l
 	l.addLocal()
@@ -258,7 +261,7 @@ func (s *session) round(a protocol.Round) {
 	}
 	query, began := s.renewedAt(sent, a.Query), sent
 	sent = s.clock.Now()
-	l, err := s.m.st.List(ctx, query)
+	l, err := s.m.st.List(s.heirs.ask(ctx), query)
 	if err == nil {
 		s.tellHolder(peer.Listed{Sent: began, Listing: l})
 	}
@@ -277,6 +280,9 @@ func (s *session) roundBegan(id uint64) {
 func (s *session) roundDone(a protocol.RoundDone) {
 	r := s.rounds[a.ID]
 	delete(s.rounds, a.ID)
+	if a.Err == nil {
+		s.checkHeirs()
+	}
 	now := time.Now()
 	s.m.roundDone(RoundInfo{
 		Took:  now.Sub(r.at),

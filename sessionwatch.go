@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -22,9 +21,7 @@ func seatWatches(c store.Capabilities) int {
 // watchSeats makes the session watch the seats under some prefixes, or only the copies of its own.
 func (s *session) watchSeats(a protocol.WatchSeats) {
 	before := s.seats
-	if s.seats = a.Prefixes; len(a.Prefixes) > 0 {
-		s.tellHolder(peer.Want{})
-	} else {
+	if s.seats = a.Prefixes; len(a.Prefixes) == 0 {
 		s.seats = []string{protocol.TermsOf(protocol.SessionID(s.lease.ID))}
 		s.watch(s.m.st, s.seats[0], s.watched)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/refusal"
@@ -47,6 +48,7 @@ import (
 //   - [ErrTaken]: another member or another call of this member has the election. After an operator's order, it comes with
 //     [ErrPaused] or [ErrDrained].
 //   - [store.ErrUnavailable]: it cannot tell, because a step has had no answer for 5 s, or until the deadline of ctx.
+//     Or the election waits after a failover of the store or a loss of its data.
 //   - [ErrNotCandidate], with [ErrUnhealthy] or [ErrIneligible]: the seat is free, but this member may not lead.
 //   - [ErrInvalid], also for LeadOptions.Requeue and Retry, and the other errors of Lead.
 func (m *Member) TryLead(ctx context.Context, election string, work func(context.Context, Term) error, opts LeadOptions) error {
@@ -98,20 +100,14 @@ func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
 // settle waits for a campaign that has ended, so that a try does not take it for a rival.
 func (m *Member) settle(ctx context.Context, election string) error {
 	m.mu.Lock()
-	last, err := m.candidates[election], m.err
-	leaving := last != nil && last.leaving()
+	err := m.err
 	m.mu.Unlock()
-	if err != nil || !leaving {
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
 	defer cancel()
-	select {
-	case <-last.done:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return m.awaitFormer(ctx, election)
 }
 
 // take campaigns for a seat that has just had no leader.
@@ -136,6 +132,7 @@ func (m *Member) take(ctx context.Context, c *candidacy) (l *Leadership, err err
 func whyNotElected(ctx context.Context, v *View) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
+	ctx, waits := failover.Notice(ctx, v.st)
 	switch status, err := v.Status(ctx); {
 	case storeAway(err):
 		return &memberapi.UnansweredError{Last: err}
@@ -143,6 +140,9 @@ func whyNotElected(ctx context.Context, v *View) error {
 		return err
 	case status.Vacancy != nil:
 		return taken(memberapi.ErrVacancy)
+	}
+	if err := waits().Refusal(v.election); err != nil {
+		return err
 	}
 	return fmt.Errorf("%w: %w; check that it accepts writes", store.ErrUnavailable, memberapi.ErrNobodyElected)
 }

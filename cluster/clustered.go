@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -182,9 +183,15 @@ func (m *membership) drain() error {
 func (m *membership) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), min(m.r.n.opts.NodeTTL, leaveTimeout))
 	defer cancel()
-	if err := m.pub.write(ctx, func(r *record) { r.Leaving = true }); err != nil {
-		m.r.notes.trouble("leave", err)
+	absence := memberapi.MemberOf(m.member).Absence
+	if m.leadership != nil {
+		absence.Continue(memberapi.MemberOf(m.leadership).Absence)
 	}
+	absence.Do(ctx, func(ctx context.Context) {
+		if err := m.pub.write(ctx, func(r *record) { r.Leaving = true }); err != nil {
+			m.r.notes.trouble("leave", err)
+		}
+	})
 	m.cancel()
 	<-m.pub.ended
 	_ = m.member.Close() // cannot fail: it leads no election, so no function can overrun

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -101,7 +102,9 @@ func (r *replica) attend(ctx context.Context) (err error) {
 func (g *registrar) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.poller.heartbeat)
 	defer cancel()
-	_, _ = g.st.Commit(ctx, store.Tx{Then: []store.Op{store.Delete(g.infoKey()), store.Delete(g.jobsKey())}}) // otherwise the lease ends them
+	memberapi.MemberOf(g.member).Absence.Do(ctx, func(ctx context.Context) {
+		_, _ = g.st.Commit(ctx, store.Tx{Then: []store.Op{store.Delete(g.infoKey()), store.Delete(g.jobsKey())}}) // otherwise the lease ends them
+	})
 }
 
 // change is writes of a reconciliation that belong together: two at most.

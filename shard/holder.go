@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -29,6 +30,7 @@ type holder struct {
 	end     context.CancelCauseFunc
 	events  *inbox.Inbox[func()]
 	wg      sync.WaitGroup
+	calls   atomic.Int64 // functions that have not returned, also deposed ones
 
 	// The seats on the member's lease, by shard.
 	unconfirmed map[string]tenure.Token
@@ -96,6 +98,9 @@ func (h *holder) stay(ctx context.Context) error {
 			handle()
 		}
 		h.look()
+		if ctx.Err() != nil && h.leaving() && len(h.running) == 0 && h.calls.Load() == 0 {
+			h.session.Idle(len(h.spent)+len(h.unconfirmed) > 0)
+		}
 		if !h.busy && !h.gone && (gathered || !h.gathering()) {
 			gathered = false
 			h.request()
@@ -262,8 +267,10 @@ func (h *holder) start(s *state, shard string, index int) {
 	h.count.Store(int64(s.spec.Count))
 	h.terms.Store(shard, t)
 	health := t.health
+	h.calls.Add(1)
 	h.wg.Go(func() {
 		gaveUp := h.attend(t, health)
+		h.calls.Add(-1)
 		close(t.returned)
 		h.terms.CompareAndDelete(shard, t)
 		h.about(t, func() { h.finish(t, gaveUp) })

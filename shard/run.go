@@ -110,7 +110,8 @@ func (o Options) withDefaults() (Options, error) {
 // members write the pause again, or warn that it is lost.
 //
 // Run returns when ctx ends or m is closed, after all calls of work have returned and the shards are given back. If the store
-// is away, it tries until the member's session has ended.
+// is away, a holder or planner without a deputy tries until its session has ended. For any other member Run returns after about a
+// second, and m goes on leaving the group until it is closed.
 //
 // Errors: that of ctx; [tenure.ErrClosed]; [tenure.ErrInvalid], also if the name belongs to an election or a job;
 // [tenure.ErrAlreadyCandidate] if m runs this group already; [tenure.ErrDrainTimeout] if Close has stopped waiting for work;
@@ -148,6 +149,9 @@ type runner struct {
 	work   func(context.Context, *Term) error
 	mirror *mirror
 
+	done     chan struct{} // closed when the member has left the group
+	detached atomic.Bool   // Run has returned before that
+
 	terms sync.Map     // the latest *Term of each shard whose function has not returned, for Holding
 	count atomic.Int64 // Spec.Count, as the latest term has it
 }
@@ -170,14 +174,51 @@ func run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 	case work == nil:
 		return invalid("nil function; give one to call for each shard")
 	}
-	r := &runner{Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work}
+	r := &runner{Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work, done: make(chan struct{})}
 	if err := checkSpec(r.Store, group, opts.spec()); err != nil {
 		return err
 	}
-	if _, twice := runs.LoadOrStore(runKey{m, group}, r); twice {
-		return fmt.Errorf("%w: this member runs the group already; call Run once for each group", tenure.ErrAlreadyCandidate)
+	if err := r.register(ctx); err != nil {
+		return err
 	}
-	defer runs.Delete(runKey{m, group})
+	var result error
+	go func() { // Run waits for it, or else Member.Close
+		defer close(r.done)
+		defer runs.Delete(runKey{m, group})
+		result = r.serve(ctx)
+	}()
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+		if r.Detach(r.done, group, memberElection(group, m.ID())) {
+			r.detached.Store(true)
+			return ctx.Err()
+		}
+	}
+	return result
+}
+
+// register enters r into runs. It waits for an earlier call that has returned, but has not left the group yet.
+func (r *runner) register(ctx context.Context) error {
+	for {
+		found, twice := runs.LoadOrStore(runKey{r.m, r.group}, r)
+		if !twice {
+			return nil
+		}
+		earlier := found.(*runner)
+		if !earlier.detached.Load() {
+			return fmt.Errorf("%w: this member runs the group already; call Run once for each group", tenure.ErrAlreadyCandidate)
+		}
+		select {
+		case <-earlier.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// serve takes part in the group until ctx ends, and leaves it.
+func (r *runner) serve(ctx context.Context) error {
 	stored, err := r.create(ctx)
 	if err != nil {
 		return err

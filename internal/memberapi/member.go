@@ -6,11 +6,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/absence"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/store"
 )
 
-// Member has the parts of a *tenure.Member. No function blocks.
+// Member has the parts of a *tenure.Member. Only Detach blocks.
 type Member struct {
 	Store    store.Store
 	Endpoint string
@@ -32,6 +33,11 @@ type Member struct {
 	Obey func(lease store.LeaseID, orders []lostorder.Order)
 	// OrderLost gives that warning to the log and the Trace.
 	OrderLost func(lostorder.Order)
+	// Absence limits the last requests of a member that leaves.
+	Absence *absence.Detector
+	// Detach waits until done is closed. The campaigns for the elections must have been told to end. It returns true early if the
+	// store is away and they do not need it. Member.Close then waits for done.
+	Detach func(done <-chan struct{}, elections ...string) bool
 }
 
 // Session is the session in which a term has begun.
@@ -40,6 +46,9 @@ type Session struct {
 	// Context ends when the member has stopped renewing the lease for good. Member.Close ends it
 	// after the functions of all terms have returned.
 	Context context.Context
+	// Idle says that the term has ended, and that its function does nothing but clear keys away until Context ends. seated says
+	// whether other members wait for those keys.
+	Idle func(seated bool)
 }
 
 // MemberOf takes a *tenure.Member, and SessionOf a *tenure.Leadership.

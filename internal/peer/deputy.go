@@ -78,6 +78,8 @@ func (d *Deputy) Step(now protocol.Instant, ev Event) []Action {
 		d.done(now, ev)
 	case Stop:
 		d.stopping, d.stopAt = true, now.Mono
+	case Quit:
+		d.quit(now)
 	}
 	d.charges = slices.DeleteFunc(d.charges, func(c *charge) bool {
 		return c.state == dropped || d.reached(now, c.since+int64(c.ping.TTL)) || d.stopping && d.reached(now, d.stopAt+2*int64(c.ping.Timeout))
@@ -86,6 +88,16 @@ func (d *Deputy) Step(now protocol.Instant, ev Event) []Action {
 		d.attend(now, c)
 	}
 	return d.actions
+}
+
+// quit releases every holder that D4 allows, and leaves the others to their TTL.
+func (d *Deputy) quit(now protocol.Instant) {
+	for _, c := range d.charges {
+		if c.state <= seen {
+			d.release(now, c)
+		}
+	}
+	d.stopping, d.charges = true, nil
 }
 
 // Stopped reports whether the deputy has no duty left after a Stop.

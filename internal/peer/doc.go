@@ -28,6 +28,7 @@
 //	    the lease must hold a record with the sender's key. It marks the session if that record exists, and revokes as in D5.
 //	D9  A deputy that stops answers no more, and prompts its holders. It releases one that pings, whose appointment is gone,
 //	    or whose appointment it cannot read. For the others it follows D4 and D5, for at most 2 F: they may have failed.
+//	    If its store is away, it quits: it releases those that D4 allows, and drops the rest.
 //	D10 During the wait after a failover, a holder pings its deputy with a newer nonce. Only after the answer does it vouch for
 //	    its commits, so that they pass. It then dismisses and appoints anew, and the store lets a deputy use that appointment.
 //
@@ -54,7 +55,7 @@
 //
 // # States of a deputy, for each lease
 //
-// The events are Tick, Renewed, Received, Done and Stop.
+// The events are Tick, Renewed, Received, Done, Stop and Quit.
 //
 //	(none)    -> unseen    a ping; one with a new nonce begins here again
 //	unseen    -> seen      a read shows the appointment; it is sent when a ping names one, or when pings have stopped

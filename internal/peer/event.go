@@ -88,7 +88,7 @@ type Event any
 type (
 	// Tick says that time has passed.
 	Tick struct{}
-	// Want says that the session leads, or may soon. It wants a deputy from then on.
+	// Want says that the session wants a deputy from now on.
 	Want struct{}
 	// Renewed says that a renewal of this member's own session was answered.
 	Renewed struct{ Sent protocol.Instant }
@@ -116,6 +116,8 @@ type (
 	}
 	// Stop ends a deputy for good, once it has done its duty.
 	Stop struct{}
+	// Quit ends a deputy at once, because it cannot do its duty without the store.
+	Quit struct{}
 )
 
 // Action is one of the types below.

@@ -142,10 +142,10 @@ func (s *Session) yield(now Instant, e *election) {
 		return
 	}
 	due := e.term.begun + int64(e.wish.yields)
-	switch {
+	switch next, ok := s.next(e); {
 	case now.Mono < due:
 		s.wake(e, due)
-	case len(e.queue) > 0 && e.queue[0].record.Priority > e.wish.priority:
+	case ok && next.record.Priority > e.wish.priority:
 		s.resign(now, e, ErrPreempted, Nominee{})
 	case e.lined:
 	case now.Mono < e.lookedAt+int64(s.cfg.Round):

@@ -52,7 +52,8 @@
 // round they read the key of their witness, and when it has gone, they look again.
 //
 // A leader also watches the line (WatchLine) if its term lasts, for a few elections at a time.
-// Then it can hand over without a look. The watch ends after the hand-over.
+// Then it can hand over without a look. The watch ends after the hand-over. A hand-over passes
+// over the candidates that have missed their heartbeats; see late.go.
 //
 // # What it does
 //

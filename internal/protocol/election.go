@@ -545,7 +545,7 @@ func (s *Session) prepare(now Instant, e *election) {
 
 func (s *Session) passOn(now Instant, e *election) {
 	leaves := s.leaving(now, e)
-	if to, named, ok := e.successor(); ok && !s.closed(e) {
+	if to, named, ok := s.successor(e); ok && !s.closed(e) {
 		e.request.heir = to.key
 		s.send(now, e, MoveHandOver, s.handOverTx(e, to, named, leaves))
 	} else {

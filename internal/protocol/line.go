@@ -103,15 +103,13 @@ func (e *election) nominee() (to rival, found bool) {
 }
 
 // successor returns the candidate that gets the seat: the named one, if it is in line, or else
-// the first in line.
-func (e *election) successor() (to rival, named, ok bool) {
+// the first in line that is not late.
+func (s *Session) successor(e *election) (to rival, named, ok bool) {
 	if to, ok := e.nominee(); ok {
 		return to, true, true
 	}
-	if len(e.queue) == 0 {
-		return rival{}, false, false
-	}
-	return e.queue[0], false, true
+	to, ok = s.next(e)
+	return to, false, ok
 }
 
 func (e *election) sortQueue() {

@@ -25,6 +25,9 @@ func (s *Session) seatRecord() Seat {
 
 func (s *Session) putCandidate(e *election, state CandidateState) store.Op {
 	record := Candidate{Seat: s.seatRecord(), Priority: e.wish.priority, State: state}
+	if s.frequent() {
+		record.Heartbeat = s.cfg.Round
+	}
 	return store.Put(CandidateKey(e.name, s.cfg.Session), Encode(record), s.cfg.Lease)
 }
 

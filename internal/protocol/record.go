@@ -112,6 +112,8 @@ type Candidate struct {
 	Seat
 	Priority int            `json:"priority,omitempty"`
 	State    CandidateState `json:"state"`
+	// Heartbeat is the time between two renewals, in nanoseconds. Without it, that is at most a third of the TTL.
+	Heartbeat time.Duration `json:"heartbeat,omitempty"`
 }
 
 // Member is the value of a member's key. It names the session that owns the ID.

@@ -54,6 +54,7 @@ type Session struct {
 	cover     cover // of the watches of the seats
 	orders    watchState
 	lines     int // watched
+	late      map[store.LeaseID]bool
 
 	drain   error // why we give up our seats and take none; nil: we are not drained
 	drainAt store.Revision
@@ -167,6 +168,8 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.fetched(now, ev)
 	case Lined:
 		s.with(ev.Election, func(e *election) { s.lined(now, e, ev) })
+	case Late:
+		s.lateAre(now, ev.Leases)
 	case Proof:
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.proved(now, e, ev) })
 	case Moved:

@@ -50,6 +50,12 @@ func (c *connections) revoke(ctx context.Context, req *pb.LeaseRevokeRequest, op
 	return pb.NewLeaseClient(client.ActiveConnection()).LeaseRevoke(ctx, req, opts...)
 }
 
+func (c *connections) timeToLive(ctx context.Context, req *pb.LeaseTimeToLiveRequest, opts ...grpc.CallOption) (*pb.LeaseTimeToLiveResponse, error) {
+	client := c.use()
+	defer c.release(client)
+	return pb.NewLeaseClient(client.ActiveConnection()).LeaseTimeToLive(ctx, req, opts...)
+}
+
 func (c *connections) keepAlive(ctx context.Context, opts ...grpc.CallOption) (pb.Lease_LeaseKeepAliveClient, error) {
 	return pb.NewLeaseClient(c.forStream(ctx)).LeaseKeepAlive(ctx, opts...)
 }

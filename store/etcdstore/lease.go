@@ -60,6 +60,15 @@ func (s etcd) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error
 	return duration(res.GetTTL()), nil
 }
 
+// age returns the least time since the last renewal of a lease. etcd rounds the remaining time down to seconds.
+func (s etcd) age(ctx context.Context, id store.LeaseID) (least time.Duration, exists bool, err error) {
+	res, err := do(ctx, s.Store, fmt.Sprintf("read lease %x", int64(id)), s.conns.timeToLive, &pb.LeaseTimeToLiveRequest{ID: int64(id)})
+	if err != nil || res.GetTTL() < 0 {
+		return 0, false, err
+	}
+	return duration(max(res.GetGrantedTTL()-res.GetTTL()-1, 0)), true, nil
+}
+
 // Revoke implements store.Store.
 func (s etcd) Revoke(ctx context.Context, id store.LeaseID) error {
 	if s.reader != nil {

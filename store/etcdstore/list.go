@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/expiry"
 )
 
 // partsAtOnce is the number of requests that one listing has under way. One after the other, the requests for a
@@ -23,6 +24,7 @@ func (s etcd) List(ctx context.Context, q store.Query) (store.Listing, error) {
 	if s.reader != nil {
 		return s.reader.list(ctx, s.Store, q)
 	}
+	expiry.OfferAges(ctx, s.age)
 	return s.list(ctx, q)
 }
 

@@ -38,6 +38,7 @@ func (s database) List(ctx context.Context, q store.Query) (store.Listing, error
 		case err != nil:
 			return store.Listing{}, err
 		case same:
+			s.observer.Offer(ctx)
 			s.observer.Listed(q, l.Entries)
 			return l, nil
 		}

@@ -33,6 +33,7 @@ func (k *keyspace) List(ctx context.Context, q store.Query) (store.Listing, erro
 			return store.Listing{}, err
 		}
 		slices.SortFunc(entries, func(a, b store.Entry) int { return strings.Compare(a.Key, b.Key) })
+		k.observer.Offer(ctx)
 		k.observer.Listed(q, entries)
 		return store.Listing{Revision: points[len(points)-1].revision, Entries: entries}, nil
 	}

@@ -315,6 +315,7 @@ func (s raw) List(ctx context.Context, q store.Query) (store.Listing, error) {
 		return store.Listing{}, err
 	}
 	l := store.Listing{Revision: at.book.revision, Entries: at.book.selected(q)}
+	s.expiry.Offer(ctx)
 	s.expiry.Listed(q, l.Entries)
 	return l, nil
 }

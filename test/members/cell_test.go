@@ -30,6 +30,7 @@ type cell struct {
 	kind     kind
 	server   server
 	noLogger bool
+	longTTL  time.Duration // 0: the default
 	hosts    []*host
 	mishaps  chan func() error // to the work that runs
 	live     sync.WaitGroup

@@ -53,7 +53,7 @@ func (h *host) options(id string) tenure.Options {
 		return tenure.Options{ID: id}
 	}
 	return tenure.Options{
-		ID: id, RefusalLimit: period,
+		ID: id, TTL: h.c.longTTL, RefusalLimit: period,
 		Logger: slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn})),
 		Trace: &tenure.Trace{Trouble: func(_, request string, err error) {
 			if request == "keep an order" {

@@ -89,7 +89,7 @@ func runDo(ctx context.Context, h *host) error {
 func runNode(ctx context.Context, h *host) error {
 	opts := h.options(h.name)
 	n, err := cluster.New(h.st, election, h.name, cluster.Options{
-		Leader: h.workOn, Logger: opts.Logger, Trace: &cluster.Trace{Leadership: opts.Trace, Membership: opts.Trace},
+		Leader: h.workOn, TTL: opts.TTL, Logger: opts.Logger, Trace: &cluster.Trace{Leadership: opts.Trace, Membership: opts.Trace},
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,99 @@
+package tenure
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file decides who waits for a store that is away. A caller waits while its work runs, and while it has a seat that would
+// otherwise stay taken for a TTL. Any other caller returns, and the member goes on clearing its keys until Close.
+
+// probe tests whether the store answers.
+func (m *Member) probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
+	defer cancel()
+	_, err := m.st.List(ctx, store.Query{})
+	return err
+}
+
+// atWork reports whether a candidacy works, or may still begin to. Member.mu is held.
+func (c *candidacy) atWork() bool {
+	if c.term != nil && c.attended {
+		return c.idle != c.term
+	}
+	return !c.dismissed
+}
+
+// mayLeave reports whether none of the candidacies needs the store. A deputy frees the seats of a member that has gone.
+func (m *Member) mayLeave(all ...*candidacy) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	deputy := m.session != nil && m.session.hasDeputy.Load()
+	return !slices.ContainsFunc(all, func(c *candidacy) bool {
+		return c != nil && !c.finished && (c.atWork() || c.seated && !deputy)
+	})
+}
+
+// awaitEnd waits until a candidacy has no keys left, and reports whether that is so.
+func (m *Member) awaitEnd(ctx context.Context, c *candidacy) bool {
+	return m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(c) })
+}
+
+// awaitFormer waits for the end of an earlier campaign for the election, whose caller may have returned already.
+func (m *Member) awaitFormer(ctx context.Context, election string) error {
+	m.mu.Lock()
+	last := m.candidates[election]
+	leaving := last != nil && last.leaving() && m.err == nil && !m.closing
+	m.mu.Unlock()
+	if !leaving {
+		return nil
+	}
+	select {
+	case <-last.done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// setIdle is memberapi.Session.Idle.
+func (l *Leadership) setIdle(seated bool) {
+	l.s.m.mu.Lock()
+	defer l.s.m.mu.Unlock()
+	if l.c.term == l {
+		l.c.idle, l.c.seated = l, seated
+	}
+}
+
+// detach is memberapi.Member.Detach.
+func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
+	needed := func(election string) bool { return !m.mayLeave(m.candidacy(election)) }
+	if m.absence.Wait(context.Background(), done, func() bool { return !slices.ContainsFunc(elections, needed) }) {
+		return false
+	}
+	m.mu.Lock()
+	closing := m.closing
+	if !closing {
+		m.live.Go(func() { <-done })
+	}
+	m.mu.Unlock()
+	if closing {
+		<-done
+	}
+	return !closing
+}
+
+// dismissAll ends every candidacy. It returns them, and whether one of them has a seat.
+func (m *Member) dismissAll() (open []*candidacy, seated bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	open = slices.Collect(maps.Values(m.candidates))
+	for _, c := range open {
+		seated = seated || c.seated
+		m.dismiss(c)
+	}
+	return open, seated
+}

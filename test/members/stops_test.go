@@ -1,0 +1,28 @@
+package members_test
+
+import (
+	"time"
+
+	"github.com/tenure-go/tenure/store/faultstore"
+)
+
+// standbyStops stops the host without work during a fault of the store. The TTL is long, so that no end of a session helps.
+func standbyStops(f faultstore.Fault) func(*cell) string {
+	return func(c *cell) string {
+		c.longTTL = 2 * time.Minute
+		worker, standby := c.hosts[0], c.hosts[1]
+		worker.start()
+		c.pass(ttl / 2) // so that it also plans the shards
+		standby.start()
+		if c.pass(ttl/2 + offset); c.worker() == standby { // a job goes to either
+			standby = worker
+		}
+		defer c.inject(f)()
+		standby.stop()
+		c.pass(2 * time.Second)
+		if ended, _ := standby.result(); !ended {
+			return "waits"
+		}
+		return "ends"
+	}
+}
