@@ -1,9 +1,13 @@
 package tenure
 
 import (
+	"errors"
+	"time"
+
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -15,5 +19,37 @@ func (s *session) sawWait(w failover.Wait) {
 		s.tellHolder(peer.FailedOver{Timer: w.Timer})
 	default:
 		s.inbox.Put(protocol.FailedOver{Timer: w.Timer})
+	}
+}
+
+// waitTrace returns the trace that logs a loss of commits, and the start and the end of the member's wait.
+func (m *Member) waitTrace() *Trace {
+	var waits failover.Tracker
+	lossLogged := false // the callbacks do not run concurrently
+	failed := func(election, _ string, err error) {
+		switch d := waits.Refused(election, err); {
+		case errors.Is(err, ErrWentBack) && !lossLogged:
+			lossLogged = true
+			m.opts.Logger.Error("the store has lost commits: restored from a backup, or emptied?", "member", m.opts.ID, "error", failover.WithEnd(err))
+		case d != nil:
+			warn.Waits(m.opts.Logger, m.opts.ID, election, d)
+		}
+	}
+	ended := func(lasted time.Duration, over bool) {
+		if over { // a warning, so that a log with the start also has the end
+			m.opts.Logger.Warn("the wait is over", "member", m.opts.ID, "after", lasted)
+		}
+	}
+	return &Trace{
+		Trouble: failed,
+		Elected: func(t TermInfo) { ended(waits.Elected(t.Election)) },
+		Round: func(r RoundInfo) {
+			if r.Err != nil {
+				failed("", "", r.Err)
+				return
+			}
+			ended(waits.Answered())
+			lossLogged = lossLogged && len(waits.Waiting()) > 0
+		},
 	}
 }

@@ -107,6 +107,7 @@ func (m *shellMember) Handle(_ context.Context, r slog.Record) error {
 	switch r.Message {
 	case "working without the store", "the outage is over", "the store may have lost an order",
 		"the store is unavailable", "the store keeps refusing requests",
+		"new work waits, because the store may have forgotten a leader", "the wait is over",
 		"the work goes on after its term was lost, perhaps beside the next leader; make it return when its context ends, or exit":
 		return nil // they have no callback of their own
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -74,6 +75,7 @@ func (l *loop) awaitDead() {
 func (l *loop) checkJob(failure error) {
 	turns := l.turns
 	l.send(func(ctx context.Context, c *call) func() {
+		ctx, waits := failover.Notice(ctx, c.st)
 		var listing store.Listing
 		var err error
 		if failure == nil {
@@ -83,6 +85,7 @@ func (l *loop) checkJob(failure error) {
 			defer cancel()
 			listing, err = c.awaitList(ctx, c.trouble("read runs"))
 		}
+		delay := waits().Election(c.job)
 		return func() {
 			switch {
 			case l.ctx.Err() != nil:
@@ -91,24 +94,28 @@ func (l *loop) checkJob(failure error) {
 			case err != nil && failure == nil && l.seen.revision > inherited:
 				l.checkJob(err)
 			default:
-				l.onCheck(&listing, err)
+				l.onCheck(&listing, delay, err)
 			}
 		}
 	})
 }
 
-func (l *loop) onCheck(listing *store.Listing, err error) {
+func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error) {
 	var js jobState
 	if err == nil {
 		js, err = l.observeAll(listing)
 	}
 	switch {
+	case failover.DelayOf(err) != nil:
+		l.endWaiting(Record{}, fmt.Errorf("%w; %w", l.missedError(jobState{}), err))
 	case err != nil:
 		l.endWaiting(Record{}, fmt.Errorf("%w; the store does not answer: %w", l.missedError(jobState{}), err))
 	case l.isRelieved(js):
 		l.end(nil)
 	case l.isFinal(js): // the poller has not shown it yet
 		l.endWaiting(js.record, nil)
+	case js.entry == nil && delay != nil:
+		l.endWaiting(js.record, fmt.Errorf("%w; %s", l.missedError(js), delay.Text("runs wait")))
 	case js.entry == nil, js.drain != nil && js.seat == nil:
 		l.endWaiting(js.record, l.missedError(js))
 	default:

@@ -180,6 +180,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	helping, dismiss := context.WithCancel(context.WithoutCancel(ctx))
 	defer dismiss()
 
+	s.warnOfFailovers()
 	r := newReplica(stop, s)
 	var helpers sync.WaitGroup
 	var fatal error

@@ -26,6 +26,7 @@ type replica struct {
 	*Scheduler
 	stop              context.Context // ends when the scheduler stops
 	poller            *poller
+	trouble           *readTrouble
 	reads             batch.Queue[store.Query, store.Listing]
 	starts, registers chan struct{} // semaphores
 	calls             sync.WaitGroup
@@ -42,14 +43,15 @@ type replica struct {
 }
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
-	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), troubleOf(s.opts.Member, "", "read runs"))
+	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", "read runs")}
+	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), trouble.report)
 	poller.persistent = true
 	starts := maxStarts
 	if s.st.Capabilities().MaxTotal != 0 {
 		starts = maxSmallStarts
 	}
 	r := &replica{
-		Scheduler: s, stop: stop, poller: poller,
+		Scheduler: s, stop: stop, poller: poller, trouble: trouble,
 		starts: make(chan struct{}, starts), registers: make(chan struct{}, maxRegisters),
 		rosters: make(chan *roster), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}

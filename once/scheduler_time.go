@@ -90,6 +90,7 @@ func (k *timekeeper) replace(ro *roster, now time.Time) {
 			if d.first = old[job] == nil; d.first { // the store may have kept the task waiting for its name
 				d.recent = d.recent || ro.waited > 0 && now.Sub(d.at)-ro.waited < lateStart
 				d.wanted = !d.seen && now.Sub(d.at) < ro.waited
+				k.warnOfPassedTimes(d)
 			}
 			k.start(k.ctx, ro, d)
 		}

@@ -71,5 +71,5 @@ var (
 	leaderless  = prometheus.NewDesc("tenure_leaderless_seconds_total", "Time without a known leader.", []string{"election"}, nil)
 	gaps        = prometheus.NewDesc("tenure_observation_gaps_total", "Times that changes of the leader may have been missed.", []string{"election"}, nil)
 
-	computed = []*prometheus.Desc{sessionRemaining, sessionTTL, sessionHeartbeat, renewalAge, hasDeputy, isLeader, priority, termRemaining, leaderInfo, token, transitions, leaderless, gaps}
+	computed = []*prometheus.Desc{sessionRemaining, sessionTTL, sessionHeartbeat, renewalAge, hasDeputy, isLeader, priority, termRemaining, leaderInfo, token, transitions, leaderless, gaps, memberWait}
 )

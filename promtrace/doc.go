@@ -38,6 +38,8 @@
 //	tenure_term_failures_total         counter    functions that failed, and are called again
 //	tenure_term_overruns_total         counter    functions that ran on after their drain time
 //	tenure_stand_backs_total           counter    times that the member stood back because it flaps
+//	tenure_wait_seconds                gauge      the rest of its wait, by cause: failover or loss; absent without a wait,
+//	                                              and with an empty election if all its work waits
 //
 // The observed elections, each with the label election:
 //
@@ -70,6 +72,7 @@
 //	tenure_job_running                         gauge  1 while the job runs
 //	tenure_job_retrying                        gauge  1 while another try for one time waits or runs
 //	tenure_job_paused                          gauge  1 while the job is paused
+//	tenure_job_wait_seconds                    gauge  by cause, while its runs wait after a failover or a loss of data
 //	tenure_job_next_run_timestamp_seconds      gauge
 //	tenure_job_last_success_timestamp_seconds  gauge
 //	tenure_job_last_run_timestamp_seconds      gauge  when the last run began
@@ -90,6 +93,7 @@
 //	tenure_group_stuck_shards                  gauge  their work goes on after its drain time
 //	tenure_group_members                       gauge
 //	tenure_group_paused                        gauge  1 while the group is paused
+//	tenure_group_wait_seconds                  gauge  by cause, while moves wait after a failover or a loss of data
 //	tenure_group_member_shards                 gauge  by member; the series ends when the member leaves
 //	tenure_shard_trouble_timestamp_seconds     gauge  since when, by shard and state: failing or stuck
 //	tenure_shard_last_exit_code                gauge  by shard, while its command fails
@@ -100,6 +104,7 @@
 //	                                                  a member joins or its history is cleared
 //	tenure_unstopped_work                      gauge  1, by election (or shard, or job) and member, while the member fails to
 //	                                                  stop that work; "tenure run" and "tenure cron" also serve their own
+//	tenure_store_wait_seconds                  gauge  by cause, the longest that any election may still wait
 //	tenure_store_readable                      gauge  by records: jobs, elections or groups; 0 if the store did not
 //	                                                  answer within 4 s, or has a corrupt record
 //

@@ -37,7 +37,7 @@ var (
 
 	jobDescs = []*prometheus.Desc{
 		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobReplicas, jobRetrying, jobTries,
-		jobNext, jobSuccess, jobBegan, jobState, jobDuration, jobExitCode,
+		jobNext, jobSuccess, jobBegan, jobState, jobDuration, jobExitCode, jobWait,
 	}
 )
 
@@ -52,7 +52,7 @@ func jobMetrics(e snapshot.Entry) []prometheus.Metric {
 	if j.Retired { // any series could fire an alert, such as one on the age of the last success
 		return nil
 	}
-	var metrics []prometheus.Metric
+	metrics := waitMetric(jobWait, e.Wait, label(j.Name))
 	add := func(d *prometheus.Desc, v float64, labels ...string) {
 		metrics = append(metrics, gauge(d, v, append([]string{label(j.Name)}, labels...)...))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/protocol"
 )
 
@@ -28,6 +29,7 @@ type Metrics struct {
 	all *collectors
 
 	renewed map[string]prometheus.Observer // observers of the renewal duration, by result
+	waits   failover.Tracker
 
 	mu        sync.Mutex
 	member    string // the ID in the last term, which may differ from the label
@@ -96,6 +98,9 @@ func (m *Metrics) compute() []prometheus.Metric {
 	metrics := m.session.compute(now)
 	for _, e := range m.elections {
 		metrics = append(metrics, e.compute(m.session.remaining(now) > 0)...)
+	}
+	for name, d := range m.waits.Waiting() {
+		metrics = append(metrics, waitMetric(memberWait, &d, name)...)
 	}
 	for name, o := range m.observed {
 		metrics = append(metrics, o.compute(now, name)...)

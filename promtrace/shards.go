@@ -26,6 +26,7 @@ var (
 
 	groupDescs = []*prometheus.Desc{
 		groupShards, groupFree, groupUnserved, groupWorking, groupFailing, groupStuck, groupMembers, groupPaused, memberShards, shardSince, shardExit,
+		groupWait,
 	}
 )
 
@@ -65,5 +66,5 @@ func groupMetrics(e snapshot.Entry) []prometheus.Metric {
 			metrics = append(metrics, gauge(shardExit, float64(t.ExitCode), group, label(t.Shard)))
 		}
 	}
-	return metrics
+	return append(metrics, waitMetric(groupWait, e.Wait, group)...)
 }

@@ -45,6 +45,9 @@ func (c *storeCollector) Collect(ch chan<- prometheus.Metric) {
 	defer cancel()
 	s, err := snapshot.Read(ctx, c.st, c.part)
 	ch <- gauge(c.readable, number(errors.Join(err, s.Incomplete) == nil))
+	if c.part&snapshot.Outages != 0 && s.Wait != nil {
+		ch <- gauge(storeWait, s.Wait.Left().Seconds(), s.Wait.Cause)
+	}
 	for _, e := range s.Entries {
 		for _, m := range c.render(e) {
 			ch <- m
@@ -61,7 +64,7 @@ var unstoppedWork = prometheus.NewDesc("tenure_unstopped_work", unstopped.Metric
 // tenure.Options.History. The collector also has the work that members of the command tenure have
 // failed to stop. Each scrape reads the store, for at most 4 s.
 func Outages(st store.Store) prometheus.Collector {
-	return &storeCollector{st, snapshot.Outages | snapshot.Unstopped, readableDesc("elections"), []*prometheus.Desc{electionOutage, unstoppedWork}, outageMetrics}
+	return &storeCollector{st, snapshot.Outages | snapshot.Unstopped, readableDesc("elections"), []*prometheus.Desc{electionOutage, unstoppedWork, storeWait}, outageMetrics}
 }
 
 func outageMetrics(e snapshot.Entry) (all []prometheus.Metric) {

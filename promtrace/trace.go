@@ -25,8 +25,13 @@ func (m *Metrics) Trace() *tenure.Trace {
 		Failed:         func(t tenure.TermInfo, _ error) { m.election(t.Election).failures.Inc() },
 		StoodBack:      func(name string, _ int, _ time.Duration) { m.election(name).standBack.Inc() },
 		Overrun:        func(t tenure.TermInfo, _ time.Duration) { m.election(t.Election).overruns.Inc() },
-		Trouble:        func(_, request string, _ error) { m.all.requestsFailed.WithLabelValues(label(request)).Inc() },
+		Trouble:        m.trouble,
 	}
+}
+
+func (m *Metrics) trouble(election, request string, err error) {
+	m.all.requestsFailed.WithLabelValues(label(request)).Inc()
+	m.waits.Refused(waitLabel(election), err)
 }
 
 func (m *Metrics) sessionStarted(s tenure.SessionInfo) {
@@ -62,6 +67,7 @@ func (m *Metrics) round(r tenure.RoundInfo) {
 	if r.Err != nil {
 		return
 	}
+	m.waits.Answered()
 	now := time.Now()
 	m.all.interval.Observe(now.Sub(m.session.answered).Seconds())
 	m.session.answered = now
@@ -77,6 +83,7 @@ func (m *Metrics) elected(t tenure.TermInfo) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.member = t.Member
+	m.waits.Elected(waitLabel(t.Election))
 	e := m.electionLocked(t.Election)
 	e.leading = true
 	e.begun.Inc()

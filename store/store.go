@@ -151,6 +151,9 @@ type Capabilities struct {
 	// Forgetful: a failover can lose an acknowledged commit, and other commits can follow before a
 	// member notices the loss. It follows the settings of the servers, so it can change while a member runs.
 	Forgetful bool
+	// FailoverWait: after a failover, an election without a leader waits for its TTL, because the new
+	// primary may lack the last commits. It is only for warnings.
+	FailoverWait bool
 	// MaxOps is the largest number of conditions, of writes and of reads in one transaction.
 	// MaxValue is the largest size of a value, in bytes. Zero means no limit.
 	MaxOps, MaxValue int

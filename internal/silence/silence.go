@@ -4,6 +4,8 @@ package silence
 import (
 	"fmt"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/failover"
 )
 
 // Lasts returns the time since the last answered heartbeat if that is long enough to be an outage, and otherwise 0.
@@ -38,6 +40,7 @@ func (l *Log) Round(err error, until time.Time) {
 			l.Ended(fmt.Sprintf("the store answers again after %v", lasts))
 		}
 		l.answered, l.told = time.Now(), false
+	case failover.DelayOf(err) != nil: // the store answers
 	case !l.told && lasts > 0 && left > l.heartbeat: // closer to the end, the warning of each term says more
 		l.told = true
 		l.Began(fmt.Sprintf("the store has not answered for %v; this member works without it for up to %v more", lasts, left.Round(time.Second)))

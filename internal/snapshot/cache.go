@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/unstopped"
@@ -38,7 +39,8 @@ type Cache struct {
 
 // Read is like the function Read with All.
 func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
-	elections, err := tenure.Survey(ctx, st)
+	noticing, waits := failover.Notice(ctx, st)
+	elections, err := tenure.Survey(noticing, st)
 	if !Readable(err) {
 		return Snapshot{}, err
 	}
@@ -53,7 +55,7 @@ func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
 	r.jobs, r.jobsErr = c.jobs.get(ctx, st, changed, once.Jobs)
 	r.groups, r.groupsErr = c.groups.Read(ctx, st, slices.Collect(maps.Keys(tokens)))
 	r.unstopped, r.unstoppedErr = c.unstopped.get(ctx, st, changed, unstopped.Read)
-	return r.merge(), err
+	return r.merge().withWaits(waits()), err
 }
 
 // LeaderToken returns the token of the present term, or 0 if the election has no leader.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 )
@@ -50,6 +51,7 @@ type JobJSON struct {
 	Missed []time.Time `json:"missed,omitzero"`
 
 	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
+	Wait      *failover.Delay  `json:"wait,omitempty"`
 }
 
 // RunJSON is the JSON form of a run.

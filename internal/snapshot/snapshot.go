@@ -15,6 +15,7 @@ import (
 	"slices"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/outage"
@@ -43,6 +44,8 @@ type Snapshot struct {
 	Entries []Entry // by name, with numbers in names as numbers
 	// Incomplete is why jobs, outages, groups or unstopped work may be missing or old.
 	Incomplete error
+	// Wait is the longest wait after a failover or a loss of data, or nil.
+	Wait *failover.Delay
 }
 
 // Entry is the state of one name.
@@ -55,11 +58,13 @@ type Entry struct {
 	Group  *groups.Group // the election chooses its planner
 
 	Unstopped []unstopped.Work // the oldest first
+	Wait      *failover.Delay  // nil unless it waits after a failover or a loss of data
 }
 
 // Read reads some parts of a store. Its error is that of the part Elections, and the other parts report in
 // Snapshot.Incomplete. With a tenure.ErrCorrupt it also returns all that can be read.
 func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
+	ctx, waits := failover.Notice(ctx, st)
 	var r results
 	var err error
 	if parts&Elections != 0 {
@@ -79,13 +84,15 @@ func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 	if parts&Unstopped != 0 {
 		r.unstopped, r.unstoppedErr = unstopped.Read(ctx, st)
 	}
-	return r.merge(), err
+	return r.merge().withWaits(waits()), err
 }
 
 // Complete returns the entry of one election, whose status the caller has read. With an error the entry may lack its
 // group, job, outage or unstopped work.
 func Complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
+	ctx, waits := failover.Notice(ctx, st)
 	e, err := identify(ctx, st, s)
+	e.setWait(waits())
 	if !Readable(err) && !errors.Is(err, store.ErrDenied) {
 		return e, err
 	}

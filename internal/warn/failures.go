@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/store"
 )
@@ -24,8 +25,8 @@ type Failures struct {
 	log *slog.Logger
 	gap time.Duration
 
-	mu               sync.Mutex
-	outage, refusals series
+	mu                      sync.Mutex
+	outage, refusals, waits series
 }
 
 type series struct {
@@ -40,7 +41,11 @@ func NewFailures(log *slog.Logger, ttl time.Duration) *Failures {
 
 // Add records a request that has failed and will be repeated.
 func (f *Failures) Add(member, request string, err error) {
-	switch {
+	switch d := failover.DelayOf(err); {
+	case d != nil:
+		if f.begins(&f.waits) {
+			Waits(f.log, member, "", d)
+		}
 	case refusal.Is(err), errors.Is(err, store.ErrTooLarge):
 		if lasts := f.extend(&f.refusals); lasts > 0 {
 			f.log.Error("the store keeps refusing requests", "member", member, "for", lasts, "request", request, "error", err)
@@ -50,6 +55,20 @@ func (f *Failures) Add(member, request string, err error) {
 			f.log.Warn("the store is unavailable", "member", member, "for", lasts, "request", request, "error", err)
 		}
 	}
+}
+
+// Waits logs the start of a wait after a failover or a loss of data. The election is empty if all the member's work waits.
+func Waits(log *slog.Logger, member, election string, d *failover.Delay) {
+	log.Warn("new work waits, because the store may have forgotten a leader", "member", member, "election", election, "cause", d.Cause, "until", d.Until)
+}
+
+// begins adds a failure, and reports whether it is the first of a series.
+func (f *Failures) begins(s *series) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	first := time.Since(s.last) > f.gap
+	s.last = time.Now()
+	return first
 }
 
 // extend adds a failure. It returns the length of the series if a line is due, and otherwise 0.

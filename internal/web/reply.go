@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 )
 
 // NotFoundError means that the requested object does not exist. Its text is sent to the client.
@@ -63,6 +64,6 @@ func replyRead(w http.ResponseWriter, v any, err error) {
 		replyError(w, http.StatusGatewayTimeout, err.Error())
 	default:
 		w.Header().Set("Retry-After", "1")
-		replyError(w, http.StatusServiceUnavailable, err.Error())
+		replyError(w, http.StatusServiceUnavailable, failover.WithEnd(err).Error())
 	}
 }

@@ -71,6 +71,7 @@ func (s Store) Revoke(ctx context.Context, id store.LeaseID) error { return s.fo
 func (s Store) Capabilities() store.Capabilities {
 	c := s.form().Capabilities()
 	c.Forgetful = s.settings.Forgetful()
+	c.FailoverWait = true
 	return c
 }
 

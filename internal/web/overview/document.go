@@ -23,6 +23,7 @@ type Document struct {
 	Jobs      []Job      `json:"jobs"`              // those with problems first, and the retired ones last
 
 	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
+	Waits     []Wait           `json:"waits,omitempty"`
 }
 
 // Election is one election of the Document.

@@ -346,6 +346,17 @@ function showUnstopped({unstopped = []}) {
   $("unstopped").hidden = !lines.length;
 }
 
+// showWaits lists the names that wait after a failover or a loss of data. The first wait is that of the whole store.
+function showWaits({waits = []}) {
+  const until = (w) => ["until about ", clock(w.until), ago(w.until, " (in ", ")", true), "."];
+  $("waits").replaceChildren(...waits.map((w) => w.names
+    ? node("p", "", "No new leader, run or move of a shard for ", ...w.names.flatMap((name, i) => [i && ", ", named(name, "member")]),
+      w.more && ` and ${w.more} more`, " ", ...until(w))
+    : node("p", "", node("strong", "bad", `The store has ${w.cause === "loss" ? "lost data" : "failed over"}. `),
+      "It may have forgotten a leader, so elections without one wait for their own TTL, at most ", ...until(w))));
+  $("waits").hidden = !waits.length;
+}
+
 // show brings the page to the state of the overview, the search and the filter.
 function show() {
   if (!overview) return;
@@ -369,6 +380,7 @@ function show() {
   $("empty").hidden = Object.values(lists).some((list) => !list.element.parentElement.hidden);
   $("empty").textContent = total ? "Nothing matches." : "The store has no election and no job yet.";
   $("from").textContent = `Shown by ${overview.from}.`;
+  showWaits(overview);
   showUnstopped(overview);
   summarize(overview);
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -24,13 +25,8 @@ const (
 	sideWriteTimeout = ReplicaGrace + time.Second
 )
 
-// PromotedError is the error of registers whose server has changed. They accept no swap before regstore has called SwapBook.
-type PromotedError struct {
-	// SwapBook swaps the book, and records the server in the same step.
-	SwapBook func(ctx context.Context, old string, book []byte) error
-}
-
-func (*PromotedError) Error() string { return "another server has written last" }
+// PromotedError is the error of registers whose server has changed.
+type PromotedError = failover.PromotedError
 
 // Jump returns the writes that record a failover, except for the record. before is the store's last revision before the jump.
 func Jump(before store.Revision) []store.Op {

@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/stoppost"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -51,7 +52,7 @@ func Perform(ctx context.Context, root *cobra.Command, args []string) int {
 	if _, usage := errors.AsType[*cli.UsageError](err); usage {
 		root.PrintErrln("tenure:", err)
 	} else if err != nil {
-		root.PrintErrln("tenure:", cli.OneLine(err.Error()))
+		root.PrintErrln("tenure:", cli.OneLine(failover.WithEnd(err).Error()))
 	}
 	return code
 }

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 )
@@ -96,11 +98,13 @@ func (c *client) answered(written bool) {
 
 // trace tells the client of the troubles of its member.
 func (c *client) trace() *tenure.Trace {
-	return &tenure.Trace{
+	waits := memberlog.WaitTrace(func(_, format string, args ...any) { c.trouble("warning", fmt.Sprintf(format, args...)) })
+	return tenure.MultiTrace(waits, &tenure.Trace{
 		Trouble: func(_, request string, err error) {
 			switch err = fmt.Errorf("%s: %w", request, err); {
 			case refusal.Is(err):
 				c.trouble("refused", "the store refuses the agent: "+err.Error())
+			case failover.DelayOf(err) != nil: // waits reports it
 			case isAway(err):
 				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())
 			default:
@@ -113,13 +117,16 @@ func (c *client) trace() *tenure.Trace {
 				c.answered(false)
 			}
 		},
-	}
+	})
 }
 
 func isAway(err error) bool { return stores.Away(err) || errors.Is(err, context.DeadlineExceeded) }
 
 // unanswered returns the error of a try or a once whose store has not answered. why may be nil.
 func unanswered(within time.Duration, why error) *failure {
+	if d := failover.DelayOf(why); d != nil {
+		return &failure{"unreachable", d.Text("new work waits")}
+	}
 	text := fmt.Sprintf("the store has not answered within %v; check its URL and its server", within.Round(time.Millisecond))
 	if why != nil {
 		text += ": " + why.Error()

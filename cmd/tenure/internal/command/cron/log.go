@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/once"
 )
@@ -101,17 +102,19 @@ func visible(line string) string {
 func (l *log) trace(member string) *tenure.Trace {
 	const size = 256 // of a usual message
 	direct := l.direct.Trace()
-	return &tenure.Trace{
+	waits := memberlog.WaitTrace(func(event, format string, args ...any) { l.Warn(event, self, format, args...) })
+	return tenure.MultiTrace(waits, &tenure.Trace{
 		SessionStarted: func(tenure.SessionInfo) {
 			l.Info("waiting", self, "member %s waits for scheduled times", cli.Plain(member))
 		},
 		SessionLost: func(_ tenure.SessionInfo, cause error) { l.Warn("session", self, "%v; joining again", cause) },
 		Trouble: func(job, request string, err error) {
-			if request != lostorder.Request { // the scheduler's Warn logs it, under the name of the job
+			// The scheduler's Warn logs a lost order, under the name of the job.
+			if request != lostorder.Request && failover.DelayOf(err) == nil {
 				l.add(size, func() { direct.Trouble(job, request, err) })
 			}
 		},
-	}
+	})
 }
 
 // ended logs how a scheduled time has ended for this member. The end of a run on another replica is

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -132,12 +133,13 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	var drains store.Listing
 	var left []unstopped.Work
 	var corrupt error
+	ctx, survey := failover.Notice(cmd.Context(), st)
 	err := readLiving(cmd, st, listPatience, func(st store.Store) (err error) {
 		if len(args) == 0 {
-			jobs, err = once.Jobs(cmd.Context(), st)
+			jobs, err = once.Jobs(ctx, st)
 		} else {
 			jobs = make([]once.Job, 1)
-			jobs[0], err = once.ReadJob(cmd.Context(), st, args[0])
+			jobs[0], err = once.ReadJob(ctx, st, args[0])
 		}
 		if err == nil || errors.Is(err, tenure.ErrCorrupt) {
 			var unread error
@@ -157,8 +159,10 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	if err != nil {
 		return err
 	}
+	waits := survey()
 	if len(jobs) == 0 {
 		cmd.PrintErrf("tenure: the store %s has no jobs\n", where)
+		noteStoreWait(cmd, waits.Store())
 	}
 	left = slices.DeleteFunc(left, func(w unstopped.Work) bool {
 		return !slices.ContainsFunc(jobs, func(j once.Job) bool { return j.Name == w.Election })
@@ -168,12 +172,15 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	}
 	switch out := cmd.OutOrStdout(); {
 	case f.JSON:
-		err = printJobsJSON(out, jobs, left, len(args) == 1)
+		err = printJobsJSON(out, jobs, left, waits, len(args) == 1)
 	case f.check && len(jobs) == 0:
 	case f.check || len(args) == 0:
 		err = printJobs(out, jobs, left, &drains)
 	default:
 		err = printJob(out, jobs[0], left, &drains)
+	}
+	if err == nil && !f.JSON {
+		err = printJobWaits(cmd, waits, jobs)
 	}
 	switch {
 	case err != nil:

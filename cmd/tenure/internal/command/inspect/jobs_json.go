@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -23,10 +24,10 @@ func runWithOutput(r once.Record) RunJSON {
 	return out
 }
 
-func printJobsJSON(w io.Writer, jobs []once.Job, left []unstopped.Work, withRuns bool) error {
+func printJobsJSON(w io.Writer, jobs []once.Job, left []unstopped.Work, waits failover.Survey, withRuns bool) error {
 	for _, j := range jobs {
 		out := snapshot.NewJobJSON(j)
-		out.Unstopped = unstopped.Of(left, j.Name)
+		out.Unstopped, out.Wait = unstopped.Of(left, j.Name), snapshot.JobWait(waits, j)
 		if withRuns {
 			out.Runs, out.Missed = make([]RunJSON, len(j.Runs)), append([]time.Time{}, j.Missed...)
 			for i, r := range j.Runs {

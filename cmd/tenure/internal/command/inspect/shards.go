@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
@@ -135,31 +136,35 @@ func (f *shardsFlags) checkChange(cmd *cobra.Command) (err error) {
 func (f *shardsFlags) list(cmd *cobra.Command, st store.Store, where string) error {
 	var all []groups.Group
 	var living store.Store // st without dead members
+	ctx, survey := failover.Notice(cmd.Context(), st)
 	corrupt := readLiving(cmd, st, listPatience, func(st store.Store) (err error) {
 		living = st
-		all, err = groups.All(cmd.Context(), st)
+		all, err = groups.All(ctx, st)
 		return err
 	})
+	waits := survey()
 	switch {
 	case corrupt != nil && !errors.Is(corrupt, tenure.ErrCorrupt):
 		return corrupt
 	case len(all) == 0 && corrupt == nil:
 		cmd.PrintErrf("tenure: the store %s has no groups of shards\n", where)
+		noteStoreWait(cmd, waits.Store())
 	}
 	left, unread := readUnstopped(cmd.Context(), living)
 	if f.JSON {
-		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, all...), corrupt, unread)
+		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, waits, all...), corrupt, unread)
 	}
-	return errors.Join(printGroupList(cmd.OutOrStdout(), all, left), corrupt, unread)
+	return errors.Join(printGroupList(cmd.OutOrStdout(), all, left), printGroupWaits(cmd, waits, all...), corrupt, unread)
 }
 
 // one prints or changes one group.
 func (f *shardsFlags) one(cmd *cobra.Command, st store.Store, group string) error {
 	var s *groups.Group
 	var living store.Store // st without dead members
+	ctx, survey := failover.Notice(cmd.Context(), st)
 	err := readLiving(cmd, st, listPatience, func(st store.Store) (err error) {
 		living = st
-		if s, err = groups.Read(cmd.Context(), st, group); s == nil && err == nil {
+		if s, err = groups.Read(ctx, st, group); s == nil && err == nil {
 			err = shard.ErrNoGroup
 		}
 		return err
@@ -179,9 +184,9 @@ func (f *shardsFlags) one(cmd *cobra.Command, st store.Store, group string) erro
 	err = s.ReadUnavailable(cmd.Context(), living) // reported after the rest
 	left, unread := readUnstopped(cmd.Context(), living)
 	if f.JSON {
-		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, *s), err, unread)
+		return errors.Join(printGroupsJSON(cmd.OutOrStdout(), left, survey(), *s), err, unread)
 	}
-	return errors.Join(printHolders(cmd.OutOrStdout(), s, left), err, unread)
+	return errors.Join(printHolders(cmd.OutOrStdout(), s, left), printGroupWaits(cmd, survey(), *s), err, unread)
 }
 
 // lookUp prints the shard of --key and its holder.

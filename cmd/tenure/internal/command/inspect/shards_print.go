@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/shard"
@@ -31,6 +32,7 @@ type (
 
 		Unavailable []groups.Unavailable `json:"unavailable,omitempty"` // only with NAME
 		Unstopped   []unstopped.Work     `json:"unstopped,omitempty"`
+		Wait        *failover.Delay      `json:"wait,omitempty"`
 	}
 	ShardKeyJSON struct {
 		Group    string       `json:"group"`
@@ -42,13 +44,13 @@ type (
 	}
 )
 
-func printGroupsJSON(w io.Writer, left []unstopped.Work, all ...groups.Group) error {
+func printGroupsJSON(w io.Writer, left []unstopped.Work, waits failover.Survey, all ...groups.Group) error {
 	for _, s := range all {
 		short := s.JSON()
 		out := ShardsJSON{
 			Group: s.Group, Count: s.Spec.Len(), Planner: s.Planner,
 			Members: short.Members, Free: short.Free, State: s.State, Working: s.Working, Slots: s.Slots, Troubles: short.Troubles,
-			Unavailable: s.Unavailable, Unstopped: unstopped.OfGroup(left, s.Group),
+			Unavailable: s.Unavailable, Unstopped: unstopped.OfGroup(left, s.Group), Wait: waits.Group(s.Group),
 		}
 		if !s.Slots {
 			out.Names = s.Spec.Names

@@ -25,6 +25,7 @@ func NewStatus(c *cli.Flags) *cobra.Command {
 has failed and late jobs, and begins with the outages: elections that have lost all their members
 without a clean end. "tenure history NAME --clear" removes an outage. --json lists neither of the
 two while it has no members. Work that a member fails to stop is noted as "not stopped".
+After a failover of the store or a loss of its data, notes and the field "wait" show each wait.
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
 tell of a deposed leader, a pause, an outage, the leader's deputy, and the last run of a job. States:
@@ -69,7 +70,7 @@ Its leader is the member that assigns them. With NAME, each member has a line. L
 				return err
 			}
 			noteIncomplete(cmd, incomplete)
-			if e.Job == nil && e.Group == nil && len(e.Unstopped) == 0 {
+			if e.Job == nil && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil {
 				noteUnknown(cmd, st, url, e.Status)
 			}
 			return printStatus(c, cmd, e)
@@ -84,6 +85,7 @@ func showAll(c *cli.Flags, cmd *cobra.Command, st store.Store, url string) error
 		return err
 	})
 	noteIncomplete(cmd, s.Incomplete)
+	noteStoreWait(cmd, s.Wait)
 	all := statusRows(s)
 	if err == nil && len(all) == 0 {
 		noteUnnamed(cmd, url)
@@ -156,7 +158,6 @@ func candidateTable(e snapshot.Entry) table {
 
 // drainedNote names the first drained members, for the tables that do not list the candidates.
 func drainedNote(e snapshot.Entry) []string {
-	const most = 3
 	var names []string
 	for _, candidate := range e.Candidates {
 		if candidate.State == "draining" {
@@ -167,16 +168,25 @@ func drainedNote(e snapshot.Entry) []string {
 		return nil
 	}
 	slices.Sort(names)
-	note := "drained: " + strings.Join(names[:min(most, len(names))], ", ")
+	return []string{"drained: " + firstNames(names)}
+}
+
+// firstNames lists a few names, and counts the others.
+func firstNames(names []string) string {
+	const most = 3
+	note := strings.Join(names[:min(most, len(names))], ", ")
 	if len(names) > most {
 		note += fmt.Sprintf(" and %d more", len(names)-most)
 	}
-	return []string{note}
+	return note
 }
 
 // notes returns, in words, why an election may have no leader, the leader's deputy, and how its job is doing.
 func notes(e snapshot.Entry) []string {
 	var all []string
+	if e.Wait != nil {
+		all = append(all, waitNote(e))
+	}
 	if e.Outage != nil {
 		all = append(all, outageNote(*e.Outage))
 	}

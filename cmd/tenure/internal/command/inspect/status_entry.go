@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/snapshot"
@@ -24,13 +25,14 @@ type StatusJSON struct {
 	Outage bool         `json:"outage,omitempty"`
 
 	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
+	Wait      *failover.Delay  `json:"wait,omitempty"`
 }
 
 func newStatusJSON(e snapshot.Entry) StatusJSON {
-	out := StatusJSON{StatusJSON: cli.NewStatusJSON(e.Status), Outage: e.Outage != nil, Unstopped: e.Unstopped}
+	out := StatusJSON{StatusJSON: cli.NewStatusJSON(e.Status), Outage: e.Outage != nil, Unstopped: e.Unstopped, Wait: e.Wait}
 	if e.Job != nil {
 		out.Job = snapshot.NewJobJSON(*e.Job)
-		out.Job.Unstopped = e.Unstopped
+		out.Job.Unstopped, out.Job.Wait = e.Unstopped, e.Wait
 	}
 	if e.Group != nil {
 		out.Group, out.Outage = e.Group.JSON(), e.Group.State == groups.Outage
@@ -42,7 +44,7 @@ func newStatusJSON(e snapshot.Entry) StatusJSON {
 // work and troubled groups come first.
 func statusRows(s snapshot.Snapshot) []snapshot.Entry {
 	rows := slices.DeleteFunc(s.Entries, func(e snapshot.Entry) bool {
-		return e.Job != nil && !failedOrLate(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0
+		return e.Job != nil && !failedOrLate(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil
 	})
 	rank := func(e snapshot.Entry) int {
 		if e.Outage != nil || len(e.Unstopped) > 0 || e.Group != nil && e.Group.Troubled() {

@@ -8,6 +8,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storeurl"
@@ -43,7 +44,11 @@ func noteUnnamed(cmd *cobra.Command, url string) {
 // checkUnknown is noteUnknown for commands that have not read the status. It ignores errors,
 // because the command already has its result.
 func checkUnknown(cmd *cobra.Command, st store.Store, url, election string) {
-	if s, err := tenure.NewView(st, election).Status(cmd.Context()); err == nil {
+	ctx, waits := failover.Notice(cmd.Context(), st)
+	s, err := tenure.NewView(st, election).Status(ctx)
+	if d := waits().Election(election); d != nil && s.Leader == nil {
+		cmd.PrintErrf("tenure: %s: %s\n", cli.Plain(election), d.Text(electionWaits))
+	} else if err == nil {
 		noteUnknown(cmd, st, url, s)
 	}
 }

@@ -116,8 +116,8 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 		Info: func(event, _, format string, args ...any) { r.Log.Info(event, format, args...) },
 		Warn: func(event, _, format string, args ...any) { r.Log.Warn(event, format, args...) },
 	}
-	logged := r.Log.Trace()
-	logged.Elected = nil // a member may be elected only to find that the job is done
+	log := r.Log
+	log.HideElected = true // a member may be elected only to find that the job is done
 	opts := once.Options{
 		Retry: r.f.job.Retry.After, Retries: r.f.job.Retries, RetryDelay: r.f.job.RetryDelay, Timeout: r.f.job.Timeout, Host: r.f.ID,
 		Warn: func(err error) {
@@ -126,7 +126,7 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 			}
 		},
 		Waiting: func() { r.Log.Info("waiting", "member %s waits for its turn", r.id) },
-		Member:  r.Options(r.id, logged, foreground.Trace(url), refusals),
+		Member:  r.Options(r.id, log.Trace(), foreground.Trace(url), refusals),
 	}
 	if r.f.job.OnFailure != "" || r.f.job.OnSuccess != "" {
 		opts.Finished = func(ctx context.Context, record once.Record) { r.executor.Finish(ctx, r.job(), record) }

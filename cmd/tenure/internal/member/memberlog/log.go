@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/silence"
@@ -25,6 +26,8 @@ type Log struct {
 	// Unattended is for jobs, where a silent wait is a missed run: Quiet then does not hide that
 	// the store is unreachable.
 	Unattended bool
+	// HideElected leaves the starts of terms out of Trace.
+	HideElected bool
 	// Through takes the lines. Without it, each call waits for the reader of standard error.
 	Through *Writer
 }
@@ -92,10 +95,13 @@ func (l Log) Trace() *tenure.Trace {
 		Began: func(text string) { l.Warn("outage", "%s", text) },
 		Ended: func(text string) { l.Warn("outage", "%s", text) },
 	}
-	return &tenure.Trace{
+	return tenure.MultiTrace(WaitTrace(l.Warn), &tenure.Trace{
 		SessionStarted: func(s tenure.SessionInfo) { outages.Session(s.Heartbeat) },
 		Round:          func(r tenure.RoundInfo) { outages.Round(r.Err, r.Until) },
 		Trouble: func(_, request string, err error) {
+			if failover.DelayOf(err) != nil { // WaitTrace logs it
+				return
+			}
 			switch request {
 			case RequestOpen: // the error names the store
 				err = notOpenError{fmt.Errorf("%w; waiting for it", err)}
@@ -112,7 +118,11 @@ func (l Log) Trace() *tenure.Trace {
 			}
 			trouble(err)
 		},
-		Elected: func(info tenure.TermInfo) { l.Info("elected", "elected, token %d", info.Token) },
+		Elected: func(info tenure.TermInfo) {
+			if !l.HideElected {
+				l.Info("elected", "elected, token %d", info.Token)
+			}
+		},
 		Ended: func(info tenure.TermInfo, cause error) {
 			switch { // the other causes are logged elsewhere
 			case errors.Is(cause, tenure.ErrLost):
@@ -130,7 +140,7 @@ func (l Log) Trace() *tenure.Trace {
 		DuplicateWait: func(id, _ string, atMost time.Duration) {
 			l.Info("waiting", "member %s has another session, which may have crashed; waiting up to %v for its end", cli.Plain(id), atMost)
 		},
-	}
+	})
 }
 
 // unreachable reports whether err means that the store does not answer.

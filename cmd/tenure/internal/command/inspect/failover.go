@@ -1,0 +1,81 @@
+package inspect
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/groups"
+	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/once"
+)
+
+// This file has the notes on the wait after a failover or a loss of data.
+
+const (
+	electionWaits = "the election waits"
+	runsWait      = "runs wait"
+	movesWait     = "moves of shards wait"
+)
+
+func waitNote(e snapshot.Entry) string {
+	switch {
+	case e.Group != nil:
+		return e.Wait.Text(movesWait)
+	case e.Job != nil:
+		return e.Wait.Text(runsWait)
+	case e.Leader != nil:
+		return e.Wait.Text("a change of leader waits")
+	}
+	return e.Wait.Text(electionWaits)
+}
+
+// noteStoreWait explains why a list may lack names: the store has no key of an election whose first candidate waits.
+func noteStoreWait(cmd *cobra.Command, d *failover.Delay) {
+	if d != nil {
+		cmd.PrintErrf("tenure: %s; they may be missing here: see \"tenure status NAME\"\n", d.Text("elections without a leader wait for their own TTL, at most"))
+	}
+}
+
+// waitLines has one line for each delay, because most names of a store share theirs.
+type waitLines struct {
+	delays []failover.Delay
+	names  map[failover.Delay][]string
+}
+
+func (w *waitLines) add(name string, d *failover.Delay) {
+	if d == nil {
+		return
+	}
+	if w.names == nil {
+		w.names = map[failover.Delay][]string{}
+	}
+	if w.names[*d] == nil {
+		w.delays = append(w.delays, *d)
+	}
+	w.names[*d] = append(w.names[*d], cli.Plain(name))
+}
+
+func (w *waitLines) print(cmd *cobra.Command, subject string) error {
+	var t table
+	for _, d := range w.delays {
+		t.add(firstNames(w.names[d]) + ": " + d.Text(subject))
+	}
+	return t.print(cmd.OutOrStdout())
+}
+
+func printJobWaits(cmd *cobra.Command, waits failover.Survey, jobs []once.Job) error {
+	var w waitLines
+	for _, j := range jobs {
+		w.add(j.Name, snapshot.JobWait(waits, j))
+	}
+	return w.print(cmd, runsWait)
+}
+
+func printGroupWaits(cmd *cobra.Command, waits failover.Survey, all ...groups.Group) error {
+	var w waitLines
+	for _, g := range all {
+		w.add(g.Group, waits.Group(g.Group))
+	}
+	return w.print(cmd, movesWait)
+}

@@ -1,0 +1,46 @@
+package once
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/memberapi"
+)
+
+// costlyTTL is the longest TTL that gets no warning. With a longer one, a failover and its wait can cover a whole minute.
+const costlyTTL = 30 * time.Second
+
+// warnOfFailovers says what a failover of the store will cost, if that is much. A job between two runs has no leader that could
+// clear its election.
+func (s *Scheduler) warnOfFailovers() {
+	if ttl := s.opts.Member.TTL; ttl > costlyTTL && s.st.Capabilities().FailoverWait {
+		s.warn("", fmt.Errorf("after a failover of the store, no job begins for the TTL of %v, and jobs that are due more often miss times; "+
+			"a shorter TTL shortens that wait", ttl))
+	}
+}
+
+// readTrouble reports the failed requests of a replica. Once it has a member, that reports the waits, so the log has each once.
+type readTrouble struct {
+	direct func(error)
+	member atomic.Pointer[tenure.Member]
+}
+
+func (t *readTrouble) report(err error) {
+	if m := t.member.Load(); m != nil && failover.DelayOf(err) != nil {
+		memberapi.MemberOf(m).Trouble("", "read runs", err)
+	} else {
+		t.direct(err)
+	}
+}
+
+// warnOfPassedTimes reports the times before that of d that have passed while the task waited for its name. They get no duty.
+func (k *timekeeper) warnOfPassedTimes(d duty) {
+	first := k.roster.tasks[d.job].Schedule.Next(d.now.Add(-k.roster.waited))
+	if !first.IsZero() && first.Before(d.at) {
+		k.warn(d.job, withJob(d.job, fmt.Errorf("%w on this host for its times from %s and before %s: it has waited %v for the store",
+			ErrMissed, stamp(first), stamp(d.at), k.roster.waited.Round(time.Second))))
+	}
+}
