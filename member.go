@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/absence"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/lostorder"
@@ -42,8 +42,7 @@ type Member struct {
 	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
 	peers    *peers        // nil: Options.PeerListen is not set, or the store rules peers out
 
-	lossLogged atomic.Bool                // since the last heartbeat that was answered
-	unchecked  map[string]lostorder.Order // of ended sessions, by key; the one session that runs owns it
+	unchecked map[string]lostorder.Order // of ended sessions, by key; the one session that runs owns it
 
 	mu         sync.Mutex
 	session    *session      // nil while it is being remade
@@ -122,7 +121,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	if opts.RefusalLimit > 0 {
 		m.opts.Trace = MultiTrace(m.refusalTrace(), opts.Trace)
 	}
-	m.opts.Trace = MultiTrace(m.outageTrace(), m.opts.Trace)
+	m.opts.Trace = MultiTrace(m.outageTrace(), m.waitTrace(), m.opts.Trace)
 	if opts.History {
 		m.history = newHistorian(m)
 	}
@@ -466,14 +465,12 @@ func (m *Member) trouble(election, request string, err error) {
 	if errors.Is(err, store.ErrLeaseNotFound) {
 		return // a result, not a failure; SessionLost reports the end of this member's lease
 	}
-	loss := errors.Is(err, ErrWentBack) && !m.lossLogged.Swap(true)
 	m.note(func() {
-		m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
-		if endangers(request, err) {
-			m.failures.Add(m.opts.ID, request, err)
-		}
-		if loss {
-			m.opts.Logger.Error("the store has lost commits: restored from a backup, or emptied?", "member", m.opts.ID, "error", err)
+		if failover.DelayOf(err) == nil { // waitTrace logs a wait once
+			m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
+			if endangers(request, err) {
+				m.failures.Add(m.opts.ID, request, err)
+			}
 		}
 		if f := m.opts.Trace.Trouble; f != nil {
 			f(election, request, err)
@@ -490,7 +487,6 @@ func (m *Member) leaseNotEnded(err error) {
 
 func (m *Member) roundDone(info RoundInfo) {
 	if info.Err == nil {
-		m.lossLogged.Store(false)
 		m.absence.Answered(info.Took)
 	}
 	if f := m.opts.Trace.Round; f != nil {

@@ -189,7 +189,7 @@ func (p *peers) request(owner context.Context, r peer.Request) peer.Done {
 		res, err := m.st.Commit(failover.Vouch(ctx, r.Vouch), r.Tx)
 		done.OK, done.Revision, done.Err = res.Committed, res.Revision, err
 	}
-	if done.Err != nil && owner.Err() == nil {
+	if done.Err != nil && owner.Err() == nil && failover.DelayOf(done.Err) == nil { // an appointment that waits delays no work
 		m.trouble("", string(r.Op.Move), done.Err)
 	}
 	return done

@@ -65,6 +65,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", "join")); err != nil {
 		return err
 	}
+	r.trouble.member.Store(r.member)
 	defer g.leave(ctx)
 	pauses := retry.Backoff{Min: shortestPause, Max: time.Second, Jitter: retry.Around}
 	for ctx.Err() == nil {
@@ -84,7 +85,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 		if err := g.reconcile(during, session.Lease()); err == nil {
 			pauses.Reset()
 		} else if again, changed = time.After(pauses.Next()), nil; during.Err() == nil && !errors.Is(err, store.ErrConflict) {
-			troubleOf(r.opts.Member, "", "read runs")(err)
+			r.trouble.report(err)
 		}
 		select {
 		case <-again:
