@@ -45,7 +45,7 @@ func TestANewMemberEndsTheWaitAfterALoss(t *testing.T) {
 	w := newWorldOver(t, t.TempDir(), s.URL)
 	a := w.lead("a", "job", "--ttl", "3s", "--", "sleep", "60")
 	s.Empty()
-	a.stderr.await(a, "went back")
+	a.stderr.await(a, "has lost data")
 	a.signal(syscall.SIGKILL)
 	a.wait()
 	w.start("run", "job", "--ttl", "3s", "--", "true").expect(0)
