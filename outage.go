@@ -7,15 +7,20 @@ import (
 	"github.com/tenure-go/tenure/internal/silence"
 )
 
-// outageTrace returns the trace that logs the start and the end of each outage of the store.
+// outageTrace returns the trace that logs the start and the end of each outage of the store, and its new warnings.
 func (m *Member) outageTrace() *Trace {
 	log := silence.Log{
 		Began: func(text string) { m.opts.Logger.Warn("working without the store", "member", m.opts.ID, "state", text) },
 		Ended: func(text string) { m.opts.Logger.Info("the outage is over", "member", m.opts.ID, "state", text) },
 	}
+	checkWarning := m.laterWarnings()
 	return &Trace{
 		SessionStarted: func(s SessionInfo) { log.Session(s.Heartbeat) },
-		Round:          func(r RoundInfo) { log.Round(r.Err, r.Until) },
+		Round: func(r RoundInfo) {
+			if log.Round(r.Err, r.Until); r.Err == nil {
+				checkWarning()
+			}
+		},
 	}
 }
 

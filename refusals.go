@@ -10,7 +10,7 @@ import (
 // optionalRequests are the requests that a member can lead without, and the calls that do not go to the store.
 var optionalRequests = []string{
 	"watch", "watch shards", "observe", "write history", "leave terms out of history", "end a dead lease",
-	"callback", "ask policy", requestHealth, "use the lock file", requestReadOrders, lostorder.Request,
+	"callback", "ask policy", requestHealth, "use the lock file", requestReadOrders, lostorder.Request, requestSettings,
 }
 
 // endangers reports whether a failed request needs a warning if it keeps failing. A broken watch does not: a healthy server may

@@ -1,7 +1,13 @@
 package tenure_test
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
@@ -39,4 +45,39 @@ func TestWhatTheStoreWarnsOfIsLoggedOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// changing is a store whose warning changes.
+type changing struct {
+	store.Store
+	text atomic.Value
+}
+
+func (c *changing) Warning() string { return fmt.Sprint(c.text.Load()) }
+
+func TestALaterWarningOfTheStoreIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := &changing{Store: memstore.New()}
+		defer st.Close()
+		st.text.Store("first")
+		var lines logged
+		var traced []string
+		trace := &tenure.Trace{Trouble: func(_, _ string, err error) { traced = append(traced, err.Error()) }}
+		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", Logger: lines.logger(), Trace: trace})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{"first", "first; second", "second", "", "third", "", "third"} {
+			st.text.Store(text)
+			time.Sleep(time.Minute) // virtual
+		}
+		if err := m.Close(); err != nil {
+			t.Fatal(err)
+		}
+		warnings := slices.DeleteFunc(slices.Clone(lines.all()), func(line string) bool { return !strings.HasPrefix(line, "WARN") })
+		if len(warnings) != 3 || !slices.Equal(traced, []string{"first; second", "third"}) {
+			t.Errorf("logged %q, and traced %q", lines.all(), traced)
+		}
+	})
 }
