@@ -24,12 +24,12 @@ type conn struct {
 const sessionSQL = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_select_limit = 1000000,
 	wait_timeout = 600, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1`
 
-const settingsSQL = `SHOW VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
-	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on',
+const settingsSQL = `SHOW %s VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
+	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on', 'rpl_semi_sync_master_enabled', 'rpl_semi_sync_source_enabled',
 	'group_replication_group_name', 'group_replication_single_primary_mode')`
 
 // setUp makes the session independent of the server's defaults, and refuses a server that cannot hold a store.
-func (c *conn) setUp(ctx context.Context, used bool) error {
+func (c *conn) setUp(ctx context.Context, used bool) (err error) {
 	if used { // switching autocommit on would commit what the program has left open
 		if _, err := c.ExecContext(ctx, "ROLLBACK AND NO CHAIN NO RELEASE"); err != nil {
 			return err
@@ -38,7 +38,7 @@ func (c *conn) setUp(ctx context.Context, used bool) error {
 	if _, err := c.ExecContext(ctx, sessionSQL); err != nil {
 		return err
 	}
-	if err := c.readSettings(ctx); err != nil {
+	if c.settings, err = c.readSettings(ctx, "SESSION"); err != nil {
 		return err
 	}
 	if level := cmp.Or(c.settings["transaction_isolation"], c.settings["tx_isolation"]); level != "REPEATABLE-READ" && level != "READ-COMMITTED" {
@@ -46,38 +46,43 @@ func (c *conn) setUp(ctx context.Context, used bool) error {
 			return err
 		}
 	}
+	if err = checkSettings(c.settings); err == nil && c.knowsGalera() {
+		_, err = c.ExecContext(ctx, "SET wsrep_sync_wait = 7, wsrep_dirty_reads = 0")
+	}
+	return err
+}
+
+// checkSettings refuses a server that cannot hold a store.
+func checkSettings(s map[string]string) error {
 	var packet int
-	_, _ = fmt.Sscan(c.settings["max_allowed_packet"], &packet) // 0: a proxy hides it
-	switch s := c.settings; {
+	_, _ = fmt.Sscan(s["max_allowed_packet"], &packet) // 0: a proxy hides it
+	switch {
 	case packet > 0 && packet < leastPacket:
 		return refusal(store.ErrUnsupported, "max_allowed_packet is %d, too little for a full store: set it to at least %d", packet, leastPacket)
 	case s["log_bin"] == "ON" && s["binlog_format"] == "STATEMENT":
 		return refusal(store.ErrUnsupported, "binlog_format is STATEMENT, so replicas would skip Tenure's writes: set it to ROW or MIXED")
 	case s["group_replication_group_name"] != "" && s["group_replication_single_primary_mode"] == "OFF":
 		return refusal(store.ErrUnsupported, "Group Replication has several primaries, whose reads can be stale: use single-primary mode")
-	case c.knowsGalera():
-		_, err := c.ExecContext(ctx, "SET wsrep_sync_wait = 7, wsrep_dirty_reads = 0")
-		return err
 	}
 	return nil
 }
 
-func (c *conn) readSettings(ctx context.Context) error {
-	rows, err := c.QueryContext(ctx, settingsSQL)
+func (c *conn) readSettings(ctx context.Context, scope string) (map[string]string, error) {
+	rows, err := c.QueryContext(ctx, fmt.Sprintf(settingsSQL, scope))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { _ = rows.Close() }() // Err reports a failure
-	c.settings = map[string]string{}
+	settings := map[string]string{}
 	for rows.Next() {
 		var name string
 		var value sql.NullString
 		if err := rows.Scan(&name, &value); err != nil {
-			return err
+			return nil, err
 		}
-		c.settings[name] = value.String
+		settings[name] = value.String
 	}
-	return rows.Err()
+	return settings, rows.Err()
 }
 
 func (c *conn) knowsGalera() bool { return c.settings["wsrep_on"] != "" }

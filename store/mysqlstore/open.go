@@ -18,17 +18,26 @@ type Options struct {
 	Name string
 	// ReadOnly opens the store for List and Watch only. It makes no table, and a store without one is empty.
 	ReadOnly bool
+	// Synchronous says that a failover loses no commit, and that the old primary stops first, as with a shared or mirrored disk. Nothing
+	// waits after a failover then. Semisynchronous replication does not qualify: it falls back to asynchronous.
+	Synchronous bool
 }
 
 // Store is a store in MySQL or MariaDB. It implements store.Store.
 type Store struct {
 	*regstore.Store
 	registers *registers
-	warning   string
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.warning }
+func (s *Store) Warning() string { return s.registers.settings.Warning() }
+
+// Capabilities implements store.Store.
+func (s Store) Capabilities() store.Capabilities {
+	c := s.Store.Capabilities()
+	c.Forgetful = s.registers.settings.Forgetful()
+	return c
+}
 
 // Open opens a store in the database that db has selected. db must use github.com/go-sql-driver/mysql. The store takes two of its
 // connections for itself, so that heartbeats never wait for the program's queries, and closes them afterwards. It leaves db open.
@@ -66,17 +75,10 @@ func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{registers: r}
-	forgetful, powerLoss := false, "nothing that was acknowledged"
-	switch flush := settings["innodb_flush_log_at_trx_commit"]; {
-	case flush == "0":
-		forgetful, powerLoss = true, "the commits of the last second, also in a crash of the server alone"
-		s.warning = "mysql: innodb_flush_log_at_trx_commit is 0, so a crash of the server loses commits, and two members may then lead: set it to 1"
-	case flush == "2", settings["log_bin"] == "ON" && settings["sync_binlog"] != "1":
-		powerLoss = "the last commits, unless innodb_flush_log_at_trx_commit and sync_binlog are 1"
-	}
+	r.settings.Start(r.judge(settings), r.judgeAgain)
 	// A new primary may show a seat that another member has taken since. So a member confirms its seat with a write, and writes
 	// wait after a failover.
-	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss, VisibleEarly: true, Forgetful: forgetful})
+	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss(settings), VisibleEarly: true})
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

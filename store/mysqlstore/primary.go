@@ -167,6 +167,7 @@ func (r *registers) note(c *conn, before, got row) error {
 	r.mu.Unlock()
 	if before.server != "" && before.server != got.server {
 		r.pool.retire(c.generation) // the other connection may still lead to the former primary
+		r.settings.Expire()
 	}
 	if wait {
 		return refusal(store.ErrUnavailable, "the store has vanished from the table %s; waiting %v for a restore", r.table, restoreTime)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -28,6 +29,7 @@ const (
 type registers struct {
 	pool           *pool
 	opts           Options
+	settings       recheck.Settings
 	table, account string // quoted; set before the registers are shared
 
 	seatWatches atomic.Int64
@@ -196,6 +198,10 @@ func (r *registers) swap(ctx context.Context, name string, old regstore.Version,
 			switch at, err = r.read(ctx, c, name, noValue); {
 			case err != nil:
 				return err
+			case at.promoted() && !failover && r.losesNoCommit(c):
+				if at, err = r.adopt(ctx, c, at); err != nil {
+					return err
+				}
 			case at.promoted() && !failover:
 				return &revisions.PromotedError{SwapBook: r.recordFailover}
 			case at.version != old, at.promoted() != failover:
@@ -212,10 +218,25 @@ func (r *registers) swap(ctx context.Context, name string, old regstore.Version,
 	return next, nil
 }
 
+// adopt makes the present server the writer of the book, and records no failover. It returns a new read.
+func (r *registers) adopt(ctx context.Context, c *conn, at row) (row, error) {
+	statement := "UPDATE " + r.table + " SET server = " + literal(at.server) + c.onlyOn(at.server) +
+		" AND " + r.key(regstore.Book) + " AND server = " + literal(at.writer)
+	if _, err := affects(ctx, c, statement); err != nil {
+		return row{}, err
+	}
+	return r.read(ctx, c, regstore.Book, noValue)
+}
+
+// onlyOn returns the WHERE clause that limits a write to one server, while that is writable.
+func (c *conn) onlyOn(server string) string {
+	return " WHERE " + c.server() + " = " + literal(server) + " AND " + c.writable() + " AND " + c.intact()
+}
+
 // writeSQL returns a statement that swaps a register, but only on the server that has answered a read, and while that is writable.
 func (r *registers) writeSQL(c *conn, at row, name string, old, next regstore.Version, value []byte) string {
 	server := literal(at.server)
-	where := " WHERE " + c.server() + " = " + server + " AND " + c.writable() + " AND " + c.intact()
+	where := c.onlyOn(at.server)
 	if old == "" {
 		return fmt.Sprintf("INSERT INTO %s (store, name, format, version, server, value) SELECT %s, %s, %d, %s, %s, %s FROM DUAL%s",
 			r.table, literal(r.opts.Name), literal(name), format, literal(next), server, literal(value), where)
@@ -252,4 +273,7 @@ func affects(ctx context.Context, c *conn, statement string) (bool, error) {
 func (r *registers) Limit() int { return limit }
 
 // Close implements regstore.Registers.
-func (r *registers) Close() error { return r.pool.close() }
+func (r *registers) Close() error {
+	r.settings.Close()
+	return r.pool.close()
+}

@@ -69,7 +69,7 @@ func openURL(ctx context.Context, text string, opts storeurl.Options) (store.Sto
 	if err != nil {
 		return nil, err
 	}
-	st, err := open(ctx, p, Options{Name: u.params["name"], ReadOnly: opts.ReadOnly})
+	st, err := open(ctx, p, Options{Name: u.params["name"], ReadOnly: opts.ReadOnly, Synchronous: u.params["synchronous"] == "on"})
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ type mysqlURL struct {
 
 var (
 	fileParams = []string{"socket", urlparams.CACert, urlparams.Cert, urlparams.CertKey}
-	ownParams  = []string{"name", "user", "password", "allowcleartextpasswords"}
+	ownParams  = []string{"name", "synchronous", "user", "password", "allowcleartextpasswords"}
 	// otherNames are the names that other clients give to a parameter.
 	otherNames = map[string]string{
 		"unixsocket": "socket", "socketpath": "socket", "username": "user",
@@ -174,9 +174,11 @@ func parseParams(query string) (map[string]string, error) {
 		case key == "sslidentity":
 			return nil, errors.New("sslidentity names a PKCS #12 file: convert it to PEM, and give cert=FILE and certkey=FILE")
 		case !slices.Contains(ownParams, key) && !slices.Contains(fileParams, key) && tlsSwitches[key] == nil:
-			return nil, fmt.Errorf("unknown parameter %.40q: want name, socket, ssl-mode, cacert, cert or certkey", name)
+			return nil, fmt.Errorf("unknown parameter %.40q: want name, synchronous, socket, ssl-mode, cacert, cert or certkey", name)
 		case err != nil || value == "" || params[key] != "":
 			return nil, fmt.Errorf("invalid parameter %q: give it once, with a value, and write %% as %%25", name)
+		case key == "synchronous" && value != "on" && value != "off":
+			return nil, fmt.Errorf("invalid parameter %q: want on or off", name)
 		case tlsSwitches[key] != nil && tlsSwitches[key][paramKey(value)] == 0:
 			return nil, fmt.Errorf("invalid parameter %q: want one of %s", name, valuesOf(key))
 		}

@@ -1,0 +1,63 @@
+package mysqlstore
+
+import (
+	"context"
+
+	"github.com/tenure-go/tenure/store/internal/recheck"
+)
+
+const (
+	flushSetting = "innodb_flush_log_at_trx_commit"
+	losesNothing = "nothing that was acknowledged"
+)
+
+// powerLoss returns the field of store.Capabilities.
+func powerLoss(settings map[string]string) string {
+	switch flush := settings[flushSetting]; {
+	case flush == "0":
+		return "the commits of the last second, also in a crash of the server alone"
+	case flush == "2", settings["log_bin"] == "ON" && settings["sync_binlog"] != "1":
+		return "the last commits, unless " + flushSetting + " and sync_binlog are 1"
+	}
+	return losesNothing
+}
+
+// againstSynchronous returns a setting that contradicts Options.Synchronous, or "".
+func againstSynchronous(settings map[string]string) string {
+	switch {
+	case settings["rpl_semi_sync_master_enabled"] == "ON", settings["rpl_semi_sync_source_enabled"] == "ON":
+		return "the server replicates semisynchronously, which falls back to asynchronous"
+	case powerLoss(settings) != losesNothing:
+		return flushSetting + " or sync_binlog is not 1"
+	}
+	return ""
+}
+
+func (r *registers) judge(settings map[string]string) (v recheck.Verdict) {
+	switch against := againstSynchronous(settings); {
+	case settings[flushSetting] == "0":
+		v.Warning = "mysql: " + flushSetting + " is 0, so a crash of the server loses commits, and two members may then lead: set it to 1"
+	case r.opts.Synchronous && against != "":
+		v.Warning = "mysql: synchronous=on is set, but " + against + ", so two members may lead after a failover: remove synchronous=on"
+	}
+	v.Forgetful = v.Warning != ""
+	return v
+}
+
+// judgeAgain also warns of a setting for which the next login will refuse the server.
+func (r *registers) judgeAgain(ctx context.Context) (v recheck.Verdict, err error) {
+	err = r.do(ctx, func(ctx context.Context, c *conn) error {
+		now, err := c.readSettings(ctx, "GLOBAL")
+		v = r.judge(now)
+		if unfit := checkSettings(now); unfit != nil {
+			v.Warning = recheck.Join(v.Warning, unfit.Error())
+		}
+		return err
+	})
+	return v, err
+}
+
+// losesNoCommit reports whether the server of c has all commits of the last one. A setting of either can contradict the user.
+func (r *registers) losesNoCommit(c *conn) bool {
+	return r.opts.Synchronous && !r.settings.Forgetful() && againstSynchronous(c.settings) == ""
+}
