@@ -25,17 +25,19 @@
 //
 // # Failover
 //
-// With synchronous replication (synchronous_standby_names, and synchronous_commit on or higher) set Options.Synchronous, and
-// leaders lead on after a promotion. If every standby confirms each commit, nothing else changes. With more standbys, as with ANY 1
-// of two, the promoted one may lack acknowledged commits, and the other one may still follow the old primary. Then commits and
-// elections wait for the longest TTL, counted from when a standby confirms a write of the new primary, and tokens go on a million
-// higher. Give all servers the same synchronous_standby_names. When a standby leaves, commits wait for 2 s.
+// Leaders lead on after a promotion that has lost none of the store's commits. docs/guide/failover.md says what waits.
+//
+// With synchronous replication (synchronous_standby_names, and synchronous_commit on or higher) set Options.Synchronous. If every
+// standby confirms each commit, nothing waits. With more standbys, as with ANY 1 of two, the promoted one may lack acknowledged commits,
+// and the other one may still follow the old primary. Then elections without a leader wait for their TTL, counted from when a standby
+// confirms a write of the new primary, and tokens go on a million higher. Give all servers the same synchronous_standby_names. When a
+// standby leaves, commits wait for 2 s. While members run, the store compares the option with the server's settings each minute.
 //
 // If somebody cancels the wait for a standby, the write fails with [store.ErrUnavailable]: its outcome is unknown.
 //
 // With asynchronous replication the last commits can be lost, and with them the election of a leader. The store
-// notices the promotion. Then no member is elected for the longest TTL that any lease has had, so that every
-// earlier leader has stopped, and tokens go on above all that may be lost (a million revisions). If a former
+// notices the promotion. Then an election without a leader waits for its longest TTL, so that such a
+// leader has stopped, and tokens go on above all that may be lost (a million revisions). If a former
 // primary goes on beside the new one, each elects a leader: the tool that promotes a standby must stop the
 // former primary first.
 //

@@ -2,7 +2,13 @@
 
 package pgstore
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+)
 
 func TestAStoreIsForgetfulIfItWronglyExpectsASynchronousStandby(t *testing.T) {
 	t.Parallel()
@@ -12,4 +18,33 @@ func TestAStoreIsForgetfulIfItWronglyExpectsASynchronousStandby(t *testing.T) {
 			t.Errorf("Synchronous %v: Forgetful is %v", synchronous, got)
 		}
 	}
+}
+
+func TestReplicationThatChangesLaterIsJudged(t *testing.T) {
+	t.Parallel()
+	srv := pgtest.New(t)
+	url := srv.URL("postgres")
+	plain, on := open(t, url, Options{}), open(t, url, Options{Synchronous: true})
+	await := func(st *Store, warning string, forgetful bool) {
+		t.Helper()
+		testenv.Eventually(t, "the warning is: "+warning, func() bool {
+			st.settings.Expire()
+			got := st.Warning()
+			return strings.Contains(got, warning) && (got == "") == (warning == "") && st.Capabilities().Forgetful == forgetful
+		})
+	}
+	set(t, srv, "synchronous_standby_names = '*'")
+	await(plain, synchronousHint, false)
+	await(on, "", false)
+	for param, want := range map[string]string{"": synchronousHint, "&synchronous=off": ""} {
+		st, err := OpenURL(t.Context(), url+param)
+		testenv.Check(t, err)
+		if got := st.Warning(); got != want {
+			t.Errorf("a URL with %q warns %q", param, got)
+		}
+		testenv.Check(t, st.Close())
+	}
+	set(t, srv, "synchronous_standby_names = ''")
+	await(plain, "", false)
+	await(on, "synchronous_standby_names is empty", true)
 }

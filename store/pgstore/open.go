@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
 	"github.com/tenure-go/tenure/store/internal/feed"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
@@ -28,9 +29,9 @@ type Options struct {
 	// ReadOnly opens the store for List and Watch only. It also works on a standby; watches poll there.
 	ReadOnly bool
 	// Synchronous says that the servers replicate synchronously, so that a standby which is
-	// promoted has every commit. Elections then go on at once after a failover. By default they
-	// wait for the longest TTL, because the commit that elected a leader may be lost. If the server's
-	// settings say otherwise, the store has a Warning.
+	// promoted has every commit. Elections then go on at once after a failover. By default those
+	// without a leader wait for their TTL, because the commit that elected one may be lost. If the server's
+	// settings contradict this option, set or not, the store has a Warning.
 	Synchronous bool
 	// OneConnection makes the store hold one connection instead of two or more. Watches then read the database every 200 ms, so they
 	// see the commits of others that much later. A call that has waited for a quarter of its time, or for a second, opens another
@@ -38,6 +39,7 @@ type Options struct {
 	OneConnection bool
 
 	oneIdle bool    // calls behave as with OneConnection, but watches keep their own connection
+	noHint  bool    // the URL says synchronous=off
 	lender  *lender // of FromDB
 }
 
@@ -50,7 +52,7 @@ type Store struct {
 	schema      string
 	readOnly    bool
 	synchronous bool
-	forgetful   bool // Options.Synchronous turns off the wait after a promotion, and the server's settings contradict it
+	settings    recheck.Settings
 	warning     string
 	tables      tables
 	terms       fencedTerms
@@ -165,9 +167,10 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	if err = s.login(ctx); err == nil {
 		err = s.prepare(ctx)
 	}
-	if err == nil && s.synchronous && !s.readOnly {
-		s.warning, err = s.checkReplication(ctx)
-		s.forgetful = s.warning != ""
+	if err == nil && !s.readOnly && (s.synchronous || !opts.noHint) {
+		var first recheck.Verdict
+		first, err = s.checkReplication(ctx)
+		s.settings.Start(first, s.checkReplication)
 	}
 	if err != nil {
 		s.close(err)
@@ -178,7 +181,9 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 }
 
 // Warning says if the server does not replicate as Options.Synchronous says; see [store.Warning].
-func (s *Store) Warning() string { return s.tables.addWarning(s.warning) }
+func (s *Store) Warning() string {
+	return s.tables.addWarning(recheck.Join(s.settings.Warning(), s.warning))
+}
 
 // Capabilities implements store.Store.
 func (s *Store) Capabilities() store.Capabilities {
@@ -189,7 +194,7 @@ func (s *Store) Capabilities() store.Capabilities {
 		ForeignRevoke: true,
 		EveryChange:   true,
 		VisibleEarly:  s.synchronous,
-		Forgetful:     s.forgetful,
+		Forgetful:     s.settings.Forgetful(),
 		MaxOps:        512,
 		MaxValue:      1 << 20,
 		MinTTL:        100 * time.Millisecond,
@@ -206,6 +211,7 @@ func (s *Store) Close() error {
 			f.tail.End(store.ErrClosed)
 		}
 		s.mu.Unlock()
+		s.settings.Close()
 		s.observer.Close()
 		s.commits.Close()
 		s.running.Wait()

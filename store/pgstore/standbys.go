@@ -101,6 +101,9 @@ func (s *replicated) Commit(ctx context.Context, tx store.Tx) (store.Result, err
 func (s *replicated) checkStandbys(ctx context.Context) error {
 	for began := time.Now(); ; retry.Sleep(ctx, recountPause) {
 		n, err := s.countStandbys(ctx)
+		if err == nil && n.required == 0 && !s.settings.Forgetful() {
+			s.settings.Expire()
+		}
 		if err != nil || !n.spare() {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 )
 
 // A server that waits for a synchronous standby has committed already, and cannot roll back. If somebody cancels the statement or
@@ -42,20 +43,27 @@ func waitWasCancelled(conn *pgx.Conn) bool {
 	return data[cancelledKey] != nil
 }
 
-// checkReplication returns a warning if the server does not replicate as Options.Synchronous says.
-func (s *Store) checkReplication(ctx context.Context) (warning string, err error) {
-	var standbys, commit string
+const synchronousHint = "postgres: the server replicates synchronously, but synchronous=on is not set, so jobs and free elections wait for their TTL " +
+	"after a failover: add synchronous=on to the URL of all members if only a synchronous standby is ever promoted, or else synchronous=off"
+
+// checkReplication compares the server's settings with Options.Synchronous.
+func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
+	var standbys, commit, lack string
 	err = s.call(ctx, firstRow(&standbys, &commit), "SELECT current_setting('synchronous_standby_names'), current_setting('synchronous_commit')")
 	switch {
 	case err != nil:
-		return "", err
+		return v, err
 	case standbys == "":
-		warning = "synchronous_standby_names is empty"
+		lack = "synchronous_standby_names is empty"
 	case commit == "off" || commit == "local":
-		warning = "synchronous_commit is " + commit
-	default:
-		return "", nil
+		lack = "synchronous_commit is " + commit
+	case !s.synchronous:
+		v.Warning = synchronousHint
 	}
-	return "postgres: synchronous=on is set, but " + warning + ", so two members may lead after a failover: " +
-		"remove synchronous=on, unless the storage itself replicates each commit", nil
+	if s.synchronous && lack != "" {
+		v.Forgetful = true // the option turns off the wait after a promotion
+		v.Warning = "postgres: synchronous=on is set, but " + lack + ", so two members may lead after a failover: " +
+			"remove synchronous=on, unless the storage itself replicates each commit"
+	}
+	return v, nil
 }

@@ -82,7 +82,7 @@ func splitPostgres(rest string) (libpq string, opts Options, err error) {
 		case name == synchronousParam && value == "on":
 			opts.Synchronous = true
 		case name == synchronousParam && value == "off":
-			opts.Synchronous = false
+			opts.Synchronous, opts.noHint = false, true
 		case name == oneConnectionParam && (value == "on" || value == "off"):
 			opts.OneConnection = value == "on"
 		case name == oneConnectionParam:

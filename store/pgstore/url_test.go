@@ -26,7 +26,7 @@ func TestURLsOfPostgres(t *testing.T) {
 		"//h/d?synchronous=":      {says: "synchronous=on"},
 		"//u:p?w@h/d?schema=a":    {libpq: "postgres://u:p?w@h/d", opts: Options{Schema: "a"}},
 		"//h?schema=a@b":          {libpq: "postgres://h", opts: Options{Schema: "a@b"}},
-		"//h/d?&synchronous=off&": {libpq: "postgres://h/d"},
+		"//h/d?&synchronous=off&": {libpq: "postgres://h/d", opts: Options{noHint: true}},
 		"u@h/d":                   {says: "want postgres://"},
 	} {
 		libpq, opts, err := splitPostgres(text)
