@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -34,11 +35,11 @@ type Options struct {
 // Store is a store in Consul. It implements store.Store.
 type Store struct {
 	*regstore.Store
-	warning string
+	settings *recheck.Settings
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.warning }
+func (s *Store) Warning() string { return s.settings.Warning() }
 
 // Open opens a store through an agent of Consul, which is a client or a server. The address is HOST:PORT, http://HOST:PORT,
 // https://HOST:PORT or unix://PATH; by default it comes from CONSUL_HTTP_ADDR, or is localhost:8500. Open fails if the agent does not
@@ -48,13 +49,15 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{Store: regstore.New(r, regstore.Options{
+	s := &Store{settings: &r.settings, Store: regstore.New(r, regstore.Options{
 		Name: "consul", PowerLoss: "nothing that was acknowledged, while a majority of the servers keep their disks",
 	})}
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(r.atStart(err), s.Close())
 	}
-	s.warning = r.warning(ctx)
+	if first, err := r.judge(ctx); err == nil { // the agent would log each request that the token has no right to
+		r.settings.Start(first, r.judge)
+	}
 	return s, nil
 }
 
@@ -121,8 +124,8 @@ func checkAddress(address string) error {
 	return errors.New("invalid address of the agent: want HOST:PORT, with a port of at most 65535")
 }
 
-// warning reads the settings of the agent. It returns "" if the token gives no right to do so.
-func (r *registers) warning(ctx context.Context) string {
+// judge reads the settings of the agent.
+func (r *registers) judge(ctx context.Context) (v recheck.Verdict, err error) {
 	var agent struct {
 		DebugConfig struct {
 			DevMode                   bool
@@ -136,15 +139,15 @@ func (r *registers) warning(ctx context.Context) string {
 	}
 	ctx, cancel := bound(ctx, requestTime)
 	defer cancel()
-	_, err := r.client.Raw().Query("/v1/agent/self", &agent, (&api.QueryOptions{Token: r.token()}).WithContext(ctx))
+	_, err = r.client.Raw().Query("/v1/agent/self", &agent, (&api.QueryOptions{Token: r.token()}).WithContext(ctx))
 	election, _ := time.ParseDuration(agent.DebugConfig.ConsulRaftElectionTimeout) // 0: it is missing
 	switch {
 	case err != nil:
 	case agent.DebugConfig.DevMode:
-		return "consul: the server runs with -dev, so it forgets all elections when it ends: start it with -server and -data-dir instead"
+		v.Warning = "consul: the server runs with -dev, so it forgets all elections when it ends: start it with -server and -data-dir instead"
 	case agent.Stats.Raft.Others > 0 && election > time.Second:
-		return "consul: raft_multiplier is above 1, so a failover of the servers takes many seconds, and leaders with a shorter TTL lose their seats: " +
+		v.Warning = "consul: raft_multiplier is above 1, so a failover of the servers takes many seconds, and leaders with a shorter TTL lose their seats: " +
 			"set performance { raft_multiplier = 1 } on all servers"
 	}
-	return ""
+	return v, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -25,6 +26,7 @@ const requestTime = 5 * time.Second
 
 // registers are the keys of a folder.
 type registers struct {
+	settings  recheck.Settings
 	client    *api.Client
 	silence   *silence.Detector
 	conf      api.Config
@@ -124,6 +126,7 @@ func (r *registers) Limit() int { return limit }
 
 // Close implements regstore.Registers.
 func (r *registers) Close() error {
+	r.settings.Close()
 	r.conf.HttpClient.CloseIdleConnections()
 	return nil
 }

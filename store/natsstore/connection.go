@@ -24,10 +24,11 @@ type connection struct {
 	client    jetstream.JetStream
 	conf      jetstream.StreamConfig // of the stream, as open has found it
 	limit     int                    // of a value
-	warnings  []string
-	url       string             // of the server that answered first
-	abort     context.CancelFunc // closes the socket
-	announced []string           // the other servers of the cluster, as of the dial
+	warnings  []string               // about the rights
+	risks     []string               // of the stream, when the connection was made
+	url       string                 // of the server that answered first
+	abort     context.CancelFunc     // closes the socket
+	announced []string               // the other servers of the cluster, as of the dial
 	refusals  refusals
 	filters   atomic.Bool               // the server has accepted a consumer of the book alone
 	bookFound atomic.Pointer[time.Time] // when hasBook last asked with success

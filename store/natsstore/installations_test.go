@@ -307,3 +307,19 @@ func TestAClusterKeepsThreeCopiesOrWarns(t *testing.T) {
 		cancel()
 	}
 }
+
+func TestAStreamThatIsEditedLaterGetsAWarning(t *testing.T) {
+	t.Parallel()
+	st, err := Open(t.Context(), address(t), Options{Name: "edited"})
+	testenv.Check(t, err)
+	defer st.Close()
+	js := admin(t, address(t))
+	stream, err := js.Stream(t.Context(), "KV_edited")
+	testenv.Check(t, err)
+	conf := stream.CachedInfo().Config
+	conf.MaxAge = time.Hour
+	_, err = js.UpdateStream(t.Context(), conf)
+	testenv.Check(t, err)
+	st.settings.Expire()
+	testenv.Eventually(t, "the store warns", func() bool { return strings.Contains(st.Warning(), "max_age") })
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -33,12 +34,13 @@ type Options struct {
 // Store is a store in NATS. It implements store.Store.
 type Store struct {
 	*regstore.Store
-	warning   string
+	warning   string // about the address and the rights
+	settings  *recheck.Settings
 	admission *admission
 }
 
 // Warning says what in the address, the rights or the configuration of the stream can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.warning }
+func (s *Store) Warning() string { return recheck.Join(s.warning, s.settings.Warning()) }
 
 // Grant implements store.Store. It fails if the server refuses the store its first consumer. Open does not, because a program that
 // only changes a key needs none.
@@ -73,7 +75,8 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	if !opts.ReadOnly {
 		r.apply(ctx)
 	}
-	return &Store{warning: strings.Join(warnings, "; "), admission: &r.admission, Store: regstore.New(r, regstore.Options{
+	r.settings.Start(recheck.Verdict{Warning: recheck.Join(c.risks...)}, r.judgeAgain)
+	return &Store{settings: &r.settings, warning: strings.Join(warnings, "; "), admission: &r.admission, Store: regstore.New(r, regstore.Options{
 		Name: "nats", PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers`,
 	})}, nil
 }

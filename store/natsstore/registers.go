@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -27,6 +28,7 @@ const (
 
 // registers are the subjects of a stream.
 type registers struct {
+	settings  recheck.Settings
 	link      *redial.Link[*connection]
 	admission admission
 	*regstore.BookMirror
@@ -169,5 +171,6 @@ func (r *registers) Limit() int {
 func (r *registers) Close() error {
 	r.Stop()
 	r.link.Close()
+	r.settings.Close()
 	return nil
 }

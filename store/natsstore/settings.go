@@ -1,6 +1,7 @@
 package natsstore
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 )
 
 const (
@@ -98,4 +100,19 @@ func risksOf(info *jetstream.StreamInfo) (all []string) {
 		all = append(all, fmt.Sprintf("nats: one server of the cluster %q has the stream %s alone: run \"nats stream edit %[2]s --replicas 3\"", in.Name, conf.Name))
 	}
 	return all
+}
+
+// judgeAgain reads the settings of the stream, which an operator can edit at any time.
+func (r *registers) judgeAgain(ctx context.Context) (v recheck.Verdict, err error) {
+	c, _ := r.link.Current()
+	stream, err := c.find(ctx)
+	if err != nil {
+		return v, err
+	}
+	all := risksOf(stream.CachedInfo())
+	if flaw := flawOf(stream.CachedInfo().Config, c.subject); flaw != "" {
+		all = append(all, fmt.Sprintf("nats: the stream %s now %s: undo that change, because members refuse this stream when they connect", c.name, flaw))
+	}
+	v.Warning = recheck.Join(all...)
+	return v, nil
 }

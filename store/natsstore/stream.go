@@ -56,7 +56,7 @@ func (c *connection) open(ctx context.Context, before *connection) (err error) {
 		return fail(err)
 	}
 	c.conf = stream.CachedInfo().Config
-	c.warnings = append(c.warnings, risksOf(stream.CachedInfo())...)
+	c.risks = risksOf(stream.CachedInfo())
 	return c.adopt(stream)
 }
 

@@ -24,15 +24,15 @@
 // keeps over a restart is a matter of its persistence: with "appendonly yes" it loses up to a second, with
 // "appendfsync always" nothing. Without persistence it comes back empty.
 //
-// Redis replicates asynchronously, so a failover can lose the newest writes. Members notice that: tokens go on rising as long
-// as one member remembers them, and nobody takes a seat before the longest TTL has passed. But while a master is cut off from
+// Redis replicates asynchronously, so a failover can lose the newest writes. So the store records the replication ID of its master. On
+// another master, tokens go on a million higher, and elections without a leader wait for their TTL; see docs/guide/failover.md. Terms
+// that the new master knows go on. The restart of a lone server is no failover. But while a master is cut off from
 // its replicas, it still answers the members on its side, and members on the other side may elect another leader. To prevent
 // that, set Options.Replicas: each write then has to reach so many replicas. With it, a master that is cut off confirms no
 // renewals, and its leader stops in time. Use a majority: one replica of two, or two of four.
 //
-// Even then the promoted replica may lack confirmed writes, and the others may still follow the old master. So the store records the
-// replication ID of its master. On another master, commits and elections wait for the longest TTL, counted from when a majority confirms
-// a write there, and tokens go on a million higher. Terms that the new master knows go on. A commit also waits for up to 2 s for the
+// Even then the promoted replica may lack confirmed writes, and the others may still follow the old master. So the wait counts
+// from when a majority confirms a write on the new master. A commit also waits for up to 2 s for the
 // replicas beyond the majority, so a planned failover among healthy servers loses none.
 //
 // With Sentinel, the default is a majority as soon as the sentinels know two or more replicas. Sentinels remember removed replicas, so
@@ -41,7 +41,8 @@
 //
 // The store replaces a connection that has fallen silent, or that leads to a replica. It takes no answer from a replica.
 //
-// Open refuses a server that may evict keys (maxmemory-policy). [store.Warning] says if a failover can lose writes.
+// Open refuses a server that may evict keys (maxmemory-policy). [store.Warning] says if a failover can lose writes, or if eviction
+// was turned on later. While members run, the store reads INFO each minute, and when the master or its number of replicas changes.
 //
 // While the memory of the server is full, puts and grants fail. Renewals, deletions and revocations still work.
 //

@@ -129,3 +129,14 @@ func TestALifecycleRuleGetsAWarning(t *testing.T) {
 		t.Errorf("the warning is %q", warning)
 	}
 }
+
+func TestABucketThatIsVersionedLaterGetsAWarning(t *testing.T) {
+	t.Parallel()
+	s := s3test.New(t)
+	st := opened(t, at(s.Endpoint()))
+	administer(t, s, http.MethodPut, "/app?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+	_, err := st.Grant(t.Context(), testenv.Patience)
+	if warning := store.Warning(st); err != nil || !strings.Contains(warning, "is versioned") {
+		t.Errorf("%v, and the warning is %q", err, warning)
+	}
+}

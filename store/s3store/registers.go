@@ -37,7 +37,7 @@ const (
 // registers are the objects of a folder. A version is an ETag.
 type registers struct {
 	*client
-	probed   atomic.Pointer[string] // the warning of the probe that has passed
+	probed   atomic.Pointer[string] // the warning of the last write; nil until a probe has passed
 	opened   atomic.Bool            // a store over the registers has worked
 	unquoted atomic.Bool            // the server wants the ETag of a write without its quotes
 }
@@ -156,6 +156,9 @@ func (r *registers) put(ctx context.Context, name string, old regstore.Version, 
 	switch {
 	case err != nil:
 	case a.status == http.StatusOK:
+		if r.probed.Load() != nil {
+			r.probed.Store(new(r.warning(a.header)))
+		}
 		version, err := versionOf(a)
 		return version, a.header, err
 	case a.status == http.StatusPreconditionFailed, a.absent() && old != "":
