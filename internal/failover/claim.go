@@ -14,12 +14,13 @@ type Claim struct {
 	Shards       []string // groups in which it only requires a seat; they pass if the sender vouches
 	Appointments []string // keys that it requires, writes or deletes
 	EndsSession  bool     // a deputy marks a session
-	Shared       bool     // it chooses names of jobs, or writes data outside any term
+	Names        bool     // it chooses names of jobs
+	Shared       bool     // it writes data outside any term
 }
 
 // Empty reports whether the claim names nothing.
 func (c Claim) Empty() bool {
-	return len(c.Elections)+len(c.Groups)+len(c.Shards)+len(c.Appointments) == 0 && !c.Shared
+	return len(c.Elections)+len(c.Groups)+len(c.Shards)+len(c.Appointments) == 0 && !c.Names && !c.Shared
 }
 
 // ClaimOf returns the claim of a transaction, as a handle receives it.
@@ -48,12 +49,12 @@ func ClaimOf(tx store.Tx) Claim {
 		case appointmentKey:
 			c.Appointments = with(c.Appointments, op.Key)
 		case namesKey:
-			c.Shared = true
+			c.Names = true
 		case dataKey:
 			data = true
 		}
 	}
-	c.Shared = c.Shared || data && len(c.Elections)+len(c.Groups)+len(c.Shards) == 0
+	c.Shared = data && !c.Names && len(c.Elections)+len(c.Groups)+len(c.Shards) == 0
 	return c
 }
 

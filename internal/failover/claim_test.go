@@ -44,7 +44,7 @@ func TestClaims(t *testing.T) {
 			"the receipt of a move":   {writing(protocol.ReceiptKey("web")), failover.Claim{Elections: web}},
 			"a grant of a shard":      {writing("data/.shards/web/s/1 data/.shards/web/plan", held), failover.Claim{Elections: web, Groups: web}},
 			"a commit of a shard":     {writing("data/x", store.ModifiedAt("data/.shards/web/s/1", 7)), failover.Claim{Shards: web}},
-			"names of jobs":           {writing("data/once-guard", held), failover.Claim{Elections: web, Shared: true}},
+			"names of jobs":           {writing("data/once-guard", held), failover.Claim{Elections: web, Names: true}},
 			"data outside a term":     {writing("data/members/a"), failover.Claim{Shared: true}},
 			"an appointment":          {writing(appointment), failover.Claim{Appointments: appointed}},
 			"a deputy's mark":         {writing(protocol.EndedKey(session), store.Exists(appointment)), failover.Claim{Appointments: appointed, EndsSession: true}},

@@ -17,13 +17,14 @@
 //	F3  The commits of a cleared election pass. Those that write a group's keys or choose the names of jobs do not: a leader knows
 //	    nothing of a grant whose commit and reply were lost. A shard's holder vouches for each of its commits, as in F2.
 //	F4  Each commit that passes requires the same wait. So a second failover voids all clearances.
-//	F5  A handle renews its leases on the new primary before any seat can rest on them. The failover may have lost renewals, and
-//	    an observer that still counts from the resurrected pulse would end the lease early.
-//	F6  A handle that has seen a revision which the failover has skipped treats the failover as a loss.
+//	F5  A handle renews its leases, and a successor's, on the new primary before a seat can rest on them. The failover may have
+//	    lost renewals, and an observer that still counts from the resurrected pulse would end the lease early.
+//	F6  A handle that has seen a revision which a failover has skipped, or a failover which the primary lacks, reports a loss.
 //	F7  A member that has read nothing for a TTL passes on its offers. It may have been deposed and outlived on the old primary.
 //	F8  A deputy may only use an appointment from after the timer's start. The dismissal of an older one may be lost.
 //	F9  A holder changes an older appointment, or clears an election, only after its deputy has given that appointment up. The old
-//	    primary may live some seconds longer than assumed, and the deputy could end the lease there.
+//	    primary may live some seconds longer than assumed, and the deputy could end the lease there. This rule only
+//	    narrows that risk.
 //	F10 After a loss, no term survives, so nobody clears. A handle refuses all requests until its own leases have run out: with the
 //	    new base, their seats would look like offers. Then F1 applies.
 //

@@ -23,7 +23,7 @@ type Wait struct {
 	Longest *Error
 }
 
-// Error refuses a request during a wait. The request has had no effect.
+// Error refuses a request during a wait. Without Loss, the request has had no effect.
 type Error struct {
 	Loss   bool          // the store has lost commits; otherwise it only may have
 	Timer  store.LeaseID // as in Wait

@@ -31,6 +31,7 @@
 //	    If its store is away, it quits: it releases those that D4 allows, and drops the rest.
 //	D10 During the wait after a failover, a holder pings its deputy with a newer nonce. Only after the answer does it vouch for
 //	    its commits, so that they pass. It then dismisses and appoints anew, and the store lets a deputy use that appointment.
+//	    The Endpoint drops a late ping with the old nonce.
 //
 // # Keys
 //

@@ -108,6 +108,7 @@ type election struct {
 	// safe.
 	contested store.Revision
 
+	delayed  bool // a wait of the store has refused a request; we enrol before we take, so that operators see us
 	failures int
 	due      int64 // Mono; zero when nothing waits for time
 }
@@ -495,7 +496,7 @@ func (s *Session) advance(now Instant, e *election) {
 		s.do(Done{Election: e.name, Err: e.refusal})
 	case e.wish.try:
 		s.try(now, e)
-	case standing == Waiting && s.mayTake(now, e) && (enrolled || e.ahead() == 0):
+	case standing == Waiting && s.mayTake(now, e) && (enrolled || e.ahead() == 0 && !e.delayed):
 		s.take(now, e)
 	case !enrolled:
 		s.send(now, e, MoveEnrol, s.enrolTx(e, standing))
@@ -695,6 +696,7 @@ func (s *Session) failed(now Instant, e *election, move Move, err error) {
 	e.failures++
 	pause := s.retryAfter(e.failures)
 	if wait, ok := errors.AsType[waitError](err); ok {
+		e.delayed = true
 		pause = min(pause, wait.RetryAfter())
 	}
 	s.wake(e, now.Mono+int64(pause))

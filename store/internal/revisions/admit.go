@@ -68,10 +68,13 @@ func (s *Store) passWaits(ctx context.Context, k known, tx store.Tx) (sameWaits 
 		}
 		sameWaits = append(sameWaits, store.Exists(progressKey(w.timer)))
 	}
-	if k.failover.exists() {
-		err = s.refresh(ctx, k)
+	if !k.failover.exists() {
+		return sameWaits, nil
 	}
-	return sameWaits, err
+	if err := s.refresh(ctx, k); err != nil {
+		return nil, err
+	}
+	return sameWaits, s.refreshSuccessors(ctx, tx)
 }
 
 // requiredWait returns the TTL that a wait must have outlasted for a claim.
@@ -83,7 +86,7 @@ func (s *Store) requiredWait(ctx context.Context, k known, w wait, c failover.Cl
 			return w.length, err // F8, F9
 		}
 	}
-	return k.hiddenTTL(w, c, vouched), nil
+	return s.hiddenTTL(k, w, c, vouched), nil
 }
 
 // writtenDuring reports whether all keys were written after the timer's start.
@@ -94,7 +97,7 @@ func (s *Store) writtenDuring(ctx context.Context, w wait, keys []string) (bool,
 }
 
 // hiddenTTL returns the longest TTL that a hidden holder of a claim may have, or 0 if there can be none (F1, F3).
-func (k known) hiddenTTL(w wait, c failover.Claim, vouched bool) (ttl time.Duration) {
+func (s *Store) hiddenTTL(k known, w wait, c failover.Claim, vouched bool) (ttl time.Duration) {
 	seats := slices.Clone(c.Groups)
 	if !vouched {
 		seats = append(seats, c.Shards...)
@@ -106,6 +109,9 @@ func (k known) hiddenTTL(w wait, c failover.Claim, vouched bool) (ttl time.Durat
 	}
 	for _, seat := range seats {
 		ttl = max(ttl, k.ttlOf(failover.Scope(seat)))
+	}
+	if c.Names { // only the replicas of one crontab can give a job two names
+		ttl = max(ttl, k.floor(), s.leases.longest())
 	}
 	if c.Shared {
 		ttl = max(ttl, k.ttlOf(failover.Shared))

@@ -14,10 +14,6 @@ import (
 const (
 	// FailoverKey makes commits wait after a change of primary. The package documentation says how a driver writes it.
 	FailoverKey = reserved + "failover"
-	// FailoverJump is the number of revisions that a driver skips when it writes FailoverKey. The old primary may have used them.
-	FailoverJump = 1 << 20
-	// JumpKey has the store's own revision from before the last jump, in decimal.
-	JumpKey = reserved + "jump"
 
 	// assumedTTL is the length of the wait in a store that has had no lease. The old primary may have had some.
 	assumedTTL = 10 * time.Second
@@ -27,27 +23,6 @@ const (
 
 // PromotedError is the error of registers whose server has changed.
 type PromotedError = failover.PromotedError
-
-// Jump returns the writes that record a failover, except for the record. before is the store's last revision before the jump.
-func Jump(before store.Revision) []store.Op {
-	return []store.Op{store.Put(FailoverKey, nil, store.NoLease), store.Put(JumpKey, strconv.AppendInt(nil, int64(before), 10), store.NoLease)}
-}
-
-// jump has the store's own revisions that the last failover has skipped: those above from, up to to.
-type jump struct{ from, to store.Revision }
-
-func jumpOf(e store.Entry) jump {
-	before, err := strconv.ParseInt(string(e.Value), 10, 64)
-	if err != nil {
-		return jump{}
-	}
-	return jump{store.Revision(before), min(store.Revision(before)+FailoverJump, e.Modified-1)}
-}
-
-// skipped reports whether a caller's revision belongs to a commit that the last failover has lost (F6).
-func (k known) skipped(rev store.Revision) bool {
-	return k.jump.from < rev-k.Base && rev-k.Base <= k.jump.to
-}
 
 // failoverOf returns the wait of FailoverKey, in a store whose longest TTL is ttl.
 func failoverOf(e store.Entry, ttl time.Duration) wait {
@@ -101,8 +76,12 @@ func (s *Store) startTimer(ctx context.Context, k known) error {
 	// renewal makes its time count from now.
 	if _, err = s.raw.Renew(ctx, lease.ID); err == nil {
 		_, err = s.raw.Commit(ctx, store.Tx{
-			If:   []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
-			Then: []store.Op{store.Put(FailoverKey, strconv.AppendInt(nil, int64(lease.TTL), 10), lease.ID), putProgress(lease.ID, progress{Began: time.Now()})},
+			If: []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
+			Then: []store.Op{
+				store.Put(FailoverKey, strconv.AppendInt(nil, int64(lease.TTL), 10), lease.ID),
+				putProgress(lease.ID, progress{Began: time.Now()}),
+				k.putJumps(lease.ID),
+			},
 		})
 	}
 	if errors.Is(err, store.ErrLeaseNotFound) { // the caller would take it for its own lease

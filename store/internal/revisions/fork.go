@@ -25,8 +25,15 @@ func (s *Store) agrees(k known, add func(memory) bool) bool {
 	if k.Base != s.known.Base || add(s.memory) { // a late reply from under another base proves nothing
 		return true
 	}
-	s.forked, s.fresh = max(s.forked, s.high, k.Base+1), false
+	s.noteFork()
 	return false
+}
+
+// noteFork makes the next read raise the base, because the handle has seen another history. The caller holds s.mu.
+func (s *Store) noteFork() {
+	if !s.readOnly {
+		s.forked, s.fresh = max(s.forked, s.high, s.known.Base+1), false
+	}
 }
 
 // breaks reports whether an error may come from a store that is being restored.

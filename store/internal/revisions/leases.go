@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -98,7 +99,11 @@ func (o *ownLeases) stale(since waitID) (ids []store.LeaseID) {
 // refresh renews the handle's leases on the new primary (F5).
 func (s *Store) refresh(ctx context.Context, k known) error {
 	for _, id := range s.leases.stale(k.failover.waitID) {
-		if _, err := s.raw.Renew(ctx, id); err != nil && !errors.Is(err, store.ErrLeaseNotFound) {
+		_, err := s.raw.Renew(ctx, id)
+		if errors.Is(err, store.ErrLeaseNotFound) { // regstore ends a lease in two steps, so its seats may still be there
+			err = s.raw.Revoke(ctx, id)
+		}
+		if err != nil && !errors.Is(err, store.ErrLeaseNotFound) {
 			return s.failed(err)
 		}
 		s.leases.refreshed(id, k.failover.waitID)
@@ -106,6 +111,19 @@ func (s *Store) refresh(ctx context.Context, k known) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.refreshedAfter = k.failover.waitID
+	return nil
+}
+
+// refreshSuccessors renews the leases of other handles on which tx puts a seat (F5). Their owners may not reach this primary, and
+// find the seat after a second failover.
+func (s *Store) refreshSuccessors(ctx context.Context, tx store.Tx) error {
+	for _, op := range tx.Then {
+		if op.Lease != store.NoLease && failover.IsSeat(op.Key) && s.leases.ttl(op.Lease) == 0 {
+			if _, err := s.raw.Renew(ctx, op.Lease); err != nil {
+				return s.failed(err)
+			}
+		}
+	}
 	return nil
 }
 
@@ -151,8 +169,6 @@ func (s *Store) Renew(ctx context.Context, id store.LeaseID) (time.Duration, err
 	ttl, err := s.raw.Renew(ctx, id)
 	if err == nil {
 		s.leases.renewed(store.Lease{ID: id, TTL: ttl}, k.failover.waitID)
-	} else if errors.Is(err, store.ErrLeaseNotFound) {
-		s.leases.forget(id)
 	}
 	return ttl, s.failed(err)
 }

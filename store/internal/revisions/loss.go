@@ -78,9 +78,7 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 func (s *Store) cache(k known, rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.readOnly && k.Base == s.known.Base && k.skipped(s.high) {
-		s.forked, s.fresh = max(s.forked, s.high), false
-	}
+	s.checkJumps(k, rev)
 	lost := rev < high || k.Base < s.forked || s.otherLife(k) && (k.Base < high || !k.covers(s.known.record))
 	if lost && !s.readOnly {
 		return false
@@ -104,7 +102,9 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 
 // otherLife reports whether k has another life than the known record: the record was deleted and
 // made again, or another handle has raised the base. The caller holds s.mu.
-func (s *Store) otherLife(k known) bool { return s.known.Life != "" && k.life() != s.known.life() }
+func (s *Store) otherLife(k known) bool {
+	return s.known.Life != "" && k.Life != s.known.Life && k.life() != s.known.life()
+}
 
 func (s *Store) highest() store.Revision {
 	s.mu.Lock()
@@ -118,6 +118,10 @@ func (s *Store) noteRevision(rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.high, s.requestFailed = max(s.high, rev), false
+	if s.known.skipped(rev) { // a late reply of the old primary
+		s.noteFork()
+		return false
+	}
 	return rev >= high
 }
 

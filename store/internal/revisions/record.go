@@ -89,6 +89,7 @@ type known struct {
 	at             store.Revision // the store's own revision of the record's last Put; 0: there is no record
 	hold, failover wait
 	jump           jump
+	jumps          []jump
 	timers         map[string][]byte // the keys under timersPrefix
 }
 
@@ -110,6 +111,8 @@ func find(entries []store.Entry) (known, error) {
 			failedOver = e
 		case JumpKey:
 			k.jump = jumpOf(e)
+		case jumpsKey:
+			k.jumps = jumpsOf(e)
 		}
 		if strings.HasPrefix(e.Key, timersPrefix) {
 			if k.timers == nil {

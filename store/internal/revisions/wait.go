@@ -81,7 +81,7 @@ func (k known) waits() (waits []wait) {
 // noteTimers notes the latest time at which each timer can have started. The caller holds s.mu.
 func (s *Store) noteTimers(k known) {
 	before := s.started
-	if k.life() != s.known.life() { // a restored store may repeat its revisions and leases
+	if s.otherLife(k) { // a restored store may repeat its revisions and leases
 		before, s.admittedIn = nil, waitID{}
 	}
 	s.started = nil
@@ -166,7 +166,7 @@ func (s *Store) report(ctx context.Context, k known, q store.Query) {
 	failover.Report(ctx, failover.Wait{
 		Timer: k.timer(), Query: q, Longest: delay(func(w wait) time.Duration { return w.length }),
 		Delay: func(c failover.Claim) *failover.Error {
-			return delay(func(w wait) time.Duration { return k.hiddenTTL(w, c, false) })
+			return delay(func(w wait) time.Duration { return s.hiddenTTL(k, w, c, false) })
 		},
 	})
 }
