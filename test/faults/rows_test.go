@@ -99,6 +99,7 @@ var rows = []row{
 		{name: "failover", run: primaryKilled, needs: failover, slowOn: "postgres-async"},
 		{name: "failover-forgets", run: failoverForgets, needs: failover | forgetful},
 		{name: "primary-demoted", run: primaryDemoted, needs: failover | switchover, slowOn: "postgres-sync"},
+		{name: "election-goes-on", run: electionGoesOn, needs: failover | switchover, ttl: longTTL, slowOn: "postgres-sync"},
 		{name: "slot-moves", run: slotMoves, needs: failover | sharded},
 	}},
 	{fails: "the store fails over, and its writes wait for a majority", faults: []fault{

@@ -32,7 +32,12 @@ func serverRestarts(c *cell) {
 	a := c.lead(spec{ID: "a"})
 	work := a.leads()
 	c.store.Restart()
-	for began := time.Now(); a.order(commit).Error != ""; c.lasts(work, 0) {
+	c.commits(work)
+}
+
+// commits waits until a commit of a term succeeds, and checks that the term lasts.
+func (c *cell) commits(work note) {
+	for began := time.Now(); work.by.order(commit).Error != ""; c.lasts(work, 0) {
 		if time.Since(began) > c.limit() {
 			c.miss("no commit succeeds")
 		}
@@ -186,7 +191,7 @@ func failoverToLaggard(c *cell) {
 	next.works()
 }
 
-// The new primary has the seat, so the leader goes on. Its heartbeats let the wait pass, so a later hand-over is not delayed.
+// The new primary has the seat, so the leader goes on, also after the end of the wait.
 func failoverKeepsTerm(c *cell) {
 	c.pair("")
 	work := c.leader()
@@ -195,6 +200,19 @@ func failoverKeepsTerm(c *cell) {
 	if n := work.by.order(commit); n.Error != "" {
 		c.miss("a commit fails after the wait: %s", n.Error)
 	}
+}
+
+// The promotion loses nothing. The TTL is longer than the cell, so all of this happens during the wait.
+func electionGoesOn(c *cell) {
+	const heartbeat = time.Second
+	a := c.lead(spec{ID: "a", Heartbeat: heartbeat})
+	c.queue(spec{ID: "b", Heartbeat: heartbeat})
+	work := a.leads()
+	c.store.Replicas.SwitchOver()
+	c.commits(work)
+	c.queue(spec{ID: "c", Heartbeat: heartbeat})
+	c.lasts(work, 0)
+	c.commits(c.handOver())
 }
 
 // If a stayed with the old primary, c would take it for dead.

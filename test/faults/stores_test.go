@@ -76,13 +76,13 @@ var setups = []setup{
 	replicated(storeenv.PostgresQuorum, network|lagging|planned).shortly("failover-to-laggard"),
 	replicated(storeenv.RedisFullQuorum, network|lagging).shortly("failover-to-laggard failover-keeps-term"),
 	replicated(storeenv.RedisQuorum, network|lagging).shortly("failover-to-laggard"),
-	replicated(storeenv.RedisFullAsync, network|switchover|forgetful).shortly("failover-forgets primary-demoted"),
+	replicated(storeenv.RedisFullAsync, network|switchover|forgetful).shortly("failover-forgets primary-demoted election-goes-on"),
 	replicated(storeenv.RedisFullSentinel, network|confirming|planned),
 	replicated(storeenv.RedisCluster, network|switchover|confirming|lagging|planned|sharded).shortly("failover"),
 	replicated(storeenv.RedisClusterAsync, network|switchover|forgetful|sharded).shortly("slot-moves"),
 	replicated(storeenv.RedisAsync, network|switchover|forgetful).shortly("primary-demoted"),
 	replicated(storeenv.RedisSentinel, network|confirming|planned).shortly("none"),
-	replicated(storeenv.MySQLAsync, network|switchover|forgetful).polling().shortly("failover-forgets"),
+	replicated(storeenv.MySQLAsync, network|switchover|forgetful).polling().shortly("failover-forgets election-goes-on"),
 	replicated(storeenv.NATSCluster, 0), // clients learn of all servers, and so pass by a proxy
 }
 
