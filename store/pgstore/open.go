@@ -195,6 +195,7 @@ func (s *Store) Capabilities() store.Capabilities {
 		EveryChange:   true,
 		VisibleEarly:  s.synchronous,
 		Forgetful:     s.settings.Forgetful(),
+		FailoverWait:  !s.synchronous,
 		MaxOps:        512,
 		MaxValue:      1 << 20,
 		MinTTL:        100 * time.Millisecond,
