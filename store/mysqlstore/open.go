@@ -36,6 +36,7 @@ func (s *Store) Warning() string { return s.registers.settings.Warning() }
 func (s Store) Capabilities() store.Capabilities {
 	c := s.Store.Capabilities()
 	c.Forgetful = s.registers.settings.Forgetful()
+	c.FailoverWait = !s.registers.opts.Synchronous
 	return c
 }
 
