@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -133,13 +134,18 @@ func (c *call) specIn(l *store.Listing) *store.Entry {
 	return nil
 }
 
-// register records the job's schedule, unless the store has it. The job does not wait for this.
-func (c *call) register(ctx context.Context, known *store.Entry) {
+// register records the job's schedule, unless the store has it. The job does not wait for this. If the store makes
+// the job wait, register returns the pause before another try, and otherwise 0.
+func (c *call) register(ctx context.Context, known *store.Entry) (again time.Duration) {
 	disagreement, err := register(ctx, c.st, c.job, c.schedule, c.opts.Host, c.opts.Clock(), known)
+	if d := failover.DelayOf(err); d != nil {
+		return max(d.Left(), time.Second)
+	}
 	c.warn(disagreement)
 	if ctx.Err() == nil {
 		c.warn(err)
 	}
+	return 0
 }
 
 func (c *call) warn(err error) {

@@ -159,7 +159,13 @@ func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store
 		return
 	}
 	if c.stop.Err() == nil {
-		c.register(c.stop, spec)
+		if again := c.register(c.stop, spec); again > 0 && (c.next.IsZero() || again < c.next.Sub(c.now())) { // the next call registers, too
+			r.calls.Go(func() {
+				if retry.Sleep(c.stop, again) {
+					r.register(ctx, ro, c, spec, 0)
+				}
+			})
+		}
 	}
 	if lookBack == 0 {
 		return

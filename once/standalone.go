@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -14,6 +15,7 @@ import (
 type standalone struct {
 	c      *call
 	spawn  func(func(context.Context)) // the call waits for these goroutines
+	active context.Context             // ends when the call has its result
 	joined bool
 }
 
@@ -21,15 +23,15 @@ type standalone struct {
 func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	var live sync.WaitGroup
 	defer live.Wait()
-	c.env = &standalone{c: c, spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
+	active, stop := context.WithCancel(ctx)
+	defer stop()
+	c.env = &standalone{c: c, active: active, spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(c.controlKeys()...), c.trouble("read runs"))
 	c.poller.listed = (&seenOrders{c: c}).note
 	if c.limit != 0 { // a short wait must also see a seat that becomes free
 		c.poller.heartbeat = min(c.poller.heartbeat, max(c.limit/4, shortestPause))
 	}
-	polling, stop := context.WithCancel(ctx)
-	defer stop()
-	live.Go(func() { c.poller.run(polling) })
+	live.Go(func() { c.poller.run(active) })
 	p := newProgress(c)
 	err := p.do(ctx)
 	p.finish(ctx)
@@ -38,12 +40,23 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 
 func (s *standalone) admit(_ jobState, final bool, spec *store.Entry) bool {
 	if !s.c.byHand {
-		s.spawn(func(ctx context.Context) { s.c.register(ctx, spec) })
+		s.spawn(func(ctx context.Context) { s.register(ctx, spec) })
 	}
 	if f := s.c.opts.Waiting; f != nil && !final {
 		f()
 	}
 	return true
+}
+
+// register records the schedule. During a wait it tries again, and last at the end of the call.
+func (s *standalone) register(ctx context.Context, spec *store.Entry) {
+	for last := false; ; {
+		again := s.c.register(ctx, spec)
+		if again == 0 || last {
+			return
+		}
+		last = !retry.Sleep(s.active, again)
+	}
 }
 
 func (*standalone) delay(*store.Listing) time.Duration { return 0 }

@@ -1,0 +1,39 @@
+// Package failovertest gives registers in memory a failover, for tests in virtual time.
+package failovertest
+
+import (
+	"context"
+	"errors"
+
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// Promote records a failover that loses nothing, as the first write on a new primary does.
+func Promote(ctx context.Context, r regstore.Registers) error {
+	st := regstore.New(&promoted{Registers: r}, regstore.Options{})
+	_, err := st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("data/promoted", nil, store.NoLease)}})
+	if failover.DelayOf(err) != nil {
+		err = nil
+	} else {
+		err = errors.Join(errors.New("the write after the failover has not waited"), err)
+	}
+	return errors.Join(err, st.Close())
+}
+
+type promoted struct {
+	regstore.Registers
+	recorded bool
+}
+
+func (p *promoted) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if p.recorded {
+		return p.Registers.Swap(ctx, name, old, value)
+	}
+	return "", &failover.PromotedError{SwapBook: func(ctx context.Context, old string, book []byte) error {
+		_, err := p.Registers.Swap(ctx, regstore.Book, regstore.Version(old), book)
+		p.recorded = err == nil
+		return err
+	}}
+}
