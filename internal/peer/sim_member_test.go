@@ -55,7 +55,8 @@ type session struct {
 
 	appointment uint64 // the last nonce that was sent to the store
 	deputy      peer.ID
-	seq         uint64 // of the last ping
+	seq, nonce  uint64        // of the last ping
+	vouched     store.LeaseID // the last timer
 	dismissed   map[uint64]bool
 	revoked     time.Duration // by a deputy
 }
@@ -121,6 +122,9 @@ func (p *process) setTimer() {
 func (p *process) receive(ev peer.Received) {
 	ev = p.w.mut.received(p, ev)
 	if ev.Message.Kind.ForDeputy() {
+		if p.w.orderedPings && ev.Message.Kind == peer.Ping && ev.Message.Seq <= p.pinged[ev.Message.Lease].Message.Seq {
+			return
+		}
 		p.pinged[ev.Message.Lease] = ev
 		p.step(ev)
 	} else {
@@ -211,10 +215,14 @@ func (s *session) beat() {
 		s.long = sent.Add(w.leaseTrust())
 		p.step(peer.Renewed{Sent: sent})
 		var l store.Listing
+		var timer store.LeaseID
 		w.call(p, reads, w.heartbeat, func() error {
-			l = w.db.list(protocol.DeputiesOf(protocol.SessionID(s.lease)))
+			l, timer = w.db.list(protocol.DeputiesOf(protocol.SessionID(s.lease))), w.timer()
 			return nil
 		}, func(err error) {
+			if err == nil {
+				s.sawTimer(timer)
+			}
 			if l, err := w.mut.listed(s, l, err); err == nil {
 				s.step(peer.Listed{Sent: sent, Listing: l})
 			}
@@ -236,7 +244,7 @@ func (s *session) step(ev peer.Event) {
 	for _, a := range s.holder.Step(w.mut.holderClock(s), ev) {
 		switch a := a.(type) {
 		case peer.Send:
-			if s.seq = a.Message.Seq; a.Message.Nonce == s.appointment {
+			if s.seq, s.nonce = a.Message.Seq, a.Message.Nonce; a.Message.Nonce == s.appointment {
 				s.deputy = a.To
 			}
 			w.mut.pinging(s, a)
@@ -246,6 +254,8 @@ func (s *session) step(ev peer.Event) {
 				s.appointment = a.Op.Nonce
 			}
 			p.request(a, func(ev peer.Event) { s.step(ev) })
+		case peer.Vouched:
+			s.vouched = a.Timer
 		case peer.Find:
 			s.find()
 		case peer.Short:
@@ -318,25 +328,32 @@ func (p *process) request(r peer.Request, step func(peer.Event)) {
 	}
 	var result peer.Done
 	w.call(p, kind, w.mut.timeout(r), func() (err error) {
+		db := w.serverFor(op.Move)
+		if !w.admits(db, r) {
+			return store.ErrUnavailable
+		}
 		switch op.Move {
 		case peer.Look:
-			result.OK = w.db.get(op.Key()) != nil
+			result.OK = db.get(op.Key()) != nil
 		case peer.Identify:
-			if result.OK = w.db.get(op.Record()) != nil; result.OK {
+			if result.OK = db.get(op.Record()) != nil; result.OK {
 				result.Owner = s.p.self.ID
 			}
 		case peer.Revoke:
-			err = w.db.revoke(op.Lease)
+			err = db.revoke(op.Lease)
 			if result.OK = err == nil; result.OK {
 				s.revokedBy(p)
 			}
 		default:
-			result.OK, err = w.db.commit(w.mut.tx(w, r))
+			result.OK, err = db.commit(w.mut.tx(w, r))
 		}
-		result.Revision = w.db.rev
-		w.say("store: %s (session %d, nonce %x): %v at revision %d", op.Move, op.Lease, op.Nonce, result.OK, w.db.rev)
+		result.Revision = db.rev
+		w.say("store: %s (session %d, nonce %x): %v at revision %d", op.Move, op.Lease, op.Nonce, result.OK, db.rev)
 		if result.OK && op.Move == peer.Appoint && s.dismissed[op.Nonce] {
 			w.fail(ruleLate, "session %d appoints with nonce %x", op.Lease, op.Nonce)
+		}
+		if result.OK && db == w.db.old && op.Move == peer.Mark && !s.stopped && s.vouched == w.timer() {
+			w.fail(ruleVouched, "%s marks session %d", p.self.Member, op.Lease)
 		}
 		return err
 	}, func(err error) {

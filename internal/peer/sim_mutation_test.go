@@ -34,7 +34,14 @@ type mutation struct {
 	noWait           bool // the store takes commits directly after a failover
 	resignsAtOnce    bool // a member resigns while its work still runs
 	anyoneResigns    bool // a deputy does not check whose lease a resignation names
+	oldAppointment   bool // during a wait, a deputy may use any appointment
+	noFarewell       bool // during a wait, all commits of a holder pass
+	clearsAtOnce     bool // a session clears its elections without asking its holder
+	oldAnswer        bool // an answer for the appointment counts as one for the newer nonce
+	oldPings         bool // a ping counts after a newer one
+	oldVouch         bool // a holder's word for an earlier wait counts
 
+	noTimer         bool // holders do not learn of a wait
 	noResignation   bool // resignations get lost
 	releasesTheDead bool // a deputy that stops releases all holders at once
 	noDismissal     bool // no dismissal is acknowledged
@@ -79,6 +86,13 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		{"D8 resigns for another member", mutation{anyoneResigns: true}, "survive", ruleEarly},
 		{"D8 no resignation", mutation{noResignation: true}, "replace", ruleSlow},
 		{"D9 releases a failed holder", mutation{releasesTheDead: true}, "replace", ruleSlow},
+		{"F8 an appointment from before the wait", mutation{oldAppointment: true}, "failover", ruleEarly},
+		{"F9 dismisses without an answer", mutation{noFarewell: true}, "wait", ruleVouched},
+		{"F9 clears without an answer", mutation{clearsAtOnce: true}, "wait", ruleVouched},
+		{"F9 an answer to the old nonce", mutation{oldAnswer: true}, "wait", ruleVouched},
+		{"F9 an old ping arrives late", mutation{oldPings: true}, "wait", ruleVouched},
+		{"F4 vouches for an earlier wait", mutation{oldVouch: true}, "wait", ruleVouched},
+		{"D10 no news of the wait", mutation{noTimer: true}, "switchover", ruleNoVouch},
 		{"no dismissal", mutation{noDismissal: true}, "survive", ruleEnded},
 		{"no release", mutation{noRelease: true}, "survive", ruleEnded},
 		{"an outage counts as being cut off", mutation{renewsInOutage: true}, "survive", ruleEnded},
@@ -156,6 +170,8 @@ func (mut *mutation) received(p *process, ev peer.Received) peer.Received {
 		m.Lease = store.NoLease
 	case m.Kind == peer.Release && mut.oldRelease:
 		ev.From, m.Nonce = s.deputy, s.appointment
+	case m.Kind == peer.Answer && mut.oldAnswer && m.Nonce == s.appointment:
+		m.Nonce = s.nonce
 	case m.Kind == peer.Answer && mut.fromAnswer:
 		m.Seq = s.seq
 	}

@@ -14,7 +14,9 @@ import (
 )
 
 // kinds has the kinds of schedules. Each checks the invariant at all times.
-var kinds = map[string]func(*world){"chaos": chaos, "change": change, "failover": failover, "survive": survive, "replace": replace}
+var kinds = map[string]func(*world){
+	"chaos": chaos, "change": change, "failover": lostDismissal, "wait": duringWait, "switchover": switchover, "survive": survive, "replace": replace,
+}
 
 // TestSchedules runs holders and deputies through random schedules of faults.
 func TestSchedules(t *testing.T) {
@@ -205,8 +207,8 @@ func change(w *world) {
 	w.run(4 * h.timeout)
 }
 
-// failover makes a holder dismiss a deputy that lives on, and lets the store lose commits around that moment.
-func failover(w *world) {
+// lostDismissal makes a holder dismiss a deputy that lives on, and lets the store lose commits around that moment.
+func lostDismissal(w *world) {
 	w.startRough(0.001) // more drift would shorten the deadlines, and hide small faults
 	w.mut.patient = w.chance(0.7)
 	w.needDeputies(10 * time.Second)

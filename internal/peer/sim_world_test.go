@@ -20,6 +20,8 @@ const (
 	ruleEarly    rule = "a deputy revokes a lease on which its holder relies"
 	ruleRevived  rule = "a deadline moves after it has passed, or goes back"
 	ruleLate     rule = "an appointment takes effect after its dismissal"
+	ruleVouched  rule = "a deputy uses an appointment on the old primary after its holder has vouched"
+	ruleNoVouch  rule = "a holder does not vouch in time"
 	ruleEnded    rule = "one fault ends a session"
 	ruleSlow     rule = "the lease of a failed member ends too late"
 	ruleNoDeputy rule = "a session finds no deputy"
@@ -49,6 +51,7 @@ type world struct {
 	drift          float64
 	loss           float64 // share of the packets that get lost
 	echo           float64 // share of the packets that arrive again later
+	orderedPings   bool    // an old ping is dropped, as by an Endpoint
 	// before may strike a fault just before a request is sent.
 	before func(*process, peer.Request)
 
@@ -155,6 +158,8 @@ type state struct {
 	entries map[string]store.Entry
 	leases  map[store.LeaseID]time.Duration // when each expires
 	rev     store.Revision
+	wait    until          // after a failover: see admits
+	timerAt store.Revision // the start of the wait
 }
 
 // database is a store behind store/internal/revisions.
@@ -163,8 +168,9 @@ type database struct {
 	replica   *state // has stopped following, and will be promoted
 	failovers int
 	down      until
-	wait      until // after a failover: commits are refused
-	hold      until // after a loss that was noticed: only Revoke works
+	old       *state // the former primary
+	oldLives  until  // deputies still use it
+	hold      until  // after a loss that was noticed: only Revoke works
 }
 
 func (s *state) get(key string) *store.Entry {
@@ -216,14 +222,16 @@ func (s *state) revoke(lease store.LeaseID) error {
 // failOver promotes, after lag, a replica that has the commits up to now.
 func (w *world) failOver(lag time.Duration, noticed bool) {
 	db := &w.db
-	if db.replica != nil || w.during(db.wait) {
+	if db.replica != nil {
 		return
 	}
 	w.say("a replica stops")
-	db.replica = &state{maps.Clone(db.entries), maps.Clone(db.leases), db.rev + 1<<20}
+	db.replica = &state{entries: maps.Clone(db.entries), leases: maps.Clone(db.leases), rev: db.rev + 1<<20}
 	w.after(lag, func() {
 		w.say("the replica is promoted; the loss is noticed: %v", noticed)
+		db.old = new(db.state)
 		db.state, db.replica = *db.replica, nil
+		db.timerAt = db.rev
 		db.failovers++
 		for lease := range db.leases {
 			db.leases[lease] = w.now + w.ttl
@@ -277,7 +285,7 @@ func (w *world) call(p *process, kind access, timeout time.Duration, apply func(
 		switch {
 		case w.during(db.hold) && kind != revokes:
 			err = store.ErrWentBack
-		case w.during(db.down), kind == commits && (w.during(db.wait) || failovers != db.failovers):
+		case w.during(db.down), kind == commits && failovers != db.failovers:
 			err = store.ErrUnavailable
 		default:
 			err = apply()

@@ -22,6 +22,7 @@ func FuzzSession(f *testing.F) {
 	// A rival whose record names the leader's session.
 	f.Add([]byte{}, []byte(`{"v":1,"session":"0000000000000001","member":"b","ttl":10000000000,"state":"waiting"}`), []byte{}, []byte{0x12, 0x08, 0x0d, 0x0d})
 	f.Add([]byte{}, []byte(`{"v":1,"session":"\u0000","member":"b","ttl":10000000000,"state":"waiting"}`), []byte{}, []byte{0x12, 0x08, 0x0d, 0x0d})
+	f.Add([]byte{}, []byte{}, []byte{}, []byte{0x08, 0x0f, 0x0f, 0x1f, 0x0a, 0x2f}) // failovers during a term, and after it
 	f.Fuzz(func(t *testing.T, seat, candidate, order, script []byte) {
 		w := newFuzzWorld(t)
 		values := [][]byte{seat, candidate, order}
@@ -93,6 +94,8 @@ func (w *fuzzWorld) act(step byte, value []byte) {
 		w.step(protocol.Withdraw{Election: fuzzed})
 	case 12:
 		w.step(protocol.Campaign{Election: fuzzed, Amend: true, Aside: time.Duration(step>>5) * time.Second})
+	case 15:
+		w.step(protocol.FailedOver{Timer: store.LeaseID(1 + step>>4)})
 	default:
 		w.pass(time.Duration(1+step>>4) * 300 * time.Millisecond)
 	}

@@ -16,6 +16,7 @@ import (
 type coverage struct {
 	schedules, steps   int
 	begins             int
+	clearances, passed int // passed: commits of cleared elections
 	tries, triesWon    int
 	restored, excluded int // marks of moves; campaigns for the name of a group
 	moves              map[protocol.Move]*moveCount
@@ -116,6 +117,8 @@ func (c *coverage) add(o *coverage) {
 	c.schedules += o.schedules
 	c.steps += o.steps
 	c.begins += o.begins
+	c.clearances += o.clearances
+	c.passed += o.passed
 	c.tries += o.tries
 	c.triesWon += o.triesWon
 	c.restored += o.restored

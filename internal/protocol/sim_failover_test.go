@@ -22,9 +22,12 @@ import (
 // laggard is the replica that will be promoted.
 type laggard struct {
 	kv       *kv            // nil: it has all commits, or is promoted
-	waitsTo  int64          // it refuses commits until then
+	waitsTo  int64          // the end of its wait; see sim_clear_test.go
 	lostTo   store.Revision // the last revision of the old primary that was acknowledged; 0: none is lost
 	promoted bool
+	timer    store.LeaseID       // of the last wait
+	cleared  map[string]bool     // by seat
+	skipped  [][2]store.Revision // by each jump: the revisions above the first, up to the second
 }
 
 func (k *kv) clone() *kv {
@@ -33,7 +36,7 @@ func (k *kv) clone() *kv {
 
 // lagBehind keeps all later commits from the replica.
 func (w *world) lagBehind() {
-	if w.old == nil {
+	if w.old == nil || w.laggard.promoted {
 		w.tale.logf("a replica stays at revision %d", w.kv.rev)
 		w.laggard.kv = w.kv.clone()
 	}
@@ -42,7 +45,12 @@ func (w *world) lagBehind() {
 // promoteLaggard replaces the state of the store. Leases get their full time, or keep their last renewal.
 func (w *world) promoteLaggard(prolong bool) {
 	const jump = 1 << 20
-	w.kv, w.laggard = *w.laggard.kv, laggard{lostTo: w.kv.rev, promoted: true}
+	next := &w.laggard
+	next.skipped = append(next.skipped, [2]store.Revision{next.kv.rev, w.kv.rev})
+	w.kv, next.kv, next.lostTo, next.promoted = *next.kv, nil, w.kv.rev, true
+	if next.timer++; next.cleared == nil || !w.mutation.clearedForEver {
+		next.cleared = map[string]bool{}
+	}
 	for i, l := range w.old.leases {
 		if i >= len(w.kv.leases) {
 			w.kv.leases = append(w.kv.leases, lease{ttl: l.ttl})
@@ -87,12 +95,18 @@ func makeFailover(seed uint64, mut mutation) schedule {
 
 // failOver strands the members whose bits are set.
 func (w *world) failOver(stranded int) {
+	if w.laggard.kv == nil && (w.old != nil || w.visibleLate) {
+		return // a shortened schedule has lost its opLag
+	}
+	for _, m := range w.members {
+		m.reconnect()
+	}
 	if w.old = w.kv.clone(); w.laggard.kv != nil {
 		w.promoteLaggard(stranded&0x80 == 0)
 	}
 	w.tale.logf("a replica is promoted at revision %d", w.kv.rev)
 	for i, m := range w.members {
-		if m.stranded = stranded>>i&1 == 1; m.stranded {
+		if m.stranded = stranded>>i&1 == 1 && !w.visibleLate; m.stranded {
 			w.tale.logf("%s stays with the old primary", m.name)
 		}
 	}

@@ -24,6 +24,7 @@ type member struct {
 	pausedTo int64
 	cut      bool // whether it is cut off from the store
 	stranded bool // whether it talks to the old primary
+	handle   handle
 
 	s        *protocol.Session // nil: none, since a crash or a loss
 	lease    store.LeaseID
@@ -60,8 +61,9 @@ type request struct {
 
 type reply struct {
 	event protocol.Event
-	query store.Query // the query of a listing
-	then  *request    // the request that the shell sends next
+	query store.Query   // the query of a listing
+	timer store.LeaseID // of the wait that a listing has shown
+	then  *request      // the request that the shell sends next
 }
 
 // Requests that a user sends under the guard of a term.
@@ -129,12 +131,13 @@ func (m *member) running() bool { return m.s != nil && m.w.now >= m.pausedTo }
 func (m *member) join() {
 	w := m.w
 	m.stranded = false // the old primary acknowledges no lease
+	m.handle = handle{}
 	m.lease = w.grant(m.host.ttl)
 	m.session = protocol.SessionID(m.lease)
 	m.s = protocol.NewSession(protocol.Config{
 		Member: m.name, Session: m.session, Lease: m.lease, TTL: m.host.ttl, Granted: m.instant(),
 		Drift: simDrift, Margin: w.margin, Round: m.host.ttl / 3, Grace: m.host.ttl / 50, Near: w.near, Watches: w.watches, Longest: simLongest,
-		VisibleEarly: w.failover && !w.mutation.unconfirmed,
+		VisibleEarly: w.failover && !w.visibleLate && !w.mutation.unconfirmed,
 	})
 	m.deadline = m.s.Deadline()
 	m.watch, m.noLines = newWatch(protocol.TermsOf(m.session)), false
@@ -186,6 +189,7 @@ func (m *member) step(ev protocol.Event) {
 	}
 	before := m.seesMarks(ev)
 	m.seesRivals(ev)
+	m.handle.note(ev)
 	actions := m.s.Step(m.instant(), m.w.mutation.marksIn(m, m.w.mutation.triesIn(ev)))
 	if m.w.onStep != nil {
 		m.w.onStep(m, ev, actions)
@@ -367,6 +371,9 @@ func (m *member) timeOut() {
 // handle is the store's part of a request. If err is not nil, the request has not reached the
 // store.
 func (w *world) handle(m *member, req request, err error) reply {
+	if err == nil && !m.admits(req) {
+		err = errLost
+	}
 	switch a := req.action.(type) {
 	case protocol.Round:
 		return w.round(m, a, req, err)
@@ -376,7 +383,7 @@ func (w *world) handle(m *member, req request, err error) reply {
 			ev.Listing = m.server().list(a.Query)
 			w.mutation.show(m, ev.Listing)
 		}
-		return reply{event: ev, query: a.Query}
+		return reply{event: ev, query: a.Query, timer: m.shownTimer(err)}
 	case protocol.Fetch:
 		ev := protocol.Fetched{Keys: a.Keys, Err: err}
 		if err == nil {
@@ -387,6 +394,7 @@ func (w *world) handle(m *member, req request, err error) reply {
 		ev := protocol.Committed{ID: a.ID, Election: a.Election, Sent: req.sent, Err: err}
 		if err == nil {
 			ev.Result, ev.Err = w.commitOf(m, a.Move, w.mutation.tx(a))
+			w.noteClearance(a, ev.Result)
 			w.tale.logf("%s: %s: %v at %d %v", m.name, a.Move, ev.Result.Committed, ev.Result.Revision, ev.Err)
 		}
 		return reply{event: ev}
@@ -414,7 +422,7 @@ func (w *world) round(m *member, a protocol.Round, req request, err error) reply
 		if err == nil {
 			ev.Listing = w.mutation.listing(m, a.Query, m.server().list(a.Query))
 		}
-		return reply{event: ev, query: a.Query}
+		return reply{event: ev, query: a.Query, timer: m.shownTimer(err)}
 	}
 	if m.stranded {
 		err = errLost
@@ -439,6 +447,7 @@ func (m *member) answer(i int) {
 		m.requests = append(m.requests, *r.then)
 	}
 	m.reads(r)
+	m.sawTimer(r.timer)
 	m.step(m.w.mutation.event(m, r.event))
 	m.w.mutation.after(m, r.event)
 }
@@ -500,7 +509,7 @@ func (m *member) deliverSeat(from int) bool {
 
 // deliver delivers the next event of a watch.
 func (m *member) deliver(wt *watch) bool {
-	if wt.prefix == "" {
+	if wt.prefix == "" || !m.mayRead() {
 		return false
 	}
 	switch {
@@ -533,7 +542,7 @@ type line struct {
 // follow delivers the next change of a line. The first batch has the whole line.
 func (m *member) follow(i int) bool {
 	l := &m.lines[i]
-	if l.token == 0 {
+	if l.token == 0 || !m.mayRead() {
 		return false
 	}
 	batch := store.Batch{Listed: l.broken}

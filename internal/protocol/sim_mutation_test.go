@@ -27,10 +27,15 @@ type mutation struct {
 	splitCommits      bool // the store writes later than it checks the conditions
 
 	// In a failover.
-	unconfirmed bool          // members do not know that the store shows commits early
-	noWait      bool          // a promoted laggard takes commits at once
-	noJump      bool          // a promoted laggard gives out the lost revisions again
-	uncopied    protocol.Move // this move identifies the seat by its revision alone
+	unconfirmed    bool          // members do not know that the store shows commits early
+	noWait         bool          // a promoted laggard takes commits at once
+	noJump         bool          // a promoted laggard gives out the lost revisions again
+	unguardedClear bool          // F2: a clearance has no condition
+	seatClears     bool          // F2: a member clears because the seat is its own, without a term
+	noClearance    bool          // F2: members do not learn of the timer
+	clearedForEver bool          // F4: a clearance outlasts the next failover
+	neverBlind     bool          // F7: a failed read counts as a read
+	uncopied       protocol.Move // this move identifies the seat by its revision alone
 
 	// With moves and groups.
 	marksUnread         bool // the mark of a move is an ordinary pause
@@ -125,6 +130,10 @@ func (mut mutation) tx(a protocol.Commit) store.Tx {
 		if mut.unguardedTake {
 			drop(protocol.LeadersPrefix)
 		}
+	case protocol.MoveClear:
+		if mut.unguardedClear {
+			tx.If = nil
+		}
 	case protocol.MoveDepose:
 		return mut.deposeTx(tx)
 	case protocol.MoveKeepMark:
@@ -200,6 +209,10 @@ func (mut mutation) listing(m *member, q store.Query, l store.Listing) store.Lis
 func (mut mutation) event(m *member, ev protocol.Event) protocol.Event {
 	if mut.sentAtReply {
 		ev = sentNow(ev, m.instant())
+	}
+	if listed, ok := ev.(protocol.Listed); ok && mut.neverBlind {
+		listed.Err = nil
+		return listed
 	}
 	if watched, ok := ev.(protocol.Watched); ok && mut.staleOffers {
 		entry := &watched.Event.Entry

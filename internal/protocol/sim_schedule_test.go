@@ -77,6 +77,10 @@ const (
 	opDeposeStranded
 	opReconnect
 	opLag
+	// Only makeClearance has these steps.
+	opRun
+	opBlind
+	opHandOver
 	// Only makeMove has these steps.
 	opMove
 	opForget
@@ -96,6 +100,7 @@ var opNames = [opKinds]string{
 	"store restarted", "crash",
 	"lease revoked by another", "seat deleted by another", "seat overwritten by another", "candidate deleted by another",
 	"failover", "depose on the old primary", "promoted server reached", "a replica lags",
+	"members run", "reads fail", "hand-over",
 	"election moved", "move forgotten", "group made or deleted", "try",
 }
 
@@ -230,7 +235,7 @@ func (w *world) calm() {
 		}
 	}
 	for _, m := range w.members {
-		m.cut, m.pausedTo = false, min(m.pausedTo, w.now)
+		m.cut, m.handle.blind, m.pausedTo = false, false, min(m.pausedTo, w.now)
 		m.sleepsTo = min(m.sleepsTo, w.now)
 		m.watch.stalled, m.orders.stalled, m.noLines = false, false, false
 		for i := range m.barred {
@@ -335,6 +340,13 @@ func (w *world) do(o op) {
 		m.reconnect()
 	case opLag:
 		w.lagBehind()
+	case opRun:
+		w.runAndClear(time.Duration(x) * simLongest / (1 << 16))
+	case opBlind:
+		m.handle.blind = !m.handle.blind
+		w.tale.logf("the reads of %s fail: %v", m.name, m.handle.blind)
+	case opHandOver:
+		w.handOver(i, m)
 	case opMove:
 		w.moveOut(i, x%4 > 0)
 	case opForget:

@@ -39,6 +39,14 @@ func TestSchedules(t *testing.T) {
 			t.Error("no confirmation was taken, or none was refused")
 		}
 	})
+	t.Run("clearances", func(t *testing.T) {
+		t.Parallel()
+		c := simulate(t, n/50, func(seed uint64) schedule { return makeClearance(seed, mutation{}) })
+		t.Logf("%d clearances have let %d commits pass", c.clearances, c.passed)
+		if n/50 >= 100 && c.passed == 0 {
+			t.Error("no commit has passed during a wait")
+		}
+	})
 	t.Run("tries", func(t *testing.T) {
 		t.Parallel()
 		c := simulate(t, n/20, func(seed uint64) schedule { return makeTries(seed, mutation{}) })

@@ -21,19 +21,20 @@ const (
 
 // setting has the initial state of a schedule. The seed determines all of it.
 type setting struct {
-	abuse     bool // others break the assumptions of the guarantees
-	failover  bool // the store shows commits early, and fails over once
-	moving    bool // elections move to another store, and groups take their names
-	members   int
-	elections int
-	watches   int // Config.Watches
-	margin    time.Duration
-	near      int           // the number of candidates in line that watch the seats
-	lag       time.Duration // how late the store ends leases
-	rate      float64       // the rate of the store's clock
-	hosts     []host
-	mutation  mutation
-	crossing  bool // whether to count which happenings overlap
+	abuse       bool // others break the assumptions of the guarantees
+	failover    bool // the store fails over
+	visibleLate bool // it shows no commit early, and its old primary is stopped
+	moving      bool // elections move to another store, and groups take their names
+	members     int
+	elections   int
+	watches     int // Config.Watches
+	margin      time.Duration
+	near        int           // the number of candidates in line that watch the seats
+	lag         time.Duration // how late the store ends leases
+	rate        float64       // the rate of the store's clock
+	hosts       []host
+	mutation    mutation
+	crossing    bool // whether to count which happenings overlap
 }
 
 // host is the machine of one member.
@@ -126,12 +127,15 @@ func (w *world) prolong(id store.LeaseID) {
 
 // commit applies a transaction if its conditions hold, and queues its events for the watches.
 func (w *world) commit(by string, move protocol.Move, tx store.Tx) (store.Result, error) {
-	if w.now < w.laggard.waitsTo {
+	if w.mustWait(tx) {
 		return store.Result{}, store.ErrUnavailable
 	}
 	if cond, refused := w.kv.refuses(tx); refused {
 		w.coverage.refused(move, cond.Key)
 		return store.Result{Revision: w.kv.rev, Entries: w.kv.list(store.Keys(tx.Else...)).Entries}, nil
+	}
+	if move == protocol.MoveClear {
+		return store.Result{Committed: true, Revision: w.kv.rev}, nil
 	}
 	if w.mutation.splitCommits && move != "" {
 		w.kv.rev++
@@ -283,6 +287,7 @@ func (w *world) takeEffect(i int) {
 			return
 		}
 		res, err := w.commit(req.by, a.Move, w.mutation.tx(a))
+		w.noteClearance(a, res)
 		w.tale.logf("late %s: %v %v", a.Move, res.Committed, err)
 		if res.Committed {
 			w.coverage.lateEffects[a.Move]++
@@ -386,6 +391,7 @@ const (
 	ruleTryLine    rule = "a try never gets in line"
 	ruleTryBeaten  rule = "a try that has seen another leader begins no term"
 	ruleTryEnds    rule = "a try leads, or ends with a reason"
+	ruleCleared    rule = "an unbroken term clears its election"
 	ruleReplayable rule = "a seed replays"
 )
 
@@ -434,7 +440,7 @@ func (w *world) check() {
 				w.fail(ruleOneHolder, "%s and %s both hold %s, at %d and %d", holder.name, m.name, election, holder.terms[i].token, t.token)
 			}
 			holder = m
-			if e := w.kv.get(w.seats[i]); w.mutation == (mutation{}) && w.now >= w.laggard.waitsTo && (e == nil || e.Modified != t.token && w.deposedBy(e) != t.token) {
+			if e := w.kv.get(w.seats[i]); (w.mutation == mutation{} || w.mutation.unguardedClear) && !w.waits(w.seats[i]) && (e == nil || e.Modified != t.token && w.deposedBy(e) != t.token) {
 				w.fail(ruleHeld, "%s holds %s at %d, and the seat is not at it", m.name, election, t.token)
 			}
 		}
