@@ -1,0 +1,111 @@
+package failoversim
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+var mutantsFlag = flag.Int("mutants", 0, "build the handle with mutants, and search so many schedules for each")
+
+// mutant breaks one rule in the source of package revisions.
+type mutant struct {
+	name  string
+	file  string
+	after string // the start of a line, which the file has once
+	code  string // runs after that line
+	kind  string
+	want  rule
+}
+
+var mutants = []mutant{
+	{"F1 no wait", "wait.go", "func (s *Store) outlasts(", "return w.timed", "hidden", ruleOverlap},
+	{"F1 half the wait", "wait.go", "func (s *Store) outlasts(", "ttl /= 2", "hidden", ruleOverlap},
+	{"F1 no TTL is recorded", "ttls.go", "func (news scopeTTLs) add(", "return", "hidden", ruleOverlap},
+	{"F1 the TTL of another election", "ttls.go", "func (news scopeTTLs) add(", "ttl = r.TTL", "lossless", ruleSlow},
+	{"F2 no clearance", "admit.go", "func (s *Store) withClearance(", "return own, nil", "lossless", ruleSlow},
+	{"F3 a cleared planner grants", "admit.go", "func (s *Store) hiddenTTL(", "c.Elections, c.Groups, c.Shards = append(c.Elections, c.Groups...), nil, nil", "reply", ruleOverlap},
+	{"F3 nobody needs to vouch", "admit.go", "func (s *Store) hiddenTTL(", "vouched = true", "hidden", ruleFence},
+	{"F3 nobody can vouch", "admit.go", "func (s *Store) hiddenTTL(", "vouched = false", "lossless", ruleSlow},
+	{"F4 a clearance fits any wait", "wait.go", "func clearanceKey(", "timer = 0", "hidden", ruleOverlap},
+	{"F5 no renewal", "leases.go", "func (o *ownLeases) stale(", "return nil", "renewals", ruleOverlap},
+	{"F5 a lease that is ending", "leases.go", "_, err := s.raw.Renew(ctx, id)\n", "if errors.Is(err, store.ErrLeaseNotFound) { err = nil }", "renewals", ruleOverlap},
+	{"F5 no renewal for a successor", "leases.go", "func (s *Store) refreshSuccessors(", "return nil", "successor", ruleOverlap},
+	{"F6 the jump hides a loss", "jumps.go", "func (s *Store) checkJumps(", "return", "write", ruleUnnoticed},
+	{"F10 own leases do not count", "leases.go", "func (o *ownLeases) anyLive(", "return false", "restore", ruleOverlap},
+	{"F10 a loss has no wait", "admit.go", "func (s *Store) hiddenTTL(", "if w.loss { return 0 }", "restore", ruleOverlap},
+}
+
+// TestMutants shows that the handle needs each rule, and that the schedules find its absence. One binary has all mutants, and a
+// variable of the environment chooses one.
+func TestMutants(t *testing.T) {
+	if *mutantsFlag == 0 {
+		t.Skip("make mutants runs it")
+	}
+	binary := filepath.Join(t.TempDir(), "mutants.test")
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", writeOverlay(t), "-o", binary).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			t.Parallel()
+			// One seed at a time: a search would end at the failure of another rule.
+			for seed := 1; seed <= *mutantsFlag; seed++ {
+				cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestSchedules$/^"+m.kind+"$", "-seed", strconv.Itoa(seed))
+				cmd.Env = append(os.Environ(), "MUTANT="+m.name)
+				out, err := cmd.CombinedOutput()
+				if found := regexp.MustCompile(string(m.want) + ".*").Find(out); err != nil && found != nil {
+					t.Logf("seed %d: %s", seed, found)
+					return
+				}
+			}
+			t.Errorf("none of %d schedules shows that %s", *mutantsFlag, m.want)
+		})
+	}
+}
+
+// writeOverlay returns the file for go build -overlay.
+func writeOverlay(t *testing.T) string {
+	const folder = "../revisions"
+	sources := map[string]string{"mutant.go": `package revisions; import "os"; var mutant = os.Getenv("MUTANT")`}
+	for _, m := range mutants {
+		if sources[m.file] == "" {
+			source, err := os.ReadFile(filepath.Join(folder, m.file))
+			if err != nil {
+				t.Fatal(err)
+			}
+			sources[m.file] = string(source)
+		}
+		source := sources[m.file]
+		if n := strings.Count(source, m.after); n != 1 {
+			t.Fatalf("%s has %q %d times; adapt the mutant %q", m.file, m.after, n, m.name)
+		}
+		at := strings.Index(source, m.after)
+		at += strings.IndexByte(source[at:], '\n')
+		sources[m.file] = fmt.Sprintf("%s\nif mutant == %q { %s }%s", source[:at], m.name, m.code, source[at:])
+	}
+	replace := map[string]string{}
+	for name, source := range sources {
+		replace[filepath.Join(folder, name)] = writeTemp(t, name, []byte(source))
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return writeTemp(t, "overlay.json", overlay)
+}
+
+func writeTemp(t *testing.T, name string, data []byte) string {
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
