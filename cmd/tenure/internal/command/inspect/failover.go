@@ -30,10 +30,10 @@ func waitNote(e snapshot.Entry) string {
 	return e.Wait.Text(electionWaits)
 }
 
-// noteStoreWait explains why a list may lack names: the store has no key of an election whose first candidate waits.
+// noteStoreWait also covers the names that have no key in the store yet.
 func noteStoreWait(cmd *cobra.Command, d *failover.Delay) {
 	if d != nil {
-		cmd.PrintErrf("tenure: %s; they may be missing here: see \"tenure status NAME\"\n", d.Text("elections without a leader wait for their own TTL, at most"))
+		cmd.PrintErrf("tenure: %s\n", d.Text("elections without a leader wait for their own TTL, at most"))
 	}
 }
 
