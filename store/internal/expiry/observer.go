@@ -99,6 +99,9 @@ func (o *Observer) NewID() store.LeaseID { return o.first | store.LeaseID(o.gran
 
 // Renewed notes a pulse that this handle has written. The driver calls it after the reply to a grant or a renewal.
 func (o *Observer) Renewed(p Pulse) {
+	if p.ID>>handleBits != o.first>>handleBits { // a successor's lease stays under observation
+		return
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	l, now := o.add(p.ID), time.Now()
