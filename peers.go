@@ -62,7 +62,7 @@ func (m *Member) openPeers(ctx context.Context) error {
 		m.noDeputy(fmt.Errorf("peers are off: in a %s store no member can end the lease of another", c.Name))
 		return nil
 	case c.Forgetful:
-		m.noDeputy(fmt.Errorf("peers are off: a failover of this %s store can lose commits unnoticed; let its writes wait for replicas", c.Name))
+		m.noDeputy(forgetful(c))
 		return nil
 	}
 	p := &peers{m: m, clock: clock.New(), inbox: inbox.New[peer.Event](), find: make(chan struct{}, 1)}
@@ -80,6 +80,10 @@ func (m *Member) openPeers(ctx context.Context) error {
 	m.live.Go(p.serve)
 	m.live.Go(p.findAll)
 	return nil
+}
+
+func forgetful(c store.Capabilities) error {
+	return fmt.Errorf("peers are off: this %s store can lose commits unnoticed; see the store's warning", c.Name)
 }
 
 func (m *Member) noDeputy(err error) {
@@ -171,6 +175,10 @@ func (p *peers) request(owner context.Context, r peer.Request) peer.Done {
 	ctx, cancel := context.WithTimeout(owner, r.Timeout)
 	defer cancel()
 	m, done := p.m, peer.Done{Op: r.Op}
+	if c := m.st.Capabilities(); c.Forgetful && r.Op.Move == peer.Mark { // it has become so since Join, and may have lost a dismissal
+		m.noDeputy(forgetful(c))
+		return done // as if refused: the deputy drops the appointment
+	}
 	switch r.Op.Move {
 	case peer.Look:
 		l, err := m.st.List(ctx, store.Keys(r.Op.Key()))

@@ -247,7 +247,7 @@ func TestDismissedDeputyEndsTheLeaseOfAMemberThatResigns(t *testing.T) {
 	testenv.Eventually(t, "a deputy", func() bool { return peerStatus(t, st).Deputy == "b" })
 	// The session ends without an appointment in the store, and its member can neither revoke it nor begin another.
 	defer own.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpGrant | faultstore.OpRevoke | faultstore.OpCommit})()
-	l, err := st.List(t.Context(), store.Prefix("deputies/"))
+	l, err := st.List(t.Context(), store.Prefix("deputies/"+peerStatus(t, st).Leader.Session))
 	testenv.Check(t, err)
 	e := l.Entries[0]
 	_, err = st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Delete(e.Key), store.Put(path.Dir(e.Key)+"/ended", e.Value, e.Lease)}})
@@ -315,5 +315,28 @@ func TestAFloodOfUnknownSendersCostsFewReads(t *testing.T) {
 	})
 	if n, took := st.Hits("find"), time.Since(start); time.Duration(n-1)*500*time.Millisecond > took || m.Healthy() != nil {
 		t.Errorf("%d reads in %v; health: %v", n, took, m.Healthy())
+	}
+}
+
+func TestDeputyEndsNoLeaseOnceTheStoreCanForget(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	own := faultstore.New(st.Open())
+	var forgets, warned atomic.Bool
+	joinWithPeers(t, limitedStore{st, func(c *store.Capabilities) { c.Forgetful = forgets.Load() }}, tenure.Options{
+		ID: "b", PeerListen: testenv.Addresses(t, 1)[0], Trace: &tenure.Trace{Trouble: func(_, _ string, err error) {
+			warned.CompareAndSwap(false, strings.Contains(err.Error(), "peers are off"))
+		}},
+	})
+	a := joinWithPeers(t, own, tenure.Options{ID: "a", PeerListen: "127.0.0.1", PeerTimeout: 4 * time.Second})
+	peerCampaign(t, a)
+	testenv.Eventually(t, "b is the deputy", func() bool { return peerStatus(t, st).Deputy == "b" })
+	forgets.Store(true)
+	own.Inject(faultstore.Fault{Kind: faultstore.Fail})
+	testenv.Check(t, a.Close())
+	testenv.Eventually(t, "a warning", warned.Load)
+	if peerStatus(t, st).Leader == nil {
+		t.Error("the deputy has ended the lease")
 	}
 }

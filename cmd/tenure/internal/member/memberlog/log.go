@@ -76,7 +76,9 @@ const (
 	RequestSession  = "open session"
 	RequestReadRuns = "read runs"
 	requestHistory  = "leave terms out of history" // is not tried again
-	requestDeputy   = "find a deputy"              // peers are off, or none answers
+	requestRevoke   = "revoke"                     // the same
+	requestSettings = "check the store's settings"
+	requestDeputy   = "find a deputy" // peers are off, or none answers
 )
 
 // Trace logs the events of a member.
@@ -108,10 +110,10 @@ func (l Log) Trace() *tenure.Trace {
 			case requestDeputy:
 				noDeputy(err)
 				return
-			case lostorder.Request:
+			case lostorder.Request, requestSettings:
 				l.Warn("warning", "%v", err)
 				return
-			case requestHistory:
+			case requestHistory, requestRevoke:
 				err = fmt.Errorf("%s: %w", request, err)
 			default:
 				err = fmt.Errorf("%s: %w; trying again", request, err)
