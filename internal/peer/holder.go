@@ -185,7 +185,11 @@ func (h *Holder) keep(now protocol.Instant) {
 	if h.bound && h.reached(now, h.heard+int64(f/2)) {
 		h.dismiss(now)
 	}
-	if h.phase == dismissing && h.writes < maxWrites && h.every(now, &h.nextWrite, f/10) {
+	most, gap := maxWrites, f/10
+	if h.bound { // a server of the store may have failed with the deputy, and its successor leaves little time
+		most, gap = 2*most, gap/2
+	}
+	if h.phase == dismissing && h.writes < most && h.every(now, &h.nextWrite, gap) {
 		h.writes++
 		h.do(h.Dismissal())
 	}
