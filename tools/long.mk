@@ -2,7 +2,7 @@
 
 gotest := $(CURDIR)/tools/gotest
 
-long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers upgrades \
+long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
 	interop lowest adoption etcdlines benchmarks-short deb hosts
 
@@ -91,6 +91,18 @@ FAILOVERS ?= 30
 .PHONY: failovers
 failovers: #: planned failovers of Sentinel, a Redis Cluster and PostgreSQL, under short terms and a job that must not run twice
 	$(gotest) -count=1 -v -timeout 60m -parallel 3 -run '^TestPlannedFailovers$$' ./cmd/tenure/test -failovers $(FAILOVERS)
+
+# So many on each store, and so many at a time: make promotions PROMOTIONS=4 LANES=2
+PROMOTIONS ?= 30
+LANES      ?= 10
+
+.PHONY: promotions
+promotions: released #: promotions of PostgreSQL, MariaDB and Redis, half of which lose commits, under members of two releases with peers
+	$(gotest) -count=1 -v -timeout 90m -parallel $(LANES) -run '^TestPromotions' ./cmd/tenure/test -promotions $(PROMOTIONS)
+
+.PHONY: switchovers
+switchovers: #: the cost of a promotion at a TTL of 120 s; prints the table of docs/guide/failover.md
+	$(gotest) -count=1 -v -timeout 30m -parallel 16 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -switchovers
 
 .PHONY: upgrades
 upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores

@@ -48,7 +48,9 @@ func replicatedMySQL(tb testing.TB) *Store {
 			testenv.Check(tb, replica.CatchUp(ctx, primary))
 			promote()
 		},
+		Promoted: replica.Addr,
 	}
+	s.Replicas.FallBehind = s.Replicas.Detach
 	s.URL = balancer.URL
 	return s
 }

@@ -31,6 +31,7 @@ const (
 	RedisFullAsync    Replication = "redis-full-async"    // RedisAsync with the full store
 	RedisFullQuorum   Replication = "redis-full-quorum"   // RedisQuorum with the full store
 	RedisFullSentinel Replication = "redis-full-sentinel" // RedisSentinel with the full store
+	RedisFullRanked   Replication = "redis-full-ranked"   // RedisFullSentinel, whose sentinels prefer one replica even if it lags
 	RedisCluster      Replication = "redis-cluster"       // three shards, each with two replicas of which one confirms each write
 	RedisClusterAsync Replication = "redis-cluster-async" // three shards, each with one replica
 )
@@ -44,6 +45,10 @@ type Replicas struct {
 	Detach func()
 	// FailOver kills the primary, and makes a replica the primary unless the servers do that themselves.
 	FailOver func()
+	// FallBehind is Detach for the replica that FailOver will promote. The primary goes on confirming commits.
+	FallBehind func()
+	// Promoted waits until a replica has replaced the first primary, and returns its address.
+	Promoted func() string
 	// SwitchOver makes a replica the primary. The old primary keeps its connections. Over PostgreSQL and MySQL it
 	// becomes read-only, and over Redis a replica that accepts writes and gets nothing from its master.
 	// In a Redis Cluster it becomes an ordinary replica.
@@ -81,6 +86,8 @@ func Replicated(tb testing.TB, r Replication) *Store {
 		return watchedRedis(tb, Redis)
 	case RedisFullSentinel:
 		return watchedRedis(tb, RedisFull)
+	case RedisFullRanked:
+		return rankedRedis(tb)
 	case RedisCluster:
 		return clusteredRedis(tb, 2)
 	case RedisClusterAsync:
@@ -135,6 +142,19 @@ func replicatedPostgres(tb testing.TB, synchronous bool) *Store {
 			catchUp()
 			testenv.Check(tb, standby.Promote(ctx))
 		},
+		Promoted: standby.Addr,
+		Planned: func() {
+			if synchronous {
+				sql(standby, "ALTER SYSTEM SET synchronous_standby_names = '*'", "SELECT pg_reload_conf()")
+			}
+			catchUp()
+			s.Replicas.FailOver()
+			testenv.Check(tb, primary.Follow(ctx, standby))
+			primary, standby = standby, primary
+		},
+	}
+	if !synchronous {
+		s.Replicas.FallBehind = s.Replicas.Detach
 	}
 	return s
 }

@@ -90,6 +90,8 @@ func balancedRedis(tb testing.TB, kind Kind) *Store {
 	r.Replicas = &Replicas{
 		PrimaryURL: r.URL,
 		Detach:     r.detach,
+		FallBehind: r.detach,
+		Promoted:   replica.Addr,
 		FailOver: func() {
 			r.master.Kill()
 			promote()
@@ -107,9 +109,9 @@ func balancedRedis(tb testing.TB, kind Kind) *Store {
 
 var acquainted = regexp.MustCompile(`status=ok,.*slaves=2,sentinels=3`)
 
-func watchedRedis(tb testing.TB, kind Kind) *Store {
-	r := newRedisMaster(tb, kind, 2)
-	var sentinels []*redistest.Server
+// watch starts three sentinels, and makes the URL lead to them.
+func (r redisMaster) watch() (sentinels []*redistest.Server) {
+	tb := r.tb
 	for range 3 {
 		sentinels = append(sentinels, testenv.Own(tb, func(ctx context.Context) (*redistest.Server, error) { return r.master.Watch(ctx, 2) }))
 	}
@@ -118,11 +120,50 @@ func watchedRedis(tb testing.TB, kind Kind) *Store {
 	}
 	r.URL = r.urlAt(sentinels[0].Addr()) + "&master_name=main&addr=" + sentinels[1].Addr() + "&addr=" + sentinels[2].Addr()
 	r.params = "&replicas=1"
+	return sentinels
+}
+
+func watchedRedis(tb testing.TB, kind Kind) *Store {
+	r := newRedisMaster(tb, kind, 2)
+	sentinels := r.watch()
 	r.Replicas = &Replicas{
 		PrimaryURL: r.urlAt(r.master.Addr()), Detach: r.detach, FailOver: r.master.Kill,
 		Planned: func() { r.sentinelFailover(sentinels) },
 	}
 	return r.Store
+}
+
+func rankedRedis(tb testing.TB) *Store {
+	r := newRedisMaster(tb, RedisFull, 2)
+	r.do(r.replicas[0], "CONFIG SET replica-priority 1")
+	sentinels := r.watch()
+	downAfter := func(ms int) {
+		for _, sentinel := range sentinels {
+			r.do(sentinel, fmt.Sprint("SENTINEL SET main down-after-milliseconds ", ms))
+		}
+	}
+	downAfter(60000) // a busy machine must not cause a failover
+	r.Replicas = &Replicas{
+		PrimaryURL: r.urlAt(r.master.Addr()), FallBehind: r.lag, Promoted: r.promoted,
+		FailOver: func() {
+			r.master.Kill()
+			downAfter(3000) // sentinels promote no replica that has lagged for ten times as long
+		},
+	}
+	return r.Store
+}
+
+// promoted waits until a replica is a master, and returns its address.
+func (r redisMaster) promoted() string {
+	var i int
+	testenv.Eventually(r.tb, "a replica is the master", func() bool {
+		i = slices.IndexFunc(r.replicas, func(s *redistest.Server) bool {
+			info, _ := s.Do(r.tb.Context(), "INFO replication") // a sentinel closes all connections when it changes a role
+			return strings.Contains(info, "role:master")
+		})
+		return i >= 0
+	})
+	return r.replicas[i].Addr()
 }
 
 // sentinelFailover orders a failover, and waits until the old master is a replica.

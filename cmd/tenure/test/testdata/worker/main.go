@@ -3,6 +3,8 @@
 //
 //	worker work FILE [CHECKED]   append lines to FILE until killed, and to CHECKED
 //	                             those that a writer lets in who checks the token
+//	worker pace FILE TIME        append 20 lines a second to FILE for TIME; the
+//	                             name of a shard is added to that of FILE
 //	worker stamp FILE            append a line at the start, and one at SIGTERM
 //
 // A line is "what token member pid ppid time", the time in nanoseconds of the
@@ -22,6 +24,10 @@ import (
 
 func main() {
 	start := time.Now()
+	if os.Args[1] == "pace" {
+		pace(start)
+		return
+	}
 	out := open(os.Args[2])
 	asked := make(chan os.Signal, 1)
 	if os.Args[1] == "stamp" { // whoever has read that it started may tell it to stop
@@ -42,6 +48,16 @@ func main() {
 		if checked != nil {
 			check(checked, out)
 		}
+	}
+}
+
+func pace(start time.Time) {
+	length, err := time.ParseDuration(os.Args[3])
+	must(err)
+	out := open(os.Args[2] + os.Getenv("TENURE_SHARD"))
+	say(out, "start", start)
+	for tick := time.Tick(50 * time.Millisecond); time.Since(start) < length; <-tick {
+		say(out, "work", time.Now())
 	}
 }
 
