@@ -29,9 +29,10 @@ func (c *candidacy) atWork() bool {
 
 // mayLeave reports whether none of the candidacies needs the store. A deputy frees the seats of a member that has gone.
 func (m *Member) mayLeave(all ...*candidacy) bool {
+	deputy := m.peers != nil && !m.st.Capabilities().Forgetful
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	deputy := m.session != nil && m.session.hasDeputy.Load()
+	deputy = deputy && m.session != nil && m.session.hasDeputy.Load()
 	return !slices.ContainsFunc(all, func(c *candidacy) bool {
 		return c != nil && !c.finished && (c.atWork() || c.seated && !deputy)
 	})
@@ -71,7 +72,8 @@ func (l *Leadership) setIdle(seated bool) {
 // detach is memberapi.Member.Detach.
 func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
 	needed := func(election string) bool { return !m.mayLeave(m.candidacy(election)) }
-	if m.absence.Wait(context.Background(), done, func() bool { return !slices.ContainsFunc(elections, needed) }) {
+	mayLeave := func() bool { return !slices.ContainsFunc(elections, needed) }
+	if m.absence.WaitAtMost(revokeTimeout, done, mayLeave) { // a store may answer reads, and refuse writes
 		return false
 	}
 	m.mu.Lock()

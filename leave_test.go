@@ -58,7 +58,7 @@ func TestAMemberWithoutAnElectionGetsADeputy(t *testing.T) {
 	st := memstore.New()
 	var members []*tenure.Member
 	for _, id := range []string{"a", "b"} {
-		members = append(members, joinWithPeers(t, st, tenure.Options{ID: id, PeerListen: "127.0.0.1"}))
+		members = append(members, joinWithPeers(t, st, tenure.Options{ID: id, PeerListen: testenv.Addresses(t, 1)[0]}))
 	}
 	for _, m := range members {
 		s, err := m.Session(t.Context())
@@ -77,7 +77,7 @@ func TestALeaderThatStopsInAnOutageLeavesItsSeatToItsDeputy(t *testing.T) {
 	st := memstore.New()
 	own := faultstore.New(st.Open())
 	var deputy atomic.Value
-	b := joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: "127.0.0.1"})
+	b := joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: testenv.Addresses(t, 1)[0]})
 	a := joinWithPeers(t, own, tenure.Options{
 		ID: "a", PeerListen: "127.0.0.1", PeerTimeout: 4 * time.Second, Heartbeat: time.Minute,
 		Trace: &tenure.Trace{Peer: func(p tenure.PeerInfo) { deputy.Store(p.Deputy) }},

@@ -6,8 +6,8 @@
 //	either   -> counting  a read succeeds, and the count begins again
 //	either   -> idle      the last caller has gone
 //
-// A wait that follows a failed one continues its count, so the steps of one exit share one patience. The count is in ticks, so a
-// pause of this process adds little to it.
+// A wait that follows a failed one continues its count, so the steps of one exit share one patience. A pause of this process
+// adds at most maxTick to the count.
 package absence
 
 import (
@@ -20,10 +20,11 @@ import (
 
 const (
 	// Patience is how long a store may fail to answer, unless it is always slow.
-	Patience = 1200 * time.Millisecond
+	Patience = time.Second
 
 	tick       = 50 * time.Millisecond
-	probeAfter = 200 * time.Millisecond // most waits are shorter, and cost no request
+	maxTick    = 250 * time.Millisecond
+	probeAfter = 100 * time.Millisecond // most waits are shorter, and cost no request
 )
 
 // Detector tests one store. It has goroutines only during Wait. All methods may be called from many goroutines.
@@ -66,19 +67,8 @@ func (d *Detector) Continue(from *Detector) {
 
 // Wait returns true when done is closed. It returns false when ctx ends, or when the store is away and mayLeave returns true.
 func (d *Detector) Wait(ctx context.Context, done <-chan struct{}, mayLeave func() bool) (finished bool) {
-	select {
-	case <-done:
-		return true
-	default:
-	}
-	for !mayLeave() {
-		select {
-		case <-done:
-			return true
-		case <-ctx.Done():
-			return false
-		case <-time.After(tick):
-		}
+	if finished, may := awaitLeave(ctx, done, mayLeave); !may {
+		return finished
 	}
 	d.enter()
 	defer func() { d.exit(finished) }()
@@ -97,6 +87,35 @@ func (d *Detector) Wait(ctx context.Context, done <-chan struct{}, mayLeave func
 			}
 		}
 	}
+}
+
+// WaitAtMost is Wait with a limit, which counts from the moment at which mayLeave returns true.
+func (d *Detector) WaitAtMost(limit time.Duration, done <-chan struct{}, mayLeave func() bool) (finished bool) {
+	if finished, _ = awaitLeave(context.Background(), done, mayLeave); finished {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	return d.Wait(ctx, done, mayLeave)
+}
+
+// awaitLeave waits until done is closed, mayLeave returns true, or ctx ends.
+func awaitLeave(ctx context.Context, done <-chan struct{}, mayLeave func() bool) (finished, may bool) {
+	select {
+	case <-done:
+		return true, false
+	default:
+	}
+	for !mayLeave() {
+		select {
+		case <-done:
+			return true, false
+		case <-ctx.Done():
+			return false, false
+		case <-time.After(tick):
+		}
+	}
+	return false, true
 }
 
 // Do calls f with a context that also ends when the store is away.
@@ -147,9 +166,9 @@ func (d *Detector) exit(finished bool) {
 func (d *Detector) isAway() bool { return d.silent >= max(Patience, 2*min(d.took[0], d.took[1])) }
 
 func (d *Detector) count(ctx context.Context) {
-	for retry.Sleep(ctx, tick) {
+	for last := time.Now(); retry.Sleep(ctx, tick); last = time.Now() {
 		d.mu.Lock()
-		d.silent, d.counted = d.silent+tick, time.Now()
+		d.silent, d.counted = d.silent+min(time.Since(last), maxTick), time.Now()
 		if d.isAway() {
 			close(d.away)
 			d.away = make(chan struct{})

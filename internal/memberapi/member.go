@@ -36,7 +36,7 @@ type Member struct {
 	// Absence limits the last requests of a member that leaves.
 	Absence *absence.Detector
 	// Detach waits until done is closed. The campaigns for the elections must have been told to end. It returns true early if the
-	// store is away and they do not need it. Member.Close then waits for done.
+	// store is away or takes too long, and they do not need it. Member.Close then waits for done.
 	Detach func(done <-chan struct{}, elections ...string) bool
 }
 

@@ -40,7 +40,7 @@ func (s *Member) Pages() Pages {
 }
 
 // Observe follows the leader of the election until ctx ends. Consume reads the events, and returns
-// their error. After an error Observe reports it, waits for one TTL and tries again: the error may
+// their error. After an error Observe reports it, pauses and tries again: the error may
 // be temporary, and an operator can repair a seat that cannot be read.
 func (s *Member) Observe(ctx context.Context, consume func(election string, events iter.Seq2[tenure.Event, error]) error, report func(err error, pause time.Duration)) {
 	for {
@@ -48,8 +48,9 @@ func (s *Member) Observe(ctx context.Context, consume func(election string, even
 		if ctx.Err() != nil {
 			return
 		}
-		report(err, s.opts.TTL)
-		if !retry.Sleep(ctx, s.opts.TTL) {
+		pause := min(s.opts.TTL, tenure.DefaultTTL)
+		report(err, pause)
+		if !retry.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/lostorder"
-	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -119,15 +118,11 @@ func (m *clientMember) observe(ctx context.Context) {
 // stayInLine campaigns, and does so again when a silent client has sent a line.
 func (m *clientMember) stayInLine(ctx context.Context) error {
 	for ctx.Err() == nil {
-		switch err := m.campaign(ctx); {
-		case errors.Is(err, errSilent):
-			m.log.Info("aside", "member %s is out of line until its client sends a line", cli.Plain(m.ID()))
-			m.awaitLine(ctx)
-		case errors.Is(err, tenure.ErrAlreadyCandidate): // the store has not confirmed the end of the last campaign
-			retry.Sleep(ctx, m.opts.TTL/10)
-		default:
+		if err := m.campaign(ctx); !errors.Is(err, errSilent) {
 			return err
 		}
+		m.log.Info("aside", "member %s is out of line until its client sends a line", cli.Plain(m.ID()))
+		m.awaitLine(ctx)
 	}
 	return ctx.Err()
 }
