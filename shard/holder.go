@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/memberapi"
@@ -59,6 +60,7 @@ type holder struct {
 	untold  bool           // a seat has gone without a write of the key, so a planner with a silent watch would miss it
 	gone    bool
 	busy    bool // a request is under way, or the pause after a failed one
+	barred  bool // the wait after a failover or a loss has refused the last request
 	backoff retry.Backoff
 }
 
@@ -100,6 +102,7 @@ func (h *holder) stay(ctx context.Context) error {
 		h.look()
 		if ctx.Err() != nil && h.leaving() && len(h.running) == 0 && h.calls.Load() == 0 {
 			h.session.Idle(len(h.spent)+len(h.unconfirmed) > 0)
+			h.skipWait()
 		}
 		if !h.busy && !h.gone && (gathered || !h.gathering()) {
 			gathered = false
@@ -121,6 +124,15 @@ func (h *holder) stay(ctx context.Context) error {
 			h.end(tenure.ErrSessionExpired)
 			return err
 		}
+	}
+}
+
+// skipWait keeps a holder without work from delaying its program for the whole wait after a failover. It goes on leaving in the
+// background, until Member.Close ends its seats with the lease.
+func (h *holder) skipWait() {
+	if h.barred {
+		h.letReturn()
+		h.gone = h.gone || !h.busy && errors.Is(h.m.Healthy(), tenure.ErrClosed)
 	}
 }
 
@@ -364,11 +376,12 @@ func (h *holder) send(what string, request func(context.Context) (then func(), e
 			if ctx.Err() == nil {
 				h.Trouble(h.group, what, err)
 			}
+			h.events.Put(func() { h.barred = failover.DelayOf(err) != nil })
 			retry.Sleep(ctx, pause)
 			h.events.Put(func() { h.busy = false })
 		default:
 			h.events.Put(func() {
-				h.busy = false
+				h.busy, h.barred = false, false
 				h.backoff.Reset()
 				then()
 			})
