@@ -2,7 +2,7 @@
 
 gotest := $(CURDIR)/tools/gotest
 
-long-parts := breadth simulate model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
+long-parts := breadth simulate mutants model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
 	interop lowest adoption etcdlines benchmarks-short deb hosts
 
@@ -121,6 +121,11 @@ simulate: #: random schedules of the protocol, a million and half as many that b
 	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./raftlead -schedules $$(($(SCHEDULES) / 500))
 	$(gotest) -count=1 -timeout 60m -run '^Test(AnElectionMovesWhileItRuns|ElectionsOverAStoreThatGoesBack|LateRepliesAndLaggingWatchesAreNoLoss)$$' \
 		./move ./store/internal/revisions -schedules $$(($(SCHEDULES) / 800))
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./store/internal/failoversim -schedules $$(($(SCHEDULES) / 5000))
+
+.PHONY: mutants
+mutants: #: break each rule that a handle keeps after a failover; the schedules must notice
+	$(gotest) -count=1 -v -timeout 30m -run '^TestMutants$$' ./store/internal/failoversim -mutants 200
 
 # "short" for less than a minute, or the name of a case.
 MODEL ?=
