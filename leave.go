@@ -70,7 +70,7 @@ func (l *Leadership) setIdle(seated bool) {
 }
 
 // detach is memberapi.Member.Detach.
-func (m *Member) detach(ctx context.Context, done <-chan struct{}, elections ...string) bool {
+func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
 	needed := func(election string) bool { return !m.mayLeave(m.candidacy(election)) }
 	mayLeave := func() bool { return !slices.ContainsFunc(elections, needed) }
 	if m.absence.WaitAtMost(revokeTimeout, done, mayLeave) { // a store may answer reads, and refuse writes

@@ -101,8 +101,7 @@ func (h *holder) stay(ctx context.Context) error {
 		}
 		h.look()
 		if ctx.Err() != nil && h.leaving() && len(h.running) == 0 && h.calls.Load() == 0 {
-			h.session.Idle(len(h.spent)+len(h.unconfirmed) > 0)
-			h.skipWait()
+			h.idle()
 		}
 		if !h.busy && !h.gone && (gathered || !h.gathering()) {
 			gathered = false
@@ -127,13 +126,11 @@ func (h *holder) stay(ctx context.Context) error {
 	}
 }
 
-// skipWait keeps a holder without work from delaying its program for the whole wait after a failover. It goes on leaving in the
-// background, until Member.Close ends its seats with the lease.
-func (h *holder) skipWait() {
-	if h.barred {
-		h.letReturn()
-		h.gone = h.gone || !h.busy && errors.Is(h.m.Healthy(), tenure.ErrClosed)
-	}
+// idle tells the member that a leaving holder has no work left. Seats that cannot go back during a wait must not delay the
+// program: the holder goes on in the background, until Member.Close ends them with the lease.
+func (h *holder) idle() {
+	h.session.Idle(len(h.spent)+len(h.unconfirmed) > 0 && !h.barred)
+	h.gone = h.gone || h.barred && !h.busy && errors.Is(h.m.Healthy(), tenure.ErrClosed)
 }
 
 func (h *holder) leaving() bool { return h.ctx.Err() != nil }

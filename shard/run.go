@@ -149,9 +149,8 @@ type runner struct {
 	work   func(context.Context, *Term) error
 	mirror *mirror
 
-	done      chan struct{} // closed when the member has left the group
-	detached  atomic.Bool   // Run has returned before that
-	letReturn func()        // lets a Run whose context has ended return before that; no function may run
+	done     chan struct{} // closed when the member has left the group
+	detached atomic.Bool   // Run has returned before that
 
 	terms sync.Map     // the latest *Term of each shard whose function has not returned, for Holding
 	count atomic.Int64 // Spec.Count, as the latest term has it
@@ -182,13 +181,6 @@ func run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 	if err := r.register(ctx); err != nil {
 		return err
 	}
-	patience, giveUp := context.WithCancel(context.Background())
-	defer giveUp()
-	r.letReturn = func() {
-		if ctx.Err() != nil { // otherwise new work may follow, as after a drain
-			giveUp()
-		}
-	}
 	var result error
 	go func() { // Run waits for it, or else Member.Close
 		defer close(r.done)
@@ -198,7 +190,7 @@ func run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 	select {
 	case <-r.done:
 	case <-ctx.Done():
-		if r.Detach(patience, r.done, group, memberElection(group, m.ID())) {
+		if r.Detach(r.done, group, memberElection(group, m.ID())) {
 			r.detached.Store(true)
 			return ctx.Err()
 		}

@@ -37,8 +37,7 @@ type Member struct {
 	Absence *absence.Detector
 	// Detach waits until done is closed. The campaigns for the elections must have been told to end. It returns true early if the
 	// store is away or takes too long, and they do not need it. Member.Close then waits for done.
-	// The end of ctx counts as an absence of the store, whatever seats are left.
-	Detach func(ctx context.Context, done <-chan struct{}, elections ...string) bool
+	Detach func(done <-chan struct{}, elections ...string) bool
 }
 
 // Session is the session in which a term has begun.
