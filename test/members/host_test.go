@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -21,6 +22,7 @@ type host struct {
 	link *faultstore.Store
 	st   store.Store // the member's handle: link, unless a row wraps it
 	stop context.CancelFunc
+	term atomic.Pointer[tenure.Term] // of its last work
 
 	// Guarded by cell.mu.
 	words []string // log lines from the level Warn up, and errors that the program was given
@@ -92,7 +94,8 @@ func (h *host) said(text string) (lines int) {
 }
 
 // workOn is the work of a leader: one piece after the other.
-func (h *host) workOn(ctx context.Context, _ tenure.Term) error {
+func (h *host) workOn(ctx context.Context, t tenure.Term) error {
+	h.term.Store(&t)
 	for ctx.Err() == nil && !h.c.over.Load() {
 		if err := h.work(ctx); err != nil {
 			return err
@@ -102,7 +105,10 @@ func (h *host) workOn(ctx context.Context, _ tenure.Term) error {
 }
 
 // job is the work of a job: one piece.
-func (h *host) job(ctx context.Context, _ once.Run) error { return h.work(ctx) }
+func (h *host) job(ctx context.Context, r once.Run) error {
+	h.term.Store(&r.Term)
+	return h.work(ctx)
+}
 
 // work does one piece of work, or the mishap that a row sends.
 func (h *host) work(ctx context.Context) error {

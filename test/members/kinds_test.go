@@ -82,6 +82,9 @@ func runDo(ctx context.Context, h *host) error {
 		if err != nil && !errors.Is(err, once.ErrMissed) && !errors.Is(err, once.ErrLost) {
 			return err
 		}
+		if errors.Is(err, once.ErrMissed) {
+			h.report(err)
+		}
 	}
 	return ctx.Err()
 }

@@ -1,4 +1,4 @@
-package failover_test
+package members_test
 
 import (
 	"testing"
