@@ -50,6 +50,18 @@ var rows = []row{
 	{name: "wrapper, worker cut off", run: wrapped(cutOff), want: "works"},
 	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "warns"},
 
+	{name: "failover at work", run: keepsItsTerm, want: "works"},
+	{name: "failover, worker stops", run: stopsInAWait, want: "hands over", except: []exception{
+		{"shard", "waits", "A planner cannot know of a grant that the failover has lost, so no shard moves."},
+	}},
+	{name: "failover, start", run: startsInAWait, want: "works"},
+	{name: "failover, start and stop", run: startsAndStopsInAWait, want: "ends"},
+	{name: "emptied, long wait", run: emptiedWithLongWait, want: "works"},
+	{name: "past TTL, failover", run: afterLongTTL(waitsItsOwnTTL(failOver)), want: "works"},
+	{name: "past TTL, emptied", run: afterLongTTL(waitsItsOwnTTL(empty)), want: "works"},
+	{name: "past TTL, pause, emptied", run: afterLongTTL(ordered(pause, emptied)), want: "warns", except: []exception{writesPause}},
+	{name: "past TTL, drain, emptied", run: afterLongTTL(ordered(drain, emptied)), want: "warns"},
+
 	{name: "context ends", run: contextEnds, want: "Canceled", except: []exception{
 		{"service scheduler cluster", "nil", "It runs for the life of the program, so a stop is no error."},
 	}},
