@@ -58,7 +58,8 @@ type Observer struct {
 type lease struct {
 	Pulse               // the TTL is zero until it is known, and the mark is valid if since is not zero
 	added     time.Time // when the handle learned of the lease
-	own       bool      // this handle has granted or renewed it
+	own       bool      // this handle has granted it, or keeps renewing it
+	helped    bool      // this handle has renewed it for another one
 	listed    time.Time // when the user last listed an entry on it
 	wanted    time.Time // the same, for a listing that makes the handle observe the lease
 	since     time.Time // when the mark first arrived
@@ -99,12 +100,14 @@ func (o *Observer) NewID() store.LeaseID { return o.first | store.LeaseID(o.gran
 
 // Renewed notes a pulse that this handle has written. The driver calls it after the reply to a grant or a renewal.
 func (o *Observer) Renewed(p Pulse) {
-	if p.ID>>handleBits != o.first>>handleBits { // a successor's lease stays under observation
-		return
-	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	l, now := o.add(p.ID), time.Now()
+	if p.ID>>handleBits != o.first>>handleBits && !l.helped { // a hand-over after a failover renews the successor's lease once
+		l.helped = true
+		o.replan()
+		return
+	}
 	if !l.own {
 		o.replan()
 	} else if interval := now.Sub(l.since); interval < p.TTL/readsPerTTL {
