@@ -346,12 +346,24 @@ func (p *proc) signalAgain(sig syscall.Signal) {
 // end the session.
 func (p *proc) vanish() {
 	p.t.Helper()
-	lists, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", p.cmd.Process.Pid))
-	if err != nil || len(lists) == 0 {
+	if len(p.listsOfChildren()) == 0 {
 		p.t.Skip("the system does not show the guard of a process")
 	}
+	if p.killWithGuards() == 0 {
+		p.t.Fatalf("%q has no guard", p.cmd.Args[1:])
+	}
+	p.wait()
+}
+
+func (p *proc) listsOfChildren() []string {
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", p.cmd.Process.Pid)) // the pattern is valid
+	return lists
+}
+
+// killWithGuards is vanish for a process that may have no guard. It returns the number of guards, and does not wait.
+func (p *proc) killWithGuards() int {
 	var guards []int
-	for _, list := range lists {
+	for _, list := range p.listsOfChildren() {
 		children, _ := os.ReadFile(list) // a thread may have ended
 		for child := range strings.FieldsSeq(string(children)) {
 			if pid, err := strconv.Atoi(child); err == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
@@ -359,14 +371,11 @@ func (p *proc) vanish() {
 			}
 		}
 	}
-	if len(guards) == 0 {
-		p.t.Fatalf("%q has no guard", p.cmd.Args[1:])
-	}
 	p.signal(syscall.SIGKILL)
 	for _, pid := range guards {
 		_ = syscall.Kill(pid, syscall.SIGKILL)
 	}
-	p.wait()
+	return len(guards)
 }
 
 // wait returns the exit code, or -1 after a signal.

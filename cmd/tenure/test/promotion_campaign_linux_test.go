@@ -148,7 +148,7 @@ func newPromotion(t *testing.T, r storeenv.Replication, lag replicaLag, seed int
 		p.link = st.Link()
 		url = p.link.URL
 	}
-	p.deployment = newDeployment(t, url+params, "--ttl", promotionTTL.String(), "--heartbeat", "2s")
+	p.deployment = newDeployment(t, url+params, "--ttl", promotionTTL.String(), "--heartbeat", "2s", "--peer-timeout", "5s")
 	return p
 }
 
@@ -165,7 +165,7 @@ func (p *promotion) play() error {
 	promoted := time.Now()
 	p.strikeInTheWait(failed, promoted)
 	p.awaitRecovery(promoted)
-	powerOff(p.mark)
+	p.powerOff()
 	return p.check()
 }
 

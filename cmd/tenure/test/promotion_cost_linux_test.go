@@ -84,7 +84,7 @@ func (s switchover) measure(t *testing.T, strike func(d *deployment, id string))
 	d.notef("the replica is promoted")
 	promoted := time.Now()
 	time.Sleep(8 * time.Second) // a part of the method
-	cost := switchoverCost{kept: d.find("web", time.Second, worksAfter(time.Now())) == leader}
+	cost := switchoverCost{kept: d.find("web", 5*time.Second, worksAfter(time.Now())) == leader}
 	struck := time.Now()
 	strike(d, "web-a")
 	cost.successor = d.expectWork("web", ttl+patience, func(s *stint) bool { return s.member == "web-b" }).first.Sub(struck)

@@ -41,7 +41,7 @@ func newDeployment(t *testing.T, url string, flags ...string) *deployment {
 		hosts: map[string]*proc{}, journals: map[string]*journal{}, worked: map[string][]*stint{},
 	}
 	t.Cleanup(func() {
-		powerOff(d.mark)
+		d.powerOff()
 		if t.Failed() || *promotionLogsFlag {
 			t.Log(d.logs())
 		}
@@ -70,12 +70,10 @@ func (d *deployment) logs() string {
 	return b.String()
 }
 
-func (d *deployment) markOf(id string) string { return "TENURE_TEST_HOST=" + d.path(id) }
-
 func (d *deployment) boot(id string, args ...string) {
 	d.binary = d.release()
 	d.notef("%s starts %s", id, cmp.Or(d.binary, "today's command"))
-	d.hosts[id] = d.command(args...).setenv(d.markOf(id)).begin()
+	d.hosts[id] = d.start(args...)
 }
 
 // run starts a member. Its ID is the name of its election, a hyphen, and any text.
@@ -100,18 +98,17 @@ func (d *deployment) stop(id string) {
 	d.hosts[id].signal(syscall.SIGTERM)
 }
 
-// fail ends a member as a failure of its host does. Unlike proc.vanish, it needs no running command.
+// fail ends a member as a failure of its host does.
 func (d *deployment) fail(id string) {
-	powerOff(d.markOf(id))
-	d.notef("the host of %s has failed", id)
+	d.notef("the host of %s fails", id)
+	d.hosts[id].killWithGuards()
 }
 
-// powerOff kills the processes with a mark, so that none can react to the end of another.
-func powerOff(mark string) {
-	pids := marked(mark)
-	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, sig) // it may have ended
+// powerOff ends all members. A guard that lived on would wait for a store that it cannot reach.
+func (d *deployment) powerOff() {
+	for _, p := range d.hosts {
+		if !p.process.HasEnded() {
+			p.killWithGuards()
 		}
 	}
 }

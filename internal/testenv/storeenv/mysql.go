@@ -32,6 +32,9 @@ func replicatedMySQL(tb testing.TB) *Store {
 	s, ctx := Own(tb, MySQL), tb.Context()
 	primary, balancer := s.Server.(*mysqltest.Server), s.Link()
 	replica := testenv.Own(tb, primary.Replicate)
+	for _, server := range []*mysqltest.Server{primary, replica} {
+		server.Must(tb, "SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1") // or members reject synchronous=on
+	}
 	promote := func() {
 		testenv.Check(tb, replica.Promote(ctx))
 		balancer.Proxy.Retarget(replica.Addr())

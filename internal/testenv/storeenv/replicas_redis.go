@@ -148,6 +148,8 @@ func rankedRedis(tb testing.TB) *Store {
 		FailOver: func() {
 			r.master.Kill()
 			downAfter(3000) // sentinels promote no replica that has lagged for ten times as long
+			r.promoted()
+			downAfter(60000)
 		},
 	}
 	return r.Store
