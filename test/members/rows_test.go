@@ -65,8 +65,9 @@ var rows = []row{
 	{name: "context ends", run: contextEnds, want: "Canceled", except: []exception{
 		{"service scheduler cluster", "nil", "It runs for the life of the program, so a stop is no error."},
 	}},
-	{name: "standby stops, store away", run: standbyStops(away), want: "ends"},
-	{name: "standby stops, store silent", run: standbyStops(silent), want: "ends"},
+	{name: "standby stops, store away", run: standbyStops(away, exitTime), want: "ends"},
+	{name: "standby stops, store silent", run: standbyStops(silent, exitTime), want: "ends"},
+	{name: "standby stops, no commits", run: standbyStops(noCommits, 4*exitTime), want: "ends"},
 	{name: "work fails", run: workEnds(func() error { return errWork }), want: "its error", except: []exception{callsAgain}},
 	{name: "work panics", run: workEnds(func() error { panic(errWork) }), want: "PanicError", except: []exception{callsAgain}},
 	{name: "work hangs", run: workHangs, want: "waits", except: []exception{

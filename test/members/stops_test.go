@@ -6,8 +6,13 @@ import (
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
+var noCommits = faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpCommit}
+
+// exitTime is the time in which a standby ends without its store.
+const exitTime = 2 * time.Second
+
 // standbyStops stops the host without work during a fault of the store. The TTL is long, so that no end of a session helps.
-func standbyStops(f faultstore.Fault) func(*cell) string {
+func standbyStops(f faultstore.Fault, within time.Duration) func(*cell) string {
 	return func(c *cell) string {
 		c.longTTL = 2 * time.Minute
 		worker, standby := c.hosts[0], c.hosts[1]
@@ -19,7 +24,7 @@ func standbyStops(f faultstore.Fault) func(*cell) string {
 		}
 		defer c.inject(f)()
 		standby.stop()
-		c.pass(2 * time.Second)
+		c.pass(within)
 		if ended, _ := standby.result(); !ended {
 			return "waits"
 		}
