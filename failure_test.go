@@ -39,7 +39,7 @@ var failures = map[string][]string{
 	"the seat cannot be read":                                     {"TestASeatThatCannotBeReadIsNobodysToTake", "TestReadsOfCorruptRecordsSaySo", "TestASeatThatNobodyCanReadIsOutlived"},
 	"the store shows an older state than before":                  {"TestAStoreThatWentBackIsToldOfAndNotPressed"},
 	"the store has lost commits (restored, emptied, failed over)": {"TestElectionsGoOnOverAStoreThatHasLostCommits"},
-	"the store fails over, and its writes wait for a majority":    {"TestTheWaitAfterAFailoverCountsFromAConfirmedWrite"},
+	"PostgreSQL, MySQL or Redis fails over":                       {"TestTheWaitAfterAFailoverCountsFromAConfirmedWrite"},
 	"the function fails or panics":                                {"TestLeadReturnsWhatItsFunctionEndsWith"},
 	"the function hangs, and its session is renewed":              {"TestAMemberThatIsUnwellForATTLHandsItsSeatsOver", "TestAHungLeaderWhoseRenewalsGoOnIsDeposedWithoutAnOverlap"},
 	"terms end again and again":                                   {"TestAMemberThatFlapsStandsBack"},

@@ -102,7 +102,7 @@ var rows = []row{
 		{name: "election-goes-on", run: electionGoesOn, needs: failover | switchover, ttl: longTTL, slowOn: "postgres-sync"},
 		{name: "slot-moves", run: slotMoves, needs: failover | sharded},
 	}},
-	{fails: "the store fails over, and its writes wait for a majority", faults: []fault{
+	{fails: "PostgreSQL, MySQL or Redis fails over", faults: []fault{
 		{name: "failover-in-hand-over", run: failoverInHandOver, needs: failover | confirming},
 		{name: "failover-to-laggard", run: failoverToLaggard, needs: failover | lagging},
 		{name: "failover-planned", run: failoverPlanned, needs: failover | planned},
