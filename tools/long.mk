@@ -94,7 +94,7 @@ failovers: #: planned failovers of Sentinel, a Redis Cluster and PostgreSQL, und
 
 # So many on each store, and so many at a time: make promotions PROMOTIONS=4 LANES=2
 PROMOTIONS ?= 30
-LANES      ?= 10
+LANES      ?= 8
 
 .PHONY: promotions
 promotions: released #: promotions of PostgreSQL, MariaDB and Redis, half of which lose commits, under members of two releases with peers
