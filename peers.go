@@ -214,8 +214,18 @@ func (s *session) startHolder() {
 		Timeout: o.PeerTimeout, Drift: o.Drift, Nonce: rand.Uint64() >> 1,
 	})
 	s.short.Set(s.holder.Deadline())
-	s.tellHolder(peer.Want{}) // also without a seat: a dead member would keep its places in line and its ID
+	s.wantDeputy()
 	p.holder.Store(s.peerInbox)
+}
+
+// wantDeputy asks for a deputy while the store's settings let one act. A session without a seat needs one, too: a dead member would
+// keep its places in line and its ID.
+func (s *session) wantDeputy() {
+	if s.m.st.Capabilities().Forgetful {
+		s.tellHolder(peer.Forgo{})
+	} else {
+		s.tellHolder(peer.Want{})
+	}
 }
 
 // stepHolder carries out one step of the holder. It returns the cause if the session must end.
@@ -281,6 +291,7 @@ func (s *session) renewedAt(sent protocol.Instant, q store.Query) store.Query {
 	if p := s.m.peers; p != nil {
 		t := time.Now()
 		s.peerInbox.Put(peer.Renewed{Sent: sent})
+		s.wantDeputy()
 		p.inbox.Put(peer.Renewed{Sent: p.clock.Instant(t).Add(time.Duration(sent.Mono - s.clock.Instant(t).Mono))})
 		q.Prefixes = append(slices.Clip(q.Prefixes), protocol.DeputiesOf(protocol.SessionID(s.lease.ID)))
 	}

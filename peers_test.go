@@ -318,6 +318,20 @@ func TestAFloodOfUnknownSendersCostsFewReads(t *testing.T) {
 	}
 }
 
+func TestStatusNamesNoDeputyWhileTheStoreCanForget(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	st := memstore.New()
+	var forgets atomic.Bool
+	changing := limitedStore{st, func(c *store.Capabilities) { c.Forgetful = forgets.Load() }}
+	joinWithPeers(t, st, tenure.Options{ID: "b", PeerListen: testenv.Addresses(t, 1)[0]})
+	peerCampaign(t, joinWithPeers(t, changing, tenure.Options{ID: "a", PeerListen: "127.0.0.1", Heartbeat: time.Second}))
+	for _, deputy := range []string{"b", "", "b"} {
+		forgets.Store(deputy == "")
+		testenv.Eventually(t, "the deputy is "+deputy, func() bool { return peerStatus(t, st).Deputy == deputy })
+	}
+}
+
 func TestDeputyEndsNoLeaseOnceTheStoreCanForget(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

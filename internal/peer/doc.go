@@ -43,13 +43,13 @@
 //
 // # States of a holder
 //
-// The events are Tick, Want, Renewed, Listed, FailedOver, Found, Received and Done. A holder begins as dismissing, but free:
+// The events are Tick, Want, Forgo, Renewed, Listed, FailedOver, Found, Received and Done. A holder begins as dismissing, but free:
 // that commit publishes its record.
 //
 //	free        -> appointing  it wants a deputy, a peer has answered a probe, and both reach the store
 //	appointing  -> appointed   the commit is acknowledged
 //	appointing  -> dismissing  any other outcome
-//	either      -> dismissing  no answer for F/2, a release, or D10
+//	either      -> dismissing  no answer for F/2, a release, Forgo, or D10
 //	appointed   -> dismissing  the deputy alone has lost the store, a farther peer has answered, or the appointment is gone
 //	dismissing  -> free        one of the repeated commits is acknowledged; until then answers still count
 //	any         -> over        the deadline has passed, a dismissal is refused, or D7

@@ -90,6 +90,8 @@ type (
 	Tick struct{}
 	// Want says that the session wants a deputy from now on.
 	Want struct{}
+	// Forgo undoes Want, and dismisses the deputy.
+	Forgo struct{}
 	// Renewed says that a renewal of this member's own session was answered.
 	Renewed struct{ Sent protocol.Instant }
 	// Listed is the read of a heartbeat, which includes protocol.DeputiesOf the session.

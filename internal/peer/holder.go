@@ -136,6 +136,10 @@ func (h *Holder) handle(now protocol.Instant, ev Event) {
 	switch ev := ev.(type) {
 	case Want:
 		h.want = true
+	case Forgo:
+		if h.want = false; h.bound {
+			h.dismiss(now)
+		}
 	case Renewed:
 		h.renewals.add(ev.Sent)
 	case Listed:

@@ -134,7 +134,7 @@ func (s *supervisor) afterDeath() error {
 		}
 	}
 	if err := r.request(context.Background(), max(releaseTimeout, r.what.Lazy), r.revoke); err != nil {
-		return fmt.Errorf("the leader has died, and its session could not be ended: %w; the next leader waits for the TTL", err)
+		return fmt.Errorf("the member has died, and its session could not be ended: %w; if it led, the next leader waits for the TTL", err)
 	}
 	for fd := range 3 { // nobody needs to wait for more output
 		_ = unix.Close(fd)
