@@ -94,7 +94,7 @@ failovers: #: planned failovers of Sentinel, a Redis Cluster and PostgreSQL, und
 
 # So many on each store, and so many at a time: make promotions PROMOTIONS=4 LANES=2
 PROMOTIONS ?= 30
-LANES      ?= 8
+LANES      ?= 4
 
 .PHONY: promotions
 promotions: released #: promotions of PostgreSQL, MariaDB and Redis, half of which lose commits, under members of two releases with peers
@@ -102,7 +102,7 @@ promotions: released #: promotions of PostgreSQL, MariaDB and Redis, half of whi
 
 .PHONY: switchovers
 switchovers: #: the cost of a promotion at a TTL of 120 s; prints the table of docs/guide/failover.md
-	$(gotest) -count=1 -v -timeout 30m -parallel 16 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -switchovers
+	$(gotest) -count=1 -v -timeout 30m -parallel $(LANES) -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -switchovers
 
 .PHONY: upgrades
 upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores
