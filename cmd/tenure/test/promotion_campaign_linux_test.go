@@ -242,7 +242,7 @@ func (p *promotion) strikeInTheWait(failed, promoted time.Time) {
 		p.fail("steady-a")
 		return
 	}
-	if leader.first.Before(promoted) {
+	if leader.first.Before(promoted) && p.lag != lagSeen { // there the leader has only not yet noticed the loss
 		p.counts[termKept]++
 	}
 	struck := time.Now()

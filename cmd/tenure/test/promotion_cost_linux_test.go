@@ -50,6 +50,9 @@ func TestTheCostOfASwitchover(t *testing.T) {
 		var table strings.Builder
 		for i, row := range rows {
 			s, f := stopped[i], failed[i]
+			if s.job == 0 || f.job == 0 { // not selected, or not finished
+				continue
+			}
 			fmt.Fprintf(&table, "| %s | %s | %.2f s | %.1f s | %.0f s |\n", row.name, map[bool]string{true: "yes", false: "no"}[s.kept && f.kept],
 				s.successor.Seconds(), f.successor.Seconds(), max(s.job, f.job).Seconds())
 		}
