@@ -18,18 +18,21 @@ type waitError interface {
 
 // clearance is the state of our request to clear an election.
 type clearance struct {
-	timer   store.LeaseID // the wait for which it was sent or has succeeded
-	request uint64
+	timer   store.LeaseID // the wait that an unbroken term has seen
+	request uint64        // in flight or succeeded; 0: it is due
 }
 
 // failedOver clears each election whose seat is certainly ours now. Step has just checked the session's deadline. The request does
 // not count as the election's one request: it changes no fact, and stays true however late it arrives.
 func (s *Session) failedOver(now Instant, timer store.LeaseID) {
 	for _, e := range s.order {
-		if !e.unbroken(now) || e.clearance.timer == timer {
+		if e.clearance.timer != timer && e.unbroken(now) {
+			e.clearance = clearance{timer: timer}
+		}
+		if e.clearance.timer != timer || e.clearance.request != 0 {
 			continue
 		}
-		e.clearance = clearance{timer, s.nextID()}
+		e.clearance.request = s.nextID()
 		s.do(Commit{ID: e.clearance.request, Election: e.name, Move: MoveClear, Vouch: timer, Timeout: s.timeout(now), Tx: store.Tx{
 			If: []store.Cond{
 				store.ModifiedAt(SeatKey(e.name), e.term.token),
@@ -44,13 +47,15 @@ func (e *election) unbroken(now Instant) bool {
 	return (e.phase == leading || e.phase == stopping && e.term.clean) && now.Before(e.term.until)
 }
 
-// cleared takes the reply to MoveClear. After a failure, the next FailedOver tries again.
+// cleared takes the reply to MoveClear. After a failure, the next FailedOver tries again, even if the term has ended since: its
+// hand-over needs the clearance.
 func (s *Session) cleared(e *election, ev Committed) {
-	if ev.Err != nil || !ev.Result.Committed {
-		e.clearance = clearance{}
-	}
-	if ev.Err != nil {
+	switch {
+	case ev.Err != nil:
+		e.clearance.request = 0
 		s.do(Trouble{Election: e.name, Move: MoveClear, Err: ev.Err})
+	case !ev.Result.Committed:
+		e.clearance = clearance{}
 	}
 }
 
