@@ -45,20 +45,27 @@ race: ## test with the race detector
 clients: ## check and test the clients for Python and Node
 	@tools/clients
 
+# For other machines too: make npm PLATFORMS='darwin-arm64 linux-amd64'
+PLATFORMS ?= $(shell $(GO) env GOOS)-$(shell $(GO) env GOARCH)
+
 .PHONY: wheel
-wheel: dist/tenure ## build the client for Python, into dist/wheel
+wheel: dist/commands ## build the client for Python, into dist/wheel
 	rm -rf dist/wheel
-	tools/packages/clients wheel v0.0.0 dist/wheel $<
+	tools/packages/clients wheel $$(cat $</version) dist/wheel $</tenure-*
 	rm dist/wheel/*-any.whl dist/wheel/*.tar.gz
 
 .PHONY: npm
-npm: dist/tenure ## build the client for Node, into dist/npm
+npm: dist/commands ## build the client for Node, into dist/npm
 	rm -rf dist/npm
-	tools/packages/clients npm v0.0.0 dist/npm $<
+	tools/packages/clients npm $$(cat $</version) dist/npm $</tenure-*
 
-.PHONY: dist/tenure
-dist/tenure:
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o $@ ./cmd/tenure
+.PHONY: dist/commands
+dist/commands:
+	rm -rf $@ && mkdir -p $@ && tools/packages/version >$@/version
+	for platform in $(PLATFORMS); do \
+		GOOS=$${platform%-*} GOARCH=$${platform#*-} CGO_ENABLED=0 $(GO) build -trimpath -o $@/tenure-$$platform \
+			-ldflags "-s -w -X github.com/tenure-go/tenure/cmd/tenure/internal/cli.release=$$(cat $@/version)" ./cmd/tenure || exit; \
+	done
 
 # Tags of other modules are no versions to goreleaser. Without a remote it takes the tree for one without commits.
 .PHONY: packages
