@@ -52,7 +52,7 @@ PLATFORMS ?= $(shell $(GO) env GOOS)-$(shell $(GO) env GOARCH)
 wheel: dist/commands ## build the client for Python, into dist/wheel
 	rm -rf dist/wheel
 	tools/packages/clients wheel $$(cat $</version) dist/wheel $</tenure-*
-	rm dist/wheel/*-any.whl dist/wheel/*.tar.gz
+	rm dist/wheel/*-any.whl
 
 .PHONY: npm
 npm: dist/commands ## build the client for Node, into dist/npm

@@ -84,16 +84,21 @@ def write_wheel(plain: Path, platform: Platform, extra: dict[str, bytes]) -> Non
     info = f"{release}.dist-info"
     files = {**{f"tenure/{name}": data for name, data in extra.items()}, **files}
     files[f"{info}/entry_points.txt"] = b"[console_scripts]\ntenure = tenure._binary:main\n"
-    lines = ["Wheel-Version: 1.0", "Generator: tenure", "Root-Is-Purelib: false"]
-    lines += [f"Tag: py3-none-{tag}" for tag in platform.tags]
-    files[f"{info}/WHEEL"] = "\n".join([*lines, ""]).encode()
     del files[f"{info}/RECORD"]
+    pack_wheel(plain.parent, info, platform.tags, files)
+
+
+def pack_wheel(folder: Path, info: str, tags: list[str], files: dict[str, bytes]) -> None:
+    pure = "true" if tags == ["any"] else "false"
+    lines = ["Wheel-Version: 1.0", "Generator: tenure", f"Root-Is-Purelib: {pure}"]
+    lines += [f"Tag: py3-none-{tag}" for tag in tags]
+    files[f"{info}/WHEEL"] = "\n".join([*lines, ""]).encode()
     record = ""
     for name, data in files.items():
         digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
         record += f"{name},sha256={digest},{len(data)}\n"
     files[f"{info}/RECORD"] = f"{record}{info}/RECORD,,\n".encode()
-    path = plain.with_name(f"{release}-py3-none-{'.'.join(platform.tags)}.whl")
+    path = folder / info.replace(".dist-info", f"-py3-none-{'.'.join(tags)}.whl")
     with zipfile.ZipFile(path, "w") as wheel:
         for name, data in files.items():
             entry = zipfile.ZipInfo(name)
