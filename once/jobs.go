@@ -40,13 +40,17 @@ type Job struct {
 	// Missed has the last 50 scheduled times without a run, in rising order. A time counts when it has passed by more than the
 	// allowance, or a later one has a run. It goes back no further than Runs, once older records have been deleted.
 	Missed []time.Time
-	Paused bool // an operator has paused the election of the job, or has moved it to another store
+	// LastMissed is the latest missed time, or zero. If a Scheduler or [ClaimMissed] has seen it, it outlasts Missed.
+	LastMissed time.Time
+	Paused     bool // an operator has paused the election of the job, or has moved it to another store
 
 	Source Source // as a [Scheduler] has recorded it last
 	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time.
 	Retired  bool
 	Replicas []string  // the hosts of the live schedulers that have the job, sorted; those of earlier releases do not tell
-	RetryAt  time.Time // when the last run is tried again; zero unless a retry is awaited
+	RetryAt  time.Time // when the last scheduled run is tried again, also after a run by hand; zero unless a retry is awaited
+	// Refused has the reason of each host in Replicas that keeps outdated tasks; see [Scheduler.Refuse].
+	Refused map[string]string
 
 	// Err is not nil if a key of the job cannot be read. The other fields have the rest.
 	Err error
@@ -59,7 +63,7 @@ func (j Job) Failed() bool {
 		return !j.Retired
 	}
 	r := cmp.Or(j.LastEnded, j.Last)
-	return r != nil && !j.Retired && j.RetryAt.IsZero() && (r.State == Failed || r.State == Lost)
+	return r != nil && !j.Retired && (j.RetryAt.IsZero() || r.ByHand) && (r.State == Failed || r.State == Lost)
 }
 
 // Jobs asks the store for all jobs, in one request. They are sorted by name, and numbers in names as numbers. Errors:
@@ -118,6 +122,9 @@ type jobKeys struct {
 	paused    bool
 	err       error // of the first key that cannot be read
 	recordErr error // the same among the records of scheduled times
+
+	specRevision store.Revision
+	refused      map[string]string
 }
 
 func (k *jobKeys) isRetired() bool { return !k.hasSpec && !k.origin.Retired.IsZero() }
@@ -152,7 +159,7 @@ func readJobs(ctx context.Context, st store.Store, job string) (map[string]*jobK
 	}
 	found, peers := jobsIn(&l), peersIn(&l)
 	for job, k := range found {
-		k.replicas = hostsWith(peers, job)
+		k.replicas, k.refused = hostsWith(peers, job), refusals(peers, job)
 	}
 	return found, nil
 }
@@ -207,7 +214,7 @@ func (k *jobKeys) add(e store.Entry) {
 	case e.Key == sourceKey(k.name):
 		k.origin = decodeOrigin(e.Value)
 	case e.Key == specKey(k.name):
-		k.hasSpec = true
+		k.hasSpec, k.specRevision = true, e.Modified
 		if k.spec, err = decodeSpec(e.Value); err != nil {
 			err = k.unreadableSpec(err)
 		}
@@ -221,7 +228,7 @@ func (k *jobKeys) unreadableSpec(why error) error {
 
 // job judges the keys as of now.
 func (k *jobKeys) job(now time.Time) Job {
-	j := Job{Name: k.name, Schedule: k.spec.Text, Zone: k.spec.Zone, Paused: k.paused, Source: k.origin.Source, Replicas: k.replicas}
+	j := Job{Name: k.name, Schedule: k.spec.Text, Zone: k.spec.Zone, Paused: k.paused, Source: k.origin.Source, Replicas: k.replicas, Refused: k.refused}
 	if j.Retired = k.isRetired(); j.Retired {
 		j.Schedule, j.Zone = k.origin.Text, k.origin.Zone
 	}
@@ -238,6 +245,9 @@ func (k *jobKeys) job(now time.Time) Job {
 			j.LastSuccess = r.Ended
 		}
 		j.Runs = append(j.Runs, r)
+		if !r.ByHand {
+			j.RetryAt = r.marks.RetryAt
+		}
 		if run.scheduled && r.ByHand && j.Last != nil && r.At.Before(j.Last.At) {
 			continue // the repetition of an older time says nothing about the newest one
 		}
@@ -247,8 +257,8 @@ func (k *jobKeys) job(now time.Time) Job {
 	}
 	slices.SortStableFunc(j.Runs, func(a, b Record) int { return a.At.Compare(b.At) })
 	// A retry that is overdue will not come, for example because all hosts are dead.
-	if r := j.Last; r != nil && !j.Retired && (j.Paused || now.Sub(r.marks.RetryAt) < maxAllowance) {
-		j.RetryAt = r.marks.RetryAt
+	if j.Retired || !j.Paused && now.Sub(j.RetryAt) >= maxAllowance && !j.heldUpByHand(now) {
+		j.RetryAt = time.Time{}
 	}
 	err := k.err
 	if s, unreadable := k.spec.schedule(); unreadable != nil {
@@ -260,4 +270,10 @@ func (k *jobKeys) job(now time.Time) Job {
 		j.Err = &tenure.Error{Op: "read runs of", Election: k.name, Err: err}
 	}
 	return j
+}
+
+// heldUpByHand reports whether a run by hand has kept the retry waiting until a moment ago.
+func (j Job) heldUpByHand(now time.Time) bool {
+	r := j.Last
+	return r != nil && r.ByHand && r.Began.Sub(j.RetryAt) < maxAllowance && (r.State == Running || now.Sub(r.Ended) < maxAllowance)
 }

@@ -12,7 +12,7 @@ const (
 	maxAllowance = 2 * time.Minute
 )
 
-// setLateness sets Next, Due, Late and Missed. k.runs is in the order in which the runs began.
+// setLateness sets Next, Due, Late, Missed and LastMissed. k.runs is in the order in which the runs began.
 func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	if k.spec.Format == 0 {
 		return
@@ -46,6 +46,12 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	missed := slices.Concat(k.spec.Missed, timesBetween(s, later(since, k.horizon(runs)), until, 2*keptRuns))
 	trimmed := func(t time.Time) bool { return !t.After(k.spec.Trimmed) && !future(k.spec.Trimmed) }
 	j.Missed = last(slices.DeleteFunc(missed, func(t time.Time) bool { return ran[t.UnixNano()] || trimmed(t) }), keptRuns)
+	if t := k.spec.LastMissed; !ran[t.UnixNano()] && !future(t) {
+		j.LastMissed = t
+	}
+	for _, t := range j.Missed {
+		j.LastMissed = later(j.LastMissed, t)
+	}
 }
 
 // allowance returns how long the run for a scheduled time may take to begin.

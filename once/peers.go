@@ -38,6 +38,8 @@ type peer struct {
 	replicaInfo
 	Scope string `json:"scope,omitempty"`
 	Jobs  []byte `json:"jobs"` // for each job a jobHash and a digestHash, sorted
+	// Refused is the reason of Scheduler.Refuse.
+	Refused string `json:"refused,omitempty"`
 
 	digests map[jobHash]digestHash
 }
@@ -114,4 +116,18 @@ func hostsWith(peers map[string]peer, job string) (hosts []string) {
 	}
 	slices.Sort(hosts)
 	return hosts
+}
+
+// refusals returns the reasons of the peers that have a job and keep outdated tasks, by host.
+func refusals(peers map[string]peer, job string) (reasons map[string]string) {
+	for _, p := range peers {
+		if p.Refused == "" || !p.has(job) {
+			continue
+		}
+		if reasons == nil {
+			reasons = map[string]string{}
+		}
+		reasons[p.Host] = max(reasons[p.Host], p.Refused) // the same one at each read
+	}
+	return reasons
 }

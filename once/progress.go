@@ -88,5 +88,16 @@ func (p *progress) missedError(js jobState) error {
 	if js.pause != nil {
 		err = fmt.Errorf("%w; the election is paused%s", err, controlIn(js.pause).Order)
 	}
+	if js.drain != nil || js.pause != nil {
+		return orderedError{err}
+	}
 	return err
 }
+
+// orderedError is a missed time that an operator's pause or drain explains.
+type orderedError struct{ error }
+
+func (e orderedError) Unwrap() error { return e.error }
+
+// Ordered marks the error for the log of "tenure cron".
+func (orderedError) Ordered() {}

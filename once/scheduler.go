@@ -22,6 +22,10 @@ type Task struct {
 	Retries                          int
 	RetryDelay, WaitTimeout, Timeout time.Duration
 	Finished                         func(context.Context, Record)
+	// Missed, if not nil, gets the scheduled times that have got no run, whatever the cause. At most one replica gets
+	// each time: when the time can run no more, the store answers, and the job is not paused. Like Finished, it
+	// must limit its own time.
+	Missed func(context.Context, Missed)
 	// CatchUp runs the job for its latest time, if that time passed while no scheduler ran.
 	// By default such a time is skipped, unless it is less than a minute ago. Times
 	// from before the store had the job with this schedule never run.
@@ -75,10 +79,13 @@ type Scheduler struct {
 	st   store.Store
 	opts SchedulerOptions
 
+	refusals chan struct{} // signals a call of Refuse
+
 	mu      sync.Mutex
 	tasks   []Task             // nil before the first Set
 	outdate context.CancelFunc // ends the context of the last taskSet
 	running bool
+	refused string
 }
 
 // maxScope is the longest scope, in bytes.
@@ -105,7 +112,7 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}
-	return &Scheduler{st: st, opts: opts, outdate: func() {}}, nil
+	return &Scheduler{st: st, opts: opts, outdate: func() {}, refusals: make(chan struct{}, 1)}, nil
 }
 
 // Set replaces all tasks, before or during Run. Running jobs go on, also those that are not in tasks. Times
@@ -128,9 +135,24 @@ func (s *Scheduler) Set(tasks []Task) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tasks = tasks
+	s.tasks, s.refused = tasks, ""
 	s.outdate()
 	return nil
+}
+
+// Refuse tells operators that the program has refused new tasks, for example from a bad file, and keeps the old ones.
+// Job.Refused has the reason until the next Set succeeds, or the scheduler stops. The store keeps it, so it must not hold secrets.
+func (s *Scheduler) Refuse(reason string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused = shorten(reason)
+	signal(s.refusals)
+}
+
+func (s *Scheduler) refusal() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.refused
 }
 
 func (s *Scheduler) check(t Task) error {

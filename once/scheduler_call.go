@@ -37,6 +37,7 @@ type duty struct {
 	first   bool // this replica has had no duty for the job
 	wanted  bool // the replica sees to the time; if it is late, admit decides
 	skipped bool // admit has decided against it
+	owed    bool // the replica has come late to a time that the job had, and that has no record
 	aborted bool // the grace has ended
 }
 
@@ -48,6 +49,7 @@ type taskCall struct {
 	r       *replica
 	c       *call
 	catchUp bool
+	reports bool // the task has Missed
 
 	register func(spec *store.Entry, lookBack store.Revision)
 	release  func() // ends the present start
@@ -71,6 +73,9 @@ func (r *replica) start(ctx context.Context, ro *roster, d duty) {
 		}
 		if d.wanted && (ranHere || !stopped) {
 			r.reportEnd(d.job, p.last, err)
+		}
+		if d.isScheduled() && !d.seen && p.last.State == "" && (d.owed || !stopped) {
+			r.suspect(d.job, givenUp(d.at, err))
 		}
 		p.finish(ctx)
 	})
@@ -98,7 +103,7 @@ func (r *replica) pursue(ctx context.Context, ro *roster, d *duty, p *progress, 
 		if err != nil {
 			return withJob(d.job, err)
 		}
-		tc := &taskCall{duty: d, r: r, c: c, catchUp: t.CatchUp}
+		tc := &taskCall{duty: d, r: r, c: c, catchUp: t.CatchUp, reports: t.Missed != nil}
 		tc.register = func(spec *store.Entry, lookBack store.Revision) {
 			r.calls.Go(func() { r.register(ctx, ro, c, spec, lookBack) })
 		}
@@ -196,6 +201,10 @@ func (tc *taskCall) admit(js jobState, final bool, spec *store.Entry) bool {
 			lookBack = js.revision
 		}
 		tc.register(spec, lookBack)
+		tc.owed = !tc.wanted && js.entry == nil && tc.scheduledThen(spec)
+		if tc.first && spec != nil && (tc.reports || js.entry == nil && tc.scheduledThen(spec)) { // times may have passed without a replica
+			tc.r.suspect(tc.job, doubt{at: tc.at})
+		}
 	}
 	switch tc.first = false; {
 	case tc.wanted, tc.seen, final:

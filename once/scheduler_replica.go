@@ -40,6 +40,8 @@ type replica struct {
 	alone    atomic.Bool                     // the store has no other replica
 	settled  atomic.Pointer[settlement]
 	memory   memory
+	audits   audits
+	looks    chan struct{} // the semaphore of audits
 }
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
@@ -60,6 +62,7 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r.requests.Store(new([]string))
 	r.settled.Store(new(settlement))
 	r.memory.last = map[string]rememberedRun{}
+	r.audits.doubts, r.looks = map[string]doubt{}, make(chan struct{}, maxRegisters)
 	return r
 }
 

@@ -91,6 +91,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 		case <-again:
 		case <-changed:
 		case <-g.tidy:
+		case <-r.refusals:
 		case <-during.Done():
 		}
 		unhook()
@@ -135,6 +136,7 @@ func (g *registrar) reconcile(ctx context.Context, lease store.LeaseID) error {
 	stored, peers := jobsIn(&l), peersIn(&l)
 	tasks := chooseJobs(g.set.tasks, g.opts.Scope, stored, g.roster.tasks)
 	own := newPeer(replicaInfo{format, g.opts.Host, g.opts.Member.ID}, g.opts.Scope, tasks)
+	own.Refused = g.refusal()
 	peers[own.Member] = own
 	g.peers.Store(&peers)
 

@@ -81,6 +81,7 @@ func (k *timekeeper) tick(now time.Time, step time.Duration) {
 // replace takes over a roster, and starts a call for the latest time of each task. That call also records the schedule.
 func (k *timekeeper) replace(ro *roster, now time.Time) {
 	old := k.entries
+	k.audits.setTasks(ro.tasks)
 	k.roster, k.entries = ro, map[string]*entry{}
 	for job := range ro.tasks {
 		if k.entries[job] = old[job]; old[job] == nil {
@@ -111,6 +112,9 @@ func (k *timekeeper) advance(job string, now time.Time) (d duty, ok bool) {
 		return d, false
 	}
 	d = duty{job: job, at: at, now: now, recent: now.Sub(at) < lateStart, seen: at.IsZero() || at.Equal(e.last)}
+	if !e.next.IsZero() && e.next.Before(at) { // the host has slept, or its clock has stepped
+		k.suspect(job, doubt{at: at})
+	}
 	e.last, e.next = at, next
 	return d, true
 }

@@ -31,6 +31,7 @@ type spec struct {
 	Missed []time.Time `json:"missed,omitempty"`
 	// Trimmed is the latest time whose record a small store has deleted to make room. Package capacity writes it.
 	Trimmed time.Time `json:"trimmed,omitzero"`
+	missMarks
 }
 
 // maxNoted is the most times in each list of a spec.
@@ -165,6 +166,7 @@ func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host 
 		return value, nil, err
 	}
 	old, unreadable := decodeSpec(known.Value)
+	p.missMarks = old.missMarks
 	switch {
 	case errors.Is(unreadable, errNewerSpec):
 		return nil, nil, nil

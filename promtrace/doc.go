@@ -75,6 +75,7 @@
 //	tenure_job_wait_seconds                    gauge  by cause, while its runs wait after a failover or a loss of data
 //	tenure_job_next_run_timestamp_seconds      gauge
 //	tenure_job_last_success_timestamp_seconds  gauge
+//	tenure_job_last_missed_timestamp_seconds   gauge  the latest scheduled time without a run; absent in a pause
 //	tenure_job_last_run_timestamp_seconds      gauge  when the last run began
 //	tenure_job_last_run_state                  gauge  1 or 0, by state: running, done, failed or lost
 //	tenure_job_last_run_duration_seconds       gauge  so far, while the job runs
@@ -187,8 +188,13 @@
 //	        for: 1m
 //	        annotations:
 //	          summary: "{{ $labels.job_name }} has not run at its scheduled time"
+//	      - alert: JobMissedATime
+//	        # It also fires if the job has run again since, and ends after an hour.
+//	        expr: time() - max by (job_name) (tenure_job_last_missed_timestamp_seconds) < 3600
+//	        annotations:
+//	          summary: "{{ $labels.job_name }} has missed a scheduled time"
 //	      - alert: JobsUnknown
-//	        # No process reads the jobs, so the two alerts above cannot fire. Leave it out if you have no jobs.
+//	        # No process reads the jobs, so the three alerts above cannot fire. Leave it out if you have no jobs.
 //	        expr: absent(tenure_store_readable{records="jobs"})
 //	        for: 5m
 //	        annotations:

@@ -30,6 +30,7 @@ var (
 
 	jobNext     = jobDesc("tenure_job_next_run_timestamp_seconds", "The next scheduled time.")
 	jobSuccess  = jobDesc("tenure_job_last_success_timestamp_seconds", "When the last successful run ended.")
+	jobMissed   = jobDesc("tenure_job_last_missed_timestamp_seconds", "The latest scheduled time without a run; absent in a pause.")
 	jobBegan    = jobDesc("tenure_job_last_run_timestamp_seconds", "When the last run began.")
 	jobState    = jobDesc("tenure_job_last_run_state", "1 for the state of the last run, and 0 for the others.", "state")
 	jobDuration = jobDesc("tenure_job_last_run_duration_seconds", "How long the last run took, or has taken so far.")
@@ -37,7 +38,7 @@ var (
 
 	jobDescs = []*prometheus.Desc{
 		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobReplicas, jobRetrying, jobTries,
-		jobNext, jobSuccess, jobBegan, jobState, jobDuration, jobExitCode, jobWait,
+		jobNext, jobSuccess, jobMissed, jobBegan, jobState, jobDuration, jobExitCode, jobWait,
 	}
 )
 
@@ -76,6 +77,9 @@ func jobMetrics(e snapshot.Entry) []prometheus.Metric {
 	}
 	addTime(jobNext, j.Next)
 	addTime(jobSuccess, j.LastSuccess)
+	if !j.Paused {
+		addTime(jobMissed, j.LastMissed)
+	}
 	if r == nil {
 		return metrics
 	}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -13,6 +14,29 @@ import (
 // Retrying reports whether a job awaits another try for one time, or is on one.
 func Retrying(j once.Job) bool {
 	return !j.RetryAt.IsZero() || j.Last != nil && j.Last.State == once.Running && j.Last.Tries > 1
+}
+
+// PendingRetry tells the operator who has run a job by hand of a retry that is still to come. Without one, it returns "".
+func PendingRetry(j once.Job) string {
+	var failed once.Record
+	for _, r := range j.Runs {
+		if !r.ByHand && r.Token > failed.Token {
+			failed = r
+		}
+	}
+	if j.RetryAt.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf(`the retry for %s is still to come, at %s; to cancel it, run "tenure once NAME --again %[1]s -- true"`,
+		failed.At.Format(time.RFC3339), j.RetryAt.Format(time.RFC3339))
+}
+
+// RecentMiss is how long the lists of jobs mention a missed time.
+const RecentMiss = 24 * time.Hour
+
+// MissedWithin reports whether a job that is not paused has a missed time that is at most so old.
+func MissedWithin(j once.Job, age time.Duration) bool {
+	return age > 0 && !j.Paused && !j.LastMissed.IsZero() && time.Since(j.LastMissed) <= age
 }
 
 // NeedsReplicas reports whether a job belongs to schedulers. Other jobs have no process between their runs, so it means
@@ -37,6 +61,7 @@ type JobJSON struct {
 	Retired     bool      `json:"retired,omitempty"`
 	Last        *RunJSON  `json:"last"` // null: it has not run yet
 	LastSuccess time.Time `json:"last_success,omitzero"`
+	LastMissed  time.Time `json:"last_missed,omitzero"`
 	Due         time.Time `json:"due,omitzero"`
 	Next        time.Time `json:"next,omitzero"`
 	RetryAt     time.Time `json:"retry_at,omitzero"`
@@ -50,8 +75,9 @@ type JobJSON struct {
 	Runs   []RunJSON   `json:"runs,omitzero"`
 	Missed []time.Time `json:"missed,omitzero"`
 
-	Unstopped []unstopped.Work `json:"unstopped,omitempty"`
-	Wait      *failover.Delay  `json:"wait,omitempty"`
+	Refused   map[string]string `json:"refused,omitempty"` // why a host has not reloaded its crontab
+	Unstopped []unstopped.Work  `json:"unstopped,omitempty"`
+	Wait      *failover.Delay   `json:"wait,omitempty"`
 }
 
 // RunJSON is the JSON form of a run.
@@ -84,7 +110,7 @@ func NewRunJSON(r once.Record) *RunJSON {
 func NewJobJSON(j once.Job) *JobJSON {
 	out := &JobJSON{
 		Job: j.Name, Schedule: j.Schedule, Zone: j.Zone, Failed: j.Failed(), Late: j.Late, Paused: j.Paused, Retired: j.Retired,
-		LastSuccess: j.LastSuccess, Due: j.Due, Next: j.Next, RetryAt: j.RetryAt,
+		LastSuccess: j.LastSuccess, Due: j.Due, Next: j.Next, RetryAt: j.RetryAt, LastMissed: j.LastMissed, Refused: j.Refused,
 		Crontab: j.Source.Scope, File: j.Source.File, Line: j.Source.Line, Command: j.Source.Command,
 	}
 	if NeedsReplicas(j) {

@@ -61,6 +61,16 @@ tests:
         exp_alerts:
           - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup has not run at its scheduled time}}
       - {alertname: JobHasNotRun, eval_time: 4m}
+  - name: a missed time fires for an hour
+    interval: 1m
+    input_series:
+      - {series: 'tenure_job_last_missed_timestamp_seconds{job_name="backup",instance="a"}', values: _ _ 60+0x70}
+    alert_rule_test:
+      - alertname: JobMissedATime
+        eval_time: 3m
+        exp_alerts:
+          - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup has missed a scheduled time}}
+      - {alertname: JobMissedATime, eval_time: 62m}
   - name: an outage fires until it is cleared, and one of a moment does not
     interval: 1m
     input_series:

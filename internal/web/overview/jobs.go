@@ -34,6 +34,9 @@ type Job struct {
 	Line     int       `json:"line,omitempty"`
 	Command  string    `json:"command,omitempty"`
 	Replicas []string  `json:"replicas,omitzero"` // absent unless the job needs replicas
+
+	Missed  time.Time         `json:"lastMissed,omitzero"` // only a recent one
+	Refused map[string]string `json:"refused,omitempty"`   // why a host has not reloaded its crontab
 }
 
 // Run is a run of a job, or a scheduled time without a run.
@@ -67,7 +70,7 @@ func renderJobs(jobs []snapshot.Entry) []Job {
 	}
 	rank := func(j Job) int {
 		deserted := j.Replicas != nil && len(j.Replicas) == 0
-		return slices.Index([]bool{j.Failed, j.Late, j.Retrying || deserted, !j.Retired, true}, true)
+		return slices.Index([]bool{j.Failed, j.Late, j.Retrying || deserted || len(j.Refused) > 0, !j.Retired, true}, true)
 	}
 	slices.SortStableFunc(all, func(a, b Job) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
@@ -79,6 +82,10 @@ func renderJob(j once.Job, s tenure.Status, runs int) Job {
 	out.Crontab, out.File, out.Line, out.Command = j.Source.Scope, j.Source.File, j.Source.Line, j.Source.Command
 	if snapshot.NeedsReplicas(j) {
 		out.Replicas = append([]string{}, j.Replicas...)
+	}
+	out.Refused = j.Refused
+	if snapshot.MissedWithin(j, snapshot.RecentMiss) && !j.Late {
+		out.Missed = j.LastMissed
 	}
 	if j.Last != nil {
 		out.Last = new(runOf(*j.Last))

@@ -53,6 +53,7 @@ function states(j) {
     j.failed && node("strong", "bad", "failed"), j.late && node("strong", "warn", "late"),
     j.retrying ? node("strong", "warn", "retrying") : j.last?.state === "running" && node("span", "good", "running"),
     j.paused && node("span", "warn", "paused"), deserted(j) && node("strong", "warn whole", "no replica"), j.retired && node("span", "dim", "retired"),
+    j.refused && node("strong", "warn", "outdated"),
   ].filter(Boolean);
   if (!all.length) return [j.last ? node("span", "good", "ok") : node("span", "dim", "no run yet")];
   return all.flatMap((e, i) => i ? [", ", e] : [e]);
@@ -65,6 +66,9 @@ function jobCells(j) {
     ...r ? remarks(r) : [],
     deserted(j) && node("p", "warn", "No live replica has this job. Start one, or it will not run."),
     j.late && j.due && node("p", "warn", "due since ", clock(j.due, true), j.heldBy && node("span", "", "; ", named(j.heldBy), " holds its seat")),
+    j.lastMissed && node("p", "warn", "last missed time: ", clock(j.lastMissed, true)),
+    ...Object.entries(j.refused ?? {}).map(([host, why]) =>
+      node("p", "warn", named(host), " has refused a reload, and keeps its previous jobs: ", node("bdi", "", why.replace(hidden, escaped)))),
     j.paused && node("p", "warn", "paused", order(j.paused)),
     j.trouble && node("p", "warn", node("bdi", "", j.trouble)),
   ].filter(Boolean);
@@ -115,7 +119,7 @@ const jobKind = {
   source,
   cells: jobCells,
   details: jobDetails,
-  troubled: (j) => j.failed || j.late || j.retrying || deserted(j),
+  troubled: (j) => j.failed || j.late || j.retrying || deserted(j) || Boolean(j.refused),
   words: (j) => [j.name, j.crontab, j.file, j.command, ...j.replicas ?? [], ...(j.runs ?? []).map((r) => r.host)],
-  news: (j) => j.failed ? "failed" : j.late ? "late" : j.retrying ? "retrying" : deserted(j) ? "no replica" : j.retired ? "retired" : "ok",
+  news: (j) => j.failed ? "failed" : j.late ? "late" : j.retrying ? "retrying" : deserted(j) ? "no replica" : j.retired ? "retired" : j.refused ? "outdated" : "ok",
 };

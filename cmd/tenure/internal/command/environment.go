@@ -54,9 +54,10 @@ var environment = []struct {
 	{"TENURE_ROLE", "hooks", "the role of this member: leader, follower or observer"},
 	{"TENURE_LEADER", "hooks", "the id of the member that leads"},
 	{"TENURE_REASON", "hooks", "why the leadership was lost, or what failed"},
-	{"TENURE_STATE", "hooks of jobs", "done, failed or lost"},
+	{"TENURE_STATE", "hooks of jobs", "done, failed, lost or missed"},
 	{"TENURE_EXIT_CODE", "hooks of jobs", "the exit code of the last try, if it has one"},
 	{"TENURE_TRIES", "hooks of jobs", "the number of tries"},
+	{"TENURE_MISSED", "hooks of jobs", "for --on-missed: the missed times, with spaces between them"},
 	{"TENURE_OUTPUT", "hooks of jobs", "with --keep-output: the kept output of a failed run"},
 }
 

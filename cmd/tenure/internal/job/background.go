@@ -19,7 +19,7 @@ const maxBackground = 100
 
 var errTooMany = fmt.Errorf("%d later runs have background processes, which is the limit", maxBackground)
 
-// Background owns the processes that runs with --background have left. They hold no term, so they may overlap with later runs.
+// Background owns the processes that runs with --background or --overlap have left. They hold no term, so they may overlap with later runs.
 type Background struct {
 	runner  *guarded.Runner
 	stop    context.Context
@@ -68,7 +68,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 // runWithBackground returns when the main process has ended. It closes s when the others have, too.
 func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, error) {
 	j.Command.Background = true
-	exit, rest, err := e.Background.runner.RunMain(ctx, r.Term, j.Command, s.Streams, j.Grace)
+	exit, rest, err := e.Background.runner.RunMain(ctx, j.term(r), j.Command, s.Streams, j.Grace)
 	if rest == nil {
 		s.close()
 		return exit, err

@@ -33,7 +33,7 @@ type Executor struct {
 	Process    *member.Process
 	Runner     Runner
 	Hooks      *guarded.Runner
-	Background *Background // only for jobs with that option
+	Background *Background // only for jobs with that option, or with Overlap
 	Member     string      // the ID of the member
 	Info, Warn func(event, job, format string, args ...any)
 	// Throttle, if not nil, holds up the output of a running command; see child.NewOutput.
@@ -65,6 +65,14 @@ func (j Job) Work(info, warn func(event, job, format string, args ...any)) membe
 	}
 }
 
+// term returns the term that the command must not outlast, or nil if it may.
+func (j Job) term(r once.Run) tenure.Term {
+	if j.Overlap {
+		return nil
+	}
+	return r.Term
+}
+
 // Run runs one try of a job. It returns how the command has ended, or nil if it has not started, and the result for package once.
 func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, error) {
 	at, try := r.At.Format(time.RFC3339), ""
@@ -87,7 +95,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", once.ErrUnable, err)
-	case member.EndedByOthers(r.Term.Cause()): // the exit code says nothing about the job
+	case !j.Overlap && member.EndedByOthers(r.Term.Cause()): // the exit code says nothing about the job
 		return &exit, r.Term.Cause()
 	}
 	cause := context.Cause(ctx)
@@ -112,7 +120,7 @@ func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.E
 	if j.Background {
 		return e.runWithBackground(ctx, j, r, s)
 	}
-	exit, err = e.Runner.Run(ctx, r.Term, j.Command, s.Streams, j.Grace)
+	exit, err = e.Runner.Run(ctx, j.term(r), j.Command, s.Streams, j.Grace)
 	if s.close(); exit.Leftovers {
 		r.Note("its background processes were killed")
 		remedy := `end the command with "wait"`

@@ -3,9 +3,11 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
@@ -18,19 +20,43 @@ import (
 // Finish runs the hook for a final record, if the job has one. The hook changes nothing in the record. No other host would run it, so
 // the end of ctx does not stop it.
 func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
-	flag, line, code := "--on-failure", j.OnFailure, ""
+	flag, line := "--on-failure", j.OnFailure
 	if r.State == once.Done {
 		flag, line = "--on-success", j.OnSuccess
 	}
-	if line == "" {
+	if line == "" || r.State == once.Done && r.Note == wentOn {
 		return
 	}
+	switch host := cmp.Or(r.Host, r.Member); {
+	case r.Error != "":
+	case r.State == once.Lost:
+		r.Error = "the run was lost on " + host + ": a stop, a crash or a lost connection has cut it off, and it may have done part of its work"
+	case r.State == once.Failed:
+		r.Error = "the run has failed on " + host
+	}
+	r.Tries = max(r.Tries, 1)
+	e.hook(ctx, j, flag, line, r)
+}
+
+// Missed runs --on-missed for a report with at least one time. The end of ctx does not stop it.
+func (e *Executor) Missed(ctx context.Context, j Job, m once.Missed) {
+	times := make([]string, len(m.Times))
+	for i, t := range m.Times {
+		times[i] = t.Format(time.RFC3339)
+	}
+	j.Command.Env = childenv.Set(j.Command.Env, "TENURE_MISSED="+strings.Join(times, " "))
+	e.hook(ctx, j, "--on-missed", j.OnMissed, once.Record{At: m.Times[len(m.Times)-1], State: "missed", Error: m.Reason})
+}
+
+// hook runs the line of a flag with the variables of r.
+func (e *Executor) hook(ctx context.Context, j Job, flag, line string, r once.Record) {
+	code := ""
 	if r.State == once.Done || r.ExitCode != 0 {
 		code = strconv.Itoa(r.ExitCode)
 	}
 	j.Command.Args, j.Command.NoTerminal, j.Stdin, j.Input = []string{j.Shell, "-c", line}, true, nil, ""
 	j.Command.Env = childenv.Set(e.env(j, r.At, r.Token), "TENURE_STATE="+string(r.State), "TENURE_EXIT_CODE="+code,
-		"TENURE_TRIES="+strconv.Itoa(max(r.Tries, 1)), "TENURE_REASON="+childenv.Value(r.Error), "TENURE_OUTPUT="+childenv.Value(r.Output))
+		"TENURE_TRIES="+strconv.Itoa(r.Tries), "TENURE_REASON="+childenv.Value(r.Error), "TENURE_OUTPUT="+childenv.Value(r.Output))
 	if info, err := os.Stat(j.Command.Dir); j.Command.Dir != "" && (err != nil || !info.IsDir()) {
 		j.Command.Dir = "/" // the missing folder may be the failure to report
 	}

@@ -84,17 +84,21 @@ func (r *Runner) Run(ctx context.Context, t tenure.Term, c guard.Command, s guar
 const never = 100 * 365 * 24 * time.Hour
 
 // RunMain is Run for a command that may have Command.Background. If its main process leaves others, these no longer depend on t, and
-// the caller must call rest. rest waits for them, and stops them when its context ends.
+// the caller must call rest. rest waits for them, and stops them when its context ends. With a nil t, only ctx stops the command.
 func (r *Runner) RunMain(ctx context.Context, t tenure.Term, c guard.Command, s guard.Streams, grace time.Duration) (exit guard.Exit, rest func(context.Context) guard.Exit, err error) {
 	starting, cancel := context.WithCancelCause(ctx) // c may wait for its turn
 	defer cancel(nil)
-	defer context.AfterFunc(t.Context(), func() { cancel(t.Cause()) })()
-	p, forget, err := r.start(starting, t, t.Until, c, s)
+	rules, until := child.Rules{}, func() time.Time { return time.Now().Add(never) }
+	if t != nil {
+		defer context.AfterFunc(t.Context(), func() { cancel(t.Cause()) })()
+		rules, until = child.Rules{Term: t, Until: t.Until, Renewals: &r.renewals}, t.Until
+	}
+	p, forget, err := r.start(starting, t, until, c, s)
 	defer forget()
 	if err != nil {
 		return exit, nil, err
 	}
-	rules := child.Rules{Term: t, Until: t.Until, Renewals: &r.renewals, Stop: func() { p.Stop(grace) }}
+	rules.Stop = func() { p.Stop(grace) }
 	if !c.Background {
 		return child.Supervise(ctx, p, rules), nil, nil
 	}

@@ -70,8 +70,8 @@ func New(c *cli.Flags) *cobra.Command {
 	f.defaults.Add(set)
 	set.Lookup("grace").Usage = "time for a job to finish at a stop, and from TERM to KILL"
 	cli.GroupFlags(set, "Flags for the file", "check", "name", "user-column")
-	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
-		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "show-command", "stop-cmd", "stop-timeout")
+	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",
+		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "overlap", "show-command", "stop-cmd", "stop-timeout")
 	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
 		"listen", "listen-anywhere", "raw-output", "quiet")
 	return cmd

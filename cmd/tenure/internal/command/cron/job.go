@@ -30,6 +30,9 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest},
 			Work:   func(ctx context.Context, r once.Run) error { return d.work(ctx, j, r) },
 		}
+		if j.OnMissed != "" {
+			tasks[i].Missed = func(ctx context.Context, m once.Missed) { d.executor.Missed(ctx, d.job(m.Job, j), m) }
+		}
 		if j.ShowCommand {
 			tasks[i].Source.Command = j.Command
 		}
@@ -50,15 +53,21 @@ func (d *daemon) job(name string, j *crontab.Job) job.Job {
 	}
 }
 
-// work runs one try of a job. It returns when the output of the job is in the log.
+// work runs one try of a job. Without --overlap, it returns when the output of the job is in the log.
 func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) error {
 	if err := d.awaitLeftover(ctx, j); err != nil {
 		return err
 	}
 	defer d.site.works(r.Job, r.Term)()
-	exit, err := d.executor.Run(ctx, d.job(r.Job, j), r)
+	var next time.Time
+	if j.Overlap {
+		next = j.Schedule.Next(r.At)
+	}
+	exit, err := d.executor.RunUntil(ctx, d.job(r.Job, j), r, next)
 	if cause := context.Cause(ctx); exit != nil && cause != nil && !errors.Is(cause, once.ErrTimeout) { // a time limit is logged as a failure
 		d.log.Warn("ended", r.Job, "stopped the command for %s: %v", r.At.Format(time.RFC3339), cause)
+	} else {
+		d.unrecorded.add(r)
 	}
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
+	"github.com/tenure-go/tenure/internal/silence"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -103,8 +104,12 @@ func (l *log) trace(member string) *tenure.Trace {
 	const size = 256 // of a usual message
 	direct := l.direct.Trace()
 	waits := memberlog.WaitTrace(func(event, format string, args ...any) { l.Warn(event, self, format, args...) })
+	outage := func(text string) { l.Warn("outage", self, "%s", text) }
+	outages := silence.Log{Began: outage, Ended: outage}
 	return tenure.MultiTrace(waits, &tenure.Trace{
-		SessionStarted: func(tenure.SessionInfo) {
+		Round: func(r tenure.RoundInfo) { outages.Round(r.Err, r.Until) },
+		SessionStarted: func(s tenure.SessionInfo) {
+			outages.Session(s.Heartbeat)
 			l.Info("waiting", self, "member %s waits for scheduled times", cli.Plain(member))
 		},
 		SessionLost: func(_ tenure.SessionInfo, cause error) { l.Warn("session", self, "%v; joining again", cause) },
@@ -131,6 +136,8 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 	switch here := r.Member == member; {
 	case errors.Is(err, once.ErrUnable):
 		l.Warn("trouble", job, "%v", err)
+	case errors.As(err, new(interface{ Ordered() })) && r.State == "": // by a pause or a drain
+		l.Info("missed", job, "%v", err)
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
 	case here && r.State == once.Done && err == nil:

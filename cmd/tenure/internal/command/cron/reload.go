@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"time"
 
@@ -94,6 +95,9 @@ func (d *daemon) reload(table *crontab.Table, err error) {
 		err = d.set(table)
 	}
 	d.site.reloaded(err == nil)
+	if err != nil {
+		d.scheduler.Refuse(refusal(err))
+	}
 	if refused, ok := errors.AsType[*crontab.RefusedError](err); ok {
 		for _, p := range refused.Problems {
 			d.log.Warn("refused", self, "%s", p)
@@ -106,4 +110,17 @@ func (d *daemon) reload(table *crontab.Table, err error) {
 		return
 	}
 	d.announce(table)
+}
+
+// refusal returns the reason for the store. It has only the place of a bad line, whose text may hold secrets.
+func refusal(err error) string {
+	refused, ok := errors.AsType[*crontab.RefusedError](err)
+	if !ok || len(refused.Problems) == 0 {
+		return bare(err.Error())
+	}
+	p := refused.Problems[0]
+	if p.Line > 0 {
+		p.File = fmt.Sprintf("line %d of %s", p.Line, p.File)
+	}
+	return p.File + " is bad; the log and tenure cron --check say why"
 }

@@ -30,6 +30,8 @@ type daemon struct {
 	watch   watch
 	cleared map[string]chan struct{} // by local name; see stopLeftovers
 
+	unrecorded unrecorded
+
 	// These are set when the store is open, before the first job begins.
 	url       string
 	executor  job.Executor
@@ -83,8 +85,11 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 		Host:   d.ID,
 		Scope:  d.name,
 		Grace:  d.defaults.Grace,
-		Ended:  func(name string, r once.Record, err error) { d.log.ended(d.member, name, r, err) },
-		Warn:   func(name string, err error) { d.log.Warn("warning", cmp.Or(name, self), "%v", err) },
+		Ended: func(name string, r once.Record, err error) {
+			d.unrecorded.remove(name, r.At)
+			d.log.ended(d.member, name, r, err)
+		},
+		Warn: func(name string, err error) { d.log.Warn("warning", cmp.Or(name, self), "%v", err) },
 	})
 	if err == nil {
 		err = d.set(table)
@@ -95,7 +100,10 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	var helpers sync.WaitGroup
 	helpers.Go(func() { d.follow(ctx, hangUp) })
 	helpers.Go(func() { footprint.Keep(ctx) })
+	running, ended := context.WithCancel(context.WithoutCancel(ctx))
+	helpers.Go(func() { d.unrecorded.explain(running, ctx, d.log) })
 	err = d.scheduler.Run(ctx)
+	ended()
 	cancel()
 	helpers.Wait()
 	d.executor.Background.Wait()

@@ -1,10 +1,12 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -32,6 +35,7 @@ Times are in UTC. States of a job:
     unstopped     a host fails to stop its work; a line below the table says why
     paused        see "tenure pause"
     no-replica    no live "tenure cron" has the job
+    outdated      a replica has refused to reload its crontab; a line below the table says why
     retired       it was edited or removed in its crontab; these jobs come last
     unreadable    a record is corrupt; the error message names its key`
 
@@ -39,6 +43,7 @@ type jobsFlags struct {
 	*cli.Flags
 	cli.OrderFlags
 	check, delete, run, wait bool
+	missed                   time.Duration
 }
 
 // NewJobs returns the command "tenure jobs".
@@ -50,7 +55,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 		Long:  jobsHelp,
 		Example: `  tenure jobs
   tenure jobs backup
-  tenure jobs --check
+  tenure jobs --check --missed 1h
   tenure jobs backup --run --wait
   tenure jobs old-report --delete --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -82,6 +87,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed, late and unstopped jobs, and end with exit code 6 if there are any")
+	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail for a missed time that is at most this old")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "with --run: wait for the result, and end with exit code 6 unless it is a success")
@@ -103,6 +109,10 @@ func (f *jobsFlags) checkLine(args []string) error {
 		return errors.New("want only one of --run, --delete and --check")
 	case f.run && len(args) == 0:
 		return errors.New("--run needs the name of a job")
+	case f.missed < 0:
+		return fmt.Errorf("invalid --missed %v: want a duration such as 1h", f.missed)
+	case f.missed > 0 && !f.check:
+		return errors.New("--missed needs --check")
 	case f.wait && !f.run:
 		return errors.New("--wait needs --run")
 	case f.delete && f.check:
@@ -168,7 +178,9 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 		return !slices.ContainsFunc(jobs, func(j once.Job) bool { return j.Name == w.Election })
 	})
 	if f.check {
-		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool { return !failedOrLate(j) && len(unstopped.Of(left, j.Name)) == 0 })
+		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool {
+			return !failedOrLate(j) && !snapshot.MissedWithin(j, f.missed) && len(unstopped.Of(left, j.Name)) == 0
+		})
 	}
 	switch out := cmd.OutOrStdout(); {
 	case f.JSON:
@@ -180,7 +192,7 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 		err = printJob(out, jobs[0], left, &drains)
 	}
 	if err == nil && !f.JSON {
-		err = printJobWaits(cmd, waits, jobs)
+		err = cmp.Or(printJobNotes(cmd.OutOrStdout(), jobs, max(f.missed, snapshot.RecentMiss)), printJobWaits(cmd, waits, jobs))
 	}
 	switch {
 	case err != nil:

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -35,6 +36,9 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 		t := table{runColumns}
 		t.addRun(r)
 		err = cmp.Or(t.print(cmd.OutOrStdout()), err)
+	}
+	if j, _ := once.ReadJob(ctx, st, job); snapshot.PendingRetry(j) != "" { // the run counts without this hint
+		cmd.PrintErrf("tenure: %s: %s\n", cli.Plain(job), snapshot.PendingRetry(j))
 	}
 	switch {
 	case r.State == once.Running && err != nil:

@@ -142,7 +142,7 @@ func stateText(j once.Job, left []unstopped.Work) string {
 	}{
 		{"failed", j.Failed()}, {"late", j.Late}, {"retrying", snapshot.Retrying(j)}, {"running", j.Last != nil && j.Last.State == once.Running},
 		{"paused", j.Paused}, {"no-replica", snapshot.NeedsReplicas(j) && len(j.Replicas) == 0}, {"retired", j.Retired}, {"unreadable", j.Err != nil},
-		{"unstopped", len(unstopped.Of(left, j.Name)) > 0},
+		{"unstopped", len(unstopped.Of(left, j.Name)) > 0}, {"outdated", len(j.Refused) > 0},
 	} {
 		if state.holds {
 			words = append(words, state.word)

@@ -47,7 +47,7 @@ func (f *onceFlags) add(cmd *cobra.Command) {
 	flags.IntVar(&f.elsewhere, "elsewhere-exit", 0, "end with this `code` instead of 0, unless CMD has done the job on this host")
 	f.Add(cmd, member.FlagSet{Host: true, Quiet: "log errors and warnings only"})
 	cli.GroupFlags(flags, "Flags for the schedule", "schedule", "time-zone", "every", "now", "again")
-	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "hook-timeout",
+	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",
 		"wait-timeout", "keep-output", "stop-cmd", "stop-timeout")
 	cli.GroupFlags(flags, "Flags for this host", "host", "ttl", "heartbeat", "elsewhere-exit", "quiet")
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -136,8 +137,26 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 	}
 	stop := r.reportWaiting(ctx)
 	record, err := r.call(ctx, st, opts)
+	r.followUp(ctx, st, record)
 	stop()
 	return r.outcome(ctx, record, err)
+}
+
+// followUp runs --on-missed after a scheduled call, and tells of the retry that follows a run by hand.
+func (r *runner) followUp(ctx context.Context, st store.Store, record once.Record) {
+	switch {
+	case ctx.Err() != nil:
+	case r.f.now && record.State == once.Done:
+		if j, _ := once.ReadJob(ctx, st, r.name); snapshot.PendingRetry(j) != "" { // the run counts without this hint
+			r.Log.Warn("warning", "%s", snapshot.PendingRetry(j))
+		}
+	case r.f.job.OnMissed != "" && !r.f.now && r.f.again == "":
+		if m, err := once.ClaimMissed(ctx, st, r.name); err != nil {
+			r.Log.Warn("hook", "--on-missed is left to a later call: %s", cli.Plain(err.Error()))
+		} else if len(m.Times) > 0 {
+			r.executor.Missed(ctx, r.job(), m)
+		}
+	}
 }
 
 // call runs the job for the time that the flags name.

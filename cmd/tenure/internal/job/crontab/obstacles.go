@@ -32,7 +32,7 @@ func (t *Table) Obstacles() (found []Problem) {
 		if err != nil {
 			found = append(found, Problem{j.File, j.Line, "the job cannot start on this host: " + err.Error()})
 		}
-		for _, h := range [][2]string{{"--on-failure", j.OnFailure}, {"--on-success", j.OnSuccess}} {
+		for _, h := range [][2]string{{"--on-failure", j.OnFailure}, {"--on-success", j.OnSuccess}, {"--on-missed", j.OnMissed}} {
 			hook := *j
 			if hook.Command = h[1]; hook.Command == "" {
 				continue

@@ -45,6 +45,7 @@ func parseFiles(files []source, s Settings) (*Table, error) {
 		one.users()
 		one.commands()
 		one.stopCommands()
+		one.dispatchers()
 		p.refused, p.envSize = one.refused, one.envSize
 		if p.table.add(&one.table); !complete {
 			break

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -55,5 +56,20 @@ func (p *parser) stopCommands() {
 			p.warn(j.Line, `%s (options of tenure follow "# tenure:" above the job)`, warning)
 		}
 		return j.Stop.Fits(p.Lease)
+	})
+}
+
+// dispatcher matches the commands of frameworks that run only the tasks of the present minute.
+var dispatcher = lazyRegexp(`\b(schedule[:/]run|tasks:run)\b`)
+
+// dispatchers warns of frameworks that lose the tasks of a minute while an earlier task goes on.
+func (p *parser) dispatchers() {
+	p.keep(func(j *Job) error {
+		detached := j.Background && strings.HasSuffix(strings.TrimSpace(j.Command), "&")
+		if name := dispatcher().FindString(j.Command); name != "" && !j.Overlap && !detached && j.OnMissed == "" {
+			p.warn(j.Line, `while one task of %s goes on, the tasks of later minutes are skipped; `+
+				`write "# tenure: --overlap" above the job, or hear of it with --on-missed`, name)
+		}
+		return nil
 	})
 }

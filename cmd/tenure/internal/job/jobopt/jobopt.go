@@ -33,10 +33,12 @@ type Options struct {
 	Retries                     int // 0 if none were given
 	RetryDelay                  time.Duration
 	OnFailure, OnSuccess        string
+	OnMissed                    string
 	HookTimeout                 time.Duration
 	Stop                        stopcmd.Options
 	KeepOutput                  bool
 	Background, ShowCommand     bool   // only in a crontab
+	Overlap                     bool   // only in a crontab
 	Zone                        string // "" if none was given
 }
 
@@ -44,6 +46,7 @@ type Options struct {
 func (o *Options) Add(flags *pflag.FlagSet) {
 	o.AddShared(flags)
 	flags.BoolVar(&o.Background, "background", o.Background, "let a job's background processes go on after its end")
+	flags.BoolVar(&o.Overlap, "overlap", o.Overlap, "begin each run on time, even if an earlier one goes on")
 	flags.BoolVar(&o.ShowCommand, "show-command", o.ShowCommand, "put the command into the store, for \"tenure jobs\" and the page")
 }
 
@@ -59,8 +62,9 @@ func (o *Options) AddShared(flags *pflag.FlagSet) {
 	flags.Var((*duration)(&o.RetryDelay), "retry-delay", "time between two tries (default after a failure: 1s, rising to 1m)")
 	flags.StringVar(&o.OnFailure, "on-failure", o.OnFailure, "shell `command` to run when the last try has failed or was lost")
 	flags.StringVar(&o.OnSuccess, "on-success", o.OnSuccess, "shell `command` to run after a success")
+	flags.StringVar(&o.OnMissed, "on-missed", o.OnMissed, "shell `command` to run when scheduled times have got no run")
 	o.HookTimeout = cmp.Or(o.HookTimeout, defaultHookTimeout)
-	flags.Var((*duration)(&o.HookTimeout), "hook-timeout", "stop these two commands after this time")
+	flags.Var((*duration)(&o.HookTimeout), "hook-timeout", "stop these three commands after this time")
 	flags.Var((*duration)(&o.WaitTimeout), "wait-timeout", "give up if CMD has not begun anywhere by then (default the next time)")
 	flags.Var((*duration)(&o.Timeout), "max-runtime", "stop CMD after this time, and fail the run")
 	cli.AddOldName(flags, "max-runtime", "timeout")
@@ -83,6 +87,8 @@ func (o *Options) Check(flags *pflag.FlagSet) error {
 	switch {
 	case o.Background && o.Stop.Given():
 		return errors.New("--background lets work go on that --stop-cmd would stop: give the job --background=false or --stop-cmd none")
+	case o.Overlap && o.Stop.Given():
+		return errors.New("--overlap lets work go on that --stop-cmd would stop: give the job --overlap=false or --stop-cmd none")
 	case o.RetryDelay < 0 || o.RetryDelay > MaxGrace:
 		return fmt.Errorf("invalid --retry-delay %v: want 0s to %v", o.RetryDelay, MaxGrace)
 	case o.HookTimeout <= 0 || o.HookTimeout > MaxGrace:

@@ -1,0 +1,63 @@
+//go:build unix
+
+package cron
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/once"
+)
+
+// recordPatience is how long a store may take to record a run before a replica that stops says why it stays.
+const recordPatience = 500 * time.Millisecond
+
+// unrecorded has the last finished run of each job, until the scheduler is done with it. The zero value works.
+type unrecorded struct {
+	mu   sync.Mutex
+	runs map[string]finishedRun
+}
+
+type finishedRun struct {
+	once.Run
+	ended time.Time
+}
+
+func (u *unrecorded) add(r once.Run) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.runs == nil {
+		u.runs = map[string]finishedRun{}
+	}
+	u.runs[r.Job] = finishedRun{r, time.Now()}
+}
+
+func (u *unrecorded) remove(job string, at time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.runs[job].At.Equal(at) {
+		delete(u.runs, job)
+	}
+}
+
+// explain logs each run that holds up the exit, from the end of stop to that of ctx.
+func (u *unrecorded) explain(ctx, stop context.Context, l *log) {
+	<-stop.Done()
+	for retry.Sleep(ctx, recordPatience) {
+		u.mu.Lock()
+		runs := maps.Clone(u.runs)
+		u.mu.Unlock()
+		for job, r := range runs {
+			if time.Since(r.ended) > recordPatience && !errors.Is(r.Term.Cause(), tenure.ErrResigned) { // it resigns after the record
+				u.remove(job, r.At)
+				l.Warn("stopping", job, "waits for the store to record the end of the run for %s; "+
+					"if this process is killed first, the run counts as lost and may be repeated", r.At.Format(time.RFC3339))
+			}
+		}
+	}
+}

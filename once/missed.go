@@ -1,0 +1,139 @@
+package once
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// Missed is a report of scheduled times that have got no run.
+type Missed struct {
+	Job    string      // as Run.Job
+	Times  []time.Time // in rising order; the last 50 at most
+	Reason string      // for people: the times, and the cause as far as it is known
+}
+
+// ClaimMissed returns the missed times of a job that no host has reported yet, and marks them as reported. So at most one
+// caller gets each time. Call it after [Do]; a Scheduler has Task.Missed instead. A time counts 5 s after the next one, or
+// when a later one has a run. The times of a pause count after its end. ClaimMissed waits up to 10 s for the store.
+//
+// Errors: tenure.ErrInvalid, and those of the store and of ctx.
+func ClaimMissed(ctx context.Context, st store.Store, job string) (m Missed, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	c := claim{st: st, reports: true}
+	if err = store.Await(ctx, func(ctx context.Context) error {
+		k, err := readJob(ctx, st, job)
+		if k != nil {
+			m, err = c.take(ctx, k, time.Now())
+		}
+		if errors.Is(err, store.ErrConflict) {
+			return fmt.Errorf("%w: %w", store.ErrUnavailable, err) // try again
+		}
+		return err
+	}, nil); err != nil {
+		return Missed{}, &tenure.Error{Op: "claim missed times of", Election: job, Err: err}
+	}
+	return m, nil
+}
+
+// missMarks is the part of a spec that follows missed times. With a key of its own, it would outlast a retired job that an
+// earlier release deletes from a small store.
+type missMarks struct {
+	LastMissed time.Time `json:"last_missed,omitzero"` // it outlasts the records that show the gap
+	Reported   time.Time `json:"reported,omitzero"`    // no host reports this time or an earlier one again
+	Reporter   string    `json:"reporter,omitempty"`   // the claim that has set Reported
+}
+
+// claim moves the marks of a job. Each commit requires the spec as it was read, so only one claim passes a time.
+type claim struct {
+	st      store.Store
+	reports bool      // without it, the claim leaves Reported to hosts that have a hook
+	givenUp time.Time // this time counts although the next one has not come
+	cause   string    // as this host has seen it
+
+	id   string      // of the commits whose results are unknown
+	sent []time.Time // the times of the last one
+}
+
+// mark returns the time up to which the claim has nothing to do.
+func (c *claim) mark(p spec, now time.Time) time.Time {
+	t := p.LastMissed
+	if c.reports {
+		t = p.Reported
+	}
+	if t.Sub(now) > maxAllowance { // from a clock that was ahead
+		return time.Time{}
+	}
+	return t
+}
+
+// take moves the marks past the times that can get no run any more, and returns these. After an error, call it with newer keys.
+func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, error) {
+	j, p := k.job(now), k.spec
+	if c.id != "" && p.Reporter == c.id { // the reply was lost
+		return c.won(j, slices.DeleteFunc(c.sent, p.Reported.Before)), nil
+	}
+	s, unreadable := p.schedule()
+	if unreadable != nil || k.paused {
+		return Missed{}, nil //nolint:nilerr // Job.Err reports it
+	}
+	fresh := slices.DeleteFunc(j.Missed, func(t time.Time) bool {
+		next := s.Next(t)
+		over := !next.IsZero() && now.Sub(next) >= minAllowance || k.hasRunFrom(t, now) || !t.After(c.givenUp)
+		return !over || !t.After(c.mark(p, now))
+	})
+	if len(fresh) == 0 {
+		return Missed{}, nil
+	}
+	if p.LastMissed = fresh[len(fresh)-1]; c.reports {
+		c.id, c.sent = cmp.Or(c.id, rand.Text()[:8]), fresh
+		p.Reported, p.Reporter = p.LastMissed, c.id
+	}
+	key := protocol.DataPrefix + specKey(k.name)
+	res, err := commitWithin(ctx, c.st, store.Tx{
+		If: []store.Cond{
+			store.ModifiedAt(key, k.specRevision), store.Absent(protocol.PauseKey(k.name)), store.Absent(protocol.DataPrefix + keyOf(k.name, p.LastMissed)),
+		},
+		Then: []store.Op{store.Put(key, protocol.Encode(p), store.NoLease)},
+	})
+	if err != nil || !res.Committed {
+		return Missed{}, cmp.Or(err, store.ErrConflict)
+	}
+	k.spec = p
+	return c.won(j, fresh), nil
+}
+
+// won returns the report of the times that a commit has claimed.
+func (c *claim) won(j Job, missed []time.Time) Missed {
+	if c.id, c.sent = "", nil; len(missed) == 0 {
+		return Missed{}
+	}
+	latest := missed[len(missed)-1]
+	which := stamp(latest)
+	if n := len(missed); n >= keptRuns {
+		which = fmt.Sprintf("%d or more times up to %s", n, which)
+	} else if n > 1 {
+		which = fmt.Sprintf("%d times from %s to %s", n, stamp(missed[0]), which)
+	}
+	cause := cmp.Or(c.cause, "the hosts were down or drained, the job was paused, or the store was not available")
+	for _, r := range j.Runs {
+		if r.Began.Before(latest) && (r.State == Running || r.State != Lost && r.Ended.After(latest)) {
+			cause = fmt.Sprintf("the run for %s on %s had not ended", stamp(r.At), cmp.Or(r.Host, r.Member))
+		}
+	}
+	return Missed{Job: j.Name, Times: missed, Reason: "missed " + which + ": " + cause}
+}
+
+// hasRunFrom reports whether t or a later scheduled time up to now has a run.
+func (k *jobKeys) hasRunFrom(t, now time.Time) bool {
+	return slices.ContainsFunc(k.runs, func(r storedRun) bool { return r.scheduled && !r.At.Before(t) && !r.At.After(now) })
+}
