@@ -8,7 +8,8 @@ const { accessSync, constants } = require("node:fs");
  */
 function packaged() {
   try {
-    const path = require.resolve(`@tenure-client/${process.platform}-${process.arch}/bin/tenure`);
+    // Without these comments, a bundler parses the command as JavaScript.
+    const path = require.resolve(/* webpackIgnore: true */ /* turbopackIgnore: true */ `@tenure-client/${process.platform}-${process.arch}/bin/tenure`);
     accessSync(path, constants.X_OK);
     return path;
   } catch {
