@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate mutants model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	interop lowest adoption etcdlines benchmarks-short deb hosts
+	deployments recipes interop lowest adoption etcdlines benchmarks-short deb hosts
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -78,6 +78,26 @@ agents: build etcd #: 300 changes of leader among Python, Node and Go members; h
 frameworks: build #: a job each second in gunicorn, uvicorn and NestJS, whose workers are killed and reloaded; no time runs twice
 	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && tools/packages/clients build v0.0.0 "$$packages" tenure && \
 	TENURE_BIN=$(CURDIR)/tenure $(gotest) -count=1 -v -timeout 60m -run '^TestNoTimeRunsTwice$$' ./test/languages -packages "$$packages" -strikes 40
+
+# So many: make deployments DEPLOYMENTS=3
+DEPLOYMENTS ?= 20
+deploy      := $(gotest) -count=1 -v -timeout 60m -run '^TestDeployments' ./test/languages -deployments $(DEPLOYMENTS)
+# The control: this release repeats a job that finishes during a shutdown.
+repeater    := 27be66d
+
+.PHONY: deployments
+deployments: build $(call commands,$(repeater)) #: gunicorn and NestJS restart with SIGTERM to all processes; no time runs twice or never
+	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && tools/packages/clients build v0.0.0 "$$packages" tenure && \
+	TENURE_BIN=$(CURDIR)/tenure $(deploy) -packages "$$packages"
+	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && export TENURE_BIN=$(CURDIR)/$(call commands,$(repeater)) && \
+	tools/released/unpack $(repeater) "$$old" && git -C "$$old" init -q && git -C "$$old" add clients && \
+	"$$old"/tools/packages/clients build v0.0.0 "$$old/dist" "$$TENURE_BIN" && $(deploy) -packages "$$old/dist" -control
+
+.PHONY: recipes
+recipes: build #: the guide's installs, and its recipes for Next.js, Celery, pytest and vitest; needs Celery with Redis, and pytest
+	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && \
+	for kind in wheel npm; do tools/packages/clients $$kind $$(tools/packages/version) "$$packages" tenure || exit; done && \
+	$(gotest) -count=1 -v -timeout 60m -run '^TestRecipe' ./test/languages -packages "$$packages" -recipes
 
 .PHONY: capacity
 capacity: servers #: a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster

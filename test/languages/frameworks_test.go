@@ -49,8 +49,8 @@ func newApplication(t *testing.T, line string) *world {
 		return w
 	}
 	w.installNode()
-	if strings.HasSuffix(line, "nest.js") {
-		w.run("node_modules/.bin/tsc", "--noCheck", "--experimentalDecorators", "--target", "es2022", "--module", "node16", "nest.ts")
+	if name, compiled := strings.CutSuffix(strings.TrimPrefix(line, "node "), ".js"); compiled {
+		w.run("node_modules/.bin/tsc", "--noCheck", "--experimentalDecorators", "--target", "es2022", "--module", "node16", name+".ts")
 	}
 	return w
 }

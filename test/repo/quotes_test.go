@@ -12,7 +12,14 @@ var quote = regexp.MustCompile("(?ms)^(?:<!-- from (\\S+) -->\n)?```(?:python|js
 
 func TestTheGuideForAnyLanguageQuotesTheExamples(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("docs/guide/any-language.md")
+	for _, name := range []string{"any-language", "frameworks", "testing-clients"} {
+		t.Run(name, func(t *testing.T) { checkQuotes(t, "docs/guide/"+name+".md") })
+	}
+}
+
+func checkQuotes(t *testing.T, path string) {
+	t.Helper()
+	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,4 @@
+module.exports = {
+  output: "standalone",
+  outputFileTracingIncludes: { "/*": ["node_modules/@tenure-client/**/*"] },
+};
