@@ -53,3 +53,9 @@ func (m *Member) waitTrace() *Trace {
 		},
 	}
 }
+
+// ownWait returns the time in which a new handle can measure the wait of an election with the member's TTL.
+func (m *Member) ownWait() time.Duration {
+	ttl := max(m.opts.TTL, DefaultTTL)
+	return ttl + ttl/10
+}

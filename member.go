@@ -132,6 +132,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	ended := make(chan struct{})
 	m.live.Go(func() { m.notes.Each(ended, m.notify) })
 	var s *session
+	ctx, waits := failover.Notice(ctx, st)
 	if err = m.openPeers(ctx); err == nil {
 		if s, err = m.firstSession(ctx); endOverdueWait(ctx, st, err) {
 			s, err = m.firstSession(ctx)
@@ -159,6 +160,9 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	})
 	if check := m.opts.Health; check != nil {
 		m.live.Go(func() { m.watchHealth(m.ctx, "", check, m.setUnhealthy) })
+	}
+	if waits().Overdue(m.ownWait()) { // see endOverdueWait; a session can begin during the wait
+		_, _ = store.AwaitOverdue(ctx, st) // after a failure, a campaign observes the timer
 	}
 	return m, nil
 }

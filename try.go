@@ -87,6 +87,7 @@ func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
+	reading, waits := failover.Notice(reading, m.st)
 	err := checkFree(reading, m.st, c.election, storeAway)
 	if m.ctx.Err() != nil {
 		return nil, ErrClosed
@@ -94,7 +95,11 @@ func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.take(ctx, c)
+	limit := memberapi.TryTimeout
+	if waits().Due(c.election) { // if only tries use the store, nobody else measures the wait after a failover
+		limit += m.ownWait()
+	}
+	return m.take(ctx, c, limit)
 }
 
 // settle waits for a campaign that has ended, so that a try does not take it for a rival.
@@ -111,8 +116,8 @@ func (m *Member) settle(ctx context.Context, election string) error {
 }
 
 // take campaigns for a seat that has just had no leader.
-func (m *Member) take(ctx context.Context, c *candidacy) (l *Leadership, err error) {
-	waiting, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
+func (m *Member) take(ctx context.Context, c *candidacy, limit time.Duration) (l *Leadership, err error) {
+	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if _, err = m.enter(ctx, c); err == nil {
 		l, err = m.await(waiting, c)

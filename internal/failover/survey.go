@@ -62,6 +62,17 @@ func (s Survey) Refusal(election string) error {
 	return nil
 }
 
+// Due reports whether the wait of an election is over by the wall clocks. A handle may still have to measure it.
+func (s Survey) Due(election string) bool {
+	e := s.refusal(Claim{Elections: s.seat(election)})
+	return s.wait != nil && (e == nil || e.Left == 0)
+}
+
+// Overdue reports whether the timer should have ended, and is no longer than limit.
+func (s Survey) Overdue(limit time.Duration) bool {
+	return s.wait != nil && s.wait.Longest.Left == 0 && s.wait.Longest.Length <= limit
+}
+
 // Group returns the delay of the moves of a group's shards.
 func (s Survey) Group(name string) *Delay { return s.refusal(Claim{Groups: s.seat(name)}).delay() }
 

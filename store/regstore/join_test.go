@@ -2,6 +2,7 @@ package regstore_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,7 +31,7 @@ func (p *promoted) Swap(ctx context.Context, name string, old regstore.Version, 
 	}}
 }
 
-func TestAProgramThatOpensTheStoreForEachTryJoinsAfterALoss(t *testing.T) {
+func TestAProgramThatOpensTheStoreForEachTryLeadsAfterALoss(t *testing.T) {
 	t.Parallel()
 	const ttl = 6 * time.Second
 	join := func(ctx context.Context, st store.Store) error {
@@ -38,7 +39,10 @@ func TestAProgramThatOpensTheStoreForEachTryJoinsAfterALoss(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return m.Close()
+		defer func() { _ = m.Close() }()
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		return m.TryLead(ctx, "web", func(context.Context, tenure.Term) error { return nil }, tenure.LeadOptions{})
 	}
 	for name, lose := range map[string]func(*testing.T, *regstore.Memory, store.Store) regstore.Registers{
 		"failover": func(_ *testing.T, m *regstore.Memory, _ store.Store) regstore.Registers { return &promoted{Memory: m} },
@@ -60,7 +64,7 @@ func TestAProgramThatOpensTheStoreForEachTryJoinsAfterALoss(t *testing.T) {
 				testenv.Check(t, witness.Close())
 
 				began := time.Now()
-				ctx, cancel := context.WithTimeout(t.Context(), 3*ttl)
+				ctx, cancel := context.WithTimeout(t.Context(), 4*ttl)
 				defer cancel()
 				testenv.Check(t, store.Await(ctx, func(ctx context.Context) error {
 					st := open(registers)
@@ -68,9 +72,30 @@ func TestAProgramThatOpensTheStoreForEachTryJoinsAfterALoss(t *testing.T) {
 					return join(ctx, st)
 				}, nil))
 				if took := time.Since(began); took < ttl {
-					t.Errorf("joined after %v, while an earlier leader may act for %v", took, ttl)
+					t.Errorf("led after %v, while an earlier leader may act for %v", took, ttl)
 				}
 			})
 		})
 	}
+}
+
+func TestTriesAloneOutlastAFailoverBesideALongerTTL(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		try := func(r regstore.Registers, election string, ttl time.Duration) error {
+			st := open(r)
+			defer func() { _ = st.Close() }()
+			m, err := tenure.Join(t.Context(), st, tenure.Options{TTL: ttl})
+			testenv.Check(t, err)
+			defer func() { _ = m.Close() }()
+			return m.TryLead(t.Context(), election, func(context.Context, tenure.Term) error { return nil }, tenure.LeadOptions{})
+		}
+		next := &promoted{Memory: regstore.NewMemory()}
+		testenv.Check(t, try(next.Memory, "migration", time.Hour))
+		if err := try(next, "web", tenure.DefaultTTL); !errors.Is(err, store.ErrUnavailable) {
+			t.Fatalf("during the wait: %v", err)
+		}
+		time.Sleep(time.Minute) // virtual
+		testenv.Check(t, try(next, "web", tenure.DefaultTTL))
+	})
 }
