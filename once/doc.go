@@ -50,6 +50,7 @@
 //	the last run                                a try is left
 //	------------------------------------------  -----------------------------------------------------
 //	could not start (ErrUnable)                 for each call that was not unable itself, at once
+//	may go on in a silent client of the agent   no
 //	is refused by Options.Retry                 no
 //	was cut off by a stop, drain or transfer    yes, at once, and with the same number
 //	any other, with Options.Retries             up to that number, after RetryDelay, also on this host.

@@ -8,12 +8,14 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/jobrecord"
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -36,14 +38,15 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	t.ran, t.ranInCampaign = true, true
 	t.seen.note(r, begun.Modified)
 	t.env.runBegun()
+	control := &runctl.Control{Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
 	if err = context.Cause(ctx); err != nil {
 		err = fmt.Errorf("%w: the term has ended: %w", ErrUnable, err)
 	} else {
-		err = t.callWork(ctx, &r)
+		err = t.callWork(runctl.With(ctx, control), &r)
 	}
 	r.Ended = t.now()
 	var output string
-	switch cutOff, hooked := ctx.Err() != nil, t.opts.Finished != nil; {
+	switch cutOff, hooked := ctx.Err() != nil && !control.Complete && !control.Abandoned, t.opts.Finished != nil; {
 	case cutOff && errors.Is(err, ErrUnable):
 		t.pending = &outcome{token: r.Token, record: Record{At: r.At}, err: err, undoes: true}
 		if js.entry != nil {
@@ -74,6 +77,19 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 		t.pending.notes = append(trim(js.outputs, t.outputKey(), keptOutputs), store.Put(protocol.DataPrefix+t.outputKey(), []byte(output), store.NoLease))
 	}
 	return t.recordOutcome(ctx, begun)
+}
+
+// show writes a note into the record of a run that goes on, and returns the record's entry. If the reply is lost, the write of
+// the outcome finds a changed record, and the turn reads it again.
+func (t *turn) show(ctx context.Context, r Record, note string, begun *store.Entry) *store.Entry {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.heartbeat, time.Second))
+	defer cancel()
+	r.Note = shorten(note)
+	shown, err := t.write(ctx, begun, r.reserve(t.opts), store.Tx{})
+	if err != nil {
+		return begun
+	}
+	return shown
 }
 
 // beginTx returns the rest of the commit that begins a run. It requires that this host is not drained,
@@ -118,7 +134,8 @@ func (t *turn) callWork(ctx context.Context, r *Record) error {
 	if text := run.note.Load(); text != nil {
 		r.Note = shorten(*text)
 	}
-	if r.TimedOut = errors.Is(context.Cause(ctx), ErrTimeout); r.TimedOut {
+	r.marks.Final = runctl.In(ctx).Abandoned
+	if r.TimedOut = r.marks.Final || errors.Is(context.Cause(ctx), ErrTimeout); r.TimedOut {
 		exit, ok := errors.AsType[*ExitError](err)
 		if err = fmt.Errorf("%w of %v", ErrTimeout, t.opts.Timeout); ok {
 			err = fmt.Errorf("%w: %w", err, exit)

@@ -42,7 +42,7 @@ func (c *call) hasTry(r Record, t tried) bool {
 	inTime := func(at time.Time) bool { return c.next.IsZero() || at.Before(c.next) }
 	fewLosses := r.State == Lost && r.marks.Losses < maxLosses
 	switch {
-	case r.State == Done, c.byHand, retries == 0 && t.spent():
+	case r.State == Done, r.marks.Final, c.byHand, retries == 0 && t.spent():
 		return false
 	case r.marks.Unable && !t.unable:
 		return inTime(now)

@@ -6,7 +6,7 @@ export interface Term {
   readonly signal: AbortSignal;
   /** Why the signal has aborted, such as "drained" or "expired". Undefined until then. */
   readonly cause: string | undefined;
-  /** Reports whether this process leads now. It reads the clocks and sends nothing. Once false, it stays false. */
+  /** Reports whether this process leads now. It reads the clocks; only a job that has blocked asks the agent. Once false, it stays false. */
   held(): boolean;
 }
 
@@ -26,6 +26,8 @@ export interface ShardTerm extends Term {
 export interface JobTerm extends Term {
   /** The scheduled time. */
   readonly at: Date;
+  /** Ends the term. Call it before the job returns unfinished, and another process runs it. */
+  giveUp(): void;
 }
 
 export interface Options {
@@ -94,7 +96,7 @@ export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
 
 /** How a scheduled time has ended. */
 export interface OnceResult<T> {
-  /** "pending" means that the next time is near, and no run has ended. */
+  /** "pending" means that the next time is near or the program stops, and no run has ended. */
   readonly state: "done" | "failed" | "lost" | "missed" | "pending";
   /** Whether this call made the last run. */
   readonly here: boolean;

@@ -5,7 +5,7 @@
 const { performance } = require("node:perf_hooks");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { types } = require("node:util");
-const { isError, warning } = require("./error.js");
+const { isAbort, isError, warning } = require("./error.js");
 const { VERSION } = require("./link.js");
 const { session } = require("./session.js");
 
@@ -29,9 +29,6 @@ function warn(error) {
     process.emitWarning(isError(error) ? error.message : "tenure: the work has thrown a value that is no error");
   }
 }
-
-/** @param {unknown} error */
-const isAbort = (error) => typeof error === "object" && error !== null && "name" in error && error.name === "AbortError";
 
 class Call {
   /** @type {import("./session.js").Outcome | undefined} the first outcome that ends the call */
@@ -183,4 +180,4 @@ class Call {
   }
 }
 
-module.exports = { Call, isAbort };
+module.exports = { Call };

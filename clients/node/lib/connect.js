@@ -16,7 +16,7 @@ const IDLE_MS = 90_000;
 
 /** @type {Map<string, SharedAgent>} */
 const shared = new Map();
-/** @type {Set<(crashed: boolean) => void>} for each open connection, a function that ends its terms and closes it */
+/** @type {Set<(code: number, crashed: boolean) => void>} for each open connection, a function that ends its terms and closes it */
 const aborts = new Set();
 let watchesExit = false;
 
@@ -39,7 +39,7 @@ class SharedAgent {
       (event) => {
         if (event.ev === "hello") {
           greeted = true;
-          if (event.ops?.includes("share")) this.link.send({ op: "share", v: VERSION });
+          if (event.ops?.includes("share")) this.link.send({ op: "share", v: VERSION, stay: true });
           else decline();
         } else if (event.ev === "shared") {
           peer.unref();
@@ -79,7 +79,7 @@ class SharedAgent {
  * @param {number} code from 128 on, it stands for a signal that the program has handled
  */
 function exit(code) {
-  for (const abort of aborts) abort(code > 0 && code < 128);
+  for (const abort of aborts) abort(code, code > 0 && code < 128);
   endAgents();
 }
 
@@ -89,22 +89,24 @@ function exit(code) {
  * @param {import("./api.js").Options} options
  * @param {(event: Record<string, any>) => void} onEvent
  * @param {(error: TenureError) => void} onGone
+ * @param {(code: number, crashed: boolean) => void} onExit may send last lines when the program exits
  * @returns {ReturnType<typeof open>}
  */
-function connect(options, onEvent, onGone) {
+function connect(options, onEvent, onGone, onExit) {
   if (!watchesExit) process.on("exit", exit);
   watchesExit = true;
   const socket = options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
   const link = socket ? open(dial(socket), onEvent, onGone) : connectToOwn(options, onEvent, onGone);
 
-  /** @param {boolean} crashed */
-  function abort(crashed) {
+  /** @param {number} code @param {boolean} crashed */
+  function abort(code, crashed) {
+    onExit(code, crashed);
     onGone(new TenureError("shutdown", "the program exits"));
     void link.close(crashed);
   }
 
   aborts.add(abort);
-  return { send: link.send, close: () => (aborts.delete(abort), link.close()) };
+  return { send: link.send, poll: link.poll, close: () => (aborts.delete(abort), link.close()) };
 }
 
 /**
@@ -153,7 +155,8 @@ function connectToOwn(options, onEvent, onGone) {
 
   void agent.socket.then(attach);
   return {
-    send: (message) => link?.send(message),
+    send: (message) => link?.send("v" in message ? { ...message, stay: true } : message),
+    poll: () => link?.poll(),
     async close(crashed) {
       closed = true;
       await link?.close(crashed);

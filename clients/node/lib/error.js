@@ -24,4 +24,7 @@ const warning = (code, message) => Object.assign(new TenureError(code, message),
 /** Under Jest, the errors of Node's own modules are no instances of Error. @param {unknown} value @returns {value is Error} */
 const isError = (value) => value instanceof Error || types.isNativeError(value);
 
-module.exports = { installError, isError, TenureError, warning };
+/** @param {unknown} error */
+const isAbort = (error) => typeof error === "object" && error !== null && "name" in error && error.name === "AbortError";
+
+module.exports = { installError, isAbort, isError, TenureError, warning };

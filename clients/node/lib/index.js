@@ -6,8 +6,8 @@
 
 const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
-const { Call, isAbort } = require("./call.js");
-const { TenureError, warning } = require("./error.js");
+const { Call } = require("./call.js");
+const { isAbort, TenureError, warning } = require("./error.js");
 const { MAX_TIMER_MS } = require("./seat.js");
 
 /** The pauses of a background campaign after errors that would end lead. */

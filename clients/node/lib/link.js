@@ -4,6 +4,7 @@
 
 const { clearInterval, setInterval } = require("node:timers");
 const { installError, TenureError } = require("./error.js");
+const { readNow } = require("./peer.js");
 
 const VERSION = 1;
 const MAX_LINE = 64 * 1024;
@@ -71,7 +72,10 @@ function open(peer, onEvent, onGone) {
   const hello = setInterval(() => ++ticks === HELLO_SECONDS && broken(new Error(`no greeting within ${HELLO_SECONDS} s`)), 1000);
   peer.output.on("error", () => {}); // The input ends as well, after the agent's last line.
   peer.input.on("error", broken).on("end", broken).setEncoding("utf8");
-  peer.input.on("data", (/** @type {string} */ text) => {
+  peer.input.on("data", feed);
+
+  /** @param {string} text */
+  function feed(text) {
     if (over) return;
     const lines = (rest + text).split("\n");
     rest = lines.pop() ?? "";
@@ -81,10 +85,16 @@ function open(peer, onEvent, onGone) {
       fail(new TenureError("client", `the client has failed: ${cause}`, { cause }));
     }
     if (rest.length > MAX_LINE) garbled("a line of more than 64 KiB");
-  });
+  }
 
   return {
     send,
+    /** Handles the lines that have come, without the event loop. */
+    poll() {
+      const text = readNow(peer.input);
+      if (text === undefined) broken();
+      else feed(text);
+    },
     /** Without a bye, the agent records a crash. */
     close(crashed = false) {
       if (owesBye && !crashed) send({ op: "bye" });

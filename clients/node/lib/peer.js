@@ -2,6 +2,7 @@
 
 "use strict";
 
+const { Buffer } = require("node:buffer");
 const { spawn } = require("node:child_process");
 const { existsSync, readSync } = require("node:fs");
 const { connect } = require("node:net");
@@ -103,19 +104,27 @@ function launch(program, store) {
 function endAgents() {
   for (const { output } of running) output.destroy();
   const deadline = performance.now() + RELEASE_MS;
-  const pause = new Int32Array(new SharedArrayBuffer(4));
   for (const { input } of running) {
-    while (!hasEnded(input) && performance.now() < deadline) Atomics.wait(pause, 0, 0, 2);
+    while (readNow(input) !== undefined && performance.now() < deadline) block(2);
   }
 }
 
-/** Node has no public way to wait for a child without the event loop: a child that has exited keeps its PID. @param {any} pipe */
-function hasEnded(pipe) {
+/** @param {number} ms */
+const block = (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+/**
+ * Node has no public way to read a socket, or to wait for a child, without the event loop.
+ *
+ * @param {any} pipe
+ * @returns {string | undefined} the input so far, or undefined at its end
+ */
+function readNow(pipe) {
   try {
-    return readSync(pipe._handle.fd, new Uint8Array(4096)) === 0;
+    const buffer = Buffer.allocUnsafe(64 * 1024);
+    return buffer.toString("utf8", 0, readSync(pipe._handle.fd, buffer)) || undefined;
   } catch (error) {
-    return /** @type {NodeJS.ErrnoException} */ (error).code !== "EAGAIN";
+    return /** @type {NodeJS.ErrnoException} */ (error).code === "EAGAIN" ? "" : undefined;
   }
 }
 
-module.exports = { dial, endAgents, launch, RELEASE_MS };
+module.exports = { block, dial, endAgents, launch, readNow, RELEASE_MS };

@@ -29,11 +29,23 @@ class Seat {
   lost = false;
   /** False once the work has ended without a loss and without the caller's signal. */
   cutOff = true;
+  /** The work has seen the end of the term, or has taken the signal. AbortSignal.any() subscribes without a trace. */
+  observes = false;
 
-  /** @param {Record<string, any>} elected */
-  constructor({ token, shard, index, count, epoch = 0, at }) {
-    const cause = () => (this.promised(), this.cause);
+  /**
+   * @param {Record<string, any>} elected
+   * @param {(seat: Seat) => void} [confirm] for the run of a patient job: asks the agent after a deadline has passed
+   */
+  constructor({ token, shard, index, count, epoch = 0, at }, confirm) {
+    this.confirm = confirm;
     const { signal } = this.controller;
+    const subscribe = () => ((this.observes = true), signal);
+    const cause = () => {
+      if (this.cause === undefined) this.check();
+      this.observes ||= this.cause !== undefined;
+      return this.cause;
+    };
+    const giveUp = () => (subscribe(), this.stop("cancelled", false));
     // After a blocked event loop, the timer that aborts the signal has not run yet.
     for (const name of ["aborted", "reason", "throwIfAborted"]) {
       Object.defineProperty(signal, name, { get: () => (cause(), Reflect.get(Object.getPrototypeOf(signal), name, signal)) });
@@ -42,8 +54,10 @@ class Seat {
       Object.freeze({
         token,
         ...(shard === undefined ? {} : { shard, index, count, epoch }),
-        ...(at === undefined ? {} : { at: new Date(at) }),
-        signal,
+        ...(at === undefined ? {} : { at: new Date(at), giveUp }),
+        get signal() {
+          return subscribe();
+        },
         held: () => cause() === undefined,
         get cause() {
           return cause();
@@ -60,7 +74,8 @@ class Seat {
    * @returns {Promise<{value: any} | {error: unknown}>}
    */
   async run(work, report) {
-    const { token, shard, signal } = this.term;
+    const { token, shard } = this.term;
+    const { signal } = this.controller;
     /** @type {NodeJS.Timeout | undefined} */
     let timer;
     let reported = false;
@@ -97,8 +112,19 @@ class Seat {
 
   /** Reports whether the agent's promise still stands. In a clean stop it outlasts the term, and the client goes on asking. */
   promised() {
-    if (this.left() <= 0) this.stop("expired", true);
+    if (!this.confirm && this.left() <= 0) this.stop("expired", true);
     return !this.lost;
+  }
+
+  hasLapsed() {
+    return !this.lost && this.left() <= 0;
+  }
+
+  /** Ends the term if its deadline has passed, unless the agent confirms it. */
+  check() {
+    if (!this.hasLapsed()) return;
+    this.confirm?.(this);
+    if (this.hasLapsed()) this.stop("expired", true);
   }
 
   /** @param {ReturnType<typeof now>} asked @param {number} ms */
@@ -111,7 +137,7 @@ class Seat {
   /** Aborts the signal at the deadline, for work that never calls held(). */
   watch() {
     clearTimeout(this.timer);
-    if (this.promised()) this.timer = setTimeout(() => this.watch(), Math.min(this.left(), MAX_TIMER_MS));
+    if (this.promised()) this.timer = setTimeout(() => (this.check(), this.watch()), Math.min(Math.max(this.left(), 1), MAX_TIMER_MS));
   }
 
   /** @param {string} cause @param {boolean} lost */

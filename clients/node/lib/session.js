@@ -2,7 +2,9 @@
 //
 // A seat is offered (after "elected"), working (after the first "valid" in time), and finished (after "done").
 // Invariants:
-//   - A deadline is a reading of the clocks from before the ask, plus the answer. A passed deadline is final.
+//   - A deadline is a reading of the clocks from before the ask, plus the answer. A passed deadline is final,
+//     unless the agent confirms the run of a patient job before the work can see it.
+//   - A run is complete if its work has ended by itself, and cannot know of a stop.
 //   - At most one ask is unanswered.
 //   - "done" and the close come only after the work has settled.
 
@@ -12,11 +14,16 @@ const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
 const { inspect } = require("node:util");
 const { connect } = require("./connect.js");
-const { installError, isError, TenureError, warning } = require("./error.js");
-const { RELEASE_MS } = require("./peer.js");
+const { asJob, isOwnExit, watchStop } = require("./ends.js");
+const { installError, isAbort, isError, TenureError, warning } = require("./error.js");
+const { block, RELEASE_MS } = require("./peer.js");
 const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
 
 const MAX_ERROR = 1000;
+/** The wait for a confirmation is counted, so that a stall of this program does not use up the time. */
+const CONFIRM = { probes: 1000, ms: 2 };
+/** A program that stops waits so long for a run, or a time could run nowhere. */
+const LAST_CHANCE_MS = 2000;
 /** An agent ignores these fields unless its hello names their feature. */
 const OPTIONAL = { heartbeat: ["heartbeat_ms"], peers: ["peer_listen", "peer_advertise", "peer_timeout_ms"] };
 
@@ -61,6 +68,11 @@ async function session({ request, options, signal, work, report, warnOnce, news,
   let release;
   /** @type {Set<Seat>} the seats that this side told to stop */
   const cancelled = new Set();
+  /** @type {NodeJS.Timeout | undefined} */
+  let dismissal;
+  /** Infinite after a success, which awaits its record. */
+  let idleSince = performance.now();
+  let patient = false;
   let greeted = false;
   let leaving = false;
   let idle = () => {};
@@ -69,6 +81,23 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     clearTimeout(nextAsk);
     const seat = [...seats.values()].find((seat) => !seat.working || seat.promised());
     if (asking || !seat) return;
+    if (seat.confirm && seat.working && seat.hasLapsed()) return seat.check();
+    askFor(seat);
+  }
+
+  /** Waits for the agent only if this program has failed to ask. @param {Seat} seat */
+  function confirm(seat) {
+    link.poll();
+    for (let probes = asking ? 0 : CONFIRM.probes; probes > 0 && seat.hasLapsed(); probes--) {
+      if (!asking) askFor(seat);
+      block(CONFIRM.ms);
+      link.poll();
+    }
+  }
+
+  /** @param {Seat} seat */
+  function askFor(seat) {
+    clearTimeout(nextAsk);
     asking = { at: now(), token: request.shards === undefined ? seat.term.token : undefined };
     link.send({ op: "ask", token: asking.token });
   }
@@ -90,7 +119,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
       if (!seat.working) void run(seat);
     }
     if (uncovered) ask();
-    else if (ms > 0) nextAsk = setTimeout(ask, Math.min(asked.at.mono + ms / 3 - performance.now(), MAX_TIMER_MS) || 1);
+    else if (ms > 0) nextAsk = setTimeout(ask, Math.max(Math.min(asked.at.mono + ms / 3 - performance.now(), MAX_TIMER_MS), 1));
   }
 
   /** @param {Seat} seat */
@@ -99,14 +128,40 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     // Lines that came with the answer go first: one of them may end the term.
     await undefined;
     if (seat.term.cause === undefined) {
-      const outcome = await seat.run(work, (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`)));
-      const interrupted = seat.term.cause !== undefined && !cancelled.has(seat);
-      if ("error" in outcome && seat.term.cause === undefined) seat.failure = describe(outcome.error);
-      seat.cutOff = seat.lost || cancelled.has(seat);
-      seat.stop("resigned", true);
+      const call = () => seat.run(work, (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`)));
+      const outcome = await (isJob ? asJob(seat, call) : call());
+      const interrupted = conclude(seat, outcome) && !cancelled.has(seat);
       if (settled(outcome, interrupted)) leave();
     }
     finish(seat);
+  }
+
+  /** Notes how the work has ended, and reports whether a stop has reached it. @param {Seat} seat @param {Outcome} outcome */
+  function conclude(seat, outcome) {
+    seat.promised();
+    // The work can also obey the caller's signal directly.
+    const obeyed = "error" in outcome && (isAbort(outcome.error) || outcome.error === options.signal?.reason);
+    const stopped = seat.cause !== undefined && (!patient || seat.observes || obeyed);
+    if ("error" in outcome && !stopped) seat.failure = describe(outcome.error);
+    seat.cutOff = patient ? stopped : seat.lost || seat.cause === "cancelled";
+    seat.stop("resigned", true);
+    return stopped;
+  }
+
+  /** @param {number} code @param {boolean} crashed */
+  function exits(code, crashed) {
+    for (const seat of [...seats.values()].filter(isOwnExit)) {
+      conclude(seat, Number(code) === 0 ? { value: undefined } : { error: new Error(`the job has called process.exit(${code})`) });
+      finish(seat);
+    }
+    if (patient && !crashed) link.send({ op: "bye" });
+  }
+
+  /** Ends the call of a program that stops, as soon as it only waits. */
+  function dismiss() {
+    clearTimeout(dismissal);
+    if (seats.size > 0 || performance.now() < idleSince + LAST_CHANCE_MS) dismissal = setTimeout(dismiss, 100);
+    else receive({ ev: "finished", state: "pending", message: "the program has stopped waiting" });
   }
 
   /** @param {Seat} seat */
@@ -117,7 +172,12 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     // After "done" the client is in line again, so the last term of a call ends with the close alone, unless it has failed.
     const last = leaving && seats.size === 0;
     const lost = (isJob && seat.cutOff) || undefined;
-    if (!last || seat.failure || isJob) link.send({ op: "done", token, shard, error: seat.failure, lost });
+    const complete = (patient && !lost) || undefined;
+    idleSince = lost || seat.failure ? performance.now() : Infinity;
+    if (patient && lost && (seat.cause === "cancelled" || signal.aborted)) link.send({ op: "bye" });
+    if (!last || seat.failure || isJob) link.send({ op: "done", token, shard, error: seat.failure, lost, complete });
+    // A caller that has cancelled too late still gets the result.
+    if (last && complete && !error) return void (release = setTimeout(leave, RELEASE_MS));
     if (last) return idle();
     // The agent closes after the only term of a try, when the seat is free for the caller's next try.
     if (request.try) release = setTimeout(leave, RELEASE_MS);
@@ -130,7 +190,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     leaving = true;
     for (const seat of [...seats.values()]) {
       if (!seat.working) finish(seat);
-      else if (seat.term.cause === undefined) {
+      else if (seat.promised() && seat.cause === undefined) {
         cancelled.add(seat);
         seat.stop("cancelled", false);
       }
@@ -160,6 +220,8 @@ async function session({ request, options, signal, work, report, warnOnce, news,
           if (event.ops?.includes(op) || fields.every((field) => request[field] === undefined)) continue;
           warnOnce(`the agent (tenure ${event.agent}) is too old for the options for ${op}, and ignores them: upgrade it`);
         }
+        patient = isJob && event.ops.includes("patient");
+        if (patient) return link.send({ ...request, patient });
         return link.send(!isJob && event.ops?.includes("bye") ? { ...request, bye: true } : request);
       }
       case "joined":
@@ -184,7 +246,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
           seat.stop("lost", true);
           return seat.working ? undefined : finish(seat);
         }
-        seats.set(event.shard, new Seat(event));
+        seats.set(event.shard, new Seat(event, patient ? confirm : undefined));
         return ask();
       case "stop":
         if (deferred.get(event.shard)?.token === event.token && deferred.delete(event.shard)) {
@@ -196,12 +258,15 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     }
   }
 
-  const link = connect(options, receive, gone);
+  const link = connect(options, receive, gone, exits);
+  const unwatch = isJob ? watchStop(dismiss) : undefined;
   signal.addEventListener("abort", leave);
   await new Promise((resolve) => (idle = () => resolve(undefined)));
   signal.removeEventListener("abort", leave);
   clearTimeout(nextAsk);
   clearTimeout(release);
+  clearTimeout(dismissal);
+  unwatch?.();
   news?.({ ev: "gone" });
   await link.close();
   return { greeted, error, verdict };

@@ -69,16 +69,16 @@ test("a call that has returned leaves its seat and its ID free", async () => {
   }
 });
 
-test("a shared agent that stops is replaced", async () => {
+test("a shared agent that dies is replaced", async () => {
   const { options, pids } = watched();
   const { work, started } = manual();
-  const call = lead("nightly", work, { ...options, onError() {} });
+  const rejected = assert.rejects(once("report", HOUR, work, { ...options, onError() {} }), { code: "unreachable" });
   const first = await started();
-  process.kill(pids()[0], "SIGTERM");
+  process.kill(pids()[0], "SIGKILL");
   await aborted(first.term.signal);
   first.resolve();
-  (await started()).resolve("second");
-  assert.equal(await call, "second");
+  await rejected;
+  assert.equal(await lead("nightly", () => "second", options), "second");
 });
 
 test("a call has its own agent if the socket cannot be made", async () => {

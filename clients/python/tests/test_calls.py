@@ -86,8 +86,9 @@ class OnceTest(Case):
 
     def test_an_interrupted_run_is_lost_and_runs_again(self) -> None:
         output = self.python("""
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit())
             try:
-                tenure.once("job", "@yearly", lambda term: sys.exit())
+                tenure.once("job", "@yearly", lambda term: signal.raise_signal(signal.SIGTERM))
             except SystemExit:
                 print(tenure.once("job", "@yearly", lambda term: print("again")).state)
             """)

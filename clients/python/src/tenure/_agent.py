@@ -204,7 +204,7 @@ class Shared:
 
     def _handle(self, line: dict[str, Any], sock: Socket) -> None:
         if line["ev"] == "hello" and "share" in line.get("ops", ()):
-            sock.offer(b'{"op":"share","v":1}\n')
+            sock.offer(b'{"op":"share","v":1,"stay":true}\n')
         elif line["ev"] == "hello" or (line["ev"] == "error" and line["code"] == "share"):
             self._fail(_REFUSAL_LASTS)
         elif line["ev"] == "error":
@@ -244,8 +244,12 @@ class _Exit(types.ModuleType):
     """
 
     def __del__(self) -> None:
+        if not sys.is_finalizing():
+            return
+        for link in links:
+            link.announce_exit()
         working = any(link.session.running for link in links)
-        if not sys.is_finalizing() or (working and 1 not in (os.getpid(), os.getppid())):
+        if working and 1 not in (os.getpid(), os.getppid()):
             return  # A thread may be inside a C call, so the kernel's close is the safer one.
         for link in links:
             link.abandon()

@@ -65,7 +65,8 @@ class Driver:
         if not self.link.forked:  # The child shares the loop's selector with its parent.
             self._timer.cancel()
             try:
-                wait = self._drive()
+                with self.link.lock:  # held() can use the link in another thread.
+                    wait = self._drive()
             except Exception as err:
                 self.link.abort(err)
                 wait = 0.05
@@ -74,7 +75,8 @@ class Driver:
         for term, task in list(self.tasks.items()):
             # Work can swallow a cancellation. Only a clean stop leaves it time to clean up.
             again = self.link.is_overdue(term) and self._loop.time() > term._cancelled_at + OVERDUE
-            if term.cause is not None and (again or not term._cancels):
+            if term._why() is not None and (again or not term._cancels):
+                term._observed = True
                 term.ended.set()
                 term._cancels += 1
                 term._cancelled_at = self._loop.time()
@@ -106,13 +108,15 @@ class Driver:
     def finish(self, term: AsyncTerm) -> None:
         self.tasks.pop(term, None)
         if not self.link.forked:
-            self.link.finish(term)
+            with self.link.lock:
+                self.link.finish(term)
             term.ended.set()
             self._step()
 
     def leave(self) -> None:
         if not self.link.forked:
-            self.link.leave()
+            with self.link.lock:
+                self.link.leave()
             self._step()
 
     async def close(self) -> None:
@@ -200,9 +204,9 @@ async def once_async(
 ) -> Outcome:
     """Run work(term) in a task of one process for the present time of a schedule, as once does.
 
-    The end of the term cancels the task. A run that the caller cancels is lost.
+    The end of the term cancels the task. A run that is cancelled is repeated elsewhere.
     """
-    error: Exception | None = None
+    error: BaseException | None = None
     value: object = None
 
     async def run(term: AsyncTerm) -> None:
@@ -210,16 +214,20 @@ async def once_async(
         error = None
         try:
             value = await _call(work, term)
-        except Exception as err:
+        except (Exception, SystemExit) as err:
             error = err
         term._record(error)
+        if error and not term._completed:
+            raise error
 
     _request.is_async(work)
     driver = Driver(Link(AsyncTerm, _request.job(job, schedule, options)))
     try:
         await serve(driver, run)
     except Error as err:
-        if error:
+        if isinstance(error, SystemExit):
+            raise error from err
+        if error and error is not err:
             raise err from error
         raise
     return driver.link.outcome(error, value)
@@ -253,13 +261,18 @@ async def serve(driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]]) 
 
     async def run(term: AsyncTerm) -> None:
         if term.held():
-            await _call(work, term)
+            try:
+                await _call(work, term)
+            except SystemExit as err:
+                term._record(err)  # Now, because the end of the loop cancels the term.
+                raise
 
     def finished(term: AsyncTerm, task: asyncio.Task[None]) -> None:
         tasks.discard(task)
         if not task.cancelled() and (err := task.exception()):
             errors.append(err)
-            term._record(err)
+            if not isinstance(err, SystemExit):
+                term._record(err)
             driver.leave()
         driver.finish(term)
 

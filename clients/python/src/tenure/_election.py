@@ -131,6 +131,10 @@ class _InThread(_Run):
                     _threads.refuse_awaitable(self._work(term))
                 except Exception as err:
                     self._work_failed(term, err)
+                except SystemExit as err:  # It ends only this thread, and Python says nothing.
+                    term._record(err)
+                    log.warning("tenure: sys.exit() has ended the campaign in %r", self._name)
+                    raise
                 self._driver.finish(term)
         except Exception as err:
             self._failed(err)

@@ -1,4 +1,4 @@
-"""Connects a Session to an agent: starts it, reconnects, closes and reaps. Never blocks.
+"""Connects a Session to an agent: starts it, reconnects, closes and reaps. Only confirm blocks.
 
 The connection closes only while no term is running. The next one opens after that.
 """
@@ -11,10 +11,12 @@ import math
 import os
 import socket
 import sys
+import threading
 import time
 from typing import Generic
 
 from . import _agent
+from ._ends import ExitWatch
 from ._protocol import Error, Outcome, Session, T, Taken, now
 from ._request import Request
 
@@ -28,15 +30,18 @@ _REMIND_AFTER = 60  # It logs one kind of error only this often.
 _START_WAIT = 5  # The agent's start extends a timeout by this much at most.
 _HAND_OVER_WAIT = 10  # Work may take this long to end in a clean stop before it is reported.
 OVERDUE = 1  # The same after a loss.
+_CONFIRM_PROBES = 400  # Counted, so that a stall of this program does not use up the time.
+_LAST_CHANCE = 2  # A program that exits waits so long for a run, or a time could run nowhere.
 log = logging.getLogger("tenure")
 _warned: set[str] = set()  # Of ignored options, or a loop of tries would fill the log.
 
 
 class Link(Generic[T]):
-    """One member. A driver calls step() until `closed`, and serializes all calls."""
+    """One member. A driver calls step() until `closed`, and holds `lock` for all calls."""
 
     def __init__(self, kind: type[T], request: Request) -> None:
         self.session = Session(kind, request.first)
+        self.lock = threading.RLock()
         self.error: Exception | None = None
         self.leaving = self.closed = False
         self._kind, self._request = kind, request
@@ -51,6 +56,8 @@ class Link(Generic[T]):
         self._opened = self._shut = -math.inf
         self._give_up = time.monotonic() + request.timeout + _START_WAIT
         self._due = math.inf  # The latest time for the next step.
+        self._exit = ExitWatch() if self.session.short == "once" else None
+        self._idle_since = time.monotonic()  # Infinite after a success, which awaits its record.
         self._report_at: dict[T, float] = {}
         self._lost_at: dict[T, float] = {}
         self._logged_at: dict[str, float] = {}
@@ -75,8 +82,30 @@ class Link(Generic[T]):
         self._notice_loss(term)
         self._report_at.pop(term, None)
         self._lost_at.pop(term, None)
+        succeeded = term._completed and not term._observed and not term._error
+        self._idle_since = math.inf if succeeded else time.monotonic()
         self.session.finish(term)
         self._flush()
+
+    def confirm(self) -> None:
+        """Extend or end a run whose deadline has passed. Any thread may call it.
+
+        It waits for the agent only if this program has failed to ask, and for 2 s at most.
+        """
+        with self.lock:
+            session = self.session
+            if not session.lapsed():
+                return
+            self._read()
+            for _ in range(0 if session.is_unanswered() else _CONFIRM_PROBES):
+                session.tick()
+                self._flush()
+                time.sleep(0.005)
+                self._read()
+                if not session.lapsed():
+                    return
+            for term in session.lapsed():
+                term._end("expired", lost=True)
 
     def leave(self) -> None:
         """Ask all work to stop, and close after it has."""
@@ -106,6 +135,8 @@ class Link(Generic[T]):
     def outcome(self, err: BaseException | None, value: object) -> Outcome:
         """Return the result of a job whose link has closed. The arguments are of its last run."""
         answer = self.session.answer
+        if answer is None and self.leaving and not self.error:
+            answer = Outcome("pending", False, None, None, "the program has stopped waiting")
         if not isinstance(answer, Outcome):
             raise err or Error("the agent has not said how the job ended", "disconnected")
         if err:
@@ -131,6 +162,8 @@ class Link(Generic[T]):
         _agent.reap()
         if time.monotonic() >= self._give_up:
             self._time_out()
+        if self._exit and self.only_waits(_LAST_CHANCE) and self._exit.exits():
+            self.leave()
         if self._socket is None:
             if self.leaving:
                 self._release()
@@ -145,15 +178,20 @@ class Link(Generic[T]):
             if not self._open():
                 return 0.005
         self._read()
+        self.confirm()
         wait = self.session.tick()
         if self._flush():
             self._close()
             return 0
         for term in list(self.session.running):
-            if term.cause is not None:
+            if term._why() is not None:
                 self._report(term)
                 wait = min(wait, 0.25)
         return min(wait, 0.02) if self.session.output and not self.session.failure else wait
+
+    def only_waits(self, seconds: float = 0) -> bool:
+        """Report whether a job has had no run for so long, and has no success to record."""
+        return not self.session.terms and time.monotonic() >= self._idle_since + seconds
 
     def _time_out(self) -> None:
         self._give_up = math.inf
@@ -163,10 +201,10 @@ class Link(Generic[T]):
             self.leave()
 
     def _notice_loss(self, term: T) -> None:
-        if term.cause is None or not term._over or term in self._lost_at:
+        if term._why() is None or not term._over or term in self._lost_at:
             return
         self._lost_at[term] = time.monotonic()
-        if term.cause in ("expired", "silent") and (late := now()[0] - self._due) > 0.5:
+        if term._why() in ("expired", "silent") and (late := now()[0] - self._due) > 0.5:
             log.warning(
                 "tenure: the term in %r has ended because this program did not run for %.1f s:"
                 " look for a blocked event loop, a C call that holds the GIL, or a pause",
@@ -185,7 +223,7 @@ class Link(Generic[T]):
                 " make it return when term.ended is set",
                 self._request.name,
                 term.token,
-                term.cause,
+                term._why(),
                 "another leader may work beside it" if term._over else "the next leader waits",
             )
 
@@ -196,6 +234,7 @@ class Link(Generic[T]):
             if not self._opening:
                 self._opening, self._hung_up = True, False
                 self.session = Session(self._kind, request.first)
+                self.session.confirm = self.confirm
                 if not request.path:
                     stays = self.session.short is not None
                     shared = _agent.Shared.acquire(request.program, request.store, stays=stays)
@@ -337,13 +376,16 @@ class Link(Generic[T]):
         for term in self.session.terms.values():
             term._disown()
 
+    def announce_exit(self) -> None:
+        """Say that the coming close is no crash, unless an exception has ended the program."""
+        if self._socket and not isinstance(getattr(sys, "last_value", None), Exception):
+            self.session.bye()
+            self._socket.offer(self.session.output)
+
     def abandon(self) -> None:
         """Hang up while the interpreter exits, when no other thread runs any more."""
         for term in self.session.terms.values():
             term._cause = term._cause or "cancelled"
-        if self._socket and not isinstance(getattr(sys, "last_value", None), Exception):
-            self.session.bye()
-            self._socket.offer(self.session.output)
         self._hang_up(socket.SHUT_WR if self._process else socket.SHUT_RDWR)
 
     def check(self) -> None:

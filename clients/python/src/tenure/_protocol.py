@@ -6,6 +6,9 @@ It can end in each of these states. These rules always hold:
 - A deadline is the time before an ask, plus the answer to that ask.
 - Once held() is false for a term that was valid, it stays false.
 - "done" is sent only for a term that is not running.
+- The run of a patient job outlasts its deadline only if the agent confirms it; see Link.confirm.
+- A run is complete if its function has ended by itself, and has not seen the end of its term.
+  So the client's own code calls _why(), and never held() or cause.
 """
 
 from __future__ import annotations
@@ -13,12 +16,16 @@ from __future__ import annotations
 import json
 import os
 import re
+import sys
 import threading
 import time
 import traceback
+from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Generic, TypeVar
+
+from ._ends import is_interruption
 
 MAX_LINE = 65536
 MAX_ERROR = 1000
@@ -61,7 +68,7 @@ class Outcome:
     """What has become of a job at one scheduled time."""
 
     state: str
-    """One of done, failed, lost, missed, or pending: the next time has come before the end."""
+    """One of done, failed, lost, missed, or pending: the next time or an exit has come first."""
     here: bool
     """Whether this call made the last run."""
     at: datetime | None
@@ -100,7 +107,10 @@ class BaseTerm:
         """The number of this try of a job, from 1."""
         self._error: str | None = None
         self._failed = False  # The error has come before the end of the term.
-        self._completed = False  # The work has returned, or has raised an Exception.
+        self._completed = False  # The work has returned, raised an Exception, or called sys.exit().
+        self._observed = False  # The work knows that the term has ended.
+        self._outer: BaseException | None = None  # The exception that the caller handles.
+        self._confirm: Callable[[], None] | None = None  # Set for the run of a patient job.
         self._pid = os.getpid()
         self._lock = threading.RLock()
         self._deadline: tuple[float, float] | None = None
@@ -109,18 +119,33 @@ class BaseTerm:
 
     def held(self) -> bool:
         """Report whether this process leads now. Once false, it stays false."""
-        if os.getpid() != self._pid:
-            return False
-        with self._lock:
-            if self._deadline is not None and self._left() <= 0:
-                self._end("expired", lost=True)
-            return self._deadline is not None and self._cause is None
+        return self._deadline is not None and self.cause is None
 
     @property
     def cause(self) -> str | None:
         """Why the term has ended, such as "drained" or "expired"; None until then."""
-        self.held()
-        return self._cause or ("forked" if os.getpid() != self._pid else None)
+        if self._confirm and self._why() is None and self._has_lapsed():
+            self._confirm()
+        cause = self._why()
+        if cause is not None:
+            self._observed = True
+        return cause
+
+    def give_up(self) -> None:
+        """End the term. Call it before a job returns unfinished, and another process runs it."""
+        self._observed = True
+        self._end("cancelled", lost=False)
+
+    def _why(self) -> str | None:
+        if os.getpid() != self._pid:
+            return self._cause or "forked"
+        with self._lock:
+            if not self._confirm and self._deadline is not None and self._left() <= 0:
+                self._end("expired", lost=True)
+            return self._cause
+
+    def _has_lapsed(self) -> bool:
+        return bool(self._confirm and self._deadline) and not self._over and self._left() <= 0
 
     def _left(self) -> float:
         mono, wall = now()
@@ -128,7 +153,7 @@ class BaseTerm:
 
     def _extend(self, asked: tuple[float, float], seconds: float) -> None:
         with self._lock:
-            self.held()  # Ends the term if the old deadline has passed.
+            self._why()  # Ends the term if the old deadline has passed.
             self._deadline = (asked[0] + seconds, asked[1] + seconds)
 
     def _end(self, cause: str, *, lost: bool) -> None:
@@ -140,11 +165,12 @@ class BaseTerm:
 
     def _record(self, err: BaseException | None) -> None:
         """Note how the work has ended, so that "done" reports it."""
-        self._completed = err is None or isinstance(err, Exception)
-        if isinstance(err, Exception):
+        self._completed = err is None or not is_interruption(err, self._outer)
+        succeeded = isinstance(err, SystemExit) and err.code in (None, 0)
+        if err is not None and self._completed and not succeeded:
             text = traceback.format_exception_only(type(err), err)
             self._error = "".join(text).strip()[:MAX_ERROR]
-            self._failed = self.cause is None
+            self._failed = self._why() is None
 
     def _signal(self) -> None:
         """Tell the work that the term has ended. Any thread may call it."""
@@ -163,6 +189,8 @@ class Session(Generic[T]):
 
     def __init__(self, kind: type[T], first: dict[str, object]) -> None:
         self.output = bytearray()
+        self.confirm: Callable[[], None] | None = None
+        """For the terms of a job, if the agent is patient."""
         self.greeted = False
         self.failure: Error | None = None
         self.answer: Taken | Outcome | None = None
@@ -182,6 +210,7 @@ class Session(Generic[T]):
         self._input = b""
         self._asked: tuple[float, float] | None = None
         self._asked_token: int | None = None
+        self._asked_late = False
         self._next_ask = 0.0
         self._send(first)
 
@@ -205,39 +234,54 @@ class Session(Generic[T]):
     def tick(self) -> float:
         """End terms, and ask if it is time. Return the seconds until the next tick."""
         for term in list(self.terms.values()):
-            if term.cause is not None and term not in self.running:
+            if term._why() is not None and term not in self.running:
                 self.finish(term)
         live = [term for term in self.terms.values() if not term._over]
         waits = [term._left() for term in live if term._deadline]
         if live and self._asked is None:
             reading = now()
-            if reading[0] >= self._next_ask or len(waits) < len(live):
-                self._asked = reading
+            if reading[0] >= self._next_ask or len(waits) < len(live) or self.lapsed():
+                self._asked, self._asked_late = reading, bool(self.lapsed())
                 self._asked_token = None if self._sharded else live[-1].token
                 self._send({"op": "ask", "token": self._asked_token})
             else:
                 waits.append(self._next_ask - reading[0])
         return max(0, min(waits, default=float("inf")))
 
+    def lapsed(self) -> list[T]:
+        """Return the terms that need the agent's confirmation."""
+        return [term for term in self.terms.values() if term._has_lapsed()]
+
+    def is_unanswered(self) -> bool:
+        """Report whether the agent owes the answer to an ask that came in time."""
+        return self._asked is not None and not self._asked_late and not self.output
+
     def take(self) -> T | None:
         """Return a term whose work may start. It is running until finish()."""
-        for term in self.terms.values():
+        for term in list(self.terms.values()):
             if term not in self.running and term.held():
+                term._outer = sys.exc_info()[1]
                 self.running.add(term)
                 return term
         return None
 
     def finish(self, term: T) -> None:
         """Record that the work of a term has stopped, or never began."""
-        cause = term.cause
+        cause = term._why()
         cut_off = cause in ("expired", "cancelled", "disconnected") or term not in self.running
         lost = self.short == "once" and (cut_off or not (cause or term._completed))
+        complete = False
+        if term._confirm:
+            complete = term._completed and not term._observed
+            lost = not complete
+            if lost and cause in (None, "cancelled"):
+                self.bye()
         term._end("resigned", lost=True)
         self.running.discard(term)
         if self.terms.pop((term.shard, term.token), None):
             done = {"op": "done", "token": term.token, "shard": term.shard}
             error = term._error if term._failed or self._sharded or self.short == "once" else None
-            self._send({**done, "error": error, "lost": lost or None})
+            self._send({**done, "error": error, "lost": lost or None, "complete": complete or None})
 
     def bye(self) -> None:
         """Say that the close is on purpose. Without this, the agent records a crash."""
@@ -267,6 +311,10 @@ class Session(Generic[T]):
                 raise ValueError("it is not the hello of version 1 or later")
             self.greeted = True
             self.ops = ops if isinstance(ops := line.get("ops"), list) else []
+            if self.short == "once" and "patient" in self.ops:
+                self._owes_bye = True
+            else:
+                self.confirm = None
             if self.short and self.short not in self.ops:
                 call = "once()" if self.short == "once" else "timeout=0"
                 message = f"{call} needs a newer tenure than {line.get('agent')}: upgrade the agent"
@@ -292,6 +340,7 @@ class Session(Generic[T]):
             offered = self._kind(token, shard, index, count)
             offered.epoch = _number(line, "epoch", 0)
             offered.at, offered.attempt = _scheduled(line), _number(line, "attempt", 1)
+            offered._confirm = self.confirm
             self.terms.setdefault(key, offered)
         elif event == "valid":
             self._valid(line.get("token"), _number(line, "left_ms") / 1000)

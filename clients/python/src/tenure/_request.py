@@ -95,6 +95,8 @@ class Request:
         self.path: str = os.fspath(given.pop("agent", "" if own else os.getenv("TENURE_AGENT", "")))
         self.store: str | None = given.pop("store", os.getenv("TENURE_STORE"))
         self.first = {**first, "v": 1, **given}
+        if not self.path:
+            self.first["stay"] = True
         self.timeout = math.inf
         """The seconds that the call waits for its first term."""
         self.persistent = False
@@ -133,7 +135,7 @@ def group(name: str, count: int, options: ShardOptions) -> Request:
 
 
 def job(name: str, schedule: str | float | timedelta, options: OnceOptions) -> Request:
-    first: dict[str, object] = {"op": "once", "job": name}
+    first: dict[str, object] = {"op": "once", "job": name, "patient": True}
     if isinstance(schedule, str):
         first["schedule"] = schedule
     else:

@@ -42,6 +42,8 @@ class _Ended(threading.Event):
     isSet = is_set
 
     def set(self) -> None:
+        if self._gates:
+            self._term._observed = True
         super().set()
         self._wake()
 
@@ -122,7 +124,7 @@ class Driver:
         _check_uwsgi()
         self.link = link
         self._stop = stop
-        self._changed = threading.Condition()
+        self._changed = threading.Condition(link.lock)
         self._thread = threading.Thread(target=self._pump, name="tenure", daemon=True)
 
     def _pump(self) -> None:
@@ -140,7 +142,8 @@ class Driver:
 
     def _step(self) -> None:
         with self._changed:
-            if self._stop and self._stop.is_set():
+            is_job = self.link.session.short == "once"
+            if self._stop and self._stop.is_set() and (not is_job or self.link.only_waits()):
                 self.link.leave()
             wait = min(self.link.step(), 0.1 if self._stop else 1)
             self._changed.notify_all()
@@ -245,7 +248,7 @@ def campaign(
         while term := driver.next():
             try:
                 refuse_awaitable(work(term))
-            except Exception as err:
+            except BaseException as err:
                 term._record(err)
                 raise
             driver.finish(term)
@@ -257,6 +260,8 @@ def once(
     job: str,
     schedule: str | float | timedelta,
     work: Callable[[Term], object],
+    *,
+    stop: threading.Event | None = None,
     **options: Unpack[OnceOptions],
 ) -> Outcome:
     """Call work(term) in one process for the present time of a schedule.
@@ -264,22 +269,28 @@ def once(
     Let the scheduler of every process call it at each time. `schedule` is a line of a crontab,
     or a period. The other processes wait, to repeat a lost run, and return before the next time.
     An exception of work is recorded as a failure, and raised unless a retry here succeeds.
+    So is its sys.exit(), but code 0 is a success. `stop` and the exit of the program end the
+    wait with the state "pending", and let a run go on.
     """
     _check(work)
-    driver = Driver(Link(Term, _request.job(job, schedule, options)))
-    error: Exception | None = None
+    driver = Driver(Link(Term, _request.job(job, schedule, options)), stop)
+    error: BaseException | None = None
     value: object = None
     try:
         while term := driver.next():
             error = None
             try:
                 value = refuse_awaitable(work(term))
-            except Exception as err:
+            except (Exception, SystemExit) as err:
                 error = err
             term._record(error)
+            if error and (not term._completed or driver.link.forked):
+                raise error
             driver.finish(term)
     except Error as err:
-        if error:
+        if isinstance(error, SystemExit):
+            raise error from err
+        if error and error is not err:
             raise err from error
         raise
     finally:

@@ -35,6 +35,7 @@ type agent struct {
 
 	private string // the warning that no store is named, or ""
 
+	program   program
 	clients   sync.Map                     // has each *client as a key
 	toldCalls told                         // for all connections with try or once
 	lastCalls callMemory                   // each call has a connection of its own

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -26,9 +27,17 @@ const (
 	afterRun = time.Second
 	// leastSilence is how long the store must have been silent before a call blames it.
 	leastSilence = 500 * time.Millisecond
+	// lastChance is how long a call of a program that stops may wait for a run. Without it, a time could run nowhere.
+	lastChance = 2 * time.Second
 )
 
-var errNextTime = errors.New("the next scheduled time is near")
+// Causes with which the agent ends calls.
+var (
+	errNextTime = errors.New("the next scheduled time is near")
+	errExits    = errors.New("the program stops, and leaves the job to others")
+	errGaveUp   = errors.New("the client has stopped the job before its end")
+	errAside    = errors.New("the client was blocked when the job should begin")
+)
 
 // jobCall is the call of once.Do for one client.
 type jobCall struct {
@@ -41,6 +50,8 @@ type jobCall struct {
 	running       sync.WaitGroup // the goroutines that end the call
 	read          atomic.Bool    // the store has answered
 	began         bool           // once.Do has begun a run; client.mu guards it
+	idleSince     time.Time      // zero during a run, and after a success; client.mu guards it
+	patient       bool
 }
 
 // maxJobs is how many jobs a callMemory holds.
@@ -115,7 +126,23 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
 		return err
 	}
-	j := &jobCall{client: c, log: c.log, present: ctx}
+	for {
+		if err := c.do(ctx, r, p, last); !errors.Is(err, errAside) {
+			return err
+		}
+		if c.awaitLine(ctx); ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if time.Since(called) >= limit {
+			c.send(Event{Ev: "finished", State: "missed", Here: new(false), Message: errAside.Error()})
+			return errOver
+		}
+	}
+}
+
+// do calls once.Do, and sends its result. It never returns nil.
+func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error {
+	j := &jobCall{client: c, log: c.log, present: ctx, patient: r.Patient, idleSince: time.Now()}
 	j.log.Election, r.ID = r.Job, tenure.NewID()
 	opts := p.opts
 	opts.Member, opts.Warn, opts.Previous = c.options(r, j.log), c.warn, last.record
@@ -134,9 +161,16 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	defer j.end(nil)
 	began := time.Now()
 	j.running.Go(func() { j.release(p.patience(began), opts.Member.TTL) })
+	if c.program.known.Load() {
+		j.running.Go(j.releaseAtStop)
+	}
 	record, err := once.Do(j.doing, c.st, r.Job, p.schedule, j.work, opts)
 	c.lastCalls.end(r.Job, last.next, record)
+	return j.conclude(r, record, err, began)
+}
 
+// conclude sends the last line for the result of once.Do, or returns the error that replaces it.
+func (j *jobCall) conclude(r Request, record once.Record, err error, began time.Time) error {
 	e := Event{Ev: "finished", State: string(record.State), Here: new(record.Member == r.ID), At: stamp(record.At), Message: record.Error}
 	if record.Member != "" {
 		e.Member = &record.Member
@@ -145,9 +179,16 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 		e.Message = clip(err.Error())
 	}
 	released, missed := err != nil && errors.Is(context.Cause(j.doing), errNextTime), errors.Is(err, once.ErrMissed)
-	switch {
-	case ctx.Err() != nil && err != nil:
-		return context.Cause(ctx)
+	switch cause := context.Cause(j.doing); {
+	case errors.Is(cause, errAside):
+		return errAside
+	case errors.Is(cause, errGaveUp):
+		e.State, e.Message = string(once.Lost), cause.Error()
+	case j.patient && record.State == once.Failed && *e.Here && !released:
+	case j.present.Err() != nil && err != nil:
+		return context.Cause(j.present)
+	case errors.Is(cause, errExits) && err != nil:
+		e.State, e.Message = "pending", cause.Error()
 	case (released || missed) && !j.read.Load() && time.Since(began) >= leastSilence:
 		return unanswered(time.Since(began), nil)
 	case released:
@@ -162,7 +203,7 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	default:
 		return err
 	}
-	c.send(e)
+	j.send(e)
 	return errOver
 }
 
@@ -184,6 +225,17 @@ func (j *jobCall) release(patience, ttl time.Duration) {
 	j.endUnlessBegun(context.Cause(j.present))
 }
 
+// releaseAtStop ends a call that only waits, when its program has been told to stop.
+func (j *jobCall) releaseAtStop() {
+	for retry.Sleep(j.doing, lastChance/8) {
+		j.mu.Lock()
+		if j.program.stops() && !j.idleSince.IsZero() && time.Since(j.idleSince) >= lastChance {
+			j.end(errExits)
+		}
+		j.mu.Unlock()
+	}
+}
+
 func (j *jobCall) endUnlessBegun(cause error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -193,10 +245,23 @@ func (j *jobCall) endUnlessBegun(cause error) {
 }
 
 // work is the function of a run. doc.go has the table of its results.
-func (j *jobCall) work(ctx context.Context, run once.Run) error {
+func (j *jobCall) work(ctx context.Context, run once.Run) (err error) {
 	j.mu.Lock()
-	j.began = true
+	j.began, j.idleSince = true, time.Time{}
 	j.mu.Unlock()
+	defer func() {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		if err != nil || ctx.Err() != nil {
+			j.idleSince = time.Now()
+		}
+	}()
+	control := runctl.In(ctx)
+	var v *vigil
+	if j.patient {
+		v = &vigil{control: control}
+		v.limit, _ = ctx.Deadline()
+	}
 	held, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	defer context.AfterFunc(j.present, func() { stop(context.Cause(j.present)) })()
@@ -205,8 +270,17 @@ func (j *jobCall) work(ctx context.Context, run once.Run) error {
 	var t *term
 	if j.doing.Err() == nil {
 		j.log.Info("elected", "a client runs the job for %s, token %d", stamp(run.At), run.Term.Token())
-		t = j.hold(campaign{in, silence, j.round, j.margin}, runTerm{run.Term, held, run.At, run.Try})
+		t = j.hold(campaign{in, silence, j.round, j.margin, v}, runTerm{run.Term, held, run.At, run.Try})
 	}
+	if control.Abandoned {
+		run.Note(v.note)
+	}
+	return j.result(ctx, run, t, context.Cause(in))
+}
+
+// result returns the result of a run whose term has ended. gone is not nil if the client has left, or was silent.
+func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error) error {
+	control := runctl.In(ctx)
 	// cutOff ends the call. once.Do counts the run as a try only if the cause is a loss.
 	cutOff := func(cause, result error) error {
 		j.end(cause)
@@ -214,15 +288,22 @@ func (j *jobCall) work(ctx context.Context, run once.Run) error {
 		return result
 	}
 	left := context.Cause(j.present)
+	gone = cmp.Or(gone, left)
 	switch {
 	case t == nil && (left != nil || j.doing.Err() != nil):
 		return cutOff(left, once.ErrUnable)
 	case t == nil:
 		<-ctx.Done() // the term has ended, or the time limit
 		return once.ErrUnable
-	case t.report == nil && (left != nil || in.Err() != nil):
-		lost := fmt.Errorf("%w: %w", once.ErrLost, context.Cause(in))
-		return cutOff(fmt.Errorf("%w: %w", tenure.ErrLost, context.Cause(in)), lost)
+	case control.Abandoned: // once.Do records the time limit
+	case j.patient && t.report != nil && t.report.Complete:
+		control.Complete = true
+	case j.patient && !t.promised && gone != nil:
+		return cutOff(cmp.Or(left, errAside), once.ErrUnable)
+	case j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye }):
+		return cutOff(errGaveUp, errGaveUp)
+	case t.report == nil && gone != nil:
+		return cutOff(fmt.Errorf("%w: %w", tenure.ErrLost, gone), fmt.Errorf("%w: %w", once.ErrLost, gone))
 	case t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil:
 		return cutOff(left, left)
 	}
@@ -237,7 +318,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) error {
 	if t.stopping && run.Term.Cause() != nil {
 		<-ctx.Done() // at once
 	}
-	if t.report == nil || t.report.Lost || t.stopping || !t.promised {
+	if !control.Complete && (t.report == nil || t.report.Lost || t.stopping || !t.promised) {
 		return fmt.Errorf("%w: the client has not finished the job", once.ErrLost)
 	}
 	return t.failure()

@@ -52,6 +52,7 @@ type client struct {
 	terms   map[termID]*term
 	silent  bool
 	owesBye bool     // a close now means that the client has died
+	saidBye bool     // or its program was told to stop before the close
 	failure *failure // why the last line has been queued
 	closed  bool     // by the client
 }
@@ -98,6 +99,13 @@ func (c *client) attend(ctx context.Context) error {
 	}
 	select {
 	case r := <-c.lead:
+		if r.Stay && c.stdio {
+			var noting sync.WaitGroup
+			defer noting.Wait()
+			serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+			defer stop()
+			c.program.stay(serving, &noting)
+		}
 		switch {
 		case r.Op == "share":
 			return c.share(ctx)
@@ -166,13 +174,14 @@ func (c *client) handle(r checked) *failure {
 	case r.Op == "ask":
 		c.answer(r.Request)
 	case r.Op == "bye":
-		c.owesBye = false
+		c.owesBye, c.saidBye = false, true
 		return nil
 	case r.Shard == "" && c.first.Shards != nil:
 		return invalid("done has no shard; give that of the term, because shards can have the same token")
 	default:
 		id := termID{r.Shard, *r.Token}
 		if t := c.terms[id]; t != nil {
+			r.Complete = r.Complete && !r.Lost && t.promised
 			t.report, r.Lost = &r.Request, r.Lost || c.over() // an error line has told the client to stop
 			if c.first.Op == "lead" && (r.Error != "" || t.shard == "") && !t.stopping && !c.over() {
 				t.resign()
@@ -198,11 +207,12 @@ func (c *client) inputEnded(ctx context.Context, err error) {
 			return
 		}
 	}
+	stopped := c.is(func(c *client) bool { return !c.saidBye && len(c.terms) > 0 }) && c.program.wasStopped(ctx)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closed = true
+	c.closed, c.saidBye = true, c.saidBye || stopped
 	cause := errClosed
-	if c.owesBye {
+	if c.owesBye && !stopped {
 		cause = errDied
 	}
 	c.leave(cause) // first, or the member would get back in line

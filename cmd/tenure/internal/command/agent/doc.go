@@ -42,6 +42,10 @@
 //	the term has ended by                       result
 //	------------------------------------------  ----------------------------------------------
 //	anything, before the client was told of it  none: the record is restored
+//	patient: a silence at the time limit        timed out, and no try follows
+//	patient: done with complete, and a promise  done, or failed with its error; timed out after the limit
+//	patient: a close or silence before any ask  none; after a silence, the next line begins the call again
+//	patient: anything after bye                 cut off in order, and the call ends
 //	a close or a silence, without done          lost, and the call ends
 //	done, after the agent has begun to stop     cut off in order, which costs no try
 //	done, after another stop                    as in once.Do: lost, cut off, or timed out
@@ -63,7 +67,10 @@
 //   - A7. The death of the agent ends no lease: members set OutlivesProcess, and have no guard.
 //   - A8. A try gets elected or its last line, never both, and at most one term. It is never refused for a
 //     client of the same agent that had closed before.
-//   - A9. A run is a success only after a promise and a plain done. A close after that done does not undo it.
+//   - A9. A run is a success only after a promise and a plain or complete done. A close after that done does not undo it.
 //   - A10. The next scheduled time ends only a call whose client has not been offered a run.
 //   - A11. The agent exits without waiting for the store only if its input has ended and no term is left.
+//   - A12. The end of a promise ends the run of a patient call only after its time limit, a loss, or a failure of the connection.
+//   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT release the calls that only
+//     wait, and stand for the bye of a client that dies.
 package agent

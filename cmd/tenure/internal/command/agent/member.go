@@ -127,16 +127,11 @@ func (m *clientMember) stayInLine(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (m *clientMember) awaitLine(ctx context.Context) {
-	for ctx.Err() == nil {
-		m.mu.Lock()
-		silent := m.silent
-		m.mu.Unlock()
-		if !silent {
-			return
-		}
+// awaitLine waits until a silent client has sent a line.
+func (c *client) awaitLine(ctx context.Context) {
+	for ctx.Err() == nil && c.is(func(c *client) bool { return c.silent }) {
 		select {
-		case <-m.spoke:
+		case <-c.spoke:
 		case <-ctx.Done():
 		}
 	}

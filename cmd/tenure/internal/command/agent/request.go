@@ -40,6 +40,9 @@ type Request struct {
 	Lost      bool    `json:"lost,omitempty"`
 	Try       bool    `json:"try,omitempty"`
 	Bye       bool    `json:"bye,omitempty"`
+	Stay      bool    `json:"stay,omitempty"`
+	Patient   bool    `json:"patient,omitempty"`
+	Complete  bool    `json:"complete,omitempty"`
 
 	PeerListen    string  `json:"peer_listen,omitempty"`
 	PeerAdvertise string  `json:"peer_advertise,omitempty"`

@@ -26,6 +26,7 @@ type term struct {
 	done     chan struct{} // the work has stopped
 	timer    *time.Timer   // fires at until, or earlier
 	until    time.Time     // the end of the last promise; before the first one, the time to ask by
+	asked    time.Time     // of the last promise
 	promised bool
 	stopping bool     // the client has been sent a stop
 	lost     bool     // the same, with lost
@@ -62,6 +63,7 @@ type campaign struct {
 	ctx           context.Context
 	end           context.CancelCauseFunc
 	round, margin time.Duration
+	vigil         *vigil // nil unless it is the run of a patient call
 }
 
 // hold keeps a seat for the client, for as long as the client may work (A2). It returns the term, which no longer
@@ -115,6 +117,9 @@ func (c *client) await(in campaign, t *term) {
 		case <-t.timer.C:
 			if !t.Held() {
 				<-t.Context().Done() // at once; a promise that ends with the lease is not the client's fault
+			}
+			if in.vigil.keeps(c, t) {
+				continue
 			}
 			if free, over := c.expire(in, t); over {
 				select {
@@ -190,7 +195,7 @@ func (c *client) answer(ask Request) {
 		return
 	}
 	for _, t := range covered {
-		if !t.promised {
+		if t.asked = time.Now(); !t.promised {
 			t.record()
 			t.timer.Reset(time.Until(until))
 		}
