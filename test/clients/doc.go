@@ -3,6 +3,8 @@
 // TestClients plays the agent against the probes of the Python and Node clients, with the cases of
 // clients/cases.json. TestProbe does so for any other probe. clients/README.md describes both.
 //
+// TestEnds has the table of the ways in which a function or its program ends, with real agents. tools/clients runs it.
+//
 // The tests whose names begin with TestRelease pair the clients and the agent of today with those of a
 // release. tools/clients runs them for each release.
 //

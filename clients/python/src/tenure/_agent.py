@@ -243,11 +243,17 @@ class _Exit(types.ModuleType):
     after it has halted those threads. They may own any lock, so this takes none.
     """
 
+    def __init__(self, name: str) -> None:
+        super().__init__(name)
+        # Python clears this before it drops the modules.
+        self._crashed = isinstance(getattr(sys, "last_value", None), Exception)
+
     def __del__(self) -> None:
         if not sys.is_finalizing():
             return
-        for link in links:
-            link.announce_exit()
+        if not self._crashed:
+            for link in links:
+                link.announce_exit()
         working = any(link.session.running for link in links)
         if working and 1 not in (os.getpid(), os.getppid()):
             return  # A thread may be inside a C call, so the kernel's close is the safer one.

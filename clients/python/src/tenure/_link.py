@@ -10,7 +10,6 @@ import logging
 import math
 import os
 import socket
-import sys
 import threading
 import time
 from typing import Generic
@@ -377,8 +376,8 @@ class Link(Generic[T]):
             term._disown()
 
     def announce_exit(self) -> None:
-        """Say that the coming close is no crash, unless an exception has ended the program."""
-        if self._socket and not isinstance(getattr(sys, "last_value", None), Exception):
+        """Say that the coming close is no crash."""
+        if self._socket:
             self.session.bye()
             self._socket.offer(self.session.output)
 

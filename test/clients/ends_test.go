@@ -1,0 +1,260 @@
+//go:build unix
+
+package clients
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// An end is one way in which a function or its program ends. testdata/ends.py and ends.cjs play it.
+type end struct {
+	kind     string // job, leader, handle; or waiter, whose job runs elsewhere
+	function string // how it ends after the event; for a handle, how the main program does
+	program  string // the reaction to TERM; "": the default. A pool and a scheduler exit, and the scheduler first waits for its threads
+	event    string // see scene.cause
+	want     string
+	runtimes string // "": all
+}
+
+const (
+	repeated = "try 1" // the run was cut off in order
+	crashed  = "try 2"
+	threaded = "threads gevent eventlet"
+)
+
+var ends = []end{
+	{"job", "returns", "", "", "done", ""},
+	{"job", "throws", "", "", "failed", ""},
+	{"job", "exits 0", "", "", "done", ""},
+	{"job", "exits 3", "", "", "failed", ""},
+	{"job", "gives up", "", "", repeated, ""},
+	{"job", "throws in a timer", "", "", crashed, "node"},
+	{"job", "blocks", "", "silence", "done", ""},
+	{"job", "returns", "goes on", "TERM to all", "done", ""},
+	{"job", "throws", "goes on", "TERM to all", "failed", ""},
+	{"job", "exits 0", "goes on", "TERM to all", "done", threaded + " asyncio"},
+	{"job", "exits 0", "goes on", "TERM to all", repeated, "node"},
+	{"job", "returns", "pool", "TERM to all", "done", "threads"},
+	{"job", "returns", "cancels", "TERM", "done", threaded + " node"},
+	{"job", "subscribes", "cancels", "TERM", repeated, "asyncio node"},
+	{"job", "returns", "", "TERM to a shared agent", "done", threaded + " node"},
+	{"job", "polls", "", "TERM to a shared agent", repeated, ""},
+	{"job", "subscribes", "", "TERM to a shared agent", repeated, ""},
+	{"job", "hangs", "exits", "TERM", repeated, ""},
+	{"job", "subscribes", "exits", "TERM to all", repeated, ""},
+	{"job", "hangs", "exits inside", "TERM", repeated, "node"},
+	{"job", "hangs", "throws", "TERM", repeated, "threads"},
+	{"job", "exits 0", "", "INT", repeated, threaded + " asyncio"},
+	{"job", "hangs", "", "TERM to all", repeated, ""},
+	{"job", "hangs", "signals itself", "TERM to all", repeated, "node"},
+	{"job", "hangs", "", "KILL", crashed, ""},
+
+	{"waiter", "hangs", "goes on", "TERM to all", "pending", ""},
+	{"waiter", "hangs", "goes on", "TERM", "pending", "node"},
+	{"waiter", "hangs", "cancels", "TERM", "pending", threaded},
+	{"waiter", "hangs", "pool", "TERM", "pending", threaded},
+	{"waiter", "hangs", "scheduler", "TERM", "pending", "threads"},
+
+	{"leader", "returns", "", "", "no outage", ""},
+	{"leader", "exits 0", "", "", "no outage", ""},
+	{"leader", "exits 3", "", "", "outage", ""},
+	{"leader", "throws", "", "", "outage", ""},
+	{"leader", "hangs", "exits", "TERM", "no outage", ""},
+	{"leader", "hangs", "", "INT", "no outage", threaded + " asyncio"},
+	{"leader", "hangs", "", "TERM to all", "no outage", ""},
+	{"leader", "hangs", "", "TERM", "outage", ""},
+
+	{"handle", "stops", "", "", "no outage", ""},
+	{"handle", "returns", "", "", "no outage", threaded + " asyncio"},
+	{"handle", "throws", "", "", "outage", threaded + " node"},
+	{"handle", "hangs", "exits", "TERM", "no outage", ""},
+	{"handle", "hangs", "", "TERM to all", "no outage", ""},
+	{"handle", "hangs", "", "KILL", "outage", ""},
+}
+
+// TestEnds runs gevent and eventlet only with TENURE_BREADTH=full, because they start slowly.
+func TestEnds(t *testing.T) {
+	if *tenurePath == "" {
+		t.Skip(`"make clients" runs it`)
+	}
+	probes := clientProbes(t, todaysClients)
+	here, err := os.Getwd()
+	testenv.Check(t, err)
+	runtimes := []string{"threads", "asyncio", "node"}
+	if testenv.FullBreadth() {
+		runtimes = append(runtimes, "gevent", "eventlet")
+	}
+	for _, runtime := range runtimes {
+		line := []string{probes["python"][0], here + "/testdata/ends.py", runtime}
+		if runtime == "node" {
+			line = []string{probes["node"][0], here + "/testdata/ends.cjs", runtime}
+		}
+		for _, e := range ends {
+			if !strings.Contains(cmp.Or(e.runtimes, runtime), runtime) {
+				continue
+			}
+			t.Run(runtime+"/"+strings.Join([]string{e.kind, e.function, e.program, e.event}, ","), func(t *testing.T) {
+				t.Parallel()
+				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+					return newScene(t, filepath.Join(here, todaysClients)).play(e, line, scale)
+				}))
+			})
+		}
+	}
+}
+
+// A scene is one run of an end, with a store of its own.
+type scene struct {
+	*testing.T
+	dir string
+	env []string
+	out testenv.Output // of the program and its agent
+}
+
+func newScene(t *testing.T, clients string) *scene {
+	dir, err := os.MkdirTemp("", "ends") // the path of t.TempDir can be too long for a socket
+	testenv.Check(t, err)
+	s := &scene{T: t, dir: dir, env: append(os.Environ(), "TENURE_STORE=sqlite:"+dir+"/db", "TENURE_AGENT=", "TENURE_BIN=/bin/sh",
+		"PYTHONPATH="+clients+"/python/src", "CLIENT="+clients+"/node", "TTL=600", "TMPDIR="+dir)}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(&s.out)
+		}
+		_ = os.RemoveAll(dir) // an agent of a failed test may still write
+	})
+	// Clients run "sh agent". An executable script could be busy, because other tests fork while it is written.
+	testenv.Check(t, os.WriteFile(dir+"/agent", fmt.Appendf(nil, `echo $$ >pid; exec '%s' agent "$@"`, *tenurePath), 0o600))
+	return s
+}
+
+func (s *scene) command(line ...string) *exec.Cmd {
+	cmd := testenv.Command(line...)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	return cmd
+}
+
+func (s *scene) start(line ...string) *testenv.Process {
+	cmd := s.command(line...)
+	cmd.Stdout, cmd.Stderr = &s.out, &s.out
+	return testenv.Run(s.T, cmd)
+}
+
+func (s *scene) await(text string) {
+	testenv.Eventually(s.T, text, func() bool { return strings.Contains(s.out.String(), text) })
+}
+
+func (s *scene) shows(text string, args ...string) bool {
+	out, _ := s.command(append([]string{*tenurePath}, args...)...).CombinedOutput() // the text decides
+	return strings.Contains(string(out), text)
+}
+
+func (s *scene) play(e end, line []string, scale testenv.Scale) error {
+	switch e.event {
+	case "silence":
+		s.env = append(s.env, fmt.Sprint("TTL=", 2*int(scale)))
+	case "TERM to a shared agent":
+		s.env = append(s.env, "TENURE_AGENT="+s.dir+"/s")
+		s.start("/bin/sh", "agent", "--socket", s.dir+"/s")
+		s.await("listens on")
+	}
+	if e.kind == "waiter" {
+		s.nextCall()
+	}
+	p := s.start(append(line, strings.Replace(e.kind, "waiter", "job", 1), e.function, e.program)...)
+	if e.kind == "waiter" {
+		testenv.Eventually(s.T, "the agent's socket", func() bool {
+			found, _ := filepath.Glob(s.dir + "/tenure-*/agent.sock") // the pattern is valid
+			return found != nil
+		})
+	} else {
+		s.await("begun")
+	}
+	s.cause(e.event, p)
+	if e.program != "" {
+		s.await("signalled")
+	}
+	if e.function != "hangs" && e.function != "subscribes" && e.event != "INT" {
+		testenv.Check(s.T, os.WriteFile(s.dir+"/go", nil, 0o600))
+	}
+	testenv.Eventually(s.T, "the end of the program, and of its own agent", p.HasEnded)
+	switch got := s.result(e.kind); {
+	case got == e.want && strings.Count(s.out.String(), "begun\n") <= 1:
+		return nil
+	case e.event == "silence", e.event == "TERM to all" && e.function == "hangs": // a short lease; a short wait for the signal
+		return testenv.Latef("got %q, want %q", got, e.want)
+	default:
+		return fmt.Errorf("got %q, want %q after one run", got, e.want)
+	}
+}
+
+func (s *scene) cause(event string, p *testenv.Process) {
+	if strings.HasPrefix(event, "TERM to") {
+		text, err := os.ReadFile(s.dir + "/pid")
+		testenv.Check(s.T, err)
+		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+		testenv.Check(s.T, err)
+		testenv.Check(s.T, syscall.Kill(pid, syscall.SIGTERM))
+	}
+	switch event {
+	case "TERM", "TERM to all":
+		testenv.Check(s.T, p.Signal(syscall.SIGTERM))
+	case "INT":
+		testenv.Check(s.T, p.Signal(syscall.SIGINT))
+	case "KILL":
+		testenv.Check(s.T, p.Signal(syscall.SIGKILL))
+	case "TERM to a shared agent":
+		s.await("stops when")
+	case "silence":
+		testenv.Eventually(s.T, "the silence in tenure jobs", func() bool {
+			time.Sleep(250 * time.Millisecond) // each look starts a process
+			return s.shows("silent since", "jobs") || s.shows("lost", "jobs")
+		})
+	}
+}
+
+func (s *scene) result(kind string) string {
+	switch {
+	case kind == "job":
+		return s.nextCall()
+	case kind == "waiter" && strings.Contains(s.out.String(), "pending\n"):
+		return "pending"
+	case s.shows("outage:", "status", "e"):
+		return "outage"
+	}
+	return "no outage"
+}
+
+// nextCall returns the recorded state that another replica finds, or the try that it gets. It keeps that run until the test ends.
+func (s *scene) nextCall() string {
+	cmd := s.command(*tenurePath, "agent", "--stdio", "-q")
+	in, err := cmd.StdinPipe()
+	testenv.Check(s.T, err)
+	var out testenv.Output
+	cmd.Stdout = &out
+	testenv.Run(s.T, cmd)
+	_, err = fmt.Fprintln(in, `{"op":"once","v":1,"job":"e","schedule":"@yearly","ttl_ms":600000,"heartbeat_ms":500}`)
+	testenv.Check(s.T, err)
+	var e struct {
+		State   string
+		Attempt int
+	}
+	testenv.Eventually(s.T, "the answer to the next call", func() bool {
+		for line := range strings.Lines(out.String()) {
+			_ = json.Unmarshal([]byte(line), &e) // the last line may be incomplete
+		}
+		return e.State != "" || e.Attempt != 0
+	})
+	return cmp.Or(e.State, fmt.Sprint("try ", e.Attempt))
+}

@@ -1,0 +1,136 @@
+"""The program of TestEnds: ends.py RUNTIME KIND FUNCTION PROGRAM. ends_test.go has the words."""
+
+import sys
+
+RUNTIME, KIND, FUNCTION, PROGRAM = sys.argv[1:]
+if RUNTIME == "gevent":
+    __import__("gevent.monkey").monkey.patch_all()
+if RUNTIME == "eventlet":
+    __import__("eventlet").monkey_patch()
+
+import asyncio
+import concurrent.futures
+import os
+import signal
+import threading
+import time
+
+import tenure
+
+OPTIONS = {"ttl": float(os.environ["TTL"])}
+stop = threading.Event()
+
+
+def say(word):
+    os.write(1, f"{word}\n".encode())
+
+
+def goes_on(term):
+    if FUNCTION == "blocks":  # PyDLL keeps the GIL.
+        __import__("ctypes").PyDLL(None).system(b"until [ -e go ]; do sleep 0.05; done")
+    return term.held() if FUNCTION == "polls" else not os.path.exists("go")
+
+
+def end(term):
+    if FUNCTION == "blocks":
+        term.held()
+    if FUNCTION == "throws":
+        raise KeyError("broken")
+    if FUNCTION == "gives up":
+        term.give_up()
+    if FUNCTION.startswith("exits"):
+        sys.exit(int(FUNCTION[-1]))
+
+
+def work(term):
+    say("begun")
+    if FUNCTION == "subscribes":
+        term.ended.wait()
+        return
+    try:
+        while goes_on(term):
+            time.sleep(0.02)
+    except KeyboardInterrupt:
+        if FUNCTION == "exits 0":
+            sys.exit(0)
+        raise
+    end(term)
+
+
+async def work_async(term):
+    say("begun")
+    try:
+        while goes_on(term):
+            await asyncio.sleep(0.02)
+    except asyncio.CancelledError:
+        if FUNCTION != "subscribes":
+            raise
+    end(term)
+
+
+def on_term(number, _):
+    signal.signal(number, signal.SIG_DFL)
+    say("signalled")
+    if PROGRAM in ("exits", "pool", "scheduler"):
+        sys.exit(0)
+    if PROGRAM == "throws":
+        raise RuntimeError("stopping")
+    if PROGRAM == "cancels":
+        stop.set()
+
+
+def job():
+    say(tenure.once("e", "@yearly", work, stop=stop, **OPTIONS).state)
+
+
+def main():
+    if PROGRAM == "pool":
+        concurrent.futures.ThreadPoolExecutor().submit(job)
+        time.sleep(600)
+    elif PROGRAM == "scheduler":
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(job)
+            time.sleep(600)
+    elif KIND == "job":
+        job()
+    elif KIND == "leader":
+        with tenure.lead("e", **OPTIONS) as term:
+            work(term)
+    else:
+        handle = tenure.Election("e", **OPTIONS).start()
+        while not handle.held():
+            time.sleep(0.02)
+        work(handle)
+        if FUNCTION == "stops":
+            handle.stop()
+
+
+async def main_async():
+    if PROGRAM == "cancels":
+        task = asyncio.current_task()
+        task.get_loop().add_signal_handler(signal.SIGTERM, lambda: (task.cancel(), say("signalled")))
+    if KIND == "job":
+        say((await tenure.once_async("e", "@yearly", work_async, **OPTIONS)).state)
+    elif KIND == "leader":
+        async with tenure.lead_async("e", **OPTIONS) as term:
+            await work_async(term)
+    else:
+
+        async def hold(term):
+            await term.ended.wait()
+
+        handle = tenure.Election("e", hold, **OPTIONS).start()
+        while not handle.held():
+            await asyncio.sleep(0.02)
+        await work_async(handle)
+        if FUNCTION == "stops":
+            await handle.stop_async()
+
+
+signal.signal(signal.SIGINT, signal.default_int_handler)  # A shell's background job ignores it.
+if PROGRAM:
+    signal.signal(signal.SIGTERM, on_term)
+if RUNTIME == "asyncio":
+    asyncio.run(main_async())
+else:
+    main()
