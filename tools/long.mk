@@ -70,6 +70,7 @@ soak: etcd kube #: idle members with peers lose 2 % of their packets, and no ter
 .PHONY: agents
 agents: build etcd #: 300 changes of leader among Python, Node and Go members; hand-overs beside npm's etcd3 and redlock
 	$(gotest) -count=1 -v -timeout 60m -run '^TestCampaign$$' ./test/clients -tenure $(CURDIR)/tenure -changes 300
+	TENURE_BREADTH=full $(gotest) -count=1 -v -run '^TestEnds$$' ./test/clients -tenure $(CURDIR)/tenure
 	peers=$$(mktemp -d) && trap 'rm -rf "$$peers"' EXIT && \
 	npm install --prefix "$$peers" --ignore-scripts --no-audit --no-fund etcd3@1.1.2 redlock@5.0.0-beta.2 ioredis@6 && \
 	$(gotest) -count=1 -v -timeout 60m -run '^TestComparison$$' ./test/clients -tenure $(CURDIR)/tenure -peers "$$peers"

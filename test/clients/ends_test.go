@@ -84,7 +84,7 @@ var ends = []end{
 	{"handle", "hangs", "", "KILL", "outage", ""},
 }
 
-// TestEnds runs gevent and eventlet only with TENURE_BREADTH=full, because they start slowly.
+// TestEnds runs asyncio, gevent and eventlet only with TENURE_BREADTH=full, because each takes 10 s.
 func TestEnds(t *testing.T) {
 	if *tenurePath == "" {
 		t.Skip(`"make clients" runs it`)
@@ -92,9 +92,9 @@ func TestEnds(t *testing.T) {
 	probes := clientProbes(t, todaysClients)
 	here, err := os.Getwd()
 	testenv.Check(t, err)
-	runtimes := []string{"threads", "asyncio", "node"}
+	runtimes := []string{"threads", "node"}
 	if testenv.FullBreadth() {
-		runtimes = append(runtimes, "gevent", "eventlet")
+		runtimes = append(runtimes, "asyncio", "gevent", "eventlet")
 	}
 	for _, runtime := range runtimes {
 		line := []string{probes["python"][0], here + "/testdata/ends.py", runtime}

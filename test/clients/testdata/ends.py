@@ -11,6 +11,7 @@ if RUNTIME == "eventlet":
 import asyncio
 import concurrent.futures
 import os
+import posix
 import signal
 import threading
 import time
@@ -22,7 +23,7 @@ stop = threading.Event()
 
 
 def say(word):
-    os.write(1, f"{word}\n".encode())
+    posix.write(1, f"{word}\n".encode())  # A handler cannot use the os.write of eventlet.
 
 
 def goes_on(term):

@@ -73,7 +73,8 @@ def _has_main_ended() -> bool:
 def _is_main_leaving() -> bool:
     """Report whether the main thread cleans up before an exit, where it may wait for others."""
     main = threading.main_thread().ident or 0
-    handled = getattr(sys, "_current_exceptions", dict)().get(main)  # Since Python 3.10.
+    by_thread: dict[int, object] = getattr(sys, "_current_exceptions", dict)()  # Since Python 3.10.
+    handled = by_thread.get(main)
     handled = handled[1] if isinstance(handled, tuple) else handled
     if isinstance(handled, (SystemExit, KeyboardInterrupt)):
         return True
