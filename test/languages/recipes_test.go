@@ -71,7 +71,7 @@ func TestRecipeForNext(t *testing.T) {
 		{"default", next + " build", false, ""},
 		{"webpack", next + " build --webpack", false, ""},
 		{"standalone", "cp standalone.js next.config.js; " + next + " build", true, ""},
-		{"no command", "grep -v Includes standalone.js >next.config.js; " + next + " build", true, "copy node_modules/@tenure-client"},
+		{"no command", "grep -v Includes standalone.js >next.config.js; " + next + " build", true, "name it in TENURE_BIN"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := &world{t: t, dir: project.dir, env: project.env}
