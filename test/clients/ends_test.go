@@ -64,7 +64,7 @@ var ends = []end{
 	{"waiter", "hangs", "goes on", "TERM to all", "pending", ""},
 	{"waiter", "hangs", "goes on", "TERM", "pending", "node"},
 	{"waiter", "hangs", "cancels", "TERM", "pending", threaded},
-	{"waiter", "hangs", "pool", "TERM", "pending", threaded},
+	{"waiter", "hangs", "pool", "TERM", "pending", "threads gevent"}, // eventlet exits without its pools
 	{"waiter", "hangs", "scheduler", "TERM", "pending", "threads"},
 
 	{"leader", "returns", "", "", "no outage", ""},
