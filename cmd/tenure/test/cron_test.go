@@ -119,6 +119,10 @@ func TestCronShowsAFailureAndReloads(t *testing.T) {
 	p.signal(syscall.SIGHUP)
 	p.stderr.await(p, "the previous jobs stay in force")
 	p.printed(&p.stderr, "crontab:3: want a job")
+	w.awaitJob("n", "the refusal", func(j once.Job) bool {
+		text := fmt.Sprint(j.Refused)
+		return strings.Contains(text, "line 3 of crontab") && !strings.Contains(text, "nonsense")
+	})
 	p.stderr.awaitTimes(p, "n | no room", count(p, "n | no room")+1)
 	s := p.site()
 	s.awaitStatus("/readyz", http.StatusOK)

@@ -1,0 +1,130 @@
+//go:build unix
+
+package test
+
+import (
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+	"github.com/tenure-go/tenure/once"
+)
+
+func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	begin := func(t *testing.T, flags ...string) (*world, *proc) {
+		t.Parallel()
+		w := newWorld(t)
+		w.crontab("# tenure: n --overlap --retry never --keep-output",
+			"@every 1s while [ ! -e go ]; do sleep 0.05; done; printf broken >&2; exit 3")
+		return w, w.cron(append(flags, "--on-failure", printsResult, "--on-success", "echo success")...)
+	}
+	t.Run("and reports its failure", func(t *testing.T) {
+		w, p := begin(t, "--background", "--grace", "1h")
+		p.stderr.awaitTimes(p, "goes on beside later runs", 2)
+		p.signal(syscall.SIGTERM)
+		p.stderr.await(p, "stopped by a signal")
+		w.letGo()
+		p.expect(0).says(strings.Repeat("n | n failed [3] 1 [exit code 3] [broken]\n", count(p, "runs the command")))
+	})
+	t.Run("up to its time limit", func(t *testing.T) {
+		_, p := begin(t, "--max-runtime", "1500ms")
+		p.stdout.await(p, "n failed [143] 1 [once: the run has reached its time limit of 1.5s")
+	})
+	t.Run("up to the grace", func(t *testing.T) {
+		w, p := begin(t, "--grace", "10ms")
+		p.stderr.await(p, "goes on beside later runs")
+		p.signal(syscall.SIGTERM)
+		p.expect(0).printed(&p.stdout, "n lost [] 1 [the command was cut off: ")
+		w.expectNoProcess()
+	})
+	t.Run("up to the death of the replica", func(t *testing.T) {
+		w, p := begin(t)
+		p.stderr.await(p, "goes on beside later runs")
+		p.signal(syscall.SIGKILL)
+		w.expectNoProcess()
+	})
+}
+
+func TestCronWarnsOfAFrameworkWithoutOverlap(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	w := newWorld(t)
+	recipe, _, _ := strings.Cut(strings.Split(string(readFile(t, "../../../docs/guide/cron.md")), "```text\n")[2], "```")
+	for text, warnings := range map[string]int{recipe: 0, "# tenure: --background\n* * * * * php artisan schedule:run": 1} {
+		w.crontab(text)
+		if p := w.do("cron", "--check", "crontab").expect(0); count(p, "--overlap") != warnings {
+			t.Errorf("%s\ncauses %q", text, p.stderr.String())
+		}
+	}
+}
+
+func TestHooksHearOfMissedTimesAndLostRuns(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	t.Run("cron", func(t *testing.T) {
+		t.Parallel()
+		w := newWorld(t)
+		w.crontab(waitsForGo)
+		a := w.cron("--host", "a", "--grace", "10ms", "--on-missed", printsResult)
+		a.stdout.await(a, "n missed [] 0 [missed ")
+		a.stdout.await(a, " on a had not ended]")
+		a.signal(syscall.SIGTERM)
+		a.expect(0)
+		w.letGo()
+		b := w.cron("--retry", "never", "--on-failure", printsResult)
+		b.stdout.await(b, "n lost [] 1 [the run was lost on a: ")
+		w.do("jobs", "--check", "--missed", "1h").expect(cli.ExitJobTrouble)
+		w.do("jobs", "--missed", "1h").expect(cli.ExitUsage)
+	})
+	t.Run("once", func(t *testing.T) {
+		t.Parallel()
+		w := newWorld(t)
+		call := func() []string {
+			p := w.start("once", "n", "--every", "1s", "--ttl", keptTTL, "--on-missed", "echo $TENURE_MISSED", "--", "true")
+			p.wait() // a slow host misses its own time
+			return strings.Fields(p.stdout.String())
+		}
+		testenv.Eventually(t, "a run", func() bool { call(); return len(w.records()) > 0 })
+		w.awaitJob("n", "lateness", func(j once.Job) bool { return j.Late })
+		var first []string
+		testenv.Eventually(t, "a report", func() bool { first = call(); return len(first) > 0 })
+		if again := call(); slices.Contains(again, first[0]) {
+			t.Errorf("reported %q, and then %q", first, again)
+		}
+	})
+}
+
+func TestCronSaysWhyItWaitsForItsStore(t *testing.T) {
+	t.Parallel()
+	server := storeenv.Own(t, storeenv.RedisFull)
+	w := newWorldOver(t, t.TempDir(), server.URL)
+	w.crontab(waitsForGo)
+	p := w.cron("-q", "--heartbeat", "500ms", "--grace", "1h")
+	p.stdout.await(p, "n | works")
+	server.Stop()
+	w.letGo()
+	p.signal(syscall.SIGTERM)
+	p.stderr.await(p, "n: waits for the store to record the end of the run for ")
+	p.stderr.await(p, "the store has not answered for ")
+	server.Restart() // or the guard would wait for it, too
+}
+
+func TestAQuietCronDoesNotLogTheTimesOfAPause(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	w := newWorld(t)
+	w.crontab("# tenure: n", "@every 1s echo works")
+	quiet := w.cron("-q")
+	quiet.stdout.await(quiet, "works")
+	w.do("pause", "n", "--yes").expect(0)
+	loud := w.cron()
+	if loud.stderr.awaitTimes(loud, "the election is paused", 3); count(quiet, "the election is paused") > 0 {
+		t.Errorf("with -q: %s", quiet.stderr.String())
+	}
+}
