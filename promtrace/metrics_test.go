@@ -388,7 +388,7 @@ func TestDocumentedConfiguration(t *testing.T) {
 	write("prometheus.yml", "global")
 	write("tenure-rules.yml", "groups")
 	out, err := exec.CommandContext(t.Context(), "promtool", "check", "config", filepath.Join(dir, "prometheus.yml")).CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "14 rules found") {
+	if err != nil || !strings.Contains(string(out), "15 rules found") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {

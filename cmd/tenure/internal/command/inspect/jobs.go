@@ -86,7 +86,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed, late and unstopped jobs, and end with exit code 6 if there are any")
+	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed, late and unstopped jobs; exit code 6 if there are any")
 	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail for a missed time that is at most this old")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
