@@ -134,8 +134,9 @@ func (t *turn) callWork(ctx context.Context, r *Record) error {
 	if text := run.note.Load(); text != nil {
 		r.Note = shorten(*text)
 	}
-	r.marks.Final = runctl.In(ctx).Abandoned
-	if r.TimedOut = r.marks.Final || errors.Is(context.Cause(ctx), ErrTimeout); r.TimedOut {
+	control := runctl.In(ctx)
+	r.marks.Final = control.Abandoned
+	if r.TimedOut = control.Abandoned || !control.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout); r.TimedOut {
 		exit, ok := errors.AsType[*ExitError](err)
 		if err = fmt.Errorf("%w of %v", ErrTimeout, t.opts.Timeout); ok {
 			err = fmt.Errorf("%w: %w", err, exit)

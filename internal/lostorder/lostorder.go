@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -78,13 +79,9 @@ type goneError string
 func (e goneError) Error() string { return string(e) }
 
 // shellArgument returns a name as the last argument of a command that an operator can paste into a shell.
-func shellArgument(name string) string {
-	arg := name
-	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@-") != "" {
-		arg = "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+func shellArgument(text string) string {
+	if strings.HasPrefix(text, "-") {
+		return "-- " + name.ForShell(text)
 	}
-	if strings.HasPrefix(name, "-") {
-		return "-- " + arg
-	}
-	return arg
+	return name.ForShell(text)
 }

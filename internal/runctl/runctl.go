@@ -12,6 +12,8 @@ type Control struct {
 	Complete bool
 	// Abandoned says that the work may go on beyond its time limit. The run has failed, and gets no further try.
 	Abandoned bool
+	// NotBegun says that the work has never started, so it has not reached its time limit either.
+	NotBegun bool
 }
 
 type key struct{}

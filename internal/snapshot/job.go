@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 )
@@ -27,8 +28,8 @@ func PendingRetry(j once.Job) string {
 	if j.RetryAt.IsZero() {
 		return ""
 	}
-	return fmt.Sprintf(`the retry for %s is still to come, at %s; to cancel it, run "tenure once NAME --again %[1]s -- true"`,
-		failed.At.Format(time.RFC3339), j.RetryAt.Format(time.RFC3339))
+	return fmt.Sprintf(`the retry for %s is still to come, at %s; to cancel it, run "tenure once %s --again %[1]s -- true"`,
+		failed.At.Format(time.RFC3339), j.RetryAt.Format(time.RFC3339), name.ForShell(j.Name))
 }
 
 // RecentMiss is how long the lists of jobs mention a missed time.

@@ -90,7 +90,7 @@ var directions = []struct {
 		why: "members and the snapshot -> unstopped -> store: the writer and the readers share one format"},
 	{unit: "internal/failover", may: []string{"store", "internal/protocol", "internal/handlestate"},
 		why: "members and drivers share it, so it may import neither"},
-	{unit: "internal/lostorder", may: []string{"store", "internal/protocol"},
+	{unit: "internal/lostorder", may: []string{"store", "internal/name", "internal/protocol"},
 		why: "tenure, shard, once and the command -> lostorder: every kind of member gives the same warning"},
 	{unit: "internal/*", may: []string{"store", "internal/*"},
 		why: "tenure -> internal -> store"},

@@ -13,7 +13,7 @@ class TenureError extends Error {
 
 const INSTALL =
   "install the current one with `go install github.com/tenure-go/tenure/cmd/tenure@main`, " +
-  "and put it on the PATH or name it in TENURE_BIN";
+  "and put it on the PATH or name it in TENURE_BIN. A bundle does not hold the packaged command: copy node_modules/@tenure-client beside it";
 
 /** @param {string} problem with the command @param {unknown} [cause] */
 const installError = (problem, cause) => new TenureError("install", `${problem}; ${INSTALL}`, { cause });

@@ -54,7 +54,7 @@ func ElectionFlags() FlagSet {
 func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	flags := cmd.Flags()
 	flags.DurationVar(&f.TTL, "ttl", tenure.DefaultTTL, cmp.Or(set.TTL, "time after which a silent member is replaced"))
-	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, "time between two renewals of the lease (default a third of --ttl, or the peer timeout)")
+	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, "time between renewals (default a third of --ttl, or the peer timeout)")
 	flags.BoolVarP(&f.Quiet, "quiet", "q", false, cmp.Or(set.Quiet, "log only errors, and the warnings of the store"))
 	if set.ID != "" {
 		flags.StringVar(&f.ID, "id", "", set.ID)

@@ -299,6 +299,7 @@ func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error)
 	case j.patient && t.report != nil && t.report.Complete:
 		control.Complete = true
 	case j.patient && !t.promised && gone != nil:
+		control.NotBegun = true
 		return cutOff(cmp.Or(left, errAside), once.ErrUnable)
 	case j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye }):
 		return cutOff(errGaveUp, errGaveUp)

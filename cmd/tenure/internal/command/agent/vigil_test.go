@@ -114,3 +114,14 @@ func TestAClientThatIsBlockedAtTheStartRunsTheJobLater(t *testing.T) {
 		p.expectFinished("done", true)
 	})
 }
+
+func TestATimeLimitDoesNotFailARunThatHasNotBegun(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const line = patient + `,"max_runtime_ms":100`
+		w.agent().request(line).expect("elected")
+		other := w.agent().request(line)
+		other.begin()
+		other.complete()
+		other.expectFinished("done", true)
+	})
+}

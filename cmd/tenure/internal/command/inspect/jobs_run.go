@@ -38,7 +38,7 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 		err = cmp.Or(t.print(cmd.OutOrStdout()), err)
 	}
 	if j, _ := once.ReadJob(ctx, st, job); snapshot.PendingRetry(j) != "" { // the run counts without this hint
-		cmd.PrintErrf("tenure: %s: %s\n", cli.Plain(job), snapshot.PendingRetry(j))
+		cmd.PrintErrf("tenure: %s: %s\n", cli.Plain(job), cli.Plain(snapshot.PendingRetry(j)))
 	}
 	switch {
 	case r.State == once.Running && err != nil:
