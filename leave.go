@@ -38,9 +38,9 @@ func (m *Member) mayLeave(all ...*candidacy) bool {
 	})
 }
 
-// awaitEnd waits until a candidacy has no keys left, and reports whether that is so.
-func (m *Member) awaitEnd(ctx context.Context, c *candidacy) bool {
-	return m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(c) })
+// awaitEnd waits until a candidacy has no keys left, or may leave them in a store that is away.
+func (m *Member) awaitEnd(ctx context.Context, c *candidacy) {
+	m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(c) })
 }
 
 // awaitFormer waits for the end of an earlier campaign for the election, whose caller may have returned already.

@@ -124,7 +124,7 @@ type scene struct {
 }
 
 func newScene(t *testing.T, clients string) *scene {
-	dir, err := os.MkdirTemp("", "ends") // the path of t.TempDir can be too long for a socket
+	dir, err := os.MkdirTemp("", "ends") //nolint:usetesting // the path of t.TempDir can be too long for a socket
 	testenv.Check(t, err)
 	s := &scene{T: t, dir: dir, env: append(os.Environ(), "TENURE_STORE=sqlite:"+dir+"/db", "TENURE_AGENT=", "TENURE_BIN=/bin/sh",
 		"PYTHONPATH="+clients+"/python/src", "CLIENT="+clients+"/node", "TTL=600", "TMPDIR="+dir)}

@@ -46,7 +46,8 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 	e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
-			defer time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) }).Stop()
+			limit := time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) })
+			defer limit.Stop()
 		}
 		<-ended
 		e.finishLate(ctx, j, r, err, cause)
