@@ -30,6 +30,8 @@ type Options struct {
 	// Config has the settings of the client, such as the datacenter. What it leaves out comes from the variables that the command
 	// consul reads, such as CONSUL_HTTP_TOKEN.
 	Config api.Config
+
+	format int // from the URL
 }
 
 // Store is a store in Consul. It implements store.Store.
@@ -50,7 +52,7 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{settings: &r.settings, Store: regstore.New(r, regstore.Options{
-		Name: "consul", PowerLoss: "nothing that was acknowledged, while a majority of the servers keep their disks",
+		Name: "consul", Format: opts.format, PowerLoss: "nothing that was acknowledged, while a majority of the servers keep their disks",
 	})}
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(r.atStart(err), s.Close())

@@ -52,7 +52,7 @@ func openURL(ctx context.Context, text string, _ storeurl.Options) (store.Store,
 	if err != nil {
 		return nil, err
 	}
-	opts := Options{Name: u.name, Config: api.Config{Datacenter: u.params.Get("dc")}}
+	opts := Options{Name: u.name, Config: api.Config{Datacenter: u.params.Get("dc")}, format: u.format}
 	if u.secure {
 		given, err := urlparams.TLS(u.params.Get(urlparams.CACert), u.params.Get(urlparams.Cert), u.params.Get(urlparams.CertKey))
 		if err != nil {
@@ -80,6 +80,7 @@ var fileParams = []string{urlparams.CACert, urlparams.Cert, urlparams.CertKey}
 type consulURL struct {
 	secure        bool
 	address, name string
+	format        int
 	params        url.Values
 }
 
@@ -99,9 +100,12 @@ func parseURL(text string) (u consulURL, err error) {
 	if u.params, err = url.ParseQuery(parsed.RawQuery); err != nil {
 		return u, errors.New("invalid parameters: put & between them, and write % as %25")
 	}
+	if u.format, err = urlparams.ParseFormat(u.params); err != nil {
+		return u, err
+	}
 	for name, values := range u.params {
-		if name != "dc" && !slices.Contains(fileParams, name) || len(values) != 1 || values[0] == "" {
-			return u, fmt.Errorf("invalid parameter %q: want dc=DATACENTER, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
+		if name != "dc" && name != urlparams.Format && !slices.Contains(fileParams, name) || len(values) != 1 || values[0] == "" {
+			return u, fmt.Errorf("invalid parameter %q: want dc=DATACENTER, format=2, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
 		}
 	}
 	port := plainPort

@@ -32,6 +32,8 @@ type Options struct {
 	Metadata *Metadata
 	// ReadOnly says that the caller only lists and watches. Open then does not try the rights of a member.
 	ReadOnly bool
+
+	format int // from the URL
 }
 
 // Store is a store in Kubernetes. It implements store.Store.
@@ -55,6 +57,7 @@ func Open(ctx context.Context, conf *rest.Config, opts Options) (*Store, error) 
 	}
 	s := &Store{objects: o, Store: regstore.New(o, regstore.Options{
 		Name:      "kubernetes",
+		Format:    opts.format,
 		PowerLoss: "nothing that was acknowledged, while a majority of the cluster's etcd members keep their disks",
 	})}
 	if err := s.Reach(ctx); err != nil {

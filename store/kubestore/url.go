@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/tenure-go/tenure/store"
@@ -45,6 +46,7 @@ type kubeURL struct {
 	context   string
 	file      string
 	metadata  Metadata
+	format    int
 
 	cacert, cert, certkey string
 }
@@ -79,6 +81,10 @@ func parseKube(rest string) (kubeURL, error) {
 	if err != nil {
 		return u, fmt.Errorf("invalid parameters: %w", err)
 	}
+	if u.format, err = urlparams.ParseFormat(params); err != nil {
+		return u, err
+	}
+	params.Del(urlparams.Format)
 	for name, values := range params {
 		if err := u.set(name, values); err != nil {
 			return u, err
@@ -95,7 +101,7 @@ func (u *kubeURL) set(name string, values []string) error {
 	}
 	into := u.pairs()[name]
 	if into == nil {
-		return fmt.Errorf("invalid parameter %q: want context=NAME, kubeconfig=FILE, cacert=FILE, cert=FILE or certkey=FILE, once each, "+
+		return fmt.Errorf("invalid parameter %q: want context=NAME, kubeconfig=FILE, format=2, cacert=FILE, cert=FILE or certkey=FILE, once each, "+
 			"or label=KEY=VALUE or annotation=KEY=VALUE", name)
 	}
 	*into = map[string]string{}
@@ -122,6 +128,9 @@ func (u *kubeURL) String() string {
 			params.Add(name, key+"="+(*pairs)[key])
 		}
 	}
+	if u.format != 0 {
+		params.Set(urlparams.Format, strconv.Itoa(u.format))
+	}
 	if len(params) > 0 {
 		text += "?" + params.Encode()
 	}
@@ -140,7 +149,7 @@ func openURL(ctx context.Context, url string, opts storeurl.Options) (store.Stor
 	if err != nil {
 		return nil, err
 	}
-	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly})
+	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format})
 	if err != nil {
 		return nil, err
 	}

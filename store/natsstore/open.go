@@ -29,6 +29,8 @@ type Options struct {
 	// Connect has options of the client, such as nats.UserCredentials or nats.CustomInboxPrefix. The store replaces a
 	// silent connection by a new one with the same options, so a nats.ClosedHandler can be called while the store is open.
 	Connect []nats.Option
+
+	format int // from the URL
 }
 
 // Store is a store in NATS. It implements store.Store.
@@ -77,7 +79,8 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	}
 	r.settings.Start(recheck.Verdict{Warning: recheck.Join(c.risks...)}, r.judgeAgain)
 	return &Store{settings: &r.settings, warning: strings.Join(warnings, "; "), admission: &r.admission, Store: regstore.New(r, regstore.Options{
-		Name: "nats", PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers`,
+		Name: "nats", Format: opts.format,
+		PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers`,
 	})}, nil
 }
 

@@ -84,6 +84,7 @@ var betweenServers = regexp.MustCompile(`(?i)/*\s*,\s*(nats://|tls://)?`)
 type natsURL struct {
 	servers, name string
 	user          *url.Userinfo
+	format        int
 	params        url.Values
 }
 
@@ -99,6 +100,9 @@ func parseURL(rest string) (u natsURL, err error) {
 		return u, err
 	}
 	if u.params, err = parseParams(query); err != nil {
+		return u, err
+	}
+	if u.format, err = urlparams.ParseFormat(u.params); err != nil {
 		return u, err
 	}
 	if strings.Contains(strings.ToLower(head), "tls://") { // as for the client, one such server makes all use TLS
@@ -121,6 +125,8 @@ func parseParams(query string) (url.Values, error) {
 			valid = err == nil && n > 0
 		case "domain", "inbox_prefix":
 			valid = isSubject(value)
+		case urlparams.Format:
+			valid = true // the caller reads it
 		case "tls":
 			valid = value == "true"
 		}
@@ -129,7 +135,7 @@ func parseParams(query string) (url.Values, error) {
 		}
 		if !valid { // its value may be a secret
 			return nil, fmt.Errorf("invalid parameter %q: want creds=FILE, cacert=FILE, cert=FILE, certkey=FILE, tls=true, "+
-				"domain=NAME, inbox_prefix=PREFIX or replicas=NUMBER", name)
+				"format=2, domain=NAME, inbox_prefix=PREFIX or replicas=NUMBER", name)
 		}
 	}
 	if params.Has("key") && params.Has(urlparams.CertKey) {
@@ -144,7 +150,7 @@ func splitNATS(rest string) (servers string, opts Options, err error) {
 	if err != nil {
 		return "", opts, err
 	}
-	opts = Options{Name: u.name, Domain: u.params.Get("domain"), Connect: []nats.Option{natsLogin(u.user)}}
+	opts = Options{Name: u.name, Domain: u.params.Get("domain"), Connect: []nats.Option{natsLogin(u.user)}, format: u.format}
 	opts.Replicas, _ = strconv.Atoi(u.params.Get("replicas")) // 0 without the parameter
 	if prefix := u.params.Get("inbox_prefix"); prefix != "" {
 		opts.Connect = append(opts.Connect, nats.CustomInboxPrefix(prefix))

@@ -25,6 +25,8 @@ type Options struct {
 	Replicas int
 	// NoReplicas lets no write wait for a replica, also with Sentinel or in a Redis Cluster. Two members may then lead after a failover.
 	NoReplicas bool
+
+	format int // from the URL
 }
 
 // automatic reports whether the store chooses how many replicas confirm a write.
@@ -113,7 +115,7 @@ func (t target) connect(ctx context.Context, opts Options) (*registers, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &registers{link: s.link, sentinels: s.sentinels, replicas: s.replicas, database: s.database, key: cmp.Or(opts.Key, "tenure")}
+	r := &registers{link: s.link, sentinels: s.sentinels, replicas: s.replicas, database: s.database, key: cmp.Or(opts.Key, "tenure"), format: opts.format}
 	r.BookMirror = regstore.NewBookMirror(number, r.Load, r.same, r.follow)
 	return r, nil
 }
@@ -134,7 +136,7 @@ func open(ctx context.Context, r *registers, how access) (*Store, error) {
 	err := r.replicas.examine(ctx, r.link)
 	s := &Store{settings: &r.replicas.settings, Store: regstore.New(r, regstore.Options{
 		WhenFull: `move to a store without this limit: "tenure move --from redis://HOST/DB --to redis://HOST/DB?name=NAME"; PostgreSQL and etcd have no limit either`,
-		Name:     "redis", PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(),
+		Name:     "redis", Format: r.format, PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(),
 	})}
 	if err == nil {
 		err = r.checkKey(ctx)

@@ -73,6 +73,7 @@ return version`
 type registers struct {
 	link      *redial.Link[*master]
 	sentinels *sentinels // nil without Sentinel
+	format    int        // see regstore.Options
 	key       string
 	database  int
 	replicas  *quorum

@@ -39,7 +39,7 @@ const (
 var (
 	fileParams = []string{urlparams.CACert, urlparams.Cert, urlparams.CertKey}
 	// ownParams belong to Tenure. All other parameters belong to the client of Redis.
-	ownParams = append([]string{nameParam, keyParam, replicasParam}, fileParams...)
+	ownParams = append([]string{nameParam, keyParam, replicasParam, urlparams.Format}, fileParams...)
 )
 
 // passwordEnv is the variable from which redis-cli takes the password.
@@ -189,7 +189,11 @@ func parseOptions(params url.Values) (opts Options, err error) {
 		}
 		opts.NoReplicas = opts.Replicas == 0
 	}
-	return opts, nil
+	if opts.Name != "" && params.Has(urlparams.Format) {
+		return opts, urlparams.ErrNoFormats
+	}
+	opts.format, err = urlparams.ParseFormat(params)
+	return opts, err
 }
 
 // parseTLS reads the files for TLS. It returns nil if the URL names none.

@@ -36,6 +36,7 @@ type Options struct {
 	Config *aws.Config
 
 	cacert, cert, certKey string // the files that a URL names
+	format                int    // from the URL
 }
 
 // Store is a store in a bucket. It implements store.Store.
@@ -60,7 +61,7 @@ func Open(ctx context.Context, bucket string, opts Options) (*Store, error) {
 // open returns a store over the registers. A store that only reads leaves the probe to its first write.
 func (r *registers) open(ctx context.Context, readOnly bool) (*Store, error) {
 	s := &Store{regstore.New(r, regstore.Options{
-		Name: "s3", PowerLoss: "nothing that was acknowledged on Amazon S3; on other servers, what they had not written to disk",
+		Name: "s3", Format: r.bookFormat, PowerLoss: "nothing that was acknowledged on Amazon S3; on other servers, what they had not written to disk",
 	}), r}
 	err := s.Reach(ctx)
 	if err == nil && !readOnly {
@@ -97,7 +98,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	}
 	c.region.Store(&opts.Region)
 	c.silence = silence.New(c.conns.Retire)
-	return &registers{client: c}, nil
+	return &registers{client: c, bookFormat: opts.format}, nil
 }
 
 // transportOf returns a transport with the authorities and the proxy of a client.

@@ -37,6 +37,8 @@ const (
 // registers are the objects of a folder. A version is an ETag.
 type registers struct {
 	*client
+	bookFormat int // see regstore.Options
+
 	probed   atomic.Pointer[string] // the warning of the last write; nil until a probe has passed
 	opened   atomic.Bool            // a store over the registers has worked
 	unquoted atomic.Bool            // the server wants the ETag of a write without its quotes

@@ -64,6 +64,8 @@ func spellURL(text string) (string, error) {
 	return strings.TrimSuffix("s3://"+bucket+"/"+opts.Name+"?"+query, "?"), nil
 }
 
+var knownParams = []string{"endpoint", "region", "sse", urlparams.Format, urlparams.CACert, urlparams.Cert, urlparams.CertKey}
+
 // parseURL drops the errors of package url, because they may quote a secret.
 func parseURL(text string) (bucket string, opts Options, params url.Values, err error) {
 	u, err := url.Parse(text)
@@ -77,11 +79,15 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		return "", opts, nil, errors.New("invalid parameters: put & between them, and write % as %25")
 	}
 	for name, values := range params {
-		if !slices.Contains([]string{"endpoint", "region", "sse", urlparams.CACert, urlparams.Cert, urlparams.CertKey}, name) || len(values) != 1 || values[0] == "" {
-			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, sse=ENCRYPTION, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
+		if !slices.Contains(knownParams, name) || len(values) != 1 || values[0] == "" {
+			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, format=2, sse=ENCRYPTION, "+
+				"cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
 		}
 	}
 	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse")}
+	if opts.format, err = urlparams.ParseFormat(params); err != nil {
+		return "", opts, nil, err
+	}
 	if params.Has("endpoint") {
 		if opts.Endpoint, err = cleanEndpoint(params.Get("endpoint")); err != nil {
 			return "", opts, nil, err

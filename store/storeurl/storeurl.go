@@ -18,6 +18,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/autoclose"
+	"github.com/tenure-go/tenure/store/internal/urlparams"
 )
 
 // Env is the environment variable that names a store.
@@ -109,6 +110,16 @@ func Spell(url string, drivers ...Driver) (string, error) {
 	return spelled, withoutPasswords(invalid(err), url)
 }
 
+// fullStores are the first schemes of the drivers that have no small form. SQLite would take a format for a part of the file's name, and so
+// open another store. PostgreSQL would take it for a setting of the server.
+var fullStores = []string{"sqlite", "etcd", "postgres"}
+
+// hasFormat reports whether a URL has the parameter. One before an "@" is a piece of a password.
+func hasFormat(url string) bool {
+	_, query, _ := strings.Cut(url[strings.LastIndexByte(url, '@')+1:], "?")
+	return strings.Contains("&"+query, "&"+urlparams.Format+"=")
+}
+
 func spell(text string, drivers []Driver) (d Driver, spelled string, err error) {
 	scheme, rest, _ := strings.Cut(Clean(text), ":")
 	scheme = strings.ToLower(scheme)
@@ -117,6 +128,9 @@ func spell(text string, drivers []Driver) (d Driver, spelled string, err error) 
 		return Driver{}, "", fmt.Errorf("unknown scheme: want %s", forms(drivers))
 	}
 	d, spelled = drivers[i], scheme+":"+rest
+	if slices.Contains(fullStores, d.Schemes[0]) && hasFormat(rest) {
+		return d, "", urlparams.ErrNoFormats
+	}
 	if d.Spell != nil {
 		if spelled, err = d.Spell(spelled); err != nil {
 			spelled = ""

@@ -9,6 +9,7 @@ import (
 	neturl "net/url"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,6 +55,13 @@ func Absolute(url string) string {
 		return url // it cannot be opened anyway
 	}
 	return spelled
+}
+
+// WithoutFormat returns an absolute URL without format=, which does not choose the store. Use it to compare URLs.
+func WithoutFormat(spelled string) string {
+	place, query, _ := strings.Cut(spelled, "?")
+	params := slices.DeleteFunc(strings.Split(query, "&"), func(param string) bool { return strings.HasPrefix(param, "format=") })
+	return strings.TrimSuffix(place+"?"+strings.Join(params, "&"), "?")
 }
 
 // UnnamedRedis reports whether a URL that Open has returned is one of Redis with neither name= nor key=. Its user may have meant a
