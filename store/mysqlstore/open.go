@@ -21,6 +21,8 @@ type Options struct {
 	// Synchronous says that a failover loses no commit, and that the old primary stops first, as with a shared or mirrored disk. Nothing
 	// waits after a failover then. Semisynchronous replication does not qualify: it falls back to asynchronous.
 	Synchronous bool
+
+	format int // see regstore.Options
 }
 
 // Store is a store in MySQL or MariaDB. It implements store.Store.
@@ -79,7 +81,7 @@ func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
 	r.settings.Start(r.judge(settings), r.judgeAgain)
 	// A new primary may show a seat that another member has taken since. So a member confirms its seat with a write, and writes
 	// wait after a failover.
-	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss(settings), VisibleEarly: true})
+	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss(settings), VisibleEarly: true, Format: opts.format})
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

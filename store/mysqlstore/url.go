@@ -69,7 +69,8 @@ func openURL(ctx context.Context, text string, opts storeurl.Options) (store.Sto
 	if err != nil {
 		return nil, err
 	}
-	st, err := open(ctx, p, Options{Name: u.params["name"], ReadOnly: opts.ReadOnly, Synchronous: u.params["synchronous"] == "on"})
+	u.opts.ReadOnly = opts.ReadOnly
+	st, err := open(ctx, p, u.opts)
 	if err != nil {
 		return nil, err
 	}
@@ -82,11 +83,12 @@ type mysqlURL struct {
 	addresses                []string          // HOST:PORT, or the path of one socket
 	params                   map[string]string // by paramKey
 	mode                     tlsMode
+	opts                     Options
 }
 
 var (
 	fileParams = []string{"socket", urlparams.CACert, urlparams.Cert, urlparams.CertKey}
-	ownParams  = []string{"name", "synchronous", "user", "password", "allowcleartextpasswords"}
+	ownParams  = []string{"name", "synchronous", urlparams.Format, "user", "password", "allowcleartextpasswords"}
 	// otherNames are the names that other clients give to a parameter.
 	otherNames = map[string]string{
 		"unixsocket": "socket", "socketpath": "socket", "username": "user",
@@ -137,6 +139,9 @@ func parseURL(text string) (u mysqlURL, err error) {
 		return u, err
 	}
 	u.user, u.password = cmp.Or(u.params["user"], u.user), cmp.Or(u.params["password"], u.password)
+	if u.opts, err = optionsOf(u.params); err != nil {
+		return u, err
+	}
 	if u.mode, err = modeOf(u.params); err != nil {
 		return u, err
 	}
@@ -174,7 +179,7 @@ func parseParams(query string) (map[string]string, error) {
 		case key == "sslidentity":
 			return nil, errors.New("sslidentity names a PKCS #12 file: convert it to PEM, and give cert=FILE and certkey=FILE")
 		case !slices.Contains(ownParams, key) && !slices.Contains(fileParams, key) && tlsSwitches[key] == nil:
-			return nil, fmt.Errorf("unknown parameter %.40q: want name, synchronous, socket, ssl-mode, cacert, cert or certkey", name)
+			return nil, fmt.Errorf("unknown parameter %.40q: want name, format, synchronous, socket, ssl-mode, cacert, cert or certkey", name)
 		case err != nil || value == "" || params[key] != "":
 			return nil, fmt.Errorf("invalid parameter %q: give it once, with a value, and write %% as %%25", name)
 		case key == "synchronous" && value != "on" && value != "off":
@@ -185,6 +190,14 @@ func parseParams(query string) (map[string]string, error) {
 		params[key] = value
 	}
 	return params, checkName(cmp.Or(params["name"], defaultName))
+}
+
+func optionsOf(params map[string]string) (opts Options, err error) {
+	opts = Options{Name: params["name"], Synchronous: params["synchronous"] == "on"}
+	if text := params[urlparams.Format]; text != "" {
+		opts.format, err = urlparams.ParseFormat(url.Values{urlparams.Format: {text}})
+	}
+	return opts, err
 }
 
 // pool sends no request.

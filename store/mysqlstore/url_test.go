@@ -48,6 +48,18 @@ func TestURLsOfOtherClientsMeanTheSame(t *testing.T) {
 	}
 }
 
+func TestURLSetsTheOptions(t *testing.T) {
+	for query, want := range map[string]Options{
+		"":                               {},
+		"format=1":                       {format: 1},
+		"name=a&format=2&synchronous=on": {Name: "a", Synchronous: true, format: 2},
+	} {
+		if u, err := parseURL("mysql://db/shop?" + query); err != nil || u.opts != want {
+			t.Errorf("%s: %+v, %v; want %+v", query, u.opts, err, want)
+		}
+	}
+}
+
 func TestFilesOfAURLBecomeAbsolute(t *testing.T) {
 	file, _ := filepath.Abs("ca.pem")
 	spelled, _ := storeurl.Spell("mysql://db/shop?ssl-ca=ca.pem", Driver())
@@ -68,6 +80,7 @@ var badURLs = map[string]string{
 	"mysql://app:hunter2@db:70000/shop":                     "65535",
 	"mysql://db/shop/jobs":                                  "?name=",
 	"mysql://db/shop?names=jobs&password=hunter2":           `unknown parameter "names"`,
+	"mysql://db/shop?format=3":                              "format=1 or format=2",
 	"mysql://db/shop?name=":                                 "with a value",
 	"mysql://db/shop?name=a&name=b":                         "once",
 	"mysql://db/shop?name=a%27b":                            "invalid name",
