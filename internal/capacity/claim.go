@@ -37,13 +37,15 @@ type State struct {
 	Size     func(store.Entry) int
 	Overhead int
 	Now      time.Time
+	// Lean says that frequent jobs keep a short past.
+	Lean bool
 }
 
 // Claim is the room that a commit asks for.
 type Claim struct {
 	rank           rank
 	total, lasting int // growth in bytes
-	past           bool
+	past, run      bool
 	newJob         bool
 	written        map[string]bool
 }
@@ -67,6 +69,7 @@ func Weigh(entries map[string]store.Entry, ops []store.Op) Claim {
 		grow(1, op.Key, op.Value, op.Lease)
 		k, job := classify(op.Key, op.Lease)
 		c.written[op.Key], c.past = true, c.past || k.past()
+		c.run = c.run || k == run
 		wasLeased := exists && old.Lease != store.NoLease
 		switch {
 		case k == moveNote, k == order && (wasLeased && op.Lease == store.NoLease || isMove(op.Value)):
@@ -152,10 +155,15 @@ func (c Claim) Make(s State) ([]store.Op, error) {
 	tight := func(u usage) bool { return c.lasting > 0 && u.lasting > s.Limit*2/3-s.Limit/32 }
 	short := func(u usage) bool { return c.check(u, s.Limit) != nil }
 	overBudget := c.past && u.past > s.Limit/3
-	if !overBudget && !tight(u) && !short(u) {
+	needsRoom := overBudget || tight(u) || short(u)
+	lean := s.Lean && c.run && u.past > leanPast
+	if !needsRoom && !lean {
 		return nil, nil
 	}
 	t := newTrimmer(s, u, c.written)
+	if lean {
+		t.thinFrequent()
+	}
 	// It trims to less than the budget, so that the next commits need no trimming.
 	t.thin(func() bool { return overBudget && t.used.past > s.Limit/4 || tight(t.used) || short(t.used) })
 	t.dropFailures(func() bool { return tight(t.used) || short(t.used) })

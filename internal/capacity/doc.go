@@ -30,6 +30,8 @@
 //  5. the last term but one of each election
 //  6. lost runs that no host has marked as lost, and that are not among the last two
 //
+// A lean store also cuts back each frequent job when it runs, because such jobs cause most of the writes; see frequent.go.
+//
 // # Invariants
 //
 //   - These records of a job that is not retired stay: one that may still run, those of the last two times that have come,

@@ -26,6 +26,10 @@ type book struct {
 	deletions []deletion     // the deletions of keys that are absent now, the oldest first
 	compacted store.Revision // deletions up to here are forgotten
 	writes    []string       // random IDs of the latest swaps, the oldest first
+
+	readsFormat2 map[store.LeaseID]bool // the leases whose holders do
+	compressed   bool                   // it has format 2
+	size         int                    // of its value in the register
 }
 
 type deletion struct {
@@ -46,7 +50,23 @@ func (b *book) clone() *book {
 	c := *b
 	c.leases, c.entries = maps.Clone(b.leases), maps.Clone(b.entries)
 	c.deletions, c.writes = slices.Clone(b.deletions), slices.Clone(b.writes)
+	c.readsFormat2 = maps.Clone(b.readsFormat2)
 	return &c
+}
+
+// signed adds the ID of the swap that writes the book, and returns the book.
+func (b *book) signed(id string) *book {
+	b.writes = append(b.writes[max(0, len(b.writes)+1-keepWrites):], id)
+	return b
+}
+
+// precedes reports whether a later book of the same revision names the swap of this one. Leases come and go without a new revision.
+func (b *book) precedes(later *book) bool {
+	if b.revision != later.revision || len(b.writes) == 0 {
+		return false
+	}
+	i := slices.Index(later.writes, b.writes[len(b.writes)-1])
+	return i >= 0 && i < len(later.writes)-1
 }
 
 func (b *book) entry(key string) *store.Entry {
@@ -116,6 +136,7 @@ func (b *book) compact(upto store.Revision) {
 // end removes a lease and the entries on it.
 func (b *book) end(id store.LeaseID) {
 	delete(b.leases, id)
+	delete(b.readsFormat2, id)
 	var ops []store.Op
 	for key, e := range b.entries {
 		if e.Lease == id {

@@ -12,7 +12,8 @@
 //
 // The state of the store is one value, the book: the revision, the leases, the entries, and the recent
 // deletions. A commit swaps the book for the next one. It needs one request if the book that the handle knows
-// is the present one, which the watch makes likely.
+// is the present one, which the watch makes likely. The commits that wait in a handle share one swap, and its reads share
+// one request. Each commit still has its own conditions, revision and result. [Options.Format] compresses the book.
 //
 // Each lease has a register of its own, its pulse, so that renewals do not compete with commits. A renewal
 // swaps the pulse for a new one. No clock of the registers is used: a handle that reads the same pulse for the

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"math"
 	"math/bits"
 	"slices"
 	"time"
@@ -20,14 +21,26 @@ import (
 //	list of entries:   key, value, created, modified, lease
 //	list of deletions: key, revision
 //	list of writes:    ID as a text
+//
+// In format 2, all fields after the format are one zlib stream.
 const (
-	magic = "tenure"
-	// format is the version of the book. A handle refuses any other.
-	format = 1
+	magic            = "tenure"
+	plainFormat      = 1
+	compressedFormat = 2
 )
+
+// format2Mark is added to the TTL of a lease, which is whole milliseconds, if its holder reads format 2. Older releases keep the
+// TTL when they rewrite the book, and would refuse a new field.
+const format2Mark = 2 * time.Nanosecond
+
+// markable rounds a TTL up to whole milliseconds.
+func markable(ttl time.Duration) time.Duration {
+	return (min(ttl, math.MaxInt64-time.Millisecond) + time.Millisecond - 1).Truncate(time.Millisecond)
+}
 
 var errCorrupt = fmt.Errorf("%w: the book of the store is corrupt, or another program wrote it; restore or delete it", store.ErrUnavailable)
 
+// encode returns the book in format 1.
 func (b *book) encode() []byte {
 	size, keys := b.overhead(), make([]string, 0, len(b.entries))
 	for key, e := range b.entries {
@@ -37,13 +50,17 @@ func (b *book) encode() []byte {
 		size += textSize(len(d.Key)) + numberSize(d.At)
 	}
 	slices.Sort(keys)
-	out := appendNumber(append(make([]byte, 0, size), magic...), format)
+	out := appendNumber(append(make([]byte, 0, size), magic...), plainFormat)
 	out = appendNumber(out, b.revision)
 	out = appendNumber(out, b.compacted)
 	out = appendNumber(out, len(b.leases))
 	for _, id := range slices.Sorted(maps.Keys(b.leases)) {
 		out = appendNumber(out, id)
-		out = appendNumber(out, b.leases[id])
+		ttl := b.leases[id]
+		if b.readsFormat2[id] {
+			ttl += format2Mark
+		}
+		out = appendNumber(out, ttl)
 	}
 	out = appendNumber(out, len(b.entries))
 	for _, key := range keys {
@@ -95,26 +112,29 @@ func appendText[T string | []byte](out []byte, text T) []byte {
 
 // decode reads a book, whose entries then point into value. A register that does not exist is an empty book.
 func decode(value []byte) (*book, error) {
-	b := &book{leases: map[store.LeaseID]time.Duration{}, entries: map[string]store.Entry{}}
+	b := &book{leases: map[store.LeaseID]time.Duration{}, readsFormat2: map[store.LeaseID]bool{}, entries: map[string]store.Entry{}}
 	if value == nil {
 		return b, nil
 	}
-	rest, ours := bytes.CutPrefix(value, []byte(magic))
-	if !ours {
-		return nil, errCorrupt
+	fields, compressed, err := unpack(value)
+	if err != nil {
+		return nil, err
 	}
-	r := reader{rest: rest}
-	if found := r.number(); !r.failed && found != format {
-		return nil, fmt.Errorf("%w: the book of the store has format %d, and this program uses format %d; upgrade this program",
-			store.ErrUnsupported, found, format)
-	}
+	b.compressed, b.size = compressed, len(value)
+	r := reader{rest: fields}
 	b.revision, b.compacted = r.revision(), r.revision()
 	for range r.length() {
-		id := store.LeaseID(r.number())
-		b.leases[id] = time.Duration(r.number())
+		id, ttl := store.LeaseID(r.number()), time.Duration(r.number())
+		if _, twice := b.leases[id]; twice {
+			return nil, errCorrupt
+		}
+		if ttl%time.Millisecond == format2Mark {
+			ttl, b.readsFormat2[id] = ttl-format2Mark, true
+		}
+		b.leases[id] = ttl
 	}
 	entries := r.length()
-	b.entries = make(map[string]store.Entry, entries)
+	b.entries = make(map[string]store.Entry, min(entries, 4096)) // a bad length must not take the memory
 	for range entries {
 		e := store.Entry{Key: string(r.text()), Value: r.text(), Created: r.revision(), Modified: r.revision(), Lease: store.LeaseID(r.number())}
 		b.entries[e.Key] = e
@@ -129,6 +149,24 @@ func decode(value []byte) (*book, error) {
 		return nil, errCorrupt
 	}
 	return b, nil
+}
+
+// unpack checks the magic and the format of a value, and returns the fields after them.
+func unpack(value []byte) (fields []byte, compressed bool, err error) {
+	rest, ours := bytes.CutPrefix(value, []byte(magic))
+	r := reader{rest: rest}
+	switch format := r.number(); {
+	case !ours || r.failed:
+		return nil, false, errCorrupt
+	case format == plainFormat:
+		return r.rest, false, nil
+	case format == compressedFormat:
+		fields, err = expand(r.rest)
+		return fields, true, err
+	default:
+		return nil, false, fmt.Errorf("%w: the book of the store has format %d, and this program reads formats 1 and 2; upgrade this program",
+			store.ErrUnsupported, format)
+	}
 }
 
 // reader reads the fields of a book. After a failure, all fields are zero.

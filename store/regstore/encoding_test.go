@@ -17,9 +17,14 @@ const formatOne = "tenure\x01\xac\x02\x02" +
 	"\x01" + "\x04gone\x05" +
 	"\x01" + "\x02id"
 
-func TestFormatOne(t *testing.T) {
+// formatTwo is the same book in format 2.
+const formatTwo = "tenure\x02" +
+	"\x78\x9c\x5b\xc3\xc4\xc4\xc8\xde\x30\xe5\xf5\x1d\x66\x26\xc6\x44\xa6\x8c\x4c\xe6\x35\x4c\xec\x8c" +
+	"\xff\x19\x58\x58\x18\x18\x59\xd2\xf3\xf3\x52\x59\x19\x99\x32\x53\x00\xba\x68\x09\x11"
+
+func TestFormats(t *testing.T) {
 	want := &book{
-		revision: 300, compacted: 2,
+		revision: 300, compacted: 2, size: len(formatOne), readsFormat2: map[store.LeaseID]bool{},
 		leases: map[store.LeaseID]time.Duration{7: time.Second},
 		entries: map[string]store.Entry{
 			"a":    {Key: "a", Value: []byte("hi"), Created: 3, Modified: 300, Lease: 7},
@@ -34,6 +39,12 @@ func TestFormatOne(t *testing.T) {
 	if got := want.encode(); string(got) != formatOne {
 		t.Errorf("encoded %q, want %q", got, formatOne)
 	}
+	for _, value := range [][]byte{[]byte(formatTwo), compress(want.encode())} {
+		want.compressed, want.size = true, len(value)
+		if got, err := decode(value); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("decoded %+v, %v; want %+v", got, err, want)
+		}
+	}
 }
 
 func TestABadBookIsRefused(t *testing.T) {
@@ -41,24 +52,32 @@ func TestABadBookIsRefused(t *testing.T) {
 	for n := range len(formatOne) {
 		bad = append(bad, formatOne[:n])
 	}
+	for n := range len(formatTwo) {
+		bad = append(bad, formatTwo[:n])
+	}
+	huge := &book{entries: map[string]store.Entry{"k": {Value: make([]byte, maxExpanded)}}}
+	bad = append(bad, string(compress(huge.encode())), formatTwo[:len(formatTwo)-1]+"?", formatTwo+"\x00")
 	for _, value := range bad {
 		if _, err := decode([]byte(value)); !errors.Is(err, errCorrupt) {
 			t.Errorf("%q: got %v, want %v", value, err, errCorrupt)
 		}
 	}
-	if _, err := decode([]byte("tenure\x02")); !errors.Is(err, store.ErrUnsupported) || !strings.Contains(err.Error(), "format 2") {
+	if _, err := decode([]byte("tenure\x03")); !errors.Is(err, store.ErrUnsupported) || !strings.Contains(err.Error(), "format 3") {
 		t.Errorf("a newer format: got %v", err)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(formatOne))
+	f.Add([]byte(formatTwo))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		b, err := decode(value)
 		if err != nil {
 			return
 		}
-		if again, err := decode(b.encode()); err != nil || !reflect.DeepEqual(again, b) {
+		value = compress(b.encode())
+		b.compressed, b.size = true, len(value)
+		if again, err := decode(value); err != nil || !reflect.DeepEqual(again, b) {
 			t.Errorf("%+v became %+v, %v", b, again, err)
 		}
 	})

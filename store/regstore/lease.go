@@ -24,16 +24,17 @@ func (s raw) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) 
 	if err := s.checkOpen(ctx); err != nil {
 		return store.Lease{}, err
 	}
-	l := store.Lease{ID: s.expiry.NewID(), TTL: max(ttl, s.opts.MinTTL)}
+	l := store.Lease{ID: s.expiry.NewID(), TTL: markable(max(ttl, s.opts.MinTTL))}
 	// The pulse comes first: a late write of it must not save a lease that has ended.
 	value := nextPulse()
 	version, err := s.swapPulse(ctx, l.ID, "", []byte(value))
 	if err != nil {
 		return store.Lease{}, err
 	}
-	err = s.change(ctx, func(b *book, _ bool) (bool, error) {
-		b.leases[l.ID] = l.TTL
-		return true, nil
+	err = s.change(ctx, func(b *book) (*book, error) {
+		b = b.clone()
+		b.leases[l.ID], b.readsFormat2[l.ID] = l.TTL, true
+		return b, nil
 	})
 	if err != nil {
 		return store.Lease{}, err
@@ -245,15 +246,12 @@ func (s *Store) end(ctx context.Context, id store.LeaseID, at Version) error {
 
 // deleteLease deletes a lease whose pulse is marked, and the entries on it.
 func (s *Store) deleteLease(ctx context.Context, id store.LeaseID, at Version) error {
-	err := s.change(ctx, func(b *book, fresh bool) (bool, error) {
-		if _, listed := b.leases[id]; !listed {
-			if !fresh {
-				return false, errStale
-			}
-			return false, nil
+	err := s.change(ctx, func(b *book) (*book, error) {
+		if _, listed := b.leases[id]; listed {
+			b = b.clone()
+			b.end(id)
 		}
-		b.end(id)
-		return true, nil
+		return b, nil
 	})
 	s.mu.Lock()
 	delete(s.pulses, id)

@@ -2,6 +2,25 @@ package regstore
 
 import "context"
 
+// read is load, but shares its request with the other calls that wait.
+func (s *Store) read(ctx context.Context) (cached, error) {
+	c := &call{ctx: ctx}
+	if err := s.reads.do(c); err != nil {
+		return cached{}, err
+	}
+	return c.read, nil
+}
+
+// serveReads serves a batch of the queue of reads.
+func (s *Store) serveReads(b *batch) {
+	b.refill()
+	at, err := s.reread(b)
+	for _, c := range b.calls {
+		c.read = at
+	}
+	b.finish(err)
+}
+
 // load returns the present book. It asks only for the version if the registers allow that, and the cached book is not in doubt.
 func (s *Store) load(ctx context.Context) (cached, error) {
 	s.mu.Lock()

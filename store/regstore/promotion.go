@@ -3,6 +3,7 @@ package regstore
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -13,7 +14,11 @@ func (s *Store) swapRegister(ctx context.Context, name string, old Version, valu
 	bounded, done := s.bound(ctx)
 	defer done()
 	for {
+		sent := time.Now()
 		version, err := s.registers.Swap(bounded, name, old, value)
+		if err == nil || errors.Is(err, ErrRefused) {
+			s.pace.measured(time.Since(sent))
+		}
 		promoted, ok := errors.AsType[*revisions.PromotedError](err)
 		if !ok {
 			return version, s.fail(ctx, err)

@@ -15,7 +15,7 @@ import (
 const largerStores = "use a store without this limit: PostgreSQL, etcd, or Redis with ?name=NAME in its URL"
 
 // applyWithin applies writes and returns their revision. Then it trims the book to make room for them; package
-// room has the rules. The trimming has the next revision, like the commit of another client, because it may change
+// capacity has the rules. The trimming has the next revision, like the commit of another client, because it may change
 // the same keys. After an error the book must not be used.
 func (s *Store) applyWithin(b *book, ops []store.Op) (store.Revision, error) {
 	claim := capacity.Weigh(b.entries, ops)
@@ -26,11 +26,23 @@ func (s *Store) applyWithin(b *book, ops []store.Op) (store.Revision, error) {
 		return 0, err
 	}
 	written := b.revision
-	trimming, err := claim.Make(capacity.State{Entries: b.entries, Limit: s.registers.Limit(), Size: entrySize, Overhead: b.overhead(), Now: time.Now()})
+	trimming, err := claim.Make(capacity.State{
+		Entries: b.entries, Limit: s.limit(b), Size: entrySize, Overhead: b.overhead(), Now: time.Now(), Lean: b.compressed,
+	})
 	if err != nil {
 		return 0, s.full(err)
 	}
 	return written, b.apply(trimming)
+}
+
+// limit returns the most bytes that a book may have; zero: no limit. They count before compression, so that the room of a store does not
+// depend on how well its values compress.
+func (s *Store) limit(b *book) int {
+	limit := s.registers.Limit()
+	if b.compressed && (limit == 0 || limit > maxExpanded) {
+		return maxExpanded
+	}
+	return limit
 }
 
 // full returns the refusal of a write that does not fit.
@@ -41,10 +53,14 @@ func (s *Store) full(why error) error {
 // fit encodes a book for its register. If the book is too large, it first forgets its deletions: that
 // only makes watches list again.
 func (s *Store) fit(b *book) ([]byte, error) {
-	limit := s.registers.Limit()
+	limit := s.limit(b)
 	for {
 		value := b.encode()
+		if b.compressed && len(value) <= limit {
+			value = compress(value)
+		}
 		if limit == 0 || len(value) <= limit {
+			b.size = len(value)
 			return value, nil
 		}
 		if len(b.deletions) == 0 {

@@ -3,10 +3,8 @@ package regstore
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -34,6 +32,10 @@ type Options struct {
 	Forgetful bool
 	// WhenFull ends the error of a write that does not fit, after "or". The default names the stores without a limit.
 	WhenFull string
+	// Format 2 compresses the book, and keeps fewer runs of frequent jobs. Release 27be66d and older ones cannot read it, so a
+	// store is converted only while none of their members is alive. It then stays in format 2, whatever this field says.
+	// Zero and 1 convert nothing. With zero, [Store.Warning] suggests format 2 when it would pay.
+	Format int
 }
 
 // Store is a store over registers. It implements store.Store.
@@ -42,7 +44,7 @@ type Store struct {
 	registers Registers
 	opts      Options
 	expiry    *expiry.Observer
-	turn      chan struct{} // full during a change of the book
+	pace      pace
 
 	// All goroutines and calls of the store end with this context.
 	ctx     context.Context
@@ -51,6 +53,9 @@ type Store struct {
 	running sync.WaitGroup
 
 	mu        sync.Mutex
+	reads     queue
+	changes   queue
+	format    formatState
 	cached    cached
 	news      chan struct{}             // closed and replaced when cached changes, and when one of several renewals succeeds
 	doubts    int64                     // counts the failures and refusals
@@ -84,7 +89,7 @@ func New(registers Registers, opts Options) *Store {
 	}
 	s := &Store{registers: registers, opts: opts, news: make(chan struct{}), pulses: map[store.LeaseID]Version{}, renewing: map[store.LeaseID]int{}}
 	s.expiry = expiry.New(leases{s}, false)
-	s.turn = make(chan struct{}, 1)
+	s.reads, s.changes = queue{store: s, serve: s.serveReads}, queue{store: s, serve: s.serveChanges}
 	s.cached.book, _ = decode(nil) // an empty book has no error
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.revisionStore = revisions.New(raw{s}, false)
@@ -171,7 +176,7 @@ func (s *Store) cache(b *book, version Version, before cached) cached {
 	defer s.mu.Unlock()
 	now := cached{b, version, s.cached.order + 1, s.cached.rollbacks}
 	older := b.revision < s.cached.book.revision
-	if older && s.cached.order != before.order {
+	if (older || b.precedes(s.cached.book)) && s.cached.order != before.order {
 		return now // a valid but outdated reply: return it without caching it
 	}
 	if older {
@@ -188,93 +193,13 @@ func (s *Store) cache(b *book, version Version, before cached) cached {
 			s.expiry.Saw(store.Lease{ID: id, TTL: ttl})
 		}
 	}
+	if version != s.cached.version {
+		s.format.saw(s.cached.book, b, older)
+	}
 	s.cached = now
 	close(s.news)
 	s.news = make(chan struct{})
 	return now
-}
-
-// errStale makes change read the book, because the cached book may be outdated.
-var errStale = errors.New("stale")
-
-// change calls f with a copy of the cached book, and writes the copy if f returns true. If another handle
-// has written first, change reads the book and calls f again. fresh is true if the book was read during this call.
-func (s *Store) change(ctx context.Context, f func(b *book, fresh bool) (write bool, err error)) error {
-	if err := s.checkOpen(ctx); err != nil {
-		return err
-	}
-	answered, done, err := s.takeTurn(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	at, _ := s.latest()
-	fresh := false
-	mine := rand.Text()[:16] // 80 bits
-	for try := 0; ; try++ {
-		next := at.book.clone()
-		wanted, err := f(next, fresh)
-		if err == nil && !wanted {
-			return nil
-		}
-		if err == nil {
-			next.writes = append(next.writes, mine)
-			next.writes = next.writes[max(0, len(next.writes)-keepWrites):]
-			if err = s.swap(ctx, next, at); err == nil {
-				return nil
-			}
-		}
-		if !errors.Is(err, errStale) && !errors.Is(err, ErrRefused) {
-			return err
-		}
-		answered()
-		if try > 0 { // other handles are writing, too
-			if err := s.pause(ctx, mathrand.N(time.Duration(min(try, 20))*time.Millisecond)); err != nil {
-				return err
-			}
-		}
-		if at, err = s.load(ctx); err != nil {
-			return err
-		}
-		answered()
-		fresh = true
-		// The client of the registers may have repeated a swap whose reply was lost.
-		if slices.Contains(at.book.writes, mine) {
-			return s.unconfirmed()
-		}
-	}
-}
-
-// unconfirmed returns the result of a write that only a read has shown.
-func (s *Store) unconfirmed() error {
-	if s.opts.VisibleEarly {
-		return fmt.Errorf("%w: %s: a write has taken effect, but its confirmation by the replicas is missing", store.ErrUnavailable, s.opts.Name)
-	}
-	return nil
-}
-
-func (s *Store) swap(ctx context.Context, next *book, at cached) error {
-	value, err := s.fit(next)
-	if err != nil {
-		return err
-	}
-	version, err := s.swapRegister(ctx, Book, at.version, value)
-	if err != nil {
-		return err
-	}
-	s.cache(next, version, at)
-	return nil
-}
-
-func (s *Store) pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	case <-s.ctx.Done():
-	}
-	return s.checkOpen(ctx)
 }
 
 // Commit implements store.Store.
@@ -282,22 +207,20 @@ func (s raw) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	if err := tx.Validate(s.Capabilities()); err != nil {
 		return store.Result{}, err
 	}
+	tx = cloneTx(tx) // a caller that has given up may reuse its buffers
 	var res store.Result
-	err := s.change(ctx, func(b *book, fresh bool) (bool, error) {
+	err := s.change(ctx, func(b *book) (*book, error) {
 		if !b.holds(tx.If) {
-			if !fresh {
-				return false, errStale // the conditions may hold by now
-			}
 			res = store.Result{Revision: b.revision, Entries: b.selected(store.Keys(tx.Else...))}
-			return false, nil
+			return b, nil
 		}
-		before := b.revision
-		written, err := s.applyWithin(b, tx.Then)
-		if !fresh && (err != nil || b.revision == before) {
-			return false, errStale
-		}
+		next := b.clone()
+		written, err := s.applyWithin(next, tx.Then)
 		res = store.Result{Committed: true, Revision: written}
-		return b.revision != before, err
+		if next.revision == b.revision {
+			return b, err
+		}
+		return next, err
 	})
 	if err != nil {
 		return store.Result{}, err
@@ -305,12 +228,17 @@ func (s raw) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	return res, nil
 }
 
+func cloneTx(tx store.Tx) store.Tx {
+	tx.If, tx.Then, tx.Else = slices.Clone(tx.If), slices.Clone(tx.Then), slices.Clone(tx.Else)
+	for i, op := range tx.Then {
+		tx.Then[i].Value = slices.Clone(op.Value)
+	}
+	return tx
+}
+
 // List implements store.Store.
 func (s raw) List(ctx context.Context, q store.Query) (store.Listing, error) {
-	if err := s.checkOpen(ctx); err != nil {
-		return store.Listing{}, err
-	}
-	at, err := s.load(ctx)
+	at, err := s.read(ctx)
 	if err != nil {
 		return store.Listing{}, err
 	}
@@ -323,6 +251,9 @@ func (s raw) List(ctx context.Context, q store.Query) (store.Listing, error) {
 // Reach reads the book, so that a driver's Open fails if the server does not answer or refuses the client. Unlike List, it
 // succeeds during the wait after a loss of commits. That wait ends only if a handle stays open for it.
 func (s *Store) Reach(ctx context.Context) error {
+	if err := s.opts.checkFormat(); err != nil {
+		return err
+	}
 	_, err := s.load(ctx)
 	if errors.Is(err, errCorrupt) { // no outage: a member that starts would wait for ever
 		return fmt.Errorf("%w: %s: the store is corrupt, or belongs to another program; restore or delete it, or choose another name",
@@ -333,9 +264,10 @@ func (s *Store) Reach(ctx context.Context) error {
 
 // Compact drops the history for watches.
 func (s *Store) Compact(ctx context.Context) error {
-	return s.change(ctx, func(b *book, _ bool) (bool, error) {
+	return s.change(ctx, func(b *book) (*book, error) {
+		b = b.clone()
 		b.compact(b.revision)
-		return true, nil
+		return b, nil
 	})
 }
 

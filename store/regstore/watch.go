@@ -26,7 +26,7 @@ func (s *Store) watch(ctx context.Context, prefix string, after store.Revision, 
 		return err
 	}
 	s.follow()
-	at, err := s.load(ctx)
+	at, err := s.read(ctx)
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func TestTheCommitsOfAHandleDoNotCompete(t *testing.T) {
 			})
 		}
 		others.Wait()
-		if n := registers.swaps.Load(); n != 51 {
+		if n := registers.swaps.Load(); n != 2 {
 			t.Errorf("51 commits took %d swaps", n)
 		}
 	})

@@ -1,0 +1,39 @@
+package capacity_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+func TestFormatTwoShortensOnlyThePastOfFrequentJobs(t *testing.T) {
+	inWorld(t, 500<<10, func(w *world) {
+		const runs, frequent = 30, 4
+		w.days(runs, 3, 1)
+		run := func() {
+			_, err := once.Do(w.Context(), w.st, nameOf(frequent), once.Every(time.Minute), w.work(frequent), once.Options{Member: memberOf(0, 0)})
+			w.must(err)
+			time.Sleep(50 * time.Second) // virtual time
+		}
+		expect := func(job, want int) {
+			w.Helper()
+			j, err := once.ReadJob(w.Context(), w.st, nameOf(job))
+			if err != nil || len(j.Runs) != want || job == frequent && len(j.Missed) > 0 {
+				w.Fatalf("job %d has %d runs, want %d; missed: %v; %v", job, len(j.Runs), want, j.Missed, err)
+			}
+		}
+		for range runs {
+			run()
+		}
+		converted := regstore.New(w.registers, regstore.Options{Format: 2})
+		defer func() { _ = converted.Close() }()
+		w.must(converted.Compact(w.Context()))
+		expect(frequent, runs)
+		run()
+		expect(frequent, 8)
+		w.days(1, 3, 1)
+		expect(0, runs+1)
+	})
+}
