@@ -26,7 +26,7 @@ const sessionSQL = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TA
 
 const settingsSQL = `SHOW %s VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
 	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on', 'rpl_semi_sync_master_enabled', 'rpl_semi_sync_source_enabled',
-	'group_replication_group_name', 'group_replication_single_primary_mode')`
+	'group_replication_group_name', 'group_replication_single_primary_mode', 'binlog_annotate_row_events', 'ndb_connectstring')`
 
 // setUp makes the session independent of the server's defaults, and refuses a server that cannot hold a store.
 func (c *conn) setUp(ctx context.Context, used bool) (err error) {
@@ -63,6 +63,8 @@ func checkSettings(s map[string]string) error {
 		return refusal(store.ErrUnsupported, "binlog_format is STATEMENT, so replicas would skip Tenure's writes: set it to ROW or MIXED")
 	case s["group_replication_group_name"] != "" && s["group_replication_single_primary_mode"] == "OFF":
 		return refusal(store.ErrUnsupported, "Group Replication has several primaries, whose reads can be stale: use single-primary mode")
+	case s["ndb_connectstring"] != "":
+		return refusal(store.ErrUnsupported, "the server is an SQL node of NDB Cluster, whose nodes share no InnoDB table, so each would elect a leader: use another store")
 	}
 	return nil
 }

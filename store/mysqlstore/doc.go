@@ -37,6 +37,7 @@
 // The tests also rely on these, and show them on real servers:
 //
 //   - Of several updates of a row from one version, one succeeds, also on different nodes of Galera.
+//   - A compound statement of MariaDB reports the rows that its UPDATE has changed, and only that UPDATE is logged.
 //   - FOR UPDATE does not lock the rows of subqueries.
 //   - Two servers differ in their host name, port or server_id.
 //   - The status variable Slaves_running of MariaDB, and performance_schema.replication_applier_status of MySQL, show a replica.
@@ -45,7 +46,8 @@
 //
 // Two writable servers that do not replicate are two stores; OpenURL fails if the URL names both, and both answer within 2 s. A promoted
 // server may lack the store's rows altogether. It then counts as a new store, until a member of the old store connects to it.
-// Two Galera clusters with one wsrep_cluster_name count as one server.
+// Two Galera clusters with one wsrep_cluster_name count as one server. The SQL nodes of any other cluster count as different servers. A
+// handle that opens at a server other than the writer logs in eight more times, and fails if the address leads to two writable ones.
 //
 // All elections of a store together have 500 kB, and each change writes all of them, so one store suits some dozens of members. See
 // package regstore.

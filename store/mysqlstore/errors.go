@@ -3,7 +3,6 @@ package mysqlstore
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"regexp"
@@ -121,7 +120,9 @@ func (r *registers) fail(err error) error {
 	case oneOf(err, errNoColumn):
 		kind, help = store.ErrInvalid, "; Tenure has not made the table "+r.table+": rename it, or use another database"
 	case tooMany(err):
-		help = "; a member needs two connections: raise max_connections or the limits of the account"
+		help = "; " + r.limitHelp(err)
+	case certificateHelp(err) != "":
+		help = "; " + certificateHelp(err)
 	case oneOf(err, errLockTimeout):
 		help = "; a backup or an open transaction locks the table, or this node of Galera is cut off"
 	case oneOf(err, errOptionPrevents, errReadOnlyTx, errReadOnlyMode):
@@ -130,6 +131,27 @@ func (r *registers) fail(err error) error {
 		help = "; the server has not answered"
 	}
 	return &requestError{kind, err, help}
+}
+
+// limitHelp names the limit that the server has enforced, and the ways to stay within it. MySQL and MariaDB have different names for
+// the hourly quotas.
+func (r *registers) limitHelp(err error) string {
+	var quota, fewer string
+	switch text := err.Error(); {
+	case strings.Contains(text, "'max_questions'"), strings.Contains(text, "'max_queries_per_hour'"):
+		quota, fewer = "queries", "add poll=10s to the URL and raise the TTL"
+		if r.opts.poll > 0 {
+			fewer = "raise the URL's poll and the TTL"
+		}
+	case strings.Contains(text, "'max_updates"):
+		quota, fewer = "updates", "raise the TTL, because each heartbeat is an update"
+	case strings.Contains(text, "'max_connections_per_hour'"):
+		quota, fewer = "connections", `start fewer processes, for example one "tenure cron" in place of many "tenure once"`
+	default:
+		return "a member needs two connections: raise max_connections or the account's MAX_USER_CONNECTIONS"
+	}
+	return fmt.Sprintf("the account has used up its hourly quota of %s, also for other programs: %s; or an administrator must run: ALTER USER %s WITH MAX_%s_PER_HOUR 0",
+		quota, fewer, cmp.Or(r.account, "USER"), strings.ToUpper(quota))
 }
 
 // grant names the statement that gives the missing right.
@@ -156,10 +178,9 @@ func atStart(err error) error {
 	if !ok {
 		return err
 	}
-	var help string
-	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
-	case untrusted:
-		help = "give the server's authority with cacert=FILE, and connect to a name that its certificate has"
+	help := certificateHelp(err)
+	switch {
+	case help != "":
 	case errors.Is(err, mysql.ErrNoTLS):
 		help = "give the server a certificate, or take the parameters for TLS out of the URL"
 	case oneOf(err, errNoDatabase):

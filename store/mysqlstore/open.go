@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -22,7 +24,8 @@ type Options struct {
 	// waits after a failover then. Semisynchronous replication does not qualify: it falls back to asynchronous.
 	Synchronous bool
 
-	format int // see regstore.Options
+	format int           // see regstore.Options
+	poll   time.Duration // 0: the pauses adapt
 }
 
 // Store is a store in MySQL or MariaDB. It implements store.Store.
@@ -32,7 +35,9 @@ type Store struct {
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.registers.settings.Warning() }
+func (s *Store) Warning() string {
+	return recheck.Join(s.registers.settings.Warning(), s.registers.nodesWarning(), s.Store.Warning())
+}
 
 // Capabilities implements store.Store.
 func (s Store) Capabilities() store.Capabilities {
@@ -109,7 +114,15 @@ func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings
 		if first, err = r.read(ctx, c, regstore.Book, noValue); err != nil || opts.ReadOnly {
 			return err
 		}
-		return r.checkTable(ctx, c)
+		if first.writer != first.server { // so the usual start costs no further login
+			if err := r.refuseSeveralNodes(ctx, c, first.server); err != nil {
+				return err
+			}
+		}
+		if err := r.checkTable(ctx, c); err != nil {
+			return err
+		}
+		return r.tryCompound(ctx, c)
 	})
 	if err == nil && first.mayReplicate && !opts.ReadOnly {
 		err = r.awaitReplicated(ctx, first.server)

@@ -265,7 +265,7 @@ func BenchmarkHandOver(b *testing.B) {
 	<-began
 	var took []time.Duration
 	for b.Loop() {
-		time.Sleep(200*time.Millisecond + time.Duration(len(took)%25)*time.Millisecond) // a term, which ends at each phase of the poll
+		time.Sleep(time.Second + time.Duration(len(took)%25)*idlePoll/24) // a term, which ends at each phase of the idle poll
 		ended := time.Now()
 		stop <- struct{}{}
 		took = append(took, (<-began).Sub(ended))

@@ -1,6 +1,7 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"strings"
@@ -11,14 +12,28 @@ import (
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
-// The server has no notifications, so handles poll.
+// The server has no notifications, so handles poll. These are the pauses.
 const (
-	fastPoll = 25 * time.Millisecond
-	slowPoll = 250 * time.Millisecond
+	busyPoll = 25 * time.Millisecond  // with a watch of the seats, just after a change
+	idlePoll = 125 * time.Millisecond // with such a watch, later
+	slowPoll = 250 * time.Millisecond // without one
+
+	// The limits of the URL's parameter.
+	shortestPoll = 10 * time.Millisecond
+	longestPoll  = time.Minute
 )
 
+// pause returns the time until the next poll, when the book has been quiet for a time. Changes come in bursts: a hand-over follows
+// an order, and a job's end follows its start.
+func (r *registers) pause(quiet time.Duration) time.Duration {
+	if r.seatWatches.Load() == 0 {
+		return max(slowPoll, r.opts.poll)
+	}
+	return cmp.Or(r.opts.poll, min(max(quiet/4, busyPoll), idlePoll))
+}
+
 // Watch implements store.Store. It sees the changes of other handles within 250 ms. Leaders and the first candidates in line watch
-// all seats, and their handles poll every 25 ms.
+// all seats, and their handles poll every 25 to 125 ms. The URL's parameter poll sets another interval.
 func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
 	changes := s.Store.Watch(ctx, prefix, after)
 	if !strings.HasSuffix(prefix, protocol.LeadersPrefix) {
@@ -38,13 +53,9 @@ func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) 
 // Changed implements regstore.Registers. It pauses first, so a store that changes all the time causes no more polls.
 func (r *registers) Changed(ctx context.Context, name string, version regstore.Version) error {
 	return r.pool.silence.Watch(ctx, func(ctx context.Context) error {
-		for {
-			pause := slowPoll
-			if r.seatWatches.Load() > 0 {
-				pause = fastPoll
-			}
+		for began := time.Now(); ; {
 			select {
-			case <-time.After(pause):
+			case <-time.After(r.pause(time.Since(began))):
 			case <-r.hurry:
 			case <-ctx.Done():
 				return ctx.Err()

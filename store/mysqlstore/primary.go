@@ -16,7 +16,7 @@ import (
 // lock, a client that freezes during a long result would stop all others.
 func (r *registers) ask(ctx context.Context, c *conn, columns string, into ...any) (server string, err error) {
 	var writable, intact bool
-	query := "SELECT " + c.server() + ", " + c.writable() + ", " + c.intact() + ", " + columns + " FOR UPDATE"
+	query := "SELECT " + c.server() + " AS s, " + c.writable() + " AS w, " + c.intact() + " AS i, " + columns + " FOR UPDATE"
 	err = c.QueryRowContext(ctx, query).Scan(append([]any{&server, &writable, &intact}, into...)...)
 	switch {
 	case err != nil:
@@ -62,17 +62,21 @@ func replicates(server string) string {
 	return server + " is a replica without read_only: name the primary in the URL; if this server has become the primary, run STOP REPLICA on it"
 }
 
-// surveyTime limits the look at all hosts of a URL.
+// surveyTime limits the look at all hosts of a URL, or at the servers behind one host.
 const surveyTime = 2 * time.Second
 
-// choosePrimary makes the pool begin at the first host that could be the primary. It fails if two servers could: members that name
-// them in another order would elect a second leader. It ignores a host that fails or is slow.
-func (r *registers) choosePrimary(ctx context.Context) error {
+func withSurveyTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	wait := surveyTime
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/4)
 	}
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	return context.WithTimeout(ctx, wait)
+}
+
+// choosePrimary makes the pool begin at the first host that could be the primary. It fails if two servers could: members that name
+// them in another order would elect a second leader. It ignores a host that fails or is slow.
+func (r *registers) choosePrimary(ctx context.Context) error {
+	ctx, cancel := withSurveyTime(ctx)
 	defer cancel()
 	servers := make([]string, len(r.pool.hosts))
 	var asking sync.WaitGroup
@@ -137,7 +141,7 @@ func (r *registers) awaitReplicated(ctx context.Context, server string) error {
 		case first == "":
 			first = foreign
 		case foreign != first:
-			return refusal(store.ErrInvalid, "%s", replicates(server))
+			return refusal(store.ErrInvalid, "%s; if it is an SQL node of a cluster such as TiDB, %s", replicates(server), useOneNode)
 		}
 	}
 	return nil
@@ -162,6 +166,9 @@ func (r *registers) note(c *conn, before, got row) error {
 	}
 	wait := gone && time.Since(r.vanished) < restoreTime
 	if !wait {
+		if got.writer != r.last.writer && before.writer == r.last.writer && before.writer != "" { // a late reply does not count
+			r.moves.add(time.Now())
+		}
 		r.last, r.vanished = row{server: got.server, writer: got.writer}, time.Time{}
 	}
 	r.mu.Unlock()

@@ -31,6 +31,7 @@ type registers struct {
 	opts           Options
 	settings       recheck.Settings
 	table, account string // quoted; set before the registers are shared
+	takesCompound  bool   // set at the same time; see tryCompound
 
 	seatWatches atomic.Int64
 	hurry       chan struct{} // wakes the poll when a watch of the seats begins
@@ -41,6 +42,7 @@ type registers struct {
 	mu       sync.Mutex
 	last     row       // the server and the writer of the last read
 	vanished time.Time // when a read first missed the book that last has
+	moves    moves
 }
 
 var _ interface {
@@ -155,9 +157,9 @@ func (r *registers) read(ctx context.Context, c *conn, name, value string) (got 
 	return got, err
 }
 
-// cell is a subquery for an expression over the row of a register.
+// cell is a subquery for an expression over the row of a register. Without an alias the reply would repeat its text.
 func (r *registers) cell(expression, name string) string {
-	return "(SELECT " + expression + " FROM " + r.table + " WHERE " + r.key(name) + ")"
+	return "(SELECT " + expression + " FROM " + r.table + " WHERE " + r.key(name) + ") AS c"
 }
 
 // key is the condition that selects a register.
@@ -248,7 +250,11 @@ func (r *registers) writeSQL(c *conn, at row, name string, old, next regstore.Ve
 	if value == nil {
 		return "DELETE FROM " + r.table + where
 	}
-	return "UPDATE " + r.table + " SET version = " + literal(next) + ", server = " + server + ", value = " + literal(value) + where
+	update := "UPDATE " + r.table + " SET version = " + literal(next) + ", server = " + server + ", value = "
+	if name == regstore.Book && r.takesCompound && c.annotates() {
+		return compound(value, update+valueVariable+where)
+	}
+	return update + literal(value) + where
 }
 
 // affects runs a write, and reports whether it has changed a row. The new version makes each row that matches a changed one.

@@ -56,9 +56,9 @@ func (r *registers) locate(ctx context.Context, c *conn) error {
 // checkTable finds a missing right now, and not at the first hand-over. It also refuses a table that a crash can empty.
 func (r *registers) checkTable(ctx context.Context, c *conn) error {
 	for _, statement := range []string{
-		"INSERT INTO " + r.table + " (store, name, format, version, server, value) SELECT '', '', 0, '', '', '' FROM DUAL WHERE FALSE",
-		"UPDATE " + r.table + " SET version = '' WHERE " + r.key(""),
-		"DELETE FROM " + r.table + " WHERE " + r.key(""),
+		"INSERT INTO " + r.table + " (store, name, format, version, server, value) SELECT '', '', 0, '', '', '' FROM DUAL" + c.onlyOn(""),
+		"UPDATE " + r.table + " SET version = ''" + r.noRow(c),
+		"DELETE FROM " + r.table + r.noRow(c),
 	} {
 		if _, err := c.ExecContext(ctx, statement); err != nil {
 			return err

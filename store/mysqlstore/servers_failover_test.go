@@ -272,6 +272,10 @@ func TestMembersAtAllServersOfGalera(t *testing.T) {
 			t.Fatalf("another server gives %q after the write of %d", got, i)
 		}
 	}
+	t.Run("behind a balancer", func(t *testing.T) {
+		url := storeenv.BalanceMySQL(t, nil, servers...).URL + "?name=balanced"
+		newRig(t, url, url, url).handOver(10)
+	})
 	r := newRig(t, servers[0].URL(), servers[1].URL(), servers[2].URL())
 	r.handOver(30)
 	r.handTo("member-0")

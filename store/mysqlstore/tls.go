@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -35,7 +37,7 @@ var tlsSwitches = map[string]map[string]tlsMode{
 	"sslmode":             {"disabled": disabled, "preferred": preferred, "required": required, "verifyca": verifyCA, "verifyidentity": verifyIdentity},
 	"sslaccept":           {"strict": verifyIdentity, "acceptinvalidcerts": required},                                  // Prisma
 	"tls":                 {"true": verifyIdentity, "false": disabled, "skipverify": required, "preferred": preferred}, // Go
-	"ssl":                 {"true": verifyIdentity, "false": disabled, `{"rejectunauthorized":true}`: verifyIdentity},  // Node
+	"ssl":                 onOff(verifyIdentity, disabled),                                                             // Node; see also parseNodeTLS
 	"usessl":              onOff(required, disabled),
 	"ssldisabled":         onOff(disabled, preferred),
 	"sslverifycert":       onOff(verifyCA, required),
@@ -50,12 +52,37 @@ func valuesOf(key string) string {
 	if key == "sslmode" {
 		return strings.ToUpper(strings.ReplaceAll(values, "verify", "verify_"))
 	}
-	return strings.NewReplacer("acceptinvalidcerts", "accept_invalid_certs", "skipverify", "skip-verify", "unauthorized", "Unauthorized").Replace(values)
+	return strings.NewReplacer("acceptinvalidcerts", "accept_invalid_certs", "skipverify", "skip-verify").Replace(values)
+}
+
+// parseNodeTLS reads the JSON object that Node's clients take as ssl. It refuses unknown fields, because each may be a demand.
+func parseNodeTLS(text string) (mode tlsMode, minVersion uint16, err error) {
+	fields := struct {
+		RejectUnauthorized *bool  `json:"rejectUnauthorized"`
+		VerifyIdentity     *bool  `json:"verifyIdentity"`
+		MinVersion         string `json:"minVersion"`
+	}{MinVersion: "TLSv1.2"}
+	d := json.NewDecoder(strings.NewReader(text))
+	d.DisallowUnknownFields()
+	if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) && d.Decode(&fields) == nil {
+		minVersion = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}[fields.MinVersion]
+	}
+	is := func(field *bool, value bool) bool { return field != nil && *field == value }
+	switch {
+	case minVersion == 0:
+		return 0, 0, errors.New(`invalid parameter "ssl": want true, false, or JSON such as {"rejectUnauthorized":true} with its quotes, ` +
+			`which may also have verifyIdentity and a minVersion of TLSv1.2 or TLSv1.3; in place of a profile or certificates, give cacert=FILE, cert=FILE and certkey=FILE`)
+	case is(fields.RejectUnauthorized, false) && !is(fields.VerifyIdentity, true):
+		return required, minVersion, nil
+	case is(fields.VerifyIdentity, false):
+		return verifyCA, minVersion, nil
+	}
+	return verifyIdentity, minVersion, nil
 }
 
 // modeOf returns the strictest mode that the parameters ask for.
 func modeOf(params map[string]string) (tlsMode, error) {
-	var mode tlsMode
+	mode, _, _ := parseNodeTLS(params["ssl"]) // 0 without an object; parseParams has refused a bad one
 	off := false
 	for key, values := range tlsSwitches {
 		asked := values[paramKey(params[key])]
@@ -96,20 +123,55 @@ func (u mysqlURL) secure(conf *mysql.Config) error {
 	if err != nil {
 		return err
 	}
-	host, _, _ := net.SplitHostPort(conf.Addr) // a socket has none
-	t.ServerName, t.InsecureSkipVerify = cmp.Or(host, "localhost"), u.mode < verifyIdentity
-	if u.mode == verifyCA {
+	host, _, _ := net.SplitHostPort(conf.Addr)                           // a socket has none
+	t.ServerName, t.InsecureSkipVerify = cmp.Or(host, "localhost"), true // verify takes the place of the usual check
+	if u.mode >= verifyCA {
 		t.VerifyConnection = func(s tls.ConnectionState) error {
-			opts := x509.VerifyOptions{Roots: t.RootCAs, Intermediates: x509.NewCertPool()}
-			for _, cert := range s.PeerCertificates[1:] {
-				opts.Intermediates.AddCert(cert)
-			}
-			if _, err := s.PeerCertificates[0].Verify(opts); err != nil {
+			if err := verify(s.PeerCertificates, t, u.mode); err != nil {
 				return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
 			}
 			return nil
 		}
 	}
+	if _, version, err := parseNodeTLS(u.params["ssl"]); err == nil {
+		t.MinVersion = version
+	}
 	conf.TLS, conf.AllowFallbackToPlaintext = t, u.mode == preferred
 	return nil
+}
+
+var errOnlyTheName = errors.New("its authority is trusted")
+
+// verify checks the authority before the name. Package tls begins with the name, so its error does not show whether VERIFY_CA would do.
+func verify(chain []*x509.Certificate, t *tls.Config, mode tlsMode) error {
+	opts := x509.VerifyOptions{Roots: t.RootCAs, Intermediates: x509.NewCertPool()}
+	for _, cert := range chain[1:] {
+		opts.Intermediates.AddCert(cert)
+	}
+	if _, err := chain[0].Verify(opts); err != nil {
+		return err
+	}
+	if err := chain[0].VerifyHostname(t.ServerName); err != nil && mode == verifyIdentity {
+		return fmt.Errorf("%w, but %w", errOnlyTheName, err)
+	}
+	return nil
+}
+
+// certificateHelp names the remedy for a failed check of a certificate, and the strictest mode that would accept it. It returns "" for
+// other errors.
+func certificateHelp(err error) string {
+	const (
+		orMode    = "; or replace the URL's mode of TLS with ssl-mode="
+		unchecked = orMode + "REQUIRED, which encrypts but accepts any server"
+	)
+	if _, failed := errors.AsType[*tls.CertificateVerificationError](err); !failed {
+		return ""
+	}
+	if errors.Is(err, errOnlyTheName) {
+		return "connect to a name that the certificate has" + orMode + "VERIFY_CA, which checks only the authority"
+	}
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		return "renew the certificate, and check this host's clock" + unchecked
+	}
+	return "give the server's authority with cacert=FILE, and connect to a name that its certificate has" + unchecked
 }

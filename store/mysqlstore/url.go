@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -21,10 +22,10 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-// Driver returns the driver for URLs such as mysql://USER@HOST/DATABASE; see package [storeurl]. It also takes the schemes of Rails
-// and SQLAlchemy, such as mysql2 and mysql+pymysql.
+// Driver returns the driver for URLs such as mysql://USER@HOST/DATABASE; see package [storeurl]. It also takes the schemes of Rails,
+// Symfony and SQLAlchemy, such as mysql2 and mysql+pymysql.
 func Driver() storeurl.Driver {
-	schemes := []string{"mysql", "mariadb", "mysql2", "trilogy"}
+	schemes := []string{"mysql", "mariadb", "mysql2", "trilogy", "pdo-mysql", "mysqli"}
 	for _, client := range []string{"pymysql", "mysqldb", "mysqlconnector", "mariadbconnector", "aiomysql", "asyncmy", "cymysql"} {
 		schemes = append(schemes, "mysql+"+client, "mariadb+"+client)
 	}
@@ -88,7 +89,7 @@ type mysqlURL struct {
 
 var (
 	fileParams = []string{"socket", urlparams.CACert, urlparams.Cert, urlparams.CertKey}
-	ownParams  = []string{"name", "synchronous", urlparams.Format, "user", "password", "allowcleartextpasswords"}
+	ownParams  = []string{"name", "synchronous", urlparams.Format, "poll", "user", "password", "allowcleartextpasswords"}
 	// otherNames are the names that other clients give to a parameter.
 	otherNames = map[string]string{
 		"unixsocket": "socket", "socketpath": "socket", "username": "user",
@@ -98,7 +99,10 @@ var (
 	ignoredParams = strings.Fields(`charset encoding collation useunicode characterencoding binaryprefix parsetime loc timezone servertimezone
 		pool poolsize pooltimeout poolrecycle maxconnections connectionlimit checkouttimeout idletimeout reapingfrequency reconnect autoreconnect
 		maxidleconnectionlifetime maxconnectionlifetime timeout connecttimeout sockettimeout readtimeout writetimeout waittimeout
-		preparedstatements statementcachesize interpolateparams multistatements autocommit sqlmode strict localinfile allowpublickeyretrieval`)
+		preparedstatements statementcachesize interpolateparams multistatements autocommit sqlmode strict localinfile allowpublickeyretrieval
+		serverversion persistent prefersocket acquiretimeout maxidle minimumidle queuelimit waitforconnections enablekeepalive keepaliveinitialdelay
+		supportbignumbers bignumberstrings decimalnumbers datestrings jsonstrings typecast stringifyobjects rowsasarray nesttables charsetnumber
+		multiplestatements namedplaceholders maxpreparedstatements connectattributes compress debug trace`)
 )
 
 var dropSeparators = strings.NewReplacer("-", "", "_", "")
@@ -176,14 +180,20 @@ func parseParams(query string) (map[string]string, error) {
 		switch {
 		case pair == "" || slices.Contains(ignoredParams, key):
 			continue
-		case key == "sslidentity":
-			return nil, errors.New("sslidentity names a PKCS #12 file: convert it to PEM, and give cert=FILE and certkey=FILE")
+		case key == "schema" && value == "public": // left over from Prisma's template; another value may be meant to choose a store
+			continue
+		case key == "sslidentity", key == "sslpassword":
+			return nil, errors.New("sslidentity and sslpassword are for a PKCS #12 file: convert it to PEM, and give cert=FILE and certkey=FILE")
 		case !slices.Contains(ownParams, key) && !slices.Contains(fileParams, key) && tlsSwitches[key] == nil:
-			return nil, fmt.Errorf("unknown parameter %.40q: want name, format, synchronous, socket, ssl-mode, cacert, cert or certkey", name)
+			return nil, fmt.Errorf("unknown parameter %.40q: remove it, or correct it to name, format, poll, synchronous, socket, ssl-mode, cacert, cert or certkey", name)
 		case err != nil || value == "" || params[key] != "":
 			return nil, fmt.Errorf("invalid parameter %q: give it once, with a value, and write %% as %%25", name)
 		case key == "synchronous" && value != "on" && value != "off":
 			return nil, fmt.Errorf("invalid parameter %q: want on or off", name)
+		case key == "ssl" && tlsSwitches[key][paramKey(value)] == 0:
+			if _, _, err := parseNodeTLS(value); err != nil {
+				return nil, err
+			}
 		case tlsSwitches[key] != nil && tlsSwitches[key][paramKey(value)] == 0:
 			return nil, fmt.Errorf("invalid parameter %q: want one of %s", name, valuesOf(key))
 		}
@@ -194,6 +204,11 @@ func parseParams(query string) (map[string]string, error) {
 
 func optionsOf(params map[string]string) (opts Options, err error) {
 	opts = Options{Name: params["name"], Synchronous: params["synchronous"] == "on"}
+	if text := params["poll"]; text != "" {
+		if opts.poll, err = time.ParseDuration(text); err != nil || opts.poll < shortestPoll || opts.poll > longestPoll {
+			return opts, errors.New(`invalid parameter "poll": want a duration from 10ms to 1m, such as poll=2s`)
+		}
+	}
 	if text := params[urlparams.Format]; text != "" {
 		opts.format, err = urlparams.ParseFormat(url.Values{urlparams.Format: {text}})
 	}

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -30,6 +31,16 @@ var goodURLs = []struct {
 	{"mysql+pymysql://app@/shop?unix_socket=/run/my.sock&charset=utf8mb4", "app||[/run/my.sock]|shop||", preferred},
 	{"mariadb+mariadbconnector://db/shop?user=a@b&password=pw&ssl_ca=/ca.pem&ssl_check_hostname=false", "a@b|pw|[db:3306]|shop||/ca.pem", verifyCA},
 	{"mysql://app@db/shop?ssl-mode=REQUIRED", "app||[db:3306]|shop||", required},
+	{"mysql://app:!ChangeMe!@db:3306/shop?serverVersion=10.11.2-MariaDB&charset=utf8mb4", "app|!ChangeMe!|[db:3306]|shop||", preferred},
+	{"pdo-mysql://app@db/shop?serverVersion=8.0.32", "app||[db:3306]|shop||", preferred},
+	{"mysql://app@db/shop?schema=public&prefer_socket=false&pool_timeout=2", "app||[db:3306]|shop||", preferred},
+	{"mysql://app@db/shop?debug=true&timezone=-0700&multipleStatements=true&waitForConnections=true", "app||[db:3306]|shop||", preferred},
+	{`mysql://app@db/shop?ssl={"rejectUnauthorized":false}`, "app||[db:3306]|shop||", required},
+	{`mysql://app@db/shop?ssl={"rejectUnauthorized":false}&sslaccept=strict`, "app||[db:3306]|shop||", verifyIdentity},
+	{`mysql://app@db/shop?ssl={"rejectUnauthorized":false,"verifyIdentity":true}`, "app||[db:3306]|shop||", verifyIdentity},
+	{`mysql://app@db/shop?ssl={"verifyIdentity":false}`, "app||[db:3306]|shop||", verifyCA},
+	{`mysql://app@db/shop?ssl={"minVersion": "TLSv1.2", "rejectUnauthorized": true}`, "app||[db:3306]|shop||", verifyIdentity},
+	{"mysql://app@db/shop?ssl=%7B%7D&poll=2s&format=2", "app||[db:3306]|shop||", verifyIdentity},
 	{"mysql://app@db/shop?tls=false", "app||[db:3306]|shop||", disabled},
 	{`mysql://app@db/shop?ssl={"rejectUnauthorized":true}`, "app||[db:3306]|shop||", verifyIdentity},
 }
@@ -51,6 +62,7 @@ func TestURLsOfOtherClientsMeanTheSame(t *testing.T) {
 func TestURLSetsTheOptions(t *testing.T) {
 	for query, want := range map[string]Options{
 		"":                               {},
+		"poll=2s":                        {poll: 2 * time.Second},
 		"format=1":                       {format: 1},
 		"name=a&format=2&synchronous=on": {Name: "a", Synchronous: true, format: 2},
 	} {
@@ -81,6 +93,16 @@ var badURLs = map[string]string{
 	"mysql://db/shop/jobs":                                  "?name=",
 	"mysql://db/shop?names=jobs&password=hunter2":           `unknown parameter "names"`,
 	"mysql://db/shop?format=3":                              "format=1 or format=2",
+	"mysql://db/shop?poll=2":                                "poll=2s",
+	"mysql://db/shop?poll=0s":                               "10ms to 1m",
+	"mysql://db/shop?poll=1h":                               "10ms to 1m",
+	"mysql://db/shop?schema=jobs":                           "remove it",
+	"mysql://db/shop?ssl=Amazon+RDS":                        "cacert=FILE",
+	"mysql://db/shop?ssl={rejectUnauthorized:true}":         "with its quotes",
+	`mysql://db/shop?ssl={"passphrase":"hunter2"}`:          "certkey=FILE",
+	`mysql://db/shop?ssl={"minVersion":"TLSv1.4"}`:          "TLSv1.3",
+	`mysql://db/shop?ssl={}{"ca":"x"}`:                      "JSON",
+	"mysql://db/shop?ssl={}&tls=false":                      "switches TLS off",
 	"mysql://db/shop?name=":                                 "with a value",
 	"mysql://db/shop?name=a&name=b":                         "once",
 	"mysql://db/shop?name=a%27b":                            "invalid name",

@@ -105,7 +105,7 @@ func (p mysqlPacket) hideTLS() {
 }
 
 // mysqlWrite matches the statements that write.
-var mysqlWrite = regexp.MustCompile(`^(/\*.*?\*/ *)?(INSERT|UPDATE|DELETE) `)
+var mysqlWrite = regexp.MustCompile(`^(/\*.*?\*/ *)?(IF .*? THEN )?(INSERT|UPDATE|DELETE) `)
 
 // mysqlWire finds no notices, because the server sends none.
 func mysqlWire() wire {

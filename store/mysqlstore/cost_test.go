@@ -1,0 +1,117 @@
+//go:build unix
+
+package mysqlstore
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+func TestPollIsQuickOnlyAfterAChangeOrOnDemand(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		seatWatches       int64
+		poll, quiet, want time.Duration
+	}{
+		{1, 0, 0, 25 * ms}, {1, 0, time.Hour, 125 * ms}, {0, 0, 0, 250 * ms},
+		{1, 25 * ms, time.Hour, 25 * ms}, {0, 25 * ms, 0, 250 * ms},
+		{1, time.Second, 0, time.Second}, {0, time.Second, 0, time.Second},
+	} {
+		r := registers{opts: Options{poll: c.poll}}
+		r.seatWatches.Store(c.seatWatches)
+		if got := r.pause(c.quiet); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
+// A busy machine can only lower the count.
+func TestAnIdleHandleSendsFewPolls(t *testing.T) {
+	t.Parallel()
+	for params, most := range map[string]int64{"": 16, "&poll=400ms": 2} {
+		var sent atomic.Int64
+		proxy := storeenv.BalanceMySQL(t, func(_ int, statement string) string {
+			if strings.Contains(statement, literal("absent")) {
+				sent.Add(1)
+			}
+			return statement
+		}, server(t))
+		r := opened(t, proxy.URL+"?name="+rand.Text()+params).registers
+		r.seatWatches.Add(1)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		err := r.Changed(ctx, "absent", "")
+		cancel()
+		if n := sent.Load(); n > most || err == nil {
+			t.Errorf("with %q: %d polls in a second, %v; want at most %d", params, n, err, most)
+		}
+	}
+}
+
+func TestAnExhaustedQuotaIsNamedWithItsRemedy(t *testing.T) {
+	t.Parallel()
+	for quota, remedy := range map[string]string{"queries": "poll=", "updates": "TTL", "connections": "fewer processes"} {
+		name, url := isolated(t, "")
+		st := opened(t, url)
+		server(t).Must(t, "ALTER USER "+name+" WITH MAX_"+strings.ToUpper(quota)+"_PER_HOUR 3")
+		var err error
+		grant := func() error {
+			st.registers.pool.retire(st.registers.pool.generation()) // limits apply to new connections
+			_, err = st.Grant(t.Context(), time.Hour)
+			return err
+		}
+		testenv.Eventually(t, "the quota is used up", func() bool { return number(grant()) == errUserLimit })
+		wantError(t, err, store.ErrUnavailable, "hourly quota of "+quota)
+		wantError(t, err, store.ErrUnavailable, remedy)
+		_, statement, _ := strings.Cut(err.Error(), "must run: ")
+		server(t).Must(t, statement)
+		testenv.Check(t, grant())
+	}
+}
+
+func TestBinaryLogHasOnlyTheRows(t *testing.T) {
+	t.Parallel()
+	srv := mysqltest.New(t)
+	size := func() int {
+		n, err := strconv.Atoi(strings.Fields(srv.Must(t, "SHOW BINARY LOGS"))[1])
+		testenv.Check(t, err)
+		return n
+	}
+	r, book := opened(t, srv.URL()).registers, bytes.Repeat([]byte{0, 0xff}, 10000)
+	before := size()
+	if opened(t, srv.URL()); size() != before {
+		t.Errorf("a start has logged %d bytes", size()-before)
+	}
+	_, at, err := r.Load(t.Context(), regstore.Book)
+	testenv.Check(t, err)
+	at, err = r.Swap(t.Context(), regstore.Book, at, book)
+	testenv.Check(t, err)
+	before = size()
+	for _, want := range []error{nil, regstore.ErrRefused} {
+		if _, err := r.Swap(t.Context(), regstore.Book, at, book); !errors.Is(err, want) {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+	}
+	if logged := size() - before; logged > 2*len(book)+2000 {
+		t.Errorf("a swap of %d bytes and a refused one have logged %d", len(book), logged)
+	}
+}
+
+func TestAProxyMayRefuseCompoundStatements(t *testing.T) {
+	t.Parallel()
+	proxy := storeenv.BalanceMySQL(t, func(_ int, statement string) string { return strings.TrimSuffix(statement, "END IF") }, server(t))
+	st := opened(t, proxy.URL+"?name="+rand.Text())
+	testenv.Check(t, errors.Join(put(t.Context(), st, "a"), put(t.Context(), st, "b")))
+}
