@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/clock"
@@ -32,6 +34,7 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 	}
 	ctx, handle := handlestate.Ask(ctx, protocol.MemberKey(m.opts.ID))
 	if err := m.register(ctx, lease); err != nil {
+		unused.add(registration{m.instance, protocol.SessionID(lease.ID)})
 		if errors.Is(ctx.Err(), context.Canceled) {
 			m.absence.Do(m.parting, func(ctx context.Context) { m.revoke(ctx, lease.ID) })
 		} else {
@@ -116,14 +119,45 @@ func (m *Member) owner(ctx context.Context, id string) (*protocol.Member, error)
 		return nil, nil
 	}
 	owner, err := protocol.DecodeMember(e.Value)
-	if err != nil || owner.Instance == m.instance {
+	if err != nil || m.mayReplace(owner) {
 		return nil, err
 	}
 	return &owner, nil
 }
 
-// register writes members/<id> on the new lease. It replaces only the record of an earlier
-// session of this same start of the member.
+// mayReplace reports whether a record is that of an earlier session of this start, or of a session that never began.
+func (m *Member) mayReplace(owner protocol.Member) bool {
+	return owner.Instance == m.instance || unused.has(registration{owner.Instance, owner.Session})
+}
+
+// registration identifies the record that one call of register writes.
+type registration struct{ instance, session string }
+
+// unused has the last failed registrations of this process. Such a commit may have taken effect, and the revocation of its lease
+// may fail, too. A failed Join returns no member that could tell the next Join, which would take the record for a duplicate.
+var unused registrations
+
+// keptRegistrations limits unused. A record that has dropped out of it keeps its ID until its lease ends.
+const keptRegistrations = 1024
+
+type registrations struct {
+	mu   sync.Mutex
+	last []registration
+}
+
+func (r *registrations) add(one registration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last = append(r.last[max(len(r.last)+1-keptRegistrations, 0):], one)
+}
+
+func (r *registrations) has(one registration) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Contains(r.last, one)
+}
+
+// register writes members/<id> on the new lease. It replaces a record only if mayReplace agrees.
 func (m *Member) register(ctx context.Context, lease store.Lease) error {
 	key := protocol.MemberKey(m.opts.ID)
 	record := protocol.NewMember(m.opts.ID, protocol.SessionID(lease.ID), m.instance, m.opts.Endpoint, lease.TTL)
@@ -149,7 +183,7 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 		if err != nil {
 			return err
 		}
-		if owner.Instance != m.instance {
+		if !m.mayReplace(owner) {
 			return duplicate(owner)
 		}
 		cond = store.ModifiedAt(key, e.Modified)
