@@ -18,12 +18,36 @@ func (t *turn) wasTrimmed(js jobState) bool {
 	return false
 }
 
+// keptAtLeast is how many records of a job every store keeps.
+const keptAtLeast = 2
+
+// wasDisplaced reports whether later runs may have pushed out a record whose success the call has not seen. That run may be done,
+// so it must not count as lost. wasTrimmed cannot tell if the schedule was not recorded, or was replaced since.
+func (t *turn) wasDisplaced(js jobState) bool {
+	if t.seen.revision <= inherited || t.seen.record.State == Done {
+		return false
+	}
+	kept := keptRuns
+	if t.st.Capabilities().MaxTotal != 0 {
+		kept = keptAtLeast
+	}
+	for _, e := range js.scheduled {
+		if e.Created > t.seen.revision {
+			kept--
+		}
+	}
+	return kept <= 0
+}
+
 // endTrimmed ends a call whose record was trimmed.
 func (t *turn) endTrimmed() error {
 	if r := t.seen.record; r.State == Done {
 		t.last = r
 		return nil
 	}
-	return fmt.Errorf("%w for %s: the job has run for later times, and the store keeps no record of this one; compare the clocks of the hosts",
-		ErrMissed, stamp(t.at))
+	advice := "compare the clocks of the hosts"
+	if t.seen.revision != 0 {
+		advice = "see the log of " + t.seen.record.Member + " for the result"
+	}
+	return fmt.Errorf("%w for %s: the job has run for later times, and the store keeps no record of this one; %s", ErrMissed, stamp(t.at), advice)
 }

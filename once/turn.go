@@ -88,7 +88,7 @@ func (t *turn) step(ctx context.Context, js jobState) error {
 	if t.unplaced() {
 		return t.runByHand(ctx, js)
 	}
-	if js.entry == nil && t.wasTrimmed(js) {
+	if js.entry == nil && (t.wasTrimmed(js) || t.wasDisplaced(js)) {
 		return t.endTrimmed()
 	}
 	r, forgotten, err := t.forgottenRecord(ctx, js)
