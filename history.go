@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/history"
@@ -138,12 +139,17 @@ const (
 	historyRefusals = 10
 	// historyShares divides a store of limited size: the history of an election gets one share.
 	historyShares = 64
+	// A small store rewrites all its keys with each write, but concurrent commits share one. So up to historiesAtOnce
+	// histories go together, and the terms of jobs wait for runDelay: a short run then needs one commit instead of two.
+	historiesAtOnce = 128
+	runDelay        = time.Second
 )
 
 // historian records the terms of a member, apart from the protocol: it never delays the
 // beginning, the end or the hand-over of a term. A nil historian records nothing.
 type historian struct {
 	m       *Member
+	small   bool // the store has a MaxTotal
 	news    *inbox.Inbox[news]
 	pending map[string]*history.Record // by election: the terms still to be written
 	queue   []string                   // the elections of pending, in turn
@@ -156,7 +162,7 @@ type news struct {
 }
 
 func newHistorian(m *Member) *historian {
-	return &historian{m: m, news: inbox.New[news](), pending: map[string]*history.Record{}}
+	return &historian{m: m, small: m.st.Capabilities().MaxTotal != 0, news: inbox.New[news](), pending: map[string]*history.Record{}}
 }
 
 func (h *historian) began(l *Leadership) {
@@ -184,26 +190,45 @@ func (h *historian) run(over <-chan struct{}) {
 	for h.await(over) {
 		pauses := retry.Backoff{Min: reopenMin, Max: historyPause, Jitter: retry.Around}
 		for ; len(h.queue) > 0; h.take() {
-			election := h.queue[0]
-			h.queue = h.queue[1:]
-			err := h.write(ctx, election)
-			switch {
-			case err == nil:
-				delete(h.pending, election)
+			if h.writeNext(ctx) {
 				pauses.Reset()
-			case ctx.Err() != nil || final(err):
-				delete(h.pending, election)
-				if ctx.Err() != nil {
-					err = fmt.Errorf("%w: %w", ErrClosed, err)
-				}
-				h.m.trouble(election, "leave terms out of history", err)
-			default:
-				h.m.trouble(election, "write history", err)
-				h.queue = append(h.queue, election)
+			} else {
 				h.backOff(ctx, &pauses)
 			}
 		}
 	}
+}
+
+// writeNext writes the histories at the head of the queue. It returns false if one must be tried again.
+func (h *historian) writeNext(ctx context.Context) bool {
+	n := 1
+	if h.small {
+		n = min(len(h.queue), historiesAtOnce)
+	}
+	elections, errs := h.queue[:n], make([]error, n)
+	h.queue = h.queue[n:]
+	var writing sync.WaitGroup
+	for i, election := range elections {
+		writing.Go(func() { errs[i] = h.write(ctx, election) })
+	}
+	writing.Wait()
+	settled := true
+	for i, election := range elections {
+		switch err := errs[i]; {
+		case err == nil:
+			delete(h.pending, election)
+		case ctx.Err() != nil || final(err):
+			delete(h.pending, election)
+			if ctx.Err() != nil {
+				err = fmt.Errorf("%w: %w", ErrClosed, err)
+			}
+			h.m.trouble(election, "leave terms out of history", err)
+		default:
+			h.m.trouble(election, "write history", err)
+			h.queue, settled = append(h.queue, election), false
+		}
+	}
+	return settled
 }
 
 // backOff waits before the next attempt. The pause is short while the member is being closed.
@@ -220,6 +245,7 @@ func (h *historian) backOff(ctx context.Context, pauses *retry.Backoff) {
 func (h *historian) await(over <-chan struct{}) bool {
 	select {
 	case <-h.news.Ready():
+		h.gatherRuns()
 		retry.Sleep(h.m.ctx, historyDelay) // ends early when every seat has been passed on
 	case <-over:
 	}
@@ -232,10 +258,27 @@ func (h *historian) await(over <-chan struct{}) bool {
 	}
 }
 
-// take adds all new events to the terms still to be written.
-func (h *historian) take() {
+// gatherRuns waits for up to runDelay in a small store, while all events are those of jobs.
+func (h *historian) gatherRuns() {
+	if !h.small {
+		return
+	}
+	for due := time.After(runDelay); !h.take(); {
+		select {
+		case <-h.news.Ready():
+		case <-due:
+			return
+		case <-h.m.ctx.Done():
+			return
+		}
+	}
+}
+
+// take adds all new events to the terms still to be written. urgent says that one of them is not that of a job.
+func (h *historian) take() (urgent bool) {
 	for _, n := range h.news.TakeAll() {
 		l := n.term
+		urgent = urgent || !l.note.IsRun()
 		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
 		if !n.ended.IsZero() {
 			cause := said(l.Cause())
@@ -251,6 +294,7 @@ func (h *historian) take() {
 		}
 		h.pending[election].Put(t)
 	}
+	return urgent
 }
 
 // said returns the text of an error. The error may be the user's, and may panic.

@@ -41,6 +41,7 @@
 //
 // A call remembers the last record that it has written or read. If the store has lost that record, the
 // remembered one counts, and the call writes it again. Options.Previous passes that memory on to the next call.
+// But if later runs may have displaced the record, the call ends, because it may have missed a success.
 //
 // # Tries
 //
@@ -70,7 +71,8 @@
 // # The scheduler
 //
 // A Scheduler starts a call for each time of each task. Its calls share one member, and their reads share
-// requests. At most 64 campaign at a time (16 in a small store), unless a campaign takes more than a second.
+// requests. At most 64 campaign at a time (fewer in a store below 512 KiB), unless a campaign takes more than a second.
+// In a small store they take each step together, so that their commits share a write.
 //
 // Each scheduler announces itself with a key on its lease, until it stops. A hash of the job and the member
 // puts the schedulers that are not drained in an order. The first one campaigns at once, and each further one

@@ -17,8 +17,6 @@ import (
 const (
 	// shortestPause is the pause between two rounds of a poller after a change.
 	shortestPause = 50 * time.Millisecond
-	// callsPerRead is how many calls share a request. Their keys fit into one transaction of etcd.
-	callsPerRead = 30
 	// queuedPause is the shortest time between two reads for a call that waits for a slot. Every start begins a round, so many jobs
 	// that are due together would cost the square of their number.
 	queuedPause = time.Second
@@ -32,8 +30,9 @@ var errGroup = invalid("the name belongs to a group of shards; give the job anot
 type poller struct {
 	st         store.Store
 	heartbeat  time.Duration
-	shared     store.Query // a part of every request
-	persistent bool        // it retries after all errors that may pass, also if no read has succeeded
+	gather     time.Duration // see width
+	shared     store.Query   // a part of every request
+	persistent bool          // it retries after all errors that may pass, also if no read has succeeded
 	report     func(error)
 	listed     func(*store.Listing) // if not nil, it gets each listing before the calls do
 	wake       chan struct{}
@@ -117,7 +116,9 @@ func (p *poller) run(ctx context.Context) {
 	for {
 		select {
 		case <-p.wake:
-			pauses.Reset()
+			if pauses.Reset(); due == nil && p.gather > 0 {
+				retry.Sleep(ctx, p.gather)
+			}
 		case <-due:
 		case <-ctx.Done():
 			return
@@ -155,7 +156,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 	active := slices.DeleteFunc(slices.Collect(maps.Keys(interests)), func(s *subscription) bool {
 		return interests[s].paused || interests[s].queued && now.Sub(s.readAt) < queuedPause
 	})
-	for some := range slices.Chunk(active, callsPerRead) {
+	for some := range slices.Chunk(active, widthOf(p.st).polls) {
 		q := store.Query{Keys: slices.Clone(p.shared.Keys), Prefixes: p.shared.Prefixes}
 		for _, s := range some {
 			q.Keys = append(q.Keys, interests[s].record, protocol.SeatKey(s.job))

@@ -123,7 +123,7 @@ func tail(text string) string {
 // callWork calls the user's function. A panic is a failure, and not a lost run. So is the time limit.
 func (t *turn) callWork(ctx context.Context, r *Record) error {
 	note := history.NoteIn(t.term.Context())
-	note.Keep()
+	note.KeepRun()
 	if t.opts.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.opts.Timeout, ErrTimeout)

@@ -20,7 +20,7 @@ const (
 	// stepIn is how long a replica leaves a free seat to each replica that comes before it, and maxRank is
 	// the most replicas for which it waits.
 	stepIn, maxRank = 2 * time.Second, 3
-	// longestStart is how long a campaign counts against maxStarts. One that is stuck must not keep other
+	// longestStart is how long a campaign counts against width.starts. One that is stuck must not keep other
 	// jobs from beginning.
 	longestStart = time.Second
 )

@@ -17,9 +17,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// maxStarts and maxRegisters are how many calls of a scheduler campaign, or record their schedules, at a time.
-// Each candidate takes room, so fewer campaign in a small store.
-const maxStarts, maxSmallStarts, maxRegisters = 64, 16, 2
+// maxLooks is how many audits of a scheduler read the store at a time.
+const maxLooks = 2
 
 // replica is a Scheduler during one call of Run.
 type replica struct {
@@ -47,27 +46,21 @@ type replica struct {
 func newReplica(stop context.Context, s *Scheduler) *replica {
 	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", "read runs")}
 	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), trouble.report)
-	poller.persistent = true
-	starts := maxStarts
-	if s.st.Capabilities().MaxTotal != 0 {
-		starts = maxSmallStarts
-	}
+	w := widthOf(s.st)
+	poller.persistent, poller.gather = true, w.gather
 	r := &replica{
 		Scheduler: s, stop: stop, poller: poller, trouble: trouble,
-		starts: make(chan struct{}, starts), registers: make(chan struct{}, maxRegisters),
+		starts: make(chan struct{}, w.starts), registers: make(chan struct{}, w.registers),
 		rosters: make(chan *roster), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}
-	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1.0 / turnsPerRead }
+	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1 / float64(w.turns) }
 	r.peers.Store(new(map[string]peer))
 	r.requests.Store(new([]string))
 	r.settled.Store(new(settlement))
 	r.memory.last = map[string]rememberedRun{}
-	r.audits.doubts, r.looks = map[string]doubt{}, make(chan struct{}, maxRegisters)
+	r.audits.doubts, r.looks = map[string]doubt{}, make(chan struct{}, maxLooks)
 	return r
 }
-
-// turnsPerRead is how many calls read their jobs in one request. Their keys fit into one transaction of etcd.
-const turnsPerRead = 16
 
 // listTogether gives each query the listing of all.
 func (r *replica) listTogether(ctx context.Context, queries []store.Query) ([]store.Listing, error) {

@@ -10,6 +10,7 @@ import (
 type Note struct {
 	began func()
 	kept  atomic.Bool
+	run   atomic.Bool
 	cause atomic.Pointer[string]
 }
 
@@ -45,6 +46,17 @@ func (n *Note) Keep() {
 		n.began()
 	}
 }
+
+// KeepRun is Keep for a run of a job. The run has a record of its own, so its term may be written later.
+func (n *Note) KeepRun() {
+	if n != nil {
+		n.run.Store(true)
+		n.Keep()
+	}
+}
+
+// IsRun reports whether KeepRun was called.
+func (n *Note) IsRun() bool { return n != nil && n.run.Load() }
 
 // Kept reports whether the history records the term.
 func (n *Note) Kept() bool { return n == nil || n.kept.Load() }
