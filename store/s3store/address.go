@@ -22,6 +22,7 @@ var (
 	bucketPattern = pattern(`^[a-zA-Z0-9][-_.a-zA-Z0-9]{1,61}[a-zA-Z0-9]$`)
 	namePattern   = pattern(`^[-_a-zA-Z0-9][-_.a-zA-Z0-9]*(/[-_a-zA-Z0-9][-_.a-zA-Z0-9]*)*$`)
 	regionPattern = pattern(`^[-_a-zA-Z0-9]{1,63}$`)
+	kmsKeyPattern = pattern(`^[-_.:/a-zA-Z0-9]+$`)
 	hostPattern   = pattern(`^[-_.a-z0-9]+$|^[.:a-f0-9]+$`)
 )
 
@@ -33,6 +34,9 @@ func pattern(expr string) func() *regexp.Regexp {
 // longestName leaves room for the name of a register in a key, which has at most 1024 bytes.
 const longestName = 500
 
+// withKMS is the encryption with a key of KMS.
+const withKMS = "aws:kms"
+
 func checkNames(bucket string, opts Options) error {
 	switch name, region := opts.Name, opts.Region; {
 	case !bucketPattern().MatchString(bucket):
@@ -43,8 +47,12 @@ func checkNames(bucket string, opts Options) error {
 		return fmt.Errorf("invalid name of a store %.100q: use letters, digits, -, _ and ., with / between folders, and at most %d characters", name, longestName)
 	case region != "" && !regionPattern().MatchString(region):
 		return fmt.Errorf("invalid region %.70q: want a name such as eu-west-1", region)
-	case !slices.Contains([]string{"", "AES256", "aws:kms"}, opts.Encryption):
+	case !slices.Contains([]string{"", "AES256", withKMS}, opts.Encryption):
 		return fmt.Errorf("invalid encryption %.40q: want AES256 or aws:kms", opts.Encryption)
+	case opts.KMSKeyID != "" && !kmsKeyPattern().MatchString(opts.KMSKeyID):
+		return errors.New("invalid KMS key: want its ARN, its ID, or alias/NAME")
+	case opts.KMSKeyID != "" && opts.Encryption == "AES256":
+		return errors.New("the encryption AES256 uses no KMS key: remove one of them")
 	}
 	return nil
 }
@@ -58,7 +66,7 @@ func cleanEndpoint(text string) (string, error) {
 	}
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !hostPattern().MatchString(u.Hostname()) ||
 		u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-		return "", errors.New("invalid endpoint: want https://HOST[:PORT] or http://HOST[:PORT], without keys and without the bucket")
+		return "", errors.New("invalid endpoint: want https://HOST[:PORT] or http://HOST[:PORT], without keys and without the bucket in the path")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }
@@ -67,6 +75,7 @@ func cleanEndpoint(text string) (string, error) {
 type address struct {
 	bucket          string
 	endpoint        string // empty: Amazon S3
+	hosted          bool   // the host of the endpoint names the bucket
 	fips, dualStack bool
 }
 
@@ -98,6 +107,9 @@ func addressOf(ctx context.Context, bucket, endpoint string, conf aws.Config) (a
 
 // url returns the URL of an object.
 func (a address) url(region, key string) string {
+	if a.hosted {
+		return a.endpoint + "/" + key
+	}
 	if a.endpoint != "" {
 		return a.endpoint + "/" + a.bucket + "/" + key
 	}

@@ -37,6 +37,7 @@ type client struct {
 	address
 	folder     string // with the slash
 	encryption string
+	kmsKey     string
 	keys       *keys
 	signer     *v4.Signer
 	conns      *silence.Transport
@@ -49,6 +50,7 @@ type client struct {
 // request reads an object, or changes it under a condition. So at most one copy of it can take effect.
 type request struct {
 	method, name    string
+	path            string // instead of name: the rest of the URL after the endpoint
 	condition, etag string // a header and its value
 	body            []byte
 }
@@ -77,7 +79,14 @@ func (a answer) is(codes ...string) bool { return slices.Contains(codes, a.Code)
 // absent reports whether the object does not exist. The 404 of a proxy says nothing about that.
 func (a answer) absent() bool { return a.status == http.StatusNotFound && a.is("NoSuchKey") }
 
-func (a answer) throttled() bool { return a.status == http.StatusTooManyRequests || a.is("SlowDown") }
+// forbidden reports whether a policy refuses the request. A refusal by KMS does not count: the object exists then.
+func (a answer) forbidden() bool {
+	return a.status == http.StatusForbidden && a.is("AccessDenied") && !strings.Contains(strings.ToLower(a.Message), "kms:")
+}
+
+func (a answer) throttled() bool {
+	return a.status == http.StatusTooManyRequests || a.is("SlowDown", "KMS.ThrottlingException")
+}
 
 func (a answer) badKeys() bool {
 	return a.is("ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId", "InvalidAccessKeyId", "SignatureDoesNotMatch")
@@ -147,7 +156,11 @@ func (c *client) followRegion(a answer, used string) bool {
 func (c *client) send(ctx context.Context, q request, keys aws.Credentials, region string) (answer, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTime, errSilent)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, q.method, c.url(region, c.folder+q.name), bytes.NewReader(q.body))
+	url := c.url(region, c.folder+q.name)
+	if q.path != "" {
+		url = c.endpoint + q.path
+	}
+	req, err := http.NewRequestWithContext(ctx, q.method, url, bytes.NewReader(q.body))
 	if err != nil {
 		return answer{}, err
 	}
@@ -160,6 +173,9 @@ func (c *client) send(ctx context.Context, q request, keys aws.Credentials, regi
 		req.Header.Set("Content-Type", "application/octet-stream")
 		if c.encryption != "" {
 			req.Header.Set("X-Amz-Server-Side-Encryption", c.encryption)
+		}
+		if c.kmsKey != "" {
+			req.Header.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", c.kmsKey)
 		}
 	}
 	sum := sha256.Sum256(q.body)

@@ -138,9 +138,13 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(404, []byte("<Error><Code>NoSuchKey</Code></Error>"))
 	f.Add(400, []byte("<Error><Code>AuthorizationHeaderMalformed</Code><Message>a\nb</Message><Region>eu-west-1</Region></Error>"))
 	f.Add(301, []byte("<Error><Region>example.com/</Region></Error>"))
+	f.Add(200, []byte("<ListBucketResult><Name>app</Name></ListBucketResult>"))
 	f.Add(200, wrap([]byte("value")))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		c, a := &client{address: address{bucket: "app"}}, answer{status: status, fault: parseFault(body)}
+		c, a := &client{address: address{bucket: "app"}}, answer{status: status, body: body, fault: parseFault(body)}
+		if root := a.document(); !strings.Contains(string(body), root) || root != "" && status != http.StatusOK {
+			t.Errorf("%q with the status %d is the document %q", body, status, root)
+		}
 		if text := c.explain(request{}, a).Error(); len(text) > 4000 || strings.ContainsAny(text, "\n\r\x1b") {
 			t.Errorf("the error is %q", text)
 		}

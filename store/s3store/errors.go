@@ -1,6 +1,7 @@
 package s3store
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -53,7 +54,7 @@ const unfitHelp = "two members could lead, so use a server with conditional writ
 
 // explain turns an answer that the caller has not expected into an error.
 func (c *client) explain(q request, a answer) error {
-	what := fmt.Sprintf("%s %s/%s%s: status %d", q.method, c.bucket, c.folder, q.name, a.status)
+	what := fmt.Sprintf("%s %s: status %d", q.method, cmp.Or(q.path, c.bucket+"/"+c.folder+q.name), a.status)
 	if a.Code != "" {
 		what += fmt.Sprintf(" %.300q", a.Code+": "+a.Message)
 	}
@@ -77,9 +78,9 @@ func (c *client) explain(q request, a answer) error {
 	case a.status == http.StatusForbidden, a.status == http.StatusUnauthorized:
 		e.kind, e.help = store.ErrDenied, fmt.Sprintf("the policy must allow s3:GetObject, s3:PutObject and s3:DeleteObject on arn:aws:s3:::%s/%s*, "+
 			"and s3:ListBucket on arn:aws:s3:::%[1]s", c.bucket, c.folder)
-		if q.method == http.MethodPut && c.encryption == "" {
-			e.help += "; if it demands encryption, add sse=AES256 or sse=aws:kms"
-		}
+		e.help += c.encryptionHelp(q)
+	case strings.HasPrefix(a.Code, "KMS."):
+		e.atStart, e.help = store.ErrInvalid, "kms_key_id= or the bucket must name a key that is enabled, and in the bucket's region"
 	case a.status == http.StatusRequestEntityTooLarge, a.is("EntityTooLarge"):
 		e.kind, e.help = store.ErrTooLarge, fmt.Sprintf("let the server and its proxies accept %d bytes", headerSize+limit)
 	case a.Code == "":
@@ -92,6 +93,23 @@ func (c *client) explain(q request, a answer) error {
 	}
 	return e
 }
+
+// encryptionHelp continues the remedy for a request that a policy refuses.
+func (c *client) encryptionHelp(q request) string {
+	switch {
+	case c.kmsKey != "":
+		return "; it must also allow kms:GenerateDataKey and kms:Decrypt on the key, and may demand the key's full ARN in kms_key_id="
+	case q.method != http.MethodPut:
+		return ""
+	case c.encryption == withKMS:
+		return "; " + defaultKeyHelp
+	case c.encryption == "":
+		return "; if it demands encryption, add sse=AES256, or kms_key_id=ARN for a key of KMS"
+	}
+	return "; if it demands a key of KMS, replace sse= with kms_key_id=ARN"
+}
+
+const defaultKeyHelp = "sse=aws:kms alone selects the key alias/aws/s3, and not the bucket's own: name the key that you mean with kms_key_id="
 
 // unknown is the error of a write of which a copy may have taken effect. It does not wrap err, whose kind may deny that.
 func unknown(err error) error {

@@ -69,6 +69,34 @@ func TestAPolicyThatDemandsEncryption(t *testing.T) {
 	testenv.CloseAtEnd(t, st)
 }
 
+func TestAPolicyThatDemandsAKey(t *testing.T) {
+	t.Parallel()
+	const key = "arn:aws:kms:eu-west-1:111122223333:key/1234abcd"
+	opts := at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		named := r.Header.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id")
+		switch {
+		case named == "alias/absent":
+			refuse(w, http.StatusBadRequest, "KMS.NotFoundException")
+		case r.Method == http.MethodPut != (named == key && r.Header.Get("X-Amz-Server-Side-Encryption") == "aws:kms"):
+			refuse(w, http.StatusForbidden, "AccessDenied")
+		default:
+			pass.ServeHTTP(w, r)
+		}
+	}))
+	for _, opts.Encryption = range []string{"", "AES256", "aws:kms"} {
+		openFails(t, opts, store.ErrDenied, "kms_key_id=")
+	}
+	opts.KMSKeyID = "alias/other"
+	openFails(t, opts, store.ErrDenied, "kms:GenerateDataKey", "full ARN")
+	opts.KMSKeyID = "alias/absent"
+	openFails(t, opts, store.ErrInvalid, "a key that is enabled")
+	st, err := OpenURL(t.Context(), "s3://app/"+opts.Name+"?kms_key_id="+key+"&endpoint="+opts.Endpoint)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+	warns(t, st, "")
+	warns(t, opened(t, Options{Name: opts.Name, Endpoint: server(t).Endpoint(), Encryption: "aws:kms"}), "not the bucket's own")
+}
+
 func TestAPrivateAuthority(t *testing.T) {
 	certs, err := testenv.NewCerts(t.TempDir())
 	testenv.Check(t, err)

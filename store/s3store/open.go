@@ -14,6 +14,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -26,12 +27,15 @@ type Options struct {
 	// Name of the store, and of the folder with its objects, such as "locks/jobs". Letters, digits, "-", "_", "." and "/" are allowed.
 	// Default "tenure".
 	Name string
-	// Endpoint is the URL of a server other than Amazon S3, such as "https://objects.example:9000". Default: that of Config.
+	// Endpoint is the URL of a server other than Amazon S3, such as "https://objects.example:9000". Its host may begin with
+	// the bucket. Default: that of Config.
 	Endpoint string
 	// Region of the bucket. Default: that of Config, or us-east-1. If the server names another one, the store uses that.
 	Region string
 	// Encryption is "AES256" or "aws:kms", for a bucket whose policy demands that each write asks for it. Default: that of the bucket.
 	Encryption string
+	// KMSKeyID is the ARN, ID or alias of the key that each write names. It implies "aws:kms", which alone selects the key aws/s3.
+	KMSKeyID string
 	// Config gives the credentials and the HTTP client. Default: the variables, files and roles that AWS's own tools use.
 	Config *aws.Config
 
@@ -46,16 +50,33 @@ type Store struct {
 }
 
 // Warning says what in the configuration of the bucket costs money or data; see [store.Warning].
-func (s *Store) Warning() string { return aws.ToString(s.registers.probed.Load()) }
+func (s *Store) Warning() string {
+	if text := recheck.Join(s.registers.misplaced, aws.ToString(s.registers.probed.Load())); text != "" {
+		return recheck.Join("s3: "+text, s.Store.Warning())
+	}
+	return s.Store.Warning()
+}
 
 // Open opens a store in a bucket that exists. It first probes the server with a few writes, and returns [store.ErrUnsupported] if
 // the server ignores their conditions. Only [store.ErrUnavailable] is worth another try. For a URL of the command tenure, call [OpenURL].
 func Open(ctx context.Context, bucket string, opts Options) (*Store, error) {
-	r, err := connect(ctx, bucket, opts)
+	r, err := find(ctx, bucket, opts, false)
 	if err != nil {
 		return nil, err
 	}
 	return r.open(ctx, false)
+}
+
+// find returns the registers of a store.
+func find(ctx context.Context, bucket string, opts Options, readOnly bool) (*registers, error) {
+	r, err := connect(ctx, bucket, opts)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.locate(ctx, readOnly); err != nil {
+		return nil, errors.Join(r.atStart(err), r.Close())
+	}
+	return r, nil
 }
 
 // open returns a store over the registers. A store that only reads leaves the probe to its first write.
@@ -90,6 +111,9 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 		return nil, err
 	}
 	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, signer: v4.NewSigner(), conns: &silence.Transport{}}
+	if opts.KMSKeyID != "" {
+		c.encryption, c.kmsKey = withKMS, opts.KMSKeyID
+	}
 	if c.address, err = addressOf(ctx, bucket, opts.Endpoint, conf); err != nil {
 		return nil, err
 	}

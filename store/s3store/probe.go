@@ -109,8 +109,8 @@ func (r *registers) warning(written http.Header) string {
 	if written.Get("X-Amz-Expiration") != "" {
 		all = append(all, fmt.Sprintf("a lifecycle rule of the bucket %s deletes current objects, so it can delete the store: exempt %s", r.bucket, r.folder))
 	}
-	if len(all) == 0 {
-		return ""
+	if r.encryption == withKMS && r.kmsKey == "" {
+		all = append(all, defaultKeyHelp)
 	}
-	return "s3: " + strings.Join(all, "; ")
+	return strings.Join(all, "; ")
 }

@@ -37,7 +37,8 @@ const (
 // registers are the objects of a folder. A version is an ETag.
 type registers struct {
 	*client
-	bookFormat int // see regstore.Options
+	bookFormat int    // see regstore.Options
+	misplaced  string // the warning of locate
 
 	probed   atomic.Pointer[string] // the warning of the last write; nil until a probe has passed
 	opened   atomic.Bool            // a store over the registers has worked
@@ -57,6 +58,8 @@ func wrap(value []byte) []byte {
 func unwrap(key string, object []byte) ([]byte, error) {
 	rest, ours := bytes.CutPrefix(object, []byte(magic))
 	switch {
+	case string(object) == signpost:
+		return nil, errSignpost(key)
 	case ours && len(object) >= headerSize && !bytes.HasPrefix(rest, []byte(format)):
 		return nil, fmt.Errorf("%w: s3: the object %s has a newer format; upgrade this program", store.ErrUnsupported, key)
 	case !ours || len(object) < headerSize || len(object) > headerSize+limit:

@@ -33,14 +33,15 @@ func OpenURL(ctx context.Context, url string) (*Store, error) {
 type opener struct{ kept sync.Map }
 
 func (o *opener) open(ctx context.Context, text string, how storeurl.Options) (store.Store, error) {
-	kept, _ := o.kept.Load(text)
+	key := [2]any{text, how.ReadOnly} // a reader leaves the place of a new store undecided
+	kept, _ := o.kept.Load(key)
 	r, ok := kept.(*registers)
 	if !ok || !how.Frugal {
 		bucket, opts, _, err := parseURL(text)
 		if err != nil {
 			return nil, err
 		}
-		if r, err = connect(ctx, bucket, opts); err != nil {
+		if r, err = find(ctx, bucket, opts, how.ReadOnly); err != nil {
 			return nil, err
 		}
 	}
@@ -49,7 +50,7 @@ func (o *opener) open(ctx context.Context, text string, how storeurl.Options) (s
 		return nil, err
 	}
 	if how.Frugal {
-		o.kept.Store(text, r)
+		o.kept.Store(key, r)
 	}
 	return st, nil
 }
@@ -64,7 +65,7 @@ func spellURL(text string) (string, error) {
 	return strings.TrimSuffix("s3://"+bucket+"/"+opts.Name+"?"+query, "?"), nil
 }
 
-var knownParams = []string{"endpoint", "region", "sse", urlparams.Format, urlparams.CACert, urlparams.Cert, urlparams.CertKey}
+var knownParams = []string{"endpoint", "region", "sse", "kms_key_id", urlparams.Format, urlparams.CACert, urlparams.Cert, urlparams.CertKey}
 
 // parseURL drops the errors of package url, because they may quote a secret.
 func parseURL(text string) (bucket string, opts Options, params url.Values, err error) {
@@ -81,10 +82,10 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 	for name, values := range params {
 		if !slices.Contains(knownParams, name) || len(values) != 1 || values[0] == "" {
 			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, format=2, sse=ENCRYPTION, "+
-				"cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
+				"kms_key_id=ARN, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
 		}
 	}
-	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse")}
+	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse"), KMSKeyID: params.Get("kms_key_id")}
 	if opts.format, err = urlparams.ParseFormat(params); err != nil {
 		return "", opts, nil, err
 	}
