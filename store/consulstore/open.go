@@ -41,7 +41,7 @@ type Store struct {
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return s.settings.Warning() }
+func (s *Store) Warning() string { return recheck.Join(s.settings.Warning(), s.Store.Warning()) }
 
 // Open opens a store through an agent of Consul, which is a client or a server. The address is HOST:PORT, http://HOST:PORT,
 // https://HOST:PORT or unix://PATH; by default it comes from CONSUL_HTTP_ADDR, or is localhost:8500. Open fails if the agent does not

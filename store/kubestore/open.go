@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/transport"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -43,7 +44,7 @@ type Store struct {
 }
 
 // Warning says what the role of this client lacks; see [store.Warning].
-func (s *Store) Warning() string { return s.objects.warning() }
+func (s *Store) Warning() string { return recheck.Join(s.objects.warning(), s.Store.Warning()) }
 
 // Open opens a store. It fails if the API server does not answer, or refuses this client. A client that may only read can open
 // a store. Open also tries the rights that a member needs, with requests that change nothing; if one is missing, tenure.Join fails.

@@ -42,7 +42,9 @@ type Store struct {
 }
 
 // Warning says what in the address, the rights or the configuration of the stream can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return recheck.Join(s.warning, s.settings.Warning()) }
+func (s *Store) Warning() string {
+	return recheck.Join(s.warning, s.settings.Warning(), s.Store.Warning())
+}
 
 // Grant implements store.Store. It fails if the server refuses the store its first consumer. Open does not, because a program that
 // only changes a key needs none.

@@ -37,7 +37,13 @@ func (s Store) form() form {
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return recheck.Join(s.warning, s.settings.Warning()) }
+func (s *Store) Warning() string {
+	warning := recheck.Join(s.warning, s.settings.Warning())
+	if s.Store == nil {
+		return warning
+	}
+	return recheck.Join(warning, s.Store.Warning())
+}
 
 // Commit implements store.Store.
 func (s Store) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {

@@ -36,7 +36,7 @@ func (p *Process) StoreURL() string {
 
 // WorkName returns the guard.StopCommand.Work of an election.
 func (p *Process) WorkName(election string) string {
-	return storeurl.Redacted(stores.WithoutFormat(p.StoreURL())) + "\n" + election
+	return storeurl.Redacted(stores.WithoutTuning(p.StoreURL())) + "\n" + election
 }
 
 // Attend gives c the stop command of w, and reports for as long as the work does not stop. Call ended when c has ended or has failed

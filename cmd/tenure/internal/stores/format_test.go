@@ -13,7 +13,7 @@ import (
 // smallURLs end where a parameter may follow.
 var smallURLs = []string{
 	"kube://a/b?kubeconfig=/absent&", "consul://127.0.0.1:1/b?", "nats://127.0.0.1:1/b?replicas=3&", "redis://127.0.0.1:1/?key=b&",
-	"s3://bucket/b?endpoint=http://127.0.0.1:1&region=r&",
+	"s3://bucket/b?endpoint=http://127.0.0.1:1&region=r&", "mysql://app@127.0.0.1:1/app?",
 }
 
 func TestTheFormatReachesChildrenButDoesNotNameTheStore(t *testing.T) {
@@ -21,8 +21,8 @@ func TestTheFormatReachesChildrenButDoesNotNameTheStore(t *testing.T) {
 	for _, url := range smallURLs {
 		without := Absolute(url[:len(url)-1])
 		for _, format := range []string{"format=1", "format=2"} {
-			if with := Absolute(url + format); !strings.Contains(with, format) || WithoutFormat(with) != without {
-				t.Errorf("%s%s is spelled %s, and compared as %s; want %s", url, format, with, WithoutFormat(with), without)
+			if with := Absolute(url + format); !strings.Contains(with, format) || WithoutTuning(with) != without {
+				t.Errorf("%s%s is spelled %s, and compared as %s; want %s", url, format, with, WithoutTuning(with), without)
 			}
 		}
 	}

@@ -57,10 +57,12 @@ func Absolute(url string) string {
 	return spelled
 }
 
-// WithoutFormat returns an absolute URL without format=, which does not choose the store. Use it to compare URLs.
-func WithoutFormat(spelled string) string {
+// WithoutTuning returns an absolute URL without format= and poll=, which do not choose the store. Use it to compare URLs.
+func WithoutTuning(spelled string) string {
 	place, query, _ := strings.Cut(spelled, "?")
-	params := slices.DeleteFunc(strings.Split(query, "&"), func(param string) bool { return strings.HasPrefix(param, "format=") })
+	params := slices.DeleteFunc(strings.Split(query, "&"), func(param string) bool {
+		return strings.HasPrefix(param, "format=") || strings.HasPrefix(param, "poll=")
+	})
 	return strings.TrimSuffix(place+"?"+strings.Join(params, "&"), "?")
 }
 

@@ -97,7 +97,7 @@ func (f *moveFlags) move(cmd *cobra.Command, names []string) error {
 		return err
 	}
 	defer func() { _ = to.Close() }() // as above
-	if stores.WithoutFormat(fromURL) == stores.WithoutFormat(toURL) {
+	if stores.WithoutTuning(fromURL) == stores.WithoutTuning(toURL) {
 		return fmt.Errorf("%s is both the old store and the new one", storeurl.Redacted(toURL))
 	}
 	if len(names) == 0 {
