@@ -12,6 +12,8 @@ const mask = "xxxxx"
 var (
 	// secretParameter matches a password among the parameters of a URL.
 	secretParameter = regexp.MustCompile(`(?i)([?&;][a-z_]*(?:password|token|secret[a-z_]*|client_key|server_key)=)([^&]*)`)
+	// secretTLS matches the JSON of Node's clients for TLS, if it has a private key or its passphrase.
+	secretTLS = regexp.MustCompile(`(?i)([?&]ssl=)((?:\{|%7B)[^&@]*(?:key|passphrase|pfx)[^&]*)`)
 	// userInfo matches the user and the password of a URL in a message.
 	userInfo   = regexp.MustCompile(`(://[^:/@\s]*:)[^@\s]*@`)
 	natsScheme = regexp.MustCompile(`(?i)(nats|tls)://$`)
@@ -34,6 +36,7 @@ func URL(url string) string {
 func Message(text string) string {
 	text = userInfo.ReplaceAllString(text, "${1}"+mask+"@")
 	text = secretParameter.ReplaceAllString(text, "${1}"+mask)
+	text = secretTLS.ReplaceAllString(text, "${1}"+mask)
 	return secretSetting.ReplaceAllString(text, "${1}"+mask)
 }
 
@@ -57,6 +60,7 @@ func split(url string) (redacted string, secrets []string) {
 	// A password may contain any character, even one that would end the host. So it ends at the last "@".
 	whole := rest
 	hide(secretParameter)
+	hide(secretTLS)
 	if user, password, _ := strings.Cut(whole, ":"); strings.Count(rest, "@") < strings.Count(whole, "@") && noPort.MatchString(ipv6.ReplaceAllString(whole, "")) {
 		return scheme + user + ":" + mask, append(secrets, password) // the password itself looks like a parameter
 	}

@@ -22,3 +22,16 @@ func TestMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysInTheJSONForTLSAreHidden(t *testing.T) {
+	const start = "mysql://db/shop?ssl="
+	for ssl, want := range map[string]string{
+		`{"passphrase":"hunter2"}&name=a`: "xxxxx&name=a",
+		`%7B%22key%22:%22hunter2%22%7D`:   "xxxxx",
+		`{"rejectUnauthorized":true}`:     `{"rejectUnauthorized":true}`,
+	} {
+		if url, message := redact.URL(start+ssl), redact.Message(start+ssl); url != start+want || message != url {
+			t.Errorf("%s: %s, and in a message %s", ssl, url, message)
+		}
+	}
+}
