@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -25,12 +27,14 @@ const (
 // mix has three schedulers and a host that calls Do, for the same jobs.
 type mix struct {
 	t    *testing.T
-	st   *memstore.Store
+	st   store.Store // the operator's handle
+	open func() store.Store
 	live sync.WaitGroup
 
 	mu       sync.Mutex
-	works    map[string]string // the host, by job
-	done     map[string]int    // successes that calls have reported as their own, by job and time
+	works    map[string]string       // the host, by job
+	done     map[string]int          // successes that calls have reported as their own, by job and time
+	tokens   map[string]tenure.Token // of the last run, by job and time
 	repeated int
 }
 
@@ -48,17 +52,41 @@ func TestSchedulersAndCallsUnderRandomFaults(t *testing.T) {
 	seeds.Each(t, seeds.Count(3), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
-			m := &mix{t: t, st: memstore.New(), works: map[string]string{}, done: map[string]int{}}
-			m.run(rand.New(rand.NewPCG(seed, 0)))
+			st := memstore.New()
+			if m := runMix(t, seed, mixTimes, func() store.Store { return st.Open() }); m.repeated == 0 {
+				t.Error("no fault has cut off a run")
+			}
 		})
 	})
 }
 
-func (m *mix) run(random *rand.Rand) {
+// The same faults meet shared swaps, which are slow, lose replies, and outlast their callers. The seed chooses the format.
+func TestSchedulersAndCallsUnderRandomFaultsInASmallStore(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			b := newBucket(60 * time.Millisecond) // with the default TTL, 300 ms would be as slow
+			b.lossEvery = 11
+			defer b.live.Wait()
+			runMix(t, seed, mixTimes/6, func() store.Store { return b.open(1 + int(seed%2)) }) // polls make each time costly
+		})
+	})
+}
+
+func runMix(t *testing.T, seed uint64, times int, open func() store.Store) *mix {
+	m := &mix{t: t, st: open(), open: open, works: map[string]string{}, done: map[string]int{}, tokens: map[string]tenure.Token{}}
+	defer m.st.Close()
+	m.run(rand.New(rand.NewPCG(seed, 0)), times)
+	return m
+}
+
+func (m *mix) run(random *rand.Rand, times int) {
 	ctx, first := m.t.Context(), time.Now().Add(mixPeriod)
 	pass(mixPeriod / 2)
 	hosts := []*mixHost{m.start("a"), m.start("b"), m.start("c"), m.start("do")}
-	for i := range mixTimes {
+	for i := range times {
 		pass(time.Until(first.Add(time.Duration(i)*mixPeriod + time.Duration(random.IntN(3000)-500)*time.Millisecond)))
 		n := random.IntN(len(hosts))
 		h, lasts := hosts[n], time.Duration(random.IntN(8000))*time.Millisecond
@@ -77,34 +105,31 @@ func (m *mix) run(random *rand.Rand) {
 			time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 3}))
 			time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Count: 2, Delay: time.Second}))
 		case 4:
-			noError(m.t, tenure.Drain(ctx, m.st, h.name, tenure.Reason{}))
+			noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Drain(ctx, m.st, h.name, tenure.Reason{}) }, nil))
 			pass(lasts)
-			noError(m.t, tenure.Undrain(ctx, m.st, h.name))
+			noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Undrain(ctx, m.st, h.name) }, nil))
 		}
 	}
-	pass(time.Until(first.Add(mixTimes*mixPeriod - 6*time.Second)))
+	pass(time.Until(first.Add(time.Duration(times)*mixPeriod - 6*time.Second)))
 	for _, h := range hosts {
 		h.stop()
 	}
 	m.live.Wait()
 	for _, job := range jobNames(mixJobs) {
 		records, err := once.Records(ctx, m.st, job)
-		if err != nil || len(records) != mixTimes {
-			m.t.Errorf("%s has %d records, want %d; %v", job, len(records), mixTimes, err)
+		if err != nil || len(records) != times {
+			m.t.Errorf("%s has %d records, want %d; %v", job, len(records), times, err)
 		}
 		for _, r := range records {
-			if n := m.done[fmt.Sprint(job, r.At)]; r.State != once.Done || n > 1 {
+			if n := m.done[fmt.Sprint(job, r.At)]; r.State != once.Done || n > 1 || r.Token != m.tokens[fmt.Sprint(job, r.At)] {
 				m.t.Errorf("%s: %+v, with %d successes", job, r, n)
 			}
 		}
 	}
-	if m.repeated == 0 {
-		m.t.Error("no fault has cut off a run")
-	}
 }
 
 func (m *mix) start(name string) *mixHost {
-	h := &mixHost{name: name, st: faultstore.New(m.st.Open())}
+	h := &mixHost{name: name, st: faultstore.New(m.open())}
 	var ctx, alive context.Context
 	ctx, h.stop = context.WithCancel(m.t.Context())
 	alive, h.kill = context.WithCancel(m.t.Context())
@@ -165,12 +190,15 @@ func (m *mix) report(job string, r once.Record, member string) {
 }
 
 func (m *mix) work(alive context.Context, job, host string) func(context.Context, once.Run) error {
-	return func(ctx context.Context, _ once.Run) (err error) {
+	return func(ctx context.Context, r once.Run) (err error) {
 		m.mu.Lock()
 		if other := m.works[job]; other != "" {
 			m.t.Errorf("%v: %s begins %s, which runs on %s", time.Now(), host, job, other)
 		}
-		m.works[job] = host
+		if m.done[fmt.Sprint(job, r.At)] > 0 {
+			m.t.Errorf("%v: %s begins %s for %v, which is done", time.Now(), host, job, r.At)
+		}
+		m.works[job], m.tokens[fmt.Sprint(job, r.At)] = host, r.Term.Token()
 		m.mu.Unlock()
 		select {
 		case <-time.After(3 * time.Second):

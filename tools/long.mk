@@ -39,6 +39,7 @@ campaigns: #: processes that are killed, stopped and told to stop; random schedu
 
 .PHONY: jobs
 jobs: build servers #: three "tenure cron" with 200 jobs over PostgreSQL, and 30 over MySQL and S3, one of them killed
+	$(gotest) -count=1 -timeout 60m -run '^TestSchedulersAndCallsUnderRandomFaultsInASmallStore$$' ./once -schedules 200
 	$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 200 -cron-binary $(CURDIR)/tenure
 	for store in mysql s3; do \
 		$(gotest) -count=1 -v -run '^TestCronUnderLoad$$' ./cmd/tenure/test -cron-jobs 30 -cron-store $$store -cron-binary $(CURDIR)/tenure || exit; \

@@ -54,7 +54,7 @@ const (
 // knownErrors are the errors that a test can ask for.
 var knownErrors = []error{
 	tenure.ErrSessionExpired, tenure.ErrUnproven, tenure.ErrDispossessed, tenure.ErrResigned, tenure.ErrDuplicateMember,
-	tenure.ErrCorrupt, tenure.ErrWentBack, store.ErrDenied, store.ErrClosed, errRefused,
+	tenure.ErrCorrupt, tenure.ErrWentBack, store.ErrDenied, store.ErrClosed, errRefused, errWrongResult, errUnchecked,
 }
 
 func (n *note) setError(err error) {

@@ -75,6 +75,7 @@ type spec struct {
 const (
 	resign     = "resign"      // hand over, and wait again
 	commit     = "commit"      // create a key through the term
+	burst      = "burst"       // send many commits at once, and check their results
 	failReads  = "fail-reads"  // from now on
 	allowReads = "allow-reads" // again
 	closeStore = "close-store" // but not the member
@@ -276,6 +277,8 @@ func (p *program) obey(ctx context.Context) {
 			err = term.Resign(ctx)
 		case commit:
 			err = create(ctx, term, "data/"+p.ID+strconv.Itoa(n))
+		case burst:
+			err = sendBurst(ctx, p.st, fmt.Sprintf("data/%s%d/", p.ID, n))
 		case failReads:
 			heal = p.st.(*faultstore.Store).Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpList})
 		case allowReads:

@@ -83,6 +83,7 @@ var rows = []row{
 	}},
 	{fails: "a reply is lost", faults: []fault{
 		{name: "reply-lost", run: replyLost, needs: network, ttl: 6 * time.Second},
+		{name: "shared-reply-lost", run: sharedReplyLost, needs: network, ttl: 6 * time.Second, slowOn: "etcd postgres redis-full consul kube"},
 	}},
 	{fails: "somebody revokes the lease", faults: []fault{
 		{name: "lease-revoked", run: leaseRevoked},

@@ -70,7 +70,8 @@ var setups = []setup{
 	single(storeenv.Consul, served|plainHTTP),
 	single(storeenv.Kube, served|plainHTTP),
 	single(storeenv.MySQL, served).polling().shortly("leader-killed leader-cut-off connections-silent watch-breaks reply-lost restored"),
-	single(storeenv.S3, served|plainHTTP).polling().shortly("leader-killed leader-cut-off connections-silent proxy-says-404 watch-breaks reply-lost restored"),
+	single(storeenv.S3, served|plainHTTP).polling().shortly("leader-killed leader-cut-off connections-silent proxy-says-404 watch-breaks reply-lost restored " +
+		"shared-reply-lost"),
 	replicated(storeenv.PostgresAsync, network|switchover|forgetful),
 	replicated(storeenv.PostgresSync, network|switchover|confirming),
 	replicated(storeenv.PostgresQuorum, network|lagging|planned).shortly("failover-to-laggard"),
