@@ -49,7 +49,8 @@
 // The leader and the first in line (Config.Near) watch the seats of their elections (WatchSeats),
 // which also shows offers, and the operators' orders (WatchOrders); see watches.go. Drained
 // members watch the orders, too. The other candidates watch their own copies, for offers. In each
-// round they read the key of their witness, and when it has gone, they look again.
+// round they read the key of their witness, and when it has gone, they look again. A candidate also
+// looks after its enrolment if others may have taken the first places since its last look.
 //
 // A leader also watches the line (WatchLine) if its term lasts, for a few elections at a time.
 // Then it can hand over without a look. The watch ends after the hand-over. A hand-over passes

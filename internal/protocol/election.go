@@ -639,10 +639,10 @@ func (s *Session) applied(now Instant, e *election, at proof) {
 	switch e.request.move {
 	case MoveEnrol:
 		e.cand.state, e.cand.rev, e.cand.priority, e.proof = e.request.leaves, at.rev, e.request.ranks, at
-		if e.open() {
+		s.place(now, e)
+		if e.open() || s.mayBeFar(e) {
 			e.known = false // a look shows our place in line
 		}
-		s.place(now, e)
 		return
 	case MoveConfirm:
 		s.confirmed(e, at)

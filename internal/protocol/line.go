@@ -193,6 +193,14 @@ func (s *Session) place(now Instant, e *election) {
 	}
 }
 
+// mayBeFar reports whether we count as near, although the commits between our look and our enrolment
+// may have filled the first places. Candidates that start together all read an empty line, and
+// would all watch the seat until they have led. A small store sends them each change anyway.
+func (s *Session) mayBeFar(e *election) bool {
+	unseen := e.cand.rev - e.line - 1
+	return !e.far && len(s.order) <= maxFar && s.cfg.Watches > 0 && unseen >= store.Revision(s.cfg.Near-e.ahead())
+}
+
 func (s *Session) setFar(e *election, far bool) {
 	if far == e.far {
 		return
