@@ -11,11 +11,15 @@ import (
 )
 
 // patience returns the time after which a request is overdue. The deadline of a heartbeat follows from the TTL, so this does, too.
-func patience(ctx context.Context) time.Duration {
-	if deadline, ok := ctx.Deadline(); ok {
-		return min(max(time.Until(deadline)/8, 100*time.Millisecond), time.Second)
+// It is longer while the server is slow, but leaves time for a second copy.
+func (l *Link[C]) patience(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return max(time.Second, l.slowness())
 	}
-	return time.Second
+	left := time.Until(deadline)
+	usual := min(max(left/8, 100*time.Millisecond), time.Second)
+	return max(usual, min(l.slowness(), left/2))
 }
 
 func unanswered(ctx context.Context) error {
@@ -43,7 +47,7 @@ func Do[C io.Closer, T any](ctx context.Context, l *Link[C], request func(contex
 		return none, store.ErrClosed
 	}
 	defer c.end()
-	wait := patience(ctx)
+	wait := l.patience(ctx)
 	overdue := time.NewTimer(wait)
 	defer overdue.Stop()
 	var replaced <-chan struct{} // nil until the newest copy is overdue
@@ -114,7 +118,11 @@ func (c *call[C, T]) send(ctx context.Context) bool {
 	h.users++
 	c.used = append(c.used, h)
 	l.running.Go(func() {
+		sent := time.Now()
 		value, err := c.request(ctx, h.conn)
+		if err == nil {
+			l.lastAnswer.Store(int64(time.Since(sent)))
+		}
 		select {
 		case c.answers <- answer[T]{value, err}:
 		case <-ctx.Done():

@@ -1,7 +1,8 @@
 // Package redial replaces a connection that has fallen silent, or that leads to the wrong server.
 //
 // A slow server and a silent connection look alike. So a request that is overdue is not given up: the link dials beside
-// it, and sends it again on the first new connection that works. The first success counts.
+// it, and sends it again on the first new connection that works. The first success counts. While answers are slow, the link
+// waits longer before each dial. Otherwise the dials of all members would keep an overloaded server overloaded.
 //
 // A connection is current, then replaced, then closed. These rules hold:
 //
@@ -15,6 +16,7 @@ import (
 	"context"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +26,8 @@ const (
 	// The time between two dials of a search.
 	shortestPause = 200 * time.Millisecond
 	longestPause  = 500 * time.Millisecond
+	// slowestPause limits that time while the server answers slowly.
+	slowestPause = 3 * time.Second
 )
 
 // Dial returns a connection on which the server has answered. try counts the dials of a search from 0; they may overlap.
@@ -35,6 +39,8 @@ type Link[C io.Closer] struct {
 	ctx     context.Context // ends with Close
 	stop    context.CancelFunc
 	running sync.WaitGroup
+	// lastAnswer is the duration of the last request that has succeeded.
+	lastAnswer atomic.Int64
 
 	mu      sync.Mutex
 	current *held[C]
@@ -120,12 +126,17 @@ func (l *Link[C]) suspect(h *held[C], pause time.Duration) *search {
 		l.search = s
 		l.running.Go(func() {
 			defer cancel()
-			conn, err := l.race(ctx, min(max(pause, shortestPause), longestPause), false)
+			conn, err := l.race(ctx, max(min(pause, longestPause), shortestPause, l.slowness()), false)
 			l.finish(s, conn, err == nil)
 		})
 	}
 	l.search.wanted++
 	return l.search
+}
+
+// slowness returns how long a request or a dial may take at the server's present pace. A dial needs several round trips.
+func (l *Link[C]) slowness() time.Duration {
+	return min(8*time.Duration(l.lastAnswer.Load()), slowestPause)
 }
 
 // finish ends a search, and makes its connection the current one if that is still wanted.

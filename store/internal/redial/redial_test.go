@@ -94,6 +94,29 @@ func TestDo(t *testing.T) {
 	}
 }
 
+// Dials cost a server more than requests do, so they would keep it overloaded.
+func TestAServerThatStaysSlowGetsNoFurtherDials(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var dials, open atomic.Int32
+		l, err := Open(t.Context(), func(context.Context, int) (conn, error) { return conn{int(dials.Add(1)), &open}, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		for range 20 {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			_, err := Do(ctx, l, func(ctx context.Context, _ conn) (bool, error) { return pass(ctx, 600*time.Millisecond), ctx.Err() })
+			if cancel(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := dials.Load(); n > 2 {
+			t.Errorf("20 slow requests caused %d dials", n-1)
+		}
+	})
+}
+
 // pass waits for d, and returns false if ctx ends first.
 func pass(ctx context.Context, d time.Duration) bool {
 	select {
