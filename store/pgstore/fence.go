@@ -15,7 +15,7 @@ import (
 )
 
 // Fence lets a transaction that you have begun commit only while a term is current. guard is the condition from
-// tenure.GuardOf, and until is Term.Until. Prefer [Store.Tx], which also ends the term in this process when the fence refuses.
+// tenure.GuardOf, and until is Term.Until. Prefer [Store.Tx], which is faster, and also ends the term in this process when the fence refuses.
 //
 // Call it first in the transaction. From then on no other member can be elected until the transaction
 // ends. So the transaction is limited to the time until the end of the term as it is known now: if this
@@ -62,13 +62,22 @@ const (
 	ungatedFenceSQL = `SELECT true ` + seatSQL + ` FOR SHARE`
 )
 
-func (s *Store) fence(guard store.Cond, until time.Time, query func(string, ...any) error) error {
+// fenceArguments returns the guard with the revision that the tables have, and the limit in milliseconds.
+func (s *Store) fenceArguments(guard store.Cond, until time.Time) (store.Cond, int64, error) {
 	guard = revisions.Own(s.revisionStore, guard)
 	rest := min(time.Until(until).Milliseconds(), math.MaxInt32) // the largest limit that the server takes
 	if guard.Kind != store.CondModifiedAt || guard.Revision <= 0 || rest <= 0 {
-		return errOver
+		return guard, 0, errOver
 	}
-	err := query(limitSQL, rest)
+	return guard, rest, nil
+}
+
+func (s *Store) fence(guard store.Cond, until time.Time, query func(string, ...any) error) error {
+	guard, rest, err := s.fenceArguments(guard, until)
+	if err != nil {
+		return err
+	}
+	err = query(limitSQL, rest)
 	switch {
 	case err != nil:
 	case s.ungated:

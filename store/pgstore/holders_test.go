@@ -125,6 +125,7 @@ func TestALeaderThatStallsInAStatementIsReplaced(t *testing.T) {
 		"direct":                   {direct, (*Store).Fence, Options{}},
 		"behind a pooler":          {pooled, (*Store).Fence, Options{}},
 		"serializable":             {serializable, (*Store).Fence, Options{}},
+		"function":                 {pooled, calledFence, Options{}},
 		"tables of d661af1":        {oldTables, (*Store).Fence, Options{}},
 		"e0f03ff":                  {oldTables, releasedFence, Options{OneConnection: true}},
 		"e0f03ff, behind a pooler": {pooled, releasedFence, Options{}},
@@ -369,12 +370,14 @@ func TestTheLimitHoldsBesideATransactionTimeout(t *testing.T) {
 	st := open(t, address, Options{})
 	l := campaign(t, st, "a", "x")
 	for own, limit := range map[string]time.Duration{"1h": time.Second, "1s": time.Hour} {
-		tx, err := userPool(t, address+"&application_name=limited&transaction_timeout="+own).Begin(ctx)
-		testenv.Check(t, err)
-		defer func() { _ = tx.Rollback(ctx) }()                        // the server has ended it
-		_ = st.Fence(ctx, tx, l.Guard().Cond(), time.Now().Add(limit)) // on a busy machine the limit can pass in here
+		for _, fence := range []fencer{(*Store).Fence, calledFence} {
+			tx, err := userPool(t, address+"&application_name=limited&transaction_timeout="+own).Begin(ctx)
+			testenv.Check(t, err)
+			defer func() { _ = tx.Rollback(ctx) }()                         // the server has ended it
+			_ = fence(st, ctx, tx, l.Guard().Cond(), time.Now().Add(limit)) // on a busy machine the limit can pass in here
+		}
 	}
-	testenv.Eventually(t, "the server ends both transactions", func() bool {
+	testenv.Eventually(t, "the server ends all transactions", func() bool {
 		return exec1(t, address, "SELECT count(*)::text FROM pg_stat_activity WHERE application_name = 'limited' AND xact_start IS NOT NULL") == "0"
 	})
 }

@@ -26,6 +26,7 @@ type catalog struct {
 	owner     bool     // the user owns the table entries
 	identity  bool     // the table entries has a replica identity
 	indexed   bool     // list_1 finds each row by an index
+	fence     bool     // fence_1 exists
 	rights    []string // on tables, such as "DELETE log"
 	functions []string // of the store
 	forbidden []string // functions that the user may not call
@@ -47,6 +48,7 @@ const catalogSQL = `WITH ns AS (SELECT oid FROM pg_namespace WHERE nspname = $1:
 		EXISTS (SELECT FROM rel WHERE relname = 'entries' AND pg_has_role(relowner, 'USAGE')),
 		EXISTS (SELECT FROM rel WHERE relname = 'entries' AND relreplident IN ('f', 'i')),
 		EXISTS (SELECT FROM fn WHERE proname = 'list_1' AND 'enable_seqscan=off' = ANY (proconfig)),
+		EXISTS (SELECT FROM pg_proc WHERE pronamespace = (SELECT oid FROM ns) AND proname = '` + fenceFunction + `'),
 		ARRAY(SELECT p || ' ' || relname FROM rel, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p
 			WHERE CASE WHEN relkind <> 'r' THEN false WHEN p = 'DELETE' THEN has_table_privilege(oid, p) ELSE has_any_column_privilege(oid, p) END),
 		ARRAY(SELECT proname::text FROM fn),
@@ -77,7 +79,7 @@ var (
 // inspect reads the catalog.
 func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
 	err = s.ask(ctx, firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
-		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.rights, &c.functions, &c.forbidden), catalogSQL, s.schema, s.functions())
+		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.fence, &c.rights, &c.functions, &c.forbidden), catalogSQL, s.schema, s.functions())
 	return c, err
 }
 

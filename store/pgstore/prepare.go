@@ -19,6 +19,8 @@ type tables struct {
 	opened  atomic.Bool // the start has succeeded
 	absent  atomic.Bool // a reader has not seen the tables yet
 	strict  atomic.Bool // the default isolation is stricter than read committed
+
+	fenceFunction atomic.Bool // fence_1 should exist, and no call has missed it
 }
 
 // addWarning returns the store's other warning together with that of the tables.
@@ -50,6 +52,7 @@ func (s *Store) prepare(ctx context.Context) error {
 //	no tables                      makes them                                     sees an empty store
 //	tables without timeline_1      upgrades them, or warns if it cannot do that   uses them
 //	a list_1 that scans            upgrades it if it can                          uses it
+//	no fence_1                     adds it if it can                              does without
 //	today's tables                 uses them                                      uses them
 //	other objects of these names   fails                                          fails
 //
@@ -68,14 +71,16 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 		if err := s.check(ctx, c); err != nil {
 			return false, "", err
 		}
+		s.tables.fenceFunction.Store(c.fence)
 		missing := lacking(s.functions(), c.functions)
 		switch {
 		case s.readOnly && !c.ours:
 			return false, fmt.Sprintf("postgres: database %q has no tables of Tenure in schema %q, so the store is empty; the first member makes them",
 				c.database, s.schema), nil
 		case c.ours && len(missing) == 0 && (c.identity || s.readOnly):
-			if !c.indexed && !s.readOnly && c.owner && c.create {
-				_ = s.install(ctx) // the older function is only slower, and the next start tries again
+			if (!c.indexed || !c.fence) && !s.readOnly && c.owner && c.create {
+				_ = s.install(ctx)                 // the older functions are only slower, and the next start tries again
+				s.tables.fenceFunction.Store(true) // after a failure, another member has most likely been faster
 			}
 			return true, "", nil
 		case c.ours && (s.readOnly || !c.owner || !c.create):

@@ -41,6 +41,14 @@ func releasedFence(s *Store, ctx context.Context, tx pgx.Tx, guard store.Cond, u
 	return tx.QueryRow(ctx, releasedFenceSQL, pgx.QueryExecModeExec, []byte(guard.Key), revision).Scan(new(bool))
 }
 
+// calledFence is the fence of Store.Tx.
+func calledFence(s *Store, ctx context.Context, tx pgx.Tx, guard store.Cond, until time.Time) error { //nolint:revive // the order of a method
+	return s.callFence(guard, until, func(call string) error {
+		_, err := tx.Exec(ctx, call)
+		return err
+	})
+}
+
 // userPool returns a program's pool with room for all writers. It also works behind a pooler.
 func userPool(t testing.TB, address string) *pgxpool.Pool {
 	t.Helper()
@@ -100,6 +108,8 @@ func TestAChangeOfTheSeatGetsThroughOverlappingTransactions(t *testing.T) {
 		"revocation":             {"revoke", direct, (*Store).Fence, 8},
 		"depose behind a pooler": {"depose", pooled, (*Store).Fence, 8},
 		"depose, serializable":   {"depose", serializable, (*Store).Fence, 8},
+		"depose, function":       {"depose", direct, calledFence, 8},
+		"revocation, function":   {"revoke", direct, calledFence, 8},
 		"depose e0f03ff":         {"depose", direct, releasedFence, 8},
 	} {
 		t.Run(name, func(t *testing.T) {

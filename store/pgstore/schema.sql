@@ -136,6 +136,38 @@ BEGIN
 		AND (SELECT true FROM "tenure".entries WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k LIMIT 1 FOR UPDATE SKIP LOCKED) IS NULL);
 END $$;
 
+-- fence_1 fences a transaction of a user's, like the statements in fence.go. seat is the key in hex, and rest is the limit in
+-- milliseconds. It fails if the term is over. list_1 explains the settings, which end with the call; the limits stay.
+CREATE OR REPLACE FUNCTION "tenure".fence_1(seat text, token bigint, gate bigint, rest integer) RETURNS void
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
+DECLARE
+	k       bytea := decode(seat, 'hex');
+	waits   text := current_setting('lock_timeout');
+	setting text;
+	was     text; -- also takes unused results, because PERFORM would start the executor
+BEGIN
+	-- A new statement_timeout begins with the next statement, so lock_timeout limits this one.
+	FOREACH setting IN ARRAY '{idle_in_transaction_session_timeout,statement_timeout,transaction_timeout,lock_timeout}'::text[] LOOP
+		was := current_setting(setting, true);
+		IF was = '0' THEN
+			was := set_config(setting, rest::text, true);
+		ELSIF was::interval > rest * interval '1 ms' THEN
+			was := set_config(setting, '0', true); -- stops a timer that is running
+			was := set_config(setting, rest::text, true);
+		END IF;
+	END LOOP;
+	-- The server computes the columns before it locks the row.
+	PERFORM pg_advisory_xact_lock_shared(nullif(lease, 0)), pg_advisory_xact_lock_shared(gate) FROM "tenure".entries
+		WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k AND modified = token FOR SHARE;
+	IF NOT FOUND THEN
+		RAISE 'tenure: the term is over';
+	END IF;
+	was := set_config('lock_timeout', waits, true);
+END $$;
+
+-- The function has only the rights of its caller, who may be another user than that of the members.
+GRANT EXECUTE ON FUNCTION "tenure".fence_1(text, bigint, bigint, integer) TO PUBLIC;
+
 -- commit_1 is store.Store.Commit. Its outcome is
 --
 --	committed    refused    lease (revision has the one that was not found)    busy    promoted

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
@@ -39,12 +40,44 @@ func (s *Store) Tx(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	return pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
-		if err := s.Fence(ctx, tx, guard.Cond(), s.limit(t, guard)); err != nil {
-			return fenceFailed(ctx, t, err)
+	return s.transact(ctx, t, func(call bool) (refusal, err error) {
+		if pool, ok := db.(*pgxpool.Pool); ok && call { // a type that wraps a pool may do more in its Begin
+			return s.txInPool(ctx, pool, t, guard, fn)
 		}
-		return fn(tx)
+		err = pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error {
+			if call {
+				refusal = s.callFence(guard.Cond(), s.limit(t, guard), func(call string) error {
+					_, err := tx.Exec(ctx, call)
+					return err
+				})
+			} else {
+				refusal = s.Fence(ctx, tx, guard.Cond(), s.limit(t, guard))
+			}
+			if refusal != nil {
+				return refusal
+			}
+			return fn(tx)
+		})
+		return refusal, err
 	})
+}
+
+// txInPool runs a transaction whose fence takes no round trip of its own.
+func (s *Store) txInPool(ctx context.Context, pool *pgxpool.Pool, t tenure.Term, guard tenure.Guard, fn func(pgx.Tx) error) (refusal, err error) {
+	conn, err := pool.Acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Release()
+	tx, refusal := s.beginWithFence(ctx, conn.Conn(), guard.Cond(), s.limit(t, guard))
+	if refusal != nil {
+		return refusal, nil
+	}
+	defer func() { _ = tx.Rollback(ctx) }() // it does nothing after a commit
+	if err := fn(tx); err != nil {
+		return nil, err
+	}
+	return nil, tx.Commit(ctx)
 }
 
 // TxSQL is [Store.Tx] for a [sql.DB] or a [sql.Conn].
@@ -56,18 +89,41 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	tx, err := db.BeginTx(ctx, nil)
-	if err != nil {
-		return err
+	return s.transact(ctx, t, func(call bool) (refusal, err error) {
+		tx, err := db.BeginTx(ctx, nil)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = tx.Rollback() }() // it does nothing after a commit
+		if call {
+			refusal = s.callFence(guard.Cond(), s.limit(t, guard), func(call string) error {
+				_, err := tx.ExecContext(ctx, call)
+				return err
+			})
+		} else {
+			refusal = s.FenceSQL(ctx, tx, guard.Cond(), s.limit(t, guard))
+		}
+		if refusal != nil {
+			return refusal, nil
+		}
+		if err := fn(tx); err != nil {
+			return nil, err
+		}
+		return nil, tx.Commit()
+	})
+}
+
+// transact chooses the form of the fence; see fencecall.go. run returns the error of the fence as refusal, and has then not called the
+// user's function.
+func (s *Store) transact(ctx context.Context, t tenure.Term, run func(call bool) (refusal, err error)) error {
+	refusal, err := run(s.callsFence())
+	if errors.Is(refusal, errNoFenceFunction) {
+		refusal, err = run(false)
 	}
-	defer func() { _ = tx.Rollback() }() // it does nothing after a commit
-	if err := s.FenceSQL(ctx, tx, guard.Cond(), s.limit(t, guard)); err != nil {
-		return fenceFailed(ctx, t, err)
+	if refusal != nil {
+		return fenceFailed(ctx, t, refusal)
 	}
-	if err := fn(tx); err != nil {
-		return err
-	}
-	return tx.Commit()
+	return err
 }
 
 // fenceFailed makes a term learn that its fence has failed, and returns the error for the caller. Any failure may mean the end of the

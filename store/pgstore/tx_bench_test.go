@@ -5,6 +5,7 @@ package pgstore
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,30 +18,29 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// BenchmarkTx inserts one row in each transaction, with 32 writers.
+// BenchmarkTx writes one row in each transaction, with 32 writers. "update" is the example of the README, in which all want the same row.
+// Plain and fenced transactions take turns, so that a change of the machine's speed hits both. The rates and their ratio are medians.
 func BenchmarkTx(b *testing.B) {
 	ctx, address := b.Context(), newDatabase(b)
 	st, pool := open(b, address, Options{}), userPool(b, address)
 	l, err := join(b, st, tenure.Options{TTL: time.Minute}).Campaign(ctx, "x", tenure.CampaignOptions{})
 	testenv.Check(b, err)
-	_, err = pool.Exec(ctx, "CREATE TABLE ledger (line text)")
+	_, err = pool.Exec(ctx, "CREATE TABLE ledger (line text); CREATE TABLE accounts (id int PRIMARY KEY, balance bigint); INSERT INTO accounts VALUES (7, 0)")
 	testenv.Check(b, err)
-	insert := func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, "INSERT INTO ledger VALUES ('line')")
-		return err
-	}
 	used := func(b *testing.B) (multixacts, members float64) {
 		_, err := pool.Exec(ctx, "CHECKPOINT")
 		testenv.Check(b, errors.Join(err, pool.QueryRow(ctx,
 			"SELECT next_multixact_id::text::float8, next_multi_offset::text::float8 FROM pg_control_checkpoint()").Scan(&multixacts, &members)))
 		return multixacts, members
 	}
-	repeat := func(b *testing.B, n int, write func() error) {
+	const turn = 1000 // transactions
+	rate := func(b *testing.B, write func() error) float64 {
+		began := time.Now()
 		var begun atomic.Int64
 		var running sync.WaitGroup
 		for range writers {
 			running.Go(func() {
-				for begun.Add(1) <= int64(n) {
+				for begun.Add(1) <= turn {
 					if err := write(); err != nil {
 						b.Error(err)
 						return
@@ -49,22 +49,33 @@ func BenchmarkTx(b *testing.B) {
 			})
 		}
 		running.Wait()
+		return turn / time.Since(began).Seconds()
 	}
-	measure := func(write func() error) func(*testing.B) {
+	measure := func(statement string) func(*testing.B) {
+		write := func(tx pgx.Tx) error {
+			_, err := tx.Exec(ctx, statement)
+			return err
+		}
+		plain, fenced := func() error { return pgx.BeginFunc(ctx, pool, write) }, func() error { return st.Tx(ctx, pool, l, write) }
 		return func(b *testing.B) {
-			repeat(b, 4*writers, write) // opens the connections
+			rate(b, fenced) // opens the connections
 			multixacts, members := used(b)
-			b.ResetTimer()
-			repeat(b, b.N, write)
-			b.StopTimer()
+			var plains, fenceds, ratios []float64
+			for b.Loop() {
+				p, f := rate(b, plain), rate(b, fenced)
+				plains, fenceds, ratios = append(plains, p), append(fenceds, f), append(ratios, f/p)
+			}
+			for unit, all := range map[string][]float64{"plain/s": plains, "fenced/s": fenceds, "fenced/plain": ratios} {
+				slices.Sort(all)
+				b.ReportMetric(all[len(all)/2], unit)
+			}
 			multixactsAfter, membersAfter := used(b)
-			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "tx/s")
-			b.ReportMetric((multixactsAfter-multixacts)/float64(b.N), "multixacts/tx")
-			b.ReportMetric((membersAfter-members)/float64(b.N), "members/tx")
+			b.ReportMetric((multixactsAfter-multixacts)/float64(b.N*turn), "multixacts/tx")
+			b.ReportMetric((membersAfter-members)/float64(b.N*turn), "members/tx")
 		}
 	}
-	b.Run("plain", measure(func() error { return pgx.BeginFunc(ctx, pool, insert) }))
-	b.Run("fenced", measure(func() error { return st.Tx(ctx, pool, l, insert) }))
+	b.Run("insert", measure("INSERT INTO ledger VALUES ('line')"))
+	b.Run("update", measure("UPDATE accounts SET balance = balance - 10 WHERE id = 7"))
 }
 
 // BenchmarkBusySeat changes a seat while 32 writers run transactions of 50 ms, and go on until the fence refuses them. A change that

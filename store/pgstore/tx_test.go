@@ -21,7 +21,7 @@ import (
 // The leader's watch is silent and its next heartbeat is far away, so only the fence can tell it that its seat is gone.
 func TestALeaderThatTheFenceRefusesCampaignsAgain(t *testing.T) {
 	t.Parallel()
-	for _, client := range []string{"pgx", "database/sql"} {
+	for _, client := range []string{"pgx", "pgxpool", "database/sql"} {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
@@ -32,9 +32,10 @@ func TestALeaderThatTheFenceRefusesCampaignsAgain(t *testing.T) {
 			testenv.Check(t, err)
 			defer func() { _ = db.Close() }()
 			st := open(t, url, Options{})
+			handle := map[string]beginner{"pgx": conn, "pgxpool": userPool(t, url)}[client]
 			write := func(term tenure.Term, line string, result error) error {
-				if client == "pgx" {
-					return st.Tx(ctx, conn, term, func(tx pgx.Tx) error {
+				if handle != nil {
+					return st.Tx(ctx, handle, term, func(tx pgx.Tx) error {
 						_, err := tx.Exec(ctx, "INSERT INTO ledger VALUES ($1)", line)
 						return errors.Join(err, result)
 					})
