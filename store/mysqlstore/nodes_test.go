@@ -96,7 +96,7 @@ func TestMembersAtDifferentNodesWarn(t *testing.T) {
 func TestOldFailoversCauseNoWarning(t *testing.T) {
 	var m moves
 	now := time.Now()
-	for range len(m) {
+	for range m {
 		m.add(now)
 	}
 	if !m.frequent(now) || m.frequent(now.Add(time.Hour)) {
