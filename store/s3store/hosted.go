@@ -13,10 +13,10 @@ import (
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
-// An endpoint such as https://BUCKET.HOST names the bucket, so the path must not. Release 27be66d put it into the path as well, and
+// An endpoint such as https://BUCKET.HOST names the bucket, so the path must not. An older release put it into the path as well, and
 // so made its store in the folder BUCKET/NAME. The object BUCKET/NAME/book decides for the members of all releases:
 //
-//	the object is    this release                                   27be66d
+//	the object is    this release                                   the older release
 //	---------------  ---------------------------------------------  ------------------
 //	a book           uses BUCKET/NAME, and warns                    uses BUCKET/NAME
 //	the signpost     uses NAME                                      says "upgrade"
@@ -25,7 +25,7 @@ import (
 //
 // Both create the object only if it is absent. So members with the same URL and rights never use different folders.
 
-// signpost looks like an object of a newer format to 27be66d.
+// signpost looks like an object of a newer format to the older release.
 const signpost = magic + "signpost\nThis object keeps older members from starting a second store here. Do not delete it.\n"
 
 // locate settles the URLs of the objects, before any other use of r. It sends no request unless the host begins like the bucket.
