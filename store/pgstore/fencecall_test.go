@@ -85,14 +85,13 @@ func TestTransactionsGoOnWhenTheFenceFunctionIsLost(t *testing.T) {
 		}
 		administer(t, address, loss)
 		var free []string
-		look := func() error {
+		look := func() {
 			free = append(free, exec1(t, address, "SELECT tenure.free_1('{leaders/x}')::text"))
-			return nil
 		}
 		testenv.Check(t, errors.Join(
-			a.Tx(ctx, pool, l, func(pgx.Tx) error { return look() }),
-			b.Tx(ctx, conn, l, func(pgx.Tx) error { return look() }),
-			c.TxSQL(ctx, db, l, func(*sql.Tx) error { return look() })))
+			a.Tx(ctx, pool, l, func(pgx.Tx) error { look(); return nil }),
+			b.Tx(ctx, conn, l, func(pgx.Tx) error { look(); return nil }),
+			c.TxSQL(ctx, db, l, func(*sql.Tx) error { look(); return nil })))
 		if got := strings.Join(free, " "); got != "false false false" || a.callsFence() {
 			t.Errorf("after %s, the seat was free: %s; the store calls the function again: %v", loss, got, a.callsFence())
 		}
