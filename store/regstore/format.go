@@ -81,6 +81,6 @@ func (s *Store) Warning() string {
 	if s.opts.Format != 0 || !s.format.costly {
 		return ""
 	}
-	return "the store is large and often rewritten, at a rate of more than 0.5 GB a day: add format=2 to its URL once all hosts are " +
-		"newer than release 27be66d, or format=1 to keep it as it is"
+	return "the store is large and often rewritten, at a rate of more than 0.5 GB a day: add format=2 to its URL once all hosts have " +
+		"this release or a newer one, or format=1 to keep it as it is"
 }

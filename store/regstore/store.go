@@ -32,7 +32,7 @@ type Options struct {
 	Forgetful bool
 	// WhenFull ends the error of a write that does not fit, after "or". The default names the stores without a limit.
 	WhenFull string
-	// Format 2 compresses the book, and keeps fewer runs of frequent jobs. Release 27be66d and older ones cannot read it, so a
+	// Format 2 compresses the book, and keeps fewer runs of frequent jobs. Releases without this field cannot read it, so a
 	// store is converted only while none of their members is alive. It then stays in format 2, whatever this field says.
 	// Zero and 1 convert nothing. With zero, [Store.Warning] suggests format 2 when it would pay.
 	Format int
