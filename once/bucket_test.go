@@ -17,6 +17,8 @@ import (
 type bucket struct {
 	*regstore.Memory
 	write, read time.Duration
+	service     time.Duration // the server needs it for each request, and serves one at a time
+	server      chan struct{}
 	lossEvery   int64 // each such write of the book loses its reply; 0: none
 
 	live                 sync.WaitGroup // writes
@@ -24,7 +26,7 @@ type bucket struct {
 }
 
 func newBucket(write time.Duration) *bucket {
-	return &bucket{Memory: regstore.NewMemory(), write: write, read: min(write/3, 30*time.Millisecond)}
+	return &bucket{Memory: regstore.NewMemory(), server: make(chan struct{}, 1), write: write, read: min(write/3, 30*time.Millisecond)}
 }
 
 func (b *bucket) open(format int) *regstore.Store {
@@ -33,10 +35,19 @@ func (b *bucket) open(format int) *regstore.Store {
 
 func about(d time.Duration) time.Duration { return d*9/10 + rand.N(d/5) }
 
+func (b *bucket) serve() {
+	if b.service > 0 {
+		b.server <- struct{}{}
+		pass(b.service)
+		<-b.server
+	}
+}
+
 func (*bucket) Limit() int { return 512 << 10 }
 
 func (b *bucket) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
 	retry.Sleep(ctx, about(b.read/2))
+	b.serve()
 	defer retry.Sleep(ctx, about(b.read/2))
 	return b.Memory.Load(ctx, name)
 }
@@ -49,6 +60,7 @@ func (b *bucket) Swap(ctx context.Context, name string, old regstore.Version, va
 	reply := make(chan error, 1)
 	b.live.Go(func() {
 		pass(about(b.write / 2))
+		b.serve()
 		var err error
 		version, err = b.Memory.Swap(context.WithoutCancel(ctx), name, old, value)
 		if name != regstore.Book {
@@ -72,6 +84,7 @@ func (b *bucket) Swap(ctx context.Context, name string, old regstore.Version, va
 
 func (b *bucket) Changed(ctx context.Context, name string, version regstore.Version) error {
 	for pauses := (retry.Backoff{Min: 50 * time.Millisecond, Max: 500 * time.Millisecond}); retry.Sleep(ctx, pauses.Next()); {
+		b.serve()
 		if _, now, err := b.Memory.Load(ctx, name); now != version {
 			return err
 		}

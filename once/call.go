@@ -44,8 +44,8 @@ type call struct {
 type environment interface {
 	// admit gets the first poll, and reports whether the call goes on.
 	admit(js jobState, final bool, spec *store.Entry) bool
-	// delay returns how long the call leaves a free seat to other hosts.
-	delay(l *store.Listing) time.Duration
+	// delay returns how much longer the call leaves the seat to other hosts, when it has been free for a time.
+	delay(p *poll, free time.Duration) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.
 	handOver() time.Duration
 	// slots returns a semaphore, or nil. The loop fills one slot before each campaign, and the campaign frees it.

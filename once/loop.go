@@ -210,7 +210,7 @@ func (l *loop) onPoll(p poll) {
 	case l.pending == nil && l.timeLeft(js.record) > 0:
 		l.freeSince, l.timer = time.Time{}, time.After(l.timeLeft(js.record))
 	case l.needsCampaign(js):
-		l.campaignAfter(l.env.delay(&p.Listing))
+		l.campaignAfterDelay(&p)
 	default:
 		l.freeSince, l.timer = time.Time{}, nil
 	}
@@ -224,12 +224,12 @@ func (l *loop) needsCampaign(js jobState) bool {
 	return !js.taken() && js.pause == nil && (js.drain == nil || l.pending != nil)
 }
 
-// campaignAfter begins a campaign, or waits for a slot, if the seat has been free for delay. Otherwise it sets the timer.
-func (l *loop) campaignAfter(delay time.Duration) {
+// campaignAfterDelay begins a campaign, or waits for a slot, if the delay is over. Otherwise it sets the timer.
+func (l *loop) campaignAfterDelay(p *poll) {
 	if l.freeSince.IsZero() {
 		l.freeSince = time.Now()
 	}
-	if left := delay - time.Since(l.freeSince); left > 0 && l.pending == nil {
+	if left := l.env.delay(p, time.Since(l.freeSince)); left > 0 && l.pending == nil {
 		l.timer = time.After(left)
 	} else if slots := l.env.slots(); slots != nil {
 		l.queueFor(slots)

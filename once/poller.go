@@ -46,6 +46,7 @@ type poller struct {
 type poll struct {
 	store.Listing
 	round int
+	took  time.Duration
 	err   error // final
 }
 
@@ -169,6 +170,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		}
 		slices.Sort(q.Keys)
 		q.Keys = slices.Compact(q.Keys)
+		sent := time.Now()
 		listing, err := listWithin(ctx, p.st, q)
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)
@@ -184,7 +186,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 			seat, record := modified(listing.Entry(protocol.SeatKey(s.job))), modified(listing.Entry(interests[s].record))
 			changed = changed || seat != s.seat || record != s.record
 			s.served, s.readAt, s.seat, s.record = true, time.Now(), seat, record
-			s.deliver(poll{Listing: listing, round: round})
+			s.deliver(poll{Listing: listing, round: round, took: time.Since(sent)})
 		}
 	}
 	return changed, nil

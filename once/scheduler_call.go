@@ -226,12 +226,12 @@ func (tc *taskCall) scheduledThen(e *store.Entry) bool {
 	return err == nil && p.Since.Before(tc.c.planned.at) && p.agrees(tc.c.schedule, tc.c.opts.Clock())
 }
 
-func (tc *taskCall) delay(l *store.Listing) time.Duration {
+func (tc *taskCall) delay(p *poll, free time.Duration) time.Duration {
 	step := stepIn
 	if tc.c.limit != 0 {
 		step = min(step, tc.c.limit/(2*maxRank))
 	}
-	return time.Duration(min(tc.r.rank(tc.c.job, l), maxRank)) * step
+	return time.Duration(min(tc.r.rank(tc.c.job, &p.Listing), maxRank))*step - free
 }
 
 func (tc *taskCall) handOver() time.Duration {

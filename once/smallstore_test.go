@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -131,5 +132,40 @@ func TestASmallStoreGetsTheTermOfARunAfterASecond(t *testing.T) {
 			return nil
 		}, once.Options{Member: tenure.Options{History: true}})
 		noError(t, err)
+	})
+}
+
+func TestProcessesThatStartTogetherDoNotSwampASmallStore(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	synctest.Test(t, func(t *testing.T) {
+		b := newBucket(10 * time.Millisecond)
+		b.service = 3 * time.Millisecond
+		defer b.live.Wait()
+		began := time.Now()
+		var runs atomic.Int32
+		var live sync.WaitGroup
+		for _, job := range slices.Repeat(jobNames(20), 3) {
+			live.Go(func() {
+				st := b.open(1)
+				defer st.Close()
+				_, err := once.Do(runctl.Alone(t.Context()), st, job, once.Every(time.Hour), func(context.Context, once.Run) error {
+					runs.Add(1)
+					pass(2 * time.Second)
+					return nil
+				}, once.Options{})
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		live.Wait()
+		st := b.open(1)
+		defer st.Close()
+		took, schedules := time.Since(began), len(keysUnder(t, st, "data/once-jobs/"))
+		t.Logf("%d runs and %d schedules in %v, with %d swaps", runs.Load(), schedules, took, b.swaps.Load())
+		if runs.Load() != 20 || schedules != 20 || took > time.Minute || b.swaps.Load() > 1300 {
+			t.Error("want 20 runs and schedules within a minute, with at most 1300 swaps")
+		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -17,6 +18,9 @@ type standalone struct {
 	spawn  func(func(context.Context)) // the call waits for these goroutines
 	active context.Context             // ends when the call has its result
 	joined bool
+
+	stagger *stagger      // nil: the call campaigns at once
+	begun   chan struct{} // signals the beginning of a run
 }
 
 // doStandalone does the call without a Scheduler.
@@ -25,7 +29,7 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	defer live.Wait()
 	active, stop := context.WithCancel(ctx)
 	defer stop()
-	c.env = &standalone{c: c, active: active, spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
+	c.env = &standalone{c: c, active: active, begun: make(chan struct{}, 1), spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(c.controlKeys()...), c.trouble("read runs"))
 	c.poller.listed = (&seenOrders{c: c}).note
 	if c.limit != 0 { // a short wait must also see a seat that becomes free
@@ -38,14 +42,33 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	return p.last, err
 }
 
-func (s *standalone) admit(_ jobState, final bool, spec *store.Entry) bool {
+func (s *standalone) admit(js jobState, final bool, spec *store.Entry) bool {
 	if !s.c.byHand {
-		s.spawn(func(ctx context.Context) { s.register(ctx, spec) })
+		open := js.entry == nil && js.seat == nil && js.pause == nil && js.drain == nil
+		staggered := open && runctl.IsAlone(s.active) && s.c.st.Capabilities().MaxTotal != 0
+		if staggered {
+			s.stagger = newStagger(s.c.limit)
+		}
+		s.spawn(func(ctx context.Context) {
+			if staggered {
+				s.awaitRun()
+			}
+			s.register(ctx, spec)
+		})
 	}
 	if f := s.c.opts.Waiting; f != nil && !final {
 		f()
 	}
 	return true
+}
+
+// awaitRun keeps the write of a new schedule out of the crowd. Mostly the host that runs the job writes it, and the others find it.
+func (s *standalone) awaitRun() {
+	select {
+	case <-s.begun:
+	case <-s.active.Done():
+	case <-time.After(longestWindow):
+	}
 }
 
 // register records the schedule. During a wait it tries again, and last at the end of the call.
@@ -59,11 +82,16 @@ func (s *standalone) register(ctx context.Context, spec *store.Entry) {
 	}
 }
 
-func (*standalone) delay(*store.Listing) time.Duration { return 0 }
+func (s *standalone) delay(p *poll, _ time.Duration) time.Duration {
+	if s.stagger == nil || p.Entry(s.c.planned.key()) != nil { // a further try does not wait
+		return 0
+	}
+	return s.stagger.left(p)
+}
 
 func (s *standalone) handOver() time.Duration { return s.c.poller.heartbeat + time.Second }
 
-func (*standalone) runBegun() {}
+func (s *standalone) runBegun() { signal(s.begun) }
 
 func (*standalone) slots() chan<- struct{} { return nil }
 

@@ -1,5 +1,6 @@
 // Package runctl lets the agent tell package once more about a run than a result. The agent's work happens in another
-// process, so the end of the run's context does not show whether that work was cut off.
+// process, so the end of the run's context does not show whether that work was cut off. The command "tenure once"
+// uses it to say how it was started.
 package runctl
 
 import "context"

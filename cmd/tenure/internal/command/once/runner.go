@@ -25,6 +25,7 @@ import (
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -171,7 +172,7 @@ func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (o
 		}
 		return once.Again(ctx, st, r.name, at, r.work, opts)
 	}
-	return once.Do(ctx, st, r.name, r.plan.schedule, r.work, opts)
+	return once.Do(runctl.Alone(ctx), st, r.name, r.plan.schedule, r.work, opts)
 }
 
 // reportWaiting tells the service manager that this process is ready, and that it is alive while CMD
