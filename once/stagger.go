@@ -36,11 +36,11 @@ func newStagger(limit time.Duration) *stagger {
 // left takes a poll, and returns the rest of the wait at the present load.
 func (s *stagger) left(p *poll) time.Duration {
 	first := s.at.IsZero()
-	reads := time.Duration(quietReads)
+	reads := quietReads
 	if !first && p.Revision != s.revision {
 		reads = busyReads
 	}
-	window := min(reads*p.took, s.longest)
+	window := min(time.Duration(reads)*p.took, s.longest)
 	if !first {
 		s.share -= float64(time.Since(s.at)) / float64(max(window, 1))
 	}
