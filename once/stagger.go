@@ -1,6 +1,7 @@
 package once
 
 import (
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // The window of a stagger is so many times as long as a read of the store: quietReads while nobody writes, and busyReads otherwise.
-const quietReads, busyReads, longestWindow = 100, 1000, 2 * time.Minute
+const quietReads, busyReads, longestWindow = 100, 400, 2 * time.Minute
 
 // stagger spreads the campaigns of processes that cron starts together. A small store accepts one write at a time and refuses
 // the others, so a crowd only slows itself down. And most hosts then find the seat taken, and write nothing.
@@ -26,7 +27,8 @@ type stagger struct {
 
 // newStagger returns the stagger of a call that must begin its job within limit; 0: no limit.
 func newStagger(limit time.Duration) *stagger {
-	s := &stagger{share: rand.Float64(), longest: longestWindow}
+	// Few calls go early, when the load does not show yet. Most of the later ones will find the seat taken.
+	s := &stagger{share: math.Sqrt(rand.Float64()), longest: longestWindow}
 	if limit != 0 {
 		s.longest = min(s.longest, limit/3)
 	}
