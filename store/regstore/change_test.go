@@ -238,3 +238,25 @@ func TestSlowWritesAreSharedAndLeaveOtherHandlesAChance(t *testing.T) {
 		}
 	})
 }
+
+func TestAGrantThatIsGivenUpLeavesNoRegister(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, giveUp := context.WithCancel(t.Context())
+		defer giveUp()
+		var pulse string
+		registers := &muted{Registers: regstore.NewMemory(), lose: func(name string, _ []byte) bool {
+			if name != regstore.Book {
+				pulse = name
+				time.AfterFunc(75*time.Millisecond, giveUp) // after the reply, and before the swap of the book
+			}
+			return false
+		}}
+		st := open(slowly(registers, 100*time.Millisecond))
+		_, err := st.Grant(ctx, time.Minute)
+		testenv.Check(t, st.Close())
+		if _, version, _ := registers.Load(t.Context(), pulse); !errors.Is(err, context.Canceled) || version != "" {
+			t.Errorf("the grant returned %v, and %s has the version %q", err, pulse, version)
+		}
+	})
+}

@@ -28,19 +28,39 @@ func (s raw) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) 
 	// The pulse comes first: a late write of it must not save a lease that has ended.
 	value := nextPulse()
 	version, err := s.swapPulse(ctx, l.ID, "", []byte(value))
-	if err != nil {
-		return store.Lease{}, err
+	if err == nil {
+		err = s.change(ctx, func(b *book) (*book, error) {
+			b = b.clone()
+			b.leases[l.ID], b.readsFormat2[l.ID] = l.TTL, true
+			return b, nil
+		})
 	}
-	err = s.change(ctx, func(b *book) (*book, error) {
-		b = b.clone()
-		b.leases[l.ID], b.readsFormat2[l.ID] = l.TTL, true
-		return b, nil
-	})
 	if err != nil {
+		if ctx.Err() != nil && version != "" {
+			s.discardPulse(ctx, l.ID, version)
+		}
 		return store.Lease{}, err
 	}
 	s.renewed(l, value, version)
 	return l, nil
+}
+
+// discardTimeout limits discardPulse, for which Close waits.
+const discardTimeout = 500 * time.Millisecond
+
+// discardPulse removes the pulse of a grant whose caller has given up, in the background. No other handle would find it. If the
+// book gets the lease after all, that lease expires as usual.
+func (s *Store) discardPulse(ctx context.Context, id store.LeaseID, at Version) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() != nil {
+		return
+	}
+	s.running.Go(func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardTimeout)
+		defer cancel()
+		_, _ = s.registers.Swap(ctx, pulse(id), at, nil) // a leftover pulse only takes room
+	})
 }
 
 // nextPulse returns a pulse: a random text, "@", and the wall time in milliseconds. A pulse of an older member has no time.
