@@ -75,6 +75,10 @@ func TestAnExhaustedQuotaIsNamedWithItsRemedy(t *testing.T) {
 		testenv.Eventually(t, "the quota is used up", func() bool { return number(grant()) == errUserLimit })
 		wantError(t, err, store.ErrUnavailable, "hourly quota of "+quota)
 		wantError(t, err, store.ErrUnavailable, remedy)
+		if quota == "queries" {
+			_, atStart := OpenURL(t.Context(), url)
+			wantError(t, atStart, store.ErrUnavailable, "ALTER USER '"+name+"'@")
+		}
 		_, statement, _ := strings.Cut(err.Error(), "must run: ")
 		server(t).Must(t, statement)
 		testenv.Check(t, grant())

@@ -151,7 +151,16 @@ func (r *registers) limitHelp(err error) string {
 		return "a member needs two connections: raise max_connections or the account's MAX_USER_CONNECTIONS"
 	}
 	return fmt.Sprintf("the account has used up its hourly quota of %s, also for other programs: %s; or an administrator must run: ALTER USER %s WITH MAX_%s_PER_HOUR 0",
-		quota, fewer, cmp.Or(r.account, "USER"), strings.ToUpper(quota))
+		quota, fewer, cmp.Or(r.account, limitedAccount(err)), strings.ToUpper(quota))
+}
+
+// limitedAccount returns the account in a server's error about a quota, which names the user but not the host.
+func limitedAccount(err error) string {
+	_, rest, _ := strings.Cut(err.Error(), "User ")
+	if user, _, ok := strings.Cut(rest, " has exceeded"); ok {
+		return user + "@'HOST'"
+	}
+	return "'NAME'@'HOST'"
 }
 
 // grant names the statement that gives the missing right.

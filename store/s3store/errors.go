@@ -75,6 +75,8 @@ func (c *client) explain(q request, a answer) error {
 		e.kind, e.help = store.ErrDenied, "check the keys and endpoint=, and that no proxy changes the header Host"
 	case a.is("AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException"):
 		e.atStart, e.help = store.ErrInvalid, "give the bucket's region with region=, and check endpoint="
+	case a.is("PathStyleDomainForbidden", "SecondLevelDomainForbidden"): // of Tencent and Alibaba
+		e.kind, e.help = store.ErrInvalid, "the server wants the bucket in the host name: use endpoint=https://"+c.bucket+".HOST"
 	case a.status == http.StatusForbidden, a.status == http.StatusUnauthorized:
 		e.kind, e.help = store.ErrDenied, fmt.Sprintf("the policy must allow s3:GetObject, s3:PutObject and s3:DeleteObject on arn:aws:s3:::%s/%s*, "+
 			"and s3:ListBucket on arn:aws:s3:::%[1]s", c.bucket, c.folder)

@@ -69,6 +69,13 @@ func TestAPolicyThatDemandsEncryption(t *testing.T) {
 	testenv.CloseAtEnd(t, st)
 }
 
+func TestAServerThatDemandsTheBucketInTheHostName(t *testing.T) {
+	t.Parallel()
+	openFails(t, at(front(t, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		refuse(w, http.StatusForbidden, "PathStyleDomainForbidden")
+	})), store.ErrInvalid, "endpoint=https://app.HOST")
+}
+
 func TestAPolicyThatDemandsAKey(t *testing.T) {
 	t.Parallel()
 	const key = "arn:aws:kms:eu-west-1:111122223333:key/1234abcd"

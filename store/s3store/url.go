@@ -80,9 +80,12 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 		return "", opts, nil, errors.New("invalid parameters: put & between them, and write % as %25")
 	}
 	for name, values := range params {
-		if !slices.Contains(knownParams, name) || len(values) != 1 || values[0] == "" {
+		if !slices.Contains(knownParams, name) || len(values) != 1 {
 			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, format=2, sse=ENCRYPTION, "+
 				"kms_key_id=ARN, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
+		}
+		if values[0] == "" {
+			return "", opts, nil, fmt.Errorf("invalid parameter %q: it is empty; give it a value, or leave it out", name)
 		}
 	}
 	opts = Options{Name: cmp.Or(strings.Trim(u.Path, "/"), defaultName), Region: params.Get("region"), Encryption: params.Get("sse"), KMSKeyID: params.Get("kms_key_id")}
