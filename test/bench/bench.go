@@ -1,7 +1,7 @@
-// Package bench writes the tables of docs/benchmarks.md, and the table of all stores in docs/guide/stores.md. It needs Linux.
+// Package bench writes the tables of docs/benchmarks.md, and the tables of all stores in docs/guide/stores.md. It needs Linux.
 //
 // "tenure bench" times Tenure's hand-overs and fail-overs. This package runs that command, and adds
-// the floor of each store, the same times for other systems, and the cost of idle members.
+// the floor of each store, the same times for other systems, and the cost of idle members and of jobs.
 //
 // "make benchmarks" measures and writes the pages. A plain "go test" takes a few samples of
 // everything and writes copies of the pages, to see that the measurements still work.
@@ -28,7 +28,9 @@ type plan struct {
 	settle     time.Duration // how long members run before they count as idle
 	ttl        time.Duration // of idle members, and of the fail-overs that are compared
 	window     time.Duration // how long idle members are counted
+	idling     time.Duration // the same for the costs of all stores, which include the check of the settings once a minute
 	busy       time.Duration // how long a rate is measured
+	working    working
 	sharding   sharding
 	restarting restarting
 }
@@ -36,13 +38,15 @@ type plan struct {
 var (
 	full = plan{
 		timed: true, samples: 24, failOvers: 3, crowd: 50, elections: 1000, others: []int{10, 10_000},
-		ttl: 10 * time.Second, settle: 22 * time.Second, window: 20 * time.Second, busy: 3 * time.Second,
+		ttl: 10 * time.Second, settle: 22 * time.Second, window: 20 * time.Second, busy: 3 * time.Second, idling: time.Minute,
+		working:    working{replicas: 3, jobs: 20, past: 1000, rounds: 2},
 		sharding:   sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
 		restarting: restarting{members: 6, shards: 48, apart: 200 * time.Millisecond, settle: 3 * time.Second},
 	}
 	short = plan{
 		samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, others: []int{10},
-		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, busy: time.Second,
+		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, busy: time.Second, idling: 4 * time.Second,
+		working:    working{replicas: 2, jobs: 2, past: 2, rounds: 1},
 		sharding:   sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
 		restarting: restarting{members: 2, shards: 4, settle: 100 * time.Millisecond},
 	}
@@ -91,8 +95,9 @@ var parts = []part{
 	{"raft", (*bench).raft, false},
 	{"serve", (*bench).serve, false},
 	{"restarts", (*bench).restarts, false},
-	{"shards", (*bench).shards, false}, // this one and the next two are the last, because they leave shared servers running
+	{"shards", (*bench).shards, false}, // this one and the next three are the last, because they leave shared servers running
 	{guideTable, (*bench).stores, false},
+	{costsTable, (*bench).costs, false},
 	{"outages", (*bench).outages, false},
 	{"fail-over", (*bench).failOver, true},
 	{"requests", (*bench).requests, true},

@@ -55,7 +55,7 @@ func TestTables(t *testing.T) {
 			t.Fatalf("invalid -only %q: the markers in %s and %s have the names of the tables", *onlyFlag, manual, pageOf(manual, guideTable))
 		}
 	}
-	if b.tenure = *commandFlag; b.tenure == "" && slices.ContainsFunc(chosen, func(p part) bool { return p.name != "shards" && p.name != "restarts" }) {
+	if b.tenure = *commandFlag; b.tenure == "" && slices.ContainsFunc(chosen, func(p part) bool { return !slices.Contains([]string{"shards", "restarts", costsTable}, p.name) }) {
 		b.tenure = build(t, "../..", "./cmd/tenure")
 	}
 	origin := origin(t)

@@ -53,6 +53,21 @@ func (s counting) Watch(ctx context.Context, prefix string, after store.Revision
 	return s.Store.Watch(ctx, prefix, after)
 }
 
+// weighing also counts the bytes of the keys and values in commits.
+type weighing struct {
+	counting
+	bytes *atomic.Int64
+}
+
+func (s weighing) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	for _, op := range tx.Then {
+		if len(op.Value) > 0 {
+			s.bytes.Add(int64(len(op.Key) + len(op.Value)))
+		}
+	}
+	return s.counting.Commit(ctx, tx)
+}
+
 // flow counts what is written to it.
 type flow struct{ writes, bytes atomic.Int64 }
 

@@ -12,15 +12,32 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// load is what one idle member causes in a minute.
-type load struct{ requests, bytes float64 }
+// load is what clients cause: requests, and bytes in each direction.
+type load struct{ requests, sent, received float64 }
+
+func (l load) bytes() float64 { return l.sent + l.received }
+
+func (l load) times(f float64) load { return load{l.requests * f, l.sent * f, l.received * f} }
+
+func (l load) minus(o load) load {
+	return load{l.requests - o.requests, l.sent - o.sent, l.received - o.received}
+}
 
 // watched is a store whose clients are counted.
 type watched struct {
 	*storeenv.Store
 	addr           string
 	calls          atomic.Int64 // of the store, or of HTTP over Kubernetes
+	committed      atomic.Int64
 	sent, received flow
+}
+
+func watch(t *testing.T, s *storeenv.Store) *watched {
+	w := &watched{Store: s, addr: addrOf(s)}
+	if s.Kind != storeenv.SQLite {
+		w.addr = metered(t, w.addr, &w.sent, &w.received)
+	}
+	return w
 }
 
 // requests returns the number of requests so far. Most clients send each request with one write. Those
@@ -32,7 +49,21 @@ func (w *watched) requests() int64 {
 	return w.sent.writes.Load()
 }
 
-func (w *watched) bytes() int64 { return w.sent.bytes.Load() + w.received.bytes.Load() }
+// total returns the load so far. SQLite has no connection, so the keys and values of its commits count as sent.
+func (w *watched) total() load {
+	if w.Kind == storeenv.SQLite {
+		return load{requests: float64(w.requests()), sent: float64(w.committed.Load())}
+	}
+	return load{float64(w.requests()), float64(w.sent.bytes.Load()), float64(w.received.bytes.Load())}
+}
+
+// during waits, and returns the load of that time.
+func (w *watched) during(t *testing.T, d time.Duration) load {
+	before := w.total()
+	drain(t.Context(), d)
+	testenv.Eventually(t, "a request is counted", func() bool { return w.total().requests > before.requests })
+	return w.total().minus(before)
+}
 
 // kubeConfig counts the requests of HTTP, which limit an API server.
 func (w *watched) kubeConfig() *rest.Config {
@@ -44,7 +75,7 @@ func (w *watched) open(t *testing.T, n int) (stores []store.Store) {
 		if w.Kind == storeenv.Kube {
 			stores = append(stores, openKube(t, w.Store, w.kubeConfig()))
 		} else {
-			stores = append(stores, counting{open(t, w.Store, w.addr), &w.calls})
+			stores = append(stores, weighing{counting{open(t, w.Store, w.addr), &w.calls}, &w.committed})
 		}
 	}
 	return stores
@@ -68,17 +99,10 @@ func (b *bench) joinClientGo(t *testing.T, w *watched, n int) {
 	t.Cleanup(func() { testenv.Check(t, f.close()) })
 }
 
-// idle counts the requests and bytes of n members while nothing happens.
+// idle returns the load of one among n members in a minute in which nothing happens.
 func (b *bench) idle(t *testing.T, kind storeenv.Kind, n int, join func(*testing.T, *watched, int)) load {
-	w := &watched{Store: storeenv.Shared(t, kind)}
-	if w.addr = addrOf(w.Store); kind != storeenv.SQLite {
-		w.addr = metered(t, w.addr, &w.sent, &w.received)
-	}
+	w := watch(t, storeenv.Shared(t, kind))
 	join(t, w, n)
 	drain(t.Context(), b.settle) // for two TTLs after its start, a member checks the leases that it has listed
-	requests, bytes, began := w.requests(), w.bytes(), time.Now()
-	drain(t.Context(), b.window)
-	testenv.Eventually(t, "a request is counted", func() bool { return w.requests() > requests })
-	minutes := time.Since(began).Minutes() * float64(n)
-	return load{float64(w.requests()-requests) / minutes, float64(w.bytes()-bytes) / minutes}
+	return w.during(t, b.idling).times(1 / b.idling.Minutes() / float64(n))
 }

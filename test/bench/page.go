@@ -12,12 +12,12 @@ const (
 	tableEnds   = "<!-- end -->\n"
 )
 
-// guideTable is the one table that stands in the guide.
-const guideTable = "stores"
+// These tables stand in the guide.
+const guideTable, costsTable = "stores", "costs"
 
 // pageOf returns the file that has a table, given the path of benchmarks.md.
 func pageOf(manual, name string) string {
-	if name == guideTable {
+	if name == guideTable || name == costsTable {
 		return filepath.Join(filepath.Dir(manual), "guide", "stores.md")
 	}
 	return manual

@@ -238,10 +238,10 @@ func (b *bench) shardsIdle(shards int) func(*testing.T, system) ([]string, error
 		}
 		drain(t.Context(), b.settle) // for two TTLs after its start, a member checks the leases that it has listed
 		w := g.server
-		requests, bytes, began := w.requests(), w.bytes(), time.Now()
+		requests, bytes, began := w.requests(), w.total().bytes(), time.Now()
 		drain(t.Context(), b.window)
 		minutes := time.Since(began).Minutes() * float64(b.sharding.members)
-		return []string{fmt.Sprintf("%.0f requests, %.0f kB", float64(w.requests()-requests)/minutes, float64(w.bytes()-bytes)/minutes/1e3)}, nil
+		return []string{fmt.Sprintf("%.0f requests, %.0f kB", float64(w.requests()-requests)/minutes, (w.total().bytes()-bytes)/minutes/1e3)}, nil
 	}
 }
 

@@ -21,14 +21,13 @@ import (
 type storeRow struct {
 	floor, killed       sample
 	handOver, beyondTTL figures
-	few, crowd          load
 	fits                string // empty if the server is missing
 }
 
 // stores measures the same over every store. Each store has the machine to itself for its floor,
-// hand-overs and kills. Failed hosts and idle members mostly wait, so all stores have them at once.
+// hand-overs and kills. Failed hosts mostly wait, so all stores have them at once.
 func (b *bench) stores(t *testing.T) *table {
-	rows, clientGo := map[storeenv.Kind]*storeRow{}, &storeRow{}
+	rows := map[storeenv.Kind]*storeRow{}
 	var flock sample
 	for _, kind := range kinds {
 		rows[kind] = &storeRow{}
@@ -40,12 +39,6 @@ func (b *bench) stores(t *testing.T) *table {
 		}
 		return func() { runAll(together, all...) }
 	}
-	idle := func(name string, n int, of func(*storeRow) *load) func() {
-		ours := phase(name, true, func(t *testing.T, kind storeenv.Kind, r *storeRow) { *of(r) = b.idle(t, kind, n, b.joinTenure) })
-		theirs := func(t *testing.T) { *of(clientGo) = b.idle(t, storeenv.Kube, n, b.joinClientGo) }
-		return func() { runAll(true, ours, func() { t.Run(name+"-client-go", theirs) }) }
-	}
-	few, crowd := idle("few", 3, func(r *storeRow) *load { return &r.few }), idle("crowd", b.crowd, func(r *storeRow) *load { return &r.crowd })
 	flocks := func(t *testing.T) {
 		line := flockLine(t, nil)
 		flock = successions(t, syscall.SIGKILL, b.samples, func() []string { return line })
@@ -54,25 +47,17 @@ func (b *bench) stores(t *testing.T) *table {
 		func() { t.Run("times-flock", flocks) },
 		phase("times", !b.timed, b.timeStore),
 		phase("fits", true, fits), // also starts the shared servers, which would disturb the next phase
-		phase("hosts", true, b.failHosts),
-		func() { runAll(true, few, crowd) })
+		phase("hosts", true, b.failHosts))
 
-	method := fmt.Sprintf("%s changes and hand-overs, and of %d kills. Median of %d failed hosts.\n", spread(b.samples), b.few(), b.failOvers) +
-		fmt.Sprintf("Idle members are counted for %v, from %v after their start, with a TTL of %v.", b.window, b.settle, b.ttl)
-	if kube := rows[storeenv.Kube]; clientGo.few.bytes > 0 && clientGo.crowd.bytes > 0 {
-		method += fmt.Sprintf("\nOver Kubernetes they move %.1f and %.1f times the bytes of client-go.",
-			kube.few.bytes/clientGo.few.bytes, kube.crowd.bytes/clientGo.crowd.bytes)
-	}
-	tab := newTable(method, "store", "its own delay", "hand-over", "times that delay", "`tenure run` is killed", "times `flock`", "its host fails",
-		fmt.Sprintf("idle requests, among 3 / %d", b.crowd), "idle bytes", "what fits")
+	method := fmt.Sprintf("%s changes and hand-overs, and of %d kills. Median of %d failed hosts.", spread(b.samples), b.few(), b.failOvers)
+	tab := newTable(method, "store", "its own delay", "hand-over", "times that delay", "`tenure run` is killed", "times `flock`", "its host fails", "what fits")
 	for _, kind := range kinds {
 		if r := rows[kind]; r.fits != "" {
 			tab.row(titles[kind], r.floor, r.handOver, r.handOver.times(r.floor), r.killed, r.killed.figures().times(flock),
-				r.failedHost(), r.requests(), r.bytes(), r.fits)
+				r.failedHost(), r.fits)
 		}
 	}
-	tab.row("`flock -o`, to compare", "", "", "", flock, "", "", "", "", "")
-	tab.row("client-go, to compare", "", "", "", "", "", "", clientGo.requests(), clientGo.bytes(), "")
+	tab.row("`flock -o`, to compare", "", "", "", flock, "", "", "")
 	return tab
 }
 
@@ -81,17 +66,6 @@ func (r *storeRow) failedHost() string {
 		return noSample
 	}
 	return fmt.Sprintf("TTL + %.0f ms", 1000*r.beyondTTL.P50)
-}
-
-func (r *storeRow) requests() string {
-	return fmt.Sprintf("%.0f / %.0f", r.few.requests, r.crowd.requests)
-}
-
-func (r *storeRow) bytes() string {
-	if r.few.bytes == 0 { // a file
-		return ""
-	}
-	return fmt.Sprintf("%.0f / %.0f kB", r.few.bytes/1e3, r.crowd.bytes/1e3)
 }
 
 // timeStore measures the times that other work on the machine would disturb.

@@ -1,0 +1,97 @@
+package bench
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+)
+
+// smallKinds are the stores that have two formats.
+var smallKinds = []storeenv.Kind{storeenv.Redis, storeenv.NATS, storeenv.Consul, storeenv.Kube, storeenv.MySQL, storeenv.S3}
+
+// costRow has the loads on one store.
+type costRow struct {
+	few, crowd load    // of an idle member in a minute
+	run        [2]load // in formats 1 and 2; a full store has only the first
+}
+
+// costs counts the load of idle members and of jobs, on all stores at once.
+func (b *bench) costs(t *testing.T) *table {
+	rows, clientGo := map[storeenv.Kind]*costRow{}, &costRow{}
+	var idlers []func()
+	idle := func(name string, kind storeenv.Kind, r *costRow, join func(*testing.T, *watched, int)) {
+		idlers = append(idlers,
+			func() { t.Run("few-"+name, func(t *testing.T) { r.few = b.idle(t, kind, 3, join) }) },
+			func() { t.Run("crowd-"+name, func(t *testing.T) { r.crowd = b.idle(t, kind, b.crowd, join) }) })
+	}
+	for _, kind := range kinds {
+		rows[kind] = &costRow{}
+		idle(string(kind), kind, rows[kind], b.joinTenure)
+	}
+	idle("client-go", storeenv.Kube, clientGo, b.joinClientGo)
+	b.runCosts(t, rows)
+	runAll(true, idlers...)
+
+	w := b.working
+	method := fmt.Sprintf("Idle members are counted for %.0f s, from %v after their start, with a TTL of %v.", b.idling.Seconds(), b.settle, b.ttl)
+	if kube := rows[storeenv.Kube]; clientGo.few.bytes() > 0 && clientGo.crowd.bytes() > 0 {
+		method += fmt.Sprintf("\nOver Kubernetes they move %.1f and %.1f times the bytes of client-go.",
+			kube.few.bytes()/clientGo.few.bytes(), kube.crowd.bytes()/clientGo.crowd.bytes())
+	}
+	method += fmt.Sprintf("\nMean of %d runs, after %d earlier ones: %d replicas have %d jobs that are due together.",
+		w.rounds*w.jobs, w.past, w.replicas, w.jobs)
+	tab := newTable(method, "store", fmt.Sprintf("idle requests, among 3 / %d", b.crowd), "idle bytes", "requests for a run", "kB written for a run", "kB read for a run")
+	for _, kind := range kinds {
+		if r := rows[kind]; *r != (costRow{}) { // else the server is missing
+			r.addTo(tab, titles[kind])
+		}
+	}
+	clientGo.addTo(tab, "client-go, to compare")
+	return tab
+}
+
+// runCosts gives all stores their past, and only then counts. Their jobs are due in turn, so that they do not compete for the machine.
+func (b *bench) runCosts(t *testing.T, rows map[storeenv.Kind]*costRow) {
+	past := b.past(t)
+	var ageing sync.WaitGroup
+	var all []func()
+	for i, some := range [][]storeenv.Kind{kinds, smallKinds} {
+		for _, kind := range some {
+			ahead := b.ttl * time.Duration(len(all)) / time.Duration(len(kinds)+len(smallKinds))
+			ageing.Add(1)
+			ready := sync.OnceFunc(ageing.Done)
+			all = append(all, func() {
+				defer ready() // the subtest may be skipped
+				t.Run(fmt.Sprintf("run-%s-%d", kind, i+1), func(t *testing.T) {
+					s := b.aged(t, kind, i+1, past)
+					ready()
+					ageing.Wait()
+					rows[kind].run[i] = b.runCost(t, s, ahead)
+				})
+			})
+		}
+	}
+	runAll(true, all...)
+}
+
+func (r *costRow) addTo(tab *table, title string) {
+	run := func(first, second float64) string {
+		switch {
+		case first == 0:
+			return ""
+		case second == 0:
+			return fmt.Sprintf("%.1f", first)
+		}
+		return fmt.Sprintf("%.1f (%.1f)", second, first)
+	}
+	var bytes string
+	if r.few.received > 0 { // not a file
+		bytes = fmt.Sprintf("%.0f / %.0f kB", r.few.bytes()/1e3, r.crowd.bytes()/1e3)
+	}
+	one, two := r.run[0], r.run[1]
+	tab.row(title, fmt.Sprintf("%.0f / %.0f", r.few.requests, r.crowd.requests), bytes,
+		run(one.requests, two.requests), run(one.sent/1e3, two.sent/1e3), run(one.received/1e3, two.received/1e3))
+}
