@@ -11,11 +11,11 @@ import "context"
 // make it return a live lease.
 //
 // It returns at once if no lease looks overdue, and over all other stores. With an error, it returns the leases that it has
-// found so far. A driver with such leases has a method of the same name. So must a store that wraps another one.
+// found so far. A driver with such leases has a method of the same name.
 func AwaitOverdue(ctx context.Context, st Store) (dead []LeaseID, err error) {
-	if s, ok := st.(interface {
+	if s, ok := find[interface {
 		AwaitOverdue(ctx context.Context) ([]LeaseID, error)
-	}); ok {
+	}](st); ok {
 		return s.AwaitOverdue(ctx)
 	}
 	return nil, nil
@@ -23,11 +23,11 @@ func AwaitOverdue(ctx context.Context, st Store) (dead []LeaseID, err error) {
 
 // OnTrouble calls report when st fails to end the lease of a dead process, until stop is called. The store tries again by
 // itself. report must not block, and a call that has begun may outlast stop. Members pass these errors to Trace.Trouble. A
-// driver that ends leases has a method of the same name. So must a store that wraps another one.
+// driver that ends leases has a method of the same name.
 func OnTrouble(st Store, report func(error)) (stop func()) {
-	if s, ok := st.(interface {
+	if s, ok := find[interface {
 		OnTrouble(report func(error)) (stop func())
-	}); ok {
+	}](st); ok {
 		return s.OnTrouble(report)
 	}
 	return func() {}

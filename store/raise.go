@@ -12,9 +12,9 @@ import (
 // The drivers of Tenure can do this, and stores that have the method Raise(context.Context, Revision) error.
 // For others, Raise returns [ErrUnsupported].
 func Raise(ctx context.Context, st Store, above Revision) error {
-	if r, ok := st.(interface {
+	if r, ok := find[interface {
 		Raise(ctx context.Context, above Revision) error
-	}); ok {
+	}](st); ok {
 		return r.Raise(ctx, above)
 	}
 	l, err := st.List(ctx, Keys("any"))

@@ -2,6 +2,9 @@
 // key-value store with revisions, transactions, watches and leases. It has the types, the
 // rules, and functions that are the same for every driver, such as Sub and Follow.
 //
+// To get a [Store], open a driver such as pgstore or sqlitestore. Most programs only pass it on to
+// package tenure.
+//
 // # Writing a driver
 //
 // Implement Store for a system that has transactions over several keys, leases, watches and one
@@ -80,6 +83,13 @@ type Entry struct {
 
 // Store is the interface that a driver implements. All methods may be called from many
 // goroutines.
+//
+// A wrapper around a store, such as one for metrics, embeds the store and adds one method:
+//
+//	func (w wrapper) Unwrap() store.Store { return w.Store }
+//
+// [Warning], [Raise], [AwaitOverdue] and [OnTrouble] then reach the driver. [Path], and with it the guard of a term, is also right
+// without that method, if the wrapper passes on the Capabilities of its store.
 type Store interface {
 	// Commit applies tx. If every condition holds, all of Then takes effect at one new
 	// revision. Otherwise nothing does, and Result has the entries named by Else, read at or
@@ -166,6 +176,9 @@ type Capabilities struct {
 	// PowerLoss says what the store loses when its host loses power, for people who choose a
 	// store.
 	PowerLoss string
+
+	// prefix is that of a Sub. Wrappers pass Capabilities on, so Path finds it even if they lack Unwrap.
+	prefix string
 }
 
 // Errors of the contract. Drivers join the original error to one of them.

@@ -21,13 +21,13 @@ func Sub(st Store, prefix string) Store {
 }
 
 // Path returns the name of key in the store that was opened, with the prefixes of all Sub
-// around it. Programs need it to write their own transactions against that store. A store that
-// wraps another one must have a method of the same name.
+// around it. Programs need it to write their own transactions against that store. Path sees through
+// wrappers. Only a wrapper that renames keys itself needs a method of the same name.
 func Path(st Store, key string) string {
-	if s, ok := st.(interface{ Path(key string) string }); ok {
+	if s, ok := find[interface{ Path(key string) string }](st); ok {
 		return s.Path(key)
 	}
-	return key
+	return st.Capabilities().prefix + key
 }
 
 type sub struct {
@@ -38,14 +38,14 @@ type sub struct {
 // Path implements the interface that Path looks for.
 func (s *sub) Path(key string) string { return Path(s.st, s.prefix+key) }
 
-// Warning implements the interface that Warning looks for.
-func (s *sub) Warning() string { return Warning(s.st) }
+// Unwrap returns the whole store.
+func (s *sub) Unwrap() Store { return s.st }
 
-func (s *sub) Raise(ctx context.Context, above Revision) error { return Raise(ctx, s.st, above) }
-
-func (s *sub) AwaitOverdue(ctx context.Context) ([]LeaseID, error) { return AwaitOverdue(ctx, s.st) }
-
-func (s *sub) OnTrouble(report func(error)) (stop func()) { return OnTrouble(s.st, report) }
+func (s *sub) Capabilities() Capabilities {
+	c := s.st.Capabilities()
+	c.prefix = s.Path("")
+	return c
+}
 
 func (s *sub) Commit(ctx context.Context, tx Tx) (Result, error) {
 	// The prefix may make a forbidden empty key look allowed.
@@ -102,5 +102,4 @@ func (s *sub) Renew(ctx context.Context, id LeaseID) (time.Duration, error) {
 }
 
 func (s *sub) Revoke(ctx context.Context, id LeaseID) error { return s.st.Revoke(ctx, id) }
-func (s *sub) Capabilities() Capabilities                   { return s.st.Capabilities() }
 func (s *sub) Close() error                                 { return nil }

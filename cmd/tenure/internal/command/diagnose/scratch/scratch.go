@@ -107,14 +107,16 @@ func (s *Space) Open(ctx context.Context) (store.Store, error) {
 	return &part{store.Sub(st, s.prefix), st}, nil
 }
 
-// part is a store.Sub whose Close closes the whole store. It has no Path method, so that
-// store.Path does not show the prefix.
+// part is a store.Sub whose Close closes the whole store.
 type part struct {
 	store.Store
 	whole store.Store
 }
 
 func (p *part) Close() error { return p.whole.Close() }
+
+// Path hides the prefix, because a part stands for a whole store.
+func (p *part) Path(key string) string { return key }
 
 // admit counts a request. It refuses the request if the space has been cut off.
 func (s *Space) admit() error {
