@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -153,7 +154,7 @@ func (r *run) release(ctx context.Context, t Term) error {
 
 func (r *run) observe(ctx context.Context, m *Member, election string) {
 	trouble := func(err error) {
-		m.trouble(election, "observe", err)
+		m.trouble(election, requestcode.Observe, err)
 		m.note(func() { r.failed(err) })
 	}
 	err := NewView(m.st, election).follow(ctx, func(ev Event) bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -95,7 +96,7 @@ func (l *Leadership) holdsAll(ctx context.Context) error {
 		if over := l.over(ctx); over != nil {
 			return over
 		}
-		if !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrConflict) && !errors.Is(err, context.DeadlineExceeded) {
+		if !errclass.Of(err).Outage && !errors.Is(err, store.ErrConflict) {
 			return err
 		}
 		l.s.m.trouble(l.c.election, "check conditions", err)

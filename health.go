@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"time"
-)
 
-// requestHealth stands for a health check in Trace.Trouble.
-const requestHealth = "health check"
+	"github.com/tenure-go/tenure/internal/requestcode"
+)
 
 // watchHealth calls a health check until ctx ends, and passes each result to report: nil, or an
 // ErrUnhealthy.
@@ -29,7 +28,7 @@ func (m *Member) watchHealth(ctx context.Context, election string, check func(co
 			failing = began
 			fallthrough
 		default:
-			m.trouble(election, requestHealth, err)
+			m.trouble(election, requestcode.HealthCheck, err)
 			if time.Since(failing) >= m.opts.HealthGrace {
 				report(fmt.Errorf("%w: %w", ErrUnhealthy, err))
 			}

@@ -9,9 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -222,9 +224,9 @@ func (h *historian) writeNext(ctx context.Context) bool {
 			if ctx.Err() != nil {
 				err = fmt.Errorf("%w: %w", ErrClosed, err)
 			}
-			h.m.trouble(election, "leave terms out of history", err)
+			h.m.trouble(election, requestcode.DropHistory, err)
 		default:
-			h.m.trouble(election, "write history", err)
+			h.m.trouble(election, requestcode.WriteHistory, err)
 			h.queue, settled = append(h.queue, election), false
 		}
 	}
@@ -344,7 +346,5 @@ func (h *historian) write(ctx context.Context, election string) error {
 
 // final reports whether writing the same again cannot succeed.
 func final(err error) bool {
-	return slices.ContainsFunc([]error{
-		ErrCorrupt, store.ErrTooLarge, store.ErrInvalid, store.ErrUnsupported, store.ErrClosed,
-	}, func(target error) bool { return errors.Is(err, target) })
+	return errclass.Of(err).Permanent || errors.Is(err, ErrCorrupt)
 }

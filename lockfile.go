@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/process"
+	"github.com/tenure-go/tenure/internal/requestcode"
 )
 
 // firstSession opens the first session of the member. With Options.LockFile it first ends the
@@ -91,5 +92,5 @@ func (m *Member) releaseLock() {
 
 func (m *Member) lockUnusable(err error) {
 	m.note(func() { m.opts.Logger.Warn("the lock file is not used", "member", m.opts.ID, "error", err) })
-	m.trouble("", "use the lock file", err)
+	m.trouble("", requestcode.LockFile, err)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -16,9 +17,6 @@ import (
 //
 // It does not write them again. The end of an order leaves no record, so an operator may have lifted it just before the
 // loss, or while the member had no session.
-
-// requestReadOrders is a request in Trace.Trouble.
-const requestReadOrders = "read orders"
 
 // obey replaces the orders that the session with this lease obeys without a campaign.
 func (m *Member) obey(lease store.LeaseID, orders []lostorder.Order) {
@@ -73,7 +71,7 @@ func (s *session) checkOrders() {
 			return
 		}
 		if s.ctx.Err() == nil {
-			m.trouble("", requestReadOrders, err)
+			m.trouble("", requestcode.ReadOrders, err)
 		}
 		if !retry.Sleep(s.ctx, pauses.Next()) {
 			return
@@ -84,5 +82,5 @@ func (s *session) checkOrders() {
 // orderLost warns that an order is gone.
 func (m *Member) orderLost(o lostorder.Order) {
 	m.note(func() { o.Log(m.opts.Logger, m.opts.ID) })
-	m.trouble(o.Election, lostorder.Request, o.Warning())
+	m.trouble(o.Election, requestcode.KeepOrder, o.Warning())
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/absence"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
@@ -16,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -79,7 +81,7 @@ type Member struct {
 // has prolonged the old session, as etcd does when it elects a leader. Then try again.
 func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	m, err := join(ctx, st, opts)
-	if opts.RefusalLimit > 0 && refusal.Is(err) && !errors.Is(err, ErrInvalid) {
+	if opts.RefusalLimit > 0 && errclass.Of(err).NeedsPerson && !errors.Is(err, ErrInvalid) {
 		return nil, &Error{Op: "join", Err: &refusal.Error{Cause: err}}
 	}
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // of a request, not of ctx
@@ -366,7 +368,7 @@ func (m *Member) reopen() *session {
 			m.end(err)
 			return nil
 		}
-		m.trouble("", "open session", err)
+		m.trouble("", requestcode.OpenSession, err)
 		if !retry.Sleep(m.ctx, pauses.Next()) {
 			return nil
 		}
@@ -461,7 +463,7 @@ func (m *Member) notify(f func()) {
 func (m *Member) panicked(err error) {
 	_ = guarded(func() { m.opts.Logger.Error("a callback panicked", "member", m.opts.ID, "error", err) })
 	if f := m.opts.Trace.Trouble; f != nil {
-		_ = guarded(func() { f("", "callback", err) })
+		_ = guarded(func() { f("", requestcode.Callback, err) })
 	}
 }
 
@@ -486,7 +488,7 @@ func (m *Member) trouble(election, request string, err error) {
 func (m *Member) leaseNotEnded(err error) {
 	m.noteBlocked(err)
 	m.note(func() { m.opts.Logger.Warn("a dead lease could not be ended", "member", m.opts.ID, "error", err) })
-	m.trouble("", "end a dead lease", err)
+	m.trouble("", requestcode.EndDeadLease, err)
 }
 
 func (m *Member) roundDone(info RoundInfo) {

@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -199,7 +200,7 @@ func (m *Member) revoke(ctx context.Context, id store.LeaseID) {
 		if errors.Is(err, context.Canceled) {
 			err = fmt.Errorf("%w: no answer", store.ErrUnavailable)
 		}
-		m.trouble("", "revoke", err)
+		m.trouble("", requestcode.Revoke, err)
 	}
 }
 

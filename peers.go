@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -90,7 +91,7 @@ func (m *Member) noDeputy(err error) {
 	m.note(func() {
 		m.opts.Logger.Warn("no deputy: a failed host is replaced only after the TTL", "member", m.opts.ID, "error", err)
 	})
-	m.trouble("", "find a deputy", err)
+	m.trouble("", requestcode.FindDeputy, err)
 }
 
 func (p *peers) deliver(ev peer.Received) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/requestcode"
 )
 
 // Verdict is the answer of a Policy.
@@ -75,7 +77,7 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 	p := policing{m: m, c: c, policy: policy, self: m.identity()}
 	var changed <-chan struct{}
 	if err := guarded(func() { changed = policy.Changed() }); err != nil {
-		m.trouble(c.election, "ask policy", err)
+		m.trouble(c.election, requestcode.AskPolicy, err)
 	}
 	for {
 		p.ask(ctx)
@@ -100,7 +102,7 @@ func (m *Member) tellLeaders(ctx context.Context, election string, leaders chan<
 	for ev, err := range NewView(m.st, election).Observe(ctx) {
 		if err != nil {
 			if ctx.Err() == nil {
-				m.trouble(election, "observe", err)
+				m.trouble(election, requestcode.Observe, err)
 			}
 			return
 		}
@@ -138,7 +140,7 @@ func (p *policing) ask(ctx context.Context) {
 		err = errors.Join(err, unsaid)
 	}
 	if err != nil {
-		p.m.trouble(p.c.election, "ask policy", err)
+		p.m.trouble(p.c.election, requestcode.AskPolicy, err)
 	}
 	if valid != No || p.token != p.leader.Token {
 		p.token, p.invalid = p.leader.Token, time.Time{}

@@ -1,22 +1,15 @@
 package tenure
 
 import (
-	"slices"
-
-	"github.com/tenure-go/tenure/internal/lostorder"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/requestcode"
 )
-
-// optionalRequests are the requests that a member can lead without, and the calls that do not go to the store.
-var optionalRequests = []string{
-	"watch", "watch shards", "observe", "write history", "leave terms out of history", "end a dead lease",
-	"callback", "ask policy", requestHealth, "use the lock file", requestReadOrders, lostorder.Request, requestSettings,
-}
 
 // endangers reports whether a failed request needs a warning if it keeps failing. A broken watch does not: a healthy server may
 // close idle connections.
 func endangers(request string, err error) bool {
-	return !slices.Contains(optionalRequests, request) || request != requestHealth && refusal.Is(err)
+	return !requestcode.Optional(request) || request != requestcode.HealthCheck && errclass.Of(err).NeedsPerson
 }
 
 // refusalTrace returns the trace that applies Options.RefusalLimit. A new session or a heartbeat ends the streak of the session's
@@ -36,7 +29,7 @@ func (m *Member) refusalTrace() *Trace {
 			elections.Reset()
 		},
 		Trouble: func(election, request string, err error) {
-			if slices.Contains(optionalRequests, request) {
+			if requestcode.Optional(request) {
 				return
 			}
 			streak := &session

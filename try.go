@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
-	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -220,7 +220,7 @@ func awaitDead(ctx context.Context, st store.Store, status Status) (bool, error)
 }
 
 func storeAway(err error) bool {
-	return errors.Is(err, store.ErrUnavailable) && !refusal.Is(err) || errors.Is(err, context.DeadlineExceeded)
+	return errors.Is(err, store.ErrUnavailable) && !errclass.Of(err).NeedsPerson || errors.Is(err, context.DeadlineExceeded)
 }
 
 func taken(why error) error { return fmt.Errorf("%w: %w", ErrTaken, why) }

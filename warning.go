@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
 const (
-	// requestSettings is the request under which Trace.Trouble gets a warning of the store that arises after Join.
-	requestSettings = "check the store's settings"
 	// rememberedWarnings limits the warnings that a member knows to have reported.
 	rememberedWarnings = 16
 )
@@ -26,6 +25,6 @@ func (m *Member) laterWarnings() (check func()) {
 		}
 		told = append(told[max(0, len(told)+1-rememberedWarnings):], text)
 		m.opts.Logger.Warn("the store needs attention", "member", m.opts.ID, "warning", text)
-		m.trouble("", requestSettings, errors.New(text))
+		m.trouble("", requestcode.CheckSettings, errors.New(text))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -257,11 +258,24 @@ func (m sqlMarks) Raise(ctx context.Context, t Term) error {
 
 const maxDeadlocks = 50
 
-// isDeadlock reports whether the database has rolled a transaction back in favour of another. The drivers' errors have no common
-// type, but their texts have the SQLSTATE.
+// isDeadlock reports whether the database has rolled a transaction back in favour of another, which is SQLSTATE 40001.
 func isDeadlock(err error) bool {
-	return err != nil && !errors.Is(err, ErrStale) && strings.Contains(err.Error(), "40001")
+	if coded, ok := errors.AsType[interface {
+		error
+		SQLState() string
+	}](err); ok {
+		return coded.SQLState() == "40001"
+	}
+	// MySQL's driver has no such method. Only the start of its own text counts, because the rest may quote a user's value.
+	for ; err != nil; err = errors.Unwrap(err) {
+		if mysqlDeadlock.MatchString(err.Error()) {
+			return true
+		}
+	}
+	return false
 }
+
+var mysqlDeadlock = regexp.MustCompile(`^Error \d+ \(40001\)`)
 
 // commit commits a transaction that does nothing but [Tx].
 func (m sqlMarks) commit(ctx context.Context, t Term) error {

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -105,8 +106,9 @@ func (s *seat) dropOldLabel(ctx context.Context) error {
 
 // unfit reports whether an error of opening or joining a store shows a wrong setting, which no further attempt mends.
 func unfit(err error) bool {
-	return !errors.Is(err, store.ErrUnavailable) &&
-		(errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrUnsupported) || errors.Is(err, tenure.ErrInvalid))
+	class := errclass.Of(err)
+	wrongSetting := class.Permanent && class.NeedsPerson || errors.Is(err, tenure.ErrInvalid)
+	return wrongSetting && !class.Outage
 }
 
 // closable is a store that refuses requests after Close, also if the store within it does not, as that of store.Sub.
@@ -135,15 +137,4 @@ func (c *closable) Revoke(ctx context.Context, id store.LeaseID) error {
 	return c.Store.Revoke(ctx, id)
 }
 
-// A member also looks for these methods.
-
-func (c *closable) Path(key string) string { return store.Path(c.Store, key) }
-func (c *closable) Warning() string        { return store.Warning(c.Store) }
-
-func (c *closable) OnTrouble(report func(error)) (stop func()) {
-	return store.OnTrouble(c.Store, report)
-}
-
-func (c *closable) AwaitOverdue(ctx context.Context) ([]store.LeaseID, error) {
-	return store.AwaitOverdue(ctx, c.Store)
-}
+func (c *closable) Unwrap() store.Store { return c.Store }

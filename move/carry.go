@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/tenure-go/tenure/internal/jobrecord"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -81,7 +82,7 @@ func (m *mover) copyPast(ctx context.Context, cond store.Cond) error {
 // isDone reports whether e is the record of a run that has succeeded.
 func isDone(e *store.Entry) bool {
 	var record struct{ State string }
-	return e != nil && json.Unmarshal(e.Value, &record) == nil && record.State == "done"
+	return e != nil && json.Unmarshal(e.Value, &record) == nil && record.State == jobrecord.Done
 }
 
 // put writes entries to the new store in their order, as long as the conditions hold.

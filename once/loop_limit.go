@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -83,7 +84,7 @@ func (l *loop) checkJob(failure error) {
 		} else {
 			ctx, cancel := context.WithTimeoutCause(ctx, outageTimeout, failure)
 			defer cancel()
-			listing, err = c.awaitList(ctx, c.trouble("read runs"))
+			listing, err = c.awaitList(ctx, c.trouble(requestcode.ReadRuns))
 		}
 		delay := waits().Election(c.job)
 		return func() {

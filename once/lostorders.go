@@ -6,6 +6,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
@@ -21,7 +22,7 @@ func ordersIn(l *store.Listing, orders []lostorder.Order) []lostorder.Order {
 // withOrderWarnings returns options whose trace also gives each lost order to report.
 func withOrderWarnings(member tenure.Options, report func(job string, err error)) tenure.Options {
 	member.Trace = tenure.MultiTrace(member.Trace, &tenure.Trace{Trouble: func(job, request string, err error) {
-		if request == lostorder.Request {
+		if request == requestcode.KeepOrder {
 			report(job, err)
 		}
 	}})
@@ -66,7 +67,7 @@ func (s *seenOrders) note(l *store.Listing) {
 func (s *seenOrders) warn(o lostorder.Order) {
 	member := s.c.memberOptions()
 	o.Log(warn.Logger(member.Logger), member.ID)
-	member.Trace.Trouble(o.Election, lostorder.Request, o.Warning())
+	member.Trace.Trouble(o.Election, requestcode.KeepOrder, o.Warning())
 }
 
 // memberOptions returns the options for the members of a standalone call.

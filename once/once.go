@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/jobrecord"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,7 +21,7 @@ var (
 	ErrLost = errors.New("once: the run was lost")
 	// ErrUnable is for the function given to Do: it has done nothing, because this host cannot do
 	// the job. The run is recorded as failed, and the next host that waits tries it, whatever Options.Retry says.
-	ErrUnable = errors.New("once: this host cannot do the job")
+	ErrUnable = errors.New(jobrecord.UnableTag)
 	// ErrTimeout is the cause of the function's context after Options.Timeout. The run has failed.
 	ErrTimeout = errors.New("once: the run has reached its time limit")
 )

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -194,7 +195,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 
 // deliverError ends the calls for which err is final. It returns err if other calls wait on.
 func (p *poller) deliverError(ctx context.Context, interests map[*subscription]interest, round int, err error) (passing error) {
-	away := errors.Is(err, store.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil
+	away := errclass.Of(err).Outage || ctx.Err() != nil
 	for s := range interests {
 		if errors.Is(err, store.ErrClosed) || !away && !s.served && !p.persistent {
 			s.deliver(poll{round: round, err: err})

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/retry"
-	"github.com/tenure-go/tenure/store"
 )
 
 // audits has the jobs that may have missed a time. A job that runs at each of its times costs no request.
@@ -107,7 +107,7 @@ type auditor struct {
 // settle looks at the job once, and calls its hook. It reports whether d needs no further look.
 func (a *auditor) settle(t Task, d doubt) bool {
 	m, settled, err := a.look(t, d)
-	if errors.Is(err, store.ErrTooLarge) || errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid) {
+	if errclass.Of(err).Rejected {
 		a.r.warn(a.job, fmt.Errorf("missed times are not reported: %w", err))
 		return true
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -44,7 +45,7 @@ type replica struct {
 }
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
-	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", "read runs")}
+	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", requestcode.ReadRuns)}
 	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), trouble.report)
 	w := widthOf(s.st)
 	poller.persistent, poller.gather = true, w.gather

@@ -11,9 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -62,7 +64,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, outdate: func() {},
 		dropped: map[string]bool{}, warned: map[string]bool{},
 	}
-	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", "join")); err != nil {
+	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", requestcode.Join)); err != nil {
 		return err
 	}
 	r.trouble.member.Store(r.member)
@@ -238,7 +240,7 @@ func (g *registrar) commit(ctx context.Context, guard *guard, changes []change) 
 			tx.If, tx.Then = append(tx.If, c.conds...), append(tx.Then, c.ops...)
 		}
 		res, err := commitWithin(ctx, g.st, tx)
-		switch refused := errors.Is(err, store.ErrTooLarge) || errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid); {
+		switch refused := errclass.Of(err).Rejected; {
 		case refused && len(some) > 1:
 			size = 1
 			continue

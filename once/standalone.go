@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/store"
@@ -30,7 +31,7 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	active, stop := context.WithCancel(ctx)
 	defer stop()
 	c.env = &standalone{c: c, active: active, begun: make(chan struct{}, 1), spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
-	c.poller = newPoller(c.st, c.opts.Member, store.Keys(c.controlKeys()...), c.trouble("read runs"))
+	c.poller = newPoller(c.st, c.opts.Member, store.Keys(c.controlKeys()...), c.trouble(requestcode.ReadRuns))
 	c.poller.listed = (&seenOrders{c: c}).note
 	if c.limit != 0 { // a short wait must also see a seat that becomes free
 		c.poller.heartbeat = min(c.poller.heartbeat, max(c.limit/4, shortestPause))
@@ -98,7 +99,7 @@ func (*standalone) slots() chan<- struct{} { return nil }
 func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
 	c, before := s.c, s.joined
 	s.joined = true
-	m, err := join(ctx, c.st, c.memberOptions(), c.trouble("join"))
+	m, err := join(ctx, c.st, c.memberOptions(), c.trouble(requestcode.Join))
 	if before && errors.Is(err, tenure.ErrDuplicateMember) { // the store still has the call's last session
 		return errAgain
 	}

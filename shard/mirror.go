@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -78,7 +79,7 @@ func (m *mirror) followOnce(ctx context.Context) (watched bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	report := func(err error) {
-		m.r.Trouble(m.r.group, "watch shards", err)
+		m.r.Trouble(m.r.group, requestcode.WatchShards, err)
 		if errors.Is(err, store.ErrCompacted) {
 			cancel() // Follow would compare revisions alone, and these can repeat after a failover
 		}

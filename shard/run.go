@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/memberapi"
@@ -303,7 +304,7 @@ func bare(err error) error {
 
 // permanent reports whether another try cannot succeed.
 func permanent(err error) bool {
-	return protocol.Permanent(err) || errors.Is(err, tenure.ErrInvalid) || errors.Is(err, tenure.ErrCorrupt)
+	return errclass.Of(err).Permanent || errors.Is(err, tenure.ErrInvalid) || errors.Is(err, tenure.ErrCorrupt)
 }
 
 // warn reports a problem to the log and to Options.Warn.

@@ -3,7 +3,7 @@ package groups
 import (
 	"time"
 
-	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/history"
 )
 
 // JSON is the form of a group in "tenure status --json" and /v1/elections. Its lists are complete.
@@ -34,7 +34,7 @@ type TroubleJSON struct {
 // FirstTroubles returns at most n of the group's Troubles.
 func (g *Group) FirstTroubles(n int) (first []TroubleJSON) {
 	for _, t := range g.Troubles[:min(n, len(g.Troubles))] {
-		code, _ := outage.ExitCode(t.Error) // 0 for other errors
+		code, _ := history.ExitCode(t.Error) // 0 for other errors
 		first = append(first, TroubleJSON{t.Shard, StateOf(t), t.Member, t.Since.UTC(), t.Failures, t.Error, code})
 	}
 	return first

@@ -1,6 +1,9 @@
 package history
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // Ending is the way in which a term has ended. A record has only the text of the cause, so all code that decides
 // by a cause calls EndingOf.
@@ -19,6 +22,19 @@ const (
 	RunFailed                   // the run of a job has failed
 )
 
+// The stored cause of a failed command begins with CommandFailedTag. If the command has exited, ExitFormat follows.
+const (
+	CommandFailedTag = "command failed"
+	ExitFormat       = ": exit code %d"
+)
+
+// ExitCode returns the exit code in the stored cause of a term, or in the stored error of a shard.
+func ExitCode(cause string) (code int, ok bool) {
+	_, rest, _ := strings.Cut(cause, CommandFailedTag)
+	_, err := fmt.Sscanf(rest, ExitFormat, &code)
+	return code, err == nil
+}
+
 // endings maps the beginnings of causes. These texts are a stored format, so they are not taken from the errors:
 // old records keep the old text of an error, and old releases know no other.
 var endings = []struct {
@@ -36,7 +52,7 @@ var endings = []struct {
 	{"tenure: transferred", HandedOver},
 	{"tenure: preempted", HandedOver},
 	{"tenure: unhealthy", Unhealthy},
-	{"command failed", CommandFailed},
+	{CommandFailedTag, CommandFailed},
 	{"failed: ", RunFailed},
 }
 

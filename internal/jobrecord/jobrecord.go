@@ -23,6 +23,9 @@ const (
 	Lost    = "lost"
 )
 
+// UnableTag begins the error of a run that could not start. It is part of the format, because a run by hand has no other mark.
+const UnableTag = "once: this host cannot do the job"
+
 // Value is the JSON form of a record. Its scheduled time is in the key.
 type Value struct {
 	Format   int            `json:"v"`

@@ -13,9 +13,6 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Request is the request in Trace.Trouble.
-const Request = "keep an order"
-
 // Order is a pause or a drain.
 type Order struct {
 	Key      string

@@ -45,19 +45,10 @@ type Facts struct {
 }
 
 // ErrFailed begins the cause of a term whose command has failed. See history.CommandFailed.
-var ErrFailed = errors.New("command failed")
-
-const exitFormat = ": exit code %d"
+var ErrFailed = errors.New(history.CommandFailedTag)
 
 // Exited returns the ErrFailed of a command that has ended with an exit code.
-func Exited(code int) error { return fmt.Errorf("%w"+exitFormat, ErrFailed, code) }
-
-// ExitCode returns the exit code in the stored text of an error of Exited.
-func ExitCode(text string) (code int, ok bool) {
-	_, rest, _ := strings.Cut(text, ErrFailed.Error())
-	_, err := fmt.Sscanf(rest, exitFormat, &code)
-	return code, err == nil
-}
+func Exited(code int) error { return fmt.Errorf("%w"+history.ExitFormat, ErrFailed, code) }
 
 // unclean are the endings after which an election needs another leader.
 var unclean = []history.Ending{history.Open, history.Lost, history.HandedOver, history.Unhealthy, history.CommandFailed}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -46,13 +47,13 @@ type election struct {
 	// Facts.
 	known bool // the facts below are complete
 	seat  struct {
-		holder holder
-		token  Token
-		rev    store.Revision // the revision of these facts
-		proof  proof          // of ours
-		named  bool           // a seat of ours: a transfer named us
-		bare   bool           // a seat of ours: it has no copy at its token
-		last   seatState      // as last read; a try names the leader from it
+		holder    holder
+		token     Token
+		rev       store.Revision // the revision of these facts
+		proof     proof          // of ours
+		named     bool           // a seat of ours: a transfer named us
+		lacksCopy bool           // a seat of ours: it has no copy at its token
+		last      seatState      // as last read; a try names the leader from it
 	}
 	vacancy vacancy // while the seat is vacant
 	paused  bool
@@ -62,27 +63,27 @@ type election struct {
 		rev      store.Revision // last known Modified; zero while there is no key
 		priority int
 	}
-	queue    []rival        // waiting candidates of others, first in line first
-	asides   []rival        // candidates of others that back off
-	lined    bool           // the line is watched, because we have the seat
-	line     store.Revision // the revision up to which the watch, or a later look, has shown the line
-	far      bool           // our place in line, if any, is not among the first
-	witness  witness        // while we are far
-	proof    proof          // of the last look or enrolment
-	lookedAt int64          // Mono
+	queue       []rival        // waiting candidates of others, first in line first
+	asides      []rival        // candidates of others that back off
+	lineWatched bool           // the line is watched, because we have the seat
+	lineRev     store.Revision // the revision up to which the watch, or a later look, has shown the line
+	far         bool           // our place in line, if any, is not among the first
+	witness     witness        // while we are far
+	proof       proof          // of the last look or enrolment
+	lookedAt    int64          // Mono
 
 	// The revision of our copy of the seat, and that of the last round that showed it.
 	copyRev, copySeenAt store.Revision
-	askedFrom           uint64 // the first round that read the seat; 0: none yet
+	firstRound          uint64 // the first round that read the seat; 0: none yet
 
-	order *store.Entry // the last transfer order that came outside a term
+	earlyTransfer *store.Entry // the last transfer order that came outside a term
 
 	acknowledged proof // the last write of ours that proves a seat; rev is the seat's token
 	clearance    clearance
 
 	// Only with Config.VisibleEarly.
-	doubt    doubt
-	leftOver []store.Cond // that our copy is left from an earlier seat; nil: we know of no such copy
+	vacancyCheck   vacancyCheck
+	staleCopyConds []store.Cond // these hold while our copy belongs to an earlier seat; nil: we know of no such copy
 
 	term struct {
 		token  Token
@@ -94,19 +95,19 @@ type election struct {
 		to     Nominee // the member that gets the seat next
 	}
 	request struct { // in flight
-		id     uint64
-		move   Move
-		leaves CandidateState // the state of our candidate key after it; "": deleted
-		ranks  int            // the priority in our candidate key after it
-		asked  store.Revision // the revision of the seat that was known when a look was sent
-		heir   string         // the key of the candidate to which it hands the seat
-		token  Token          // the token that it confirms
+		id        uint64
+		move      Move
+		leaves    CandidateState // the state of our candidate key after it; "": deleted
+		priority  int            // the priority in our candidate key after it
+		minRev    store.Revision // the revision of the seat that was known when a look was sent
+		successor string         // the key of the candidate to which it hands the seat
+		token     Token          // the token that it confirms
 	}
 
 	// The revision of our candidate key that an unanswered enrolment or withdrawal expects.
 	// That request may still take effect there, so a place in line at this revision is not
 	// safe.
-	contested store.Revision
+	uncertainRev store.Revision
 
 	delayed  bool // a wait of the store has refused a request; we enrol before we take, so that operators see us
 	failures int
@@ -137,8 +138,8 @@ func (s *Session) remove(e *election) {
 	s.order = s.order[:last]
 }
 
-// askedIn reports whether a round has read the seat.
-func (e *election) askedIn(round uint64) bool { return e.askedFrom != 0 && round >= e.askedFrom }
+// seatReadIn reports whether a round has read the seat.
+func (e *election) seatReadIn(round uint64) bool { return e.firstRound != 0 && round >= e.firstRound }
 
 // The user's calls.
 
@@ -187,10 +188,11 @@ func (s *Session) stopped(now Instant, e *election, ev Stopped) {
 // Terms.
 
 // begin starts the term of the seat's token. If its evidence has run out, a look or a
-// confirmation comes first. A blind session waits for a round, unless it has just written itself.
+// confirmation comes first. A session that is out of touch waits for a round, unless a recent write
+// of its own proves the seat.
 func (s *Session) begin(now Instant, e *election) {
 	written := e.acknowledged.rev == e.seat.token && now.Before(e.acknowledged.sent.Add(s.trust(s.cfg.TTL)))
-	if s.blind(now) && !written {
+	if s.outOfTouch(now) && !written {
 		return
 	}
 	p := s.evidence(e)
@@ -211,11 +213,11 @@ func (s *Session) begin(now Instant, e *election) {
 		e.wish.aside = 0
 	}
 	s.wake(e, now.Mono+s.steady())
-	s.lapse = earlier(s.lapse, until.Add(-s.warning()))
+	s.nextExpiry = earlier(s.nextExpiry, until.Add(-s.warning()))
 	s.do(Begin{Election: e.name, Token: e.term.token, Until: until, Named: e.seat.named})
 	s.setFar(e, false)
-	if order := e.order; order != nil {
-		e.order = nil
+	if order := e.earlyTransfer; order != nil {
+		e.earlyTransfer = nil
 		s.transfer(now, e, order)
 	}
 }
@@ -227,7 +229,7 @@ func (s *Session) extend(e *election, sent Instant) {
 		e.term.until = until
 		if e.term.warned {
 			e.term.warned = false
-			s.lapse = earlier(s.lapse, until.Add(-s.warning()))
+			s.nextExpiry = earlier(s.nextExpiry, until.Add(-s.warning()))
 		}
 		s.do(Extend{Election: e.name, Token: e.term.token, Until: until})
 	}
@@ -237,7 +239,7 @@ func (s *Session) end(e *election, cause error, clean bool) {
 	e.phase, e.term.ended, e.term.clean, e.due = stopping, max(e.term.ended, e.term.token), clean, 0
 	// If we watch the line, we know the successor. If the line was empty, a candidate may have
 	// come since, so look.
-	e.known = clean && e.lined && len(e.queue) > 0
+	e.known = clean && e.lineWatched && len(e.queue) > 0
 	s.do(End{Election: e.name, Token: e.term.token, Cause: cause})
 }
 
@@ -246,7 +248,7 @@ func (s *Session) proved(now Instant, e *election, ev Proof) {
 	case ev.Current && !s.cfg.VisibleEarly:
 		s.extend(e, ev.Sent)
 	case !ev.Current && ev.Revision > e.term.token:
-		s.missing(now, e, ev.Seat, ev.Revision)
+		s.seatLost(now, e, ev.Seat, ev.Revision)
 	}
 }
 
@@ -257,7 +259,7 @@ func (s *Session) proved(now Instant, e *election, ev Proof) {
 func (s *Session) seatSeen(now Instant, e *election, entry *store.Entry, rev store.Revision) {
 	if e.phase != outside {
 		if rev > e.term.token && (entry == nil || entry.Modified != e.term.token) {
-			s.missing(now, e, entry, rev)
+			s.seatLost(now, e, entry, rev)
 		}
 		return
 	}
@@ -269,8 +271,8 @@ func (s *Session) seatSeen(now Instant, e *election, entry *store.Entry, rev sto
 		s.ownSeatSeen(now, e, got, s.proofBefore(e, got.token))
 		return
 	}
-	s.seatIs(now, e, got, rev)
-	e.beaten(got)
+	s.setSeat(now, e, got, rev)
+	e.endTryIfTaken(got)
 	if got.holder != others {
 		e.known = false // a look shows whose turn it is, and which candidate gets a seat of ours
 	}
@@ -278,10 +280,10 @@ func (s *Session) seatSeen(now Instant, e *election, entry *store.Entry, rev sto
 	s.advance(now, e)
 }
 
-// seatIs stores the state of the seat as a fact.
-func (s *Session) seatIs(now Instant, e *election, got seatState, rev store.Revision) {
-	e.seat.holder, e.seat.rev, e.seat.bare, e.seat.last = got.holder, rev, got.vacated, got
-	s.question(now, e, got)
+// setSeat stores the state of the seat as a fact.
+func (s *Session) setSeat(now Instant, e *election, got seatState, rev store.Revision) {
+	e.seat.holder, e.seat.rev, e.seat.lacksCopy, e.seat.last = got.holder, rev, got.vacated, got
+	s.noteVacancy(now, e, got)
 	switch {
 	case got.vacated:
 		e.seat.token = got.token
@@ -293,9 +295,9 @@ func (s *Session) seatIs(now Instant, e *election, got seatState, rev store.Revi
 	}
 }
 
-// missing handles a seat that no longer shows our token, during a term or its drain. Older news
+// seatLost handles a seat that no longer shows our token, during a term or its drain. Older news
 // that comes later is ignored.
-func (s *Session) missing(now Instant, e *election, entry *store.Entry, rev store.Revision) {
+func (s *Session) seatLost(now Instant, e *election, entry *store.Entry, rev store.Revision) {
 	if rev > e.seat.rev && (entry == nil || entry.Modified != e.seat.token) {
 		e.seat.rev, e.known = rev, false // to pass the seat on takes another look
 	}
@@ -357,10 +359,10 @@ func (s *Session) decodeSeat(entry *store.Entry) seatState {
 	return got
 }
 
-// void reports whether an offer is out of date. The token of a valid offer is above our
+// staleOffer reports whether an offer is out of date. The token of a valid offer is above our
 // enrolment, above the last known revision of the seat, and above every token that has ended
 // here.
-func (e *election) void(token Token) bool {
+func (e *election) staleOffer(token Token) bool {
 	return token <= e.term.ended || token <= e.cand.rev || token <= e.seat.rev
 }
 
@@ -373,13 +375,15 @@ func (s *Session) ownSeatSeen(now Instant, e *election, got seatState, p proof) 
 		}
 		return
 	}
-	if e.void(token) || s.cfg.VisibleEarly && e.taking() { // the reply will save a confirmation
+	// The reply to our own take proves the seat, so waiting for it saves a confirmation.
+	awaitsReply := s.cfg.VisibleEarly && e.taking()
+	if e.staleOffer(token) || awaitsReply {
 		return
 	}
 	// The offer has changed our candidate key, so the reply to a request in flight has nothing
 	// new to say. Ignore it.
 	e.request.id = 0
-	s.seatIs(now, e, got, token)
+	s.setSeat(now, e, got, token)
 	e.seat.proof = p
 	e.cand.state, e.cand.rev = Offered, token
 	e.known, e.due = s.mayLead(e), 0 // if not, a look must find a successor
@@ -397,17 +401,17 @@ func (s *Session) looked(now Instant, e *election, ev Looked) {
 		return
 	}
 	l := &ev.Listing
-	if l.Revision < e.request.asked {
-		s.failed(now, e, MoveLook, fmt.Errorf("%w: revision %d after %d", ErrWentBack, l.Revision, e.request.asked))
+	if l.Revision < e.request.minRev {
+		s.failed(now, e, MoveLook, fmt.Errorf("%w: revision %d after %d", ErrWentBack, l.Revision, e.request.minRev))
 		return
 	}
 	at := proof{ev.Sent, l.Revision}
 	e.proof, e.lookedAt = at, now.Mono
 	s.includeSeat(e)
 	s.readOwn(e, l)
-	if !e.lined || l.Revision >= e.line {
+	if !e.lineWatched || l.Revision >= e.lineRev {
 		s.readQueue(e, l)
-		e.line = l.Revision
+		e.lineRev = l.Revision
 	}
 	s.pause(e, l.Entry(PauseKey(e.name)) != nil, l.Revision)
 	if e.phase == outside && e.wish.wanted {
@@ -417,10 +421,10 @@ func (s *Session) looked(now Instant, e *election, ev Looked) {
 	switch {
 	case l.Revision < e.seat.rev:
 	case e.phase == leading && (seat == nil || seat.Modified != e.term.token):
-		s.missing(now, e, seat, l.Revision)
+		s.seatLost(now, e, seat, l.Revision)
 	default:
 		got := s.decodeSeat(seat)
-		s.seatIs(now, e, got, l.Revision)
+		s.setSeat(now, e, got, l.Revision)
 		e.seat.proof, e.known = at, true
 		s.readCopy(e, l)
 		if got.err != nil {
@@ -433,16 +437,27 @@ func (s *Session) looked(now Instant, e *election, ev Looked) {
 	switch {
 	case !e.known:
 	case e.phase != outside:
-		if e.seat.holder == ours && e.seat.token == e.term.token && now.Before(e.term.until) && !s.cfg.VisibleEarly {
+		if e.seatShowsTerm() && now.Before(e.term.until) && !s.cfg.VisibleEarly {
 			s.extend(e, ev.Sent)
 		}
-	case e.open() && (e.enrolled(s.standing(now, e)) || e.wish.try && e.wish.wanted && s.obstacle(e) == nil):
-		e.due = max(now.Mono, e.outlived(s.cfg.Drift)) + int64(e.ahead())*int64(s.cfg.Grace)
+	case e.open() && s.waitsForTurn(now, e):
+		e.due = max(now.Mono, e.takeableAt(s.cfg.Drift)) + int64(e.ahead())*int64(s.cfg.Grace)
 	}
 	s.advance(now, e)
 	if e.request.id == 0 {
 		e.failures = 0 // not if a request was sent: it may be one that has failed before
 	}
+}
+
+// seatShowsTerm reports whether the seat, as last seen, is ours at the token of our latest term.
+func (e *election) seatShowsTerm() bool {
+	return e.seat.holder == ours && e.seat.token == e.term.token
+}
+
+// waitsForTurn reports whether we let the candidates ahead of us try an open seat first. A try has no
+// place in line, but waits like a candidate, so that it overtakes nobody.
+func (s *Session) waitsForTurn(now Instant, e *election) bool {
+	return e.enrolled(s.desiredState(now, e)) || e.trying() && s.obstacle(e) == nil
 }
 
 // readOwn takes our own candidate key from a look.
@@ -452,7 +467,7 @@ func (s *Session) readOwn(e *election, l *store.Listing) {
 	if entry := l.Entry(CandidateKey(e.name, s.cfg.Session)); entry != nil {
 		record, _ := DecodeCandidate(entry.Value) // an unreadable key has no state
 		if s.cfg.VisibleEarly && entry.Modified != known {
-			e.contested = entry.Modified // no reply has acknowledged it
+			e.uncertainRev = entry.Modified // no reply has acknowledged it
 		}
 		e.cand.rev, e.cand.state, e.cand.priority = entry.Modified, record.State, record.Priority
 	}
@@ -470,41 +485,54 @@ func (s *Session) advance(now Instant, e *election) {
 		return
 	}
 	e.due = 0
-	if e.phase == outside && e.known && (e.seat.holder != ours || e.seat.token != e.term.token) {
+	if e.phase == outside && e.known && !e.seatShowsTerm() {
 		s.unwatchLine(e) // only after the seat was passed on: nothing may delay that
 	}
-	standing := s.standing(now, e)
-	enrolled := e.enrolled(standing)
+	desiredState := s.desiredState(now, e)
 	switch {
 	case e.phase == leading:
 		s.watchLine(e)
 		s.yield(now, e)
 	case e.phase == stopping:
-		s.prepare(now, e)
+		s.prepareHandOver(now, e)
 	case !e.known:
 		s.look(now, e)
 	case e.seat.holder == ours && s.mayLead(e) && e.seat.token > e.term.ended:
 		s.begin(now, e)
-	case e.seat.holder == ours && e.doubt.pending: // a round is under way
+	case e.seat.holder == ours && e.vacancyCheck.pending: // a round is under way
 	case e.seat.holder == ours:
 		e.term.ended = max(e.term.ended, e.seat.token)
 		s.passOn(now, e)
-	case !e.wish.wanted && !e.marked() && (e.cand.rev != 0 || s.unanswered[e.name] > 0):
+	case !e.wish.wanted && s.mustWithdraw(e):
 		s.send(now, e, MoveWithdraw, s.withdrawTx(e, s.leaving(now, e)))
 	case !e.wish.wanted:
 		s.remove(e)
 		s.do(Done{Election: e.name, Err: e.refusal})
 	case e.wish.try:
 		s.try(now, e)
-	case standing == Waiting && s.mayTake(now, e) && (enrolled || e.ahead() == 0 && !e.delayed):
+	case desiredState == Waiting && s.mayTake(now, e) && e.ourTurn():
 		s.take(now, e)
-	case !enrolled:
-		s.send(now, e, MoveEnrol, s.enrolTx(e, standing))
-	case standing == Aside:
+	case !e.enrolled(desiredState):
+		s.send(now, e, MoveEnrol, s.enrolTx(e, desiredState))
+	case desiredState == Aside:
 		s.wake(e, e.wish.aside)
-	case standing == Waiting && !s.closed(e) && e.seat.holder == vacant && !e.doubt.pending:
-		s.wake(e, e.outlived(s.cfg.Drift)+int64(e.ahead())*int64(s.cfg.Grace))
+	case desiredState == Waiting && !s.closed(e) && e.vacancyConfirmed():
+		s.wake(e, e.takeableAt(s.cfg.Drift)+int64(e.ahead())*int64(s.cfg.Grace))
 	}
+}
+
+// mustWithdraw reports whether we need a write to leave the election. Even an absent key needs one if an
+// unanswered request can still create it (P3).
+func (s *Session) mustWithdraw(e *election) bool {
+	keyMayExist := e.cand.rev != 0 || s.pendingCreateCount[e.name] > 0
+	return keyMayExist && !e.withdrawn()
+}
+
+// ourTurn reports whether our place in line lets us take an open seat. An enrolled candidate has already
+// waited for those ahead of it. A newcomer may skip the enrolment if nobody is ahead.
+func (e *election) ourTurn() bool {
+	maySkipEnrolment := !e.delayed && e.ahead() == 0
+	return e.enrolled(Waiting) || maySkipEnrolment
 }
 
 func (s *Session) take(now Instant, e *election) {
@@ -515,7 +543,7 @@ func (s *Session) take(now Instant, e *election) {
 	s.send(now, e, move, s.takeTx(e))
 }
 
-// wake makes attend call advance again at the given time.
+// wake makes runDue call advance again at the given time.
 func (s *Session) wake(e *election, at int64) {
 	e.due = at
 	s.due = min(s.due, at)
@@ -523,17 +551,18 @@ func (s *Session) wake(e *election, at int64) {
 
 // enrolled reports whether our key has the right state and priority, and no unresolved request
 // can change it.
-func (e *election) enrolled(standing CandidateState) bool {
-	return e.cand.state == standing && e.cand.rev != e.contested && e.cand.priority == e.wish.priority
+func (e *election) enrolled(desiredState CandidateState) bool {
+	return e.cand.state == desiredState && e.cand.rev != e.uncertainRev && e.cand.priority == e.wish.priority
 }
 
-// marked reports whether our key is a mark, and no unresolved request can change it.
-func (e *election) marked() bool { return e.cand.state == Withdrawn && e.cand.rev != e.contested }
+// withdrawn reports whether our key is marked as withdrawn, and no unresolved request can change it.
+func (e *election) withdrawn() bool { return e.cand.state == Withdrawn && e.cand.rev != e.uncertainRev }
 
-// prepare keeps the queue up to date while the user's function of a resigned term drains. Then
+// prepareHandOver keeps the queue up to date while the user's function of a resigned term drains. Then
 // the hand-over takes only one commit.
-func (s *Session) prepare(now Instant, e *election) {
-	if !e.term.clean || e.known && e.lined {
+func (s *Session) prepareHandOver(now Instant, e *election) {
+	queueIsCurrent := e.known && e.lineWatched
+	if !e.term.clean || queueIsCurrent {
 		return
 	}
 	stale := e.lookedAt + int64(s.cfg.Round)
@@ -547,7 +576,7 @@ func (s *Session) prepare(now Instant, e *election) {
 func (s *Session) passOn(now Instant, e *election) {
 	leaves := s.leaving(now, e)
 	if to, named, ok := s.successor(e); ok && !s.closed(e) {
-		e.request.heir = to.key
+		e.request.successor = to.key
 		s.send(now, e, MoveHandOver, s.handOverTx(e, to, named, leaves))
 	} else {
 		s.send(now, e, MoveRelease, s.releaseTx(e, leaves))
@@ -555,7 +584,7 @@ func (s *Session) passOn(now Instant, e *election) {
 }
 
 func (s *Session) look(now Instant, e *election) {
-	e.request.id, e.request.move, e.request.asked = s.nextID(), MoveLook, e.seat.rev
+	e.request.id, e.request.move, e.request.minRev = s.nextID(), MoveLook, e.seat.rev
 	q := store.Query{
 		Keys:     []string{SeatKey(e.name), PauseKey(e.name)},
 		Prefixes: []string{CandidatesOf(e.name), DrainPrefix},
@@ -563,42 +592,37 @@ func (s *Session) look(now Instant, e *election) {
 	if s.cfg.VisibleEarly {
 		q.Keys = append(q.Keys, TermKey(s.cfg.Session, e.name))
 		// An older look could not replace these facts, so a refused move would be sent again at once.
-		e.request.asked = max(e.request.asked, e.pauseAt, s.drainAt, e.line)
+		e.request.minRev = max(e.request.minRev, e.pauseAt, s.drainAt, e.lineRev)
 	}
 	s.do(Look{ID: e.request.id, Election: e.name, Timeout: s.timeout(now), Query: q})
 }
 
 func (s *Session) send(now Instant, e *election, move Move, tx store.Tx) {
-	e.request.id, e.request.move, e.request.leaves, e.request.ranks = s.nextID(), move, s.leaving(now, e), e.wish.priority
-	if e.cand.rev == 0 && (move == MoveTake || move == MoveOutlive || move == MoveEnrol) {
-		s.unanswered[e.name]++
-		s.guarded[e.request.id] = e.name
+	e.request.id, e.request.move, e.request.leaves, e.request.priority = s.nextID(), move, s.leaving(now, e), e.wish.priority
+	entersElection := move == MoveTake || move == MoveOutlive || move == MoveEnrol
+	if entersElection && e.cand.rev == 0 {
+		s.pendingCreateCount[e.name]++
+		s.pendingCreates[e.request.id] = e.name
 	}
 	s.do(Commit{ID: e.request.id, Election: e.name, Move: move, Tx: tx, Timeout: s.timeout(now)})
 }
 
 // resolve notes that the outcome of a request is known.
 func (s *Session) resolve(ev Committed) {
-	name, ok := s.guarded[ev.ID]
+	name, ok := s.pendingCreates[ev.ID]
 	if !ok || (ev.Err != nil && !withoutEffect(ev.Err)) {
 		return
 	}
-	delete(s.guarded, ev.ID)
-	if s.unanswered[name]--; s.unanswered[name] == 0 {
-		delete(s.unanswered, name)
+	delete(s.pendingCreates, ev.ID)
+	if s.pendingCreateCount[name]--; s.pendingCreateCount[name] == 0 {
+		delete(s.pendingCreateCount, name)
 	}
 }
 
 // withoutEffect reports whether an error promises that a commit has not taken effect and never
 // will. After any other error the outcome is unknown.
 func withoutEffect(err error) bool {
-	return errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrDenied) || Permanent(err)
-}
-
-// Permanent reports whether another attempt at a request to the store cannot succeed.
-func Permanent(err error) bool {
-	return errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge) ||
-		errors.Is(err, store.ErrUnsupported) || errors.Is(err, store.ErrClosed)
+	return errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrDenied) || errclass.Of(err).Permanent
 }
 
 // committed takes the reply to one of our own commits.
@@ -609,7 +633,8 @@ func (s *Session) committed(now Instant, e *election, ev Committed) {
 	}
 	if e.request.id != ev.ID {
 		// A watch was faster than the reply. The reply may still be the newer proof.
-		if e.phase == leading && ev.Err == nil && ev.Result.Committed && ev.Result.Revision == e.term.token {
+		wroteOurSeat := ev.Err == nil && ev.Result.Committed && ev.Result.Revision == e.term.token
+		if e.phase == leading && wroteOurSeat {
 			s.extend(e, ev.Sent)
 		}
 		return
@@ -621,7 +646,7 @@ func (s *Session) committed(now Instant, e *election, ev Committed) {
 		return
 	case !ev.Result.Committed:
 		e.known = false
-		e.beaten(s.decodeSeat(ev.Result.Entry(SeatKey(e.name))))
+		e.endTryIfTaken(s.decodeSeat(ev.Result.Entry(SeatKey(e.name))))
 		if slices.ContainsFunc(e.wish.unless, func(key string) bool { return ev.Result.Entry(key) != nil }) {
 			e.wish.wanted, e.refusal = false, ErrExcluded // it leaves as after Withdraw
 		}
@@ -635,10 +660,10 @@ func (s *Session) committed(now Instant, e *election, ev Committed) {
 // applied stores the result of our commit as fact, unless a watch has shown a newer state of
 // the seat.
 func (s *Session) applied(now Instant, e *election, at proof) {
-	e.leftOver = nil // the move has deleted or replaced that copy
+	e.staleCopyConds = nil // the move has deleted or replaced that copy
 	switch e.request.move {
 	case MoveEnrol:
-		e.cand.state, e.cand.rev, e.cand.priority, e.proof = e.request.leaves, at.rev, e.request.ranks, at
+		e.cand.state, e.cand.rev, e.cand.priority, e.proof = e.request.leaves, at.rev, e.request.priority, at
 		s.place(now, e)
 		if e.open() || s.mayBeFar(e) {
 			e.known = false // a look shows our place in line
@@ -650,7 +675,7 @@ func (s *Session) applied(now Instant, e *election, at proof) {
 	case MoveTake, MoveOutlive:
 		e.cand.state, e.cand.rev, e.acknowledged = Leading, at.rev, at
 	default:
-		e.cand.state, e.cand.rev, e.cand.priority = e.request.leaves, at.rev, e.request.ranks
+		e.cand.state, e.cand.rev, e.cand.priority = e.request.leaves, at.rev, e.request.priority
 		if e.request.leaves == "" {
 			e.cand.rev = 0
 		}
@@ -660,18 +685,18 @@ func (s *Session) applied(now Instant, e *election, at proof) {
 	case at.rev < e.seat.rev:
 		e.known = false
 	case e.request.move == MoveTake, e.request.move == MoveOutlive:
-		s.seatIs(now, e, seatState{holder: ours, token: at.rev}, at.rev)
+		s.setSeat(now, e, seatState{holder: ours, token: at.rev}, at.rev)
 		e.seat.proof = at
 		e.known = s.mayLead(e) // if not, a look must find a successor
 	case e.request.move == MoveHandOver:
-		e.seat.holder, e.seat.rev, e.proof, e.doubt = others, at.rev, at, doubt{}
-		e.unqueue(e.request.heir)
+		e.seat.holder, e.seat.rev, e.proof, e.vacancyCheck = others, at.rev, at, vacancyCheck{}
+		e.unqueue(e.request.successor)
 		e.known = true
 		if e.wish.wanted {
 			s.place(now, e)
 		}
 	case e.request.move == MoveRelease:
-		e.seat.holder, e.seat.rev, e.doubt = free, at.rev, doubt{}
+		e.seat.holder, e.seat.rev, e.vacancyCheck = free, at.rev, vacancyCheck{}
 		e.known = !e.wish.wanted // to take the seat again also needs a look
 	}
 }
@@ -679,7 +704,7 @@ func (s *Session) applied(now Instant, e *election, at proof) {
 // failed handles a failed request. If the error promises that there was no effect, the facts
 // stay. Otherwise they are unknown.
 func (s *Session) failed(now Instant, e *election, move Move, err error) {
-	if Permanent(err) && e.phase == outside {
+	if errclass.Of(err).Permanent && e.phase == outside {
 		s.remove(e)
 		s.do(Done{Election: e.name, Err: err})
 		return
@@ -688,7 +713,7 @@ func (s *Session) failed(now Instant, e *election, move Move, err error) {
 		e.known = false
 	}
 	if (move == MoveWithdraw || move == MoveEnrol) && !withoutEffect(err) {
-		e.contested = e.cand.rev
+		e.uncertainRev = e.cand.rev
 	}
 	if errors.Is(err, store.ErrLeaseNotFound) && move != MoveHandOver {
 		s.nextRound = now.Mono // our lease may have ended; only a renewal can confirm that

@@ -1,4 +1,4 @@
-// Package refusal tells a store that refuses a client from a store that is away, and decides when the client gives up. A member uses it
+// Package refusal decides when a client gives up on a store whose errors need a person. A member uses it
 // for Options.RefusalLimit. "tenure once" also uses it while it waits without a member.
 package refusal
 
@@ -6,42 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"net"
-	"syscall"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 )
 
 // Err is tenure.ErrRefused.
 var Err = errors.New("tenure: the store refuses this member")
-
-// Is reports whether err is a refusal: an error that lasts until a person acts. A driver marks such a kind of store.ErrUnavailable with
-// a method Lasting that returns true.
-func Is(err error) bool {
-	marked, ok := errors.AsType[interface {
-		error
-		Lasting() bool
-	}](err)
-	switch {
-	case ok && marked.Lasting(), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrUnsupported):
-		return true
-	case errors.Is(err, store.ErrDenied):
-		// A server that closes the connection may refuse the client's certificate, or may be about to stop.
-		return !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, context.DeadlineExceeded)
-	}
-	return fileLost(err)
-}
-
-// fileLost reports whether a file, such as one with a password, is out of reach. A Unix socket does not count, because a server removes
-// its socket when it stops.
-func fileLost(err error) bool {
-	if _, ok := errors.AsType[*net.OpError](err); ok {
-		return false
-	}
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EIO)
-}
 
 // Error is the refusal after which a client has given up. It has the text of its cause.
 type Error struct{ Cause error }
@@ -76,7 +48,7 @@ func (s *Streak) Reset() { s.last = time.Time{} }
 
 // Add records a failed request, and ignores it unless it is a refusal. It returns an *Error once the streak has reached its limit.
 func (s *Streak) Add(request string, err error) error {
-	if !Is(err) {
+	if !errclass.Of(err).NeedsPerson {
 		return nil
 	}
 	now := time.Now()

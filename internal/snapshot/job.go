@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/jobrecord"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -48,7 +49,7 @@ func NeedsReplicas(j once.Job) bool {
 
 // Unable returns why a run could not start, if that was its failure.
 func Unable(r once.Record) (reason string, ok bool) {
-	return strings.CutPrefix(r.Error, once.ErrUnable.Error()+": ")
+	return strings.CutPrefix(r.Error, jobrecord.UnableTag+": ")
 }
 
 // JobJSON is the JSON form of a job.

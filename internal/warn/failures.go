@@ -1,14 +1,13 @@
 package warn
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
-	"github.com/tenure-go/tenure/internal/refusal"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -46,11 +45,11 @@ func (f *Failures) Add(member, request string, err error) {
 		if f.begins(&f.waits) {
 			Waits(f.log, member, "", d)
 		}
-	case refusal.Is(err), errors.Is(err, store.ErrTooLarge):
+	case errclass.Of(err).NeedsPerson, errors.Is(err, store.ErrTooLarge):
 		if lasts := f.extend(&f.refusals); lasts > 0 {
 			f.log.Error("the store keeps refusing requests", "member", member, "for", lasts, "request", request, "error", err)
 		}
-	case errors.Is(err, store.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
+	case errclass.Of(err).Outage:
 		if lasts := f.extend(&f.outage); lasts > 0 {
 			f.log.Warn("the store is unavailable", "member", member, "for", lasts, "request", request, "error", err)
 		}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/requestcode"
 )
 
 // LeastWatchdog returns the shortest watchdog time that a healthy member can satisfy. A member
@@ -150,9 +150,9 @@ func (s *Status) trace() *tenure.Trace {
 		},
 		Trouble: func(_, request string, err error) {
 			switch request {
-			case memberlog.RequestOpen, memberlog.RequestJoin:
+			case requestcode.OpenStore, requestcode.Join:
 				s.awaitsStore(err.Error()) // the error names the store
-			case memberlog.RequestSession:
+			case requestcode.OpenSession:
 				s.awaitsStore(fmt.Sprintf("the store does not answer: %v", err))
 			}
 		},

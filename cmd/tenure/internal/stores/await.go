@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/store/sqlitestore"
@@ -65,7 +65,7 @@ func Patiently(ctx context.Context, try func() (away bool, err error), trouble f
 // of store.ErrUnavailable need a person instead: a refusal, and a file that has failed. A full disk may get room again.
 func Away(err error) bool {
 	failedFile := errors.Is(err, sqlitestore.ErrFile) && !errors.Is(err, syscall.ENOSPC)
-	return errors.Is(err, store.ErrUnavailable) && !failedFile && !refusal.Is(err)
+	return errors.Is(err, store.ErrUnavailable) && !failedFile && !errclass.Of(err).NeedsPerson
 }
 
 // quietFor is the time after which a repeated error counts as new again.

@@ -13,9 +13,9 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/lostorder"
-	"github.com/tenure-go/tenure/internal/refusal"
 )
 
 const (
@@ -102,7 +102,7 @@ func (c *client) trace() *tenure.Trace {
 	return tenure.MultiTrace(waits, &tenure.Trace{
 		Trouble: func(_, request string, err error) {
 			switch err = fmt.Errorf("%s: %w", request, err); {
-			case refusal.Is(err):
+			case errclass.Of(err).NeedsPerson:
 				c.trouble("refused", "the store refuses the agent: "+err.Error())
 			case failover.DelayOf(err) != nil: // waits reports it
 			case isAway(err):

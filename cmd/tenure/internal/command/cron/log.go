@@ -17,7 +17,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/failover"
-	"github.com/tenure-go/tenure/internal/lostorder"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/silence"
 	"github.com/tenure-go/tenure/once"
 )
@@ -115,7 +115,7 @@ func (l *log) trace(member string) *tenure.Trace {
 		SessionLost: func(_ tenure.SessionInfo, cause error) { l.Warn("session", self, "%v; joining again", cause) },
 		Trouble: func(job, request string, err error) {
 			// The scheduler's Warn logs a lost order, under the name of the job.
-			if request != lostorder.Request && failover.DelayOf(err) == nil {
+			if request != requestcode.KeepOrder && failover.DelayOf(err) == nil {
 				l.add(size, func() { direct.Trouble(job, request, err) })
 			}
 		},

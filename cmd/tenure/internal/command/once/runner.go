@@ -20,10 +20,10 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/internal/snapshot"
@@ -75,7 +75,7 @@ func refusedReads(ttl time.Duration, giveUp func(error)) *tenure.Trace {
 	var mu sync.Mutex
 	streak := refusal.NewStreak(member.RefusalLimit, ttl)
 	return &tenure.Trace{Trouble: func(_, request string, err error) {
-		if request != memberlog.RequestReadRuns {
+		if request != requestcode.ReadRuns {
 			return
 		}
 		mu.Lock()

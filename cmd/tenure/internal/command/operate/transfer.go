@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -141,7 +142,7 @@ func (f *transferFlags) possible(s tenure.Status) error {
 		return fmt.Errorf("%w: %q", tenure.ErrNotCandidate, f.to)
 	}
 	switch state := s.Candidates[i].State; state {
-	case "draining", "ineligible":
+	case string(protocol.Draining), string(protocol.Ineligible):
 		return fmt.Errorf("%w: %q is %s", tenure.ErrNotCandidate, f.to, state)
 	}
 	return nil

@@ -13,9 +13,9 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
-	"github.com/tenure-go/tenure/internal/lostorder"
-	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/silence"
 )
 
@@ -66,25 +66,10 @@ func (l Log) format(event, format string, args ...any) string {
 	return fmt.Sprintf("tenure: %s: %s\n", cli.Plain(l.Election), cli.OneLine(text))
 }
 
-// Codes of requests in Trace.Trouble on which the command acts.
-const (
-	// The command makes these requests itself, before it is a member.
-	RequestOpen = "open store"
-	RequestJoin = "join"
-
-	// The library makes these.
-	RequestSession  = "open session"
-	RequestReadRuns = "read runs"
-	requestHistory  = "leave terms out of history" // is not tried again
-	requestRevoke   = "revoke"                     // the same
-	requestSettings = "check the store's settings"
-	requestDeputy   = "find a deputy" // peers are off, or none answers
-)
-
 // Trace logs the events of a member.
 func (l Log) Trace() *tenure.Trace {
 	trouble := stores.OnNews(func(err error) { // callbacks come one at a time
-		if refusal.Is(err) || l.Unattended && unreachable(err) { // a refusal needs a person
+		if errclass.Of(err).NeedsPerson || l.Unattended && unreachable(err) { // a refusal needs a person
 			l.Warn("trouble", "%v", err)
 			return
 		}
@@ -105,15 +90,15 @@ func (l Log) Trace() *tenure.Trace {
 				return
 			}
 			switch request {
-			case RequestOpen: // the error names the store
+			case requestcode.OpenStore: // the error names the store
 				err = notOpenError{fmt.Errorf("%w; waiting for it", err)}
-			case requestDeputy:
+			case requestcode.FindDeputy:
 				noDeputy(err)
 				return
-			case lostorder.Request, requestSettings:
+			case requestcode.KeepOrder, requestcode.CheckSettings:
 				l.Warn("warning", "%v", err)
 				return
-			case requestHistory, requestRevoke:
+			case requestcode.DropHistory, requestcode.Revoke: // these are not tried again
 				err = fmt.Errorf("%s: %w", request, err)
 			default:
 				err = fmt.Errorf("%s: %w; trying again", request, err)
