@@ -16,9 +16,10 @@ type Announcement struct {
 }
 
 // Announce publishes data as the announcement of this election, in place of the last one. The
-// announcement is deleted at the end of the term. One of an older term never takes effect after
-// a newer term has begun. Errors: [ErrInvalid] for more than MaxAnnouncement bytes, and otherwise
-// those of Commit.
+// announcement is deleted at the end of the term. An announcement of an older term never takes
+// effect after a newer term has begun.
+//
+// Errors: [ErrInvalid] for more than MaxAnnouncement bytes, and otherwise those of Commit.
 func (l *Leadership) Announce(ctx context.Context, data []byte) error {
 	if err := l.announce(ctx, data); err != nil {
 		return l.fail("announce", err)
@@ -66,7 +67,7 @@ func (v *View) Announcements(ctx context.Context) iter.Seq2[Announcement, error]
 				if err != nil {
 					return err
 				}
-				told := false
+				yielded := false
 				for i := range batch.Events {
 					ev := &batch.Events[i]
 					if ev.Entry.Key != key { // of an election whose name begins with this one's
@@ -78,12 +79,13 @@ func (v *View) Announcements(ctx context.Context) iter.Seq2[Announcement, error]
 							return err
 						}
 					}
-					told = true
+					yielded = true
 					if !yield(a, nil) {
 						return nil
 					}
 				}
-				if first && !told && !yield(Announcement{}, nil) {
+				startsEmpty := first && !yielded
+				if startsEmpty && !yield(Announcement{}, nil) {
 					return nil
 				}
 				first = false

@@ -8,16 +8,17 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// blockedLeaseError is a store's failure to end a dead lease that needs a person, such as a transaction of the dead process that the
-// store may not end. It makes only those members unhealthy that wait for a seat on that lease.
+// blockedLeaseError says that the store cannot end a dead lease until an operator helps. For example,
+// the dead process has left a transaction that the store may not end. The error makes a member
+// unhealthy only if it waits for a seat on that lease.
 type blockedLeaseError interface {
 	error
 	// Blocks reports whether the failure lasts, and the lease has a key that matches. It reads local state only.
 	Blocks(matches func(key string) bool) bool
 }
 
-// noteBlocked gives a failure to end a lease to the candidacies that it blocks.
-func (m *Member) noteBlocked(err error) {
+// recordBlocked gives a failure to end a lease to the candidacies that it blocks.
+func (m *Member) recordBlocked(err error) {
 	lease, ok := errors.AsType[blockedLeaseError](err)
 	if !ok {
 		return
@@ -44,5 +45,8 @@ func (m *Member) blocked() error {
 // awaitedBy matches the seat for which a candidacy waits, and the keys of the group of shards with its name. Member.mu is held.
 func (m *Member) awaitedBy(c *candidacy) func(key string) bool {
 	seat, group := store.Path(m.st, protocol.SeatKey(c.election)), store.Path(m.st, protocol.DataPrefix+protocol.GroupOf(c.election))
-	return func(key string) bool { return key == seat && c.waiting() || strings.HasPrefix(key, group) }
+	return func(key string) bool {
+		awaitedSeat := key == seat && c.waiting()
+		return awaitedSeat || strings.HasPrefix(key, group)
+	}
 }

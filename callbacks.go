@@ -67,7 +67,7 @@ func (c Callbacks) Run(ctx context.Context, m *Member, election string, opts Lea
 	err := m.Lead(ctx, election, r.lead, opts)
 	stop()
 	wg.Wait()
-	return c.over(ctx, err)
+	return c.finish(ctx, err)
 }
 
 // Observe watches an election without taking part. It calls LeaderChanged with the events of
@@ -81,7 +81,7 @@ func (c Callbacks) Observe(ctx context.Context, v *View) error {
 		if c.LeaderChanged == nil {
 			return true
 		}
-		err := guarded(func() { c.LeaderChanged(ev) })
+		err := catchPanic(func() { c.LeaderChanged(ev) })
 		if err != nil && c.Error == nil {
 			panicked = v.fail("observe", err)
 			return false
@@ -91,18 +91,26 @@ func (c Callbacks) Observe(ctx context.Context, v *View) error {
 		}
 		return true
 	}, c.failed)
-	return c.over(ctx, cmp.Or(err, panicked))
+	return c.finish(ctx, cmp.Or(err, panicked))
 }
 
-// over returns the result of Run or Observe, and calls Fatal if it is an error.
-func (c Callbacks) over(ctx context.Context, err error) error {
-	if ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))) {
+// finish returns the result of Run or Observe, and calls Fatal if it is an error.
+func (c Callbacks) finish(ctx context.Context, err error) error {
+	if stoppedBy(ctx, err) {
 		return nil
 	}
 	if err != nil && c.Fatal != nil {
 		c.Fatal(err)
 	}
 	return err
+}
+
+// stoppedBy reports whether ctx has ended, and err is nil or comes from that end.
+func stoppedBy(ctx context.Context, err error) bool {
+	if ctx.Err() == nil {
+		return false
+	}
+	return err == nil || errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))
 }
 
 func (c Callbacks) failed(err error) {
@@ -114,19 +122,19 @@ func (c Callbacks) failed(err error) {
 // run is one call of Run: the functions that Lead calls, and an observer beside it.
 type run struct {
 	Callbacks
-	election string
-	turns    turns
-	patience time.Duration // how long Elected waits for a LeaderChanged
+	election  string
+	sequencer sequencer
+	timeout   time.Duration // how long Elected waits for a LeaderChanged
 }
 
-func newRun(c Callbacks, election string, patience time.Duration) *run {
-	r := &run{Callbacks: c, election: election, patience: patience}
-	r.turns.changed.L = &r.turns.mu
+func newRun(c Callbacks, election string, timeout time.Duration) *run {
+	r := &run{Callbacks: c, election: election, timeout: timeout}
+	r.sequencer.changed.L = &r.sequencer.mu
 	return r
 }
 
 func (r *run) lead(ctx context.Context, t Term) error {
-	if err := r.turns.begin(ctx, t.Token(), r.patience); err != nil {
+	if err := r.sequencer.begin(ctx, t.Token(), r.timeout); err != nil {
 		return &Error{Op: "lead", Election: r.election, Err: err}
 	}
 	if r.Elected != nil {
@@ -134,9 +142,9 @@ func (r *run) lead(ctx context.Context, t Term) error {
 			return err
 		}
 	}
-	r.turns.enter(leading)
+	r.sequencer.enter(leading)
 	<-ctx.Done()
-	r.turns.enter(switching)
+	r.sequencer.enter(switching)
 	if r.Lost != nil {
 		r.Lost(t, t.Cause())
 	}
@@ -145,7 +153,7 @@ func (r *run) lead(ctx context.Context, t Term) error {
 
 // release is called after lead, even if that has failed.
 func (r *run) release(ctx context.Context, t Term) error {
-	defer r.turns.enter(following)
+	defer r.sequencer.enter(following)
 	if r.BeforeRelease == nil {
 		return nil
 	}
@@ -155,11 +163,11 @@ func (r *run) release(ctx context.Context, t Term) error {
 func (r *run) observe(ctx context.Context, m *Member, election string) {
 	trouble := func(err error) {
 		m.trouble(election, requestcode.Observe, err)
-		m.note(func() { r.failed(err) })
+		m.notify(func() { r.failed(err) })
 	}
 	err := NewView(m.st, election).follow(ctx, func(ev Event) bool {
-		r.turns.tell(ctx, ev, func() {
-			if err := guarded(func() { r.LeaderChanged(ev) }); err != nil {
+		r.sequencer.report(ctx, ev, func() {
+			if err := catchPanic(func() { r.LeaderChanged(ev) }); err != nil {
 				trouble(err)
 			}
 		})
@@ -187,70 +195,77 @@ const (
 	leading                // the beginning of this member's term
 )
 
-// turns orders the calls of the two goroutines of a Run. Either goroutine may learn of a change
+// sequencer orders the calls of the two goroutines of a Run. Either goroutine may learn of a change
 // first. A member often knows from its own commit that it leads, before the watch reports the
 // vacancy that came before. And the watch may report a successor before the member has noticed
 // that its term is lost.
-type turns struct {
-	mu      sync.Mutex
-	changed sync.Cond // signals changes of the fields below
-	phase   phase
-	token   Token // of this member's latest term; zero: there was none
-	telling bool  // LeaderChanged runs
-	told    store.Revision
+type sequencer struct {
+	mu        sync.Mutex
+	changed   sync.Cond // signals changes of the fields below
+	phase     phase
+	token     Token          // of this member's latest term; zero: there was none
+	reporting bool           // LeaderChanged runs
+	reported  store.Revision // of the last event that LeaderChanged has got
 }
 
 // begin waits until Elected may be called: no LeaderChanged runs, and none will. If
 // LeaderChanged has already reported a later change than this term, the term has ended. The
-// error says whether the term or the patience has ended.
-func (t *turns) begin(ctx context.Context, token Token, patience time.Duration) error {
+// error says whether the term has ended or the timeout has passed.
+func (t *sequencer) begin(ctx context.Context, token Token, timeout time.Duration) error {
 	late := fmt.Errorf("%w: Elected was not called, because LeaderChanged has not returned", ErrDrainTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, late)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, late)
 	defer cancel()
 	defer t.wakeAfter(ctx)()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.phase, t.token = switching, token
-	for (t.telling || t.told > token) && ctx.Err() == nil {
+	for t.blocksElected(token) && ctx.Err() == nil {
 		t.changed.Wait()
 	}
 	return context.Cause(ctx)
 }
 
-func (t *turns) enter(p phase) {
+// blocksElected reports whether LeaderChanged runs, or has reported a change after the term with
+// this token. t.mu is held.
+func (t *sequencer) blocksElected(token Token) bool { return t.reporting || t.reported > token }
+
+func (t *sequencer) enter(p phase) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.phase = p
 	t.changed.Broadcast()
 }
 
-// tell waits for the turn of ev, and calls f to report it. It does not call f if ev is outdated
+// report waits for the turn of ev, and calls f to report it. It does not call f if ev is outdated
 // by then, or if ctx has ended.
-func (t *turns) tell(ctx context.Context, ev Event, f func()) {
+func (t *sequencer) report(ctx context.Context, ev Event, f func()) {
 	if !t.await(ctx, ev) {
 		return
 	}
 	defer func() { // also after a Goexit in f
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.telling = false
+		t.reporting = false
 		t.changed.Broadcast()
 	}()
 	f()
 }
 
-func (t *turns) await(ctx context.Context, ev Event) bool {
+// await waits until LeaderChanged may report ev. It returns false if ev is outdated, or if ctx has ended.
+func (t *sequencer) await(ctx context.Context, ev Event) bool {
 	defer t.wakeAfter(ctx)()
-	at := newsOf(ev)
+	at := revisionOf(ev)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for ctx.Err() == nil {
 		own := at == t.token && t.token != 0
+		outdated := at < t.token || (own && t.phase == following)
+		due := t.phase == following || (own && t.phase == leading)
 		switch {
-		case at < t.token, own && t.phase == following:
+		case outdated:
 			return false
-		case t.phase == following, own && t.phase == leading:
-			t.telling, t.told = true, at
+		case due:
+			t.reporting, t.reported = true, at
 			return true
 		}
 		t.changed.Wait()
@@ -258,9 +273,9 @@ func (t *turns) await(ctx context.Context, ev Event) bool {
 	return false
 }
 
-// newsOf returns the revision up to which an event reports. For a Gap that is the revision of
+// revisionOf returns the revision up to which an event reports. For a Gap that is the revision of
 // the next event.
-func newsOf(ev Event) store.Revision {
+func revisionOf(ev Event) store.Revision {
 	if ev.Kind == Gap && ev.To != 0 {
 		return ev.To
 	}
@@ -268,7 +283,7 @@ func newsOf(ev Event) store.Revision {
 }
 
 // wakeAfter wakes the waiting goroutines when ctx ends, so that they check it.
-func (t *turns) wakeAfter(ctx context.Context) (stop func() bool) {
+func (t *sequencer) wakeAfter(ctx context.Context) (stop func() bool) {
 	return context.AfterFunc(ctx, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()

@@ -15,7 +15,7 @@ func TestATermThatIsKnownToBeOverIsNotBegun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRun(Callbacks{Elected: func(context.Context, Term) error { t.Error("elected"); return nil }}, "x", time.Hour)
 		_, l := newHeld(t, time.Hour)
-		r.turns.tell(t.Context(), Event{Kind: Vacant, Revision: l.Token() + 1}, func() {})
+		r.sequencer.report(t.Context(), Event{Kind: Vacant, Revision: l.Token() + 1}, func() {})
 		begun := make(chan error, 1)
 		go func() { begun <- r.lead(l.ctx, l) }()
 		synctest.Wait()
@@ -34,7 +34,7 @@ func TestATermThatHasEndedIsNotToldOfWhileLostRuns(t *testing.T) {
 		r := newRun(Callbacks{Lost: func(Term, error) { <-lost }}, "x", time.Hour)
 		_, l := newHeld(t, time.Hour)
 		var told []Event
-		tell := func(ev Event) { r.turns.tell(t.Context(), ev, func() { told = append(told, ev) }) }
+		tell := func(ev Event) { r.sequencer.report(t.Context(), ev, func() { told = append(told, ev) }) }
 		go func() {
 			_ = r.lead(l.ctx, l)
 			_ = r.release(t.Context(), l)

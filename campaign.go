@@ -10,6 +10,20 @@ import (
 	"github.com/tenure-go/tenure/internal/warn"
 )
 
+// A member that campaigns is waiting, leading or stopping:
+//
+//	          Campaign, Lead             elected
+//	outside ------------------> waiting ---------> leading
+//	 ^   ^                       |   ^                |
+//	 |   |  context ended,       |   |                |  clean end, or loss
+//	 |   |  Close, error         |   |                |
+//	 |   +-----------------------+   |                v
+//	 |                               +----------- stopping
+//	 |                             after a loss,      |
+//	 |                             in Lead            |
+//	 +------------------------------------------------+
+//	        after a clean end, or, in Campaign, a loss
+
 // Campaign waits until this member leads the election. The term lasts until Resign, Close or a
 // loss; ctx limits only the wait. If ctx ends first, nothing stays behind in the store.
 // Campaign waits until the candidate is withdrawn, for at most 5 s, or about 1 s if the store is
@@ -26,7 +40,7 @@ func (m *Member) Campaign(ctx context.Context, election string, opts CampaignOpt
 }
 
 func (m *Member) startCampaign(ctx context.Context, election string, opts CampaignOptions) (*Leadership, error) {
-	c, err := m.enter(ctx, &candidacy{election: election, opts: opts})
+	c, err := m.addCandidacy(ctx, &candidacy{election: election, opts: opts})
 	if err != nil {
 		return nil, err
 	}
@@ -34,12 +48,12 @@ func (m *Member) startCampaign(ctx context.Context, election string, opts Campai
 	if err != nil {
 		return nil, err
 	}
-	if err := l.meets(ctx); err != nil && l.Cause() == nil {
+	if err := l.checkConditions(ctx); err != nil && l.Cause() == nil {
 		cause := err
 		if ctx.Err() != nil {
 			cause = ErrResigned
 		}
-		m.cleanUp(ctx, func(ctx context.Context) { _ = l.leave(ctx, cause, protocol.Nominee{}) }) // goes on anyway
+		m.cleanUp(ctx, func(ctx context.Context) { _ = l.leave(ctx, cause, protocol.Nominee{}) }) // the hand-over goes on after a timeout
 		return nil, err
 	}
 	return l, nil // it may have ended already; see Cause
@@ -53,20 +67,20 @@ func (m *Member) cleanUp(ctx context.Context, wait func(context.Context)) {
 }
 
 // candidacy is a member's campaign for one election, from the call of Campaign or Lead until
-// none of its keys is left in the store. Member.mu guards the fields below the line.
+// none of its keys is left in the store.
 type candidacy struct {
 	ctx      context.Context // for its values only
 	election string
 	opts     CampaignOptions
 	planner  bool             // it may use the name of a group of shards
 	try      bool             // it never gets in line, and has at most one term
-	attended bool             // Lead runs the campaign, and reports when the work of a term has stopped
+	managed  bool             // Lead runs the campaign, and reports when the work of a term has stopped
 	drain    time.Duration    // how long its function may take to return
 	won      chan *Leadership // buffers one term
 	done     chan struct{}
 	err      error // valid once done is closed
 
-	// ---
+	// Member.mu protects the following fields.
 	priority     int
 	preemptAfter time.Duration
 	unhealthy    error // why its health check forbids it to lead
@@ -76,27 +90,29 @@ type candidacy struct {
 	term      *Leadership // the current term, until its work has stopped
 	idle      *Leadership // an ended term whose function only clears keys away
 	seated    bool        // others wait for the hand-over of its seat
-	dismissed bool        // the candidacy must end
-	finished  bool
+	cancelled bool        // the candidacy must end
+	finished  bool        // done is closed
 }
 
+// active reports whether the candidacy has neither ended nor been told to end.
+func (c *candidacy) active() bool { return !c.cancelled && !c.finished }
+
 // waiting reports whether the candidacy waits to be elected.
-func (c *candidacy) waiting() bool { return c.term == nil && !c.dismissed }
+func (c *candidacy) waiting() bool { return c.term == nil && !c.cancelled }
 
 // leaving reports whether the candidacy has ended, except that its keys are still in the store.
-func (c *candidacy) leaving() bool { return c.term == nil && c.dismissed }
+func (c *candidacy) leaving() bool { return c.term == nil && c.cancelled }
 
-// bar records why a candidacy must not lead, in one of its fields for such reasons, and informs
-// the protocol if that has changed.
-func (m *Member) bar(c *candidacy, reason *error, err error) {
+// setIneligible records why a candidacy must not lead, or nil if it may. reason points to c.unhealthy or
+// c.ineligible. The protocol is informed only of a change between nil and an error.
+func (m *Member) setIneligible(c *candidacy, reason *error, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if (*reason == nil) == (err == nil) || c.finished || c.dismissed {
-		*reason = err
-		return
-	}
+	changed := (*reason == nil) != (err == nil)
 	*reason = err
-	m.amendCampaign(c)
+	if changed && c.active() {
+		m.amendCampaign(c)
+	}
 }
 
 // campaignEvent returns the event that tells the protocol what a candidacy wants. Member.mu is held.
@@ -107,7 +123,7 @@ func (m *Member) campaignEvent(c *candidacy) protocol.Campaign {
 			ev.Barred = reason
 		}
 	}
-	ev.Aside = m.aside(c.election)
+	ev.Aside = m.backoffLeft(c.election)
 	if !c.planner {
 		ev.Unless = []string{protocol.GroupKey(c.election)}
 	}
@@ -121,7 +137,7 @@ func (m *Member) SetPriority(election string, priority int) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.candidates[election]
-	if c == nil || c.dismissed {
+	if c == nil || c.cancelled {
 		return &Error{Op: "set priority", Election: election, Err: ErrNotCandidate}
 	}
 	c.priority = priority
@@ -153,13 +169,13 @@ func (m *Member) checkCandidacy(ctx context.Context, c *candidacy) error {
 	return ctx.Err()
 }
 
-// enter registers a candidacy and lets it campaign.
-func (m *Member) enter(ctx context.Context, c *candidacy) (*candidacy, error) {
+// addCandidacy registers a candidacy and lets it campaign.
+func (m *Member) addCandidacy(ctx context.Context, c *candidacy) (*candidacy, error) {
 	if err := m.checkCandidacy(ctx, c); err != nil {
 		return nil, err
 	}
 	if !c.try { // a try has waited already, for a limited time
-		if err := m.awaitFormer(ctx, c.election); err != nil {
+		if err := m.awaitPreviousCampaign(ctx, c.election); err != nil {
 			return nil, err
 		}
 	}
@@ -194,7 +210,7 @@ func (m *Member) startChecks(c *candidacy) {
 		return
 	}
 	ctx, cancel := context.WithCancel(m.ctx)
-	m.live.Go(func() {
+	m.wg.Go(func() {
 		defer cancel()
 		select {
 		case <-c.done:
@@ -202,12 +218,12 @@ func (m *Member) startChecks(c *candidacy) {
 		}
 	})
 	if check := c.opts.Health; check != nil {
-		m.live.Go(func() {
-			m.watchHealth(ctx, c.election, check, func(err error) { m.bar(c, &c.unhealthy, err) })
+		m.wg.Go(func() {
+			m.watchHealth(ctx, c.election, check, func(err error) { m.setIneligible(c, &c.unhealthy, err) })
 		})
 	}
 	if policy := c.opts.Policy; policy != nil {
-		m.live.Go(func() { m.followPolicy(ctx, c, policy) })
+		m.wg.Go(func() { m.followPolicy(ctx, c, policy) })
 	}
 }
 
@@ -234,19 +250,19 @@ func (m *Member) await(ctx context.Context, c *candidacy) (*Leadership, error) {
 	case <-ctx.Done():
 	}
 	m.mu.Lock()
-	m.dismiss(c)
+	m.cancelCandidacy(c)
 	m.mu.Unlock()
 	m.cleanUp(ctx, func(leave context.Context) { m.awaitEnd(leave, c) })
 	return nil, ctx.Err()
 }
 
-// dismiss ends a candidacy in any state. Its keys in the store are cleared away in the
+// cancelCandidacy ends a candidacy in any state. Its keys in the store are cleared away in the
 // background. Member.mu is held.
-func (m *Member) dismiss(c *candidacy) {
-	if c.dismissed || c.finished {
+func (m *Member) cancelCandidacy(c *candidacy) {
+	if !c.active() {
 		return
 	}
-	c.dismissed = true
+	c.cancelled = true
 	cause := ErrResigned
 	if m.closing {
 		cause = ErrClosed
@@ -266,7 +282,7 @@ func (m *Member) dismiss(c *candidacy) {
 		c.term.drained()
 		c.term = nil
 	default:
-		if !c.attended {
+		if !c.managed {
 			c.term.drained()
 		}
 	}
@@ -296,7 +312,7 @@ func (m *Member) candidacyDone(election string, err error) {
 	switch {
 	case c == nil:
 	case c.waiting() && err == nil: // the report concerns an earlier candidacy
-	case c.attended && c.term != nil: // its function still runs
+	case c.managed && c.term != nil: // its function still runs
 	default:
 		m.finish(c, err)
 	}
@@ -309,30 +325,31 @@ func (m *Member) candidacy(election string) *candidacy {
 	return m.candidates[election]
 }
 
-// elected gives a new term to its candidacy. If the candidacy was dismissed, it resigns the
+// elected gives a new term to its candidacy. If the candidacy was cancelled, it resigns the
 // term.
 func (m *Member) elected(c *candidacy, l *Leadership) {
 	m.mu.Lock()
-	dismissed := c.dismissed
-	if !dismissed {
+	cancelled := c.cancelled
+	if !cancelled {
 		c.term, c.seated = l, true
 		c.won <- l // never blocks: any earlier term has been received
 	}
 	m.mu.Unlock()
 	m.history.began(l)
 	info := l.info()
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Info("elected", "election", info.Election, "member", info.Member, "token", info.Token)
 		if f := m.opts.Trace.Elected; f != nil {
 			f(info)
 		}
 	})
-	if dismissed {
+	if cancelled {
 		l.resign(ErrResigned)
 		l.drained()
 	}
 }
 
+// termEnded counts, records and reports the end of a term.
 func (m *Member) termEnded(l *Leadership) {
 	info, cause := l.info(), l.Cause()
 	if errors.Is(cause, ErrLost) || errors.Is(cause, ErrUnhealthy) {
@@ -341,7 +358,7 @@ func (m *Member) termEnded(l *Leadership) {
 		m.mu.Unlock()
 	}
 	m.history.ended(l)
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), "term ended", "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
 		if f := m.opts.Trace.Ended; f != nil {
 			f(info, cause)

@@ -31,17 +31,17 @@ func checkConds(conds []store.Cond, caps store.Capabilities) error {
 	return nil
 }
 
-// meets checks all conditions of the campaign. Nil means that they held while the term was
+// checkConditions checks all conditions of the campaign. Nil means that they held while the term was
 // current.
-func (l *Leadership) meets(ctx context.Context) error {
-	if err := l.holdsAll(ctx); err != nil {
+func (l *Leadership) checkConditions(ctx context.Context) error {
+	if err := l.checkIf(ctx); err != nil {
 		return err
 	}
-	return l.confirmed(ctx)
+	return l.confirm(ctx)
 }
 
-// confirmed calls CampaignOptions.Confirm.
-func (l *Leadership) confirmed(ctx context.Context) error {
+// confirm calls CampaignOptions.Confirm.
+func (l *Leadership) confirm(ctx context.Context) error {
 	if l.c.opts.Confirm == nil {
 		return nil
 	}
@@ -49,20 +49,20 @@ func (l *Leadership) confirmed(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
 	var err error
-	if panicked := guarded(func() { err = l.c.opts.Confirm(asking, l) }); panicked != nil {
+	if panicked := catchPanic(func() { err = l.c.opts.Confirm(asking, l) }); panicked != nil {
 		err = panicked
 	}
 	if err == nil {
 		return nil
 	}
-	if over := l.over(ctx); over != nil {
+	if over := l.endCause(ctx); over != nil {
 		return over
 	}
 	return fmt.Errorf("%w: %w", ErrConditionFailed, err)
 }
 
-// over returns why a campaign or its term has ended, or nil.
-func (l *Leadership) over(ctx context.Context) error {
+// endCause returns why a campaign or its term has ended, or nil.
+func (l *Leadership) endCause(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -73,13 +73,13 @@ func (l *Leadership) over(ctx context.Context) error {
 	return nil
 }
 
-// holdsAll asks the store whether the conditions of If hold. It does so in the new term, before
+// checkIf asks the store whether the conditions of If hold. It does so in the new term, before
 // any work begins. It asks again while the store cannot answer, as long as the term and ctx
 // last. Nil means that the conditions held while the term was current.
 //
 // They cannot be conditions of the commit that gives this member the seat: most often the
 // previous leader sends that commit, and does not know them.
-func (l *Leadership) holdsAll(ctx context.Context) error {
+func (l *Leadership) checkIf(ctx context.Context) error {
 	if len(l.c.opts.If) == 0 {
 		return nil
 	}
@@ -87,20 +87,20 @@ func (l *Leadership) holdsAll(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
 	round := protocol.RequestTimeout(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL))
-	pauses := retry.Backoff{Min: reopenMin, Max: round, Jitter: retry.Around}
+	backoff := retry.Backoff{Min: reopenMin, Max: round, Jitter: retry.Around}
 	for {
 		err := l.check(asking, round)
 		if err == nil || errors.Is(err, ErrConditionFailed) {
 			return err
 		}
-		if over := l.over(ctx); over != nil {
+		if over := l.endCause(ctx); over != nil {
 			return over
 		}
 		if !errclass.Of(err).Outage && !errors.Is(err, store.ErrConflict) {
 			return err
 		}
 		l.s.m.trouble(l.c.election, "check conditions", err)
-		retry.Sleep(asking, pauses.Next())
+		retry.Sleep(asking, backoff.Next())
 	}
 }
 

@@ -124,8 +124,8 @@ func (e *PanicError) Unwrap() error {
 	return err
 }
 
-// guarded calls a user's function and returns its panic as an error.
-func guarded(f func()) error {
+// catchPanic calls a user's function and returns its panic as an error.
+func catchPanic(f func()) error {
 	return panics.Catch[PanicError](func() error { f(); return nil })
 }
 

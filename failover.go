@@ -11,7 +11,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// sawWait takes the news of a listing that some commits wait. With peers, the holder passes it on to the protocol (F9).
+// sawWait tells the protocol that a listing has shown a wait after a failover. With peers, the event
+// goes to the holder first, which passes it on (invariant F9).
 func (s *session) sawWait(w failover.Wait) {
 	switch {
 	case w.Timer == store.NoLease:
@@ -54,8 +55,9 @@ func (m *Member) waitTrace() *Trace {
 	}
 }
 
-// ownWait returns the time in which a new handle can measure the wait of an election with the member's TTL.
-func (m *Member) ownWait() time.Duration {
+// failoverWait returns how long a newly opened store needs to observe the whole wait after a failover,
+// for an election with this member's TTL.
+func (m *Member) failoverWait() time.Duration {
 	ttl := max(m.opts.TTL, DefaultTTL)
 	return ttl + ttl/10
 }

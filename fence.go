@@ -18,7 +18,7 @@ import (
 //
 // Errors: those of [Leadership.Commit], and [store.ErrUnsupported] for a term without a store.
 func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
-	l, err := overStore(t)
+	l, err := asStoreTerm(t)
 	if err != nil {
 		return store.Result{}, &Error{Op: "commit", Err: err}
 	}
@@ -36,13 +36,13 @@ func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 //
 // Errors: those of [Commit].
 func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
-	over, err := overStore(t)
+	inStore, err := asStoreTerm(t)
 	if err != nil {
 		return store.Result{}, &Error{Op: "checkpoint", Err: err}
 	}
-	ctx, cancel := outlast(ctx, t)
+	ctx, cancel := ignoreEndOfTerm(ctx, t)
 	defer cancel()
-	switch t := over.(type) {
+	switch t := inStore.(type) {
 	case interface {
 		checkpoint(context.Context, store.Tx) (store.Result, error)
 	}:
@@ -52,14 +52,15 @@ func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) 
 	}: // a *shard.Term
 		return t.Checkpoint(ctx, tx)
 	}
-	return over.Commit(ctx, tx)
+	return inStore.Commit(ctx, tx)
 }
 
-// outlast returns a context that ends with ctx, unless the end of t has cancelled ctx.
-func outlast(ctx context.Context, t Term) (context.Context, context.CancelFunc) {
+// ignoreEndOfTerm returns a context that ends with ctx, unless the end of t has cancelled ctx.
+func ignoreEndOfTerm(ctx context.Context, t Term) (context.Context, context.CancelFunc) {
 	rest, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	follow := func() {
-		if errors.Is(ctx.Err(), context.Canceled) && !errors.Is(context.Cause(ctx), t.Cause()) {
+		cancelledByCaller := errors.Is(ctx.Err(), context.Canceled) && !errors.Is(context.Cause(ctx), t.Cause())
+		if cancelledByCaller {
 			cancel()
 		}
 	}
@@ -81,7 +82,7 @@ func outlast(ctx context.Context, t Term) (context.Context, context.CancelFunc) 
 //
 // Errors: [store.ErrUnsupported] for a term without a store.
 func GuardOf(t Term) (Guard, error) {
-	l, err := overStore(t)
+	l, err := asStoreTerm(t)
 	if err != nil {
 		return Guard{}, &Error{Op: "guard", Err: err}
 	}
@@ -125,7 +126,7 @@ func (l *Leadership) Commit(ctx context.Context, tx store.Tx) (store.Result, err
 }
 
 func (l *Leadership) checkpoint(ctx context.Context, tx store.Tx) (store.Result, error) {
-	if err := l.seated(); err != nil {
+	if err := l.checkSeatKept(); err != nil {
 		return store.Result{}, l.fail("checkpoint", err)
 	}
 	res, err := l.commitData(ctx, tx)
@@ -135,8 +136,8 @@ func (l *Leadership) checkpoint(ctx context.Context, tx store.Tx) (store.Result,
 	return res, nil
 }
 
-// seated returns nil during the term, and after a clean end until the work has stopped.
-func (l *Leadership) seated() error {
+// checkSeatKept returns nil during the term, and after a clean end until the work has stopped.
+func (l *Leadership) checkSeatKept() error {
 	if l.Held() {
 		return nil
 	}
@@ -201,9 +202,11 @@ type storeTerm interface {
 	Guard() Guard
 }
 
-func overStore(t Term) (storeTerm, error) {
+func asStoreTerm(t Term) (storeTerm, error) {
 	l, ok := t.(storeTerm)
-	if v := reflect.ValueOf(t); !ok || v.Kind() == reflect.Pointer && v.IsNil() {
+	v := reflect.ValueOf(t)
+	nilPointer := v.Kind() == reflect.Pointer && v.IsNil()
+	if !ok || nilPointer {
 		return nil, fmt.Errorf("%w: the term %T is not over a store; give its token to what you write to", store.ErrUnsupported, t)
 	}
 	return l, nil

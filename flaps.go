@@ -12,8 +12,8 @@ const (
 	flapMax    = time.Minute
 )
 
-// flaps has the recent ends of a member's terms of one election that were against its will. It
-// stays when sessions and candidacies end. Member.mu guards it.
+// flaps records when a member's recent terms of one election were lost or have failed. The record
+// outlasts sessions and candidacies. Member.mu protects it.
 type flaps struct {
 	ends  []time.Time
 	until time.Time // when it stops backing off
@@ -74,7 +74,7 @@ func (m *Member) flapped(election string) {
 	during += rand.N(during / 4) // so that members that fail together do not return together
 	f.until = now.Add(during)
 	n := len(f.ends)
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Warn("standing back", "election", election, "member", m.opts.ID, "flaps", n, "during", during)
 		if g := m.opts.Trace.StoodBack; g != nil {
 			g(election, n, during)
@@ -82,8 +82,8 @@ func (m *Member) flapped(election string) {
 	})
 }
 
-// aside returns for how long this member still backs off from an election. Member.mu is held.
-func (m *Member) aside(election string) time.Duration {
+// backoffLeft returns for how long this member still backs off from an election. Member.mu is held.
+func (m *Member) backoffLeft(election string) time.Duration {
 	if f := m.flaps[election]; f != nil {
 		return max(0, time.Until(f.until))
 	}

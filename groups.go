@@ -8,7 +8,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file has what a member does for the groups of package shard, for the scheduler of package once, and for the agent.
+// This file gives package shard, package once and the agent access to private parts of a member.
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
@@ -22,17 +22,17 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 
 func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
-		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.note, Trouble: m.trouble,
-		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.obey, OrderLost: m.orderLost,
+		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.notify, Trouble: m.trouble,
+		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.setOrders, OrderLost: m.orderLost,
 		Warn: m.logWarning, Absence: m.absence, Detach: m.detach,
 		Failed: func(election string, token Token, err error) {
 			if f := m.opts.Trace.Failed; f != nil {
-				m.note(func() { f(TermInfo{election, m.opts.ID, token}, err) })
+				m.notify(func() { f(TermInfo{election, m.opts.ID, token}, err) })
 			}
 		},
 		Overran: func(election string, token Token, after time.Duration) {
 			if f := m.opts.Trace.Overrun; f != nil {
-				m.note(func() { f(TermInfo{election, m.opts.ID, token}, after) })
+				m.notify(func() { f(TermInfo{election, m.opts.ID, token}, after) })
 			}
 		},
 	}

@@ -17,7 +17,7 @@ func (m *Member) watchHealth(ctx context.Context, election string, check func(co
 	var failing time.Time
 	for {
 		began := time.Now()
-		err := m.check(ctx, m.opts.TTL/3, check) // a short heartbeat must not fail a slow check
+		err := m.checkHealth(ctx, m.opts.TTL/3, check) // a short heartbeat must not fail a slow check
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -41,11 +41,25 @@ func (m *Member) watchHealth(ctx context.Context, election string, check func(co
 	}
 }
 
-func (m *Member) check(ctx context.Context, timeout time.Duration, check func(context.Context) error) (err error) {
+// checkHealth calls a health check once.
+func (m *Member) checkHealth(ctx context.Context, timeout time.Duration, check func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if panicked := guarded(func() { err = check(ctx) }); panicked != nil || err != nil {
+	if panicked := catchPanic(func() { err = check(ctx) }); panicked != nil || err != nil {
 		return errors.Join(panicked, err)
 	}
 	return ctx.Err() // a check that took too long counts as failed
+}
+
+// setUnhealthy records why the member must not lead any election; nil: it may.
+func (m *Member) setUnhealthy(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	changed := (m.unhealthy == nil) != (err == nil)
+	m.unhealthy = err
+	for _, c := range m.candidates {
+		if changed && !c.cancelled {
+			m.amendCampaign(c)
+		}
+	}
 }

@@ -146,7 +146,7 @@ func TestEitherClockEndsASession(t *testing.T) {
 			t.Errorf("given out: %v, held %v", err, again.Held())
 		}
 		m.sessionOver(s, ErrClosed)
-		if left, _, _ := m.present(); left != nil || again.Held() || !errors.Is(context.Cause(again.Context()), ErrClosed) {
+		if left, _, _ := m.currentSession(); left != nil || again.Held() || !errors.Is(context.Cause(again.Context()), ErrClosed) {
 			t.Errorf("given out when it is over: %v, held %v", left, again.Held())
 		}
 	}

@@ -47,7 +47,7 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 func (m *Member) Lead(ctx context.Context, election string, work func(context.Context, Term) error, opts LeadOptions) error {
 	c, opts, err := leadCandidacy(election, work, opts)
 	if err == nil {
-		_, err = m.enter(ctx, c)
+		_, err = m.addCandidacy(ctx, c)
 	}
 	if err != nil {
 		return &Error{Op: "lead", Election: election, Err: err}
@@ -70,7 +70,7 @@ func leadCandidacy(election string, work func(context.Context, Term) error, opts
 	if err == nil && work == nil {
 		err = invalid("nil function; give one to call while this member leads")
 	}
-	return &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, attended: true, drain: opts.DrainTimeout}, opts, err
+	return &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, managed: true, drain: opts.DrainTimeout}, opts, err
 }
 
 // outcome is how a call of work has ended.
@@ -88,32 +88,48 @@ func (o outcome) byOthers(cause error) bool {
 	return o == stopped && (errors.Is(cause, ErrLost) || errors.Is(cause, ErrYielded))
 }
 
-// leadAgain decides what follows a term, and returns true if Lead is to campaign again: if
-// others have ended the term, or if the options keep the member in line, unless work still
-// runs. Otherwise it ends the candidacy, and waits until the seat has been passed on.
+// returned reports whether work no longer runs.
+func (o outcome) returned() bool { return o == finished || o == stopped }
+
+// requeuesAfter reports whether the options keep the member in line after work has returned err.
+func (o LeadOptions) requeuesAfter(err error) bool {
+	if err == nil {
+		return o.Requeue
+	}
+	return o.Retry
+}
+
+// leadAgain reports whether Lead campaigns again after a term. It does so if others have ended the
+// term, or if the options ask for it, but never while work still runs. Before it returns false,
+// leadAgain ends the candidacy, and waits until the seat has been passed on.
 func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end outcome, err error, opts LeadOptions) bool {
 	l.released.Store(true)
 	cause := l.Cause()
 	byOthers := end.byOthers(cause)
-	stays := byOthers && !c.try || opts.Requeue && err == nil || opts.Retry && err != nil
+	staysInLine := (byOthers && !c.try) || opts.requeuesAfter(err)
 	m.mu.Lock()
-	again := end <= stopped && stays && ctx.Err() == nil && !c.dismissed
-	if again && err != nil && !byOthers {
+	stillWanted := ctx.Err() == nil && !c.cancelled
+	again := end.returned() && staysInLine && stillWanted
+	retrying := again && err != nil
+	if retrying && !byOthers { // termEnded counts the terms that were lost
 		m.flapped(c.election)
 	}
+	// A function that only passes on the end of its context has not failed.
 	toldToStop := byOthers && (errors.Is(err, context.Canceled) || errors.Is(err, cause))
-	if again && err != nil && !toldToStop {
+	if retrying && !toldToStop {
 		m.failed(l, err, opts.failed)
 	}
 	c.term = nil
 	if end == abandoned {
-		m.former = slices.DeleteFunc(m.former, func(s *session) bool { return s == l.s }) // it needs the lease
+		m.lostSessions = slices.DeleteFunc(m.lostSessions, func(s *session) bool { return s == l.s }) // the running work needs the lease
 	}
-	m.clearUp()
-	c.dismissed, c.seated, c.idle = !again, c.seated && !again, nil
+	m.revokeLostLeases()
+	c.cancelled = !again
+	c.seated = c.seated && !again
+	c.idle = nil
 	switch {
 	case end != abandoned && m.session == l.s:
-		m.post(protocol.Stopped{Election: c.election, Token: l.token, Again: again, Aside: m.aside(c.election)})
+		m.post(protocol.Stopped{Election: c.election, Token: l.token, Again: again, Aside: m.backoffLeft(c.election)})
 	case again && m.err == nil:
 		m.post(m.campaignEvent(c))
 	default:
@@ -134,7 +150,7 @@ func (m *Member) leadAgain(ctx context.Context, c *candidacy, l *Leadership, end
 func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Term) error, opts LeadOptions) (outcome, error) {
 	stop := context.AfterFunc(ctx, func() { l.resign(context.Cause(ctx)) })
 	defer stop()
-	result := make(chan ending, 1)
+	result := make(chan workResult, 1)
 	go l.work(ctx, work, opts, result)
 	select {
 	case r := <-result:
@@ -162,27 +178,27 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 	}
 }
 
-// ending is how work has ended, and its error.
-type ending struct {
+// workResult is how work has ended, and its error.
+type workResult struct {
 	outcome outcome
 	err     error
 }
 
 // work first checks the conditions of the campaign. If they hold, it calls the function of the
 // term and then BeforeRelease. Checking is a part of waiting, so ctx is that of Lead.
-func (l *Leadership) work(ctx context.Context, work func(context.Context, Term) error, opts LeadOptions, result chan<- ending) {
-	if err := l.meets(ctx); err != nil {
+func (l *Leadership) work(ctx context.Context, work func(context.Context, Term) error, opts LeadOptions, result chan<- workResult) {
+	if err := l.checkConditions(ctx); err != nil {
 		cause := err
 		if ctx.Err() != nil {
 			cause = context.Cause(ctx)
 		}
-		result <- ending{l.stop(cause), l.fail("lead", err)}
+		result <- workResult{l.stop(cause), l.fail("lead", err)}
 		return
 	}
 	call(l.ctx, l, work, func(err error) {
 		how := l.stop(ErrResigned)
 		if opts.BeforeRelease == nil {
-			result <- ending{how, err}
+			result <- workResult{how, err}
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), opts.DrainTimeout)
@@ -191,7 +207,7 @@ func (l *Leadership) work(ctx context.Context, work func(context.Context, Term) 
 			if late != nil {
 				err = errors.Join(err, late)
 			}
-			result <- ending{how, err}
+			result <- workResult{how, err}
 		})
 	})
 }
@@ -217,7 +233,7 @@ func call(ctx context.Context, t Term, f func(context.Context, Term) error, then
 // failed reports that a function has failed and will be called again.
 func (m *Member) failed(l *Leadership, err error, also func(error)) {
 	info := l.info()
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Warn("the function failed", "election", info.Election, "member", info.Member, "token", info.Token, "error", err)
 		if f := m.opts.Trace.Failed; f != nil {
 			f(info, err)
@@ -230,7 +246,7 @@ func (m *Member) failed(l *Leadership, err error, also func(error)) {
 
 func (m *Member) overran(l *Leadership, after time.Duration) {
 	info := l.info()
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Warn("the function still runs after its drain time",
 			"election", info.Election, "member", info.Member, "token", info.Token, "drain_timeout", after)
 		if f := m.opts.Trace.Overrun; f != nil {

@@ -53,9 +53,9 @@ type Leadership struct {
 	began    time.Time
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
-	note     *history.Note // nil: the history has the term in any case
-	evidence clock.Deadline
-	lapsed   atomic.Bool // a caller of Held has seen that a deadline has passed; that is final
+	note     *history.Note  // nil: the history has the term in any case
+	evidence clock.Deadline // until when the last proof of the seat is valid
+	lapsed   atomic.Bool    // a caller of Held has seen that a deadline has passed; that is final
 	ended    atomic.Bool
 	released atomic.Bool // its work has stopped
 }
@@ -110,7 +110,7 @@ func (l *Leadership) lapse() {
 func (l *Leadership) Until() time.Time {
 	t := time.Now()
 	now := l.s.clock.Instant(t)
-	return t.Add(l.s.shorten(now, min(l.s.trust.Left(now), l.evidence.Left(now))))
+	return t.Add(l.s.capToShortDeadline(now, min(l.s.trust.Left(now), l.evidence.Left(now))))
 }
 
 // leaseUntil is Until by the lease alone. It limits the requests that the store itself fences.
@@ -155,7 +155,7 @@ func (l *Leadership) Resign(ctx context.Context) error {
 
 func (l *Leadership) leave(ctx context.Context, cause error, to protocol.Nominee) error {
 	l.resignTo(cause, to)
-	if l.c.attended {
+	if l.c.managed {
 		return nil
 	}
 	l.drained()
@@ -194,11 +194,11 @@ func (l *Leadership) transferTo(ctx context.Context, member string) error {
 	if err != nil {
 		return err
 	}
-	_, to, err := look.named(member)
+	_, to, err := look.nominee(member)
 	if err != nil {
 		return err
 	}
-	if err := l.leave(ctx, fmt.Errorf("%w to %s", ErrTransferred, member), to); err != nil || l.c.attended {
+	if err := l.leave(ctx, fmt.Errorf("%w to %s", ErrTransferred, member), to); err != nil || l.c.managed {
 		return err
 	}
 	_, err = view.transferred(ctx, l.token, member)

@@ -8,8 +8,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file decides who waits for a store that is away. A caller waits while its work runs, and while it has a seat that would
-// otherwise stay taken for a TTL. Any other caller returns, and the member goes on clearing its keys until Close.
+// This file decides whether a call that is ending waits for a store that is away. It waits while its
+// work runs, and while it has a seat that would otherwise stay taken for a TTL. Any other call returns,
+// and the member goes on deleting its keys until Close.
 
 // probe tests whether the store answers.
 func (m *Member) probe(ctx context.Context) error {
@@ -19,23 +20,30 @@ func (m *Member) probe(ctx context.Context) error {
 	return err
 }
 
-// atWork reports whether a candidacy works, or may still begin to. Member.mu is held.
-func (c *candidacy) atWork() bool {
-	if c.term != nil && c.attended {
+// mayWork reports whether a candidacy works, or may still begin to. Member.mu is held.
+func (c *candidacy) mayWork() bool {
+	if c.term != nil && c.managed {
 		return c.idle != c.term
 	}
-	return !c.dismissed
+	return !c.cancelled
 }
 
-// mayLeave reports whether none of the candidacies needs the store. A deputy frees the seats of a member that has gone.
+// needsStore reports whether a candidacy must wait for the store. Member.mu is held.
+func (c *candidacy) needsStore(hasDeputy bool) bool {
+	if c.finished {
+		return false
+	}
+	mustHandOver := c.seated && !hasDeputy // a deputy frees the seats of a member that has gone
+	return c.mayWork() || mustHandOver
+}
+
+// mayLeave reports whether none of the candidacies needs the store.
 func (m *Member) mayLeave(all ...*candidacy) bool {
-	deputy := m.peers != nil && !m.st.Capabilities().Forgetful
+	peersWork := m.peers != nil && !m.st.Capabilities().Forgetful
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	deputy = deputy && m.session != nil && m.session.hasDeputy.Load()
-	return !slices.ContainsFunc(all, func(c *candidacy) bool {
-		return c != nil && !c.finished && (c.atWork() || c.seated && !deputy)
-	})
+	hasDeputy := peersWork && m.session != nil && m.session.hasDeputy.Load()
+	return !slices.ContainsFunc(all, func(c *candidacy) bool { return c != nil && c.needsStore(hasDeputy) })
 }
 
 // awaitEnd waits until a candidacy has no keys left, or may leave them in a store that is away.
@@ -43,11 +51,11 @@ func (m *Member) awaitEnd(ctx context.Context, c *candidacy) {
 	m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(c) })
 }
 
-// awaitFormer waits for the end of an earlier campaign for the election, whose caller may have returned already.
-func (m *Member) awaitFormer(ctx context.Context, election string) error {
+// awaitPreviousCampaign waits for the end of an earlier campaign for the election, whose caller may have returned already.
+func (m *Member) awaitPreviousCampaign(ctx context.Context, election string) error {
 	m.mu.Lock()
 	last := m.candidates[election]
-	leaving := last != nil && last.leaving() && m.err == nil && !m.closing
+	leaving := last != nil && last.leaving() && m.running()
 	m.mu.Unlock()
 	if !leaving {
 		return nil
@@ -79,7 +87,7 @@ func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
 	m.mu.Lock()
 	closing := m.closing
 	if !closing {
-		m.live.Go(func() { <-done })
+		m.wg.Go(func() { <-done })
 	}
 	m.mu.Unlock()
 	if closing {
@@ -88,14 +96,14 @@ func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
 	return !closing
 }
 
-// dismissAll ends every candidacy. It returns them, and whether one of them has a seat.
-func (m *Member) dismissAll() (open []*candidacy, seated bool) {
+// cancelCandidacies ends every candidacy. It returns them, and whether one of them has a seat.
+func (m *Member) cancelCandidacies() (open []*candidacy, seated bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	open = slices.Collect(maps.Values(m.candidates))
 	for _, c := range open {
 		seated = seated || c.seated
-		m.dismiss(c)
+		m.cancelCandidacy(c)
 	}
 	return open, seated
 }

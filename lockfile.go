@@ -9,30 +9,7 @@ import (
 	"github.com/tenure-go/tenure/internal/requestcode"
 )
 
-// firstSession opens the first session of the member. With Options.LockFile it first ends the
-// session of a dead predecessor. The order of the steps matters:
-//
-//   - The predecessor's signature stays in the file until the store has answered, so a Join that
-//     fails leaves the proof to the next attempt.
-//   - The member signs before it registers, so the file knows every session that can have a seat.
-func (m *Member) firstSession(ctx context.Context) (s *session, err error) {
-	if err := m.takeLock(ctx); err != nil {
-		return nil, err
-	}
-	if m.lock == nil {
-		return m.openSession(ctx)
-	}
-	defer func() {
-		if err != nil {
-			m.lock.Unlock()
-		}
-	}()
-	if err := m.endPredecessor(ctx); err != nil {
-		return nil, err
-	}
-	m.signLock()
-	return m.openSession(ctx)
-}
+// This file implements Options.LockFile. openFirstSession has the order of the steps.
 
 // takeLock sets m.lock if the member has a lock file that it can use.
 func (m *Member) takeLock(ctx context.Context) (err error) {
@@ -50,7 +27,7 @@ func (m *Member) takeLock(ctx context.Context) (err error) {
 }
 
 // endPredecessor ends the session of the start that has signed the lock file, if it is dead. The
-// lease comes from that start's record in this store, because the file may have served another one.
+// lease comes from that start's record in this store, because the file may have served another store.
 func (m *Member) endPredecessor(ctx context.Context) error {
 	dead, ok := m.lock.Dead()
 	if !ok || checkName("member id", dead.ID) != nil {
@@ -66,6 +43,8 @@ func (m *Member) endPredecessor(ctx context.Context) error {
 	return err
 }
 
+// signLock writes this start's signature into the lock file. If work may outlive the process, it
+// leaves the file empty, so that the next start finds no proof.
 func (m *Member) signLock() {
 	var err error
 	if m.opts.OutlivesProcess {
@@ -91,6 +70,6 @@ func (m *Member) releaseLock() {
 }
 
 func (m *Member) lockUnusable(err error) {
-	m.note(func() { m.opts.Logger.Warn("the lock file is not used", "member", m.opts.ID, "error", err) })
+	m.notify(func() { m.opts.Logger.Warn("the lock file is not used", "member", m.opts.ID, "error", err) })
 	m.trouble("", requestcode.LockFile, err)
 }

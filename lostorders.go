@@ -18,19 +18,19 @@ import (
 // It does not write them again. The end of an order leaves no record, so an operator may have lifted it just before the
 // loss, or while the member had no session.
 
-// obey replaces the orders that the session with this lease obeys without a campaign.
-func (m *Member) obey(lease store.LeaseID, orders []lostorder.Order) {
+// setOrders records the pauses and drains that apply to the session with this lease, apart from those of its campaigns.
+func (m *Member) setOrders(lease store.LeaseID, orders []lostorder.Order) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s := m.session; s != nil && s.lease.ID == lease && !s.over {
-		s.obeyed = orders
+		s.orders = orders
 	}
 }
 
-// noteOrders stores the orders of a session that has ended, for the next session.
-func (s *session) noteOrders() {
+// saveOrders stores the orders of a session that has ended, for the next session.
+func (s *session) saveOrders() {
 	m := s.m
-	add := func(o lostorder.Order) { m.unchecked[o.Key] = o }
+	add := func(o lostorder.Order) { m.uncheckedOrders[o.Key] = o }
 	paused, drained := s.core.Orders()
 	if drained {
 		add(lostorder.Drain("member", m.opts.ID))
@@ -42,7 +42,7 @@ func (s *session) noteOrders() {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, o := range s.obeyed { // last, because these know more about the same key
+	for _, o := range s.orders { // last, because these know more about the same key
 		add(o)
 	}
 }
@@ -51,29 +51,29 @@ func (s *session) noteOrders() {
 func (s *session) checkOrders() {
 	m := s.m
 	q := store.Prefix(protocol.PausePrefix, protocol.DrainPrefix)
-	for _, o := range m.unchecked {
+	for _, o := range m.uncheckedOrders {
 		if o.Witness != "" && !slices.Contains(q.Keys, o.Witness) {
 			q.Keys = append(q.Keys, o.Witness)
 		}
 	}
-	pauses := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}
+	backoff := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}
 	for {
 		ctx, cancel := context.WithTimeout(s.ctx, m.opts.joinTimeout())
 		l, err := m.st.List(ctx, q)
 		cancel()
 		if err == nil {
-			for _, o := range slices.SortedFunc(maps.Values(m.unchecked), lostorder.Compare) {
+			for _, o := range slices.SortedFunc(maps.Values(m.uncheckedOrders), lostorder.Compare) {
 				if o.LostIn(&l) {
 					m.orderLost(o)
 				}
 			}
-			clear(m.unchecked)
+			clear(m.uncheckedOrders)
 			return
 		}
 		if s.ctx.Err() == nil {
 			m.trouble("", requestcode.ReadOrders, err)
 		}
-		if !retry.Sleep(s.ctx, pauses.Next()) {
+		if !retry.Sleep(s.ctx, backoff.Next()) {
 			return
 		}
 	}
@@ -81,6 +81,6 @@ func (s *session) checkOrders() {
 
 // orderLost warns that an order is gone.
 func (m *Member) orderLost(o lostorder.Order) {
-	m.note(func() { o.Log(m.opts.Logger, m.opts.ID) })
+	m.notify(func() { o.Log(m.opts.Logger, m.opts.ID) })
 	m.trouble(o.Election, requestcode.KeepOrder, o.Warning())
 }

@@ -6,66 +6,54 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/tenure-go/tenure/internal/absence"
 	"github.com/tenure-go/tenure/internal/errclass"
-	"github.com/tenure-go/tenure/internal/failover"
-	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/process"
-	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/refusal"
-	"github.com/tenure-go/tenure/internal/requestcode"
-	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
-)
-
-const (
-	revokeTimeout = 5 * time.Second
-	reopenMin     = 50 * time.Millisecond // between attempts to remake a session
-	reopenMax     = time.Second           // jitter adds up to half of this
 )
 
 // Member is a process that may lead: it has an identity and a session. It renews the session,
 // and makes a new one when it is lost. All elections of a member share the session, its
 // renewals and its few watches. All methods may be called from many goroutines.
 type Member struct {
-	st       store.Store
-	opts     Options
-	instance string
-	notes    *inbox.Inbox[func()]
-	failures *warn.Failures
-	absence  *absence.Detector
-	history  *historian    // nil: Options.History is not set
-	moves    *moveMarks    // set before the first session
-	lock     *process.Lock // nil: Options.LockFile is not set, or cannot be used
-	peers    *peers        // nil: Options.PeerListen is not set, or the store rules peers out
+	st            store.Store
+	opts          Options
+	instance      string // tells this start from other starts with the same ID
+	notifications *inbox.Inbox[func()]
+	failures      *warn.Failures
+	absence       *absence.Detector
+	history       *historyWriter // nil: Options.History is not set
+	moves         *moveMarks     // set before the first session
+	lock          *process.Lock  // nil: Options.LockFile is not set, or cannot be used
+	peers         *peers         // nil: Options.PeerListen is not set, or the store rules peers out
 
-	unchecked map[string]lostorder.Order // of ended sessions, by key; the one session that runs owns it
+	uncheckedOrders map[string]lostorder.Order // the pauses and drains of ended sessions, by key; the running session owns it
 
-	mu         sync.Mutex
-	session    *session      // nil while it is being remade
-	former     []*session    // ended, but their leases may still be alive and hold seats
-	changed    chan struct{} // closed and replaced with each change of session
-	candidates map[string]*candidacy
-	flaps      map[string]*flaps // by election
-	unhealthy  error             // why the member must not lead any election; nil: it may
-	closing    bool
-	err        error // why the member can have no more sessions
+	mu           sync.Mutex
+	session      *session      // nil between two sessions
+	lostSessions []*session    // their leases may still be alive and hold seats
+	changed      chan struct{} // closed and replaced with each change of session
+	candidates   map[string]*candidacy
+	flaps        map[string]*flaps // by election
+	unhealthy    error             // why the member must not lead any election; nil: it may
+	closing      bool
+	err          error // why the member can have no more sessions
 
-	ctx       context.Context // until Close has drained every candidacy
-	cancel    context.CancelFunc
-	serving   context.Context // while the member is the deputy of others
-	retire    context.CancelFunc
-	parting   context.Context // of the last requests: until Close finds that the store is away
-	part      context.CancelFunc
-	abandoned chan struct{} // closed when Close stops waiting for functions that overran
-	live      sync.WaitGroup
-	closed    chan struct{} // Close has ended
-	closeErr  error
+	ctx           context.Context // ends when Close has drained every candidacy
+	cancel        context.CancelFunc
+	deputyCtx     context.Context // ends when the member stops being the deputy of others
+	stopDeputy    context.CancelFunc
+	cleanupCtx    context.Context // for the last requests; ends when Close finds that the store is away
+	cancelCleanup context.CancelFunc
+	abandoned     chan struct{} // closed when Close stops waiting for functions that overran
+	wg            sync.WaitGroup
+	closed        chan struct{} // closed at the end of Close
+	closeErr      error
 }
 
 // Join makes this process a member over st, and returns when the member has a session. The
@@ -81,10 +69,12 @@ type Member struct {
 // has prolonged the old session, as etcd does when it elects a leader. Then try again.
 func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	m, err := join(ctx, st, opts)
-	if opts.RefusalLimit > 0 && errclass.Of(err).NeedsPerson && !errors.Is(err, ErrInvalid) {
+	refused := errclass.Of(err).NeedsPerson && !errors.Is(err, ErrInvalid)
+	if refused && opts.RefusalLimit > 0 {
 		return nil, &Error{Op: "join", Err: &refusal.Error{Cause: err}}
 	}
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // of a request, not of ctx
+	requestTimedOut := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+	if requestTimedOut {
 		err = fmt.Errorf("%w: no answer in time: %w", store.ErrUnavailable, err)
 	}
 	if err != nil {
@@ -107,76 +97,40 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
+	m := newMember(st, opts)
+	if err := m.start(ctx); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// newMember returns a member that has no session and no goroutine yet. opts has its defaults.
+func newMember(st store.Store, opts Options) *Member {
 	m := &Member{
-		st:         st,
-		opts:       opts,
-		instance:   nonce(),
-		failures:   warn.NewFailures(opts.Logger, opts.TTL),
-		notes:      inbox.New[func()](),
-		unchecked:  map[string]lostorder.Order{},
-		candidates: map[string]*candidacy{},
-		flaps:      map[string]*flaps{},
-		changed:    make(chan struct{}),
-		abandoned:  make(chan struct{}),
-		closed:     make(chan struct{}),
+		st:              st,
+		opts:            opts,
+		instance:        nonce(),
+		failures:        warn.NewFailures(opts.Logger, opts.TTL),
+		notifications:   inbox.New[func()](),
+		uncheckedOrders: map[string]lostorder.Order{},
+		candidates:      map[string]*candidacy{},
+		flaps:           map[string]*flaps{},
+		changed:         make(chan struct{}),
+		abandoned:       make(chan struct{}),
+		closed:          make(chan struct{}),
 	}
 	if opts.RefusalLimit > 0 {
 		m.opts.Trace = MultiTrace(m.refusalTrace(), opts.Trace)
 	}
 	m.opts.Trace = MultiTrace(m.outageTrace(), m.waitTrace(), m.opts.Trace)
 	if opts.History {
-		m.history = newHistorian(m)
+		m.history = newHistoryWriter(m)
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.serving, m.retire = context.WithCancel(m.ctx)
-	m.parting, m.part = context.WithCancel(context.Background())
+	m.deputyCtx, m.stopDeputy = context.WithCancel(m.ctx)
+	m.cleanupCtx, m.cancelCleanup = context.WithCancel(context.Background())
 	m.absence = absence.New(m.probe)
-	ended := make(chan struct{})
-	m.live.Go(func() { m.notes.Each(ended, m.notify) })
-	var s *session
-	ctx, waits := failover.Notice(ctx, st)
-	if err = m.openPeers(ctx); err == nil {
-		if s, err = m.firstSession(ctx); endOverdueWait(ctx, st, err) {
-			s, err = m.firstSession(ctx)
-		}
-	}
-	if err != nil {
-		m.cancel()
-		close(ended)
-		m.live.Wait()
-		return nil, err
-	}
-	m.began(s) // before Join returns: the member is healthy from then on
-	if text := store.Warning(st); text != "" {
-		m.note(func() { m.opts.Logger.Warn("the store needs attention", "member", m.opts.ID, "warning", text) })
-	}
-	over := make(chan struct{})
-	m.live.Go(func() {
-		defer close(over)
-		defer store.OnTrouble(st, m.leaseNotEnded)()
-		m.run(s)
-	})
-	m.live.Go(func() {
-		defer close(ended)
-		m.history.run(over)
-	})
-	if check := m.opts.Health; check != nil {
-		m.live.Go(func() { m.watchHealth(m.ctx, "", check, m.setUnhealthy) })
-	}
-	if waits().Overdue(m.ownWait()) { // see endOverdueWait; a session can begin during the wait
-		_, _ = store.AwaitOverdue(ctx, st) // after a failure, a campaign observes the timer
-	}
-	return m, nil
-}
-
-// endOverdueWait reports whether it has ended a lease, if err is the wait after a failover or a restore. Without running members, that
-// wait ends only if one handle observes it for a TTL, and a program may close its store each time that Join fails.
-func endOverdueWait(ctx context.Context, st store.Store, err error) bool {
-	if !errors.Is(err, store.ErrWentBack) && !errors.Is(err, handlestate.ErrFailedOver) {
-		return false
-	}
-	dead, err := store.AwaitOverdue(ctx, st)
-	return err == nil && len(dead) > 0
+	return m
 }
 
 // ID returns the member's ID.
@@ -201,180 +155,8 @@ func (m *Member) Healthy() error {
 	return m.blocked()
 }
 
-// setUnhealthy records why the member must not lead any election; nil: it may.
-func (m *Member) setUnhealthy(err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	news := (m.unhealthy == nil) != (err == nil)
-	m.unhealthy = err
-	for _, c := range m.candidates {
-		if news && !c.dismissed {
-			m.amendCampaign(c)
-		}
-	}
-}
-
-// warn reports that a term may end soon.
-func (m *Member) warn(l *Leadership, left time.Duration) {
-	info := l.info()
-	m.note(func() {
-		m.opts.Logger.Warn("the term may end soon", "election", info.Election, "member", info.Member, "token", info.Token, "left", left)
-		if f := m.opts.Trace.Warning; f != nil {
-			f(info, left)
-		}
-	})
-}
-
-// run keeps the member in a session until Close.
-func (m *Member) run(s *session) {
-	for s != nil {
-		done := make(chan struct{})
-		m.live.Go(func() {
-			defer close(done)
-			s.run()
-		})
-		select {
-		case <-done:
-			m.lost(s)
-			if s = m.reopen(); s != nil {
-				m.began(s)
-			}
-		case <-m.ctx.Done():
-			close(s.stop)
-			<-done
-			m.sessionOver(s, ErrClosed)
-			// If a function is still running, do not revoke: let the lease expire.
-			if m.closeErr == nil {
-				m.revoke(m.parting, s.lease.ID)
-			} else {
-				s.keepLease()
-			}
-			m.end(ErrClosed)
-			return
-		}
-	}
-	<-m.ctx.Done()
-}
-
-// end ends every present and later candidacy with err. If a function still runs, Lead ends its
-// candidacy later.
-func (m *Member) end(err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.err = err
-	m.sessionChanged()
-	for _, c := range m.candidates {
-		if c.term == nil || m.closing {
-			m.finish(c, err)
-		}
-	}
-}
-
-// began makes s the session of all candidacies.
-func (m *Member) began(s *session) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.session = s
-	m.sessionChanged()
-	m.clearUp()
-	for _, c := range m.candidates {
-		if c.waiting() {
-			s.inbox.Put(m.campaignEvent(c))
-		}
-	}
-	info := s.info()
-	m.note(func() {
-		m.opts.Logger.Info("session started", "member", m.opts.ID, "session", info.ID, "ttl", info.TTL)
-		if info.TTL > m.opts.TTL {
-			m.opts.Logger.Info("the store granted a longer TTL than asked for", "asked", m.opts.TTL, "granted", info.TTL)
-		}
-		if f := m.opts.Trace.SessionStarted; f != nil {
-			f(info)
-		}
-	})
-}
-
-// lost handles the end of a session, after its terms have ended.
-func (m *Member) lost(s *session) {
-	m.mu.Lock()
-	m.session = nil
-	switch {
-	case errors.Is(s.cause, store.ErrLeaseNotFound):
-	case s.leftAtWork():
-		m.revokeLate(s)
-	default:
-		m.former = append(m.former, s)
-	}
-	for _, c := range m.candidates {
-		if c.leaving() || (c.term != nil && !c.attended) {
-			m.finish(c, nil) // its keys go with the lease
-		}
-	}
-	m.clearUp()
-	m.mu.Unlock()
-	m.note(func() {
-		m.opts.Logger.Warn("session lost", "member", m.opts.ID, "session", s.info().ID, "cause", s.cause)
-		if f := m.opts.Trace.SessionLost; f != nil {
-			f(s.info(), s.cause)
-		}
-	})
-}
-
-// leftAtWork reports whether a session had a term of Campaign. The member does not know when
-// the work of such a term ends, so the seat must end with the lease.
-func (s *session) leftAtWork() bool {
-	for _, l := range s.terms {
-		if !l.c.attended {
-			return true
-		}
-	}
-	return false
-}
-
-// clearUp revokes the leases of former sessions when no function depends on them any more.
-// After an outage a store gives every lease its whole TTL again. Until then, the seats on these
-// leases would stay taken without a leader. Member.mu is held.
-func (m *Member) clearUp() {
-	if m.closing { // it would come too late
-		return
-	}
-	m.former = slices.DeleteFunc(m.former, func(s *session) bool {
-		for _, c := range m.candidates {
-			if c.term != nil && c.term.s == s {
-				return false // its function still runs
-			}
-		}
-		s.resign()
-		if m.session == nil {
-			return false // the request would fail
-		}
-		m.live.Go(func() { m.revoke(m.parting, s.lease.ID) })
-		return true
-	})
-}
-
-// reopen makes a new session, however long that takes. It returns nil if the member is closed,
-// if it has given up, or if another process has its ID by now.
-func (m *Member) reopen() *session {
-	pauses := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}
-	for !errors.Is(m.Healthy(), ErrRefused) {
-		s, err := m.openSession(m.ctx)
-		switch {
-		case err == nil:
-			return s
-		case m.ctx.Err() != nil:
-			return nil
-		case errors.Is(err, ErrDuplicateMember), errors.Is(err, store.ErrClosed):
-			m.end(err)
-			return nil
-		}
-		m.trouble("", requestcode.OpenSession, err)
-		if !retry.Sleep(m.ctx, pauses.Next()) {
-			return nil
-		}
-	}
-	return nil
-}
+// running reports whether the member has neither failed for good nor begun to close. Member.mu is held.
+func (m *Member) running() bool { return m.err == nil && !m.closing }
 
 // Close ends the member, in this order: terms end with [ErrClosed]; the functions given to Lead
 // return, within their drain times; each seat is handed over; the session is revoked. Close
@@ -391,7 +173,8 @@ func (m *Member) reopen() *session {
 func (m *Member) Close() error {
 	m.mu.Lock()
 	first := !m.closing
-	if m.closing = true; first {
+	m.closing = true
+	if first {
 		m.sessionChanged()
 	}
 	m.mu.Unlock()
@@ -399,8 +182,8 @@ func (m *Member) Close() error {
 		m.closeErr = m.drain()
 		m.cancel()
 		m.absence.Do(context.Background(), func(ctx context.Context) {
-			defer context.AfterFunc(ctx, m.part)()
-			m.live.Wait()
+			defer context.AfterFunc(ctx, m.cancelCleanup)()
+			m.wg.Wait()
 		})
 		m.releaseLock()
 		close(m.closed)
@@ -411,17 +194,17 @@ func (m *Member) Close() error {
 
 // drain ends every candidacy, and waits until they have ended.
 func (m *Member) drain() error {
-	open, seated := m.dismissAll()
-	patience := absence.Patience // to withdraw, which revoking the lease does, too
+	open, seated := m.cancelCandidacies()
+	timeout := absence.Patience // short, because the revocation of the lease also withdraws the candidates
 	if seated {
-		patience = 0
+		timeout = 0
 		for _, c := range open {
-			patience = max(patience, c.drain+m.opts.joinTimeout()) // to stop and to hand over
+			timeout = max(timeout, c.drain+m.opts.joinTimeout()) // to stop and to hand over
 		}
 	} else {
-		m.retire() // first, because the process may be killed soon
+		m.stopDeputy() // first, because the process may be killed soon
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	for i, c := range open {
 		if !m.absence.Wait(ctx, c.done, func() bool { return m.mayLeave(open[i:]...) }) {
@@ -439,73 +222,5 @@ func (m *Member) drain() error {
 func (m *Member) working(open []*candidacy) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.ContainsFunc(open, func(c *candidacy) bool { return c.atWork() && !c.finished })
-}
-
-// note queues f for the member's notifier. It calls the queued functions in order, on a
-// goroutine of its own, so they delay nothing else.
-func (m *Member) note(f func()) { m.notes.Put(f) }
-
-// logWarning queues a warning for the Logger.
-func (m *Member) logWarning(message string, args ...any) {
-	m.note(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
-}
-
-// notify calls a queued function.
-func (m *Member) notify(f func()) {
-	if err := guarded(f); err != nil {
-		m.panicked(err)
-	}
-}
-
-// panicked reports a panic of a Trace callback or of the log handler. It reports to both,
-// because the other one may still work.
-func (m *Member) panicked(err error) {
-	_ = guarded(func() { m.opts.Logger.Error("a callback panicked", "member", m.opts.ID, "error", err) })
-	if f := m.opts.Trace.Trouble; f != nil {
-		_ = guarded(func() { f("", requestcode.Callback, err) })
-	}
-}
-
-func (m *Member) trouble(election, request string, err error) {
-	if errors.Is(err, store.ErrLeaseNotFound) {
-		return // a result, not a failure; SessionLost reports the end of this member's lease
-	}
-	m.note(func() {
-		if failover.DelayOf(err) == nil { // waitTrace logs a wait once
-			m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
-			if endangers(request, err) {
-				m.failures.Add(m.opts.ID, request, err)
-			}
-		}
-		if f := m.opts.Trace.Trouble; f != nil {
-			f(election, request, err)
-		}
-	})
-}
-
-// leaseNotEnded reports that the store has failed to end the lease of a dead process.
-func (m *Member) leaseNotEnded(err error) {
-	m.noteBlocked(err)
-	m.note(func() { m.opts.Logger.Warn("a dead lease could not be ended", "member", m.opts.ID, "error", err) })
-	m.trouble("", requestcode.EndDeadLease, err)
-}
-
-func (m *Member) roundDone(info RoundInfo) {
-	if info.Err == nil {
-		m.absence.Answered(info.Took)
-	}
-	if f := m.opts.Trace.Round; f != nil {
-		m.note(func() { f(info) })
-	}
-}
-
-func (m *Member) duplicateWait(owner protocol.Member, atMost time.Duration) {
-	m.note(func() {
-		m.opts.Logger.Warn("the member id has another owner; waiting for its session to end",
-			"member", owner.ID, "endpoint", owner.Endpoint, "at_most", atMost)
-		if f := m.opts.Trace.DuplicateWait; f != nil {
-			f(owner.ID, owner.Endpoint, atMost)
-		}
-	})
+	return slices.ContainsFunc(open, func(c *candidacy) bool { return c.mayWork() && !c.finished })
 }

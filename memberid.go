@@ -8,56 +8,29 @@ import (
 	"sync"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/clock"
-	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/protocol"
-	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/store"
 )
 
-// idSlack is how long after its TTL a store may take to end a lease. A busy store over registers needs
-// longer for a longer TTL, because it looks at a lease a few times in each TTL.
-func idSlack(ttl time.Duration) time.Duration { return max(time.Second, ttl/2) }
+// This file gives each member ID at most one owner: the session that has written the key members/<id>.
 
-// openSession grants a lease and makes it the owner of the member's id.
-func (m *Member) openSession(ctx context.Context) (*session, error) {
-	if err := m.awaitID(ctx); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
-	defer cancel()
-	c := clock.New()
-	sent := c.Now()
-	lease, err := m.st.Grant(ctx, m.opts.TTL)
-	if err != nil {
-		return nil, err
-	}
-	ctx, handle := handlestate.Ask(ctx, protocol.MemberKey(m.opts.ID))
-	if err := m.register(ctx, lease); err != nil {
-		unused.add(registration{m.instance, protocol.SessionID(lease.ID)})
-		if errors.Is(ctx.Err(), context.Canceled) {
-			m.absence.Do(m.parting, func(ctx context.Context) { m.revoke(ctx, lease.ID) })
-		} else {
-			m.revoke(m.parting, lease.ID)
-		}
-		return nil, err
-	}
-	if m.moves == nil {
-		m.moves = handlestate.Value[moveMarks](handle)
-	}
-	return newSession(m, lease, c, sent), nil
-}
+// expirySlack is how long after its TTL a store may take to end a lease. A busy store over registers needs
+// longer for a longer TTL, because it looks at a lease a few times in each TTL.
+func expirySlack(ttl time.Duration) time.Duration { return max(time.Second, ttl/2) }
 
 // awaitID waits until no other start of a member owns the ID. Most often the owner is the
 // session of a crashed process. If the process is certainly dead, awaitID ends the session.
-// Otherwise that ends within its TTL. If the owner is still there after that, it is alive.
+// Otherwise it waits for the owner's TTL. An owner that is still there afterwards is alive.
 func (m *Member) awaitID(ctx context.Context) error {
 	owner, err := m.owner(ctx, m.opts.ID)
-	if err != nil || owner == nil || process.Dead(owner.Process) && m.endSessionOf(ctx, owner) {
+	if err != nil || owner == nil {
 		return err
 	}
-	atMost := owner.TTL + time.Duration(float64(owner.TTL)*m.opts.Drift) + idSlack(owner.TTL)
+	if process.Dead(owner.Process) && m.endSessionOf(ctx, owner) {
+		return nil
+	}
+	atMost := owner.TTL + time.Duration(float64(owner.TTL)*m.opts.Drift) + expirySlack(owner.TTL)
 	m.duplicateWait(*owner, atMost)
 	waiting, cancel := context.WithTimeout(ctx, atMost)
 	defer cancel()
@@ -128,17 +101,18 @@ func (m *Member) owner(ctx context.Context, id string) (*protocol.Member, error)
 
 // mayReplace reports whether a record is that of an earlier session of this start, or of a session that never began.
 func (m *Member) mayReplace(owner protocol.Member) bool {
-	return owner.Instance == m.instance || unused.has(registration{owner.Instance, owner.Session})
+	return owner.Instance == m.instance || failedRegistrations.has(registration{owner.Instance, owner.Session})
 }
 
 // registration identifies the record that one call of register writes.
 type registration struct{ instance, session string }
 
-// unused has the last failed registrations of this process. Such a commit may have taken effect, and the revocation of its lease
-// may fail, too. A failed Join returns no member that could tell the next Join, which would take the record for a duplicate.
-var unused registrations
+// failedRegistrations has the last failed registrations of this process. Such a commit may have
+// taken effect, and the revocation of its lease may have failed, too. The next Join must not take
+// that record for a duplicate. The list is global, because a failed Join leaves no member to keep it.
+var failedRegistrations registrations
 
-// keptRegistrations limits unused. A record that has dropped out of it keeps its ID until its lease ends.
+// keptRegistrations limits failedRegistrations. A record that has dropped out of it keeps its ID until its lease ends.
 const keptRegistrations = 1024
 
 type registrations struct {
@@ -190,22 +164,6 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 		cond = store.ModifiedAt(key, e.Modified)
 	}
 }
-
-// revoke ends a lease on which no needed keys are left. It takes a limited time. If it fails,
-// the lease ends by itself.
-func (m *Member) revoke(ctx context.Context, id store.LeaseID) {
-	ctx, cancel := context.WithTimeout(ctx, m.cleanupTimeout())
-	defer cancel()
-	if err := m.st.Revoke(ctx, id); err != nil {
-		if errors.Is(err, context.Canceled) {
-			err = fmt.Errorf("%w: no answer", store.ErrUnavailable)
-		}
-		m.trouble("", requestcode.Revoke, err)
-	}
-}
-
-// cleanupTimeout is the time limit for the last requests of a member, after all seats were passed on.
-func (m *Member) cleanupTimeout() time.Duration { return min(m.opts.TTL, revokeTimeout) }
 
 func duplicate(owner protocol.Member) error {
 	where := ""

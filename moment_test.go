@@ -19,13 +19,13 @@ func TestATermThatNobodyWantsAnyMoreIsPassedOn(t *testing.T) {
 			m.mu.Lock() // the session stops here when it has won
 			defer m.mu.Unlock()
 			time.Sleep(20 * time.Millisecond) // until it has won; a shorter wait does no harm
-			m.dismiss(c)
+			m.cancelCandidacy(c)
 		},
 		"before it is taken": func(t *testing.T, m *Member, c *candidacy) {
 			for t.Context().Err() == nil {
 				m.mu.Lock()
 				if c.term != nil {
-					m.dismiss(c)
+					m.cancelCandidacy(c)
 					m.mu.Unlock()
 					return
 				}
@@ -35,7 +35,7 @@ func TestATermThatNobodyWantsAnyMoreIsPassedOn(t *testing.T) {
 		},
 	}
 	for name, moment := range moments {
-		for who, attended := range map[string]bool{"Campaign": false, "Lead": true} {
+		for who, managed := range map[string]bool{"Campaign": false, "Lead": true} {
 			t.Run(who+" "+name, func(t *testing.T) {
 				t.Parallel()
 				st := memstore.New()
@@ -45,7 +45,7 @@ func TestATermThatNobodyWantsAnyMoreIsPassedOn(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer m.Close()
-				c, err := m.enter(t.Context(), &candidacy{election: "x", attended: attended})
+				c, err := m.addCandidacy(t.Context(), &candidacy{election: "x", managed: managed})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -34,7 +34,7 @@ func (mm *moveMarks) all() map[string]protocol.Mark {
 
 // markRestored logs that the member has written a lost mark again.
 func (m *Member) markRestored(election string) {
-	m.note(func() {
+	m.notify(func() {
 		m.opts.Logger.Warn("the store had forgotten that the election has moved to another store; it is paused again",
 			"election", election, "member", m.opts.ID)
 	})

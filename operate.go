@@ -66,7 +66,8 @@ func (v *View) depose(ctx context.Context, token Token, reason Reason) error {
 		}
 		at := seat.Modified
 		if s, err := protocol.DecodeSeat(seat.Value); err == nil && s.Vacancy != nil {
-			if token == 0 || token == s.Vacancy.Token || token == at {
+			alreadyDeposed := token == 0 || token == s.Vacancy.Token || token == at
+			if alreadyDeposed {
 				return nil
 			}
 			at = 0
@@ -93,7 +94,9 @@ func (v *View) vacate(ctx context.Context, seat *store.Entry, order protocol.Ord
 		if err != nil {
 			return store.Result{}, err
 		}
-		if now := l.Entry(seat.Key); !isAt(now, seat.Modified) || !bytes.Equal(now.Value, seat.Value) {
+		now := l.Entry(seat.Key)
+		unchanged := isAt(now, seat.Modified) && bytes.Equal(now.Value, seat.Value)
+		if !unchanged {
 			return store.Result{}, nil // as if refused
 		}
 		tx = protocol.RequireCopy(tx, l.Entry(key))
@@ -130,14 +133,14 @@ func (v *View) wait(ctx context.Context, after Token) (Leader, error) {
 // its term ends the seat stays free. Errors: [ErrInvalid], and those of the store and of ctx.
 func (v *View) Pause(ctx context.Context, reason Reason) error {
 	return v.operate(ctx, "pause", func(ctx context.Context) error {
-		return command(ctx, v.st, protocol.PauseKey(v.election), &reason)
+		return writeOrder(ctx, v.st, protocol.PauseKey(v.election), &reason)
 	})
 }
 
 // Unpause ends a Pause. If the election is not paused, it does nothing. Errors as of Pause.
 func (v *View) Unpause(ctx context.Context) error {
 	return v.operate(ctx, "unpause", func(ctx context.Context) error {
-		return command(ctx, v.st, protocol.PauseKey(v.election), nil)
+		return writeOrder(ctx, v.st, protocol.PauseKey(v.election), nil)
 	})
 }
 
@@ -147,19 +150,19 @@ func (v *View) Unpause(ctx context.Context) error {
 // and those of the store and of ctx.
 func Drain(ctx context.Context, st store.Store, member string, reason Reason) error {
 	return operateOn(ctx, "drain", member, func(ctx context.Context) error {
-		return command(ctx, st, protocol.DrainKey(member), &reason)
+		return writeOrder(ctx, st, protocol.DrainKey(member), &reason)
 	})
 }
 
 // Undrain ends a Drain. If the member is not drained, it does nothing. Errors as of Drain.
 func Undrain(ctx context.Context, st store.Store, member string) error {
 	return operateOn(ctx, "undrain", member, func(ctx context.Context) error {
-		return command(ctx, st, protocol.DrainKey(member), nil)
+		return writeOrder(ctx, st, protocol.DrainKey(member), nil)
 	})
 }
 
-// command writes an operator's order, or deletes it if reason is nil.
-func command(ctx context.Context, st store.Store, key string, reason *Reason) error {
+// writeOrder writes an operator's order, or deletes it if reason is nil.
+func writeOrder(ctx context.Context, st store.Store, key string, reason *Reason) error {
 	op := store.Delete(key)
 	if reason != nil {
 		order, err := reason.order()
@@ -189,6 +192,7 @@ func commit(ctx context.Context, st store.Store, tx store.Tx) (store.Result, err
 	return st.Commit(ctx, tx)
 }
 
+// operate checks the election's name, calls f, and wraps any error in an *Error.
 func (v *View) operate(ctx context.Context, op string, f func(context.Context) error) error {
 	err := checkName("election name", v.election)
 	if err == nil {

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -42,6 +43,7 @@ const (
 
 const (
 	minHeartbeat       = 10 * time.Millisecond
+	minPeerTimeout     = 100 * time.Millisecond
 	defaultPeerTimeout = 3 * time.Second
 )
 
@@ -250,7 +252,7 @@ func (o Options) validate(caps store.Capabilities) error {
 		return invalid("TTL of %v; the shortest that a %s store gives is %v", o.TTL, caps.Name, caps.MinTTL)
 	case o.Heartbeat != 0 && (o.Heartbeat < minHeartbeat || o.Heartbeat > o.TTL/3):
 		return invalid("heartbeat of %v; it must be from %v to a third of the TTL of %v; change it or lengthen the TTL", o.Heartbeat, minHeartbeat, o.TTL)
-	case !(o.Drift >= 0 && o.Drift <= 0.1): // so written, it refuses NaN
+	case !(o.Drift >= 0 && o.Drift <= 0.1): // the negation also refuses NaN
 		return invalid("drift of %v; it must be from 0 to 0.1", o.Drift)
 	case o.HealthGrace < 0:
 		return invalid("health grace of %v; it must not be negative", o.HealthGrace)
@@ -264,6 +266,22 @@ func (o Options) validate(caps store.Capabilities) error {
 			o.Margin, o.Drift, time.Duration(float64(o.TTL)*o.Drift), o.TTL, o.TTL/4)
 	}
 	return o.checkPeers()
+}
+
+func (o Options) checkPeers() error {
+	hasPeerSettings := o.PeerAdvertise != "" || o.PeerTimeout != 0
+	switch {
+	case o.PeerListen == "" && hasPeerSettings:
+		return invalid("a peer timeout or an advertised peer address, but no peer address to listen on; give one")
+	case o.PeerListen == "":
+		return nil
+	case o.PeerTimeout < minPeerTimeout || o.PeerTimeout >= o.TTL:
+		return invalid("peer timeout of %v; it must be at least %v, and less than the TTL of %v; change it or lengthen the TTL", o.PeerTimeout, minPeerTimeout, o.TTL)
+	}
+	if err := peer.CheckAddresses(o.PeerListen, o.PeerAdvertise); err != nil {
+		return invalid("%w", err)
+	}
+	return nil
 }
 
 func (o CampaignOptions) validate() error {

@@ -17,7 +17,8 @@ func (m *Member) outageTrace() *Trace {
 	return &Trace{
 		SessionStarted: func(s SessionInfo) { log.Session(s.Heartbeat) },
 		Round: func(r RoundInfo) {
-			if log.Round(r.Err, r.Until); r.Err == nil {
+			log.Round(r.Err, r.Until)
+			if r.Err == nil {
 				checkWarning()
 			}
 		},

@@ -68,15 +68,15 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 	observed := make(chan struct{})
 	go func() {
 		defer close(observed)
-		m.tellLeaders(ctx, c.election, leaders)
+		m.sendLeaders(ctx, c.election, leaders)
 	}()
 	defer func() { <-observed }()
 	round := m.opts.requestTimeout()
 	ticker := time.NewTicker(round)
 	defer ticker.Stop()
-	p := policing{m: m, c: c, policy: policy, self: m.identity()}
+	p := policyState{m: m, c: c, policy: policy, self: m.identity()}
 	var changed <-chan struct{}
-	if err := guarded(func() { changed = policy.Changed() }); err != nil {
+	if err := catchPanic(func() { changed = policy.Changed() }); err != nil {
 		m.trouble(c.election, requestcode.AskPolicy, err)
 	}
 	for {
@@ -97,8 +97,8 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 	}
 }
 
-// tellLeaders sends each new leader to leaders; the zero Leader means that there is none.
-func (m *Member) tellLeaders(ctx context.Context, election string, leaders chan<- Leader) {
+// sendLeaders sends each new leader to leaders; the zero Leader means that there is none.
+func (m *Member) sendLeaders(ctx context.Context, election string, leaders chan<- Leader) {
 	for ev, err := range NewView(m.st, election).Observe(ctx) {
 		if err != nil {
 			if ctx.Err() == nil {
@@ -117,38 +117,41 @@ func (m *Member) tellLeaders(ctx context.Context, election string, leaders chan<
 	}
 }
 
-// policing is the state of a goroutine that follows a policy.
-type policing struct {
+// policyState is the state of a goroutine that follows a policy.
+type policyState struct {
 	m      *Member
 	c      *candidacy
 	policy Policy
 	self   Identity
 	leader Leader // the present one; zero: none
 
-	unknown time.Time // since when the policy cannot tell whether this member may lead
-	invalid time.Time // since when the leader at token is not valid
-	token   Token
+	unknownSince time.Time // since when the policy cannot tell whether this member may lead
+	invalidSince time.Time // since when the leader at token is not valid
+	token        Token
 }
 
-func (p *policing) ask(ctx context.Context) {
+// ask applies the verdicts of the policy: to this member, and then to the leader, which it may depose.
+func (p *policyState) ask(ctx context.Context) {
 	should, err := mayCampaign(p.policy, p.self)
-	p.m.bar(p.c, &p.c.ineligible, p.verdict(should))
+	p.m.setIneligible(p.c, &p.c.ineligible, p.verdict(should))
 	valid := Yes
 	if p.leader.Token != 0 && p.leader.Member != p.self.Member {
-		var unsaid error
-		valid, unsaid = verdictOf(p.policy.IsValidLeader, Identity{p.leader.Member, p.leader.Endpoint})
-		err = errors.Join(err, unsaid)
+		var panicked error
+		valid, panicked = verdictOf(p.policy.IsValidLeader, Identity{p.leader.Member, p.leader.Endpoint})
+		err = errors.Join(err, panicked)
 	}
 	if err != nil {
 		p.m.trouble(p.c.election, requestcode.AskPolicy, err)
 	}
 	if valid != No || p.token != p.leader.Token {
-		p.token, p.invalid = p.leader.Token, time.Time{}
+		p.token, p.invalidSince = p.leader.Token, time.Time{}
 	}
-	if valid == No && p.invalid.IsZero() {
-		p.invalid = time.Now()
+	if valid == No && p.invalidSince.IsZero() {
+		p.invalidSince = time.Now()
 	}
-	if valid != No || should != Yes || time.Since(p.invalid) < p.m.opts.TTL/3 {
+	// An invalid leader gets a third of the TTL to hand over by itself.
+	overdue := valid == No && time.Since(p.invalidSince) >= p.m.opts.TTL/3
+	if !overdue || should != Yes {
 		return
 	}
 	err = NewView(p.m.st, p.c.election).Depose(ctx, p.leader.Token, Reason{By: p.self.Member, Why: "not a valid leader by its policy"})
@@ -175,23 +178,23 @@ func mayCampaign(p Policy, self Identity) (Verdict, error) {
 
 // verdictOf calls a method of a policy. If that panics, the verdict is Unknown.
 func verdictOf(ask func(Identity) Verdict, of Identity) (v Verdict, err error) {
-	err = guarded(func() { v = ask(of) })
+	err = catchPanic(func() { v = ask(of) })
 	return v, err
 }
 
 // verdict returns why this member must not lead, or nil.
-func (p *policing) verdict(v Verdict) error {
+func (p *policyState) verdict(v Verdict) error {
 	if v != Unknown {
-		p.unknown = time.Time{}
+		p.unknownSince = time.Time{}
 		if v == No {
 			return ErrIneligible
 		}
 		return nil
 	}
-	if p.unknown.IsZero() {
-		p.unknown = time.Now()
+	if p.unknownSince.IsZero() {
+		p.unknownSince = time.Now()
 	}
-	if since := time.Since(p.unknown); since >= p.m.opts.TTL {
+	if since := time.Since(p.unknownSince); since >= p.m.opts.TTL {
 		return fmt.Errorf("%w: its policy could not tell for %v", ErrIneligible, since)
 	}
 	p.m.mu.Lock()

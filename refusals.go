@@ -9,7 +9,11 @@ import (
 // endangers reports whether a failed request needs a warning if it keeps failing. A broken watch does not: a healthy server may
 // close idle connections.
 func endangers(request string, err error) bool {
-	return !requestcode.Optional(request) || request != requestcode.HealthCheck && errclass.Of(err).NeedsPerson
+	if !requestcode.Optional(request) {
+		return true
+	}
+	fromStore := request != requestcode.HealthCheck // the error of a health check may concern any other system
+	return fromStore && errclass.Of(err).NeedsPerson
 }
 
 // refusalTrace returns the trace that applies Options.RefusalLimit. A new session or a heartbeat ends the streak of the session's
@@ -46,7 +50,7 @@ func (m *Member) refusalTrace() *Trace {
 // giveUp ends a member that the store refuses. It does nothing while the member has a term: the next refusal calls it again.
 func (m *Member) giveUp(err error) {
 	m.mu.Lock()
-	ends := m.err == nil && !m.closing
+	ends := m.running()
 	for _, c := range m.candidates {
 		ends = ends && c.term == nil
 	}
@@ -58,13 +62,13 @@ func (m *Member) giveUp(err error) {
 	m.sessionChanged()
 	for _, c := range m.candidates {
 		c.err = err
-		m.dismiss(c)     // so that a seat that is offered meanwhile is passed on
-		m.finish(c, err) // the store may never confirm the withdrawal
+		m.cancelCandidacy(c) // so that a seat that is offered meanwhile is passed on
+		m.finish(c, err)     // the store may never confirm the withdrawal
 	}
 	s := m.session
 	m.mu.Unlock()
 	if s != nil {
 		m.sessionOver(s, err)
 	}
-	m.note(func() { m.opts.Logger.Error("the member has ended", "member", m.opts.ID, "error", err) })
+	m.notify(func() { m.opts.Logger.Error("the member has ended", "member", m.opts.ID, "error", err) })
 }

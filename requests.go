@@ -11,8 +11,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// The numbers of requests that the elections of one session have under way at once, and of
-// looks that one request answers. A few requests never wait for each other. When a thousand
+// These limits bound the concurrent requests of one session, and the looks that share one read.
+// Below the limits, requests never wait for each other. When a thousand
 // elections lose their leader, their candidates send some dozens of requests, not a thousand.
 // Heartbeats are not limited: nothing delays a renewal.
 const (
@@ -87,7 +87,7 @@ func (s *session) look(looks []protocol.Look) {
 	sent := s.clock.Now()
 	l, err := s.m.st.List(ctx, q)
 	for _, a := range looks {
-		s.inbox.Put(protocol.Looked{ID: a.ID, Election: a.Election, Sent: sent, Listing: part(&l, a.Query), Err: err})
+		s.inbox.Put(protocol.Looked{ID: a.ID, Election: a.Election, Sent: sent, Listing: subListing(&l, a.Query), Err: err})
 	}
 }
 
@@ -103,8 +103,8 @@ func distinct(names []string) []string {
 	return slices.Compact(names)
 }
 
-// part returns the answer to q from the answer to several queries together.
-func part(l *store.Listing, q store.Query) store.Listing {
+// subListing returns the answer to q from the answer to several queries together.
+func subListing(l *store.Listing, q store.Query) store.Listing {
 	p := store.Listing{Revision: l.Revision}
 	for _, key := range q.Keys {
 		if e := l.Entry(key); e != nil {

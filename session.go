@@ -23,7 +23,7 @@ type Session struct {
 // the store and of ctx.
 func (m *Member) Session(ctx context.Context) (*Session, error) {
 	for {
-		s, changed, err := m.present()
+		s, changed, err := m.currentSession()
 		if s != nil {
 			return s, nil
 		}
@@ -39,9 +39,9 @@ func (m *Member) Session(ctx context.Context) (*Session, error) {
 	}
 }
 
-// present returns the present session. If there is none, it returns a channel that is closed
+// currentSession returns the present session. If there is none, it returns a channel that is closed
 // when that may have changed, or the error that prevents any further session.
-func (m *Member) present() (*Session, <-chan struct{}, error) {
+func (m *Member) currentSession() (*Session, <-chan struct{}, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.session
@@ -52,21 +52,21 @@ func (m *Member) present() (*Session, <-chan struct{}, error) {
 		return nil, nil, m.err
 	case s == nil || s.over || !s.alive(s.clock.Now()):
 		return nil, m.changed, nil
-	case s.given == nil || !s.given.Held():
-		s.given = &Session{s: s}
-		s.given.ctx, s.given.cancel = context.WithCancelCause(context.Background())
+	case s.handle == nil || !s.handle.Held():
+		s.handle = &Session{s: s}
+		s.handle.ctx, s.handle.cancel = context.WithCancelCause(context.Background())
 	}
-	return s.given, nil, nil
+	return s.handle, nil, nil
 }
 
 // sessionOver ends the Session that users may have got.
 func (m *Member) sessionOver(s *session, cause error) {
 	m.mu.Lock()
 	s.over = true
-	given := s.given
+	handle := s.handle
 	m.mu.Unlock()
-	if given != nil {
-		given.end(cause)
+	if handle != nil {
+		handle.end(cause)
 	}
 }
 
@@ -107,7 +107,7 @@ func (s *Session) Held() bool {
 func (s *Session) Until() time.Time {
 	t := time.Now()
 	now := s.s.clock.Instant(t)
-	left := s.s.shorten(now, s.s.trust.Left(now))
+	left := s.s.capToShortDeadline(now, s.s.trust.Left(now))
 	if !s.Held() {
 		left = min(left, -1)
 	}

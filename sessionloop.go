@@ -16,48 +16,48 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// near is how many of the first candidates in line watch the seats. One would be enough; the
+// seatWatchers is how many of the first candidates in line watch the seats. One would be enough; the
 // others are there in case the leader and the first candidate crash together.
-const near = 3
+const seatWatchers = 3
 
 // session runs one protocol.Session: it owns the goroutine that steps it, the watches, and the
 // requests to the store.
 type session struct {
-	m     *Member
-	lease store.Lease
-	clock clock.Clock
-	core  *protocol.Session
-	inbox *inbox.Inbox[protocol.Event]
-	trust clock.Deadline
-	heirs heirs
+	m          *Member
+	lease      store.Lease
+	clock      clock.Clock
+	core       *protocol.Session
+	inbox      *inbox.Inbox[protocol.Event]
+	trust      clock.Deadline // until when the last renewal is relied on
+	successors successors
 
 	holder    *peer.Holder // nil: the member has no peers; only run steps it
 	peerInbox *inbox.Inbox[peer.Event]
-	short     clock.Deadline
+	short     clock.Deadline // see PeerInfo.Until
 	hasDeputy atomic.Bool
-	resigned  bool // guarded by Member.mu
+	resigned  bool // protected by Member.mu
 
 	// Owned by run.
 	deputy  string
 	terms   map[string]*Leadership
 	rounds  map[uint64]roundStart         // under way
-	due     protocol.Instant              // the next round
-	seats   []string                      // the prefixes that show offers: of seats, or of its own copies
+	due     protocol.Instant              // when the next round is due
+	seats   []string                      // the watched prefixes that show an offered seat; see watchSeats
 	watches map[string]context.CancelFunc // by prefix
 
 	ctx    context.Context // of all requests and watches
 	cancel context.CancelFunc
 	stop   chan struct{} // closed to end run without an Over
 	wg     sync.WaitGroup
-	cause  error // of the end, once run has returned
+	cause  error // why the session has ended; valid once run has returned
 
 	commits *workers[protocol.Commit]
 	looks   *workers[protocol.Look]
 
-	// Guarded by Member.mu.
-	given  *Session // what Member.Session returns; nil: not requested yet
+	// Protected by Member.mu.
+	handle *Session // what Member.Session returns; nil: not requested yet
 	over   bool
-	obeyed []lostorder.Order // see Member.obey
+	orders []lostorder.Order // see Member.setOrders
 }
 
 // roundStart is when a heartbeat began, and how late that was.
@@ -70,15 +70,15 @@ type roundStart struct {
 // request.
 func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Instant) *session {
 	s := &session{
-		m:       m,
-		lease:   lease,
-		clock:   c,
-		inbox:   inbox.New[protocol.Event](),
-		terms:   map[string]*Leadership{},
-		rounds:  map[uint64]roundStart{},
-		watches: map[string]context.CancelFunc{},
-		stop:    make(chan struct{}),
-		heirs:   heirs{leases: map[store.LeaseID]*heir{}},
+		m:          m,
+		lease:      lease,
+		clock:      c,
+		inbox:      inbox.New[protocol.Event](),
+		terms:      map[string]*Leadership{},
+		rounds:     map[uint64]roundStart{},
+		watches:    map[string]context.CancelFunc{},
+		stop:       make(chan struct{}),
+		successors: successors{leases: map[store.LeaseID]*successor{}},
 
 		peerInbox: inbox.New[peer.Event](),
 	}
@@ -96,7 +96,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		Margin:   m.opts.Margin,
 		Round:    m.opts.round(lease.TTL),
 		Grace:    graceOf(lease.TTL),
-		Near:     near,
+		Near:     seatWatchers,
 		Watches:  seatWatches(m.st.Capabilities()),
 		Longest:  MaxTTL,
 
@@ -119,7 +119,7 @@ func (s *session) info() SessionInfo {
 func (s *session) run() {
 	s.watchSeats(protocol.WatchSeats{})
 	s.due = s.clock.Now()
-	if len(s.m.unchecked) > 0 {
+	if len(s.m.uncheckedOrders) > 0 {
 		s.wg.Go(s.checkOrders)
 	}
 	s.loop()
@@ -133,7 +133,7 @@ func (s *session) run() {
 	s.looks.drop()
 	s.cancel()
 	s.wg.Wait()
-	s.noteOrders()
+	s.saveOrders()
 }
 
 func (s *session) loop() {
@@ -201,7 +201,7 @@ func (s *session) do(action protocol.Action) {
 		}
 	case protocol.Warn:
 		if l := s.terms[a.Election]; l != nil {
-			s.m.warn(l, a.Left)
+			s.m.warnOfExpiry(l, a.Left)
 		}
 	case protocol.End:
 		s.end(a)
@@ -238,7 +238,7 @@ func (s *session) end(a protocol.End) {
 	l.removeLocal()
 	s.m.termEnded(l)
 	switch {
-	case l.c.attended: // Lead reports when its work has stopped
+	case l.c.managed: // Lead reports when its work has stopped
 	case errors.Is(l.Cause(), ErrYielded): // Resign reports it
 		time.AfterFunc(DefaultDrainTimeout, func() {
 			if !l.released.Load() {
@@ -250,6 +250,7 @@ func (s *session) end(a protocol.End) {
 	}
 }
 
+// round sends one heartbeat: it renews the lease, and then reads the keys that prove the terms.
 func (s *session) round(a protocol.Round) {
 	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
 	defer cancel()
@@ -261,7 +262,7 @@ func (s *session) round(a protocol.Round) {
 	}
 	query, began := s.renewedAt(sent, a.Query), sent
 	sent = s.clock.Now()
-	l, err := s.m.st.List(s.heirs.ask(ctx), query)
+	l, err := s.m.st.List(s.successors.ask(ctx), query)
 	if err == nil {
 		s.tellHolder(peer.Listed{Sent: began, Listing: l})
 	}
@@ -281,7 +282,7 @@ func (s *session) roundDone(a protocol.RoundDone) {
 	r := s.rounds[a.ID]
 	delete(s.rounds, a.ID)
 	if a.Err == nil {
-		s.checkHeirs()
+		s.checkSuccessors()
 	}
 	now := time.Now()
 	s.m.roundDone(RoundInfo{
@@ -292,7 +293,7 @@ func (s *session) roundDone(a protocol.RoundDone) {
 	})
 }
 
-// lateness returns how long after its due time something came, by the clock that says more.
+// lateness returns how long after due now is. It takes the larger result of the monotonic clock and the wall clock.
 func lateness(now, due protocol.Instant) time.Duration {
 	return time.Duration(max(now.Mono-due.Mono, now.Wall-due.Wall, 0))
 }

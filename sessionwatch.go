@@ -18,7 +18,8 @@ func seatWatches(c store.Capabilities) int {
 	return most
 }
 
-// watchSeats makes the session watch the seats under some prefixes, or only the copies of its own.
+// watchSeats watches the seats under the given prefixes. Without prefixes, it watches only the copies
+// of the session's own seats.
 func (s *session) watchSeats(a protocol.WatchSeats) {
 	before := s.seats
 	if s.seats = a.Prefixes; len(a.Prefixes) == 0 {
@@ -58,7 +59,7 @@ func (s *session) watchLine(a protocol.WatchLine) {
 
 // watchAfter watches a prefix from a revision, and never lists it.
 func (s *session) watchAfter(prefix string, after store.Revision) {
-	s.watch(&unlisted{Store: s.m.st, after: after}, prefix, func(b store.Batch) {
+	s.watch(&watchOnlyStore{Store: s.m.st, after: after}, prefix, func(b store.Batch) {
 		if b.Listed {
 			s.inbox.Put(protocol.Watching{Prefix: prefix, After: b.Revision})
 		} else {
@@ -94,15 +95,15 @@ func (s *session) unwatch(prefix string) {
 	delete(s.watches, prefix)
 }
 
-// unlisted is a store for one call of store.Follow. Its listings have only a revision, so the events
-// of a batch that comes from a listing mean nothing.
-type unlisted struct {
+// watchOnlyStore lets one call of store.Follow watch a prefix without listing it. Its listings have a revision
+// and no entries, so the caller must ignore the events of a batch that comes from a listing.
+type watchOnlyStore struct {
 	store.Store
 	after store.Revision // of the first listing, which needs no request
 	begun bool
 }
 
-func (u *unlisted) List(ctx context.Context, _ store.Query) (store.Listing, error) {
+func (u *watchOnlyStore) List(ctx context.Context, _ store.Query) (store.Listing, error) {
 	if u.begun {
 		return u.Store.List(ctx, store.Query{})
 	}

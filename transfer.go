@@ -49,7 +49,7 @@ func (v *View) transfer(ctx context.Context, token Token, to string, reason Reas
 		if leader.Member == to {
 			return leader, nil
 		}
-		candidate, nominee, err := look.named(to)
+		candidate, nominee, err := look.nominee(to)
 		if err != nil {
 			return leader, err
 		}
@@ -114,8 +114,9 @@ func (v *View) lookFor(ctx context.Context, member string) (look, error) {
 		}
 		now := l.Entry(memberKey)
 		v.owner.Store(now)
-		if now != nil && (owner == nil || owner.Modified != now.Modified) {
-			owner = now // the member has a new session
+		hasNewSession := now != nil && !isAt(owner, now.Modified)
+		if hasNewSession {
+			owner = now
 			continue
 		}
 		look, err := v.lookAt(l)
@@ -136,8 +137,8 @@ func (s *Status) drained() {
 	}
 }
 
-// named returns the candidate to which a transfer is to give the seat.
-func (l *look) named(member string) (*store.Entry, protocol.Nominee, error) {
+// nominee returns the candidate to which a transfer is to give the seat.
+func (l *look) nominee(member string) (*store.Entry, protocol.Nominee, error) {
 	fail := func(err error) (*store.Entry, protocol.Nominee, error) { return nil, protocol.Nominee{}, err }
 	if l.status.Paused != nil {
 		return fail(ErrPaused)

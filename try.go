@@ -17,7 +17,7 @@ import (
 // The states of a try:
 //
 //	state     next     event
-//	settling  reading  the member's previous campaign has left the store
+//	waiting   reading  the member's previous campaign has left the store
 //	reading   over     a live leader, a pause, or no answer
 //	reading   taking   none of these
 //	taking    leaving  another leader, a pause, a drain, a member that may not lead, or no seat in time
@@ -62,7 +62,8 @@ func (m *Member) TryLead(ctx context.Context, election string, work func(context
 	}
 	c.try = true
 	l, err := m.try(ctx, c)
-	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, ErrNotCandidate) {
+	explained := errors.Is(err, store.ErrUnavailable) || errors.Is(err, ErrNotCandidate) // a health check can time out, too
+	if errors.Is(err, context.DeadlineExceeded) && !explained {
 		err = fmt.Errorf("%w: no answer in time: %w", store.ErrUnavailable, err)
 	}
 	if err != nil {
@@ -81,7 +82,7 @@ func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
 	if err := m.checkCandidacy(ctx, c); err != nil {
 		return nil, err
 	}
-	if err := m.settle(ctx, c.election); err != nil {
+	if err := m.prepareTry(ctx, c.election); err != nil {
 		return nil, err
 	}
 	reading, cancel := context.WithCancel(ctx)
@@ -97,13 +98,13 @@ func (m *Member) try(ctx context.Context, c *candidacy) (*Leadership, error) {
 	}
 	limit := memberapi.TryTimeout
 	if waits().Due(c.election) { // if only tries use the store, nobody else measures the wait after a failover
-		limit += m.ownWait()
+		limit += m.failoverWait()
 	}
 	return m.take(ctx, c, limit)
 }
 
-// settle waits for a campaign that has ended, so that a try does not take it for a rival.
-func (m *Member) settle(ctx context.Context, election string) error {
+// prepareTry waits for a campaign that has ended, so that a try does not take it for a rival.
+func (m *Member) prepareTry(ctx context.Context, election string) error {
 	m.mu.Lock()
 	err := m.err
 	m.mu.Unlock()
@@ -112,14 +113,14 @@ func (m *Member) settle(ctx context.Context, election string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberapi.TryTimeout)
 	defer cancel()
-	return m.awaitFormer(ctx, election)
+	return m.awaitPreviousCampaign(ctx, election)
 }
 
 // take campaigns for a seat that has just had no leader.
 func (m *Member) take(ctx context.Context, c *candidacy, limit time.Duration) (l *Leadership, err error) {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if _, err = m.enter(ctx, c); err == nil {
+	if _, err = m.addCandidacy(ctx, c); err == nil {
 		l, err = m.await(waiting, c)
 	}
 	switch _, led := errors.AsType[*protocol.LeaderError](err); {
@@ -164,7 +165,8 @@ func checkFree(ctx context.Context, st store.Store, election string, away func(e
 		return fmt.Errorf("%w: the context ended during the check for a dead leader, which can take its whole TTL; "+
 			"give the try that time, or keep the store open between tries: %w", store.ErrUnavailable, ctx.Err())
 	}
-	if dead || err != nil && away(err) {
+	unanswered := err != nil && away(err)
+	if dead || unanswered { // the status may be out of date
 		status, err = v.awaitStatus(ctx, away)
 	}
 	switch l := status.Leader; {
@@ -220,7 +222,8 @@ func awaitDead(ctx context.Context, st store.Store, status Status) (bool, error)
 }
 
 func storeAway(err error) bool {
-	return errors.Is(err, store.ErrUnavailable) && !errclass.Of(err).NeedsPerson || errors.Is(err, context.DeadlineExceeded)
+	outage := errors.Is(err, store.ErrUnavailable) && !errclass.Of(err).NeedsPerson
+	return outage || errors.Is(err, context.DeadlineExceeded)
 }
 
 func taken(why error) error { return fmt.Errorf("%w: %w", ErrTaken, why) }

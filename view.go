@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -48,49 +47,11 @@ type Candidate struct {
 	Since store.Revision
 }
 
-// EventKind is the kind of an Event.
-type EventKind int
-
-const (
-	// Elected: a new term has begun, and its leader is known.
-	Elected EventKind = iota + 1
-	// Vacant: the election has no leader.
-	Vacant
-	// Gap: changes after From and before To may have been missed.
-	Gap
-)
-
-// Event is one change of an election's leader, as Observe yields it.
-type Event struct {
-	Kind   EventKind
-	Leader Leader // for Elected
-	// Vacancy, for Vacant, is not nil if the leader was deposed.
-	Vacancy *Vacancy
-	// From and To are the tokens before and after a Gap. Zero means that there was no leader.
-	From, To Token
-	// Revision is the revision of the store at which it happened.
-	Revision store.Revision
-}
-
 // Vacancy describes a seat whose leader was deposed. The election has no leader then. The
 // candidates wait until the deposed member has cleared the seat, or can no longer lead.
 type Vacancy struct {
 	Victim Leader // with the token of the term that was ended
 	Reason Reason
-}
-
-// String returns the kind's name.
-func (k EventKind) String() string {
-	switch k {
-	case Elected:
-		return "elected"
-	case Vacant:
-		return "vacant"
-	case Gap:
-		return "gap"
-	default:
-		return "unknown"
-	}
 }
 
 // View reads and observes one election without taking part: it has no identity and no lease.
@@ -120,7 +81,9 @@ func NewView(st store.Store, election string) *View {
 // then.
 func (v *View) Leader() (Leader, bool) {
 	s := v.last.Load()
-	if l, ok := v.localLeader(); ok && (s == nil || s.rev < l.Token) {
+	l, isLocal := v.localLeader()
+	isNewer := s == nil || s.rev < l.Token
+	if isLocal && isNewer {
 		return l, true
 	}
 	if s != nil && s.leader != nil {
@@ -129,9 +92,9 @@ func (v *View) Leader() (Leader, bool) {
 	return Leader{}, false
 }
 
-// saw keeps the latest leader, by revision: reads can overtake each other, and a slow consumer
+// rememberLeader keeps the latest leader, by revision: reads can overtake each other, and a slow consumer
 // of Observe lags behind.
-func (v *View) saw(leader *Leader, rev store.Revision) {
+func (v *View) rememberLeader(leader *Leader, rev store.Revision) {
 	s := &knownLeader{leader, rev}
 	for old := v.last.Load(); old == nil || old.rev <= rev; old = v.last.Load() {
 		if v.last.CompareAndSwap(old, s) {
@@ -222,7 +185,7 @@ func (v *View) lookAt(listing store.Listing) (look, error) {
 		errs = append(errs, l.status.add(&listing.Entries[i]))
 	}
 	l.status.complete()
-	v.saw(l.status.Leader, listing.Revision)
+	v.rememberLeader(l.status.Leader, listing.Revision)
 	return l, errors.Join(errs...)
 }
 
@@ -319,7 +282,9 @@ func (c *Candidate) leads() bool {
 // complete combines the records: it marks a deposed leader, and sorts the candidates.
 func (s *Status) complete() {
 	for i := range s.Candidates { // until a deposed leader notices, its key says that it leads
-		if c := &s.Candidates[i]; s.Vacancy != nil && c.Session == s.Vacancy.Victim.Session && c.leads() {
+		c := &s.Candidates[i]
+		isVictim := s.Vacancy != nil && c.Session == s.Vacancy.Victim.Session
+		if isVictim && c.leads() {
 			c.State = "deposed"
 		}
 	}
@@ -347,112 +312,4 @@ func leaderOf(e *store.Entry) (Leader, *Vacancy, error) {
 		return Leader{}, &Vacancy{Victim: leader, Reason: Reason(v.Order)}, err
 	}
 	return leader, nil, err
-}
-
-// Observe yields the present state of the election first, as Elected or Vacant, and then every
-// change in the order of tokens, until ctx ends. If the store has compacted its history in
-// between, missed events are reported as one Gap. A slow consumer delays no other consumer. An
-// outage of the store does not end the sequence. The last element is an error: that of ctx,
-// [ErrInvalid], [ErrCorrupt], [store.ErrClosed], or [store.ErrUnsupported].
-func (v *View) Observe(ctx context.Context) iter.Seq2[Event, error] {
-	return func(yield func(Event, error) bool) {
-		if err := v.follow(ctx, func(ev Event) bool { return yield(ev, nil) }, nil); err != nil {
-			yield(Event{}, err)
-		}
-	}
-}
-
-// follow is Observe with a callback; it returns when yield returns false. If trouble is not
-// nil, it gets the errors of requests that are tried again, and a seat that cannot be read does
-// not end follow.
-func (v *View) follow(ctx context.Context, yield func(Event) bool, trouble func(error)) error {
-	if err := checkName("election name", v.election); err != nil {
-		return v.fail("observe", err)
-	}
-	o := observer{view: v, yield: yield}
-	if trouble != nil {
-		o.trouble = func(err error) { trouble(v.fail("observe", err)) }
-	}
-	key := protocol.SeatKey(v.election)
-	for batch, err := range store.Follow(ctx, v.st, key, o.trouble) {
-		if err == nil {
-			err = o.take(batch, key)
-		}
-		if err != nil {
-			return v.fail("observe", err)
-		}
-		if o.left {
-			return nil
-		}
-	}
-	return nil
-}
-
-// observer turns the changes of a seat into events.
-type observer struct {
-	view    *View
-	yield   func(Event) bool
-	trouble func(error) // nil: a seat that cannot be read ends it
-	begun   bool        // the present state has been reported
-	unread  bool        // the seat is taken, but cannot be read
-	token   Token       // of the leader reported last; zero: none
-	left    bool        // the consumer has stopped
-}
-
-// take reports the changes in one batch. The batch may hold other seats, because the names of
-// other elections can begin with this one's name.
-func (o *observer) take(batch store.Batch, key string) error {
-	first, changed := !o.begun, false
-	for _, ev := range batch.Events {
-		if ev.Entry.Key != key {
-			continue
-		}
-		told := Event{Kind: Vacant, Revision: ev.Entry.Modified}
-		if !ev.Deleted {
-			leader, vacancy, err := leaderOf(&ev.Entry)
-			switch {
-			case err != nil && o.trouble == nil:
-				return err
-			case err != nil:
-				o.unread = true
-				o.view.saw(nil, ev.Entry.Modified)
-				o.trouble(err)
-				continue
-			}
-			told.Vacancy = vacancy
-			if vacancy == nil {
-				told.Kind, told.Leader = Elected, leader
-			}
-		}
-		if batch.Listed && !first {
-			o.tell(Event{Kind: Gap, From: o.token, To: told.Leader.Token, Revision: batch.Revision})
-		}
-		o.tell(told)
-		o.unread, changed = false, true
-	}
-	switch {
-	case first && !o.begun && !o.unread:
-		o.tell(Event{Kind: Vacant, Revision: batch.Revision})
-	case !first && batch.Listed && !changed && o.token == 0 && !o.unread:
-		// Whole terms may have been missed. If the leader were still at its old token, none
-		// could have been.
-		o.tell(Event{Kind: Gap, Revision: batch.Revision})
-	}
-	return nil
-}
-
-func (o *observer) tell(ev Event) {
-	if o.left || ev.Kind == Vacant && o.begun && o.token == 0 && !o.unread {
-		return // a cleared vacancy would repeat the Vacant event
-	}
-	switch ev.Kind {
-	case Elected:
-		o.view.saw(&ev.Leader, ev.Revision)
-		o.token = ev.Leader.Token
-	case Vacant:
-		o.view.saw(nil, ev.Revision)
-		o.token = 0
-	}
-	o.begun = true
-	o.left = !o.yield(ev)
 }

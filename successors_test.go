@@ -15,8 +15,8 @@ const (
 	heirLate = 4 * heirBeat
 )
 
-// heirsOver returns a function that joins members with a long TTL, over one store that has pulses.
-func heirsOver(w *world) func(id string, heartbeat time.Duration) *node {
+// successorsOver returns a function that joins members with a long TTL, over one store that has pulses.
+func successorsOver(w *world) func(id string, heartbeat time.Duration) *node {
 	server := regstore.NewMemory()
 	return func(id string, heartbeat time.Duration) *node {
 		n := &node{w: w, st: faultstore.New(regstore.New(server, regstore.Options{Name: "memory"})), told: &told{}}
@@ -57,7 +57,7 @@ func TestAHandOverPassesOverALateCandidate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
-				join := heirsOver(w)
+				join := successorsOver(w)
 				a, first, second := join("a", heirBeat), join("b", c.heartbeat), join("c", heirBeat)
 				l := a.campaign("x")
 				line := map[string]*queued{"b": first.queue("x", 0), "c": second.queue("x", 0)}
@@ -72,7 +72,7 @@ func TestAHandOverPassesOverALateCandidate(t *testing.T) {
 
 func TestARolloutPassesALateCandidateAgainAndAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
-		join := heirsOver(w)
+		join := successorsOver(w)
 		l, b := join("a", heirBeat).campaign("x"), join("b", heirBeat)
 		b.queue("x", 0)
 		c := join("c", heirBeat).queue("x", 0)
@@ -88,7 +88,7 @@ func TestARolloutPassesALateCandidateAgainAndAgain(t *testing.T) {
 
 func TestALateCandidatePreemptsOnlyWhenItIsBack(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
-		join := heirsOver(w)
+		join := successorsOver(w)
 		l, err := join("a", heirBeat).Campaign(t.Context(), "x", tenure.CampaignOptions{PreemptAfter: 2 * heirLate})
 		w.must(err)
 		b := join("b", heirBeat)

@@ -1,0 +1,237 @@
+package tenure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/errclass"
+	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file writes the histories that history.go reads.
+
+const (
+	// historyDelay is the wait before the beginning or end of a term is recorded. Most often a
+	// hand-over needs one commit at the same time, and must not wait for this one.
+	historyDelay = 20 * time.Millisecond
+	historyPause = 5 * time.Second // the longest pause between attempts to write
+	// historyConflicts is how often a write may conflict with other writers before it backs off.
+	historyConflicts = 10
+	// historyShares divides a store of limited size: the history of an election gets one share.
+	historyShares = 64
+	// A small store rewrites all its keys with each write, but concurrent commits share one. So up to historiesAtOnce
+	// histories go together, and the terms of jobs wait for runDelay: a short run then needs one commit instead of two.
+	historiesAtOnce = 128
+	runDelay        = time.Second
+)
+
+// historyWriter records the terms of a member, apart from the protocol: it never delays the
+// beginning, the end or the hand-over of a term. A nil writer records nothing.
+type historyWriter struct {
+	m       *Member
+	small   bool // the store has a MaxTotal
+	events  *inbox.Inbox[termEvent]
+	pending map[string]*history.Record // by election: the terms still to be written
+	queue   []string                   // the elections of pending, in turn
+}
+
+// termEvent is the beginning of a term or, if ended is not zero, its end.
+type termEvent struct {
+	term  *Leadership
+	ended time.Time
+}
+
+func newHistoryWriter(m *Member) *historyWriter {
+	return &historyWriter{m: m, small: m.st.Capabilities().MaxTotal != 0, events: inbox.New[termEvent](), pending: map[string]*history.Record{}}
+}
+
+func (h *historyWriter) began(l *Leadership) {
+	if h != nil && l.note.Kept() {
+		h.events.Put(termEvent{term: l})
+	}
+}
+
+func (h *historyWriter) ended(l *Leadership) {
+	if h != nil && l.note.Kept() {
+		h.events.Put(termEvent{l, time.Now()})
+	}
+}
+
+// run writes until over is closed and nothing is left to write. It delays Close no longer than
+// the revocation of the session may. Terms that the store has not taken by then are left out.
+func (h *historyWriter) run(over <-chan struct{}) {
+	if h == nil {
+		<-over
+		return
+	}
+	ctx, cancel := context.WithCancel(h.m.cleanupCtx)
+	defer cancel()
+	defer context.AfterFunc(h.m.ctx, func() { time.AfterFunc(h.m.cleanupTimeout(), cancel) })()
+	for h.await(over) {
+		backoff := retry.Backoff{Min: reopenMin, Max: historyPause, Jitter: retry.Around}
+		for ; len(h.queue) > 0; h.take() {
+			if h.writeNext(ctx) {
+				backoff.Reset()
+			} else {
+				h.backOff(ctx, &backoff)
+			}
+		}
+	}
+}
+
+// writeNext writes the histories at the head of the queue. It returns false if one must be tried again.
+func (h *historyWriter) writeNext(ctx context.Context) bool {
+	n := 1
+	if h.small {
+		n = min(len(h.queue), historiesAtOnce)
+	}
+	elections, errs := h.queue[:n], make([]error, n)
+	h.queue = h.queue[n:]
+	var writing sync.WaitGroup
+	for i, election := range elections {
+		writing.Go(func() { errs[i] = h.write(ctx, election) })
+	}
+	writing.Wait()
+	done := true
+	for i, election := range elections {
+		switch err := errs[i]; {
+		case err == nil:
+			delete(h.pending, election)
+		case ctx.Err() != nil || final(err):
+			delete(h.pending, election)
+			if ctx.Err() != nil {
+				err = fmt.Errorf("%w: %w", ErrClosed, err)
+			}
+			h.m.trouble(election, requestcode.DropHistory, err)
+		default:
+			h.m.trouble(election, requestcode.WriteHistory, err)
+			h.queue, done = append(h.queue, election), false
+		}
+	}
+	return done
+}
+
+// backOff waits before the next attempt. The pause is short while the member is being closed.
+func (h *historyWriter) backOff(ctx context.Context, backoff *retry.Backoff) {
+	if h.m.ctx.Err() == nil {
+		retry.Sleep(h.m.ctx, backoff.Next())
+		return
+	}
+	retry.Sleep(ctx, reopenMin)
+	backoff.Reset()
+}
+
+// await waits for something to write. It returns false when there will be nothing more.
+func (h *historyWriter) await(over <-chan struct{}) bool {
+	select {
+	case <-h.events.Ready():
+		h.gatherRuns()
+		retry.Sleep(h.m.ctx, historyDelay) // ends early when every seat has been passed on
+	case <-over:
+	}
+	h.take()
+	select {
+	case <-over:
+		return len(h.queue) > 0
+	default:
+		return true
+	}
+}
+
+// gatherRuns waits for up to runDelay in a small store, while all events are those of jobs.
+func (h *historyWriter) gatherRuns() {
+	if !h.small {
+		return
+	}
+	for due := time.After(runDelay); !h.take(); {
+		select {
+		case <-h.events.Ready():
+		case <-due:
+			return
+		case <-h.m.ctx.Done():
+			return
+		}
+	}
+}
+
+// take adds all new events to the terms still to be written. urgent is false if all of them belong to jobs.
+func (h *historyWriter) take() (urgent bool) {
+	for _, n := range h.events.TakeAll() {
+		l := n.term
+		urgent = urgent || !l.note.IsRun()
+		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
+		if !n.ended.IsZero() {
+			cause := errorText(l.Cause())
+			if l.Cause() == ErrResigned { //nolint:errorlint // a cause that wraps it says more than the note
+				cause = cmp.Or(l.note.Cause(), cause)
+			}
+			t = t.End(n.ended, cause)
+		}
+		election := l.c.election
+		if h.pending[election] == nil {
+			h.pending[election] = &history.Record{}
+			h.queue = append(h.queue, election)
+		}
+		h.pending[election].Put(t)
+	}
+	return urgent
+}
+
+// errorText returns the text of an error. The error may be the user's, and may panic.
+func errorText(cause error) (text string) {
+	if err := catchPanic(func() { text = cause.Error() }); err != nil {
+		return err.Error()
+	}
+	return text
+}
+
+// write updates the history of an election. Each write names the state that it replaces, so it
+// can be repeated after a lost reply: the first one has taken effect, or never will.
+func (h *historyWriter) write(ctx context.Context, election string) error {
+	key := protocol.HistoryKey(election)
+	c := h.m.st.Capabilities()
+	limit := min(history.MaxSize, cmp.Or(c.MaxValue, history.MaxSize), cmp.Or(c.MaxTotal/historyShares, history.MaxSize))
+	var stored *store.Entry
+	for range historyConflicts {
+		record, err := recordIn(stored)
+		if err != nil {
+			return err // an operator must inspect the record, and clear it
+		}
+		for _, t := range h.pending[election].Terms {
+			record.Put(t)
+		}
+		value, err := record.Encode(limit)
+		if err != nil {
+			return err
+		}
+		cond := store.Absent(key)
+		if stored != nil {
+			if string(stored.Value) == string(value) {
+				return nil
+			}
+			cond = store.ModifiedAt(key, stored.Modified)
+		}
+		res, err := commit(ctx, h.m.st, store.Tx{
+			If: []store.Cond{cond}, Then: []store.Op{store.Put(key, value, store.NoLease)}, Else: []string{key},
+		})
+		if err != nil || res.Committed {
+			return err
+		}
+		stored = res.Entry(key)
+	}
+	return fmt.Errorf("%w: others write, too", store.ErrConflict)
+}
+
+// final reports whether writing the same again cannot succeed.
+func final(err error) bool {
+	return errclass.Of(err).Permanent || errors.Is(err, ErrCorrupt)
+}

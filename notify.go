@@ -1,0 +1,95 @@
+package tenure
+
+import (
+	"errors"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/requestcode"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file passes a member's events to Options.Logger and Options.Trace.
+
+// notify queues f for the member's notifier. It calls the queued functions in order, on a
+// goroutine of its own, so they delay nothing else.
+func (m *Member) notify(f func()) { m.notifications.Put(f) }
+
+// logWarning queues a warning for the Logger.
+func (m *Member) logWarning(message string, args ...any) {
+	m.notify(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
+}
+
+// runNotification calls a queued function.
+func (m *Member) runNotification(f func()) {
+	if err := catchPanic(f); err != nil {
+		m.panicked(err)
+	}
+}
+
+// panicked reports a panic of a Trace callback or of the log handler. It reports to both,
+// because the other one may still work.
+func (m *Member) panicked(err error) {
+	_ = catchPanic(func() { m.opts.Logger.Error("a callback panicked", "member", m.opts.ID, "error", err) })
+	if f := m.opts.Trace.Trouble; f != nil {
+		_ = catchPanic(func() { f("", requestcode.Callback, err) })
+	}
+}
+
+// trouble reports a failed request to the Logger and to Trace.Trouble. election is empty for a request of the session.
+func (m *Member) trouble(election, request string, err error) {
+	if errors.Is(err, store.ErrLeaseNotFound) {
+		return // a result, not a failure; SessionLost reports the end of this member's lease
+	}
+	m.notify(func() {
+		if failover.DelayOf(err) == nil { // waitTrace logs a wait once
+			m.opts.Logger.Debug("request failed", "member", m.opts.ID, "election", election, "request", request, "error", err)
+			if endangers(request, err) {
+				m.failures.Add(m.opts.ID, request, err)
+			}
+		}
+		if f := m.opts.Trace.Trouble; f != nil {
+			f(election, request, err)
+		}
+	})
+}
+
+// leaseNotEnded reports that the store has failed to end the lease of a dead process.
+func (m *Member) leaseNotEnded(err error) {
+	m.recordBlocked(err)
+	m.notify(func() { m.opts.Logger.Warn("a dead lease could not be ended", "member", m.opts.ID, "error", err) })
+	m.trouble("", requestcode.EndDeadLease, err)
+}
+
+// roundDone reports the result of a heartbeat.
+func (m *Member) roundDone(info RoundInfo) {
+	if info.Err == nil {
+		m.absence.Answered(info.Took)
+	}
+	if f := m.opts.Trace.Round; f != nil {
+		m.notify(func() { f(info) })
+	}
+}
+
+// duplicateWait reports that the member waits for another owner of its ID.
+func (m *Member) duplicateWait(owner protocol.Member, atMost time.Duration) {
+	m.notify(func() {
+		m.opts.Logger.Warn("the member id has another owner; waiting for its session to end",
+			"member", owner.ID, "endpoint", owner.Endpoint, "at_most", atMost)
+		if f := m.opts.Trace.DuplicateWait; f != nil {
+			f(owner.ID, owner.Endpoint, atMost)
+		}
+	})
+}
+
+// warnOfExpiry reports that a term may end soon.
+func (m *Member) warnOfExpiry(l *Leadership, left time.Duration) {
+	info := l.info()
+	m.notify(func() {
+		m.opts.Logger.Warn("the term may end soon", "election", info.Election, "member", info.Member, "token", info.Token, "left", left)
+		if f := m.opts.Trace.Warning; f != nil {
+			f(info, left)
+		}
+	})
+}

@@ -1,0 +1,126 @@
+package tenure
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/peer"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file runs the peer.Holder of a session, inside the session's loop. The holder appoints a deputy,
+// and keeps the short deadline by which the session's work must stop.
+
+// startHolder gives a new session its short deadline.
+func (s *session) startHolder() {
+	p, o := s.m.peers, s.m.opts
+	if p == nil {
+		return
+	}
+	s.holder = peer.NewHolder(s.clock.Now(), peer.Config{
+		Self: p.endpoint.Self, Lease: s.lease.ID, TTL: s.lease.TTL, Heartbeat: o.round(s.lease.TTL),
+		Timeout: o.PeerTimeout, Drift: o.Drift, Nonce: rand.Uint64() >> 1,
+	})
+	s.short.Set(s.holder.Deadline())
+	s.wantDeputy()
+	p.holder.Store(s.peerInbox)
+}
+
+// wantDeputy asks for a deputy while the store's settings let one act. A session without a seat needs one, too: a dead member would
+// keep its places in line and its ID.
+func (s *session) wantDeputy() {
+	if s.m.st.Capabilities().Forgetful {
+		s.tellHolder(peer.Forgo{})
+	} else {
+		s.tellHolder(peer.Want{})
+	}
+}
+
+// stepHolder carries out one step of the holder. It returns the cause if the session must end.
+func (s *session) stepHolder(ev peer.Event) error {
+	m, t := s.m, time.Now()
+	now := s.clock.Instant(t)
+	for _, action := range s.holder.Step(now, ev) {
+		switch a := action.(type) {
+		case peer.Expire:
+			return a.Cause
+		case peer.Send:
+			m.peers.endpoint.Send(a)
+		case peer.Request:
+			s.wg.Go(func() { s.peerInbox.Put(m.peers.request(s.ctx, a)) })
+		case peer.Vouched:
+			s.inbox.Put(protocol.FailedOver{Timer: a.Timer})
+		case peer.Find:
+			m.peers.findSoon()
+		case peer.Unreached:
+			m.noDeputy(fmt.Errorf("no peer answers, for example %q at %v; check that the address is that peer's alone, and that UDP passes between it and %v",
+				a.Peer.Member, a.Peer.Address, m.peers.endpoint.Self.Address))
+		case peer.Short:
+			s.short.Set(a.Until)
+			info, changed := PeerInfo{Deputy: a.Deputy, Until: t.Add(s.short.Left(now))}, a.Deputy != s.deputy
+			s.deputy = a.Deputy
+			s.hasDeputy.Store(a.Deputy != "")
+			m.notify(func() {
+				if changed {
+					m.opts.Logger.Info("deputy changed", "member", m.opts.ID, "deputy", info.Deputy)
+				}
+				if f := m.opts.Trace.Peer; f != nil {
+					f(info)
+				}
+			})
+		}
+	}
+	return nil
+}
+
+// withHolder lets the holder process its queued events, and then returns the events for the protocol.
+// If the holder ends the session, it returns an Expire in their place.
+//
+// The holder sees the read of a heartbeat before the protocol does, because round queues it for the holder first.
+func (s *session) withHolder(events []protocol.Event) []protocol.Event {
+	if s.holder == nil {
+		return events
+	}
+	for _, ev := range append(s.peerInbox.TakeAll(), peer.Tick{}) {
+		if cause := s.stepHolder(ev); cause != nil {
+			return []protocol.Event{protocol.Expire{Cause: cause}}
+		}
+	}
+	return events
+}
+
+// tellHolder queues an event, if the session has a holder.
+func (s *session) tellHolder(ev peer.Event) {
+	if s.holder != nil {
+		s.peerInbox.Put(ev)
+	}
+}
+
+// renewedAt reports a renewal to the holder and to the deputy. It returns q, the query of the
+// heartbeat's read, with the session's appointments added.
+func (s *session) renewedAt(sent protocol.Instant, q store.Query) store.Query {
+	if p := s.m.peers; p != nil {
+		t := time.Now()
+		s.peerInbox.Put(peer.Renewed{Sent: sent})
+		s.wantDeputy()
+		p.inbox.Put(peer.Renewed{Sent: p.clock.Instant(t).Add(time.Duration(sent.Mono - s.clock.Instant(t).Mono))})
+		q.Prefixes = append(slices.Clip(q.Prefixes), protocol.DeputiesOf(protocol.SessionID(s.lease.ID)))
+	}
+	return q
+}
+
+// alive reports whether the session's deadlines are ahead.
+func (s *session) alive(now protocol.Instant) bool {
+	return s.trust.Ahead(now) && (s.holder == nil || s.short.Ahead(now))
+}
+
+// capToShortDeadline returns left, or the time until the short deadline if that is less.
+func (s *session) capToShortDeadline(now protocol.Instant, left time.Duration) time.Duration {
+	if s.holder == nil {
+		return left
+	}
+	return min(left, s.short.Left(now))
+}
