@@ -5,43 +5,60 @@
 //		return work(ctx) // at most one process at a time is here; ctx ends with the leadership
 //	})
 //
-// Begin with these functions:
+// The store st comes from another package. Use store/sqlitestore for one host, and store/memstore
+// for tests. For many hosts, use pgstore, mysqlstore, redisstore, natsstore, consulstore,
+// etcdstore, kubestore or s3store, all below store.
 //
-//   - [Lead] waits for the leadership of an election and calls your function.
-//   - [Join] makes this process a [Member], with an ID and options, that can lead many elections.
-//   - [NewView] reads and observes an election without taking part.
-//   - [Commit] and [GuardOf] let a write take effect only while your term is current.
+// # Ways to lead
 //
-// A process that was paused may believe that it leads until it runs again. Give Term.Token to
-// every system that you write to, and let it refuse a token lower than the highest so far.
-// Package fence does that for SQL, files and servers.
+// Begin with [Lead]. It waits until this process is elected, calls your function, and hands the
+// leadership over when the function returns. After a lost term it campaigns again.
 //
-// The store st is opened by another package: store/sqlitestore for one host, and store/memstore for
-// tests. For many hosts there are pgstore, mysqlstore, redisstore, natsstore, consulstore,
-// etcdstore, kubestore and s3store, all below store.
+// To set an ID, a TTL or other [Options], or to take part in several elections, call [Join] and
+// then [Member.Lead]. Choose another way only for one of these needs:
 //
-// # States
+//   - [Member.TryLead] skips the work if another member leads.
+//   - [Member.Campaign] returns one term, for work that does not fit into a function. You stop the
+//     work when the term ends, call Resign, and campaign again.
+//   - [Callbacks.Run] suits a program that is built on callbacks such as "elected" and "lost".
+//   - Package service runs a whole replica, with HTTP servers and health probes.
+//   - Package once runs a job once for each scheduled time.
+//   - Package shard spreads many pieces of work over all members.
 //
-// A member that campaigns is waiting, leading or stopping:
+// To find or observe the leader without taking part, use [NewView].
 //
-//	          Campaign, Lead             elected
-//	outside ------------------> waiting ---------> leading
-//	 ^   ^                       |   ^                |
-//	 |   |  context ended,       |   |                |  clean end, or loss
-//	 |   |  Close, error         |   |                |
-//	 |   +-----------------------+   |                v
-//	 |                               +----------- stopping
-//	 |                             after a loss,      |
-//	 |                             in Lead            |
-//	 +------------------------------------------------+
-//	        after a clean end, or, in Campaign, a loss
+// # Cancellation
 //
-// Waiting members stand in line: the highest priority first, then the longest wait. A member
-// whose session was lost gets a new one, and waits at the end of the line. A member that backs
-// off (it has flapped, or was deposed), is not eligible (by its Policy or Health) or is drained
-// has no place in line, and goes to its end later. A transfer may name a member that backs off.
+// Cancel ctx to stop. A call that runs your function cancels the function's context, and waits for
+// it to return. The result depends on the call:
 //
-// Leading is what Term.Held reports. A term ends cleanly with one of these causes:
+//	call                  cancelled while it waits   cancelled while it leads
+//	Lead, Member.Lead     the error of ctx           the result of your function
+//	Member.TryLead        the error of ctx           the result of your function
+//	Member.Campaign       the error of ctx           no effect: the term goes on
+//	Callbacks.Run         nil                        nil, unless a callback fails
+//	service.Service.Run   nil                        nil, unless your function fails
+//	once.Scheduler.Run    nil                        nil
+//	shard.Run             the error of ctx           the error of ctx
+//
+// The error of ctx may be wrapped, so test for it with [errors.Is].
+//
+// # When the store is unavailable
+//
+// At the start, [Join] and [Lead] do not wait for the store: they return a [store.ErrUnavailable].
+// Call them again, or use service.Service.Run or once.Scheduler.Run, which wait.
+//
+// Once the member has joined, Lead, Campaign, Callbacks.Run and shard.Run outlast any outage.
+// TryLead gives up after 5 s without an answer. A term survives a short outage: see [Bounds].
+//
+// # Terms
+//
+// Waiting members stand in line: the highest priority first, then the longest wait. A member that
+// loses its session gets a new one, and goes to the end of the line. A member leaves the line while
+// it is drained, while its Policy or Health check forbids it to lead, and while it backs off after
+// it has flapped or was deposed. Afterwards it goes to the end of the line, too.
+//
+// A member leads while Term.Held returns true. A term ends cleanly with one of these causes:
 //
 //   - [ErrResigned]: the function has returned, or Resign was called
 //   - the cause of the context that was given to Lead
@@ -51,21 +68,39 @@
 //
 // All other causes are an [ErrLost].
 //
-// While stopping, the term is not held. First Held is false, then the context of the term is
-// cancelled with the cause, then the function returns, then the next member is elected. After a
-// loss the next member does not wait for the function. A term of Campaign has no function: the
-// next member is elected at once, or, if others have ended the term, after Resign.
+// At a clean end, Held becomes false, the term's context is cancelled with the cause, and your
+// function returns. Only then is the next member elected. After a loss, the next member does not
+// wait for your function. A term of Campaign has no function, so the next member is elected at
+// once. Only after an ErrYielded does it wait for your call of Resign.
 //
-// # When a leader dies
+// # When a leader dies or pauses
 //
-//	what dies               the next leader is elected
-//	the process             in milliseconds, if something on its host notices the death: the guard
-//	                        of "tenure run", sqlitestore.Options.EndWithProcess, or the next start
-//	                        of a member with the same ID. Otherwise as below.
-//	its host or network     after the TTL
+// If the leader's host or network fails, the next leader is elected after the TTL.
+// [Options.PeerListen] shortens that time.
 //
-// First nothing of the dead leader can work any more, and only then its seat is free. A process
-// that is stopped is not dead, so its session ends after the TTL.
+// If only the process dies, the next leader is elected in milliseconds, provided that something on
+// the host notices the death. That can be the guard of "tenure run",
+// sqlitestore.Options.EndWithProcess, or the next start of a member with the same ID.
+//
+// A paused process is replaced like a failed host. When it runs again, it may act before it notices
+// the loss. So give Term.Token to every system that you write to, and let that system refuse a token
+// lower than the highest so far. Package fence does that for SQL, files and servers. For writes to
+// the election's own store, use [Commit] or [GuardOf].
+//
+// # Warnings
+//
+// A problem that does not end a call reaches you in these ways:
+//
+//   - [Options.Logger] gets the warnings for people. By default they go to slog.Default, so most
+//     programs need nothing else.
+//   - [Options.Trace] gets events for metrics and alerts. Trace.Trouble reports failed requests, and
+//     Trace.Warning a term that may end soon.
+//   - [store.Warning] returns the store's warning about its server or settings. A member logs it at
+//     Join, and logs each new one.
+//   - Callbacks.Error gets the failures after which Callbacks.Run goes on. In package once, the
+//     option Warn gets the problems of jobs, which are otherwise logged.
+//
+// # Further reading
 //
 // The exact guarantees, their assumptions, the limits, and a table of everything that can fail
 // are in docs/guarantees.md. docs/design.md explains the protocol.

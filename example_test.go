@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -12,8 +13,36 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// The most common use is work that only one process may do at a time. A real program opens a store
-// that other processes can reach, too.
+// Three replicas want to do the same work, and only one at a time does it. In a real program, each
+// replica is a process, and opens a store that all of them can reach.
+func Example() {
+	st := memstore.New()
+	defer st.Close()
+
+	work := func(context.Context, tenure.Term) error {
+		fmt.Println("a leader starts")
+		fmt.Println("it stops") // real work also stops when its context ends
+		return nil              // the next replica is elected
+	}
+	var replicas sync.WaitGroup
+	for range 3 {
+		replicas.Go(func() {
+			if err := tenure.Lead(context.Background(), st, "compaction", work); err != nil {
+				log.Fatal(err)
+			}
+		})
+	}
+	replicas.Wait()
+	// Output:
+	// a leader starts
+	// it stops
+	// a leader starts
+	// it stops
+	// a leader starts
+	// it stops
+}
+
+// The function gets its term, and a context that ends with the term. Lead returns its result.
 func Example_lead() {
 	st := memstore.New()
 	defer st.Close()
