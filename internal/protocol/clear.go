@@ -18,7 +18,7 @@ type waitError interface {
 
 // clearance is the state of our request to clear an election.
 type clearance struct {
-	timer   store.LeaseID // the wait that an unbroken term has seen
+	timer   store.LeaseID // of the failover's wait during which we held the seat
 	request uint64        // in flight or succeeded; 0: it is due
 }
 
@@ -26,7 +26,7 @@ type clearance struct {
 // not count as the election's one request: it changes no fact, and stays true however late it arrives.
 func (s *Session) failedOver(now Instant, timer store.LeaseID) {
 	for _, e := range s.order {
-		if e.clearance.timer != timer && e.unbroken(now) {
+		if e.clearance.timer != timer && e.holdsSeat(now) {
 			e.clearance = clearance{timer: timer}
 		}
 		if e.clearance.timer != timer || e.clearance.request != 0 {
@@ -42,9 +42,10 @@ func (s *Session) failedOver(now Instant, timer store.LeaseID) {
 	}
 }
 
-// unbroken reports whether we hold the term, or keep its seat while the function stops.
-func (e *election) unbroken(now Instant) bool {
-	return (e.phase == leading || e.phase == stopping && e.term.clean) && now.Before(e.term.until)
+// holdsSeat reports whether we hold the term, or keep its seat while the function stops.
+func (e *election) holdsSeat(now Instant) bool {
+	keepsSeat := e.phase == leading || e.phase == stopping && e.term.clean
+	return keepsSeat && now.Before(e.term.until)
 }
 
 // cleared takes the reply to MoveClear. After a failure, the next FailedOver tries again, even if the term has ended since: its
@@ -59,14 +60,16 @@ func (s *Session) cleared(e *election, ev Committed) {
 	}
 }
 
-// blind reports whether a vacancy of ours can have been outlived since the last round (F7).
-func (s *Session) blind(now Instant) bool {
+// outOfTouch reports whether the last successful round is too old to rely on. In that time we may have been
+// deposed, and another member may have waited out the vacancy and taken the seat (F7).
+func (s *Session) outOfTouch(now Instant) bool {
 	return !now.Before(later(s.proof.sent, s.cfg.Granted).Add(s.trust(s.cfg.TTL)))
 }
 
-// declineOffers makes a blind session pass on the seats that it has got up to a round's revision.
+// declineOffers passes on the seats that were offered up to a round's revision, if the session was out of touch
+// until that round.
 func (s *Session) declineOffers(now Instant, upTo store.Revision) {
-	if !s.blind(now) {
+	if !s.outOfTouch(now) {
 		return
 	}
 	for _, e := range slices.Backward(s.order) { // from the end, because advance may remove the election

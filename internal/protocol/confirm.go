@@ -34,24 +34,24 @@ func (s *Session) confirmTx(e *election) store.Tx {
 // seatAsKnown returns the conditions that a seat of ours is as we know it.
 func (s *Session) seatAsKnown(e *election) []store.Cond {
 	conds := []store.Cond{store.ModifiedAt(SeatKey(e.name), e.seat.token)}
-	if s.cfg.VisibleEarly && !e.seat.bare {
+	if s.cfg.VisibleEarly && !e.seat.lacksCopy {
 		conds = append(conds, store.ModifiedAt(TermKey(s.cfg.Session, e.name), e.seat.token))
 	}
 	return conds
 }
 
-// unseated returns the conditions of a move that deletes our copy and leaves the seat as it is. An
+// noOfferConds returns the conditions of a move that deletes our copy and leaves the seat as it is. An
 // offer changes our candidate key, but after a failover it may have the revision that we know.
 // Without its copy we would never notice that offer.
-func (s *Session) unseated(e *election) []store.Cond {
+func (s *Session) noOfferConds(e *election) []store.Cond {
 	conds := []store.Cond{s.candidateAsKnown(e)}
 	switch {
 	case !s.cfg.VisibleEarly:
 		return conds
-	case e.leftOver == nil:
+	case e.staleCopyConds == nil:
 		return append(conds, store.Absent(TermKey(s.cfg.Session, e.name)))
 	default:
-		return append(conds, e.leftOver...)
+		return append(conds, e.staleCopyConds...)
 	}
 }
 
@@ -94,56 +94,57 @@ func (s *Session) readCopy(e *election, l *store.Listing) {
 		return
 	}
 	seat, own := l.Entry(SeatKey(e.name)), l.Entry(TermKey(s.cfg.Session, e.name))
-	e.leftOver = nil
+	e.staleCopyConds = nil
 	switch {
 	case own == nil:
 	case seat == nil:
-		e.leftOver = []store.Cond{store.Absent(SeatKey(e.name))}
+		e.staleCopyConds = []store.Cond{store.Absent(SeatKey(e.name))}
 	case seat.Modified == own.Modified:
 		return
 	default:
-		e.leftOver = []store.Cond{store.ModifiedAt(seat.Key, seat.Modified), store.ModifiedAt(own.Key, own.Modified)}
+		e.staleCopyConds = []store.Cond{store.ModifiedAt(seat.Key, seat.Modified), store.ModifiedAt(own.Key, own.Modified)}
 	}
 	if e.seat.holder == ours {
-		e.seat.bare, e.term.ended = true, max(e.term.ended, e.seat.token)
+		e.seat.lacksCopy, e.term.ended = true, max(e.term.ended, e.seat.token)
 	}
 }
 
-// doubt is a vacancy that a failover may still lose.
-type doubt struct {
+// vacancyCheck is a vacancy that a failover may still lose.
+type vacancyCheck struct {
 	rev     store.Revision // its Modified revision; 0: the seat has no vacancy
 	value   []byte
 	after   uint64 // rounds with a higher ID began after it was read
 	pending bool   // no such round has shown it yet
 }
 
-// question notes a state of the seat. For a new vacancy it starts a round at once.
-func (s *Session) question(now Instant, e *election, got seatState) {
+// noteVacancy takes a state of the seat. If that is a new vacancy, it starts a round at once to confirm it.
+func (s *Session) noteVacancy(now Instant, e *election, got seatState) {
 	switch {
 	case !s.cfg.VisibleEarly:
 	case !got.vacated && got.holder != vacant:
-		e.doubt = doubt{}
-	case got.token != e.doubt.rev || !bytes.Equal(got.value, e.doubt.value):
-		e.doubt = doubt{rev: got.token, value: got.value, after: s.lastID, pending: true}
+		e.vacancyCheck = vacancyCheck{}
+	case got.token != e.vacancyCheck.rev || !bytes.Equal(got.value, e.vacancyCheck.value):
+		e.vacancyCheck = vacancyCheck{rev: got.token, value: got.value, after: s.lastID, pending: true}
 		e.vacancy.rev = 0 // it may be another vacancy at the same revision
 		s.nextRound = now.Mono
 	}
 }
 
-// recheck compares the facts with the seat that a round has shown. It settles a vacancy, and finds
+// recheck compares the facts with the seat that a round has shown. It confirms a vacancy, and finds
 // facts whose revision the promoted server has given out again. It reports whether the election
 // must advance.
 func (s *Session) recheck(now Instant, e *election, round uint64, l *store.Listing) bool {
-	if !s.cfg.VisibleEarly || !e.askedIn(round) {
+	if !s.cfg.VisibleEarly || !e.seatReadIn(round) {
 		return false
 	}
 	got := s.decodeSeat(l.Entry(SeatKey(e.name)))
-	switch d := &e.doubt; {
+	revisionReused := l.Revision == e.seat.rev && got.holder != e.seat.holder
+	switch d := &e.vacancyCheck; {
 	case d.pending && round > d.after:
 		d.pending = got.token != d.rev || !bytes.Equal(got.value, d.value)
 		e.vacancy.since = now.Mono
 		e.known = e.known && !d.pending && got.vacated // otherwise a look shows whose turn it is
-	case e.phase == outside && e.known && l.Revision == e.seat.rev && got.holder != e.seat.holder:
+	case e.phase == outside && e.known && revisionReused:
 		e.known = false
 	default:
 		return false

@@ -23,8 +23,8 @@ func (s *Session) Orders() (paused []string, drained bool) {
 	return paused, s.drain != nil
 }
 
-// standing returns the state that our candidate key must have while we have no seat.
-func (s *Session) standing(now Instant, e *election) CandidateState {
+// desiredState returns the state that our candidate key must have while we have no seat.
+func (s *Session) desiredState(now Instant, e *election) CandidateState {
 	switch {
 	case s.drain != nil:
 		return Draining
@@ -40,7 +40,8 @@ func (s *Session) standing(now Instant, e *election) CandidateState {
 // mayLead reports whether we begin a term if the seat is ours. We do so even while we back off,
 // because only a transfer that names us can give us the seat then.
 func (s *Session) mayLead(e *election) bool {
-	return e.wish.wanted && e.wish.barred == nil && s.drain == nil && !s.moved(e.name)
+	eligible := e.wish.barred == nil && s.drain == nil
+	return e.wish.wanted && eligible && !s.moved(e.name)
 }
 
 // reconsider acts on a change of our wishes or permissions.
@@ -59,9 +60,9 @@ func (s *Session) reconsider(now Instant, e *election) {
 	s.advance(now, e)
 }
 
-// ordered takes one key with an operator's order. A nil entry means that the key does not
+// applyOrder takes one key with an operator's order. A nil entry means that the key does not
 // exist.
-func (s *Session) ordered(now Instant, key string, entry *store.Entry, rev store.Revision) {
+func (s *Session) applyOrder(now Instant, key string, entry *store.Entry, rev store.Revision) {
 	if name, ok := strings.CutPrefix(key, PausePrefix); ok {
 		s.with(Unescape(name), func(e *election) {
 			if s.pause(e, entry != nil, rev) {
@@ -71,7 +72,7 @@ func (s *Session) ordered(now Instant, key string, entry *store.Entry, rev store
 	} else if name, ok := strings.CutPrefix(key, TransferPrefix); ok && entry != nil {
 		s.with(Unescape(name), func(e *election) { s.transfer(now, e, entry) })
 	} else if key == DrainKey(s.cfg.Member) {
-		s.drainIs(now, entry, rev)
+		s.setDrain(now, entry, rev)
 	}
 }
 
@@ -97,8 +98,8 @@ func (s *Session) pause(e *election, paused bool, rev store.Revision) bool {
 	return news
 }
 
-// drainIs stores whether we are drained. An unreadable key counts as an order to drain.
-func (s *Session) drainIs(now Instant, entry *store.Entry, rev store.Revision) {
+// setDrain stores whether we are drained. An unreadable key counts as an order to drain.
+func (s *Session) setDrain(now Instant, entry *store.Entry, rev store.Revision) {
 	if rev < s.drainAt {
 		return
 	}
@@ -121,7 +122,7 @@ func (s *Session) drainIs(now Instant, entry *store.Entry, rev store.Revision) {
 func (s *Session) transfer(now Instant, e *election, entry *store.Entry) {
 	c, err := DecodeControl(entry.Value)
 	if err == nil && e.phase == outside && c.Token > e.term.ended {
-		e.order = entry // it may be for a term of ours that is about to begin
+		e.earlyTransfer = entry // it may be for a term of ours that is about to begin
 	}
 	if err != nil || e.phase == outside || c.Token != e.term.token {
 		return
@@ -147,7 +148,7 @@ func (s *Session) yield(now Instant, e *election) {
 		s.wake(e, due)
 	case ok && next.record.Priority > e.wish.priority:
 		s.resign(now, e, ErrPreempted, Nominee{})
-	case e.lined:
+	case e.lineWatched:
 	case now.Mono < e.lookedAt+int64(s.cfg.Round):
 		s.wake(e, e.lookedAt+int64(s.cfg.Round))
 	default:

@@ -24,6 +24,8 @@
 //	vacancy    the record in the seat of a deposed leader
 //	moved      of an election: package move has taken it to another store, and left a Mark
 //
+// A mark in a candidate's key is the state Withdrawn (P3). The mark of a move is a pause (P4).
+//
 // # What one Session knows
 //
 // A Session has a deadline, which renewals move, and any number of elections. For each election
@@ -58,7 +60,7 @@
 //
 // # What it does
 //
-// One table decides everything outside a term (election.advance). The first row that applies is
+// One table decides everything outside a term (Session.advance). The first row that applies is
 // taken, unless a request is in flight or a wait is not over:
 //
 //	facts unknown                          look

@@ -57,13 +57,13 @@ func (c Candidate) heartbeat() time.Duration {
 	return c.TTL / 3
 }
 
-func (s *Session) lateAre(now Instant, leases map[store.LeaseID]bool) {
+func (s *Session) setLate(now Instant, leases map[store.LeaseID]bool) {
 	before := s.late
 	if s.late = leases; len(before) == 0 {
 		return
 	}
 	for _, e := range s.order {
-		if e.lined {
+		if e.lineWatched {
 			s.yield(now, e) // a higher priority may be back
 		}
 	}

@@ -21,9 +21,9 @@ type rival struct {
 // witness is the candidate half-way between us and the head of the line. While it waits, we are
 // not first, and need not watch the seat.
 type witness struct {
-	key       string // empty: none yet
-	modified  store.Revision
-	askedFrom uint64 // the first round that read its key
+	key        string // empty: none yet
+	modified   store.Revision
+	firstRound uint64 // the first round that read its key
 }
 
 // readQueue takes the other candidates from a look. It leaves out unreadable candidates, and
@@ -77,8 +77,10 @@ type Nominee struct {
 // of the line may not have shown it yet.
 func (e *election) nominate(to Nominee) {
 	e.term.to = to
-	if r, seen := e.nominee(); to.Member != "" && (!seen || to.Session != "" && r.record.Session != to.Session) {
-		e.known = false // takes a look
+	r, found := e.nominee()
+	inLine := found && (to.Session == "" || r.record.Session == to.Session)
+	if to.Member != "" && !inLine {
+		e.known = false // a look must find it
 	}
 }
 
@@ -134,34 +136,34 @@ func (e *election) ahead() int {
 // watchLine begins to watch the line, for a term that lasts. Then the seat can be handed over
 // at the end without a look.
 func (s *Session) watchLine(e *election) {
-	if e.lined || s.lines == maxLines {
+	if e.lineWatched || s.lines == maxLines {
 		return
 	}
 	s.lines++
-	e.lined, e.line = true, 0
+	e.lineWatched, e.lineRev = true, 0
 	s.do(WatchLine{Election: e.name, Token: e.term.token, On: true})
 }
 
 // unwatchLine ends the watch of the line. The queue keeps its present state, for the next
 // steps.
 func (s *Session) unwatchLine(e *election) {
-	if e.lined {
+	if e.lineWatched {
 		s.lines--
-		e.lined = false
+		e.lineWatched = false
 		s.do(WatchLine{Election: e.name, Token: e.term.token})
 	}
 }
 
-// lined takes events of the watch of the line. Newer facts from a look stay.
-func (s *Session) lined(now Instant, e *election, ev Lined) {
-	if !e.lined || e.term.token != ev.Token {
+// lineChanged takes events of the watch of the line. Newer facts from a look stay.
+func (s *Session) lineChanged(now Instant, e *election, ev Lined) {
+	if !e.lineWatched || e.term.token != ev.Token {
 		return
 	}
 	own := CandidateKey(e.name, s.cfg.Session)
-	fresh := e.line == 0 // the batch has the whole line, and the queue is empty
+	fresh := e.lineRev == 0 // the batch has the whole line, and the queue is empty
 	for _, change := range ev.Batch.Events {
 		entry := change.Entry
-		if entry.Modified <= e.line || entry.Key == own {
+		if entry.Modified <= e.lineRev || entry.Key == own {
 			continue
 		}
 		if !fresh {
@@ -171,16 +173,16 @@ func (s *Session) lined(now Instant, e *election, ev Lined) {
 			e.enqueue(entry)
 		}
 	}
-	e.line = max(e.line, ev.Batch.Revision)
+	e.lineRev = max(e.lineRev, ev.Batch.Revision)
 	e.sortQueue()
 	s.yield(now, e)
 }
 
 // place updates whether we are among the first in line. The first watch the seats. The others
 // check on a witness in each round. If a thousand candidates watched, each hand-over would have
-// to reach all of them, with the successor as one of them.
+// to reach all of them, and the successor might hear of it last.
 func (s *Session) place(now Instant, e *election) {
-	if s.standing(now, e) != Waiting {
+	if s.desiredState(now, e) != Waiting {
 		s.setFar(e, true) // it has no place
 		e.witness = witness{}
 		return
@@ -197,8 +199,9 @@ func (s *Session) place(now Instant, e *election) {
 // may have filled the first places. Candidates that start together all read an empty line, and
 // would all watch the seat until they have led. A small store sends them each change anyway.
 func (s *Session) mayBeFar(e *election) bool {
-	unseen := e.cand.rev - e.line - 1
-	return !e.far && len(s.order) <= maxFar && s.cfg.Watches > 0 && unseen >= store.Revision(s.cfg.Near-e.ahead())
+	witnessHelps := len(s.order) <= maxFar && s.cfg.Watches > 0
+	unseenCommits := e.cand.rev - e.lineRev - 1
+	return !e.far && witnessHelps && unseenCommits >= store.Revision(s.cfg.Near-e.ahead())
 }
 
 func (s *Session) setFar(e *election, far bool) {
@@ -218,7 +221,8 @@ func (s *Session) setFar(e *election, far bool) {
 // the first.
 func (s *Session) lineSeen(now Instant, e *election, round uint64, l *store.Listing) {
 	w := e.witness
-	if e.phase != outside || !e.far || w.askedFrom == 0 || round < w.askedFrom {
+	witnessWasRead := w.firstRound != 0 && round >= w.firstRound
+	if e.phase != outside || !e.far || !witnessWasRead {
 		return
 	}
 	if entry := l.Entry(w.key); entry == nil || entry.Modified != w.modified {

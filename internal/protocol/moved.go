@@ -85,7 +85,9 @@ func (s *Session) remember(election string, mark Mark) {
 // noteMark remembers a pause if it is the mark of a move that concerns this session. A pause on a
 // lease belongs to a move that may still fail.
 func (s *Session) noteMark(election string, pause *store.Entry) {
-	if pause == nil || pause.Lease != store.NoLease || s.elections[election] == nil && !s.moved(election) {
+	permanent := pause != nil && pause.Lease == store.NoLease
+	concernsUs := s.elections[election] != nil || s.moved(election)
+	if !permanent || !concernsUs {
 		return
 	}
 	if c, err := DecodeControl(pause.Value); err == nil && c.Move == "out" {
@@ -97,8 +99,13 @@ func (s *Session) noteMark(election string, pause *store.Entry) {
 // or has no receipt, it reads the keys of the move. Each round calls it, and so repeats what has failed.
 func (s *Session) checkMark(now Instant, election string, pause *store.Entry) {
 	s.noteMark(election, pause)
+	if !s.moved(election) {
+		return
+	}
 	m := s.marks[election]
-	if !s.moved(election) || m.readID != 0 || m.writeID != 0 || pause != nil && m.Control.Left != 0 {
+	inFlight := m.readID != 0 || m.writeID != 0
+	intact := pause != nil && m.Control.Left != 0
+	if inFlight || intact {
 		return
 	}
 	m.readID = s.nextID()

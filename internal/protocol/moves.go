@@ -47,7 +47,7 @@ func (e *election) entering(tx store.Tx) store.Tx {
 // has ended our term. A copy without its seat would cost a look in every round.
 func (s *Session) enrolTx(e *election, as CandidateState) store.Tx {
 	return e.entering(store.Tx{
-		If:   s.unseated(e),
+		If:   s.noOfferConds(e),
 		Then: []store.Op{s.putCandidate(e, as), store.Delete(TermKey(s.cfg.Session, e.name))},
 	})
 }
@@ -76,7 +76,7 @@ func (s *Session) takeTx(e *election) store.Tx {
 		}
 	}
 	if e.wish.try {
-		tx.Else = []string{SeatKey(e.name)} // for beaten
+		tx.Else = []string{SeatKey(e.name)} // for endTryIfTaken
 	}
 	return e.entering(tx)
 }
@@ -119,7 +119,7 @@ func (s *Session) releaseTx(e *election, leaves CandidateState) store.Tx {
 
 func (s *Session) withdrawTx(e *election, leaves CandidateState) store.Tx {
 	return store.Tx{
-		If:   s.unseated(e),
+		If:   s.noOfferConds(e),
 		Then: []store.Op{s.leaveOp(e, leaves), store.Delete(TermKey(s.cfg.Session, e.name))},
 	}
 }
@@ -138,8 +138,8 @@ func (s *Session) leaveOp(e *election, leaves CandidateState) store.Op {
 func (s *Session) leaving(now Instant, e *election) CandidateState {
 	switch {
 	case e.wish.wanted && !e.wish.try:
-		return s.standing(now, e)
-	case s.unanswered[e.name] > 0:
+		return s.desiredState(now, e)
+	case s.pendingCreateCount[e.name] > 0:
 		return Withdrawn
 	default:
 		return ""

@@ -63,18 +63,18 @@ type Session struct {
 
 	// Requests that require our candidate key to be absent, and whose outcome is unknown: by
 	// ID, and as a number for each election.
-	guarded    map[uint64]string
-	unanswered map[string]int
+	pendingCreates     map[uint64]string
+	pendingCreateCount map[string]int
 
 	rounds    map[uint64]pendingRound // in flight
 	nextRound int64                   // Mono
 	patient   uint64                  // the last round that got the whole trust as its timeout
 	proof     proof                   // of the last round
 
-	lastID  uint64
-	due     int64   // Mono: the earliest time at which an election needs attention
-	lapse   Instant // the earliest time at which a term ends, or a warning is due
-	actions []Action
+	lastID     uint64
+	due        int64   // Mono: the earliest time at which an election needs attention
+	nextExpiry Instant // the earliest time at which a term ends, or a warning is due
+	actions    []Action
 }
 
 // pendingRound is a round in flight.
@@ -93,15 +93,15 @@ type proof struct {
 // NewSession returns the protocol of a session whose lease was just granted.
 func NewSession(cfg Config) *Session {
 	s := &Session{
-		cfg:        cfg,
-		elections:  map[string]*election{},
-		marks:      map[string]*markState{},
-		guarded:    map[uint64]string{},
-		unanswered: map[string]int{},
-		rounds:     map[uint64]pendingRound{},
-		due:        never,
-		lapse:      Instant{never, never},
-		nextRound:  cfg.Granted.Mono,
+		cfg:                cfg,
+		elections:          map[string]*election{},
+		marks:              map[string]*markState{},
+		pendingCreates:     map[uint64]string{},
+		pendingCreateCount: map[string]int{},
+		rounds:             map[uint64]pendingRound{},
+		due:                never,
+		nextExpiry:         Instant{never, never},
+		nextRound:          cfg.Granted.Mono,
 	}
 	s.deadline = cfg.Granted.Add(s.trust(cfg.TTL))
 	return s
@@ -112,7 +112,7 @@ func (s *Session) Deadline() Instant { return s.deadline }
 
 // Next returns how long after now the next Tick is due at the latest.
 func (s *Session) Next(now Instant) time.Duration {
-	d := earlier(s.deadline, s.lapse)
+	d := earlier(s.deadline, s.nextExpiry)
 	next := min(d.Mono-now.Mono, d.Wall-now.Wall, s.due-now.Mono, s.nextRound-now.Mono)
 	return time.Duration(max(next, 0))
 }
@@ -129,7 +129,7 @@ func (s *Session) Step(now Instant, ev Event) []Action {
 		s.handle(now, ev)
 	}
 	if !s.over {
-		s.attend(now)
+		s.runDue(now)
 		s.adjustWatches(now)
 	}
 	return s.actions
@@ -167,9 +167,9 @@ func (s *Session) handle(now Instant, ev Event) {
 	case Fetched:
 		s.fetched(now, ev)
 	case Lined:
-		s.with(ev.Election, func(e *election) { s.lined(now, e, ev) })
+		s.with(ev.Election, func(e *election) { s.lineChanged(now, e, ev) })
 	case Late:
-		s.lateAre(now, ev.Leases)
+		s.setLate(now, ev.Leases)
 	case Proof:
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.proved(now, e, ev) })
 	case Moved:
@@ -230,10 +230,10 @@ func (s *Session) expire(now Instant) {
 		s.finish(ErrSessionExpired)
 		return
 	}
-	if now.Before(s.lapse) {
+	if now.Before(s.nextExpiry) {
 		return
 	}
-	s.lapse = Instant{never, never}
+	s.nextExpiry = Instant{never, never}
 	for _, e := range s.order {
 		switch {
 		case e.phase != leading:
@@ -260,7 +260,7 @@ func (s *Session) warn(now Instant, e *election) {
 	if e.term.warned {
 		soon = e.term.until
 	}
-	s.lapse = earlier(s.lapse, soon)
+	s.nextExpiry = earlier(s.nextExpiry, soon)
 }
 
 // finish ends the session and every term on it.
@@ -274,8 +274,8 @@ func (s *Session) finish(cause error) {
 	s.do(Over{Cause: cause})
 }
 
-// attend starts a round if one is due, and advances the elections whose time has come.
-func (s *Session) attend(now Instant) {
+// runDue starts a round if one is due, and advances the elections whose time has come.
+func (s *Session) runDue(now Instant) {
 	if now.Mono >= s.due {
 		s.due = never
 		// From the end, because advance may remove the election it is called for.
@@ -296,10 +296,10 @@ func (s *Session) attend(now Instant) {
 
 // startRound starts a round, unless too many are in flight.
 //
-// Its timeout is as long as the answer can be useful. Another round, already under way, may have
-// moved the deadline by then. But if rounds are frequent, those that hang would fill all places for
-// most of the TTL, and none would notice that the store is back. So only one of them waits that long,
-// for a store that is merely slow. The others make room in time.
+// A round's timeout is the whole trust, not the time until the deadline, because an earlier round may
+// still move the deadline. But only one round at a time, the patient one, waits that long: it serves
+// a store that is merely slow. The others time out after maxRounds heartbeats. Otherwise frequent rounds
+// that hang would reach the limit, and for most of the TTL no new round could notice that the store is back.
 func (s *Session) startRound(now Instant) {
 	limit, timeout := maxRounds, s.trust(s.cfg.TTL)
 	_, waits := s.rounds[s.patient]
@@ -342,8 +342,8 @@ func (s *Session) roundQuery(id uint64, pauses []string) store.Query {
 	leads := false
 	for _, e := range s.order {
 		leads = leads || e.phase != outside
-		if e.askedFrom == 0 {
-			e.askedFrom = id
+		if e.firstRound == 0 {
+			e.firstRound = id
 		}
 		q.Keys = append(q.Keys, SeatKey(e.name))
 		if e.far && len(s.order) > maxFar {
@@ -351,8 +351,8 @@ func (s *Session) roundQuery(id uint64, pauses []string) store.Query {
 		}
 		if e.far && e.witness.key != "" {
 			q.Keys = append(q.Keys, e.witness.key)
-			if e.witness.askedFrom == 0 {
-				e.witness.askedFrom = id
+			if e.witness.firstRound == 0 {
+				e.witness.firstRound = id
 			}
 		}
 	}
@@ -364,13 +364,13 @@ func (s *Session) roundQuery(id uint64, pauses []string) store.Query {
 
 // ordersListed takes the operators' orders from a round.
 func (s *Session) ordersListed(now Instant, pauses []string, l *store.Listing) {
-	s.drainIs(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
+	s.setDrain(now, l.Entry(DrainKey(s.cfg.Member)), l.Revision)
 	for _, name := range pauses {
-		s.ordered(now, PauseKey(name), l.Entry(PauseKey(name)), l.Revision)
+		s.applyOrder(now, PauseKey(name), l.Entry(PauseKey(name)), l.Revision)
 	}
 	for i := range l.Entries {
 		if e := &l.Entries[i]; strings.HasPrefix(e.Key, TransferPrefix) {
-			s.ordered(now, e.Key, e, l.Revision)
+			s.applyOrder(now, e.Key, e, l.Revision)
 		}
 	}
 }
@@ -378,7 +378,7 @@ func (s *Session) ordersListed(now Instant, pauses []string, l *store.Listing) {
 // lookedAtDrain takes from a look whether we are drained.
 func (s *Session) lookedAtDrain(now Instant, ev Looked) {
 	if ev.Err == nil {
-		s.drainIs(now, ev.Listing.Entry(DrainKey(s.cfg.Member)), ev.Listing.Revision)
+		s.setDrain(now, ev.Listing.Entry(DrainKey(s.cfg.Member)), ev.Listing.Revision)
 	}
 }
 
@@ -397,7 +397,8 @@ func (s *Session) renewed(now Instant, ev Renewed) {
 }
 
 func (s *Session) roundFailed(now Instant, id uint64, err error) {
-	// A frequent round that has hung already has a successor. More would fill the places, and then leave a gap.
+	// Retry early, unless rounds are frequent and the next one has begun already. Extra rounds would then
+	// reach the limit of startRound, and none could start for a while.
 	if !s.frequent() || now.Mono-s.rounds[id].began.Mono < int64(s.cfg.Round) {
 		s.nextRound = min(s.nextRound, now.Mono+int64(s.cfg.Round/roundRetryShare))
 	}
@@ -433,10 +434,10 @@ func (s *Session) listed(now Instant, ev Listed) {
 	for _, name := range round.pauses { // before an offer can begin a term
 		s.checkMark(now, name, l.Entry(PauseKey(name)))
 	}
-	// From the end, because settle may remove the election.
+	// From the end, because applyRound may remove the election.
 	for _, e := range slices.Backward(s.order) {
 		stale := s.recheck(now, e, ev.Round, &l)
-		s.settle(now, e, at, ev.Round, &l)
+		s.applyRound(now, e, at, ev.Round, &l)
 		if stale && s.elections[e.name] == e {
 			s.advance(now, e)
 		}
@@ -446,29 +447,32 @@ func (s *Session) listed(now Instant, ev Listed) {
 	s.do(RoundDone{ID: ev.Round})
 }
 
-// settle applies the result of a round to one election.
-func (s *Session) settle(now Instant, e *election, at proof, round uint64, l *store.Listing) {
+// applyRound applies the result of a round to one election.
+func (s *Session) applyRound(now Instant, e *election, at proof, round uint64, l *store.Listing) {
 	hasCopy := e.copySeenAt == at.rev
 	if e.phase == outside {
-		s.settleOutside(now, e, at, round, hasCopy, l)
+		s.applyRoundOutside(now, e, at, round, hasCopy, l)
 		return
 	}
-	if at.rev < e.term.token || !e.askedIn(round) {
+	if at.rev < e.term.token || !e.seatReadIn(round) {
 		return // the read is older than the term, or did not include its seat
 	}
 	seat := l.Entry(SeatKey(e.name))
-	if hasCopy && e.copyRev == e.term.token && seat != nil && seat.Modified == e.term.token {
+	copyAtToken := hasCopy && e.copyRev == e.term.token
+	seatAtToken := seat != nil && seat.Modified == e.term.token
+	if copyAtToken && seatAtToken {
 		s.extend(e, at.sent)
 	} else {
-		s.missing(now, e, seat, at.rev)
+		s.seatLost(now, e, seat, at.rev)
 	}
 }
 
-// settleOutside is settle for an election outside a term. A copy alone is not an offer,
+// applyRoundOutside is applyRound for an election outside a term. A copy alone is not an offer,
 // because the seat may have been taken away since.
-func (s *Session) settleOutside(now Instant, e *election, at proof, round uint64, hasCopy bool, l *store.Listing) {
+func (s *Session) applyRoundOutside(now Instant, e *election, at proof, round uint64, hasCopy bool, l *store.Listing) {
 	seat := l.Entry(SeatKey(e.name)) // nil also if the round has not read it
-	if hasCopy && seat != nil && seat.Modified == e.copyRev && !e.void(e.copyRev) {
+	offered := hasCopy && seat != nil && seat.Modified == e.copyRev
+	if offered && !e.staleOffer(e.copyRev) {
 		s.ownSeatSeen(now, e, s.decodeSeat(seat), at)
 		return
 	}
@@ -476,7 +480,7 @@ func (s *Session) settleOutside(now Instant, e *election, at proof, round uint64
 	if unknown {
 		e.known = false
 	}
-	if e.askedIn(round) {
+	if e.seatReadIn(round) {
 		s.seatSeen(now, e, seat, at.rev)
 		s.lineSeen(now, e, round, l)
 	}

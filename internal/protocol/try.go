@@ -54,16 +54,20 @@ func (s *Session) try(now Instant, e *election) {
 		s.advance(now, e)
 	case s.mayTake(now, e):
 		s.take(now, e)
-	case !e.doubt.pending:
-		s.wake(e, e.outlived(s.cfg.Drift)+int64(time.Duration(e.ahead())*s.cfg.Grace))
+	case !e.vacancyCheck.pending:
+		s.wake(e, e.takeableAt(s.cfg.Drift)+int64(time.Duration(e.ahead())*s.cfg.Grace))
 	}
 }
 
-// beaten ends a try if a refused take, a watch or a round shows another member's seat. That member
+// endTryIfTaken ends a try if a refused take, a watch or a round shows another member's seat. That member
 // may have finished before the next look, and the try would then repeat its work. Before the first
 // look nothing counts, because a slow watch may show a term that had ended when the try began.
-func (e *election) beaten(got seatState) {
-	if e.wish.try && e.wish.wanted && e.proof != (proof{}) && got.holder == others {
+func (e *election) endTryIfTaken(got seatState) {
+	hasLooked := e.proof != (proof{})
+	if e.trying() && hasLooked && got.holder == others {
 		e.wish.wanted, e.refusal = false, got.leaderError()
 	}
 }
+
+// trying reports whether the campaign is a try that has not ended.
+func (e *election) trying() bool { return e.wish.try && e.wish.wanted }

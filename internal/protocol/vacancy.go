@@ -30,8 +30,11 @@ type vacancy struct {
 // open reports whether the seat is free or has another member's vacancy.
 func (e *election) open() bool { return e.seat.holder == free || e.seat.holder == vacant }
 
-// outlived returns the time on the monotonic clock from which on an open seat may be taken.
-func (e *election) outlived(drift float64) int64 {
+// vacancyConfirmed reports whether the seat has another member's vacancy that needs no further round; see confirm.go.
+func (e *election) vacancyConfirmed() bool { return e.seat.holder == vacant && !e.vacancyCheck.pending }
+
+// takeableAt returns the time on the monotonic clock from which on an open seat may be taken.
+func (e *election) takeableAt(drift float64) int64 {
 	if e.seat.holder != vacant || e.vacancy.gone {
 		return 0
 	}
@@ -40,7 +43,8 @@ func (e *election) outlived(drift float64) int64 {
 
 // mayTake reports whether the next candidate in line may take the seat.
 func (s *Session) mayTake(now Instant, e *election) bool {
-	return e.open() && !s.closed(e) && !e.doubt.pending && now.Mono >= e.outlived(s.cfg.Drift)
+	waitIsOver := !e.vacancyCheck.pending && now.Mono >= e.takeableAt(s.cfg.Drift)
+	return e.open() && !s.closed(e) && waitIsOver
 }
 
 // deposed handles a vacancy that names us. No term up to its revision ever begins here again.

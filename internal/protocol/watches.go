@@ -52,10 +52,11 @@ func (s *Session) steady() int64 { return int64(min(steady, s.cfg.Round)) }
 func (s *Session) adjustWatches(now Instant) {
 	before := s.cover.prefixes
 	began := s.toggle(now, &s.seats, s.near > 0)
+	needsPrefixes := began || s.cover.lacking || s.cover.review
 	switch {
 	case !s.seats.on:
 		s.cover = cover{}
-	case len(s.order) > 0 && (began || s.cover.lacking || s.cover.review):
+	case len(s.order) > 0 && needsPrefixes:
 		s.coverSeats()
 	}
 	if !slices.Equal(before, s.cover.prefixes) {
@@ -206,7 +207,7 @@ func (s *Session) orderWatched(now Instant, key string, entry *store.Entry, rev 
 	if name, ok := strings.CutPrefix(key, PausePrefix); ok {
 		s.checkMark(now, Unescape(name), entry)
 	}
-	s.ordered(now, key, entry, rev)
+	s.applyOrder(now, key, entry, rev)
 }
 
 // watched takes one event of the session's watches.

@@ -26,9 +26,9 @@
  *   mirror                     the copy of the seat under the session (TermKey): its Modified
  *   sh, stok, srev             election.seat
  *   cst, crev                  election.cand
- *   contested                  election.contested
+ *   contested                  election.uncertainRev
  *   q, qm, ahead               election.queue[0], election.ahead() > 0
- *   seen, unsettled            Session.seen, Session.unanswered
+ *   seen, unsettled            Session.seen, Session.pendingCreateCount
  *   trust, over                the session's deadline is ahead; Session.over
  *   rq, leaves                 request.id, request.leaves
  *   z...                       a commit for whose reply the session no longer waits
@@ -38,9 +38,9 @@
  *   OUTLIVE, OUTLIVE_GONE      takeTx of a seat with a vacancy
  *   toClear, aside, to         Session.deposed, wish.aside, term.to
  *   P, paused                  the pause in the store, election.paused
- *   waitedOut                  election.outlived
+ *   waitedOut                  election.takeableAt
  *   begin, endTerm             Session.begin, Session.end
- *   the last d_step of M       from Session.settle to Session.advance
+ *   the last d_step of M       from Session.applyRound to Session.advance
  */
 #ifndef N
 #define N 2		/* sessions at the start */
@@ -791,7 +791,7 @@ end:	do
 	fi;
 
 	d_step {
-	/* ---- what a round has shown: Session.settle ---- */
+	/* ---- what a round has shown: Session.applyRound ---- */
 	if :: (f_settle && hasked) || f_seen -> learn(i, hs, hc) :: else -> skip fi;
 	if
 	:: f_settle && me.phase != OUTSIDE ->
@@ -839,7 +839,7 @@ end:	do
 	:: else -> skip
 	fi;
 
-	/* ---- the seat is ours: Session.sighted ---- */
+	/* ---- the seat is ours: Session.ownSeatSeen ---- */
 	if
 	:: f_sighted && me.phase == OUTSIDE && !void(i, htoken) ->
 		if
@@ -855,7 +855,7 @@ end:	do
 	:: else -> skip
 	fi;
 
-	/* ---- what follows: election.advance ---- */
+	/* ---- what follows: Session.advance ---- */
 	if
 	:: f_advance && me.rq == 0 && me.phase != LEADING && !me.due ->
 		if :: me.known && me.sh != OURS -> me.to = 0 :: else -> skip fi;
