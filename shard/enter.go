@@ -9,7 +9,8 @@ import (
 	"github.com/tenure-go/tenure"
 )
 
-// This file has what a member does to the stored spec: at its start, and after the store has forgotten it.
+// A member writes the spec at its start, and after the store has forgotten it. It replaces a stored spec only
+// with a later edition, or, at its start, with fewer slots.
 
 // enter creates the group if it is absent, and returns the stored spec. It tells the user where that differs from the options.
 func (r *runner) enter(ctx context.Context) (specRecord, error) {
@@ -75,7 +76,8 @@ func (o Options) apply(g reading) (specRecord, error) {
 // mayBeSlots reports whether a count can stand for slots. Older releases have a count and a Max of 1 in their place.
 func (s *state) mayBeSlots() bool {
 	for _, m := range s.members {
-		if m.Max != 1 || m.Level >= level && !m.Slots {
+		choseShards := !m.legacy() && !m.Slots
+		if m.Max != 1 || choseShards {
 			return false
 		}
 	}
@@ -85,9 +87,14 @@ func (s *state) mayBeSlots() bool {
 // replaces reports whether a remembered spec is a later edition of a stored one. A spec of another kind belongs to a new group.
 // Of two first editions with slots, the lower number holds.
 func (r specRecord) replaces(stored specRecord) bool {
-	sameKind := r.Slots == stored.Slots && (r.Count == 0) == (stored.Count == 0) || r.Slots && stored.Count > 0 && !stored.Keyed
-	later := r.Edition > stored.Edition || r.Edition == stored.Edition && r.Slots && len(r.Names) < len(stored.Names)
-	return later && sameKind && !r.same(stored)
+	sameKind := r.Slots == stored.Slots && (r.Count == 0) == (stored.Count == 0)
+	slotsAsCount := r.Slots && stored.Count > 0 && !stored.Keyed // an older release stores slots as a count
+	if !sameKind && !slotsAsCount {
+		return false
+	}
+	fewerSlots := r.Slots && len(r.Names) < len(stored.Names)
+	later := r.Edition > stored.Edition || r.Edition == stored.Edition && fewerSlots
+	return later && !r.same(stored)
 }
 
 // remember takes the stored spec, unless the store has forgotten a later one. m.mu is held.

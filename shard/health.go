@@ -13,10 +13,21 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file has how a holder keeps the failure records of its shards. doc.go has the states.
+// The health of a shard:
+//
+//	healthy -> failing   the function returns an error or panics; the holder writes a failure record
+//	failing -> healthy   a call returns nil or lasts for a while, or the shard is removed; the record is deleted
+//	any     -> stuck     the function outlasts the drain time; the holder names the shard in its own key until the seat is releasable
+//
+// The record also names the members that have given the shard up, after failures, Resign or Depose. The planner
+// prefers others.
+//
+// Only the holder writes a failure record. It does so on the condition of the seat's token, and before it deletes
+// the seat. Each holder waits out the record's back-off by its own clock, so no planner can cause a storm of restarts.
 
 const (
-	// A shard moves after so many failures in one term: to a member that has not given it up, or else to any other.
+	// After moveAfter failures in one term, a shard moves to a member that has not given it up.
+	// After moveAgainAfter, any other member will do.
 	moveAfter, moveAgainAfter = 3, 8
 	longBackOff               = 8 // setbacks; from then on each try costs so much time that one failure moves the shard
 	minProbation              = 10 * time.Second
@@ -34,7 +45,8 @@ func (f failure) pause() time.Duration {
 	return retry.Below(min(afterFailureMin<<min(max(f.Setbacks-1, 0), 16), afterFailureMax))
 }
 
-// probation is how long a call must last to end the failure. It follows the last call, so a slow crash loop stays visible.
+// probation is how long a call must last until the shard counts as healthy. It grows with the length of the
+// last failed call, so a slow crash loop stays visible.
 func (f failure) probation() time.Duration {
 	return max(2*min(f.Lasted, afterFailureMax/2), minProbation)
 }
@@ -62,14 +74,17 @@ func (r *runner) maxFailures() int {
 // mayMove reports whether a shard that has failed so many times in this term should try another member.
 func (r *runner) mayMove(t *Term, f failure, tries int) bool {
 	long := f.Setbacks >= longBackOff
-	if tries < moveAfter && !long || !r.hasTaker(t, f, tries >= moveAgainAfter || long) {
+	due := long || tries >= moveAfter
+	anyMember := long || tries >= moveAgainAfter
+	if !due || !r.hasTaker(t, f, anyMember) {
 		return false
 	}
 	l, err := r.list(t.ctx, store.Keys(protocol.PauseKey(r.group))) // in a pause the shard would stay without a holder
 	return err == nil && len(l.Entries) == 0
 }
 
-func (r *runner) hasTaker(t *Term, f failure, again bool) bool {
+// hasTaker reports whether another member can take the shard. Members that have given it up count only with anyMember.
+func (r *runner) hasTaker(t *Term, f failure, anyMember bool) bool {
 	r.mirror.mu.Lock()
 	defer r.mirror.mu.Unlock()
 	s := r.mirror.state
@@ -77,15 +92,16 @@ func (r *runner) hasTaker(t *Term, f failure, again bool) bool {
 		return false // the next holder would know nothing of the back-off
 	}
 	for _, m := range s.members {
-		if m.ID != r.m.ID() && !m.Leaving && s.hasRoom(m) && (again || !slices.Contains(f.GaveUp, m.ID)) {
+		available := m.ID != r.m.ID() && !m.Leaving && s.hasRoom(m)
+		if available && (anyMember || !slices.Contains(f.GaveUp, m.ID)) {
 			return true
 		}
 	}
 	return false
 }
 
-// note queues the new record of a term's shard.
-func (h *holder) note(t *Term, f failure) {
+// queueReport queues the new record of a term's shard.
+func (h *holder) queueReport(t *Term, f failure) {
 	f.Format, f.Token = format, t.token
 	t.health, h.reports[t.name] = f, &f
 	delete(h.unstored, t.name)
@@ -97,7 +113,7 @@ func (h *holder) noteEnd(t *Term, gaveUp bool) {
 	switch slots := h.opts.Slots > 0; {
 	case slots && h.leaving(): // the next job must not pay for this one
 		if f.Setbacks > 0 {
-			h.note(t, failure{})
+			h.queueReport(t, failure{})
 		}
 	case slots && t.resigned.Load() && f.Failures == 0: // that is how a job ends, so only this member pauses, and briefly
 		h.unstored[t.name] = min(f.Setbacks+1, 4)
@@ -107,13 +123,14 @@ func (h *holder) noteEnd(t *Term, gaveUp bool) {
 		}
 		others := slices.DeleteFunc(slices.Clone(f.GaveUp), func(id string) bool { return id == h.m.ID() })
 		f.GaveUp = slices.Concat(others[max(len(others)-maxGaveUp+1, 0):], []string{h.m.ID()})
-		h.note(t, f)
+		h.queueReport(t, f)
 	}
 }
 
-// dueReports returns the reports for the next commit, and how many records they add. Those of spent seats cannot wait.
+// dueReports returns the reports for the next commit, and how many records they add. Those of releasable seats cannot wait.
 func (h *holder) dueReports() (due map[string]*failure, added int) {
-	if len(h.reports) == 0 || h.quiet != nil && len(h.spent) == 0 {
+	mayWait := h.reportTimer != nil && len(h.releasable) == 0
+	if len(h.reports) == 0 || mayWait {
 		return nil, 0
 	}
 	h.mirror.mu.Lock()
@@ -126,7 +143,7 @@ func (h *holder) dueReports() (due map[string]*failure, added int) {
 		_, recorded := s.failures[shard]
 		_, current := s.current(shard)
 		switch adds := !recorded && f.Setbacks > 0; {
-		case h.quiet != nil && h.spent[shard] == 0:
+		case h.reportTimer != nil && h.releasable[shard] == 0:
 		case len(due) == h.maxOps()-1:
 			return due, added
 		case !current:
@@ -151,7 +168,7 @@ func (h *holder) report(leaving bool) bool {
 	}
 	tx := h.keyTx(leaving)
 	for shard, f := range due {
-		seat, op := h.seatKey(shard), store.Delete(full(failureKey(h.group, shard)))
+		seat, op := h.seatKey(shard), store.Delete(storeKey(failureKey(h.group, shard)))
 		if f.Setbacks > 0 {
 			op = store.Put(op.Key, protocol.Encode(f), store.NoLease)
 		}
@@ -170,14 +187,15 @@ func (h *holder) report(leaving bool) bool {
 			if res.Committed {
 				h.added, h.addedAt = h.added+added, res.Revision
 			}
-			if (res.Committed || noRoom) && len(due) < h.maxOps()-1 { // otherwise more are due
-				h.quiet = time.After(reportEvery)
+			done := res.Committed || noRoom
+			if done && len(due) < h.maxOps()-1 { // otherwise more are due
+				h.reportTimer = time.After(reportEvery)
 			}
 			for shard, f := range due {
 				if noRoom {
 					h.unstored[shard] = f.Setbacks
 				}
-				if h.reports[shard] == f && (res.Committed || noRoom || revisionOf(res.Entry(h.seatKey(shard))) != f.Token) {
+				if h.reports[shard] == f && (done || h.seatChanged(res, shard, f.Token)) {
 					delete(h.reports, shard)
 				}
 			}

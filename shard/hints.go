@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Hints are the keys that say how shards fare and where they should go. Safety depends on none of them, so an
+// Hints are the keys that say how shards fare and where they should go. If one is lost, no shard gets two holders. So an
 // unreadable one counts as absent, and a small store may drop failures.
 
 // failure is the record of a shard that has failed, or was given up, and has not worked since.
@@ -29,7 +29,11 @@ type failure struct {
 	modified store.Revision
 }
 
-// order asks the holder to end one term.
+// order asks the holder to end one term. Transfer and Depose write it. Its states:
+//
+//	pending   the seat has the order's token; the holder ends the term
+//	awaited   the seat is absent, and the target is active; the planner gives it the shard
+//	obsolete  otherwise; any member deletes the order
 type order struct {
 	Format int            `json:"v"`
 	Token  store.Revision `json:"token"`        // 0: the shard had no holder
@@ -41,7 +45,9 @@ type order struct {
 
 func decodeFailure(b []byte) (failure, error) {
 	return decode(b, func(f *failure) error {
-		if f.Setbacks < 1 || f.Setbacks > math.MaxInt32 || f.Failures < 0 || f.Failures > f.Setbacks {
+		validSetbacks := 1 <= f.Setbacks && f.Setbacks <= math.MaxInt32
+		validFailures := 0 <= f.Failures && f.Failures <= f.Setbacks
+		if !validSetbacks || !validFailures {
 			return fmt.Errorf("%d failures in %d setbacks", f.Failures, f.Setbacks)
 		}
 		return nil
@@ -76,8 +82,13 @@ func keep[T any](m map[string]T, key string, value T, present bool) {
 // release voids it too, because that holder would never clear it.
 func (s *state) failure(shard string) (failure, bool) {
 	f, recorded := s.failures[shard]
+	if _, exists := s.index(shard); !exists || !recorded {
+		return failure{}, false
+	}
 	holder := s.members[s.seats[shard].lease]
-	if _, ok := s.index(shard); !ok || !recorded || s.spec.Count > 0 && f.Token < s.specRev || holder != nil && holder.Level < level {
+	legacyHolder := holder != nil && holder.legacy()
+	countChanged := s.spec.Count > 0 && f.Token < s.specRev
+	if legacyHolder || countChanged {
 		return failure{}, false
 	}
 	return f, true
@@ -88,7 +99,11 @@ func (s *state) target(shard string) *member {
 	o, ordered := s.orders[shard]
 	seat, held := s.seats[shard]
 	_, exists := s.index(shard)
-	if m := s.members[o.To]; ordered && exists && m != nil && !m.Leaving && (!held || seat.token == o.Token) {
+	superseded := held && seat.token != o.Token // the order was for another term
+	if !ordered || !exists || superseded {
+		return nil
+	}
+	if m := s.members[o.To]; m != nil && !m.Leaving {
 		return m
 	}
 	return nil
@@ -104,12 +119,12 @@ func (s *state) deposed(shard string) bool {
 func (s *state) obsolete() (entries []store.Entry) {
 	for shard, f := range s.failures {
 		if _, ok := s.failure(shard); !ok {
-			entries = append(entries, store.Entry{Key: full(failureKey(s.group, shard)), Modified: f.modified})
+			entries = append(entries, store.Entry{Key: storeKey(failureKey(s.group, shard)), Modified: f.modified})
 		}
 	}
 	for shard, o := range s.orders {
 		if s.target(shard) == nil && !s.deposed(shard) {
-			entries = append(entries, store.Entry{Key: full(orderKey(s.group, shard)), Modified: o.modified})
+			entries = append(entries, store.Entry{Key: storeKey(orderKey(s.group, shard)), Modified: o.modified})
 		}
 	}
 	return entries

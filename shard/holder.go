@@ -21,7 +21,39 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// holder is one stay of the member in the group, from joining to gone; doc.go has the states. One
+// A shard has one small key, its seat. The seat's lease names the holder, and its revision is the token.
+//
+// States of a member, within one term of its own election (see runner.campaign):
+//
+//	joining   it writes its key on its lease, with the conditions that it still has the term and that the group exists
+//	active    its key is there, so the planner can give it seats
+//	leaving   the term has ended; it marks its key, and gives back each seat whose function has returned
+//	gone      no seat is on its lease, and no commit under way can put one there; or the lease is no longer renewed
+//
+// States of a seat on the member's lease:
+//
+//	offered     the mirror shows it; over a store with VisibleEarly it must be confirmed first
+//	working     its term has begun, and the function runs or waits for its next call
+//	stopping    the term has ended, and the function still runs
+//	releasable  no function runs, and none will: the member deletes the seat
+//
+//	offered  -> working     the member is active and below its Max, and the seat belongs to the present spec
+//	offered  -> releasable  otherwise, or the seat is older than this term of the member
+//	working  -> stopping    the member's term ends; a quota; a change of the spec; Resign; an order; the function
+//	                        keeps failing, and another member can take the shard; the seat is deleted or overwritten
+//	stopping -> releasable  the function returns, or a TTL has passed since the term was deposed
+//
+// Invariants (planner.go has those of the planner):
+//
+//   - A term begins only for a seat on the lease of the member's present term. The seat is newer
+//     than the member's key, and newer than the last seat of that shard that the member has seen.
+//   - With store.Capabilities.VisibleEarly, a term begins only for a confirmed seat; see holder.confirm.
+//   - A seat is deleted only after its function has returned, or a TTL after its term was deposed. The
+//     deletion requires the seat's token, so a late or repeated one cannot hit a later term.
+//   - The function of the member's own election returns only in the state gone. So Member.Close
+//     never revokes the lease under a running function, and Run leaves no seat on a renewed lease.
+
+// holder is one stay of the member in the group, from joining to gone. One
 // goroutine owns its fields. Functions and requests run on others, and report through events.
 type holder struct {
 	*runner
@@ -37,31 +69,31 @@ type holder struct {
 	unconfirmed map[string]tenure.Token
 	offered     map[string]tenure.Token
 	running     map[string]*Term // working or stopping
-	spent       map[string]tenure.Token
-	last        map[string]tenure.Token // the highest token that has been running or spent
-	gatherEnd   <-chan time.Time        // not nil: spent seats wait for others
+	releasable  map[string]tenure.Token
+	last        map[string]tenure.Token // the highest token that has been running or releasable
+	gatherEnd   <-chan time.Time        // not nil: releasable seats wait for others
 
 	// The health of its shards; see health.go.
-	reports     map[string]*failure // not written yet; without setbacks, the record is deleted
-	unstored    map[string]int      // the setbacks of shards without a record
-	quiet       <-chan time.Time    // not nil: only urgent reports are written
-	added       int                 // records of the reports that the mirror has not shown yet
-	addedAt     store.Revision
-	stuck, told map[string]time.Time // the stuck shards, and those in the member's key
+	reports            map[string]*failure // not written yet; without setbacks, the record is deleted
+	unstored           map[string]int      // the setbacks of shards without a record
+	reportTimer        <-chan time.Time    // not nil: only urgent reports are written
+	added              int                 // records of the reports that the mirror has not shown yet
+	addedAt            store.Revision
+	stuck, storedStuck map[string]time.Time // the stuck shards, and those in the member's key
 
 	version int            // of the mirror, at the last look
 	seen    store.Revision // the same
 
-	key     string         // the member's key, in the store itself
-	keyRev  store.Revision // as last known; 0: absent
-	joined  store.Revision // at which it became active
-	marked  store.Revision // at which it was marked as leaving; 0: not yet
-	swept   bool           // every seat that it has got is known
-	untold  bool           // a seat has gone without a write of the key, so a planner with a silent watch would miss it
-	gone    bool
-	busy    bool // a request is under way, or the pause after a failed one
-	barred  bool // the wait after a failover or a loss has refused the last request
-	backoff retry.Backoff
+	key         string         // the member's key, in the store itself
+	keyRev      store.Revision // as last known; 0: absent
+	joined      store.Revision // at which it became active
+	marked      store.Revision // at which it was marked as leaving; 0: not yet
+	seatsListed bool           // listSeats has found every seat that came before the mark
+	keyDirty    bool           // a seat may have gone without a write of the key; a planner with a silent watch needs that write
+	gone        bool
+	busy        bool // a request is under way, or the pause after a failed one
+	storeWaits  bool // the wait after a failover or a loss has refused the last request
+	backoff     retry.Backoff
 }
 
 // hold is the function of the member's own election.
@@ -72,9 +104,9 @@ func (r *runner) hold(ctx context.Context, t tenure.Term) error {
 		h := &holder{
 			runner: r, term: t.(*tenure.Leadership), session: session, events: inbox.New[func()](),
 			unconfirmed: map[string]tenure.Token{}, offered: map[string]tenure.Token{}, running: map[string]*Term{},
-			spent: map[string]tenure.Token{}, last: map[string]tenure.Token{},
+			releasable: map[string]tenure.Token{}, last: map[string]tenure.Token{},
 			reports: map[string]*failure{}, unstored: map[string]int{}, stuck: map[string]time.Time{},
-			key: full(memberKey(r.group, session.Lease)), backoff: r.pauses(),
+			key: storeKey(memberKey(r.group, session.Lease)), backoff: r.pauses(),
 		}
 		if err := h.stay(ctx); err != nil {
 			return err
@@ -100,10 +132,11 @@ func (h *holder) stay(ctx context.Context) error {
 			handle()
 		}
 		h.look()
-		if ctx.Err() != nil && h.leaving() && len(h.running) == 0 && h.calls.Load() == 0 {
+		if ctx.Err() != nil && h.leaving() && h.workStopped() {
 			h.idle()
 		}
-		if !h.busy && !h.gone && (gathered || !h.gathering()) {
+		canSend := !h.busy && !h.gone
+		if canSend && (gathered || !h.gathering()) {
 			gathered = false
 			h.request()
 		}
@@ -113,8 +146,8 @@ func (h *holder) stay(ctx context.Context) error {
 		select {
 		case <-h.mirror.forHolder:
 		case <-h.events.Ready():
-		case <-h.quiet:
-			h.quiet = nil
+		case <-h.reportTimer:
+			h.reportTimer = nil
 		case <-h.gatherEnd:
 			h.gatherEnd, gathered = nil, true
 		case <-ending:
@@ -126,11 +159,18 @@ func (h *holder) stay(ctx context.Context) error {
 	}
 }
 
-// idle tells the member that a leaving holder has no work left. Seats that cannot go back during a wait must not delay the
-// program: the holder goes on in the background, until Member.Close ends them with the lease.
+// workStopped reports whether no function runs. It also counts the calls, because a deposed function can outlast its seat.
+func (h *holder) workStopped() bool { return len(h.running) == 0 && h.calls.Load() == 0 }
+
+// idle tells the member that a leaving holder has no work left. During its wait after a failover or a loss, the store
+// refuses to take seats back. That must not delay the program, so the holder goes on in the background. Member.Close
+// then ends the seats with the lease.
 func (h *holder) idle() {
-	h.session.Idle(len(h.spent)+len(h.unconfirmed) > 0 && !h.barred)
-	h.gone = h.gone || h.barred && !h.busy && errors.Is(h.m.Healthy(), tenure.ErrClosed)
+	h.session.Idle(len(h.releasable)+len(h.unconfirmed) > 0 && !h.storeWaits)
+	waitsForStore := !h.gone && h.storeWaits && !h.busy
+	if waitsForStore && errors.Is(h.m.Healthy(), tenure.ErrClosed) {
+		h.gone = true
+	}
 }
 
 func (h *holder) leaving() bool { return h.ctx.Err() != nil }
@@ -141,8 +181,8 @@ const gatherTime = 2 * time.Millisecond
 // gathering reports whether the holder delays its next request, so that one commit gives back all shards that are stopping.
 // A second commit would take longer than this delay.
 func (h *holder) gathering() bool {
-	due := len(h.spent) > 0 || h.leaving() && h.marked == 0
-	if !due || len(h.spent) >= h.maxOps()-1 || !h.stopping() {
+	due := len(h.releasable) > 0 || h.leaving() && h.marked == 0 // seats to give back, or a key to mark
+	if !due || len(h.releasable) >= h.maxOps()-1 || !h.stopping() {
 		h.gatherEnd = nil
 		return false
 	}
@@ -197,7 +237,7 @@ func (h *holder) look() {
 		h.end(tenure.ErrDispossessed)
 	}
 	for shard := range m.changed {
-		h.see(s, shard)
+		h.applySeat(s, shard)
 	}
 	if len(m.changed) > 0 {
 		m.changed = map[string]struct{}{}
@@ -210,8 +250,8 @@ func (h *holder) look() {
 	h.version, h.seen = m.version, s.rev
 }
 
-// see takes one seat from the mirror.
-func (h *holder) see(s *state, shard string) {
+// applySeat takes one seat from the mirror.
+func (h *holder) applySeat(s *state, shard string) {
 	seat := s.seats[shard]
 	own := seat.lease == h.session.Lease
 	t := h.running[shard]
@@ -238,7 +278,7 @@ func (h *holder) see(s *state, shard string) {
 	}
 }
 
-// begin begins a term for each offered seat, or marks the seat as spent.
+// begin begins a term for each offered seat, or marks the seat as releasable.
 func (h *holder) begin(s *state) {
 	for shard, token := range h.offered {
 		index, current := s.current(shard)
@@ -247,11 +287,11 @@ func (h *holder) begin(s *state) {
 		case h.running[shard] != nil:
 			continue // the function of an earlier term must return first
 		case h.leaving(), !current, token <= max(h.joined, h.last[shard]):
-			h.spend(shard, token)
+			h.queueRelease(shard, token)
 		case atMax && len(h.working()) < len(h.running):
 			continue // a function is about to make room
 		case atMax:
-			h.spend(shard, token)
+			h.queueRelease(shard, token)
 		default:
 			h.start(s, shard, index)
 		}
@@ -278,16 +318,17 @@ func (h *holder) start(s *state, shard string, index int) {
 	health := t.health
 	h.calls.Add(1)
 	h.wg.Go(func() {
-		gaveUp := h.attend(t, health)
+		gaveUp := h.supervise(t, health)
 		h.calls.Add(-1)
 		close(t.returned)
 		h.terms.CompareAndDelete(shard, t)
-		h.about(t, func() { h.finish(t, gaveUp) })
+		h.queueEvent(t, func() { h.finish(t, gaveUp) })
 	})
 }
 
-// about queues an event of a term. It is dropped if the seat is spent by then, which a deposed function can outlast.
-func (h *holder) about(t *Term, handle func()) {
+// queueEvent queues an event of a term. The event is dropped if the holder has finished the term by then.
+// That happens when a deposed function outlasts its seat.
+func (h *holder) queueEvent(t *Term, handle func()) {
 	h.events.Put(func() {
 		if h.running[t.name] == t {
 			handle()
@@ -295,12 +336,12 @@ func (h *holder) about(t *Term, handle func()) {
 	})
 }
 
-// finish spends the seat of a term that has ended.
+// finish makes the seat of an ended term releasable.
 func (h *holder) finish(t *Term, gaveUp bool) {
 	h.noteEnd(t, gaveUp)
 	delete(h.running, t.name)
 	delete(h.stuck, t.name)
-	h.spend(t.name, t.token)
+	h.queueRelease(t.name, t.token)
 }
 
 // obey carries out the orders for the member's terms.
@@ -316,7 +357,7 @@ func (h *holder) obey(s *state) {
 				select {
 				case <-t.returned:
 				case <-time.After(wait + h.TTL/10): // a watchdog that acts at Until comes first
-					h.about(t, func() { h.finish(t, false) })
+					h.queueEvent(t, func() { h.finish(t, false) })
 				}
 			})
 		case to != nil:
@@ -325,9 +366,9 @@ func (h *holder) obey(s *state) {
 	}
 }
 
-// spend queues a seat to be given back. No term begins for it afterwards, even if a lagging mirror still shows it.
-func (h *holder) spend(shard string, token tenure.Token) {
-	h.spent[shard], h.last[shard] = token, max(h.last[shard], token)
+// queueRelease queues a seat to be given back. No term begins for it afterwards, even if a lagging mirror still shows it.
+func (h *holder) queueRelease(shard string, token tenure.Token) {
+	h.releasable[shard], h.last[shard] = token, max(h.last[shard], token)
 }
 
 // working returns the terms that have not ended.
@@ -373,12 +414,12 @@ func (h *holder) send(what string, request func(context.Context) (then func(), e
 			if ctx.Err() == nil {
 				h.Trouble(h.group, what, err)
 			}
-			h.events.Put(func() { h.barred = failover.DelayOf(err) != nil })
+			h.events.Put(func() { h.storeWaits = failover.DelayOf(err) != nil })
 			retry.Sleep(ctx, pause)
 			h.events.Put(func() { h.busy = false })
 		default:
 			h.events.Put(func() {
-				h.busy, h.barred = false, false
+				h.busy, h.storeWaits = false, false
 				h.backoff.Reset()
 				then()
 			})

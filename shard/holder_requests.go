@@ -21,7 +21,7 @@ import (
 func (h *holder) keyTx(leaving bool) store.Tx {
 	return store.Tx{
 		If:   []store.Cond{asRead(h.key, h.keyRev)},
-		Then: []store.Op{h.putKey(leaving, h.told)},
+		Then: []store.Op{h.putKey(leaving, h.storedStuck)},
 		Else: []string{h.key},
 	}
 }
@@ -29,7 +29,7 @@ func (h *holder) keyTx(leaving bool) store.Tx {
 func (h *holder) putKey(leaving bool, stuck map[string]time.Time) store.Op {
 	return store.Put(h.key, encodeMember(memberRecord{
 		ID: h.m.ID(), Endpoint: h.Endpoint, Weight: h.opts.Weight, Max: h.opts.Max, Leaving: leaving,
-		Level: level, Slots: h.opts.Slots > 0, Stuck: stuck,
+		Level: featureLevel, Slots: h.opts.Slots > 0, Stuck: stuck,
 	}), h.session.Lease)
 }
 
@@ -83,23 +83,25 @@ func (h *holder) join() error {
 // request sends the next request, if one is needed.
 func (h *holder) request() {
 	leaving, early := h.leaving(), h.Store.Capabilities().VisibleEarly
+	mustMark := leaving && h.marked == 0
+	keyOutdated := h.keyDirty || !maps.Equal(h.stuck, h.storedStuck)
 	switch {
 	case h.report(leaving):
-	case leaving && h.marked == 0, len(h.spent) > 0, h.untold, !maps.Equal(h.stuck, h.told):
+	case mustMark, keyOutdated, len(h.releasable) > 0:
 		h.giveBack(leaving)
 	case len(h.unconfirmed) > 0:
 		h.confirm(leaving)
 	case !leaving:
-	case early && !h.swept:
-		h.sweep()
+	case early && !h.seatsListed:
+		h.listSeats()
 	case !early && h.seen < h.marked: // no seat comes after the mark, so the mirror will show all
 	case len(h.running)+len(h.offered) == 0:
 		h.deleteKey()
 	}
 }
 
-// some returns as many seats as fit into a commit beside the member's key.
-func (h *holder) some(seats map[string]tenure.Token) map[string]tenure.Token {
+// nextBatch returns as many seats as fit into a commit beside the member's key.
+func (h *holder) nextBatch(seats map[string]tenure.Token) map[string]tenure.Token {
 	part, most := map[string]tenure.Token{}, h.maxOps()-1
 	for shard, token := range seats {
 		if len(part) == most {
@@ -110,11 +112,11 @@ func (h *holder) some(seats map[string]tenure.Token) map[string]tenure.Token {
 	return part
 }
 
-func (h *holder) seatKey(shard string) string { return full(seatKey(h.group, shard)) }
+func (h *holder) seatKey(shard string) string { return storeKey(seatKey(h.group, shard)) }
 
-// giveBack deletes spent seats. If the member leaves, the same commit marks its key. It also tells which shards are stuck.
+// giveBack deletes releasable seats. If the member leaves, the same commit marks its key. It also tells which shards are stuck.
 func (h *holder) giveBack(leaving bool) {
-	seats, tx, stuck := h.some(h.spent), h.keyTx(leaving), maps.Clone(h.stuck)
+	seats, tx, stuck := h.nextBatch(h.releasable), h.keyTx(leaving), maps.Clone(h.stuck)
 	tx.Then[0] = h.putKey(leaving, stuck)
 	for shard, token := range seats {
 		key := h.seatKey(shard)
@@ -123,7 +125,7 @@ func (h *holder) giveBack(leaving bool) {
 	h.send("give shards back", func(ctx context.Context) (func(), error) {
 		res, err := h.commit(ctx, tx)
 		if len(stuck) > 0 && errors.Is(err, store.ErrTooLarge) { // the seats matter more
-			return func() { h.stuck, h.told = map[string]time.Time{}, nil }, nil
+			return func() { h.stuck, h.storedStuck = map[string]time.Time{}, nil }, nil
 		}
 		// A store that is too full for the mark has room for a deletion, and an absent key also keeps seats away.
 		if leaving && errors.Is(err, store.ErrTooLarge) {
@@ -132,24 +134,31 @@ func (h *holder) giveBack(leaving bool) {
 		}
 		return func() {
 			h.wrote(res)
-			if h.untold = !res.Committed; res.Committed {
-				h.told = stuck
+			if h.keyDirty = !res.Committed; res.Committed {
+				h.storedStuck = stuck
 			}
 			if leaving && res.Committed && h.marked == 0 {
 				h.marked = res.Revision
 			}
 			for shard, token := range seats {
-				if h.spent[shard] == token && (res.Committed || revisionOf(res.Entry(h.seatKey(shard))) != token) {
-					delete(h.spent, shard)
+				if h.releasable[shard] == token && (res.Committed || h.seatChanged(res, shard, token)) {
+					delete(h.releasable, shard)
 				}
 			}
 		}, err
 	})
 }
 
-// confirm makes sure that seats survive a failover, and are this member's; see the invariants in doc.go.
+// seatChanged reports whether a refused commit shows that a seat is no longer at the token.
+func (h *holder) seatChanged(refusal store.Result, shard string, token tenure.Token) bool {
+	return revisionOf(refusal.Entry(h.seatKey(shard))) != token
+}
+
+// confirm makes sure that seats survive a failover, and are this member's. It writes the member's key, because an
+// acknowledged write makes all earlier commits certain. Then it reads whether the seats are on the member's lease.
+// A condition could not replace that read: after a failover, another member can have the same seat at the same revision.
 func (h *holder) confirm(leaving bool) {
-	seats, tx, version := h.some(h.unconfirmed), h.keyTx(leaving), h.version
+	seats, tx, version := h.nextBatch(h.unconfirmed), h.keyTx(leaving), h.version
 	var q store.Query
 	for shard := range seats {
 		q.Keys = append(q.Keys, h.seatKey(shard))
@@ -168,7 +177,7 @@ func (h *holder) confirm(leaving bool) {
 				case h.unconfirmed[shard] != token: // the mirror has shown a newer state
 					continue
 				case e == nil || e.Lease != h.session.Lease || e.Modified != token:
-					h.mirror.doubt(version)
+					h.mirror.markStale(version)
 				case token > res.Revision: // written after a failover, and not covered by this commit
 					continue
 				default:
@@ -180,14 +189,14 @@ func (h *holder) confirm(leaving bool) {
 	})
 }
 
-// sweep reads the seats that have come before the mark. With VisibleEarly, the mirror may follow a history that a failover
+// listSeats reads the seats that have come before the mark. With VisibleEarly, the mirror may follow a history that a failover
 // has lost.
-func (h *holder) sweep() {
-	prefix := full(seatsPrefix(h.group))
+func (h *holder) listSeats() {
+	prefix := storeKey(seatsPrefix(h.group))
 	h.send("read shards", func(ctx context.Context) (func(), error) {
 		l, err := list(ctx, h.Store, store.Prefix(prefix))
 		return func() {
-			h.swept = true
+			h.seatsListed = true
 			for _, e := range slices.DeleteFunc(l.Entries, func(e store.Entry) bool { return e.Lease != h.session.Lease }) {
 				shard := protocol.Unescape(strings.TrimPrefix(e.Key, prefix))
 				if t := h.running[shard]; t == nil || t.token != e.Modified {

@@ -126,7 +126,7 @@ type claim struct {
 }
 
 // claimHomes finds the home of each shard.
-func (r *round) claimHomes() {
+func (r *draft) claimHomes() {
 	if len(r.homes) == 0 {
 		return
 	}
@@ -149,7 +149,7 @@ func (r *round) claimHomes() {
 }
 
 // homeOf returns the home of a shard, or nil, and whether no other member has an older claim.
-func (r *round) homeOf(index int) (home *account, first bool) {
+func (r *draft) homeOf(index int) (home *account, first bool) {
 	if index < 0 || index >= len(r.claims) || r.claims[index].home == 0 {
 		return nil, false
 	}

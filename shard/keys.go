@@ -107,8 +107,9 @@ type planRecord struct {
 	Placement *placement `json:"placement,omitempty"`
 }
 
-// level is what a member of this release can do: it obeys orders and the shards that a plan names, and reads an empty list of names.
-const level = 1
+// featureLevel says what a member of this release can do. It obeys orders, gives up the shards that a plan names, and
+// reads an empty list of names.
+const featureLevel = 1
 
 // memberRecord is the value of a member's key.
 type memberRecord struct {
@@ -123,6 +124,9 @@ type memberRecord struct {
 	// Stuck has the end of each term whose function has outlasted the drain time, by shard.
 	Stuck map[string]time.Time `json:"stuck,omitempty"`
 }
+
+// legacy reports whether the member runs a release that lacks the features of featureLevel.
+func (r *memberRecord) legacy() bool { return r.Level < featureLevel }
 
 func encodeSpec(s Spec) []byte   { return protocol.Encode(recordOf(s)) }
 func encodePlan(q quotas) []byte { return protocol.Encode(planRecord{Format: format, Quotas: q}) }

@@ -17,7 +17,9 @@ import (
 )
 
 // mirror keeps the state of the group for one call of Run. If its watch is silent although a
-// change is due, it reads the group again.
+// change is due, it reads the group again. To notice that, it compares a few keys with the store in each heartbeat.
+//
+// The mirror decides when things happen, never whether they are safe.
 type mirror struct {
 	r                     *runner
 	forHolder, forPlanner signal
@@ -33,7 +35,7 @@ type mirror struct {
 	forgotten  bool       // the store has an earlier one
 
 	due      store.Revision // a commit has shown that the state must reach this revision
-	doubted  bool           // a reply has shown that the state is old
+	stale    bool           // a reply has shown that the state is old
 	restart  func()         // ends the watch; nil while the group is being read
 	restarts int            // since the watch last delivered a change
 	timer    *time.Timer    // calls restart; nil: no change is due
@@ -133,7 +135,7 @@ func (m *mirror) apply(b store.Batch) {
 	}
 	if b.Listed || len(b.Events) > 0 {
 		m.version++
-		m.doubted = false
+		m.stale = false
 		m.disarm()
 		m.noteArrivals()
 		m.noteCorruption()
@@ -173,16 +175,16 @@ func (m *mirror) noteCorruption() {
 // arm starts the timer if a change is due. m.mu is held.
 func (m *mirror) arm() {
 	switch {
-	case !m.doubted && m.state.rev >= m.due:
+	case !m.stale && m.state.rev >= m.due:
 		m.disarm()
 	case m.timer == nil && m.restart != nil:
-		m.timer = time.AfterFunc(m.patience(), m.restart)
+		m.timer = time.AfterFunc(m.stallTimeout(), m.restart)
 	}
 }
 
-// patience is how long the watch may be silent while a change is due. It doubles with each restart in a row, because
+// stallTimeout is how long the watch may be silent while a change is due. It doubles with each restart in a row, because
 // the watch may only be slow, and listings would make a busy store slower still.
-func (m *mirror) patience() time.Duration {
+func (m *mirror) stallTimeout() time.Duration {
 	first := min(max(m.r.heartbeat()/2, 100*time.Millisecond), time.Second)
 	return min(first<<min(m.restarts, 8), max(first, m.r.TTL))
 }
@@ -202,15 +204,15 @@ func (m *mirror) expect(rev store.Revision) {
 	m.arm()
 }
 
-// doubt says that the state of the given version is not that of the store.
-func (m *mirror) doubt(version int) {
+// markStale says that the state of the given version is not that of the store.
+func (m *mirror) markStale(version int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.doubted = m.doubted || m.version == version
+	m.stale = m.stale || m.version == version
 	m.arm()
 }
 
-// check reads q, and doubts the state unless agrees accepts the listing.
+// check reads q, and marks the state as stale unless agrees accepts the listing.
 func (m *mirror) check(ctx context.Context, q store.Query, agrees func(*state, *store.Listing) bool) (store.Listing, error) {
 	m.mu.Lock()
 	version := m.version
@@ -226,7 +228,7 @@ func (m *mirror) check(ctx context.Context, q store.Query, agrees func(*state, *
 	ok := agrees(m.state, &l)
 	m.mu.Unlock()
 	if !ok {
-		m.doubt(version)
+		m.markStale(version)
 	}
 	return l, nil
 }
@@ -234,7 +236,7 @@ func (m *mirror) check(ctx context.Context, q store.Query, agrees func(*state, *
 // audit checks the plan in each heartbeat. Each commit that gives a seat, sets a quota or changes the spec writes that key.
 // It also keeps the pause.
 func (m *mirror) audit(ctx context.Context) {
-	key := full(planKey(m.r.group))
+	key := storeKey(planKey(m.r.group))
 	pause := m.pause
 	var wg sync.WaitGroup
 	defer wg.Wait()

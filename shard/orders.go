@@ -19,7 +19,7 @@ import (
 // [tenure.ErrWentElsewhere]; [tenure.ErrInvalid] for an unknown shard, or if the holder, the target or the planner runs a release
 // without orders; and those of the store and of ctx.
 func Transfer(ctx context.Context, st store.Store, group, shard, to string) error {
-	return failedShard("transfer shard", group, shard, command(ctx, st, group, shard, func(g reading, o *order) (bool, error) {
+	return failedShard("transfer shard", group, shard, sendOrder(ctx, st, group, shard, func(g reading, o *order) (bool, error) {
 		if _, ok := g.index(shard); !ok {
 			return false, errNoShard(shard)
 		}
@@ -29,14 +29,14 @@ func Transfer(ctx context.Context, st store.Store, group, shard, to string) erro
 			return false, fmt.Errorf("%w: the group has no member %q that takes shards", tenure.ErrNotCandidate, to)
 		case g.seats[shard].lease == target.lease:
 			return false, nil
-		case target.Level < level:
+		case target.legacy():
 			return false, invalid("member %q runs an older release, which would give the shard up again; upgrade it, or choose another", to)
 		case !g.hasRoom(target):
 			return false, fmt.Errorf("%w: member %q holds its maximum of %d; move one of its shards first", tenure.ErrNotCandidate, to, target.Max)
 		}
 		status := Status{Group: group}
 		_ = status.readElection(g.listing) // without a known planner, the outcome tells
-		if planner := g.active(status.Planner); planner != nil && planner.Level < level {
+		if planner := g.active(status.Planner); planner != nil && planner.legacy() {
 			return false, invalid("the planner %q runs an older release, which ignores transfers; upgrade or restart it", planner.ID)
 		}
 		o.To = target.lease
@@ -53,7 +53,7 @@ func Transfer(ctx context.Context, st store.Store, group, shard, to string) erro
 // the store and of ctx.
 func Depose(ctx context.Context, st store.Store, group, shard string) error {
 	var first store.Revision
-	return failedShard("depose shard", group, shard, command(ctx, st, group, shard, func(g reading, o *order) (bool, error) {
+	return failedShard("depose shard", group, shard, sendOrder(ctx, st, group, shard, func(g reading, o *order) (bool, error) {
 		_, exists := g.index(shard)
 		switch {
 		case first != 0 && first != o.Token:
@@ -98,9 +98,9 @@ func (s *state) hasRoom(m *member) bool {
 	return m.Max == 0 || len(s.holdingOf(m.lease).shards) < m.Max
 }
 
-// command writes an order for the present term of a shard, and waits for its outcome. fill completes the order, and
+// sendOrder writes an order for the present term of a shard, and waits for its outcome. fill completes the order, and
 // returns whether it is needed. An earlier order for the same term stays in force, so Depose can end a transfer that hangs.
-func command(ctx context.Context, st store.Store, group, shard string, fill func(reading, *order) (bool, error)) error {
+func sendOrder(ctx context.Context, st store.Store, group, shard string, fill func(reading, *order) (bool, error)) error {
 	if err := checkGroup(st, group); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func command(ctx context.Context, st store.Store, group, shard string, fill func
 		if needed, err = fill(g, &o); !needed {
 			return store.Tx{}, err
 		}
-		if holder := g.members[seat.lease]; holder != nil && holder.Level < level {
+		if holder := g.members[seat.lease]; holder != nil && holder.legacy() {
 			return store.Tx{}, invalid("the holder %q runs an older release, which ignores orders for one shard; upgrade it, or drain it", holder.ID)
 		}
 		transfer, o.Depose = o.To != 0, o.Depose || g.deposed(shard)
@@ -129,7 +129,7 @@ func command(ctx context.Context, st store.Store, group, shard string, fill func
 			o.To = target.lease
 		}
 		plan := encodePlan(nil)
-		if e := g.listing.Entry(full(planKey(group))); e != nil {
+		if e := g.listing.Entry(storeKey(planKey(group))); e != nil {
 			plan = e.Value
 		}
 		tx := store.Tx{
@@ -151,17 +151,18 @@ func command(ctx context.Context, st store.Store, group, shard string, fill func
 
 // awaitOrder waits until the term of an order is over, and after a transfer until the next has been given.
 func awaitOrder(ctx context.Context, st store.Store, group, shard string, o order, transfer bool) error {
-	seatAt, orderAt := full(seatKey(group, shard)), full(orderKey(group, shard))
+	seatAt, orderAt := storeKey(seatKey(group, shard)), storeKey(orderKey(group, shard))
 	for pauses := (retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second / 2}); retry.Sleep(ctx, pauses.Next()); {
 		l, err := list(ctx, st, store.Keys(seatAt, orderAt))
 		seat := l.Entry(seatAt)
 		over := revisionOf(seat) != o.Token
+		reassigned := over && seat != nil
 		switch {
 		case err != nil:
 			return fmt.Errorf("the order is stored, but its outcome is unknown: %w", err)
-		case over && !transfer, over && seat != nil && seat.Lease == o.To:
+		case over && !transfer, reassigned && seat.Lease == o.To:
 			return nil
-		case over && seat != nil, l.Entry(orderAt) == nil:
+		case reassigned, l.Entry(orderAt) == nil:
 			return fmt.Errorf("%w: the target has left or has no room, or the order was lost; see who holds shard %q", tenure.ErrWentElsewhere, shard)
 		}
 	}

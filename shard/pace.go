@@ -14,21 +14,21 @@ const (
 	gatherQuiet = 900 * time.Millisecond // so a single member works within a second
 	gatherMax   = 5 * time.Second
 
-	// A benched member gets no shard for twice Settle, and each further time for twice as long, up to benchMax. Then it may
-	// try one shard for as long again, up to trialMax.
-	benchMax = time.Hour
-	trialMax = time.Minute
+	// A member on which most shards fail is quarantined: it gets no shard for twice Settle. Each further quarantine is
+	// twice as long, up to quarantineMax. A trial with one shard follows. It is as long as the quarantine, up to trialMax.
+	quarantineMax = time.Hour
+	trialMax      = time.Minute
 )
 
-// pace is what a planner remembers during its term. It turns times into the outlook of each decision, and has no I/O or clock.
-// A new planner counts the moves under way as just begun, and gives each benched member another chance.
+// pace is what a planner remembers during its term. It turns times into the inputs of each decision, and has no I/O or clock.
+// A new planner counts the moves under way as just begun, and gives each quarantined member another chance.
 type pace struct {
 	settle    time.Duration
-	limits    outlook
+	limits    inputs
 	homesSize int // the most bytes of the homes
 
-	started map[string]sighting // the new terms of moved shards
-	benches map[store.LeaseID]bench
+	started     map[string]firstSeen // the new terms of moved shards
+	quarantines map[store.LeaseID]quarantine
 
 	homes               []home
 	homesOf             [2]store.Revision // the revisions of the homes and the spec that were decoded
@@ -38,12 +38,12 @@ type pace struct {
 	soonest time.Duration // from now until time alone may change the decision; 0: never
 }
 
-type sighting struct {
+type firstSeen struct {
 	token store.Revision
 	at    time.Time
 }
 
-type bench struct {
+type quarantine struct {
 	until  time.Time
 	length time.Duration
 }
@@ -57,8 +57,8 @@ type rest struct {
 func newPace(opts Options, c store.Capabilities, maxOps int) *pace {
 	size := min(128<<10, cmp.Or(c.MaxValue, 1<<20)/2, cmp.Or(c.MaxTotal, 1<<30)/32) // every member receives each write
 	return &pace{
-		settle: opts.Settle, limits: outlook{maxMoves: opts.MaxMoves, maxOps: maxOps}, homesSize: size,
-		started: map[string]sighting{}, benches: map[store.LeaseID]bench{},
+		settle: opts.Settle, limits: inputs{maxMoves: opts.MaxMoves, maxOps: maxOps}, homesSize: size,
+		started: map[string]firstSeen{}, quarantines: map[store.LeaseID]quarantine{},
 	}
 }
 
@@ -70,18 +70,20 @@ func (p *pace) next(s *state, arrived map[arrival]time.Time, now time.Time) stor
 	if r, ok := s.renumbered(); ok { // a new seat would have changed the plan
 		return store.Tx{If: []store.Cond{asRead(specKey(s.group), s.specRev), asRead(planKey(s.group), s.planRev)}, Then: r.put(s.group)}
 	}
-	o := p.outlook(s, arrived)
+	o := p.inputs(s, arrived)
 	d, ok := s.plan(o)
-	for _, lease := range d.unfit {
-		if b := p.benches[lease]; !now.Before(b.until) {
-			length := min(2*max(b.length, min(p.settle, benchMax)), benchMax)
-			p.benches[lease] = bench{now.Add(length), length}
+	for _, lease := range d.toQuarantine {
+		if b := p.quarantines[lease]; !now.Before(b.until) {
+			length := min(2*max(b.length, min(p.settle, quarantineMax)), quarantineMax)
+			p.quarantines[lease] = quarantine{now.Add(length), length}
 		}
 	}
 	if ok {
 		return s.tx(d)
 	}
-	if len(s.quotas)+len(d.Moves) > 0 || s.held == 0 || s.held < len(s.seats) || s.stored.Slots {
+	// The homes are recorded only while the group is at rest. Slots have none.
+	moving := len(s.quotas)+len(d.Moves) > 0 || s.held < len(s.seats)
+	if moving || s.held == 0 || s.stored.Slots {
 		return store.Tx{}
 	}
 	settled := s.settledOf(o)
@@ -127,33 +129,33 @@ func (p *pace) gathering(s *state, arrived map[arrival]time.Time) bool {
 	return several && !p.reached(first.Add(min(gatherMax, p.settle))) && !p.reached(last.Add(gatherQuiet))
 }
 
-func (p *pace) outlook(s *state, arrived map[arrival]time.Time) outlook {
+func (p *pace) inputs(s *state, arrived map[arrival]time.Time) inputs {
 	if of := [2]store.Revision{s.homesRev, s.specRev}; of != p.homesOf {
 		p.homes, p.homesOf = s.decodeHomes(), of
 	}
 	o := p.limits
-	o.homes, o.benched = p.homes, map[store.LeaseID]int{}
+	o.homes, o.quarantined = p.homes, map[store.LeaseID]int{}
 	longest := 0
 	for _, name := range s.spec.Names {
 		longest = max(longest, len(name))
 	}
 	o.maxNamed = max(p.homesSize/4/(longest+32), 1)
 	o.settled = func(m *member) bool { return p.reached(arrived[arrival{m.lease, m.created}].Add(p.settle)) }
-	maps.DeleteFunc(p.started, func(shard string, _ sighting) bool { return s.placement.Moves[shard] == 0 })
+	maps.DeleteFunc(p.started, func(shard string, _ firstSeen) bool { return s.placement.Moves[shard] == 0 })
 	o.warm = func(shard string) bool {
 		if token := s.seats[shard].token; p.started[shard].token != token {
-			p.started[shard] = sighting{token, p.now}
+			p.started[shard] = firstSeen{token, p.now}
 		}
 		return p.reached(p.started[shard].at.Add(p.settle))
 	}
-	for lease, b := range p.benches {
+	for lease, b := range p.quarantines {
 		switch {
-		case s.members[lease] == nil || p.now.Sub(b.until) > benchMax:
-			delete(p.benches, lease)
+		case s.members[lease] == nil || p.now.Sub(b.until) > quarantineMax:
+			delete(p.quarantines, lease)
 		case !p.reached(b.until):
-			o.benched[lease] = 0
+			o.quarantined[lease] = 0
 		case !p.reached(b.until.Add(min(b.length, trialMax))):
-			o.benched[lease] = 1
+			o.quarantined[lease] = 1
 		}
 	}
 	return o

@@ -10,9 +10,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// pauseMemory keeps a group's pause when the store is emptied. The plan tells a loss from a resume: a resume leaves that
-// key, and a loss takes it along. A member that finds a new plan only warns, because the member that came before it may
-// have seen a resume.
+// pauseMemory keeps a group's pause when the store is emptied. If the pause is gone, the plan's key shows why: it
+// stays when an operator ends the pause, and vanishes with a loss. A member that finds a newly created plan only warns,
+// because the member that created it may have seen an operator end the pause.
 type pauseMemory struct {
 	*runner
 	key     string
@@ -41,7 +41,7 @@ func (p *pauseMemory) follow(ctx context.Context) {
 // keep takes a listing of the pause and the plan, and writes a lost pause again.
 func (p *pauseMemory) keep(ctx context.Context, l store.Listing) {
 	defer func() { p.first.Store(p.value != nil && p.plan != 0) }()
-	planAt, plan := full(planKey(p.group)), store.Revision(0)
+	planAt, plan := storeKey(planKey(p.group)), store.Revision(0)
 	if e := l.Entry(planAt); e != nil {
 		plan = e.Created
 	}

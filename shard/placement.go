@@ -8,7 +8,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file has the steps of a decision that choose particular shards. The others only count.
+// These steps of a decision choose particular shards. The steps in plan.go decide how many each member holds.
 
 // placement is the part of a plan that names shards. Older releases ignore it, and obey only the quotas.
 type placement struct {
@@ -24,17 +24,17 @@ const maxPlaced = 64
 // Otherwise each of its moves would move a healthy shard too.
 type health struct {
 	failing int // shards that it holds, and that have a failure
-	guests  int // shards that it holds on top of its share
+	extra   int // shards that it holds on top of its share
 	gaveUp  int // shards that it has given up, and that do not work yet
 }
 
-// examine fills in the health of the members, and keeps the placed shards that are still in their place.
-func (r *round) examine() {
+// countHealth fills in the health of the members, and keeps the placed shards that are still in their place.
+func (r *draft) countHealth() {
 	s := r.s
 	for shard, lease := range s.placement.Placed {
 		if a := r.byLease[lease]; a != nil && s.seats[shard].lease == lease {
-			if r.Placed[shard] = lease; a.Level < level {
-				a.guests++ // it would give up its newest shard, which is this one
+			if r.Placed[shard] = lease; a.legacy() {
+				a.extra++ // it would give up its newest shard, which is this one
 			}
 		}
 	}
@@ -43,7 +43,7 @@ func (r *round) examine() {
 		holder := r.byLease[s.seats[shard].lease]
 		if ok && holder != nil {
 			holder.failing++
-			holder.guests += min(len(f.GaveUp), 1)
+			holder.extra += min(len(f.GaveUp), 1)
 		}
 		for _, id := range f.GaveUp {
 			if a := r.byID[id]; a != nil && a != holder {
@@ -54,9 +54,9 @@ func (r *round) examine() {
 }
 
 // place gives out the free shards that are being transferred, or that members have given up.
-func (r *round) place() {
+func (r *draft) place() {
 	s := r.s
-	r.examine()
+	r.countHealth()
 	var free []int
 	for _, shard := range slices.AppendSeq(slices.Collect(maps.Keys(s.orders)), maps.Keys(s.failures)) {
 		if index, ok := s.index(shard); ok && s.seats[shard].token == 0 {
@@ -67,7 +67,7 @@ func (r *round) place() {
 	for _, index := range slices.Compact(free) {
 		shard := s.spec.Name(index)
 		f, _ := s.failure(shard)
-		if old := s.members[s.placement.Placed[shard]]; old != nil && old.Level < level {
+		if old := s.members[s.placement.Placed[shard]]; old != nil && old.legacy() {
 			f.GaveUp = nil // an older release has given it up for a quota, and would get it back for ever
 		}
 		var to *account
@@ -75,18 +75,18 @@ func (r *round) place() {
 			to = r.byLease[target.lease]
 		}
 		if to == nil || to.held >= to.room {
-			to = r.refuge(f.GaveUp)
+			to = r.fallbackHolder(f.GaveUp)
 		}
 		if to == nil {
 			continue
 		}
-		if !r.hand(index, to) {
+		if !r.assign(index, to) {
 			break
 		}
 		if r.Placed[shard] = to.lease; len(f.GaveUp) > 0 {
-			to.guests, to.failing = to.guests+1, to.failing+1
-			if a := r.byID[f.GaveUp[len(f.GaveUp)-1]]; a != nil && f.Failures > 0 && a.gaveUp+a.failing > a.held-a.failing {
-				r.unfit = append(r.unfit, a.lease)
+			to.extra, to.failing = to.extra+1, to.failing+1
+			if a := r.byID[f.GaveUp[len(f.GaveUp)-1]]; a != nil && f.Failures > 0 && a.mostlyFails() {
+				r.toQuarantine = append(r.toQuarantine, a.lease)
 			}
 		}
 	}
@@ -100,8 +100,12 @@ func (r *round) place() {
 	}
 }
 
-// refuge returns the next holder of a shard that members have given up, or nil. If all members with room have, that is the earliest.
-func (r *round) refuge(gaveUp []string) (best *account) {
+// mostlyFails reports whether a member has more failing and given-up shards than working ones. Then the host is the likely cause.
+func (a *account) mostlyFails() bool { return a.gaveUp+a.failing > a.held-a.failing }
+
+// fallbackHolder returns the next holder of a shard that members have given up, or nil. If all members with room have
+// given it up, it returns the one that did so first.
+func (r *draft) fallbackHolder(gaveUp []string) (best *account) {
 	if len(gaveUp) == 0 {
 		return nil
 	}
@@ -109,51 +113,59 @@ func (r *round) refuge(gaveUp []string) (best *account) {
 	for i, id := range gaveUp {
 		turn[id] = i + 1
 	}
+	better := func(a, b *account) bool {
+		return cmp.Or(
+			cmp.Compare(turn[a.ID], turn[b.ID]),
+			prefer(a.held < r.allowed(a), b.held < r.allowed(b)),
+			// Given-up shards count as load. Otherwise a bad host would win, because it is empty.
+			cmp.Compare((a.held+a.gaveUp)*b.Weight, (b.held+b.gaveUp)*a.Weight),
+			prefer(a.settled, b.settled), cmp.Compare(a.tieBreak, b.tieBreak),
+		) < 0
+	}
 	for i := range r.all {
-		if a := &r.all[i]; a.held < a.room && (best == nil || cmp.Or(
-			cmp.Compare(turn[a.ID], turn[best.ID]),
-			prefer(a.held < r.allowed(a), best.held < r.allowed(best)),
-			cmp.Compare((a.held+a.gaveUp)*best.Weight, (best.held+best.gaveUp)*a.Weight), // a bad host is empty
-			prefer(a.settled, best.settled), cmp.Compare(a.lot, best.lot),
-		) < 0) {
+		if a := &r.all[i]; a.held < a.room && (best == nil || better(a, best)) {
 			best = a
 		}
 	}
 	return best
 }
 
-// allowed returns the most shards that a member should hold. The bench ends early once several shards work on the member.
-func (r *round) allowed(a *account) int {
-	if tries, ok := r.benched[a.lease]; ok && a.held-a.failing <= 1 {
+// allowed returns the most shards that a member should hold. The quarantine ends early once several shards work on the member.
+func (r *draft) allowed(a *account) int {
+	if tries, ok := r.quarantined[a.lease]; ok && a.held-a.failing <= 1 {
 		return min(max(a.held, tries), a.room)
 	}
 	return a.room
 }
 
 // lacks returns how many shards may be taken from other members for a member.
-func (r *round) lacks(a *account) int {
-	if r.benched[a.lease] > 0 && a.held == 0 { // its trial
+func (r *draft) lacks(a *account) int {
+	if r.quarantined[a.lease] > 0 && a.held == 0 { // its trial
 		return min(a.share, 1)
 	}
 	return max(a.share-a.held-a.gaveUp, 0)
 }
 
 // keepMoves keeps the moves whose old term has ended, and whose new term is not Settle old.
-func (r *round) keepMoves() {
+func (r *draft) keepMoves() {
 	for shard, token := range r.s.placement.Moves {
 		now := r.s.seats[shard].token
-		if _, ok := r.s.index(shard); ok && now != token && (now == 0 || !r.warm(shard)) {
+		_, exists := r.s.index(shard)
+		begun := exists && now != token
+		if begun && (now == 0 || !r.warm(shard)) {
 			r.Moves[shard] = token
 		}
 	}
 }
 
 // nameMoves names the shards that the quotas should free. A name stays while its quota does, because the holder may have acted on it.
-func (r *round) nameMoves() {
+func (r *draft) nameMoves() {
 	s, named := r.s, map[store.LeaseID]int{}
 	name := func(shard string) {
 		seat := s.seats[shard]
-		if quota, ok := r.quotas[seat.lease]; ok && named[seat.lease] < r.byLease[seat.lease].held-quota && len(r.Moves) < r.maxNamed {
+		quota, limited := r.quotas[seat.lease]
+		needsName := limited && named[seat.lease] < r.byLease[seat.lease].held-quota
+		if needsName && len(r.Moves) < r.maxNamed {
 			r.Moves[shard] = seat.token
 			named[seat.lease]++
 		}
@@ -166,10 +178,13 @@ func (r *round) nameMoves() {
 	for i := range r.all {
 		a := &r.all[i]
 		quota, limited := r.quotas[a.lease]
-		if before, ok := s.quotas[a.lease]; !limited || ok && before <= quota && !r.served[a.member] || len(r.Moves) == r.maxNamed {
+		// The earlier names are enough, unless the quota has fallen or the member gets more shards.
+		before, wasLimited := s.quotas[a.lease]
+		namedBefore := wasLimited && before <= quota && !r.served[a.member]
+		if !limited || namedBefore || len(r.Moves) == r.maxNamed {
 			continue
 		}
-		for _, shard := range r.expendable(a) {
+		for _, shard := range r.evictionOrder(a) {
 			if r.Moves[shard] != s.seats[shard].token {
 				name(shard)
 			}
@@ -177,8 +192,8 @@ func (r *round) nameMoves() {
 	}
 }
 
-// expendable returns the shards of a member in the order in which it should give them up.
-func (r *round) expendable(a *account) []string {
+// evictionOrder returns the shards of a member in the order in which it should give them up.
+func (r *draft) evictionOrder(a *account) []string {
 	type candidate struct {
 		shard       string
 		rank, index int
@@ -192,7 +207,7 @@ func (r *round) expendable(a *account) []string {
 		switch home, first := r.homeOf(index); {
 		case !current:
 			continue
-		case a.Level < level: // it gives up the newest, whatever the plan says
+		case a.legacy(): // it gives up the newest, whatever the plan says
 		case len(f.GaveUp) > 0:
 			c.rank = 5
 		case r.Placed[shard] != 0:

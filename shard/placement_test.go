@@ -57,7 +57,7 @@ func (y *yard) enter(id string, level int) store.LeaseID {
 
 func (y *yard) fill(members int) {
 	for i := range members {
-		y.enter(fmt.Sprint("m", i), level)
+		y.enter(fmt.Sprint("m", i), featureLevel)
 	}
 	y.pass(time.Minute)
 	y.given = 0
@@ -101,7 +101,7 @@ func (y *yard) shed() (must bool) {
 			continue
 		}
 		named := func(shard string) bool {
-			return y.members[lease].Level >= level && y.placement.Moves[shard] == y.seats[shard].token
+			return y.members[lease].Level >= featureLevel && y.placement.Moves[shard] == y.seats[shard].token
 		}
 		y.write(store.Delete(seatKey(y.group, slices.MinFunc(slices.Collect(y.shardsOf(lease)), func(a, b string) int {
 			i, _ := y.index(a)
@@ -148,7 +148,7 @@ func TestAMemberThatReturnsGetsItsShards(t *testing.T) {
 			y.pass(time.Hour)
 			y.newPlanner()
 			y.given = 0
-			back := y.enter(m.ID, level)
+			back := y.enter(m.ID, featureLevel)
 			y.pass(time.Minute)
 			y.checkEven()
 			// It may get one less, because a shard that is left over stays where it is.
@@ -171,7 +171,7 @@ func TestAGroupThatStopsOneByOneStartsAsItWas(t *testing.T) {
 		y.newPlanner()
 		y.given = 0
 		for _, i := range y.rand.Perm(members) {
-			y.enter(fmt.Sprint("m", i), level)
+			y.enter(fmt.Sprint("m", i), featureLevel)
 			y.pass(gatherQuiet / 2)
 		}
 		if y.pass(time.Minute); y.given != y.spec.Len() || !maps.Equal(y.holders(), before) {
@@ -293,7 +293,7 @@ func TestMaxMovesLimitsOnlyMovesForBalance(t *testing.T) {
 			y.Fatal("free shards wait")
 		}
 		y.given = 0
-		late := y.enter("late", level)
+		late := y.enter("late", featureLevel)
 		for wave := range y.spec.Len() {
 			want := min((wave+1)*y.opts.MaxMoves, y.spec.Len()/(members+1))
 			if y.pass(DefaultSettle); y.has(late) != want || y.given != want {
@@ -334,7 +334,7 @@ func TestTheWaitAtAColdStartIsBounded(t *testing.T) {
 		y.newPlanner()
 		began := y.now
 		for i := 0; y.held == 0 && i < 100; i++ {
-			y.enter(fmt.Sprint(i), level)
+			y.enter(fmt.Sprint(i), featureLevel)
 			y.pass(gatherQuiet / 2)
 		}
 		if got := y.now.Sub(began); got < want || got > want+gatherQuiet/2 {
@@ -353,7 +353,7 @@ func TestHomesAreBoundedAndMayBeUnreadable(t *testing.T) {
 		}
 	}
 	for i := range 100 {
-		y.enter(fmt.Sprint("random", i), level)
+		y.enter(fmt.Sprint("random", i), featureLevel)
 		y.crash(y.leases()[0])
 		y.pass(time.Minute)
 	}
@@ -379,7 +379,7 @@ func BenchmarkPlanWithHomes(b *testing.B) {
 	b.Run("at rest", decide)
 	y.crash(1)
 	y.pass(time.Minute)
-	y.enter("m0", level)
+	y.enter("m0", featureLevel)
 	y.now = y.now.Add(time.Minute)
 	b.Run("a member returns", decide)
 }

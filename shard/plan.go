@@ -25,18 +25,18 @@ import (
 //     quotas that free the rest, as far as MaxMoves allows. The plan also names the shards that they should give up.
 //     If no member is settled, all count as settled.
 //
-// The decision depends on the state and the outlook alone, and carrying out a part of it does not change the rest. So the
+// The decision depends on the state and the inputs alone, and carrying out a part of it does not change the rest. So the
 // planner can decide anew after each commit, and a new planner goes on where the old one stopped.
 
-// outlook is what a decision needs beside the state: the limits, and all that depends on a clock.
-type outlook struct {
-	settled  func(*member) bool
-	warm     func(shard string) bool // the present term of a moved shard is Settle old
-	benched  map[store.LeaseID]int   // members on which most shards have failed, and how many they may try now
-	homes    []home
-	maxMoves int // 0: no limit
-	maxOps   int // conditions and writes in a commit, including the guard of the planner's term; 0: no limit
-	maxNamed int // shards that a plan may name
+// inputs has what a decision needs beside the state: the limits, and all that depends on a clock.
+type inputs struct {
+	settled     func(*member) bool
+	warm        func(shard string) bool // the present term of a moved shard is Settle old
+	quarantined map[store.LeaseID]int   // members on which most shards have failed, and how many they may try now
+	homes       []home
+	maxMoves    int // 0: no limit
+	maxOps      int // conditions and writes in a commit, including the guard of the planner's term; 0: no limit
+	maxNamed    int // shards that a plan may name
 }
 
 // decision is the next commit of the planner.
@@ -44,7 +44,7 @@ type decision struct {
 	gives  []give // those of one member follow each other
 	quotas quotas
 	placement
-	unfit []store.LeaseID // members to bench
+	toQuarantine []store.LeaseID // members to quarantine
 }
 
 // give puts the seat of a free shard on a member's lease.
@@ -60,31 +60,34 @@ type account struct {
 	settled     bool
 	held, share int
 	room        int    // the most current seats that its Max allows
-	lot         uint64 // for ties
+	tieBreak    uint64 // the lowest wins
 	own         []int  // the indexes of the shards whose home it is
 	health
 }
 
 // plan decides on the next commit, and returns false if nothing is to be done. For M members and N shards the cost is
 // O(M log N), plus one pass over the numbers in the homes. It looks at a member's seats only when it lowers its quota.
-func (s *state) plan(o outlook) (decision, bool) {
+func (s *state) plan(o inputs) (decision, bool) {
 	var d decision
 	// Keys hash to other shards after a change of the count, so no shard starts until all old ones have stopped.
-	if s.spec.Len() > 0 && (s.spec.Count == 0 || s.held == len(s.seats)) {
-		r := s.newRound(o)
+	oldCountRuns := s.spec.Count != 0 && s.held != len(s.seats)
+	if s.spec.Len() > 0 && !oldCountRuns {
+		r := s.newDraft(o)
 		r.place()
 		r.share()
 		r.give()
-		r.take()
+		r.setQuotas()
 		d = r.decision
 	}
-	return d, len(d.gives) > 0 || !maps.Equal(d.quotas, s.quotas) || !maps.Equal(d.Moves, s.placement.Moves) || s.corrupt[planKey(s.group)] != nil
+	planChanged := !maps.Equal(d.quotas, s.quotas) || !maps.Equal(d.Moves, s.placement.Moves)
+	planUnreadable := s.corrupt[planKey(s.group)] != nil
+	return d, len(d.gives) > 0 || planChanged || planUnreadable
 }
 
-// round is a decision in the making.
-type round struct {
+// draft is a decision in the making.
+type draft struct {
 	s *state
-	outlook
+	inputs
 	decision
 	all     []account // the members that stay, the oldest first
 	byLease map[store.LeaseID]*account
@@ -98,10 +101,10 @@ type round struct {
 	ops     int // conditions left in the commit
 }
 
-// newRound opens the accounts. Shards of members whose keys cannot be read stay where they are.
-func (s *state) newRound(o outlook) *round {
-	r := &round{
-		s: s, outlook: o, free: s.spec.Len() - s.held, all: make([]account, 0, len(s.members)),
+// newDraft opens the accounts. Shards of members whose keys cannot be read stay where they are.
+func (s *state) newDraft(o inputs) *draft {
+	r := &draft{
+		s: s, inputs: o, free: s.spec.Len() - s.held, all: make([]account, 0, len(s.members)),
 		byLease: make(map[store.LeaseID]*account, len(s.members)), byID: make(map[string]*account, len(s.members)),
 		given: map[int]bool{}, served: map[*member]bool{},
 	}
@@ -124,9 +127,9 @@ func (s *state) newRound(o outlook) *round {
 		}
 		// Members with one shard each wait in line. Otherwise each group draws its own order, so that the shards that are left
 		// over in many groups do not pile up on one host.
-		if a.lot = uint64(m.created); m.Max != 1 {
+		if a.tieBreak = uint64(m.created); m.Max != 1 {
 			sum := sha256.Sum256([]byte(s.group + "/" + m.ID))
-			a.lot = binary.BigEndian.Uint64(sum[:])
+			a.tieBreak = binary.BigEndian.Uint64(sum[:])
 		}
 		r.all = append(r.all, a)
 	}
@@ -143,7 +146,7 @@ func (s *state) newRound(o outlook) *round {
 }
 
 // settledOf returns the members that stay and count as settled.
-func (s *state) settledOf(o outlook) map[store.LeaseID]bool {
+func (s *state) settledOf(o inputs) map[store.LeaseID]bool {
 	settled, staying := map[store.LeaseID]bool{}, map[store.LeaseID]bool{}
 	for lease, m := range s.members {
 		if m.Leaving {
@@ -159,8 +162,8 @@ func (s *state) settledOf(o outlook) map[store.LeaseID]bool {
 	return settled
 }
 
-// share computes the shares. A benched member gets more than it may try only if no other has room.
-func (r *round) share() {
+// share computes the shares. A quarantined member gets more than it may try only if no other has room.
+func (r *draft) share() {
 	total, room := r.free+r.leaving, 0
 	for i := range r.all {
 		total, room = total+r.all[i].held, room+r.allowed(&r.all[i])
@@ -176,8 +179,8 @@ func (r *round) share() {
 	}
 }
 
-// hand gives a free shard to a member, and returns false if the commit has no room for it.
-func (r *round) hand(index int, a *account) bool {
+// assign gives a free shard to a member, and returns false if the commit has no room for it.
+func (r *draft) assign(index int, a *account) bool {
 	shard, cost := r.s.spec.Name(index), 2                               // each seat and each receiver takes one condition
 	if _, ordered := r.s.orders[shard]; r.served[a.member] && !ordered { // to delete an order takes a write
 		cost = 1
@@ -194,7 +197,7 @@ func (r *round) hand(index int, a *account) bool {
 }
 
 // give hands out as many of the free shards as fit into one commit.
-func (r *round) give() {
+func (r *draft) give() {
 	defer func() {
 		slices.SortStableFunc(r.gives, func(a, b give) int { return cmp.Compare(a.to.lease, b.to.lease) })
 	}()
@@ -210,10 +213,11 @@ func (r *round) give() {
 			if a.held >= a.share || due[a.settled] == 0 {
 				break
 			}
-			if r.s.taken[index/64]&(1<<(index%64)) != 0 || r.given[index] {
+			hasSeat := r.s.taken[index/64]&(1<<(index%64)) != 0
+			if hasSeat || r.given[index] {
 				continue
 			}
-			if due[a.settled]--; !r.hand(index, a) {
+			if due[a.settled]--; !r.assign(index, a) {
 				return
 			}
 		}
@@ -231,7 +235,7 @@ func (r *round) give() {
 			for n > 0 {
 				shard, _ := next()
 				if index, _ := r.s.index(shard); !r.given[index] {
-					if n--; !r.hand(index, &r.all[i]) {
+					if n--; !r.assign(index, &r.all[i]) {
 						return
 					}
 				}
@@ -240,9 +244,10 @@ func (r *round) give() {
 	}
 }
 
-// take sets the quotas that free what the settled members will still lack after they have got the coming shards.
-func (r *round) take() {
-	keeps := func(a *account) int { return min(a.share+a.guests, a.held) }
+// setQuotas takes shards from members above their share. It takes only as many as the settled members will still lack
+// once they have got the free shards and those of leaving members.
+func (r *draft) setQuotas() {
+	keeps := func(a *account) int { return min(a.share+a.extra, a.held) }
 	lack, surplus := -r.free-r.leaving, 0
 	for i := range r.all {
 		a := &r.all[i]
@@ -307,7 +312,7 @@ func spread(all []account, n int, span func(*account) (from, to int)) []int {
 			prefer(a.Max != 1 && len(a.own) > hasA, b.Max != 1 && len(b.own) > hasB),
 			// A first shard avoids a member in a crash loop. In a rolling restart, a new member stays longest.
 			prefer(a.settled == (hasA == 0), b.settled == (hasB == 0)),
-			cmp.Compare(a.lot, b.lot), cmp.Compare(i, j),
+			cmp.Compare(a.tieBreak, b.tieBreak), cmp.Compare(i, j),
 		)
 	})
 	for _, i := range next[:min(n, len(next))] {

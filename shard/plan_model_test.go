@@ -97,13 +97,13 @@ func (b *board) drop(m store.LeaseID, n int) {
 
 func (b *board) isSettled(m *member) bool { return b.settled[m.lease] }
 
-func (b *board) outlook() outlook {
-	return outlook{settled: b.isSettled, maxOps: b.maxOps, maxNamed: 1024}
+func (b *board) inputs() inputs {
+	return inputs{settled: b.isSettled, maxOps: b.maxOps, maxNamed: 1024}
 }
 
 // decide makes one commit of the planner, and checks the rules that hold for each.
 func (b *board) decide() bool {
-	d, ok := b.plan(b.outlook())
+	d, ok := b.plan(b.inputs())
 	if !ok {
 		return false
 	}

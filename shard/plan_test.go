@@ -262,7 +262,7 @@ func BenchmarkPlan(b *testing.B) {
 	}
 	run := func(b *testing.B) {
 		for b.Loop() {
-			board.plan(board.outlook())
+			board.plan(board.inputs())
 		}
 	}
 	b.Run("all free", run)

@@ -15,7 +15,14 @@ import (
 )
 
 // planner gives out shards during one term of the group's election. It has one commit under way
-// at a time, and decides anew when the mirror shows that commit.
+// at a time, and decides anew when the mirror shows that commit. plan.go has the rules of a decision.
+//
+// Invariants:
+//
+//   - A seat is written only if it is absent, the planner still has its term, and the group is not paused.
+//     The spec, the plan and the receiver's key must be as the planner has read them.
+//   - After a change of the count, no seat is written until all older seats are gone.
+//   - The planner renumbers only slots without a seat.
 type planner struct {
 	*runner
 	term     tenure.Term
@@ -89,9 +96,9 @@ func (p *planner) send(ctx context.Context, tx store.Tx, version int) error {
 	res, err := p.commit(ctx, tx)
 	switch {
 	case errors.Is(err, store.ErrLeaseNotFound): // a receiver has gone
-		p.mirror.doubt(version)
+		p.mirror.markStale(version)
 		return err
-	case errors.Is(err, store.ErrTooLarge) && tx.Then[0].Key == full(homesKey(p.group)):
+	case errors.Is(err, store.ErrTooLarge) && tx.Then[0].Key == storeKey(homesKey(p.group)):
 		p.pace.recorded = p.pace.recording // the group works without them
 	case err != nil:
 		return err
@@ -101,7 +108,7 @@ func (p *planner) send(ctx context.Context, tx store.Tx, version int) error {
 	case res.Entry(p.pauseKey) != nil:
 		p.setPaused(true, res.Revision)
 	default:
-		p.mirror.doubt(version)
+		p.mirror.markStale(version)
 	}
 	return nil
 }
@@ -146,7 +153,7 @@ func (p *planner) followPause(ctx context.Context) {
 // audit reads the members and the pause in each heartbeat. A member rewrites its key whenever it gives seats back, so
 // this read also shows whether the mirror has missed a free shard.
 func (p *planner) audit(ctx context.Context) {
-	prefix := full(membersPrefix(p.group))
+	prefix := storeKey(membersPrefix(p.group))
 	agrees := func(s *state, l *store.Listing) bool {
 		found := 0
 		for _, e := range l.Entries {

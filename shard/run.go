@@ -70,6 +70,7 @@ type Options struct {
 func (o Options) spec() Spec { return Spec{Count: cmp.Or(o.Count, o.Slots), Names: o.Names} }
 
 func (o Options) withDefaults() (Options, error) {
+	asksForShards := o.Count != 0 || len(o.Names) > 0 || o.Max > 1
 	switch {
 	case o.Weight < 0 || o.Weight > MaxWeight:
 		return o, invalid("weight of %d; it must be from 1 to %d", o.Weight, MaxWeight)
@@ -79,7 +80,7 @@ func (o Options) withDefaults() (Options, error) {
 		return o, invalid("maximum of %d moves; it must be at least 1, or 0 for no limit", o.MaxMoves)
 	case o.Slots < 0 || o.Slots > MaxCount:
 		return o, invalid("%d slots; give a number from 1 to %d", o.Slots, MaxCount)
-	case o.Slots > 0 && (o.Count != 0 || len(o.Names) > 0 || o.Max > 1):
+	case o.Slots > 0 && asksForShards:
 		return o, invalid("slots together with a count, names or a maximum above 1; give only the slots")
 	case o.Settle < 0:
 		return o, invalid("settle time of %v; it must not be negative", o.Settle)
@@ -135,7 +136,12 @@ func Holding(m *tenure.Member, group, key string) (*Term, bool) {
 		key = spec.Name(spec.Of(key))
 	}
 	found, _ = r.terms.Load(key)
-	if t, ok := found.(*Term); ok && (t.epoch == 0 || t.count == spec.Count) && t.Held() {
+	t, ok := found.(*Term)
+	if !ok {
+		return nil, false
+	}
+	ownsKey := t.epoch == 0 || t.count == spec.Count // under another count, a shard of this name has other keys
+	if ownsKey && t.Held() {
 		return t, true
 	}
 	return nil, false
@@ -157,7 +163,8 @@ type runner struct {
 	count atomic.Int64 // Spec.Count, as the latest term has it
 }
 
-// runs has the *runner of each call of Run. The two elections alone could each refuse another one of two calls.
+// runs has the *runner of each call of Run. It refuses a second call for the same member and group. The elections
+// cannot do that: two calls could each enter one of them first, and both would fail.
 var runs sync.Map
 
 type runKey struct {
@@ -246,7 +253,7 @@ func (r *runner) create(ctx context.Context) (specRecord, error) {
 		}
 		session, err := r.m.Session(ctx)
 		if err != nil {
-			return specRecord{}, bare(err)
+			return specRecord{}, withoutElection(err)
 		}
 		asking, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(session.Context(), cancel)
@@ -267,6 +274,12 @@ func (r *runner) create(ctx context.Context) (specRecord, error) {
 }
 
 // campaign runs both elections of the member until one of them ends.
+//
+//   - The election with the group's name chooses the planner. Only the planner writes seats, and
+//     only absent ones. It also writes quotas for members that hold too many shards.
+//   - In an election of its own the member is the only candidate. The terms of its shards lie
+//     inside that term, so deadlines, drains, health checks and Close end them. Only the holder
+//     deletes a seat.
 func (r *runner) campaign(ctx context.Context) error {
 	both, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -276,16 +289,16 @@ func (r *runner) campaign(ctx context.Context) error {
 	var planning sync.WaitGroup
 	planning.Go(func() {
 		if err := r.m.Lead(both, r.group, r.plan, planner); err != nil {
-			stop(bare(err))
+			stop(withoutElection(err))
 		}
 	})
 	// Each random ID would leave a history behind.
 	err := r.m.Lead(history.OnRequest(both), memberElection(r.group, r.m.ID()), r.hold, opts)
-	stop(bare(err))
+	stop(withoutElection(err))
 	planning.Wait()
 	switch {
 	case errors.Is(err, tenure.ErrDrainTimeout):
-		return bare(err)
+		return withoutElection(err)
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(r.m.Healthy(), tenure.ErrClosed):
@@ -294,8 +307,8 @@ func (r *runner) campaign(ctx context.Context) error {
 	return context.Cause(both)
 }
 
-// bare removes the name of one of the two elections from an error.
-func bare(err error) error {
+// withoutElection removes the name of one of the two elections from an error.
+func withoutElection(err error) error {
 	if e, ok := errors.AsType[*tenure.Error](err); ok {
 		return e.Err
 	}
@@ -333,7 +346,7 @@ func (r *runner) bounded(ctx context.Context) (context.Context, context.CancelFu
 	return context.WithTimeout(ctx, min(max(r.heartbeat(), time.Second), requestTimeout))
 }
 
-// commit and list send one request. Their keys are those of the store itself; see full.
+// commit and list send one request. Their keys are those of the store itself; see storeKey.
 func (r *runner) commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	ctx, cancel := r.bounded(ctx)
 	defer cancel()
@@ -355,5 +368,5 @@ func maxOps(st store.Store) int {
 	return min(cmp.Or(st.Capabilities().MaxOps, most), most) - failover.Conditions
 }
 
-// full turns a key as seen through tenure.Data into a key of the store itself.
-func full(key string) string { return protocol.DataPrefix + key }
+// storeKey turns a key as seen through tenure.Data into a key of the store itself.
+func storeKey(key string) string { return protocol.DataPrefix + key }

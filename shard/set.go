@@ -114,7 +114,7 @@ func readGroup(ctx context.Context, st store.Store, group string, whole bool) (r
 	s := newState(group)
 	s.rev = l.Revision
 	for _, e := range l.Entries {
-		if part, ok := strings.CutPrefix(e.Key, full(groupPrefix(group))); ok {
+		if part, ok := strings.CutPrefix(e.Key, storeKey(groupPrefix(group))); ok {
 			e.Key = groupPrefix(group) + part
 			s.take(part, store.Event{Entry: e})
 		}
@@ -131,11 +131,12 @@ func (g reading) pause() *store.Entry { return g.listing.Entry(protocol.PauseKey
 func (g reading) with(spec Spec) (specRecord, error) {
 	r := recordOf(spec)
 	r.Keyed, r.Edition = g.stored.Keyed, g.nextEdition()
-	if spec.Count > 0 && g.pause() != nil && len(g.seats) > 0 && !r.same(g.stored) {
+	newCount := spec.Count > 0 && !r.same(g.stored)
+	if newCount && g.pause() != nil && len(g.seats) > 0 {
 		return r, errPaused("a new count would stop all shards, and start none")
 	}
 	for _, m := range g.members {
-		if r.Empty && m.Level < level {
+		if r.Empty && m.legacy() {
 			return r, invalid("member %q runs an older release, which needs at least one name; upgrade it, or keep a name", m.ID)
 		}
 	}

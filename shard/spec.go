@@ -74,10 +74,11 @@ func (s Spec) clone() Spec { return Spec{s.Count, slices.Clone(s.Names)} }
 
 // check returns an error if no store takes the spec. The error lacks tenure.ErrInvalid.
 func (s Spec) check() error {
+	unset := s.Len() == 0 && s.Names == nil // an empty list of names is valid
 	switch {
 	case s.Count != 0 && len(s.Names) > 0:
 		return errors.New("both a count and names of shards; give only one of them")
-	case s.Len() < 0 || s.Len() > MaxCount || s.Len() == 0 && s.Names == nil:
+	case s.Len() < 0 || s.Len() > MaxCount || unset:
 		return fmt.Errorf("%d shards; give a count from 1 to %d, or as many names", s.Len(), MaxCount)
 	}
 	seen := make(map[string]bool, len(s.Names))

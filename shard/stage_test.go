@@ -73,7 +73,7 @@ func (s stage) next(group string) (store.Tx, bool) {
 		mirror.apply(batch)
 		break
 	}
-	d, ok := mirror.plan(outlook{settled: func(*member) bool { return true }, maxOps: s.st.Capabilities().MaxOps})
+	d, ok := mirror.plan(inputs{settled: func(*member) bool { return true }, maxOps: s.st.Capabilities().MaxOps})
 	return mirror.tx(d), ok
 }
 

@@ -196,7 +196,8 @@ func (s *state) index(shard string) (int, bool) {
 		return i, ok
 	}
 	i, err := strconv.Atoi(shard)
-	return i, err == nil && i < s.spec.Count && (shard == "0" || shard[0] > '0') // no sign and no leading zero
+	canonical := err == nil && (shard == "0" || shard[0] > '0') // no sign and no leading zero
+	return i, canonical && i < s.spec.Count
 }
 
 // current reports whether a shard has a seat that belongs to the present spec, and returns the shard's index. A seat is not
@@ -204,7 +205,8 @@ func (s *state) index(shard string) (int, bool) {
 func (s *state) current(shard string) (index int, ok bool) {
 	seat, held := s.seats[shard]
 	index, ok = s.index(shard)
-	return index, ok && held && (s.spec.Count == 0 || seat.token > s.specRev)
+	ofPresentCount := s.spec.Count == 0 || seat.token > s.specRev
+	return index, ok && held && ofPresentCount
 }
 
 // shardsOf yields the shards whose seats are on a lease, current or not, in any order.

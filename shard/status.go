@@ -78,7 +78,7 @@ func Read(ctx context.Context, st store.Store, group string) (Status, error) {
 
 // groupQuery selects the keys of a group, its planner and its pause.
 func groupQuery(group string) store.Query {
-	return store.Query{Keys: []string{protocol.SeatKey(group), protocol.PauseKey(group)}, Prefixes: []string{full(groupPrefix(group))}}
+	return store.Query{Keys: []string{protocol.SeatKey(group), protocol.PauseKey(group)}, Prefixes: []string{storeKey(groupPrefix(group))}}
 }
 
 // Groups asks the store for all groups, in one request, and sorts them by name. Errors as of [Read], except for ErrNoGroup.
@@ -148,7 +148,11 @@ func (s *Status) readElection(l store.Listing) error {
 }
 
 func (s *state) status() Status {
-	status := Status{Group: s.group, Spec: s.spec, Slots: s.stored.Slots || len(s.members) > 0 && s.mayBeSlots(), Troubles: s.troubles(), Free: slices.Collect(s.free()), Revision: s.rev}
+	slots := s.stored.Slots || len(s.members) > 0 && s.mayBeSlots()
+	status := Status{
+		Group: s.group, Spec: s.spec, Slots: slots,
+		Troubles: s.troubles(), Free: slices.Collect(s.free()), Revision: s.rev,
+	}
 	leases := slices.AppendSeq(slices.Collect(maps.Keys(s.members)), maps.Keys(s.holdings))
 	slices.Sort(leases)
 	for _, lease := range slices.Compact(leases) {
@@ -161,7 +165,8 @@ func (s *state) status() Status {
 func (s *state) troubles() []Trouble {
 	all := map[string]Trouble{}
 	for shard := range s.failures {
-		if f, ok := s.failure(shard); ok && f.Failures > 0 && (!s.stored.Slots || s.seats[shard].token != 0) {
+		freeSlot := s.stored.Slots && s.seats[shard].token == 0 // it has no job that could be failing
+		if f, ok := s.failure(shard); ok && f.Failures > 0 && !freeSlot {
 			all[shard] = Trouble{Shard: shard, Member: f.Member, Since: f.Since, Error: f.Error, Failures: f.Failures}
 		}
 	}

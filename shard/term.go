@@ -171,7 +171,7 @@ func (t *Term) commit(ctx context.Context, tx store.Tx, allowed func() bool) (st
 	if err != nil || res.Committed {
 		return res, err
 	}
-	if err := t.saw(res.Entry(t.key)); err != nil {
+	if err := t.checkSeat(res.Entry(t.key)); err != nil {
 		return store.Result{}, err
 	}
 	var entries []store.Entry
@@ -204,11 +204,11 @@ func (t *Term) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.saw(l.Entry(t.key))
+	return t.checkSeat(l.Entry(t.key))
 }
 
-// saw takes the seat from a reply. If it is not at the token, saw ends the term and returns the cause.
-func (t *Term) saw(seat *store.Entry) error {
+// checkSeat takes the seat from a reply. If it is not at the token, it ends the term and returns the cause.
+func (t *Term) checkSeat(seat *store.Entry) error {
 	if seat != nil && seat.Modified == t.token {
 		return nil
 	}

@@ -20,25 +20,24 @@ const (
 	afterFailureMax = time.Minute
 )
 
-// attend calls the function until the term has ended, and returns when the last call has returned. f is the shard's record
-// at the start of the term. attend returns true if it has ended the term, so that another member tries the shard.
-func (h *holder) attend(t *Term, f failure) (gaveUp bool) {
+// supervise calls the function until the term has ended, and returns when the last call has returned. f is the shard's record
+// at the start of the term. It returns true if it has ended the term, so that another member tries the shard.
+func (h *holder) supervise(t *Term, f failure) (gaveUp bool) {
 	set := func(now failure) {
 		f = now
-		h.about(t, func() { h.note(t, now) })
+		h.queueEvent(t, func() { h.queueReport(t, now) })
 	}
-	mended := func() {
+	recovered := func() {
 		if f.Setbacks > 0 {
 			set(failure{})
 		}
 	}
-	// Each member of a group of slots has its own job, so it does not wait for the failures of others.
-	if id := h.m.ID(); f.Setbacks > 0 && (h.opts.Slots == 0 || f.Member == "" || f.Member == id || slices.Contains(f.GaveUp, id)) {
+	if f.Setbacks > 0 && h.inheritsBackOff(f) {
 		retry.Sleep(t.ctx, f.pause())
 	}
 	for tries := 0; t.Held(); {
 		began := time.Now()
-		early, err := h.call(t, f, func() { tries = 0; mended() })
+		early, err := h.call(t, f, func() { tries = 0; recovered() })
 		failed := err != nil && h.reportFailure(t, err, early)
 		switch {
 		case !early && !t.resigned.Load(): // the end of the term says nothing about the shard
@@ -54,20 +53,32 @@ func (h *holder) attend(t *Term, f failure) (gaveUp bool) {
 				set(failure{Setbacks: f.Setbacks, GaveUp: f.GaveUp})
 			}
 			if retry.Sleep(t.ctx, retry.Below(afterReturn)) && t.Held() { // a Resign that follows the return keeps the back-off
-				mended()
+				recovered()
 			}
 		}
 	}
-	<-t.ctx.Done()                                                                                           // at once, if Held has just noticed a deadline
-	if cause := t.Cause(); errors.Is(cause, tenure.ErrLost) && !errors.Is(cause, tenure.ErrSessionExpired) { // the member logs a lost session
+	<-t.ctx.Done() // at once, if Held has just noticed a deadline
+	cause := t.Cause()
+	// The member itself logs a lost session.
+	if errors.Is(cause, tenure.ErrLost) && !errors.Is(cause, tenure.ErrSessionExpired) {
 		h.Warn("shard lost", "group", h.group, "shard", t.name, "token", t.token, "cause", cause)
 	}
 	return false
 }
 
-// call calls the function once, and says whether it has returned before the end of the term. It calls mended when the call
+// inheritsBackOff reports whether a new term must wait out the back-off of a record. Each member of a group of slots
+// has its own job, so it does not wait for the failures of others.
+func (h *holder) inheritsBackOff(f failure) bool {
+	if h.opts.Slots == 0 {
+		return true
+	}
+	id := h.m.ID()
+	return f.Member == "" || f.Member == id || slices.Contains(f.GaveUp, id)
+}
+
+// call calls the function once, and says whether it has returned before the end of the term. It calls recovered when the call
 // has outlasted the failure f. It needs a goroutine, because the function may end one with runtime.Goexit.
-func (h *holder) call(t *Term, f failure, mended func()) (early bool, err error) {
+func (h *holder) call(t *Term, f failure, recovered func()) (early bool, err error) {
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	done := make(chan struct{})
@@ -84,7 +95,7 @@ func (h *holder) call(t *Term, f failure, mended func()) (early bool, err error)
 		case <-done:
 			return early, err
 		case <-proven:
-			mended()
+			recovered()
 		case <-t.ctx.Done():
 			ended = true
 		}
@@ -96,7 +107,7 @@ func (h *holder) call(t *Term, f failure, mended func()) (early bool, err error)
 		return early, err
 	case <-time.After(h.opts.DrainTimeout):
 	}
-	h.about(t, func() {
+	h.queueEvent(t, func() {
 		if len(h.stuck) < maxStuck {
 			h.stuck[t.name] = since
 		}
