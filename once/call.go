@@ -16,6 +16,75 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// # Design
+//
+// Each job has an election with its name, and each scheduled time has a record. The code uses these words:
+//
+//	scheduled time   identifies a run. Each host computes it from the schedule and its own clock.
+//	run              one call of the function that does the job
+//	record           the state of a scheduled time in the store: one key, which is on no lease
+//	call             handles one scheduled time on one host: a call of Do, or a part of a Scheduler
+//	turn             the work of a call while its member leads the job's election
+//
+// A waiting call has no session and no watch. It polls the record, the seat, the pause and the drain in one request: 50 ms after a
+// change, then less and less often, down to once per heartbeat. It has a member only while the seat is free or its own, the election
+// is not paused, and the host is not drained. It ends when the record is final, or when the job has not begun in time.
+// The seat of a dead host becomes free on every store, because a handle observes the leases of the keys that it reads.
+//
+// Read loop.go for the states of a call, turn.go for its steps as the leader, and tries.go for retries. The design of the
+// Scheduler begins in scheduler_replica.go.
+//
+// # Invariants
+//
+//   - Only the leader writes records, except for restored ones. Each write requires that the seat is
+//     still at the token of the term, and that the record is as it was read. So a request that comes
+//     late has no effect, and a host that was paused cannot record a run that another has done.
+//   - The function is called only after "running" was written, and in the same term. So no two runs
+//     overlap, whatever their scheduled times, if the guarantees of package tenure hold.
+//   - The commit that writes "running" for a scheduled run requires that the host is not drained.
+//   - "running" takes as much room as any end, so a full store still records the end. It may lose the output,
+//     and all but the beginning of the error.
+//   - "done" is final, also for Again. So there is one recorded success for each scheduled time.
+//   - A function that returns after the end of its context has not done the job. The record stays
+//     "running", with a mark if the stop was orderly, and the next leader finds a run that was lost.
+//   - No call holds the seat between two tries, and no run begins with a task that Set has replaced.
+//   - Options.Finished is called at most once for a time, unless the store forgets the record.
+//   - The commit that begins a requested run requires and deletes the request, so it runs at most once.
+//   - No commit retires a job that an announcement has, or gives a Source.ID a second job.
+//   - A job begins before the next scheduled time, or not at all. So a program that is started at each
+//     scheduled time has at most one call that waits for its job to begin, however long a run takes.
+//
+// # Clocks
+//
+// Clocks choose the time of a run, and never its host. Two hosts whose clocks differ compute the same
+// times, and the later one finds the record. A host whose clock is a year ahead does the job for times
+// of the next year. This neither blocks the present times nor removes their records: the 50 records
+// that were written last are kept, whatever their times. So a host runs a job again only if its clock
+// is so far behind that the record of its time is gone.
+//
+// # What fails
+//
+//	what fails                       what happens
+//	-------------------------------  ------------------------------------------------------------
+//	host dies, or is cut off,        another host has the next turn after the time that
+//	during the job                   tenure.Bounds.Crash tells, and up to a heartbeat
+//	                                 more; see Options.Retry
+//	host dies after the job, before  the same: nobody knows that the job was done
+//	the record
+//	store is away after the job      the call waits to record the end. If another host has begun by
+//	                                 then, its run counts
+//	store is away when the job       the call waits, until the next scheduled time at most
+//	should begin
+//	job takes longer than the        the next run begins when the job has ended. Times that have
+//	interval                         passed by then are missed, except for the last one
+//	operator transfers or drains     the run is lost, as if its host had died
+//	the member that runs the job
+//	store is away while the job      the call waits on. It gives up if a read at the end of its
+//	runs on another host             wait timeout still fails after 10 minutes
+//	store is restored from a backup  times since the backup have no record. Calls that have seen a
+//	or emptied                       run count it, as lost if they have not seen its end. A host
+//	                                 that has not seen it can run the job again
+
 // call holds the settings for one run of a job: for Do, Now or Again, or for one scheduled time of a Scheduler's task.
 // No field changes after do has begun, so all goroutines of the call may read it. loop.go has its states.
 type call struct {
@@ -24,7 +93,7 @@ type call struct {
 	work func(context.Context, Run) error
 	opts Options
 
-	byHand, again bool          // the call is one of Now or Again; one of Again
+	byHand, again bool          // byHand: the call is for Now, Again or a Request; again: it is for Again
 	request       string        // the key of the Request that a call by hand serves; empty: none
 	schedule      Schedule      // nil if the call is by hand
 	planned       place         // of the record
@@ -44,7 +113,7 @@ type call struct {
 type environment interface {
 	// admit gets the first poll, and reports whether the call goes on.
 	admit(js jobState, final bool, spec *store.Entry) bool
-	// delay returns how much longer the call leaves the seat to other hosts, when it has been free for a time.
+	// delay returns how much longer the call leaves the seat to other hosts, given how long the seat has been free.
 	delay(p *poll, free time.Duration) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.
 	handOver() time.Duration
@@ -165,8 +234,8 @@ func logProblem(member tenure.Options, job string, err error) {
 	}
 }
 
-// trouble reports requests that are repeated. It is for the time without a member, which reports its
-// own.
+// trouble returns a function that reports the failures of a request that the call repeats. The requests
+// of a member do not need it, because the member reports them.
 func (c *call) trouble(request string) func(error) {
 	return troubleOf(c.opts.Member, c.job, request)
 }

@@ -18,11 +18,11 @@ type crontab struct {
 	// both: the day and the weekday must match, because one of them begins with "*". Otherwise one of
 	// the two is enough.
 	both bool
-	// steady: the minute or the hour begins with "*". When the clocks change, cron goes on in such a
-	// rhythm. Any other job runs exactly once: at once if its time is skipped, and not again if its
+	// wildcard: the minute or the hour begins with "*". When the clocks change, such a job keeps its
+	// interval. Any other job runs exactly once: at once if its time is skipped, and not again if its
 	// time is repeated.
-	steady bool
-	zone   *time.Location
+	wildcard bool
+	zone     *time.Location
 
 	text     string // with single spaces, and as cronfields.Normalize spells it
 	zoneName string // empty if other hosts cannot load the zone by a name
@@ -79,7 +79,7 @@ func parseCrontab(text string, zone *time.Location) (*crontab, error) {
 		c.weekdays |= 1 // Sunday is 0 and 7
 	}
 	star := func(i int) bool { return fields[i][0] == '*' }
-	c.both, c.steady = star(3) || star(5), star(1) || star(2)
+	c.both, c.wildcard = star(3) || star(5), star(1) || star(2)
 	if c.Next(from).IsZero() {
 		return nil, fmt.Errorf("%q %w", text, cronfields.ErrNoDay)
 	}
@@ -130,7 +130,11 @@ func (c *crontab) nextMinute(t time.Time) time.Time {
 func (c *crontab) on(day time.Time) bool {
 	date := c.days&(1<<day.Day()) != 0
 	weekday := c.weekdays&(1<<int(day.Weekday())) != 0
-	return c.months&(1<<int(day.Month())) != 0 && (date && weekday || !c.both && (date || weekday))
+	month := c.months&(1<<int(day.Month())) != 0
+	if c.both {
+		return month && date && weekday
+	}
+	return month && (date || weekday)
 }
 
 // firstAfter returns the first time of a day that is after t, or the zero time. The day is given as
@@ -143,7 +147,9 @@ func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
 	for hour := range 24 {
 		for minute := 0; minute < 60 && c.hours&(1<<hour) != 0; minute++ {
 			since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute
-			if left := midnight + since; c.minutes&(1<<minute) == 0 || left <= 0 && calm || left < -widestZone {
+			left := midnight + since
+			passed := left <= 0 && calm || left < -widestZone // no change of the clocks can bring it back
+			if c.minutes&(1<<minute) == 0 || passed {
 				continue
 			}
 			reading := day.Add(since)
@@ -170,12 +176,14 @@ func (c *crontab) moments(reading time.Time) (found []time.Time) {
 		begin, end := t.ZoneBounds()
 		at := reading.Add(-time.Duration(offset) * time.Second)
 		switch {
-		case at.Before(begin) && !c.steady && len(found) == 0:
+		case at.Before(begin) && !c.wildcard && len(found) == 0:
 			return []time.Time{begin} // the clocks skip it
 		case !at.Before(begin) && (end.IsZero() || at.Before(end)):
 			found = append(found, at)
 		}
-		if end.IsZero() || end.Sub(reading) > widestZone || len(found) > 0 && !c.steady {
+		lastOffset := end.IsZero() || end.Sub(reading) > widestZone // no later offset of the zone can have this reading
+		hasOnlyRun := len(found) > 0 && !c.wildcard
+		if lastOffset || hasOnlyRun {
 			return found
 		}
 		t = end

@@ -83,9 +83,9 @@ func TestCrontabFollowsTheClocks(t *testing.T) {
 				latest = time.Date(latest.Year(), latest.Month(), latest.Day(), latest.Hour(), latest.Minute(), 0, 0, time.UTC)
 				for ; now.Before(change.Add(26 * time.Hour)); now = now.Add(time.Minute) {
 					reading := time.Date(now.Year(), now.Month(), now.Day(), now.Hour(), now.Minute(), 0, 0, time.UTC)
-					runs := s.steady && matches(reading)
+					runs := s.wildcard && matches(reading)
 					for ; latest.Before(reading); latest = latest.Add(time.Minute) {
-						runs = runs || !s.steady && matches(latest.Add(time.Minute))
+						runs = runs || !s.wildcard && matches(latest.Add(time.Minute))
 					}
 					if runs != now.Equal(next) {
 						t.Fatalf("%q at %v: runs: %v, but the next time is %v", line, now, runs, next)

@@ -70,7 +70,8 @@ func (e every) String() string {
 // loadZone loads a zone by a name that means the same on every host.
 func loadZone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
-	if err != nil || name == "" || name == "Local" || name == "localtime" {
+	ambiguous := name == "" || name == "Local" || name == "localtime"
+	if err != nil || ambiguous {
 		return nil, fmt.Errorf("unknown time zone %q: want a name such as Europe/Berlin that this host knows", name)
 	}
 	return zone, nil
@@ -120,9 +121,13 @@ func sameTimes(a, b Schedule, now time.Time) bool {
 	x, y := asCrontab(a), asCrontab(b)
 	if x != nil && y != nil {
 		_, change := now.In(x.zone).ZoneBounds()
-		return x.minutes == y.minutes && x.hours == y.hours && x.months == y.months && x.dates() == y.dates() &&
-			slices.Equal(x.seconds, y.seconds) && slices.Equal(x.years, y.years) &&
-			sameZone(x.zone, y.zone, now) && (x.steady == y.steady || change.IsZero())
+		sameTimesOfDay := x.hours == y.hours && x.minutes == y.minutes && slices.Equal(x.seconds, y.seconds)
+		sameDays := x.months == y.months && x.dates() == y.dates() && slices.Equal(x.years, y.years)
+		if !sameTimesOfDay || !sameDays {
+			return false
+		}
+		sameWhenClocksChange := x.wildcard == y.wildcard || change.IsZero()
+		return sameWhenClocksChange && sameZone(x.zone, y.zone, now)
 	}
 	textA, _ := Describe(a)
 	textB, _ := Describe(b)

@@ -49,8 +49,8 @@ func (t *turn) forgottenRecord(ctx context.Context, js jobState) (r Record, ok b
 	return r, !deleted, err
 }
 
-// wasDeleted reports whether a commit between two revisions has deleted the record, as a host does whose
-// term has ended before the job began. If the store cannot show that commit, the run counts as begun.
+// wasDeleted reports whether a commit between two revisions has deleted the record. A host deletes it if its
+// term ends before the job begins. If the store cannot show that commit, the run counts as begun.
 func (t *turn) wasDeleted(ctx context.Context, after, upTo store.Revision) (bool, error) {
 	if after >= upTo {
 		return false, nil
@@ -58,7 +58,8 @@ func (t *turn) wasDeleted(ctx context.Context, after, upTo store.Revision) (bool
 	watching, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for changes, err := range t.st.Watch(watching, t.key(), after) {
-		if errors.Is(err, store.ErrCompacted) || err != nil && watching.Err() != nil {
+		timedOut := err != nil && watching.Err() != nil
+		if timedOut || errors.Is(err, store.ErrCompacted) {
 			break
 		}
 		if err != nil {

@@ -63,7 +63,11 @@ func (j Job) Failed() bool {
 		return !j.Retired
 	}
 	r := cmp.Or(j.LastEnded, j.Last)
-	return r != nil && !j.Retired && (j.RetryAt.IsZero() || r.ByHand) && (r.State == Failed || r.State == Lost)
+	if r == nil || j.Retired {
+		return false
+	}
+	awaitsRetry := !j.RetryAt.IsZero() && !r.ByHand
+	return r.isUnsuccessful() && !awaitsRetry
 }
 
 // Jobs asks the store for all jobs, in one request. They are sorted by name, and numbers in names as numbers. Errors:
@@ -170,7 +174,9 @@ func jobsIn(l *store.Listing) map[string]*jobKeys {
 	for _, e := range l.Entries {
 		key, isData := strings.CutPrefix(e.Key, protocol.DataPrefix)
 		parts := strings.SplitN(key, "/", 3)
-		if !isData || len(parts) < 3 || parts[1] == "" || parts[0]+"/" != protocol.JobRuns && parts[0]+"/" != protocol.JobNotes {
+		underJobs := parts[0]+"/" == protocol.JobRuns || parts[0]+"/" == protocol.JobNotes
+		namesJob := len(parts) == 3 && parts[1] != ""
+		if !isData || !underJobs || !namesJob {
 			continue
 		}
 		job := protocol.Unescape(parts[1])
@@ -226,7 +232,7 @@ func (k *jobKeys) unreadableSpec(why error) error {
 	return fmt.Errorf("%w: the schedule under the key %q cannot be read: %w", tenure.ErrCorrupt, protocol.DataPrefix+specKey(k.name), why)
 }
 
-// job judges the keys as of now.
+// job computes the state of the job at the time now.
 func (k *jobKeys) job(now time.Time) Job {
 	j := Job{Name: k.name, Schedule: k.spec.Text, Zone: k.spec.Zone, Paused: k.paused, Source: k.origin.Source, Replicas: k.replicas, Refused: k.refused}
 	if j.Retired = k.isRetired(); j.Retired {
@@ -248,7 +254,8 @@ func (k *jobKeys) job(now time.Time) Job {
 		if !r.ByHand {
 			j.RetryAt = r.marks.RetryAt
 		}
-		if run.scheduled && r.ByHand && j.Last != nil && r.At.Before(j.Last.At) {
+		repeated := run.scheduled && r.ByHand // by Again
+		if repeated && j.Last != nil && r.At.Before(j.Last.At) {
 			continue // the repetition of an older time says nothing about the newest one
 		}
 		if j.Last = &r; r.State != Running {
@@ -257,7 +264,8 @@ func (k *jobKeys) job(now time.Time) Job {
 	}
 	slices.SortStableFunc(j.Runs, func(a, b Record) int { return a.At.Compare(b.At) })
 	// A retry that is overdue will not come, for example because all hosts are dead.
-	if j.Retired || !j.Paused && now.Sub(j.RetryAt) >= maxAllowance && !j.heldUpByHand(now) {
+	retryOverdue := !j.Paused && now.Sub(j.RetryAt) >= maxAllowance && !j.heldUpByHand(now)
+	if j.Retired || retryOverdue {
 		j.RetryAt = time.Time{}
 	}
 	err := k.err
@@ -275,5 +283,10 @@ func (k *jobKeys) job(now time.Time) Job {
 // heldUpByHand reports whether a run by hand has kept the retry waiting until a moment ago.
 func (j Job) heldUpByHand(now time.Time) bool {
 	r := j.Last
-	return r != nil && r.ByHand && r.Began.Sub(j.RetryAt) < maxAllowance && (r.State == Running || now.Sub(r.Ended) < maxAllowance)
+	if r == nil || !r.ByHand {
+		return false
+	}
+	beganBeforeOverdue := r.Began.Sub(j.RetryAt) < maxAllowance
+	recent := r.State == Running || now.Sub(r.Ended) < maxAllowance
+	return beganBeforeOverdue && recent
 }

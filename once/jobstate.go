@@ -22,7 +22,7 @@ type jobState struct {
 	withdrawn          bool // the call's request is gone, and not because the call has taken it
 
 	scheduled, byHand, outputs []store.Entry // only from observeAll
-	guard                      *store.Entry  // only from observeAll, for a Scheduler
+	header                     *store.Entry  // only from observeAll, for a Scheduler
 	trimmed                    time.Time     // spec.Trimmed; only from observeAll
 }
 
@@ -33,7 +33,7 @@ func (c *call) list(ctx context.Context) (store.Listing, error) {
 		keys = append(keys, c.request)
 	}
 	if c.mayBegin != nil {
-		keys = append(keys, guardKey)
+		keys = append(keys, headerKey)
 	}
 	q := store.Query{
 		Keys:     keys,
@@ -57,7 +57,8 @@ func (c *call) awaitList(ctx context.Context, report func(error)) (l store.Listi
 // orders returns the orders with which operators keep this call from running the job: the pause, and then the drains.
 func (c *call) orders() []lostorder.Order {
 	orders := []lostorder.Order{lostorder.Pause("job", c.job), lostorder.Drain("member", c.opts.Member.ID)}
-	if (!c.byHand || c.request != "") && c.opts.Host != c.opts.Member.ID {
+	obeysHostDrain := !c.byHand || c.request != "" // Now and Again ignore it
+	if obeysHostDrain && c.opts.Host != c.opts.Member.ID {
 		orders = append(orders, lostorder.Drain("host", c.opts.Host))
 	}
 	return orders
@@ -80,7 +81,7 @@ func (p *progress) observe(l *store.Listing) (js jobState, err error) {
 	for _, key := range controls[1:] {
 		js.drain = cmp.Or(js.drain, l.Entry(key))
 	}
-	if e := l.Entry(p.key()); e != nil && !p.unplaced() {
+	if e := l.Entry(p.key()); e != nil && !p.awaitsRunByHand() {
 		js.entry = new(asData(*e))
 		if js.record, err = decode(p.job, *js.entry); err != nil {
 			return jobState{}, err
@@ -94,7 +95,7 @@ func (p *progress) observe(l *store.Listing) (js jobState, err error) {
 func (p *progress) observeAll(l *store.Listing) (jobState, error) {
 	js, err := p.observe(l)
 	js.scheduled, js.byHand, js.outputs = dataUnder(l, keysOf(p.job)), dataUnder(l, handKeys(p.job)), dataUnder(l, outputKeys(p.job))
-	js.guard = l.Entry(guardKey)
+	js.header = l.Entry(headerKey)
 	if e := p.specIn(l); e != nil {
 		recorded, _ := decodeSpec(e.Value) // the job runs without it
 		js.trimmed = recorded.Trimmed

@@ -25,7 +25,7 @@ import (
 //	             poll: the seat is out of reach; or the scheduler stops   withdrawing
 //	             poll: the record is final; or the campaign fails         ended
 //	inTurn       the turn ends: interrupted                               campaigning
-//	             the turn ends: barred                                    withdrawing
+//	             the turn ends: postponed                                 withdrawing
 //	             the turn ends: decided; or the context has ended         releasing
 //	withdrawing  the campaign ends                                        waiting
 //	releasing    the campaign ends                                        ended, with its result
@@ -171,7 +171,8 @@ func (l *loop) interest() interest {
 }
 
 func (l *loop) onPoll(p poll) {
-	if l.ctx.Err() != nil || l.state != starting && l.state != waiting && l.state != campaigning {
+	takesPolls := l.state == starting || l.state == waiting || l.state == campaigning
+	if l.ctx.Err() != nil || !takesPolls {
 		return
 	}
 	if l.state == waiting && p.err == nil && p.round < l.firstRound {
@@ -194,12 +195,12 @@ func (l *loop) onPoll(p poll) {
 	if l.slots != nil { // this poll decides anew
 		l.queueFor(nil)
 	}
-	// The store may not have acknowledged an end that this call has written without a reply. Only a turn can tell.
+	// If this call has written the end of its run and got no reply, the end can be visible but not durable. Only a turn can confirm it.
 	unconfirmed := l.pending != nil && js.record.Member == l.opts.Member.ID
 	switch {
 	case js.withdrawn:
 		l.end(errStopped)
-	case l.isRelieved(js):
+	case l.isTakenOver(js):
 		l.end(nil)
 	case l.isFinal(js) && !unconfirmed:
 		l.endWaiting(js.record, nil)
@@ -221,7 +222,8 @@ func (l *loop) needsCampaign(js jobState) bool {
 	if js.pause != nil && controlIn(js.pause).Move == "out" {
 		return true // members remember a move, in case the store forgets it
 	}
-	return !js.taken() && js.pause == nil && (js.drain == nil || l.pending != nil)
+	drained := js.drain != nil && l.pending == nil // a drained host must still record the end of its run
+	return !js.taken() && js.pause == nil && !drained
 }
 
 // campaignAfterDelay begins a campaign, or waits for a slot, if the delay is over. Otherwise it sets the timer.
@@ -278,7 +280,7 @@ func (l *loop) onStop() {
 func (l *loop) onTurnEnd(t turn) {
 	l.progress = t.progress
 	switch {
-	case t.result == barred:
+	case t.result == postponed:
 		l.withdraw()
 	case t.result == decided, l.ctx.Err() != nil:
 		l.enter(releasing)

@@ -2,6 +2,7 @@ package once
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -71,8 +72,8 @@ func (l *loop) awaitDead() {
 	})
 }
 
-// checkJob reads the job, and ends the call if the wait is in vain. After a failure, which is the error of the last
-// read, it retries.
+// checkJob reads the job, and ends the call if the wait is in vain. failure is the error of the previous read, or nil.
+// If it is not nil, checkJob repeats the read for up to outageTimeout.
 func (l *loop) checkJob(failure error) {
 	turns := l.turns
 	l.send(func(ctx context.Context, c *call) func() {
@@ -108,15 +109,15 @@ func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error)
 	}
 	switch {
 	case failover.DelayOf(err) != nil:
-		l.endWaiting(Record{}, fmt.Errorf("%w; %w", l.missedError(jobState{}), err))
+		l.endWaiting(Record{}, l.missedError(jobState{}, err))
 	case err != nil:
-		l.endWaiting(Record{}, fmt.Errorf("%w; the store does not answer: %w", l.missedError(jobState{}), err))
-	case l.isRelieved(js):
+		l.endWaiting(Record{}, l.missedError(jobState{}, fmt.Errorf("the store does not answer: %w", err)))
+	case l.isTakenOver(js):
 		l.end(nil)
 	case l.isFinal(js): // the poller has not shown it yet
 		l.endWaiting(js.record, nil)
 	case js.entry == nil && delay != nil:
-		l.endWaiting(js.record, fmt.Errorf("%w; %s", l.missedError(js), delay.Text("runs wait")))
+		l.endWaiting(js.record, l.missedError(js, errors.New(delay.Text("runs wait"))))
 	case js.entry == nil, js.drain != nil && js.seat == nil:
 		l.endWaiting(js.record, l.missedError(js))
 	default:

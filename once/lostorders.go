@@ -29,13 +29,13 @@ func withOrderWarnings(member tenure.Options, report func(job string, err error)
 	return member
 }
 
-// registerOrders tells the member which orders the replica obeys in a session. life is that of the guard.
-func (g *registrar) registerOrders(lease store.LeaseID, l *store.Listing, life string, tasks map[string]Task) {
-	emptied := func(guard *store.Entry) bool { return life != "" && guardOf(guard).Life != life }
+// registerOrders tells the member which orders the replica obeys in a session. epoch is that of the header.
+func (g *reconciler) registerOrders(lease store.LeaseID, l *store.Listing, epoch string, tasks map[string]Task) {
+	emptied := func(header *store.Entry) bool { return epoch != "" && headerOf(header).Epoch != epoch }
 	orders := []lostorder.Order{lostorder.Drain("host", g.opts.Host)}
 	for job := range tasks {
 		pause := lostorder.Pause("job", job)
-		pause.Witness, pause.Restored = guardKey, emptied // see restorations
+		pause.Witness, pause.Restored = headerKey, emptied // see restorations
 		orders = append(orders, pause)
 	}
 	memberapi.MemberOf(g.member).Obey(lease, ordersIn(l, orders))

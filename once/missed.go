@@ -45,15 +45,15 @@ func ClaimMissed(ctx context.Context, st store.Store, job string) (m Missed, err
 	return m, nil
 }
 
-// missMarks is the part of a spec that follows missed times. With a key of its own, it would outlast a retired job that an
-// earlier release deletes from a small store.
+// missMarks is the part of a spec that tracks missed times. It has no key of its own, because earlier releases would
+// leave that key behind when they delete a retired job from a small store.
 type missMarks struct {
 	LastMissed time.Time `json:"last_missed,omitzero"` // it outlasts the records that show the gap
 	Reported   time.Time `json:"reported,omitzero"`    // no host reports this time or an earlier one again
 	Reporter   string    `json:"reporter,omitempty"`   // the claim that has set Reported
 }
 
-// claim moves the marks of a job. Each commit requires the spec as it was read, so only one claim passes a time.
+// claim moves the marks of a job. Each commit requires the spec as it was read, so only one claim gets each time.
 type claim struct {
 	st      store.Store
 	reports bool      // without it, the claim leaves Reported to hosts that have a hook
@@ -80,7 +80,7 @@ func (c *claim) mark(p spec, now time.Time) time.Time {
 func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, error) {
 	j, p := k.job(now), k.spec
 	if c.id != "" && p.Reporter == c.id { // the reply was lost
-		return c.won(j, slices.DeleteFunc(c.sent, p.Reported.Before)), nil
+		return c.report(j, slices.DeleteFunc(c.sent, p.Reported.Before)), nil
 	}
 	s, unreadable := p.schedule()
 	if unreadable != nil || k.paused {
@@ -88,7 +88,8 @@ func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, er
 	}
 	fresh := slices.DeleteFunc(j.Missed, func(t time.Time) bool {
 		next := s.Next(t)
-		over := !next.IsZero() && now.Sub(next) >= minAllowance || k.hasRunFrom(t, now) || !t.After(c.givenUp)
+		nextHasPassed := !next.IsZero() && now.Sub(next) >= minAllowance
+		over := nextHasPassed || k.hasRunFrom(t, now) || !t.After(c.givenUp)
 		return !over || !t.After(c.mark(p, now))
 	})
 	if len(fresh) == 0 {
@@ -109,11 +110,11 @@ func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, er
 		return Missed{}, cmp.Or(err, store.ErrConflict)
 	}
 	k.spec = p
-	return c.won(j, fresh), nil
+	return c.report(j, fresh), nil
 }
 
-// won returns the report of the times that a commit has claimed.
-func (c *claim) won(j Job, missed []time.Time) Missed {
+// report returns the report of the times that a commit has claimed.
+func (c *claim) report(j Job, missed []time.Time) Missed {
 	if c.id, c.sent = "", nil; len(missed) == 0 {
 		return Missed{}
 	}
@@ -126,7 +127,8 @@ func (c *claim) won(j Job, missed []time.Time) Missed {
 	}
 	cause := cmp.Or(c.cause, "the hosts were down or drained, the job was paused, or the store was not available")
 	for _, r := range j.Runs {
-		if r.Began.Before(latest) && (r.State == Running || r.State != Lost && r.Ended.After(latest)) {
+		endedLater := r.State != Lost && r.Ended.After(latest)
+		if r.Began.Before(latest) && (r.State == Running || endedLater) {
 			cause = fmt.Sprintf("the run for %s on %s had not ended", stamp(r.At), cmp.Or(r.Host, r.Member))
 		}
 	}

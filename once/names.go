@@ -72,7 +72,7 @@ func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before m
 	ofName := func(t Task) []string { return []string{scoped(scope, t.Name), t.Name} }
 	sameDigest := func(t Task, job string) bool { return stored[job].origin.Digest == t.Source.Digest }
 
-	// A name that the user has chosen is not for another task.
+	// Tasks that the user has named come first, so that no other task takes their names.
 	c.assign(ofName, func(t Task, job string) bool { return t.Source.ID == "" && (scope == "" || c.inScope(t, job)) })
 	// The job with the same ID. Identical lines pair up by their digests, and then in order.
 	c.assign(ofID, func(t Task, job string) bool { return c.inScope(t, job) && sameDigest(t, job) })
@@ -98,7 +98,8 @@ func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before m
 			}
 			return []string{fmt.Sprintf("%s-%d", scoped(scope, t.Name), n+1)}
 		}, func(t Task, job string) bool {
-			return scope == "" || stored[job] == nil || stored[job].origin.Scope == "" || c.inScope(t, job)
+			unowned := stored[job] == nil || stored[job].origin.Scope == ""
+			return scope == "" || unowned || c.inScope(t, job)
 		})
 	}
 	return c.chosen
@@ -124,5 +125,8 @@ func (c *chooser) inScope(_ Task, job string) bool {
 // adoptable reports whether a job exists without a scope, and does the task's work as far as the store tells.
 func (c *chooser) adoptable(t Task, job string) bool {
 	k := c.stored[job]
-	return k != nil && k.origin.Scope == "" && (k.origin.Digest == "" || k.origin.Digest == t.Source.Digest)
+	if k == nil || k.origin.Scope != "" {
+		return false
+	}
+	return k.origin.Digest == "" || k.origin.Digest == t.Source.Digest
 }

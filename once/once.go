@@ -41,7 +41,7 @@ type ExitError struct {
 // Error names the exit code, and never the output.
 func (e *ExitError) Error() string { return fmt.Sprintf("exit code %d", e.Code) }
 
-// Run is what the function given to Do gets to know.
+// Run describes one run to the function that does the job.
 type Run struct {
 	At time.Time // the scheduled time, in UTC
 	// Term is the term in which the job runs. Give its token to the systems that the job writes to,
@@ -119,8 +119,8 @@ type Options struct {
 // host. But a start that comes less than 5 s before a scheduled time, and less than a tenth of the
 // interval, is for that time.
 //
-// The context of work ends when ctx ends, and when this process may no longer run the job. What work
-// returns afterwards does not count, and the run is lost. If work returns nil before that, the job is
+// The context of work ends when ctx ends, and when this process may no longer run the job. A result
+// that comes afterwards does not count, and the run is lost. If work returns nil before that, the job is
 // done. Any other result is a failure, except [ErrUnable] and [ErrLost]: with the latter, work says
 // itself that the run was lost.
 //

@@ -31,7 +31,7 @@ var errGroup = invalid("the name belongs to a group of shards; give the job anot
 type poller struct {
 	st         store.Store
 	heartbeat  time.Duration
-	gather     time.Duration // see width
+	gather     time.Duration // see batchSizes
 	shared     store.Query   // a part of every request
 	persistent bool          // it retries after all errors that may pass, also if no read has succeeded
 	report     func(error)
@@ -158,7 +158,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 	active := slices.DeleteFunc(slices.Collect(maps.Keys(interests)), func(s *subscription) bool {
 		return interests[s].paused || interests[s].queued && now.Sub(s.readAt) < queuedPause
 	})
-	for some := range slices.Chunk(active, widthOf(p.st).polls) {
+	for some := range slices.Chunk(active, batchSizesOf(p.st).polls) {
 		q := store.Query{Keys: slices.Clone(p.shared.Keys), Prefixes: p.shared.Prefixes}
 		for _, s := range some {
 			q.Keys = append(q.Keys, interests[s].record, protocol.SeatKey(s.job))
@@ -197,7 +197,8 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 func (p *poller) deliverError(ctx context.Context, interests map[*subscription]interest, round int, err error) (passing error) {
 	away := errclass.Of(err).Outage || ctx.Err() != nil
 	for s := range interests {
-		if errors.Is(err, store.ErrClosed) || !away && !s.served && !p.persistent {
+		retries := away || s.served || p.persistent
+		if errors.Is(err, store.ErrClosed) || !retries {
 			s.deliver(poll{round: round, err: err})
 		} else {
 			passing = err

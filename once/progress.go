@@ -1,6 +1,7 @@
 package once
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,11 +56,16 @@ type outcome struct {
 	undoes bool       // it restores the record from before a run that has done nothing
 }
 
-// unplaced reports whether the call is by hand, and has no record yet. The records of earlier runs do not count for it.
-func (p *progress) unplaced() bool { return p.byHand && !p.ran }
+// matches reports whether r is the record that the outcome writes.
+func (o *outcome) matches(r Record) bool {
+	return r.Token == o.token && r.State == o.record.State && r.marks.Closer == o.record.marks.Closer
+}
+
+// awaitsRunByHand reports whether the call is by hand, and has no record yet. The records of earlier runs do not count for it.
+func (p *progress) awaitsRunByHand() bool { return p.byHand && !p.ran }
 
 // awaitsRequest reports whether the call serves a request, and has not taken it yet.
-func (p *progress) awaitsRequest() bool { return p.request != "" && p.unplaced() }
+func (p *progress) awaitsRequest() bool { return p.request != "" && p.awaitsRunByHand() }
 
 // unrecordedError is the result of a call that cannot record its pending outcome.
 func (p *progress) unrecordedError(why error) error {
@@ -70,28 +76,54 @@ func (p *progress) unrecordedError(why error) error {
 	return err
 }
 
-// missedError returns ErrMissed, with the reasons that the call knows.
-func (p *progress) missedError(js jobState) error {
-	err := fmt.Errorf("%w for %s: not within %v", ErrMissed, stamp(p.at), p.limit.Round(time.Millisecond))
+// missedError returns ErrMissed, with the causes that the call knows, followed by more.
+func (p *progress) missedError(js jobState, more ...error) error {
+	err := &missedTimeError{err: fmt.Errorf("%w for %s: not within %v", ErrMissed, stamp(p.at), p.limit.Round(time.Millisecond))}
 	for _, e := range slices.Concat(js.scheduled, js.byHand) {
 		if r, unreadable := decode(p.job, e); unreadable == nil && r.State == Running && r.Token == modified(js.seat) {
-			err = fmt.Errorf("%w; the run for %s on %s has not ended", err, stamp(r.At), r.Member)
+			err.add(fmt.Errorf("the run for %s on %s has not ended", stamp(r.At), r.Member))
 		}
 	}
 	if p.crowded != nil {
-		err = fmt.Errorf("%w; %w", err, p.crowded)
+		err.add(p.crowded)
 	}
 	if js.drain != nil {
 		name := protocol.Unescape(strings.TrimPrefix(js.drain.Key, protocol.DrainPrefix))
-		err = fmt.Errorf("%w; %s is drained%s", err, name, controlIn(js.drain).Order)
+		err.add(fmt.Errorf("%s is drained%s", name, controlIn(js.drain).Order))
 	}
 	if js.pause != nil {
-		err = fmt.Errorf("%w; the election is paused%s", err, controlIn(js.pause).Order)
+		err.add(fmt.Errorf("the election is paused%s", controlIn(js.pause).Order))
+	}
+	for _, cause := range more {
+		err.add(cause)
 	}
 	if js.drain != nil || js.pause != nil {
 		return orderedError{err}
 	}
 	return err
+}
+
+// missedTimeError is an ErrMissed that keeps its causes apart, for Missed.Reason.
+type missedTimeError struct {
+	err    error // includes the causes
+	causes []string
+}
+
+func (e *missedTimeError) Error() string { return e.err.Error() }
+
+func (e *missedTimeError) Unwrap() error { return e.err }
+
+func (e *missedTimeError) add(cause error) {
+	e.err = fmt.Errorf("%w; %w", e.err, cause)
+	e.causes = append(e.causes, cause.Error())
+}
+
+// causeOfMiss returns why a time was missed, or "" if err does not say.
+func causeOfMiss(err error) string {
+	if missed, ok := errors.AsType[*missedTimeError](err); ok {
+		return strings.Join(missed.causes, "; ")
+	}
+	return ""
 }
 
 // orderedError is a missed time that an operator's pause or drain explains.

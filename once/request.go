@@ -55,7 +55,7 @@ func requestedJob(key string) string {
 	return protocol.Unescape(key[strings.LastIndexByte(key, '/')+1:])
 }
 
-// requester is the state of one Request. look sets the fields from run on.
+// requester is the state of one Request. poll sets run, placed and obstacle.
 type requester struct {
 	st       store.Store
 	job, key string
@@ -67,7 +67,7 @@ type requester struct {
 
 // place writes the request, and keeps it until the run has begun.
 func (q *requester) place(ctx context.Context) (err error) {
-	if err := q.look(ctx); err != nil || q.obstacle != nil {
+	if err := q.poll(ctx); err != nil || q.obstacle != nil {
 		return cmp.Or(err, q.obstacle)
 	}
 	granting, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -80,7 +80,8 @@ func (q *requester) place(ctx context.Context) (err error) {
 		leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTTL)
 		defer cancel()
 		_ = q.st.Revoke(leaving, lease.ID) // otherwise it ends by itself
-		if err != nil && q.look(leaving) == nil && q.run.State != "" && ctx.Err() == nil {
+		begunAnyway := err != nil && q.poll(leaving) == nil && q.run.State != ""
+		if begunAnyway && ctx.Err() == nil {
 			err = nil // a replica has taken it in the last moment
 		}
 	}()
@@ -102,7 +103,7 @@ func (q *requester) place(ctx context.Context) (err error) {
 			ctx, cancel := context.WithTimeout(ctx, requestTTL)
 			defer cancel()
 			renewed = time.Now()
-			_, _ = q.st.Renew(ctx, lease.ID) // the next look shows a loss
+			_, _ = q.st.Renew(ctx, lease.ID) // the next poll shows a loss
 		}
 		return false, q.obstacle
 	})
@@ -111,7 +112,7 @@ func (q *requester) place(ctx context.Context) (err error) {
 // await looks at the store until check ends the wait. It outlasts an outage.
 func (q *requester) await(ctx context.Context, check func(context.Context) (done bool, err error)) error {
 	for pauses := (retry.Backoff{Min: shortestPause, Max: time.Second}); ; {
-		if err := store.Await(ctx, q.look, nil); err != nil {
+		if err := store.Await(ctx, q.poll, nil); err != nil {
 			return err
 		}
 		if done, err := check(ctx); done || err != nil {
@@ -123,8 +124,8 @@ func (q *requester) await(ctx context.Context, check func(context.Context) (done
 	}
 }
 
-// look reads the request, its run, and the replicas.
-func (q *requester) look(ctx context.Context) error {
+// poll reads the request, its run, and the replicas.
+func (q *requester) poll(ctx context.Context) error {
 	l, err := listWithin(ctx, q.st, store.Query{
 		Keys:     []string{q.key, protocol.SeatKey(q.job), protocol.PauseKey(q.job)},
 		Prefixes: []string{protocol.DataPrefix + notesOf(q.job), peersPrefix, protocol.DrainPrefix},

@@ -24,9 +24,9 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	if t.byHand && t.ran {
 		return fmt.Errorf("%w, and somebody has deleted its record", ErrLost)
 	}
-	if js.drain != nil || t.stop.Err() != nil || t.mayBegin != nil && !t.mayBegin(js, t.term.Token()) {
-		t.result = barred
-		return nil //nolint:nilerr // the result tells the loop
+	if !t.mayRun(js) {
+		t.result = postponed
+		return nil
 	}
 	r := Record{At: t.at, State: Running, Member: t.opts.Member.ID, Token: t.term.Token(), Began: t.now(), Host: t.opts.Host, ByHand: t.byHand, Tries: t.nextTry(before)}
 	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Closer: before.marks.Closer, Request: requestID(t.request)}
@@ -46,7 +46,9 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	}
 	r.Ended = t.now()
 	var output string
-	switch cutOff, hooked := ctx.Err() != nil && !control.Complete && !control.Abandoned, t.opts.Finished != nil; {
+	cutOff := ctx.Err() != nil && !control.Complete && !control.Abandoned
+	hooked := t.opts.Finished != nil
+	switch {
 	case cutOff && errors.Is(err, ErrUnable):
 		t.pending = &outcome{token: r.Token, record: Record{At: r.At}, err: err, undoes: true}
 		if js.entry != nil {
@@ -77,6 +79,14 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 		t.pending.notes = append(trim(js.outputs, t.outputKey(), keptOutputs), store.Put(protocol.DataPrefix+t.outputKey(), []byte(output), store.NoLease))
 	}
 	return t.recordOutcome(ctx, begun)
+}
+
+// mayRun reports whether this host may begin a run now. A drain, a stop or its scheduler can forbid that.
+func (t *turn) mayRun(js jobState) bool {
+	if js.drain != nil || t.stop.Err() != nil {
+		return false
+	}
+	return t.mayBegin == nil || t.mayBegin(js, t.term.Token())
 }
 
 // show writes a note into the record of a run that goes on, and returns the record's entry. If the reply is lost, the write of
@@ -136,7 +146,9 @@ func (t *turn) callWork(ctx context.Context, r *Record) error {
 	}
 	control := runctl.In(ctx)
 	r.marks.Final = control.Abandoned
-	if r.TimedOut = control.Abandoned || !control.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout); r.TimedOut {
+	reachedLimit := !control.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout)
+	r.TimedOut = control.Abandoned || reachedLimit
+	if r.TimedOut {
 		exit, ok := errors.AsType[*ExitError](err)
 		if err = fmt.Errorf("%w of %v", ErrTimeout, t.opts.Timeout); ok {
 			err = fmt.Errorf("%w: %w", err, exit)

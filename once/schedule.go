@@ -54,7 +54,7 @@ func timeOfStart(s Schedule, now time.Time) (at, next time.Time, err error) {
 	return at, next, nil
 }
 
-// errNoTimeYet comes with the next time of a schedule. A start is for no time then, but a scheduler can wait.
+// errNoTimeYet means that a schedule has no past time. Do fails with it, but a scheduler can wait for the next time.
 var errNoTimeYet = errors.New("schedule whose years have no time in the recent past; correct them, or this host's clock")
 
 // latestTime returns the last scheduled time that is not after now, and the one after it.

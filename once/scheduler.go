@@ -73,7 +73,7 @@ type SchedulerOptions struct {
 
 // Scheduler runs many jobs at their scheduled times. Give the same tasks to a scheduler in each replica of
 // a program: each job then runs once for each time, on one of them. All jobs share one session, and the
-// replicas share out the jobs. The package documentation has the details. All methods may be called from
+// replicas share out the jobs. The example of the package shows its use. All methods may be called from
 // many goroutines.
 type Scheduler struct {
 	st   store.Store
@@ -81,11 +81,11 @@ type Scheduler struct {
 
 	refusals chan struct{} // signals a call of Refuse
 
-	mu      sync.Mutex
-	tasks   []Task             // nil before the first Set
-	outdate context.CancelFunc // ends the context of the last taskSet
-	running bool
-	refused string
+	mu         sync.Mutex
+	tasks      []Task             // nil before the first Set
+	invalidate context.CancelFunc // ends the context of the last taskSet
+	running    bool
+	refused    string
 }
 
 // maxScope is the longest scope, in bytes.
@@ -112,7 +112,7 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}
-	return &Scheduler{st: st, opts: opts, outdate: func() {}, refusals: make(chan struct{}, 1)}, nil
+	return &Scheduler{st: st, opts: opts, invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
 }
 
 // Set replaces all tasks, before or during Run. Running jobs go on, also those that are not in tasks. Times
@@ -136,7 +136,7 @@ func (s *Scheduler) Set(tasks []Task) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tasks, s.refused = tasks, ""
-	s.outdate()
+	s.invalidate()
 	return nil
 }
 
@@ -210,7 +210,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	helpers.Go(func() { r.watchJobs(stop) })
 	helpers.Go(func() { r.watchOrders(stop) })
 	helpers.Go(func() {
-		if err := r.attend(stop); stop.Err() == nil {
+		if err := r.reconcileLoop(stop); stop.Err() == nil {
 			fatal = err
 			fail(err)
 		}
@@ -248,6 +248,6 @@ func (s *Scheduler) currentTasks(stop context.Context) *taskSet {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	set.tasks = s.tasks
-	set.valid, s.outdate = context.WithCancel(stop)
+	set.valid, s.invalidate = context.WithCancel(stop)
 	return set
 }

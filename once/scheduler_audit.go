@@ -2,9 +2,7 @@ package once
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,19 +16,19 @@ import (
 //
 //	state    event                                                              next state
 //	-------  -----------------------------------------------------------------  ----------
-//	any      a duty ends without a record; a time gets no duty; a task is new   doubted
-//	doubted  a look finds a run or a mark at or after the doubted time          clear
-//	doubted  the task is gone, or the store refuses the marks for good          clear
+//	any      a time ends without a record, or gets no trigger; a task is new    suspect
+//	suspect  a read finds a run or a mark at or after the suspect time          clear
+//	suspect  the task is gone, or the store refuses the marks for good          clear
 //
-// Each doubted job has one goroutine, so a replica's reports for a job do not overlap.
+// Each suspect job has one goroutine, so a replica's reports for a job do not overlap.
 type audits struct {
-	mu     sync.Mutex
-	tasks  map[string]Task // of the last roster
-	doubts map[string]doubt
+	mu         sync.Mutex
+	tasks      map[string]Task // of the last roster
+	suspicions map[string]suspicion
 }
 
-// doubt says that a job may have missed times up to at.
-type doubt struct {
+// suspicion says that a job may have missed times up to at.
+type suspicion struct {
 	at      time.Time
 	givenUp bool // this replica will not run the job for at
 	cause   string
@@ -42,53 +40,49 @@ func (a *audits) setTasks(tasks map[string]Task) {
 	a.tasks = tasks
 }
 
-func (a *audits) get(job string) (t Task, d doubt, ok bool) {
+func (a *audits) get(job string) (t Task, d suspicion, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t, ok = a.tasks[job]
-	return t, a.doubts[job], ok
+	return t, a.suspicions[job], ok
 }
 
-// end clears a job, unless another doubt has followed d.
-func (a *audits) end(job string, d doubt) bool {
+// end clears a job, unless another suspicion has followed d.
+func (a *audits) end(job string, d suspicion) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.doubts[job] != d {
+	if a.suspicions[job] != d {
 		return false
 	}
-	delete(a.doubts, job)
+	delete(a.suspicions, job)
 	return true
 }
 
-// givenUp returns the doubt about a time whose duty has ended with err, and without a record.
-func givenUp(at time.Time, err error) doubt {
-	d := doubt{at: at, givenUp: true}
-	if errors.Is(err, ErrMissed) {
-		_, d.cause, _ = strings.Cut(err.Error(), "; ") // see missedError
-	}
-	return d
+// givenUp returns the suspicion about a time whose trigger has ended with err, and without a record.
+func givenUp(at time.Time, err error) suspicion {
+	return suspicion{at: at, givenUp: true, cause: causeOfMiss(err)}
 }
 
 // suspect begins or prolongs the audit of a job.
-func (r *replica) suspect(job string, d doubt) {
+func (r *replica) suspect(job string, d suspicion) {
 	a := &r.audits
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	old, running := a.doubts[job]
+	old, running := a.suspicions[job]
 	if !d.at.Before(old.at) {
-		a.doubts[job] = d
+		a.suspicions[job] = d
 	}
 	if !running {
 		r.calls.Go(func() { r.audit(job) })
 	}
 }
 
-// audit looks at a job until its doubt is settled, or the scheduler stops.
+// audit looks at a job until its suspicion is resolved, or the scheduler stops.
 func (r *replica) audit(job string) {
 	a := auditor{r: r, job: job, claim: claim{st: r.st}}
 	for pause := minAllowance; retry.Sleep(r.stop, pause); {
 		t, d, ok := r.audits.get(job)
-		if ok && !a.settle(t, d) {
+		if ok && !a.check(t, d) {
 			pause = min(2*pause, allowance(t.Schedule, d.at))
 		} else if r.audits.end(job, d) {
 			return
@@ -101,12 +95,12 @@ type auditor struct {
 	claim
 	r         *replica
 	job       string
-	idleSince time.Time // since then, each look has found that the job could run
+	idleSince time.Time // since then, each read has found that the job could run
 }
 
-// settle looks at the job once, and calls its hook. It reports whether d needs no further look.
-func (a *auditor) settle(t Task, d doubt) bool {
-	m, settled, err := a.look(t, d)
+// check looks at the job once, and calls its hook. It reports whether d needs no further read.
+func (a *auditor) check(t Task, d suspicion) bool {
+	m, resolved, err := a.read(t, d)
 	if errclass.Of(err).Rejected {
 		a.r.warn(a.job, fmt.Errorf("missed times are not reported: %w", err))
 		return true
@@ -116,7 +110,7 @@ func (a *auditor) settle(t Task, d doubt) bool {
 		return false
 	}
 	if len(m.Times) == 0 || t.Missed == nil {
-		return settled
+		return resolved
 	}
 	if err := panics.Catch[tenure.PanicError](func() error {
 		t.Missed(context.WithoutCancel(a.r.stop), m)
@@ -124,14 +118,14 @@ func (a *auditor) settle(t Task, d doubt) bool {
 	}); err != nil {
 		a.r.warn(a.job, fmt.Errorf("the function Missed has failed: %w", err))
 	}
-	return settled
+	return resolved
 }
 
-func (a *auditor) look(t Task, d doubt) (m Missed, settled bool, err error) {
+func (a *auditor) read(t Task, d suspicion) (m Missed, resolved bool, err error) {
 	r := a.r
 	select {
-	case r.looks <- struct{}{}:
-		defer func() { <-r.looks }()
+	case r.auditReads <- struct{}{}:
+		defer func() { <-r.auditReads }()
 	case <-r.stop.Done():
 		return m, false, r.stop.Err()
 	}
@@ -145,12 +139,15 @@ func (a *auditor) look(t Task, d doubt) (m Missed, settled bool, err error) {
 	} else if a.idleSince.IsZero() {
 		a.idleSince = time.Now()
 	}
-	// A replica that has started earlier may still wait for the time. It would have taken a seat that was free for so long.
-	deserted := !a.idleSince.IsZero() && time.Since(a.idleSince) > r.poller.heartbeat+maxRank*stepIn
-	if d.givenUp && (deserted || t.WaitTimeout > 0 && now.Sub(d.at) > t.WaitTimeout) {
+	// A replica that has started earlier may still wait for the time. But if the seat stays free for this long, none does.
+	unclaimed := !a.idleSince.IsZero() && time.Since(a.idleSince) > r.poller.heartbeat+maxRank*takeoverDelay
+	waitIsOver := t.WaitTimeout > 0 && now.Sub(d.at) > t.WaitTimeout
+	if d.givenUp && (unclaimed || waitIsOver) {
 		a.givenUp = d.at
 	}
 	a.reports, a.cause = t.Missed != nil, d.cause
 	m, err = a.take(context.WithoutCancel(r.stop), k, now) // a stop must not lose a claimed report
-	return m, !k.paused && (k.hasRunFrom(d.at, now) || !d.at.After(later(k.spec.Since, a.mark(k.spec, now)))), err
+	handledUpTo := later(k.spec.Since, a.mark(k.spec, now))
+	handled := k.hasRunFrom(d.at, now) || !d.at.After(handledUpTo)
+	return m, handled && !k.paused, err
 }

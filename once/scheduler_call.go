@@ -17,35 +17,35 @@ import (
 )
 
 const (
-	// stepIn is how long a replica leaves a free seat to each replica that comes before it, and maxRank is
+	// takeoverDelay is how long a replica leaves a free seat to each replica that comes before it, and maxRank is
 	// the most replicas for which it waits.
-	stepIn, maxRank = 2 * time.Second, 3
-	// longestStart is how long a campaign counts against width.starts. One that is stuck must not keep other
+	takeoverDelay, maxRank = 2 * time.Second, 3
+	// longestStart is how long a campaign counts against batchSizes.starts. One that is stuck must not keep other
 	// jobs from beginning.
 	longestStart = time.Second
 )
 
-// duty is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each roster.
-type duty struct {
+// trigger is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each roster.
+type trigger struct {
 	job     string
-	at, now time.Time // now is when the duty began
+	at, now time.Time // now is when the trigger began
 	request string    // the key; empty for a scheduled time
-	follows bool      // the duty only closes the requested run that began at this time, if that is lost
+	follows bool      // the trigger only closes the requested run that began at this time, if that is lost
 
 	recent  bool // the time is less than lateStart ago
-	seen    bool // this replica has had a duty for the time
-	first   bool // this replica has had no duty for the job
-	wanted  bool // the replica sees to the time; if it is late, admit decides
+	seen    bool // this replica has had a trigger for the time
+	first   bool // this replica has had no trigger for the job
+	wanted  bool // the replica handles the time; if it is late, admit decides
 	skipped bool // admit has decided against it
-	owed    bool // the replica has come late to a time that the job had, and that has no record
+	overdue bool // the job was due at this time and has no record, and the replica has come late
 	aborted bool // the grace has ended
 }
 
-func (d *duty) isScheduled() bool { return d.request == "" && !d.follows }
+func (d *trigger) isScheduled() bool { return d.request == "" && !d.follows }
 
 // taskCall is the environment of a Scheduler's call, which shares the poller and the member with other calls.
 type taskCall struct {
-	*duty
+	*trigger
 	r       *replica
 	c       *call
 	catchUp bool
@@ -55,12 +55,12 @@ type taskCall struct {
 	release  func() // ends the present start
 }
 
-// start sees to a duty on another goroutine, and reports its result.
-func (r *replica) start(ctx context.Context, ro *roster, d duty) {
+// start handles a trigger on another goroutine, and reports its result.
+func (r *replica) start(ctx context.Context, ro *roster, d trigger) {
 	called := time.Now()
 	r.calls.Go(func() {
 		var p progress
-		err := r.pursue(ctx, ro, &d, &p, called)
+		err := r.runTrigger(ctx, ro, &d, &p, called)
 		ranHere := p.last.Member == r.opts.Member.ID
 		stopped := errors.Is(err, errStopped) || d.aborted
 		if errors.Is(err, errStopped) && ranHere {
@@ -74,7 +74,8 @@ func (r *replica) start(ctx context.Context, ro *roster, d duty) {
 		if d.wanted && (ranHere || !stopped) {
 			r.reportEnd(d.job, p.last, err)
 		}
-		if d.isScheduled() && !d.seen && p.last.State == "" && (d.owed || !stopped) {
+		gotNoRun := d.isScheduled() && !d.seen && p.last.State == ""
+		if gotNoRun && (d.overdue || !stopped) {
 			r.suspect(d.job, givenUp(d.at, err))
 		}
 		p.finish(ctx)
@@ -91,19 +92,24 @@ func (r *replica) reportEnd(job string, last Record, err error) {
 	}
 }
 
-// pursue does the calls of a duty. Each one goes on with the progress of the one before.
-func (r *replica) pursue(ctx context.Context, ro *roster, d *duty, p *progress, called time.Time) error {
+// runTrigger does the calls of a trigger. Each one goes on with the progress of the one before.
+func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *progress, called time.Time) error {
 	for again := false; ; again = true {
 		t, ok := ro.tasks[d.job]
+		if !ok {
+			return errStopped
+		}
+		// After a Set, a time whose run has not begun stays only if the new schedule has it.
 		begun := p.seen.revision != 0
-		if !ok || again && !begun && d.isScheduled() && !hasTime(t.Schedule, d.at.In(d.now.Location())) {
+		mustFitSchedule := again && !begun && d.isScheduled()
+		if mustFitSchedule && !hasTime(t.Schedule, d.at.In(d.now.Location())) {
 			return errStopped
 		}
 		c, err := r.newCall(d.job, t)
 		if err != nil {
 			return withJob(d.job, err)
 		}
-		tc := &taskCall{duty: d, r: r, c: c, catchUp: t.CatchUp, reports: t.Missed != nil}
+		tc := &taskCall{trigger: d, r: r, c: c, catchUp: t.CatchUp, reports: t.Missed != nil}
 		tc.register = func(spec *store.Entry, lookBack store.Revision) {
 			r.calls.Go(func() { r.register(ctx, ro, c, spec, lookBack) })
 		}
@@ -120,10 +126,12 @@ func (r *replica) pursue(ctx context.Context, ro *roster, d *duty, p *progress, 
 		graced, release := r.withGrace(ctx, cmp.Or(t.Grace, r.opts.Grace))
 		err = p.do(graced)
 		d.aborted = graced.Err() != nil
-		if release(); !errors.Is(err, errStopped) || d.skipped || ro.valid.Err() == nil {
+		release()
+		needsNextRoster := errors.Is(err, errStopped) && !d.skipped && ro.valid.Err() != nil
+		if !needsNextRoster {
 			return err
 		}
-		var late <-chan time.Time // duties must not pile up while the store is away
+		var late <-chan time.Time // triggers must not pile up while the store is away
 		if p.seen.revision == 0 && c.limit != 0 {
 			late = time.After(c.limit - time.Since(called))
 		}
@@ -154,7 +162,7 @@ func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context
 	}
 }
 
-// register records the schedule of a call. Unless lookBack is 0, it also starts a duty for the job's last run as of
+// register records the schedule of a call. Unless lookBack is 0, it also starts a trigger for the job's last run as of
 // that revision, if the run is unfinished. A run can outlast later times.
 func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store.Entry, lookBack store.Revision) {
 	select {
@@ -185,8 +193,10 @@ func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store
 	// The call may have begun its own run meanwhile.
 	earlier := slices.DeleteFunc(dataUnder(&l, keysOf(c.job)), func(e store.Entry) bool { return e.Created > lookBack })
 	for _, e := range last(earlier, 1) {
-		if run, err := decode(c.job, e); err == nil && run.isUnfinished() && !run.ByHand && !run.At.Equal(c.planned.at) && run.At.Before(r.opts.Clock()) {
-			r.start(ctx, ro, duty{job: c.job, at: run.At, now: r.opts.Clock()})
+		run, err := decode(c.job, e)
+		resumable := err == nil && run.isUnfinished() && !run.ByHand
+		if resumable && !run.At.Equal(c.planned.at) && run.At.Before(r.opts.Clock()) {
+			r.start(ctx, ro, trigger{job: c.job, at: run.At, now: r.opts.Clock()})
 		}
 	}
 }
@@ -201,9 +211,11 @@ func (tc *taskCall) admit(js jobState, final bool, spec *store.Entry) bool {
 			lookBack = js.revision
 		}
 		tc.register(spec, lookBack)
-		tc.owed = !tc.wanted && js.entry == nil && tc.scheduledThen(spec)
-		if tc.first && spec != nil && (tc.reports || js.entry == nil && tc.scheduledThen(spec)) { // times may have passed without a replica
-			tc.r.suspect(tc.job, doubt{at: tc.at})
+		lacksRun := func() bool { return js.entry == nil && tc.scheduledThen(spec) }
+		tc.overdue = !tc.wanted && lacksRun()
+		joinsKnownJob := tc.first && spec != nil // times may have passed without a replica
+		if joinsKnownJob && (tc.reports || lacksRun()) {
+			tc.r.suspect(tc.job, suspicion{at: tc.at})
 		}
 	}
 	switch tc.first = false; {
@@ -227,7 +239,7 @@ func (tc *taskCall) scheduledThen(e *store.Entry) bool {
 }
 
 func (tc *taskCall) delay(p *poll, free time.Duration) time.Duration {
-	step := stepIn
+	step := takeoverDelay
 	if tc.c.limit != 0 {
 		step = min(step, tc.c.limit/(2*maxRank))
 	}
@@ -238,7 +250,7 @@ func (tc *taskCall) handOver() time.Duration {
 	if tc.r.alone.Load() {
 		return 0
 	}
-	return tc.r.poller.heartbeat + maxRank*stepIn + time.Second
+	return tc.r.poller.heartbeat + maxRank*takeoverDelay + time.Second
 }
 
 func (tc *taskCall) runBegun() { tc.release() }

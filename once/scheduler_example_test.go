@@ -11,7 +11,7 @@ import (
 )
 
 // Every replica of a program runs a scheduler with the same tasks.
-func ExampleScheduler() {
+func Example() {
 	st := memstore.New() // a real program opens a store that all replicas reach
 	defer st.Close()
 	ctx, stop := context.WithCancel(context.Background())

@@ -37,8 +37,8 @@ func (t *readTrouble) report(err error) {
 	}
 }
 
-// warnOfPassedTimes reports the times before that of d that have passed while the task waited for its name. They get no duty.
-func (k *timekeeper) warnOfPassedTimes(d duty) {
+// warnOfPassedTimes reports the times before that of d that have passed while the task waited for its name. They get no trigger.
+func (k *timekeeper) warnOfPassedTimes(d trigger) {
 	first := k.roster.tasks[d.job].Schedule.Next(d.now.Add(-k.roster.waited))
 	if !first.IsZero() && first.Before(d.at) {
 		k.warn(d.job, withJob(d.job, fmt.Errorf("%w on this host for its times from %s and before %s: it has waited %v for the store",

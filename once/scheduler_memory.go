@@ -17,28 +17,36 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// guard is the value under guardKey. Nothing deletes that key, so another life means that the store was emptied.
-type guard struct {
-	Life     string `json:"life"`
-	Restored []byte `json:"restored,omitempty"` // a jobHash for each job that a replica has restored in this life
+// The header key has a random epoch. A scheduler remembers the pause and the last ended run of each job. When it finds
+// another epoch, it writes both again, and begins no run in a term from before that. The header lists the restored jobs, so
+// only the first scheduler restores a job. A backup has the same epoch, so a pause since the backup stays lost.
+//
+// No host writes a drain again. A scheduler, or a call that waits, warns once of each pause and drain that stays lost: in Warn, and
+// in the Logger and the Trace of its member. A call that begins after the loss knows of no order.
+
+// header is the value under headerKey, which all jobs share. Its epoch is a random ID. Nothing deletes the key, so
+// another epoch means that the store was emptied.
+type header struct {
+	Epoch    string `json:"life"`
+	Restored []byte `json:"restored,omitempty"` // a jobHash for each job that a replica has restored in this epoch
 
 	cond store.Cond // holds while no other replica commits
 }
 
-// guardOf decodes the guard. Without one, e is nil and the life is empty.
-func guardOf(e *store.Entry) (g guard) {
+// headerOf decodes the header. Without one, e is nil and the epoch is empty.
+func headerOf(e *store.Entry) (g header) {
 	if e == nil {
-		return guard{cond: store.Absent(guardKey)}
+		return header{cond: store.Absent(headerKey)}
 	}
 	_ = json.Unmarshal(e.Value, &g) // the next commit replaces a value that cannot be read
-	g.cond = store.ModifiedAt(guardKey, e.Modified)
+	g.cond = store.ModifiedAt(headerKey, e.Modified)
 	return g
 }
 
-// after returns the guard that a commit of changes writes.
-func (g guard) after(changes []change) guard {
-	if g.Life == "" {
-		g.Life = rand.Text()[:10]
+// after returns the header that a commit of changes writes.
+func (g header) after(changes []change) header {
+	if g.Epoch == "" {
+		g.Epoch = rand.Text()[:10]
 	}
 	for _, c := range changes {
 		if h := hashJob(c.job); c.restores {
@@ -48,22 +56,22 @@ func (g guard) after(changes []change) guard {
 	return g
 }
 
-func (g guard) hasRestored(job string) bool {
+func (g header) hasRestored(job string) bool {
 	h := hashJob(job)
 	return slices.ContainsFunc(slices.Collect(slices.Chunk(g.Restored, len(h))), func(b []byte) bool { return slices.Equal(b, h[:]) })
 }
 
 // memory has the last ended run of each job, as a replica's watch has shown it.
 type memory struct {
-	mu   sync.Mutex
-	life string
-	last map[string]rememberedRun
+	mu    sync.Mutex
+	epoch string
+	last  map[string]rememberedRun
 }
 
 type rememberedRun struct {
 	store.Entry
 	token tenure.Token
-	life  string // in which the store had it
+	epoch string // in which the store had it
 }
 
 // recordIn returns the job of a key under keysOf or handKeys.
@@ -76,18 +84,18 @@ func recordIn(key string) (job string, ok bool) {
 	return job, strings.HasPrefix(key, protocol.DataPrefix+keysOf(job)) || strings.HasPrefix(key, protocol.DataPrefix+handKeys(job))
 }
 
-// noteLife takes the guard from a batch of events. It comes before noteRun, so that a loss does not count as a deletion.
-func (m *memory) noteLife(events []store.Event) {
-	i := slices.IndexFunc(events, func(ev store.Event) bool { return ev.Entry.Key == guardKey })
+// noteEpoch takes the header from a batch of events. It comes before noteRun, so that a loss does not count as a deletion.
+func (m *memory) noteEpoch(events []store.Event) {
+	i := slices.IndexFunc(events, func(ev store.Event) bool { return ev.Entry.Key == headerKey })
 	if i < 0 {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.life = guardOf(&events[i].Entry).Life
+	m.epoch = headerOf(&events[i].Entry).Epoch
 	for job, run := range m.last {
-		if run.life == "" { // it is older than the guard
-			run.life = m.life
+		if run.epoch == "" { // it is older than the header
+			run.epoch = m.epoch
 			m.last[job] = run
 		}
 	}
@@ -98,29 +106,30 @@ func (m *memory) noteRun(job string, e store.Entry, r Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch old, ended := m.last[job], r.State != "" && r.State != Running; {
-	case ended && (old.life != m.life || r.Token >= old.token):
-		m.last[job] = rememberedRun{e, r.Token, m.life}
-	case old.Key == e.Key && old.life == m.life: // the calls for a time remember its running record
+	case ended && (old.epoch != m.epoch || r.Token >= old.token):
+		m.last[job] = rememberedRun{e, r.Token, m.epoch}
+	case old.Key == e.Key && old.epoch == m.epoch: // the calls for a time remember its running record
 		delete(m.last, job)
 	}
 }
 
-func (m *memory) lastRun(job, life string) (store.Entry, bool) {
+func (m *memory) lastRun(job, epoch string) (store.Entry, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.last[job].Entry, m.last[job].life == life
+	return m.last[job].Entry, m.last[job].epoch == epoch
 }
 
-// settlement is the life of the store for which a replica has restored its jobs, and the revision by which it had.
-type settlement struct {
-	life     string
+// restorePoint says in which epoch of the store a replica has restored its jobs, and at which revision it had finished.
+type restorePoint struct {
+	epoch    string
 	revision store.Revision
 }
 
-// mayBegin reports whether a run may begin in a term. One from before the restoration may have passed a lost pause.
+// mayBegin reports whether a run may begin in a term. The term must be newer than the restoration. An older
+// one may have begun only because the store had lost a pause.
 func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
-	s := r.settled.Load()
-	if guardOf(js.guard).Life != s.life {
+	s := r.restored.Load()
+	if headerOf(js.header).Epoch != s.epoch {
 		signal(r.changed)
 		return false
 	}
@@ -143,9 +152,9 @@ func (r *replica) watchOrders(ctx context.Context) {
 	}
 }
 
-// restorations returns the changes that bring back the pauses and last runs of an earlier life. Only the first replica
+// restorations returns the changes that bring back the pauses and last runs of an earlier epoch. Only the first replica
 // restores a job, so a late one undoes no order that has come since.
-func (g *registrar) restorations(ctx context.Context, now guard, life string, tasks map[string]Task) (changes []change, err error) {
+func (g *reconciler) restorations(ctx context.Context, now header, epoch string, tasks map[string]Task) (changes []change, err error) {
 	l, err := listWithin(ctx, g.st, store.Prefix(protocol.DataPrefix+protocol.JobRuns, protocol.DataPrefix+protocol.JobNotes, protocol.PausePrefix))
 	if err != nil {
 		return nil, err
@@ -161,16 +170,16 @@ func (g *registrar) restorations(ctx context.Context, now guard, life string, ta
 			restore(*pause)
 		}
 		if now.hasRestored(job) {
-			if c.ops != nil && g.isNews(job, "unpaused "+life) {
+			if c.ops != nil && g.firstWarning(job, "unpaused "+epoch) {
 				memberapi.MemberOf(g.member).OrderLost(lostorder.Pause("job", job))
 			}
 			continue
 		}
 		if c.ops != nil {
-			g.warnOnce(job, "paused "+life, errors.New("the store has lost its data, so this host restores the pause of the job; "+
+			g.warnOnce(job, "paused "+epoch, errors.New("the store has lost its data, so this host restores the pause of the job; "+
 				"a host that has started since the loss may have run the job"))
 		}
-		if run, ok := g.memory.lastRun(job, life); ok {
+		if run, ok := g.memory.lastRun(job, epoch); ok {
 			restore(run)
 		}
 		changes = append(changes, c)

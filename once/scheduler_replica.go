@@ -18,8 +18,21 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// maxLooks is how many audits of a scheduler read the store at a time.
-const maxLooks = 2
+// A Scheduler starts a call for each time of each task. Its calls share one member, and their reads share
+// requests. At most 64 campaign at a time (fewer in a store below 512 KiB), unless a campaign takes more than a second.
+// In a small store they take each step together, so that their commits share a write.
+//
+// Each scheduler announces itself with a key on its lease, until it stops. A hash of the job and the member
+// puts the schedulers that are not drained in an order. The first one campaigns at once, and each further one
+// when the seat has been free for 2 s more. So the others step in for a scheduler that is slow or cut
+// off. They watch the keys, and step in at once when a lease is revoked. The order only saves
+// requests: the election decides who runs.
+//
+// scheduler_time.go chooses the times to run, scheduler_roster.go names and retires jobs, and scheduler_memory.go restores
+// an emptied store.
+
+// maxAuditReads is how many audits of a scheduler read the store at a time.
+const maxAuditReads = 2
 
 // replica is a Scheduler during one call of Run.
 type replica struct {
@@ -32,22 +45,22 @@ type replica struct {
 	calls             sync.WaitGroup
 	member            *tenure.Member // set before the first roster
 
-	rosters            chan *roster  // from attend to startCalls
-	changed, requested chan struct{} // from the watches to attend, and to startCalls
+	rosters            chan *roster  // from reconcileLoop to startCalls
+	changed, requested chan struct{} // from the watches to reconcileLoop, and to startCalls
 
-	peers    atomic.Pointer[map[string]peer] // by member, as of the last reconciliation
-	requests atomic.Pointer[[]string]        // their keys, and those of their running records
-	alone    atomic.Bool                     // the store has no other replica
-	settled  atomic.Pointer[settlement]
-	memory   memory
-	audits   audits
-	looks    chan struct{} // the semaphore of audits
+	peers      atomic.Pointer[map[string]peer] // by member, as of the last reconciliation
+	requests   atomic.Pointer[[]string]        // their keys, and those of their running records
+	alone      atomic.Bool                     // the store has no other replica
+	restored   atomic.Pointer[restorePoint]
+	memory     memory
+	audits     audits
+	auditReads chan struct{} // the semaphore of audits
 }
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
 	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", requestcode.ReadRuns)}
 	poller := newPoller(s.st, s.opts.Member, store.Prefix(protocol.PausePrefix, protocol.DrainPrefix, replicasPrefix), trouble.report)
-	w := widthOf(s.st)
+	w := batchSizesOf(s.st)
 	poller.persistent, poller.gather = true, w.gather
 	r := &replica{
 		Scheduler: s, stop: stop, poller: poller, trouble: trouble,
@@ -57,9 +70,9 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1 / float64(w.turns) }
 	r.peers.Store(new(map[string]peer))
 	r.requests.Store(new([]string))
-	r.settled.Store(new(settlement))
+	r.restored.Store(new(restorePoint))
 	r.memory.last = map[string]rememberedRun{}
-	r.audits.doubts, r.looks = map[string]doubt{}, make(chan struct{}, maxLooks)
+	r.audits.suspicions, r.auditReads = map[string]suspicion{}, make(chan struct{}, maxAuditReads)
 	return r
 }
 
@@ -85,17 +98,17 @@ func (r *replica) watchJobs(ctx context.Context) {
 		if err != nil || len(changes.Events) == 0 {
 			continue
 		}
-		r.memory.noteLife(changes.Events)
-		news := false
+		r.memory.noteEpoch(changes.Events)
+		changed := false
 		for _, ev := range changes.Events {
 			e := ev.Entry
-			news = news || strings.HasPrefix(e.Key, fleetPrefix)
+			changed = changed || strings.HasPrefix(e.Key, fleetPrefix)
 			switch job, isRecord := recordIn(e.Key); {
 			case isRecord:
 				run, _ := decode(job, asData(e)) // zero after a deletion
 				r.memory.noteRun(job, e, run)
 				requested := run.State == Running && run.marks.Request != ""
-				news = news || requested != requests[e.Key]
+				changed = changed || requested != requests[e.Key]
 				setMember(requests, e.Key, requested)
 			case !strings.HasPrefix(e.Key, fleetPrefix):
 			case strings.HasPrefix(e.Key, requestsPrefix):
@@ -104,11 +117,11 @@ func (r *replica) watchJobs(ctx context.Context) {
 				if setMember(replicas, e.Key, !ev.Deleted); ev.Deleted {
 					signal(r.changed)
 				}
-			case ev.Deleted, e.Key != r.jobsKey() && (e.Created != e.Modified || !r.isTwin(e)):
+			case ev.Deleted, r.needsReconciling(e):
 				signal(r.changed)
 			}
 		}
-		if !news {
+		if !changed {
 			continue
 		}
 		r.alone.Store(len(replicas) <= 1)
@@ -118,8 +131,14 @@ func (r *replica) watchJobs(ctx context.Context) {
 	}
 }
 
-// isTwin reports whether an announcement has the scope and the jobs of this replica. Its arrival changes nothing.
-func (r *replica) isTwin(e store.Entry) bool {
+// needsReconciling reports whether e shows that another replica has changed its announcement, or has arrived with other jobs.
+func (r *replica) needsReconciling(e store.Entry) bool {
+	updated := e.Created != e.Modified
+	return e.Key != r.jobsKey() && (updated || !r.hasSameJobs(e))
+}
+
+// hasSameJobs reports whether an announcement has the scope and the jobs of this replica. Its arrival changes nothing.
+func (r *replica) hasSameJobs(e store.Entry) bool {
 	other, ok := decodePeer(e.Value)
 	own := (*r.peers.Load())[r.opts.Member.ID]
 	return ok && other.Scope == own.Scope && bytes.Equal(other.Jobs, own.Jobs)

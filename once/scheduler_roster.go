@@ -20,15 +20,32 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// A scheduler reconciles its tasks with the store after each Set, in each new session, and when other schedulers come, go
+// or change. It reads all jobs, chooses a job for each task (see chooseJobs), and writes only the differences: its
+// announcement with digests of its jobs, the retirements, and the Source of each job. Each such commit requires and
+// replaces one header key. So of two schedulers that decide at once, one reads again.
+//
+//	job      event                                                             next state
+//	-------  ----------------------------------------------------------------  ----------
+//	live     no live scheduler has it, and one has dropped it or has its scope  retired
+//	retired  any host records its schedule                                     live
+//	retired  7 days have passed, or a small store needs the room               deleted
+//
+// Retiring marks the source and deletes the schedule. So readers of earlier releases do not find the job late either,
+// and the times before a revival are not missed.
+//
+// A [Request] is a key on the lease of its caller. Each scheduler that has the job starts a call by hand for it.
+// Each one also follows the run, and closes its record if it is lost.
+
 const (
-	// guardKey orders the commits of all reconciliations. Its value is a guard.
-	guardKey = protocol.DataPrefix + protocol.JobNames
+	// headerKey orders the commits of all reconciliations. Its value is a header.
+	headerKey = protocol.DataPrefix + protocol.JobNames
 	// groupsPrefix has the keys that mark groups of shards, whose names no job may take.
 	groupsPrefix = protocol.DataPrefix + protocol.Shards
 	// changesAtOnce is the most changes in one commit of a reconciliation.
 	changesAtOnce = 30
-	// keptRetired is how long a retired job stays, and tidyEvery how often a replica that knows of one looks again.
-	keptRetired, tidyEvery = 7 * 24 * time.Hour, time.Hour
+	// keptRetired is how long a retired job stays, and cleanupEvery how often a replica that knows of one looks again.
+	keptRetired, cleanupEvery = 7 * 24 * time.Hour, time.Hour
 )
 
 // roster is the tasks of a replica by their jobs. No run begins with it after valid has ended.
@@ -41,27 +58,27 @@ type roster struct {
 	next     *roster
 }
 
-// registrar keeps the store in line with the tasks of a replica. Only the goroutine of attend uses it.
-type registrar struct {
+// reconciler keeps the store in line with the tasks of a replica. Only the goroutine of reconcileLoop uses it.
+type reconciler struct {
 	*replica
-	set     *taskSet
-	lease   store.LeaseID   // of the session in which startCalls last got the roster
-	roster  *roster         // the last one
-	outdate func()          // ends its context
-	dropped map[string]bool // the jobs that this replica had, until they are retired
-	warned  map[string]bool
-	tidy    <-chan time.Time
-	before  store.Listing // the last one from the life of the store that the replica has settled in
+	set        *taskSet
+	lease      store.LeaseID   // of the session in which startCalls last got the roster
+	roster     *roster         // the last one
+	invalidate func()          // ends its context
+	dropped    map[string]bool // the jobs that this replica had, until they are retired
+	warned     map[string]bool
+	cleanup    <-chan time.Time
+	before     store.Listing // the last one before the store was emptied; it has the pauses to restore
 }
 
 func (r *replica) jobsKey() string { return peersPrefix + protocol.Escape(r.opts.Member.ID) }
 
 func (r *replica) infoKey() string { return replicasPrefix + protocol.Escape(r.opts.Member.ID) }
 
-// attend joins, and reconciles after each change, until ctx ends or the member fails for good.
-func (r *replica) attend(ctx context.Context) (err error) {
-	g := &registrar{
-		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, outdate: func() {},
+// reconcileLoop joins, and reconciles after each change, until ctx ends or the member fails for good.
+func (r *replica) reconcileLoop(ctx context.Context) (err error) {
+	g := &reconciler{
+		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, invalidate: func() {},
 		dropped: map[string]bool{}, warned: map[string]bool{},
 	}
 	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", requestcode.Join)); err != nil {
@@ -92,7 +109,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 		select {
 		case <-again:
 		case <-changed:
-		case <-g.tidy:
+		case <-g.cleanup:
 		case <-r.refusals:
 		case <-during.Done():
 		}
@@ -103,7 +120,7 @@ func (r *replica) attend(ctx context.Context) (err error) {
 }
 
 // leave withdraws the announcement.
-func (g *registrar) leave(ctx context.Context) {
+func (g *reconciler) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.poller.heartbeat)
 	defer cancel()
 	memberapi.MemberOf(g.member).Absence.Do(ctx, func(ctx context.Context) {
@@ -111,27 +128,27 @@ func (g *registrar) leave(ctx context.Context) {
 	})
 }
 
-// change is writes of a reconciliation that belong together: two at most.
+// change has one or two writes of a reconciliation that must be in the same commit.
 type change struct {
 	job  string
 	ops  []store.Op
 	loss string // the harm if the store refuses them
 
 	conds    []store.Cond
-	restores bool // the guard notes the job as restored
+	restores bool // the header notes the job as restored
 }
 
 // reconcile reads the store, chooses the jobs of the tasks, and writes the differences. After an error it must be repeated.
-func (g *registrar) reconcile(ctx context.Context, lease store.LeaseID) error {
+func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 	l, err := listWithin(ctx, g.st, store.Query{
-		Keys:     []string{guardKey, protocol.DrainKey(g.opts.Host)},
+		Keys:     []string{headerKey, protocol.DrainKey(g.opts.Host)},
 		Prefixes: []string{protocol.DataPrefix + protocol.JobNotes, replicasPrefix, peersPrefix, groupsPrefix, protocol.PausePrefix},
 	})
 	if err != nil {
 		return err
 	}
-	guard, settled := guardOf(l.Entry(guardKey)), *g.settled.Load()
-	emptied := settled.life != "" && settled.life != guard.Life
+	header, restored := headerOf(l.Entry(headerKey)), *g.restored.Load()
+	emptied := restored.epoch != "" && restored.epoch != header.Epoch
 	if !emptied {
 		g.before = l
 	}
@@ -159,31 +176,33 @@ func (g *registrar) reconcile(ctx context.Context, lease store.LeaseID) error {
 		}
 	}
 	if emptied {
-		restorations, err := g.restorations(ctx, guard, settled.life, tasks)
+		restorations, err := g.restorations(ctx, header, restored.epoch, tasks)
 		if err != nil {
 			return err
 		}
 		changes = append(changes, restorations...)
 	}
-	if err := g.commit(ctx, &guard, changes); err != nil {
+	if err := g.commit(ctx, &header, changes); err != nil {
 		return err
 	}
-	if settled.life = guard.Life; emptied {
-		settled.revision = max(l.Revision, guard.cond.Revision)
-		signal(g.changed) // to remember the pauses of this life
+	if restored.epoch = header.Epoch; emptied {
+		restored.revision = max(l.Revision, header.cond.Revision)
+		signal(g.changed) // to remember the pauses of this epoch
 	}
-	g.settled.Store(&settled)
-	g.registerOrders(lease, &l, settled.life, tasks)
+	g.restored.Store(&restored)
+	g.registerOrders(lease, &l, restored.epoch, tasks)
 	g.publish(ctx, tasks, lease)
-	g.compare(own, peers)
-	g.findDoubles(stored, peers)
-	g.tidy = nil
+	g.warnOfConflicts(own, peers)
+	g.warnOfDuplicates(stored, peers)
+	g.cleanup = nil
 	for job, k := range stored {
-		if _, revived := tasks[job]; revived || !k.isRetired() && !g.dropped[job] {
+		_, revived := tasks[job]
+		retiring := k.isRetired() || g.dropped[job]
+		if revived || !retiring {
 			continue
 		}
-		if g.tidy = time.After(tidyEvery); k.isRetired() && g.opts.Clock().Sub(k.origin.Retired) > keptRetired {
-			_ = deleteJob(ctx, g.st, job, guard.cond) // the next reconciliation tries again
+		if g.cleanup = time.After(cleanupEvery); k.isRetired() && g.opts.Clock().Sub(k.origin.Retired) > keptRetired {
+			_ = deleteJob(ctx, g.st, job, header.cond) // the next reconciliation tries again
 		}
 	}
 	return nil
@@ -201,8 +220,9 @@ func mayRecord(source Source, k *jobKeys, peers map[string]peer) bool {
 		!slices.ContainsFunc(slices.Collect(maps.Values(peers)), func(p peer) bool { return p.Scope == k.origin.Scope && p.has(k.name) })
 }
 
-// retirements returns the changes that retire the jobs of this replica's scope or past that no live replica has.
-func (g *registrar) retirements(l *store.Listing, stored map[string]*jobKeys, peers map[string]peer) (changes []change) {
+// retirements returns the changes that retire jobs that no live replica has. It considers the jobs of this replica's scope,
+// and those that this replica has dropped.
+func (g *reconciler) retirements(l *store.Listing, stored map[string]*jobKeys, peers map[string]peer) (changes []change) {
 	for job := range g.roster.tasks {
 		g.dropped[job] = true
 	}
@@ -212,11 +232,14 @@ func (g *registrar) retirements(l *store.Listing, stored map[string]*jobKeys, pe
 		return ok && l.Entry(peersPrefix+member) == nil
 	})
 	maps.DeleteFunc(g.dropped, func(job string, _ bool) bool {
-		return stored[job] == nil || peers[g.opts.Member.ID].has(job) || stored[job].isRetired() && !unannounced
+		goneForGood := stored[job] == nil || stored[job].isRetired() && !unannounced
+		return goneForGood || peers[g.opts.Member.ID].has(job)
 	})
 	for job, k := range stored {
-		mine := g.dropped[job] || g.set.tasks != nil && g.opts.Scope != "" && k.origin.Scope == g.opts.Scope
-		if !mine || k.isRetired() || k.origin.Format > format || hostsWith(peers, job) != nil {
+		inScope := g.set.tasks != nil && g.opts.Scope != "" && k.origin.Scope == g.opts.Scope
+		mine := g.dropped[job] || inScope
+		canRetire := !k.isRetired() && k.origin.Format <= format
+		if !mine || !canRetire || hostsWith(peers, job) != nil {
 			continue
 		}
 		o := origin{Format: format, Source: k.origin.Source, Text: k.spec.Text, Zone: k.spec.Zone}
@@ -227,15 +250,15 @@ func (g *registrar) retirements(l *store.Listing, stored map[string]*jobKeys, pe
 	return changes
 }
 
-// commit writes changes as long as no other replica does. guard follows its commits. A change that the store refuses for
+// commit writes changes as long as no other replica does. It updates header after each commit. A change that the store refuses for
 // good causes a warning, because the jobs must still run.
-func (g *registrar) commit(ctx context.Context, guard *guard, changes []change) error {
-	const reserved = 1 + failover.Conditions // of the guard and the driver
+func (g *reconciler) commit(ctx context.Context, header *header, changes []change) error {
+	const reserved = 1 + failover.Conditions // of the header and the driver
 	size := max(min(changesAtOnce, (cmp.Or(g.st.Capabilities().MaxOps, 2*changesAtOnce+reserved)-reserved)/2), 1)
 	for len(changes) > 0 {
 		some := changes[:min(size, len(changes))]
-		next := guard.after(some)
-		tx := store.Tx{If: []store.Cond{guard.cond}, Then: []store.Op{store.Put(guardKey, protocol.Encode(next), store.NoLease)}}
+		next := header.after(some)
+		tx := store.Tx{If: []store.Cond{header.cond}, Then: []store.Op{store.Put(headerKey, protocol.Encode(next), store.NoLease)}}
 		for _, c := range some {
 			tx.If, tx.Then = append(tx.If, c.conds...), append(tx.Then, c.ops...)
 		}
@@ -251,8 +274,8 @@ func (g *registrar) commit(ctx context.Context, guard *guard, changes []change) 
 		case !res.Committed:
 			return store.ErrConflict
 		default:
-			next.cond = store.ModifiedAt(guardKey, res.Revision)
-			*guard = next
+			next.cond = store.ModifiedAt(headerKey, res.Revision)
+			*header = next
 		}
 		changes = changes[len(some):]
 	}
@@ -261,12 +284,12 @@ func (g *registrar) commit(ctx context.Context, guard *guard, changes []change) 
 
 // publish hands the roster to startCalls if it is new. It also does so in a new session, because the store may have
 // forgotten the schedules.
-func (g *registrar) publish(ctx context.Context, tasks map[string]Task, lease store.LeaseID) {
+func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease store.LeaseID) {
 	old := g.roster
 	if old.valid == nil || old.valid.Err() != nil || !maps.EqualFunc(old.tasks, tasks, func(a, b Task) bool { return a.Name == b.Name }) {
-		g.outdate()
+		g.invalidate()
 		g.roster, g.lease = &roster{tasks: tasks, replaced: make(chan struct{})}, store.NoLease
-		g.roster.valid, g.outdate = context.WithCancel(g.set.valid)
+		g.roster.valid, g.invalidate = context.WithCancel(g.set.valid)
 		if !g.set.since.IsZero() {
 			g.roster.waited, g.set.since = g.opts.Clock().Sub(g.set.since), time.Time{}
 		}
@@ -283,18 +306,19 @@ func (g *registrar) publish(ctx context.Context, tasks map[string]Task, lease st
 	}
 }
 
-// compare warns of replicas that take something else for a job of this one.
-func (g *registrar) compare(own peer, peers map[string]peer) {
+// warnOfConflicts warns if another replica has one of this replica's jobs with another scope or other work.
+func (g *reconciler) warnOfConflicts(own peer, peers map[string]peer) {
 	for job := range g.roster.tasks {
 		h := hashJob(job)
 		for _, p := range peers {
 			mine := own.digests[h]
 			theirs, has := p.digests[h]
+			bothKnown := theirs != digestHash{} && mine != digestHash{}
 			var differs string
 			switch {
 			case has && p.Scope != own.Scope:
 				differs = fmt.Sprintf("under the name %q, and this host under %q", p.Scope, own.Scope)
-			case has && theirs != mine && theirs != digestHash{} && mine != digestHash{}:
+			case has && bothKnown && theirs != mine:
 				differs = "with another command, user, folder or variables"
 			default:
 				continue
@@ -305,15 +329,18 @@ func (g *registrar) compare(own peer, peers map[string]peer) {
 	}
 }
 
-// findDoubles warns a replica without a scope of its tasks that a live scope runs as other jobs.
-func (g *registrar) findDoubles(stored map[string]*jobKeys, peers map[string]peer) {
+// warnOfDuplicates warns if this replica has no scope, and a live replica with a scope runs one of its tasks as another job.
+func (g *reconciler) warnOfDuplicates(stored map[string]*jobKeys, peers map[string]peer) {
 	for other, k := range stored {
 		o := k.origin
-		if _, own := g.roster.tasks[other]; own || g.opts.Scope != "" || o.Scope == "" || o.Digest == "" {
+		_, own := g.roster.tasks[other]
+		onlyOtherHasScope := g.opts.Scope == "" && o.Scope != ""
+		if own || !onlyOtherHasScope || o.Digest == "" {
 			continue
 		}
 		for job, t := range g.roster.tasks {
-			if t.Source.ID != o.ID || t.Source.Digest != o.Digest || o.ID == "" && other != scoped(o.Scope, t.Name) {
+			sameTask := t.Source.ID == o.ID && (o.ID != "" || other == scoped(o.Scope, t.Name)) // by ID, or else by name
+			if !sameTask || t.Source.Digest != o.Digest {
 				continue
 			}
 			if hosts := hostsWith(peers, other); hosts != nil {
@@ -324,14 +351,14 @@ func (g *registrar) findDoubles(stored map[string]*jobKeys, peers map[string]pee
 	}
 }
 
-func (g *registrar) warnOnce(job, topic string, err error) {
-	if g.isNews(job, topic) {
+func (g *reconciler) warnOnce(job, topic string, err error) {
+	if g.firstWarning(job, topic) {
 		g.warn(job, err)
 	}
 }
 
-// isNews returns true once for each job and topic.
-func (g *registrar) isNews(job, topic string) bool {
+// firstWarning returns true once for each job and topic.
+func (g *reconciler) firstWarning(job, topic string) bool {
 	key := job + "\x00" + topic
 	known := g.warned[key]
 	g.warned[key] = true

@@ -6,6 +6,22 @@ import (
 	"time"
 )
 
+// When a scheduler starts, gets a task, or wakes up after a time has passed, it looks at the latest time alone:
+//
+//	the time                                          the scheduler
+//	------------------------------------------------  ---------------------------------------------
+//	has a run without an end, or awaits a retry       handles it
+//	has no record, and the store did not have the     skips it
+//	  job with this schedule then
+//	is less than a minute ago                         handles it as usual
+//	was skipped by a step of the clock of under 3 h   handles it if a crontab names its hour and minute
+//	has no record                                     handles it with Task.CatchUp; otherwise skips it
+//
+// If that time has no record, a new task also handles the job's last run, if that has no end or awaits a retry.
+//
+// Set stops all calls that wait. Each goes on with the new task of its job, unless the task is gone, or its time has
+// neither a record nor a place in the new schedule.
+
 const (
 	// clockCheck is how often a scheduler reads the clock. Timers notice neither a step of the clock nor
 	// the time for which the host was suspended.
@@ -34,12 +50,12 @@ type timekeeper struct {
 func (r *replica) startCalls(stop, jobs context.Context) {
 	k := &timekeeper{replica: r, ctx: jobs, roster: &roster{}}
 	var before time.Time
-	var news *roster
+	var newRoster *roster
 	for stop.Err() == nil {
 		now := r.opts.Clock().Round(0) // the wall clock alone
 		k.tick(now, now.Sub(before))
-		if news != nil {
-			k.replace(news, now)
+		if newRoster != nil {
+			k.replace(newRoster, now)
 		}
 		k.serveRequests(now)
 		wait := clockCheck
@@ -48,10 +64,10 @@ func (r *replica) startCalls(stop, jobs context.Context) {
 				wait = min(wait, e.next.Sub(r.opts.Clock()))
 			}
 		}
-		before, news = now, nil
+		before, newRoster = now, nil
 		select {
 		case <-time.After(wait):
-		case news = <-r.rosters:
+		case newRoster = <-r.rosters:
 		case <-r.requested:
 		case <-stop.Done():
 		}
@@ -64,8 +80,10 @@ func (k *timekeeper) tick(now time.Time, step time.Duration) {
 		s := k.roster.tasks[job].Schedule
 		c, _ := s.(*crontab)
 		// As under Debian's cron, a small step neither skips nor repeats a job with a fixed time.
-		fixed := c != nil && !c.steady && step.Abs() < largeStep
-		if step < 0 && !fixed || step >= largeStep && e.next.IsZero() {
+		fixed := c != nil && !c.wildcard && step.Abs() < largeStep
+		rewinds := step < 0 && !fixed
+		mayHaveTimesAgain := step >= largeStep && e.next.IsZero() // a wrong clock may have hidden them
+		if rewinds || mayHaveTimesAgain {
 			e.next = s.Next(now)
 		}
 		if e.next.IsZero() || now.Before(e.next) {
@@ -98,9 +116,9 @@ func (k *timekeeper) replace(ro *roster, now time.Time) {
 	}
 }
 
-// advance moves a job's entry to its latest time, and returns the duty for that time. Without a past time, the duty
+// advance moves a job's entry to its latest time, and returns the trigger for that time. Without a past time, the trigger
 // counts as seen.
-func (k *timekeeper) advance(job string, now time.Time) (d duty, ok bool) {
+func (k *timekeeper) advance(job string, now time.Time) (d trigger, ok bool) {
 	e, s := k.entries[job], k.roster.tasks[job].Schedule
 	at, next, err := latestTime(s, now)
 	if err != nil && (at.IsZero() || at.After(now)) { // no past time
@@ -111,9 +129,9 @@ func (k *timekeeper) advance(job string, now time.Time) (d duty, ok bool) {
 		k.warn(job, withJob(job, err))
 		return d, false
 	}
-	d = duty{job: job, at: at, now: now, recent: now.Sub(at) < lateStart, seen: at.IsZero() || at.Equal(e.last)}
+	d = trigger{job: job, at: at, now: now, recent: now.Sub(at) < lateStart, seen: at.IsZero() || at.Equal(e.last)}
 	if !e.next.IsZero() && e.next.Before(at) { // the host has slept, or its clock has stepped
-		k.suspect(job, doubt{at: at})
+		k.suspect(job, suspicion{at: at})
 	}
 	e.last, e.next = at, next
 	return d, true
@@ -129,9 +147,9 @@ func hasPastTime(s Schedule, now time.Time) bool {
 func (k *timekeeper) serveRequests(now time.Time) {
 	served := map[string]bool{}
 	for _, key := range *k.requests.Load() {
-		d := duty{job: requestedJob(key), at: now, now: now, request: key, wanted: true}
+		d := trigger{job: requestedJob(key), at: now, now: now, request: key, wanted: true}
 		if job, isRecord := recordIn(key); isRecord {
-			d = duty{job: job, now: now, follows: true}
+			d = trigger{job: job, now: now, follows: true}
 			d.at, _ = time.Parse(time.RFC3339Nano, path.Base(key)) // the watch has decoded the record
 		}
 		if k.entries[d.job] != nil {

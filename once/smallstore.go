@@ -1,6 +1,14 @@
 package once
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
+
+// A store with store.Capabilities.MaxTotal deletes old records and outputs of all jobs when room is short. It keeps
+// at least the last two records of each job, and its last success. A time whose record is gone neither runs
+// again nor shows as missed. If the members of other jobs take all the room, a call waits until some have left. If
+// the store has no room for one more job, the calls of the new job fail with store.ErrTooLarge.
 
 // wasTrimmed reports whether the store may have deleted the call's record to make room. It looks back no further than a
 // large store keeps records, so a clock that was far ahead does not block the job.
@@ -22,7 +30,7 @@ func (t *turn) wasTrimmed(js jobState) bool {
 const keptAtLeast = 2
 
 // wasDisplaced reports whether later runs may have pushed out a record whose success the call has not seen. That run may be done,
-// so it must not count as lost. wasTrimmed cannot tell if the schedule was not recorded, or was replaced since.
+// so it must not count as lost. wasTrimmed misses this case when the schedule was not recorded, or was replaced since.
 func (t *turn) wasDisplaced(js jobState) bool {
 	if t.seen.revision <= inherited || t.seen.record.State == Done {
 		return false
@@ -49,5 +57,9 @@ func (t *turn) endTrimmed() error {
 	if t.seen.revision != 0 {
 		advice = "see the log of " + t.seen.record.Member + " for the result"
 	}
-	return fmt.Errorf("%w for %s: the job has run for later times, and the store keeps no record of this one; %s", ErrMissed, stamp(t.at), advice)
+	err := &missedTimeError{
+		err: fmt.Errorf("%w for %s: the job has run for later times, and the store keeps no record of this one", ErrMissed, stamp(t.at)),
+	}
+	err.add(errors.New(advice))
+	return err
 }

@@ -180,7 +180,7 @@ func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host 
 	case !old.hasTimeList():
 		return nil, nil, nil
 	case p.hasTimeList():
-		// Later times than those of this host go, or a clock that was ahead once would fill the list.
+		// Drop the times after those of this host. Otherwise a clock that was once ahead would fill the list.
 		noted := slices.Clone(old.Times)
 		earlier := slices.DeleteFunc(old.Times, func(t time.Time) bool { return len(p.Times) > 0 && !t.Before(p.Times[0]) })
 		merged := last(append(earlier, p.Times...), maxNoted)
@@ -189,8 +189,8 @@ func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host 
 		}
 		old.Times = merged
 		p = old
-	default: // this host can name what the other could not
-		p.Missed, _ = missedBefore(ctx, st, job, s, now) // the name is worth more
+	default: // this host has a text for the schedule, which replaces the list of times
+		p.Missed, _ = missedBefore(ctx, st, job, s, now) // record the text even if the missed times cannot be read
 	}
 	if value, err = json.Marshal(p); bytes.Equal(value, known.Value) {
 		return nil, disagreement, nil

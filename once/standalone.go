@@ -45,7 +45,8 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 
 func (s *standalone) admit(js jobState, final bool, spec *store.Entry) bool {
 	if !s.c.byHand {
-		open := js.entry == nil && js.seat == nil && js.pause == nil && js.drain == nil
+		allowed := js.pause == nil && js.drain == nil
+		open := allowed && js.entry == nil && js.seat == nil
 		staggered := open && runctl.IsAlone(s.active) && s.c.st.Capabilities().MaxTotal != 0
 		if staggered {
 			s.stagger = newStagger(s.c.limit)
@@ -63,7 +64,8 @@ func (s *standalone) admit(js jobState, final bool, spec *store.Entry) bool {
 	return true
 }
 
-// awaitRun keeps the write of a new schedule out of the crowd. Mostly the host that runs the job writes it, and the others find it.
+// awaitRun delays the write of a new schedule, so that it does not compete with the campaigns. Usually the host that runs
+// the job then writes the schedule, and the others find it.
 func (s *standalone) awaitRun() {
 	select {
 	case <-s.begun:
@@ -72,7 +74,7 @@ func (s *standalone) awaitRun() {
 	}
 }
 
-// register records the schedule. During a wait it tries again, and last at the end of the call.
+// register records the schedule. While the store makes the job wait, it tries again. Its last try is at the end of the call.
 func (s *standalone) register(ctx context.Context, spec *store.Entry) {
 	for last := false; ; {
 		again := s.c.register(ctx, spec)

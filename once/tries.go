@@ -11,6 +11,23 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// The record counts the tries of its time, so the limits hold across hosts and restarts. The first row that applies says
+// whether a try is left:
+//
+//	the last run                                a try is left
+//	------------------------------------------  -----------------------------------------------------
+//	could not start (ErrUnable)                 for each call that was not unable itself, at once
+//	may go on in a silent client of the agent   no
+//	is refused by Options.Retry                 no
+//	was cut off by a stop, drain or transfer    yes, at once, and with the same number
+//	any other, with Options.Retries             up to that number, after RetryDelay, also on this host.
+//	                                              After the next time only for fewer than 3 losses
+//	any other                                   for each call that has not run, below 3 losses
+//
+// A record is open while it announces a retry, or while its host leaves the job to others that may wait. The commit that
+// closes it names its own term in the record. Only a call that finds its term there calls Options.Finished, and later
+// runs for that time keep the name.
+
 // maxLosses is how many lost tries end a time without Options.Retries. A job that kills its host stops there.
 const maxLosses = 3
 
@@ -19,7 +36,8 @@ const firstBackoff, longestBackoff = time.Second, time.Minute
 
 // retryDelay returns the pause between the end of r and the next try.
 func (c *call) retryDelay(r Record) time.Duration {
-	if c.opts.RetryDelay > 0 || c.opts.Retries == 0 || r.State == Lost && r.marks.Losses <= 1 {
+	firstLoss := r.State == Lost && r.marks.Losses <= 1
+	if c.opts.RetryDelay > 0 || c.opts.Retries == 0 || firstLoss {
 		return c.opts.RetryDelay
 	}
 	return min(firstBackoff<<min(max(r.Tries, 1)-1, 10), longestBackoff)
@@ -32,17 +50,18 @@ type tried struct {
 	unable  bool   // one of them could not start
 }
 
-func (t tried) spent() bool { return t.own.State != "" }
+func (t tried) hasTried() bool { return t.own.State != "" }
 
 func (t tried) with(r Record, err error) tried { return tried{r, err, t.unable || r.marks.Unable} }
 
-// hasTry reports whether a call with the past t runs the job again after r, which has ended. doc.go has the table.
+// hasTry reports whether the call runs the job again after r, which has ended. t has the call's own earlier tries.
+// The table is at the top of this file.
 func (c *call) hasTry(r Record, t tried) bool {
 	now, retries := c.opts.Clock(), c.opts.Retries
 	inTime := func(at time.Time) bool { return c.next.IsZero() || at.Before(c.next) }
 	fewLosses := r.State == Lost && r.marks.Losses < maxLosses
 	switch {
-	case r.State == Done, r.marks.Final, c.byHand, retries == 0 && t.spent():
+	case r.State == Done, r.marks.Final, c.byHand, retries == 0 && t.hasTried():
 		return false
 	case r.marks.Unable && !t.unable:
 		return inTime(now)
@@ -61,21 +80,27 @@ func (p *progress) needsRun(r Record) bool { return p.hasTry(r, p.tried) }
 
 // isOpen reports whether the call must close a record if no further try comes.
 func (p *progress) isOpen(r Record) bool {
-	return !r.marks.RetryAt.IsZero() || p.spent() && r.Token == p.own.Token && p.opts.Finished != nil && r.marks.Closer == 0
+	ownRun := p.hasTried() && r.Token == p.own.Token
+	owesFinished := ownRun && p.opts.Finished != nil && r.marks.Closer == 0
+	return !r.marks.RetryAt.IsZero() || owesFinished
 }
 
 // isFinal reports whether the scheduled time needs this call no more.
 func (p *progress) isFinal(js jobState) bool {
-	return js.entry != nil && js.record.State != Running && !p.needsRun(js.record) && !p.isOpen(js.record)
+	hasEnded := js.entry != nil && js.record.State != Running
+	return hasEnded && !p.needsRun(js.record) && !p.isOpen(js.record)
 }
 
-// isRelieved reports whether the call has had its only try, and another host has begun the next one.
-func (p *progress) isRelieved(js jobState) bool {
-	return p.spent() && p.opts.Retries == 0 && js.entry != nil && js.record.Token != p.own.Token
+// isTakenOver reports whether the call has had its only try, and another host has begun the next one.
+func (p *progress) isTakenOver(js jobState) bool {
+	usedOnlyTry := p.hasTried() && p.opts.Retries == 0
+	return usedOnlyTry && js.entry != nil && js.record.Token != p.own.Token
 }
 
 // isUnfinished reports whether a stored record has no end, or awaits a retry.
 func (r Record) isUnfinished() bool { return r.State == Running || !r.marks.RetryAt.IsZero() }
+
+func (r Record) isUnsuccessful() bool { return r.State == Failed || r.State == Lost }
 
 // lost returns a running record as it is after the end of its term.
 func (r Record) lost() Record {
@@ -85,7 +110,7 @@ func (r Record) lost() Record {
 	return r
 }
 
-// nextTry returns the number of the run after r, which is zero if there was none.
+// nextTry returns the number of the run after r. For the first run, r is zero.
 func (p *progress) nextTry(r Record) int {
 	switch {
 	case r.State == "":
@@ -98,7 +123,7 @@ func (p *progress) nextTry(r Record) int {
 
 // timeLeft returns how long the call waits before it tries again after r, or closes r.
 func (p *progress) timeLeft(r Record) time.Duration {
-	if r.State != Failed && r.State != Lost || r.marks.Stopped {
+	if !r.isUnsuccessful() || r.marks.Stopped {
 		return 0
 	}
 	pause := p.retryDelay(r)
@@ -138,8 +163,8 @@ func (t *turn) conclude(r Record, err error, own bool, output string) {
 	t.pending = &outcome{token: r.Token, record: r, value: r.encode(), err: err, own: own}
 }
 
-// settle ends the turn after the store has got the pending outcome at a revision.
-func (t *turn) settle(revision store.Revision) error {
+// onRecorded ends the turn after the store has got the pending outcome at a revision.
+func (t *turn) onRecorded(revision store.Revision) error {
 	o := t.pending
 	t.last, t.pending = o.record, nil
 	if o.own {
@@ -150,7 +175,7 @@ func (t *turn) settle(revision store.Revision) error {
 	}
 	t.seen.note(o.record, revision)
 	if t.needsRun(o.record) || t.isOpen(o.record) {
-		t.result = barred
+		t.result = postponed
 		return nil
 	}
 	return o.err

@@ -12,6 +12,24 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// In its turn a call reads the record, and takes the first row that applies:
+//
+//	record                          step
+//	------------------------------  -------------------------------------------------------------
+//	that of a run of this call      write how the run has ended
+//	  whose end is not recorded
+//	none; it is too late to begin   end with ErrMissed
+//	none                            write "running"; call the function; write "done" or "failed"
+//	running, in an earlier term     the run is lost. If a try is left and due, run the job again.
+//	                                  Otherwise write "lost"; without a try left, end with ErrLost
+//	failed, or lost                 if a try is left, give the seat back until it is due, and run
+//	                                  the job again. Otherwise close the record, and end
+//	done                            end
+//
+// A call remembers the last record that it has written or read. If the store has lost that record, the
+// remembered one counts, and the call writes it again. Options.Previous passes that memory on to the next call.
+// But if later runs may have displaced the record, the call ends, because it may have missed a success.
+
 // recordTimeout is how long a run may take to record its outcome after its term has ended. The seat
 // stays taken for that time.
 const recordTimeout = tenure.DefaultDrainTimeout
@@ -33,7 +51,7 @@ type turnResult int
 const (
 	interrupted turnResult = iota // the term was lost, so another turn may follow
 	decided                       // the turn has given up its term, and its error is the result of the call
-	barred                        // the call waits on: the next try is not due, or this host is drained or stops
+	postponed                     // the call waits on: the next try is not due, or this host is drained or stops
 )
 
 // take reads the job and takes the step that follows. It repeats both if the record has changed.
@@ -60,7 +78,7 @@ func (t *turn) resign() {
 	if t.term.Held() {
 		_ = t.term.Resign(context.Background()) // returns at once
 	}
-	if t.result != barred && errors.Is(t.term.Cause(), tenure.ErrResigned) {
+	if t.result != postponed && errors.Is(t.term.Cause(), tenure.ErrResigned) {
 		t.result = decided
 	}
 }
@@ -68,24 +86,25 @@ func (t *turn) resign() {
 // isLate reports whether the job may not begin any more. Either clock of the host may say so, because
 // one of them can stand still while the host sleeps, and the other can be set.
 func (t *turn) isLate() bool {
-	return !t.deadline.IsZero() && !time.Now().Before(t.deadline) || !t.next.IsZero() && !t.opts.Clock().Before(t.next)
+	pastDeadline := !t.deadline.IsZero() && !time.Now().Before(t.deadline)
+	return pastDeadline || !t.next.IsZero() && !t.opts.Clock().Before(t.next)
 }
 
-// step takes the step that follows from the record. doc.go has the table.
+// step takes the step that follows from the record. The table is at the top of this file.
 func (t *turn) step(ctx context.Context, js jobState) error {
 	switch o := t.pending; {
 	case o == nil:
 	case js.entry == nil, js.record.State == Running && js.record.Token == o.token:
 		return t.recordOutcome(ctx, js.entry)
-	case o.own && js.record.Token == o.token && js.record.State == o.record.State && js.record.marks.Closer == o.record.marks.Closer:
-		return t.settle(js.revision) // the reply to its write was lost
+	case o.own && o.matches(js.record):
+		return t.onRecorded(js.revision) // the reply to its write was lost
 	default:
 		t.pending = nil // another host has written since
 	}
-	if t.isRelieved(js) {
+	if t.isTakenOver(js) {
 		return nil
 	}
-	if t.unplaced() {
+	if t.awaitsRunByHand() {
 		return t.runByHand(ctx, js)
 	}
 	if js.entry == nil && (t.wasTrimmed(js) || t.wasDisplaced(js)) {
@@ -125,7 +144,7 @@ func (t *turn) stepAfter(ctx context.Context, js jobState, r Record, forgotten b
 		t.last = r
 		return nil
 	case !due:
-		t.result = barred
+		t.result = postponed
 		return nil
 	default:
 		var output string
@@ -154,7 +173,7 @@ func (t *turn) recordOutcome(ctx context.Context, run *store.Entry) error {
 	}
 	switch {
 	case err == nil:
-		return t.settle(modified(written))
+		return t.onRecorded(modified(written))
 	case errors.Is(err, errChanged):
 		return err
 	}
@@ -189,7 +208,9 @@ func (t *turn) write(ctx context.Context, from *store.Entry, value []byte, more 
 		return nil, err
 	}
 	now := res.Entry(key)
-	written := now == nil && value == nil || now != nil && value != nil && bytes.Equal(now.Value, value)
+	deleted := now == nil && value == nil
+	stored := now != nil && value != nil && bytes.Equal(now.Value, value)
+	written := deleted || stored
 	current := res.Entry(seat) != nil && res.Entry(seat).Modified == t.term.Token()
 	switch {
 	case res.Committed:
