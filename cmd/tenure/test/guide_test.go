@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -122,6 +123,21 @@ func TestReadmeProgramCompiles(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", os.DevNull, file).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+func TestReadmeCrontabRuns(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, m := range guideBlock.FindAllStringSubmatch(string(readFile(t, "../../../README.md")), -1) {
+		if prepare, args, found := strings.Cut(m[2], "tenure cron "); found {
+			p := w.bash(prepare + "exec tenure cron " + args)
+			p.stdout.await(p, "| the run for 2")
+			p.signal(syscall.SIGINT)
+			p.expect(0)
+			return
+		}
+	}
+	t.Fatal("README.md has no block with tenure cron")
 }
 
 // TestTheGuidesFenceRefusesAnOldToken checks the SQL of the page about fencing: the transaction of

@@ -15,7 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 )
 
-const rootHelp = `Tenure elects one leader among processes, and shows everyone which one leads.`
+const rootHelp = `Tenure elects one leader among processes, runs each scheduled job on one host, and spreads shards.`
 
 const rootExample = `  tenure run nightly -- ./backup.sh      # start it several times: one member runs it`
 
