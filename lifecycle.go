@@ -58,7 +58,7 @@ func (m *Member) start(ctx context.Context) error {
 
 	m.sessionStarted(s) // before Join returns: the member is healthy from then on
 	if text := store.Warning(m.st); text != "" {
-		m.notify(func() { m.opts.Logger.Warn("the store needs attention", "member", m.opts.ID, "warning", text) })
+		m.notify(func() { m.reportWarningAtJoin(text) })
 	}
 	sessionsDone := make(chan struct{})
 	m.wg.Go(func() {

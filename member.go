@@ -33,6 +33,7 @@ type Member struct {
 	peers         *peers         // nil: Options.PeerListen is not set, or the store rules peers out
 
 	uncheckedOrders map[string]lostorder.Order // the pauses and drains of ended sessions, by key; the running session owns it
+	knownWarnings   []string                   // the store's last warnings; the notifier owns it
 
 	mu           sync.Mutex
 	session      *session      // nil between two sessions
@@ -113,6 +114,7 @@ func newMember(st store.Store, opts Options) *Member {
 		failures:        warn.NewFailures(opts.Logger, opts.TTL),
 		notifications:   inbox.New[func()](),
 		uncheckedOrders: map[string]lostorder.Order{},
+		knownWarnings:   []string{store.Warning(st)},
 		candidates:      map[string]*candidacy{},
 		flaps:           map[string]*flaps{},
 		changed:         make(chan struct{}),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/silence"
+	"github.com/tenure-go/tenure/store"
 )
 
 // outageTrace returns the trace that logs the start and the end of each outage of the store, and its new warnings.
@@ -13,13 +14,12 @@ func (m *Member) outageTrace() *Trace {
 		Began: func(text string) { m.opts.Logger.Warn("working without the store", "member", m.opts.ID, "state", text) },
 		Ended: func(text string) { m.opts.Logger.Info("the outage is over", "member", m.opts.ID, "state", text) },
 	}
-	checkWarning := m.laterWarnings()
 	return &Trace{
 		SessionStarted: func(s SessionInfo) { log.Session(s.Heartbeat) },
 		Round: func(r RoundInfo) {
 			log.Round(r.Err, r.Until)
 			if r.Err == nil {
-				checkWarning()
+				m.reportNewWarning(store.Warning(m.st))
 			}
 		},
 	}

@@ -41,7 +41,7 @@ type Trace struct {
 	// dead process ("end a dead lease"). It is also called when a callback ("callback") or a policy
 	// ("ask policy") has panicked, and when terms will be missing in a history ("leave terms out of
 	// history"), and when the store may have lost a pause or a drain ("keep an order").
-	// It gets each [store.Warning] that arises after Join once ("check the store's settings").
+	// It gets each [store.Warning] that arises during or after Join once ("check the store's settings").
 	// The election is empty if the request belongs to the session. A request that only
 	// finds that a lease has ended is not reported.
 	Trouble func(election, request string, err error)

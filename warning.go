@@ -6,25 +6,42 @@ import (
 	"strings"
 
 	"github.com/tenure-go/tenure/internal/requestcode"
-	"github.com/tenure-go/tenure/store"
 )
 
-const (
-	// rememberedWarnings limits the warnings that a member knows to have reported.
-	rememberedWarnings = 16
-)
+// This file reports each store.Warning once. Only the member's notifier calls its functions.
 
-// laterWarnings returns a function that reports the store's warning if it is new. Only the member's notifier calls it.
-func (m *Member) laterWarnings() (check func()) {
-	told := []string{store.Warning(m.st)} // Join logs this one
-	return func() {
-		text := store.Warning(m.st)
-		// A text has several warnings, so the rest of one is no news when a cause was mended.
-		if slices.ContainsFunc(told, func(earlier string) bool { return strings.Contains(earlier, text) }) {
-			return
-		}
-		told = append(told[max(0, len(told)+1-rememberedWarnings):], text)
-		m.opts.Logger.Warn("the store needs attention", "member", m.opts.ID, "warning", text)
-		m.trouble("", requestcode.CheckSettings, errors.New(text))
+// maxKnownWarnings limits Member.knownWarnings.
+const maxKnownWarnings = 16
+
+// reportWarningAtJoin reports the warning that the store has at the end of Join. If the store had it
+// before Join, the caller could read it there, so it goes only to the log.
+func (m *Member) reportWarningAtJoin(text string) {
+	if m.knowsWarning(text) {
+		m.logStoreWarning(text)
+	} else {
+		m.reportNewWarning(text)
 	}
+}
+
+// reportNewWarning passes the store's warning to the log and to Trace.Trouble, unless it is known.
+func (m *Member) reportNewWarning(text string) {
+	if m.knowsWarning(text) {
+		return
+	}
+	m.knownWarnings = append(m.knownWarnings, text)
+	if len(m.knownWarnings) > maxKnownWarnings {
+		m.knownWarnings = m.knownWarnings[1:]
+	}
+	m.logStoreWarning(text)
+	m.trouble("", requestcode.CheckSettings, errors.New(text))
+}
+
+// knowsWarning reports whether text is a part of an earlier warning, or empty. A warning can list
+// several problems. When one of them is mended, the remaining text says nothing new.
+func (m *Member) knowsWarning(text string) bool {
+	return slices.ContainsFunc(m.knownWarnings, func(earlier string) bool { return strings.Contains(earlier, text) })
+}
+
+func (m *Member) logStoreWarning(text string) {
+	m.opts.Logger.Warn("the store needs attention", "member", m.opts.ID, "warning", text)
 }

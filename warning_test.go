@@ -1,6 +1,7 @@
 package tenure_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -77,6 +78,37 @@ func TestALaterWarningOfTheStoreIsReportedOnce(t *testing.T) {
 		}
 		warnings := slices.DeleteFunc(slices.Clone(lines.all()), func(line string) bool { return !strings.HasPrefix(line, "WARN") })
 		if len(warnings) != 3 || !slices.Equal(traced, []string{"first; second", "third"}) {
+			t.Errorf("logged %q, and traced %q", lines.all(), traced)
+		}
+	})
+}
+
+// warnsAtGrant is a store whose warning arises while a member joins.
+type warnsAtGrant struct{ changing }
+
+func (w *warnsAtGrant) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) {
+	w.text.Store("upgrade me")
+	return w.Store.Grant(ctx, ttl)
+}
+
+func TestAWarningThatArisesDuringJoinIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := &warnsAtGrant{changing{Store: memstore.New()}}
+		defer st.Close()
+		st.text.Store("")
+		var lines logged
+		var traced []string
+		trace := &tenure.Trace{Trouble: func(_, _ string, err error) { traced = append(traced, err.Error()) }}
+		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", Logger: lines.logger(), Trace: trace})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute) // virtual: each heartbeat looks for a new warning
+		if err := m.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if lines.count("WARN the store needs attention member=a warning=upgrade me") != 1 || len(traced) != 1 {
 			t.Errorf("logged %q, and traced %q", lines.all(), traced)
 		}
 	})
