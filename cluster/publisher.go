@@ -13,6 +13,36 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// # How a node publishes
+//
+// One goroutine, the publisher, writes for the node, one commit at a time. The next commit has all
+// waiting changes, up to its limits. The publisher has three states:
+//
+//	        looked; the record is not ours
+//	  +------------------------------------+
+//	  v                                    |
+//	looking ---------> writing ---------> idle
+//	  ^    looked     |   ^   committed    |
+//	  |               |   |                |
+//	  +---------------+   +----------------+
+//	     refused            something changed
+//
+// Looking reads the owner of the ID and the node's record. If the record is this session's, the
+// next commit has the condition that the record is unchanged. If it is not (the session is new, or
+// another client has deleted the record), the next commit writes the record, on the condition that
+// this node owns the ID and the record is as it was read. Everything published is queued again.
+//
+// Three rules keep late requests from doing harm:
+//
+//   - Every commit has a condition on the record at its last known revision. Once the record is
+//     written again, no earlier request can take effect.
+//   - A commit whose reply was lost stays queued, because its outcome is unknown. The next commit
+//     also writes the record, so it does not matter which of the two took effect.
+//   - All keys are on the session's lease. Nothing can be written on a lease that has ended.
+//
+// Others may write in a node's name ([View.Put]), together with a note in its record. The node sees
+// the change, adopts the keys, and clears the note.
+
 // The limits of one commit. Stores accept more, but not much more.
 const (
 	maxBatchKeys  = 100
@@ -26,8 +56,7 @@ const (
 
 // publisher keeps the node's record and state in the store. A call queues its change and waits.
 // One goroutine writes the changes, one commit at a time. It reads before it writes, and reads
-// again after a refusal. doc.go describes its states, and explains why late requests do no
-// harm.
+// again after a refusal. The top of this file has its states.
 type publisher struct {
 	st      store.Store // store of the cluster
 	id      string

@@ -1,5 +1,5 @@
-// Package compat takes the callbacks of programs that were written for older systems, so that
-// they can stay as they are. docs/coming-from has a page for each system.
+// Package compat lets a program move to Tenure from the leader election of Doozer or HoraeMeta, and keep
+// its callbacks. docs/coming-from has a page for each system.
 //
 //	err := compat.Doozer(m, receiver).Run(ctx, m, "jobs", tenure.LeadOptions{})
 package compat

@@ -1,7 +1,8 @@
-// Package fence keeps old leaders from doing harm. A leader that was paused, and wakes up when another
-// leads, still believes that it leads, and writes. No election can prevent that. What it writes to can:
-// each term has a token, higher than all before, and a fence refuses a token lower than the highest that
-// it has seen.
+// Package fence lets a database, a file or a server refuse the writes of a former leader.
+//
+// A leader can be paused, and wake up after another one was elected. It then still believes that it leads, and
+// writes. No election can prevent that, but the target of the write can. Each term has a fencing token that is
+// higher than all earlier ones. A fence refuses a token below the highest one that it has seen.
 //
 //	mine := fence.Of(t) // t is the tenure.Term given to your function
 //

@@ -18,7 +18,7 @@ import (
 
 // A leader is paused, by its host for example. Another one is elected, and writes a report. Then the first wakes up.
 // It does not know yet that its term is over, and writes its own report.
-func ExampleWriteFile() {
+func Example() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package managerlead lets a manager of controller-runtime lead by Tenure: the next replica takes over in
+// Package managerlead replaces the leader election of controller-runtime, so that the next replica takes over in
 // milliseconds, not in seconds. Replace one line of main:
 //
 //	mgr, err := managerlead.New(ctrl.GetConfigOrDie(), ctrl.Options{ // was: ctrl.NewManager

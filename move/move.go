@@ -14,6 +14,38 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// # How it works
+//
+// Two orders decide which store an election may have a leader in. Both are pauses, as of "tenure pause", with a
+// mark. An election is closed in a store while it is paused there.
+//
+//	            old store            new store
+//	running     open, has a leader   may have members
+//	prepared    open, has a leader   closed; members can get in line
+//	handing     closed, as long as   closed
+//	            the caller renews
+//	            a lease
+//	moved       closed for good      open, has a leader
+//
+//	running  -> prepared  at once, unless both stores have a leader
+//	prepared -> handing   when a member waits in the new store; the leader is asked to stop
+//	handing  -> prepared  when the caller ends or dies: the old store elects again
+//	handing  -> moved     when the seat in the old store is gone, and the new store has the copies
+//
+// # Invariants
+//
+//   - The election is closed in at least one of the two stores from the first step on.
+//   - It is opened in the new store only after it was closed in the old one, for good, at a revision at which
+//     nobody had the seat there.
+//   - Before that, the revisions of the new store are raised above those of the old one. So are the tokens.
+//   - Raising and copying come before the old store is closed for good, so the old store goes on if they fail.
+//   - The mark in the old store has the ID of the new one. A move from there to a third store is refused.
+//   - A member that has seen that mark leads in the old store only after an operator or a move back has ended it. If
+//     the store loses the mark, the member writes it again. A receipt that outlasts the mark tells the two apart.
+//
+// Each step is one commit with conditions on the state that it replaces. The state is in the stores alone, so a
+// call that was interrupted can be repeated, also by another process.
+
 // ErrTwoLeaders: the election has a leader in both stores, so members of the new store were started before the
 // move. Stop them, and call Election again.
 var ErrTwoLeaders = errors.New("move: the election has a leader in both stores")

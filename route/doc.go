@@ -1,4 +1,4 @@
-// Package route takes requests to the leader of an election. Clients send them to any member:
+// Package route forwards HTTP requests to the leader of an election, so clients can send them to any member:
 //
 //	r, err := route.New(st, "web", route.Options{})
 //	server := &http.Server{Addr: "10.0.0.1:80", Handler: r.Handler(app)}

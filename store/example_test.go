@@ -8,6 +8,23 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
+// A transaction writes only if its conditions hold. Here the first writer creates the key.
+func Example() {
+	st := memstore.New()
+	defer st.Close()
+
+	for _, name := range []string{"a", "b"} {
+		res, err := st.Commit(context.Background(), store.Tx{
+			If:   []store.Cond{store.Absent("owner")},
+			Then: []store.Op{store.Put("owner", []byte(name), store.NoLease)},
+		})
+		fmt.Println(name, res.Committed, err)
+	}
+	// Output:
+	// a true <nil>
+	// b false <nil>
+}
+
 // Follow the keys under a prefix: first as they are, then as they change.
 func ExampleFollow() {
 	ctx := context.Background()

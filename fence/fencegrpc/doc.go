@@ -1,5 +1,5 @@
-// Package fencegrpc has package [fence] for gRPC: clients send the token of their leader's term with each call, and
-// servers refuse calls of older leaders.
+// Package fencegrpc lets a gRPC server refuse the calls of a former leader. The leader sends its fencing token
+// with each call; see package [fence].
 //
 //	// The leader. The connection may serve many terms.
 //	accounts := pb.NewAccountsClient(fencegrpc.Conn(conn, fence.Of(t)))

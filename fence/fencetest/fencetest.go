@@ -1,5 +1,5 @@
-// Package fencetest checks that package fence holds old leaders back over your database, and that your
-// implementation of [fence.Marks] is right.
+// Package fencetest tests fencing with your own storage. [SQL] checks that your database refuses the writes of a
+// former leader. [Marks] checks your implementation of [fence.Marks].
 package fencetest
 
 import (

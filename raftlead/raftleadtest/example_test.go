@@ -156,6 +156,24 @@ func ExampleTracker_Ignore() {
 	// <nil> <nil> <nil>
 }
 
+// A test elects a server, applies a command, and waits until all servers have it.
+func Example() {
+	ctx := context.Background()
+	c := threeServers() // calls NewCluster with the program's FSM
+	defer c.Close()
+	if _, err := c.Elect(ctx, "0"); err != nil {
+		log.Fatal(err)
+	}
+	if err := c.Leader().Raft().Apply([]byte("hello"), 0).Error(); err != nil {
+		log.Fatal(err)
+	}
+	if err := c.Settle(ctx); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("server 2 has", c.Server("2").FSM())
+	// Output: server 2 has hello
+}
+
 // The test decides which server leads.
 func ExampleCluster() {
 	ctx := context.Background()

@@ -17,7 +17,7 @@ import (
 )
 
 // A connection to "tenure:///ELECTION" leads to whoever leads.
-func ExampleResolver() {
+func Example() {
 	ctx, st := context.Background(), memstore.New() // clients need a store that they and the members reach
 	defer st.Close()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

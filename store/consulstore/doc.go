@@ -1,4 +1,4 @@
-// Package consulstore is a store in the key-value store of HashiCorp Consul:
+// Package consulstore runs leader elections over the key-value store of HashiCorp Consul.
 //
 //	st, err := consulstore.Open(ctx, "127.0.0.1:8500", consulstore.Options{Name: "jobs"})
 //

@@ -8,8 +8,8 @@ import (
 	"github.com/tenure-go/tenure/store/consulstore"
 )
 
-// This example has no Output, because it needs a server. So it is compiled, but does not run.
-func ExampleOpenURL() {
+// Run this program on each replica. One of them leads at a time. It needs a server, so go test only compiles it.
+func Example() {
 	ctx := context.Background()
 	st, err := consulstore.OpenURL(ctx, "consul://localhost:8500/billing")
 	if err != nil {

@@ -1,5 +1,4 @@
-// Package etcdstore is a store in an etcd cluster, for leader election among the processes of
-// many hosts.
+// Package etcdstore runs leader elections over an etcd cluster.
 //
 //	st, err := etcdstore.Open(ctx, etcdstore.Config{
 //		Endpoints: []string{"https://etcd-1:2379", "https://etcd-2:2379", "https://etcd-3:2379"},

@@ -7,13 +7,15 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
 // These examples have no Output, because they need a cluster. So they are compiled, but do not run.
 
-func ExampleOpen() {
+// Run this program on each replica. One of them leads at a time.
+func Example() {
 	ctx := context.Background()
 	st, err := etcdstore.Open(ctx, etcdstore.Config{
 		Endpoints: []string{"https://etcd-1", "https://etcd-2", "https://etcd-3"},
@@ -23,7 +25,13 @@ func ExampleOpen() {
 		log.Fatal(err)
 	}
 	defer func() { _ = st.Close() }()
-	fmt.Println("the shortest TTL is", st.Capabilities().MinTTL)
+	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		log.Println("leading, token", t.Token())
+		return nil
+	})
+	if err != nil {
+		log.Print(err)
+	}
 }
 
 // If your program already has a client, the store can share it.

@@ -1,6 +1,6 @@
-// Package faultstore wraps a store so that tests can make it go wrong: slow, out
-// of reach, failing before or after the effect, late, or silent to its watches.
-// Without a fault it is the store that it wraps, and it counts the calls.
+// Package faultstore injects faults into a store, for tests. It can delay requests, fail them before
+// or after they take effect, apply them late, and silence watches. Without a fault, it passes each
+// call on to the store that it wraps. It also counts the calls.
 //
 // It works inside a bubble of testing/synctest, where its delays pass in
 // virtual time.

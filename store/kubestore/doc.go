@@ -1,5 +1,5 @@
-// Package kubestore is a store in the API server of Kubernetes. It needs no other server, and only rights on
-// objects of kind Lease:
+// Package kubestore runs leader elections over the API server of Kubernetes. It needs no other server, and only
+// rights on objects of kind Lease:
 //
 //	conf, err := rest.InClusterConfig() // of k8s.io/client-go
 //	st, err := kubestore.Open(ctx, conf, kubestore.Options{Namespace: "jobs", Name: "nightly"})

@@ -3,15 +3,31 @@ package memstore_test
 import (
 	"context"
 	"fmt"
+	"log"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
+func Example() {
+	ctx, st := context.Background(), memstore.New()
+	defer st.Close()
+
+	err := tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		fmt.Println("leading:", t.Held())
+		return nil
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output: leading: true
+}
+
 // Two handles on one store, as two processes would have them: the first takes a
 // seat, the second finds it taken and by whom.
-func Example() {
+func ExampleStore_Open() {
 	ctx := context.Background()
 	a := memstore.New()
 	b := a.Open()

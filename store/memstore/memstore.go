@@ -1,6 +1,6 @@
-// Package memstore is a store in the memory of one process. It keeps the whole contract of
-// package store, with a limited history for watches, and ends leases on time. It is for tests,
-// for programs whose members all run in one process, and as the standard for other drivers.
+// Package memstore runs leader elections in the memory of one process. Use it in tests, and in programs
+// whose members all run in one process. It keeps the whole contract of package store, with a limited
+// history for watches, and is the reference for other drivers.
 //
 // It has no goroutines of its own: leases end through time.AfterFunc, and a watch runs in the
 // goroutine that ranges over it. So it works in a bubble of testing/synctest, where leases end

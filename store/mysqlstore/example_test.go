@@ -9,8 +9,8 @@ import (
 	"github.com/tenure-go/tenure/store/mysqlstore"
 )
 
-// This example has no Output, because it needs a server. So it is compiled, but does not run.
-func ExampleOpen() {
+// Run this program on each replica. One of them leads at a time. It needs a server, so go test only compiles it.
+func Example() {
 	ctx := context.Background()
 	db, err := sql.Open("mysql", "app@tcp(localhost)/shop")
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package natsstore is a store in a stream of NATS JetStream:
+// Package natsstore runs leader elections over NATS JetStream.
 //
 //	st, err := natsstore.Open(ctx, "nats://nats-1,nats-2,nats-3", natsstore.Options{})
 //

@@ -8,8 +8,8 @@ import (
 	"github.com/tenure-go/tenure/store/natsstore"
 )
 
-// This example has no Output, because it needs a server. So it is compiled, but does not run.
-func ExampleOpenURL() {
+// Run this program on each replica. One of them leads at a time. It needs a server, so go test only compiles it.
+func Example() {
 	ctx := context.Background()
 	st, err := natsstore.OpenURL(ctx, "nats://nats-1,nats-2,nats-3/billing")
 	if err != nil {

@@ -1,5 +1,4 @@
-// Package pgstore is a store in a PostgreSQL database: leader election over the database that a program
-// has already.
+// Package pgstore runs leader elections over PostgreSQL, in the database that your program already has.
 //
 //	st, err := pgstore.Open(ctx, "postgres://app@db-1,db-2/app", pgstore.Options{})
 //

@@ -13,13 +13,21 @@ import (
 
 // These examples have no Output, because they need a server. So they are compiled, but do not run.
 
-func ExampleOpenURL() {
-	st, err := pgstore.OpenURL(context.Background(), "postgres://app@db-1,db-2/app?schema=billing")
+// Run this program on each replica. One of them leads at a time.
+func Example() {
+	ctx := context.Background()
+	st, err := pgstore.OpenURL(ctx, "postgres://app@db-1,db-2/app?schema=billing")
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer func() { _ = st.Close() }()
-	log.Println("the shortest TTL is", st.Capabilities().MinTTL)
+	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		log.Println("leading, token", t.Token())
+		return nil
+	})
+	if err != nil {
+		log.Print(err)
+	}
 }
 
 func ExampleStore_Tx() {

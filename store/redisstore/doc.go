@@ -1,4 +1,4 @@
-// Package redisstore is a store in Redis, or in a server that speaks its protocol, such as Valkey:
+// Package redisstore runs leader elections over Redis, or over a compatible server such as Valkey.
 //
 //	st, err := redisstore.OpenURL(ctx, "redis://user:password@db1:6379/0?name=billing")
 //
@@ -71,23 +71,4 @@
 // Cluster. "tenure move" takes it to a store with a name. For the key "tenure" it needs these rules, and a reader those before +eval:
 //
 //	~tenure &tenure +select +role +info +ping +hget +hgetall +subscribe +eval +hset +hdel +hincrby +publish +wait
-//
-// # How it works
-//
-// One script does all reads and writes. It adds each commit to a stream, the log. One goroutine of a handle waits in XREAD, and serves
-// all watches. Handles observe the leases and end them, because the clock of the server can be set. These rules hold:
-//
-//   - The script reads, then tries each kind of write without an effect, and then writes. So it never leaves half a commit.
-//   - Each commit has the next revision and a random mark, and names the mark of the previous commit. A reader that finds another mark
-//     knows that the store has lost commits, even if the revisions have come back. Its watches end with [store.ErrCompacted].
-//   - An overdue commit is sent again only if its first copy would end its own condition.
-//   - The script lists or deletes a few hundred keys at most. A listing reads pages, and then applies the commits between its first page
-//     and its last.
-//
-// So a lease with more than 200 keys ends in steps:
-//
-//	live      its entries exist
-//	ended     one commit has hidden all its entries; later commits and renewals delete them in slices
-//	swept     the index keeps the list of its keys for watches, until the log has dropped that commit
-//	gone      later commits and renewals have deleted that list
 package redisstore

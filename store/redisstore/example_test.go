@@ -8,8 +8,8 @@ import (
 	"github.com/tenure-go/tenure/store/redisstore"
 )
 
-// This example has no Output, because it needs a server. So it is compiled, but does not run.
-func ExampleOpenURL() {
+// Run this program on each replica. One of them leads at a time. It needs a server, so go test only compiles it.
+func Example() {
 	ctx := context.Background()
 	st, err := redisstore.OpenURL(ctx, "redis://redis-1/?name=billing")
 	if err != nil {

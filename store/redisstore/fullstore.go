@@ -12,6 +12,25 @@ import (
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
+// # How it works
+//
+// One script does all reads and writes. It adds each commit to a stream, the log. One goroutine of a handle waits in XREAD, and serves
+// all watches. Handles observe the leases and end them, because the clock of the server can be set. These rules hold:
+//
+//   - The script reads, then tries each kind of write without an effect, and then writes. So it never leaves half a commit.
+//   - Each commit has the next revision and a random mark, and names the mark of the previous commit. A reader that finds another mark
+//     knows that the store has lost commits, even if the revisions have come back. Its watches end with [store.ErrCompacted].
+//   - An overdue commit is sent again only if its first copy would end its own condition.
+//   - The script lists or deletes a few hundred keys at most. A listing reads pages, and then applies the commits between its first page
+//     and its last.
+//
+// So a lease with more than 200 keys ends in steps:
+//
+//	live      its entries exist
+//	ended     one commit has hidden all its entries; later commits and renewals delete them in slices
+//	swept     the index keeps the list of its keys for watches, until the log has dropped that commit
+//	gone      later commits and renewals have deleted that list
+
 // fullStore is a full store, with revisions that never go back.
 type fullStore struct {
 	*revisions.Store

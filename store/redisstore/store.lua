@@ -1,4 +1,4 @@
--- The script of a full store. format.go describes the keys, and doc.go the invariants.
+-- The script of a full store. format.go describes the keys, and fullstore.go the invariants.
 --
 -- ARGV[1] names the operation, and the duty for newMaster of promotion.lua. ARGV[2] is a random mark for what the operation
 -- writes. The reply begins with a word for the outcome, the revision, and the mark of that revision.

@@ -14,6 +14,35 @@ import (
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
+// # How it works
+//
+// The state of the store is one value, the book: the revision, the leases, the entries, and the recent
+// deletions. A commit swaps the book for the next one. It needs one request if the book that the handle knows
+// is the present one, which the watch makes likely. The commits that wait in a handle share one swap, and its reads share
+// one request. Each commit still has its own conditions, revision and result. [Options.Format] compresses the book.
+//
+// Each lease has a register of its own, its pulse, so that renewals do not compete with commits. A renewal
+// swaps the pulse for a new one. No clock of the registers is used: a handle that reads the same pulse for the
+// whole TTL, on its own clock, ends the lease. First it marks the pulse, after which no renewal can succeed.
+// Then one commit deletes the lease and its entries. If the handle dies in between, another one that sees
+// the mark does the second step. The handles with a lease or a watch share out the leases among themselves,
+// so each one reads about two pulses, three or four times in a TTL.
+//
+// # Idle cost
+//
+// The cost of an idle member depends neither on the number of members nor on the size of the book, if the driver notifies of
+// the book alone and implements [Refresher]; [BookMirror] helps with both. A read then asks only for the version of the book.
+// Versions can repeat after a restore, so a handle reads the whole book:
+//
+//   - while it does not follow the book, because it would not notice a reconnect;
+//   - after any request has failed or was refused, until a read that began later has succeeded;
+//   - with a BookMirror, unless notifications arrive and show the same version.
+//
+// # Lost replies
+//
+// A swap without a reply may have taken effect, and so may one that was refused, if the client library has
+// repeated it. So each book names its latest writes, and a handle looks there for its own.
+
 // Book is the name of the register with the state. The others are those of the leases.
 const Book = "book"
 

@@ -1,5 +1,5 @@
-// Package sqlitestore is a store in one SQLite file, shared by the processes of one host:
-// leader election without a server. It is pure Go, and needs no C compiler.
+// Package sqlitestore runs leader elections among the processes of one host, without a server. The
+// processes share one SQLite file. The package is pure Go, and needs no C compiler.
 //
 //	st, err := sqlitestore.Open(ctx, "/var/lib/app/tenure.db", sqlitestore.Options{})
 //

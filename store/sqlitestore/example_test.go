@@ -6,9 +6,8 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"time"
 
-	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store/sqlitestore"
 )
 
@@ -27,29 +26,12 @@ func Example() {
 	}
 	defer func() { _ = st.Close() }()
 
-	lease, err := st.Grant(ctx, 10*time.Second)
-	if err != nil {
-		log.Fatal(err)
-	}
-	res, err := st.Commit(ctx, store.Tx{
-		If:   []store.Cond{store.Absent("leader")},
-		Then: []store.Op{store.Put("leader", []byte("me"), lease.ID)},
+	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		fmt.Println("leading:", t.Held())
+		return nil
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println("committed:", res.Committed)
-
-	for changes, err := range st.Watch(ctx, "leader", 0) {
-		if err != nil {
-			log.Fatal(err)
-		}
-		for _, ev := range changes.Events {
-			fmt.Printf("%s is %s\n", ev.Entry.Key, ev.Entry.Value)
-		}
-		break
-	}
-	// Output:
-	// committed: true
-	// leader is me
+	// Output: leading: true
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // A program can check a store before it uses it.
-func ExampleVerify() {
+func Example() {
 	base := memstore.New()
 	err := storetest.Verify(context.Background(), storetest.Harness{
 		Open: func(context.Context) (store.Store, error) { return base.Open(), nil },

@@ -1,5 +1,5 @@
-// Package registertest is the conformance suite of regstore.Registers: one named case for each rule. A driver
-// that passes it, and then package storetest through regstore.New, is complete.
+// Package registertest tests your implementation of [regstore.Registers], with one named case for each rule.
+// When all cases pass, run package storetest over [regstore.New].
 package registertest
 
 import (
