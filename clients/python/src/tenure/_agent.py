@@ -16,12 +16,9 @@ import sys
 import threading
 import time
 import types
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
-from ._protocol import MAX_LINE
-
-if TYPE_CHECKING:
-    from ._link import Link
+from ._protocol import MAX_LINE, Session
 
 HELLO_WAIT = 30
 EXIT_WAIT = 2.5
@@ -31,9 +28,21 @@ _MAX_IDLE = 4
 
 lock = threading.RLock()
 """Guards the collections below, and keeps a fork away from a socket that is not in them yet."""
-links: set[Link[Any]] = set()
+links: set[Connection] = set()
 _processes: set[Process] = set()
 _shared: dict[tuple[str, str | None], Shared] = {}
+
+
+class Connection(Protocol):
+    """The part of a link that a fork and an exit need."""
+
+    session: Session[Any]
+
+    def disown(self) -> None: ...
+
+    def announce_exit(self) -> None: ...
+
+    def abandon(self) -> None: ...
 
 
 class Socket(_socket.socket):
