@@ -192,6 +192,7 @@ func TestVerifyTellsWhatItHasFound(t *testing.T) {
 	}
 	for _, text := range []string{
 		"memory store broken:none", "rules hold:\n", "one-holder", "made-again",
+		"Lost in a power failure: everything.", "docs/guide/risks.md",
 		"2 rules not exercised:\n  watch/compacted: Watch ends with ErrCompacted",
 		"MEDIAN", "renewal ", "round: renewal and read ", "hand-over: function returned to next called ",
 		"--ttl 10s suits this store", "at least 3s + 2 x ", "PATIENCE", "default  10s  3.33s",

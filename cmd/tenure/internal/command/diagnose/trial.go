@@ -66,6 +66,8 @@ func (f *trialFlags) check(cmd *cobra.Command) error {
 // trial is a store under test, with a key space for the test.
 type trial struct {
 	url     string
+	opened  string // differs from url if an earlier release has made its store under another reading of the URL
+	private bool   // no store is named
 	caps    store.Capabilities
 	warning string        // of the store
 	ttl     time.Duration // as the store has granted it
@@ -90,10 +92,13 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 		return err
 	}
 	t := &trial{url: stores.Absolute(url), progress: newProgress(f.quiet, f.JSON)}
+	if _, dir, err := f.WhichStore(); err == nil {
+		t.private = dir != ""
+	}
 	open := func(ctx context.Context) (store.Store, error) { return stores.OpenToWrite(ctx, url) }
 	t.space = scratch.New(name, open, requests)
 	defer t.space.CutAfter(ctx, graceTime)()
-	if err := t.look(ctx, open, f.ttl); err != nil {
+	if err := t.look(ctx, url, f.ttl); err != nil {
 		return interrupted(ctx, err)
 	}
 	defer t.end()
@@ -112,15 +117,15 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 }
 
 // look opens the store, and reads its capabilities and the TTL that it grants.
-func (t *trial) look(ctx context.Context, open scratch.Opener, ttl time.Duration) error {
+func (t *trial) look(ctx context.Context, url string, ttl time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, scratch.OpenTimeout, fmt.Errorf("store %q: no answer within %v", storeurl.Redacted(t.url), scratch.OpenTimeout))
 	defer cancel()
-	st, err := open(ctx)
+	st, opened, err := stores.Open(ctx, url, stores.ToWrite)
 	if err != nil {
 		return interrupted(ctx, err)
 	}
 	defer func() { _ = st.Close() }() // nothing was written
-	t.caps, t.warning = st.Capabilities(), store.Warning(st)
+	t.opened, t.caps, t.warning = opened, st.Capabilities(), store.Warning(st)
 	if ttl == 0 {
 		ttl = max(time.Second, t.caps.MinTTL)
 	}

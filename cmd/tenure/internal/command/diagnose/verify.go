@@ -20,7 +20,7 @@ import (
 
 const verifyHelp = `Tests whether a store keeps the guarantees that elections need, and recommends a --ttl for it.
 It lists the rules that hold, those that are broken, and those that could not be tested. It also
-measures renewals and hand-overs from this host.
+measures renewals and hand-overs from this host, and reports the risks of two leaders that it can see.
 
 You can run it on a store in use: it writes only under a prefix of its own, and cleans up. It
 takes about half a minute. The exit code is 1 if a rule is broken.`
@@ -75,7 +75,8 @@ func (f *verifyFlags) check(cmd *cobra.Command) error {
 // verification is the result of "tenure verify".
 type verification struct {
 	store, kind, prefix string
-	warning             string
+	warning, powerLoss  string
+	risks               []risk
 	ttl                 time.Duration // used by the tests
 	took                time.Duration
 	requests            int64
@@ -95,7 +96,7 @@ func (f *verifyFlags) verify(cmd *cobra.Command) error {
 	began := time.Now()
 	err := f.run(cmd, "verify", VerifyRequests, func(ctx context.Context, t *trial) error {
 		v.store, v.kind, v.prefix, v.ttl = t.url, t.caps.Name, t.space.Prefix(), t.ttl
-		v.warning = t.warning
+		v.warning, v.powerLoss, v.risks = t.warning, t.caps.PowerLoss, t.risks()
 		err := f.try(ctx, t, &v)
 		v.requests, v.handles = t.space.Requests()
 		if errors.Is(ctx.Err(), context.Canceled) {

@@ -19,20 +19,22 @@ import (
 // JSON forms of a verification. Measured times are in seconds.
 type (
 	VerificationJSON struct {
-		Store    string       `json:"store"`
-		Kind     string       `json:"kind"`
-		OK       bool         `json:"ok"`                // no rule is broken
-		Warning  string       `json:"warning,omitempty"` // of the store's configuration
-		TTL      string       `json:"ttl"`
-		Seconds  float64      `json:"seconds"`
-		Requests int64        `json:"requests"`
-		Handles  int          `json:"connections"`
-		Rules    []ruleJSON   `json:"rules"`
-		Renewal  *FiguresJSON `json:"renewal"` // null: not measured
-		Round    *FiguresJSON `json:"round"`
-		HandOver *FiguresJSON `json:"handOver"`
-		Advice   *adviceJSON  `json:"advice"`
-		Default  boundsJSON   `json:"default"`
+		Store     string       `json:"store"`
+		Kind      string       `json:"kind"`
+		OK        bool         `json:"ok"`                // no rule is broken
+		Warning   string       `json:"warning,omitempty"` // of the store's configuration
+		Risks     []risk       `json:"risks"`
+		PowerLoss string       `json:"powerLoss,omitempty"`
+		TTL       string       `json:"ttl"`
+		Seconds   float64      `json:"seconds"`
+		Requests  int64        `json:"requests"`
+		Handles   int          `json:"connections"`
+		Rules     []ruleJSON   `json:"rules"`
+		Renewal   *FiguresJSON `json:"renewal"` // null: not measured
+		Round     *FiguresJSON `json:"round"`
+		HandOver  *FiguresJSON `json:"handOver"`
+		Advice    *adviceJSON  `json:"advice"`
+		Default   boundsJSON   `json:"default"`
 	}
 	ruleJSON struct {
 		Name    string        `json:"name"`
@@ -74,7 +76,7 @@ func (f *verifyFlags) printVerification(cmd *cobra.Command, v *verification) err
 func (v *verification) json() VerificationJSON {
 	out := VerificationJSON{
 		Store: v.store, Kind: v.kind, OK: len(v.named(rules.Broken)) == 0, TTL: v.ttl.String(), Seconds: v.took.Seconds(),
-		Requests: v.requests, Handles: v.handles, Warning: v.warning, Rules: []ruleJSON{},
+		Requests: v.requests, Handles: v.handles, Warning: v.warning, Risks: v.risks, PowerLoss: v.powerLoss, Rules: []ruleJSON{},
 		Renewal: newFiguresJSON(v.renewals), Round: newFiguresJSON(v.rounds), HandOver: newFiguresJSON(v.handOvers),
 		Default: newBoundsJSON(tenure.Options{TTL: tenure.DefaultTTL}, v.rounds),
 	}
@@ -116,9 +118,7 @@ func (v *verification) text() string {
 	put := func(format string, args ...any) { fmt.Fprintf(&s, format, args...) }
 	put("%s store %s, under a prefix that is gone again: %d requests through %d connections in %v\n\n",
 		v.kind, cli.Plain(storeurl.Redacted(v.store)), v.requests, v.handles, v.took.Round(100*time.Millisecond))
-	if v.warning != "" {
-		put("warning: %s\n\n", cli.Plain(v.warning))
-	}
+	v.putRisks(&s)
 	v.putHolding(&s)
 	for _, r := range v.named(rules.Broken) {
 		put("\nBROKEN %s: %s\n%s\n", r.Name, r.Rule, indented(r.Why))

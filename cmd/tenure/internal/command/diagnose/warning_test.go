@@ -5,10 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
-	"github.com/tenure-go/tenure/store"
 )
 
 func TestVerifyShowsTheWarningOfTheStore(t *testing.T) {
@@ -16,7 +14,7 @@ func TestVerifyShowsTheWarningOfTheStore(t *testing.T) {
 	master := redistest.New(t)
 	sentinel := testenv.Own(t, func(ctx context.Context) (*redistest.Server, error) { return master.Watch(ctx, 1) })
 	tried := trial{url: "redis://" + sentinel.Addr() + "/?master_name=main"}
-	testenv.Check(t, tried.look(t.Context(), func(ctx context.Context) (store.Store, error) { return stores.OpenToWrite(ctx, tried.url) }, 0))
+	testenv.Check(t, tried.look(t.Context(), tried.url, 0))
 	v := verification{warning: tried.warning}
 	for _, shown := range []string{v.text(), v.json().Warning} {
 		if !strings.Contains(shown, "fewer than two replicas") {
