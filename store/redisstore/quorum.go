@@ -202,7 +202,8 @@ func (q *quorum) warning(master string, online int) string {
 	case needed > online:
 		return fmt.Sprintf("redis: the server has %d replicas, and %d must confirm each write%s", online, needed, q.origin())
 	case needed == 0 && online > 0 && !q.automatic:
-		return fmt.Sprintf("redis: the server has %d replicas, which may lack the newest writes after a failover, so two members may lead if the old master runs on: let %d confirm each write (replicas=%d)",
+		return fmt.Sprintf("redis: the server has %d replicas, which may lack the newest writes after a failover, so two members may lead if the old master runs on: "+
+			"let %d confirm each write (replicas=%d), and keep one more than that, or nobody leads after a failover",
 			online, majority(online), majority(online))
 	}
 	return q.undecided()

@@ -277,7 +277,7 @@ func TestDrain(t *testing.T) {
 	a := w.lead("a", append([]string{"n"}, cmd...)...)
 	a.stdout.await(a, "works")
 	w.do("drain", "a", "--yes", "--reason", "new disk").expect(0).
-		says("a is draining: it gives up its seats, and takes none until it is undrained\n")
+		says("a is draining: it gives up its leaderships, and takes none until it is undrained\n")
 	a.stdout.await(a, "told\n")
 	a.stderr.await(a, "given up: tenure: member drained by "+cli.Operator()+": new disk")
 	a.stderr.await(a, "command ended with exit code 0; waiting to lead again")

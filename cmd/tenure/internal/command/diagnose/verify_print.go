@@ -116,7 +116,7 @@ func newBoundsJSON(o tenure.Options, rounds measure.Sample) boundsJSON {
 func (v *verification) text() string {
 	var s strings.Builder
 	put := func(format string, args ...any) { fmt.Fprintf(&s, format, args...) }
-	put("%s store %s, under a prefix that is gone again: %d requests through %d connections in %v\n\n",
+	put("%s store %s: %d requests through %d short-lived connections in %v; the test data was removed\n\n",
 		v.kind, cli.Plain(storeurl.Redacted(v.store)), v.requests, v.handles, v.took.Round(100*time.Millisecond))
 	v.putRisks(&s)
 	v.putHolding(&s)
@@ -137,6 +137,9 @@ func (v *verification) text() string {
 	}
 	if v.advice != nil {
 		v.putAdvice(&s)
+	}
+	if v.warning != "" || len(v.risks) > 0 {
+		put("\nRead the warnings and risks at the top before you rely on this store. They do not change the exit code.\n")
 	}
 	return s.String()
 }
@@ -190,6 +193,7 @@ func (v *verification) putAdvice(s *strings.Builder) {
 	_ = w.Flush() // a builder takes all
 	fmt.Fprintf(s, "STORE AWAY is how long it may be out of reach without a loss; Patience is %d of the slowest rounds at the default.\n",
 		boundsOf(tenure.Options{}).Patience/max(v.rounds.Max(), 1))
+	s.WriteString("docs/guarantees.md explains the other columns. To outlast a failover of the store, give its duration with --outage.\n")
 	if o := v.advice.WithHeartbeat; o != nil {
 		b := boundsOf(*o)
 		fmt.Fprintf(s, "\n--ttl %v --heartbeat %v also suits it: the store may be away for %s, and a crash costs at most %s.\n",

@@ -44,7 +44,7 @@ for this. MEMBER need not be running. Asks first.`,
 			if err := tenure.Drain(cmd.Context(), st, args[0], order); err != nil {
 				return err
 			}
-			return c.PrintOrder(cmd, cli.Plain(args[0])+" is draining: it gives up its seats, and takes none until it is undrained",
+			return c.PrintOrder(cmd, cli.Plain(args[0])+" is draining: it gives up its leaderships, and takes none until it is undrained",
 				cli.OrderJSON{Event: "draining", Member: args[0], ReasonJSON: cli.NewReasonJSON(order)})
 		},
 	}
