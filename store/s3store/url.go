@@ -84,7 +84,7 @@ func parseURL(text string) (bucket string, opts Options, params url.Values, err 
 			return "", opts, nil, fmt.Errorf("invalid parameter %.40q: want endpoint=URL, region=REGION, format=2, sse=ENCRYPTION, "+
 				"kms_key_id=ARN, cacert=FILE, cert=FILE or certkey=FILE, each at most once", name)
 		}
-		if values[0] == "" {
+		if values[0] == "" && name != urlparams.Format { // ParseFormat lists the formats
 			return "", opts, nil, fmt.Errorf("invalid parameter %q: it is empty; give it a value, or leave it out", name)
 		}
 	}
