@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/go-logr/logr v1.4.2
-	github.com/tenure-go/tenure v0.0.0-20261229015546-788ba2cf0a32
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261229015546-788ba2cf0a32
+	github.com/tenure-go/tenure v0.0.0-20261229055732-fa36e5744699
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261229055732-fa36e5744699
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0
