@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -126,7 +127,11 @@ func (w *world) continuesOldSchedules(st store.Store) {
 		{Name: dataTask, Schedule: w.schedule("@daily"), Work: succeeds, CatchUp: true},
 	}
 	const day = 6
-	w.schedules(st, "later", "", dataDay(day).Add(time.Hour), func(job string, err error) { w.t.Errorf("%s: %v", job, err) }, tasks...)
+	w.schedules(st, "later", "", dataDay(day).Add(time.Hour), func(job string, err error) {
+		if !strings.Contains(err.Error(), "after a failover of the store") { // the long TTL earns that advice
+			w.t.Errorf("%s: %v", job, err)
+		}
+	}, tasks...)
 	for _, task := range tasks {
 		testenv.Eventually(w.t, "the late run of "+task.Name, func() bool {
 			all, err := once.Records(w.t.Context(), st, task.Name)
