@@ -97,7 +97,7 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 	}
 }
 
-// sendLeaders sends each new leader to leaders; the zero Leader means that there is none.
+// sendLeaders sends each new leader to leaders. It sends the zero Leader when nobody leads.
 func (m *Member) sendLeaders(ctx context.Context, election string, leaders chan<- Leader) {
 	for ev, err := range NewView(m.st, election).Observe(ctx) {
 		if err != nil {

@@ -39,8 +39,8 @@ func (m *Member) Session(ctx context.Context) (*Session, error) {
 	}
 }
 
-// currentSession returns the present session. If there is none, it returns a channel that is closed
-// when that may have changed, or the error that prevents any further session.
+// currentSession returns the present session. Between sessions, it returns a channel that closes when the
+// caller should ask again. It returns an error if the member cannot open another session.
 func (m *Member) currentSession() (*Session, <-chan struct{}, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -29,7 +29,7 @@ func (t *turn) wasTrimmed(js jobState) bool {
 // keptAtLeast is how many records of a job every store keeps.
 const keptAtLeast = 2
 
-// wasDisplaced reports whether later runs may have pushed out a record whose success the call has not seen. That run may be done,
+// wasDisplaced reports whether later runs may have pushed out a record before the call saw it succeed. The run may have succeeded,
 // so it must not count as lost. wasTrimmed misses this case when the schedule was not recorded, or was replaced since.
 func (t *turn) wasDisplaced(js jobState) bool {
 	if t.seen.revision <= inherited || t.seen.record.State == Done {

@@ -20,7 +20,7 @@ const burstWrite = 100 * time.Millisecond
 // errWrongResult means that the store contradicts the result of a commit.
 var errWrongResult = errors.New("a commit has got a wrong result")
 
-// Concurrent commits share a request. That request is slow, loses its reply, and outlasts some of its callers.
+// Concurrent commits share a slow request. Its reply is lost, and some callers give up before it ends.
 func sharedReplyLost(c *cell) {
 	g := c.store.Gateway()
 	a := c.lead(spec{ID: "a", URL: g.URL})

@@ -51,7 +51,7 @@ func TestVerifyReportsTheRisksOfAURL(t *testing.T) {
 		}))
 	}
 
-	// Earlier releases took the space for a part of the name. That matters only if they have made such a file.
+	// Earlier releases kept the space in the file name. The spelling is a risk only if such a file exists.
 	t.Setenv(stores.StoreEnv, "sqlite:"+filepath.Join(dir, "new.db "))
 	expect()
 	old := filepath.Join(dir, "old.db ")
