@@ -8,10 +8,10 @@ import (
 
 // Memory is registers in memory, for tests of programs. Its handles are one store.
 type Memory struct {
-	mu     sync.Mutex
-	writes int
-	values map[string]memoryValue
-	news   map[string]chan struct{}
+	mu      sync.Mutex
+	writes  int
+	values  map[string]memoryValue
+	waiters map[chan struct{}]string // the register that each call of Changed waits for
 }
 
 type memoryValue struct {
@@ -21,7 +21,7 @@ type memoryValue struct {
 
 // NewMemory returns empty registers.
 func NewMemory() *Memory {
-	return &Memory{values: map[string]memoryValue{}, news: map[string]chan struct{}{}}
+	return &Memory{values: map[string]memoryValue{}, waiters: map[chan struct{}]string{}}
 }
 
 // Load implements Registers.
@@ -50,9 +50,11 @@ func (m *Memory) Swap(ctx context.Context, name string, old Version, value []byt
 		next = memoryValue{value, Version(strconv.Itoa(m.writes))}
 		m.values[name] = next
 	}
-	if changed := m.news[name]; changed != nil {
-		close(changed)
-		delete(m.news, name)
+	for changed, register := range m.waiters {
+		if register == name {
+			close(changed)
+			delete(m.waiters, changed)
+		}
 	}
 	return next.version, nil
 }
@@ -60,16 +62,19 @@ func (m *Memory) Swap(ctx context.Context, name string, old Version, value []byt
 // Changed implements Registers.
 func (m *Memory) Changed(ctx context.Context, name string, version Version) error {
 	m.mu.Lock()
-	changed := m.news[name]
-	if changed == nil {
-		changed = make(chan struct{})
-		m.news[name] = changed
-	}
-	same := m.values[name].version == version
-	m.mu.Unlock()
-	if !same {
+	if m.values[name].version != version {
+		m.mu.Unlock()
 		return nil
 	}
+	// The channel must not outlive this call: package synctest forbids closing it from a later bubble.
+	changed := make(chan struct{})
+	m.waiters[changed] = name
+	m.mu.Unlock()
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.waiters, changed)
+	}()
 	select {
 	case <-changed:
 		return nil
