@@ -237,13 +237,13 @@ func ended(err error) bool {
 	return ok && e.Code == "57P01" && e.Severity == "FATAL"
 }
 
-const notPrimary = "it is a standby, or read-only"
+var errNotPrimary = errors.New("it is a standby, or read-only")
 
 // onPrimary refuses a server that cannot be written to, so that the next one of the URL is tried.
 func onPrimary(ctx context.Context, conn *pgconn.PgConn) error {
 	err := pgconn.ValidateConnectTargetSessionAttrsReadWrite(ctx, conn)
 	if err != nil {
-		return fmt.Errorf("%s: %w", notPrimary, err)
+		return fmt.Errorf("%w: %w", errNotPrimary, err)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ import (
 
 const (
 	fenceFunction = "fence_1"
-	fenceRefusal  = "tenure: the term is over" // as in schema.sql
+	fenceRefusal  = "tenure_term_is_over" // the function raises this code; see schema.sql
 )
 
 var errNoFenceFunction = errors.New("postgres: the function " + fenceFunction + " is missing or forbidden")
@@ -39,7 +39,7 @@ func (s *Store) callFence(guard store.Cond, until time.Time, exec func(call stri
 	}
 	err = exec(fmt.Sprintf("SELECT %s('%x', %d, %d, %d)", pgx.Identifier{s.schema, fenceFunction}.Sanitize(),
 		guard.Key, int64(guard.Revision), s.gateOf(guard.Key, guard.Revision), rest))
-	switch { // not every driver of database/sql shows the SQLSTATE, and the server translates neither text
+	switch { // not every driver of database/sql shows the SQLSTATE, and the server translates neither name
 	case err == nil:
 		return nil
 	case strings.Contains(err.Error(), fenceRefusal):

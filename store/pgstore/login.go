@@ -31,8 +31,16 @@ func (s *Store) failLogin(ctx context.Context, err error) error {
 	if remedy, kind := lasting(err); kind != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w: postgres: %s; %s", kind, withoutSecrets(err), remedy)
 	}
+	if errors.Is(err, errNotPrimary) && ctx.Err() == nil {
+		return standbyError{s.fail(ctx, err)}
+	}
 	return s.fail(ctx, err)
 }
+
+// standbyError marks a first login that has found a standby and no primary. It does not wrap pgx's error, which holds the password.
+type standbyError struct{ error }
+
+func (e standbyError) Unwrap() error { return e.error }
 
 // lasting returns the remedy and the kind of a failed login that needs a person. It returns a nil kind for other errors, and for
 // those that the server also gives to statements.

@@ -113,7 +113,7 @@ func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) 
 	conf := pool.Config() // a copy
 	notePoolers(conf, !opts.ReadOnly)
 	s, err := newStore(ctx, conf, opts)
-	if err != nil && strings.Contains(err.Error(), notPrimary) { // only the text of a failed login is kept
+	if has[standbyError](err) {
 		return newOnStandby(ctx, pool.Config(), opts)
 	}
 	return s, err

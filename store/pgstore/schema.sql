@@ -160,7 +160,7 @@ BEGIN
 	PERFORM pg_advisory_xact_lock_shared(nullif(lease, 0)), pg_advisory_xact_lock_shared(gate) FROM "tenure".entries
 		WHERE substr(key, 1, 1000) = substr(k, 1, 1000) AND key = k AND modified = token FOR SHARE;
 	IF NOT FOUND THEN
-		RAISE 'tenure: the term is over';
+		RAISE 'tenure_term_is_over';
 	END IF;
 	was := set_config('lock_timeout', waits, true);
 END $$;
