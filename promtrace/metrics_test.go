@@ -364,37 +364,15 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 }
 
-// Prometheus accepts the configuration in the documentation, and its alerts fire as testdata/alerts.yml says.
+// Prometheus accepts prometheus.yml, and its alerts fire as testdata/alerts.yml says.
 func TestDocumentedConfiguration(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "promtool", "prometheus")
-	doc, err := os.ReadFile("doc.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	write := func(name, first string) {
-		_, rest, ok := strings.Cut(string(doc), "//\n//\t"+first+":\n")
-		block, _, _ := strings.Cut(rest, "\n//\n")
-		block, _, _ = strings.Cut(block, "\npackage ")
-		if !ok {
-			t.Fatalf("doc.go has no %s", first)
-		}
-		text := first + ":\n" + strings.ReplaceAll(strings.TrimPrefix(block, "//\t"), "\n//\t", "\n") + "\n"
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("prometheus.yml", "global")
-	write("tenure-rules.yml", "groups")
-	out, err := exec.CommandContext(t.Context(), "promtool", "check", "config", filepath.Join(dir, "prometheus.yml")).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "promtool", "check", "config", "prometheus.yml").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "15 rules found") {
 		t.Errorf("%v\n%s", err, out)
 	}
-	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", filepath.Join(dir, "alerts.yml")).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", filepath.Join("testdata", "alerts.yml")).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

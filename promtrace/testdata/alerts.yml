@@ -1,5 +1,5 @@
-# For "promtool test rules". TestDocumentedConfiguration takes tenure-rules.yml from doc.go.
-rule_files: [tenure-rules.yml]
+# For "promtool test rules", which TestDocumentedConfiguration runs.
+rule_files: [../tenure-rules.yml]
 evaluation_interval: 1m
 tests:
   - name: a leader without its store fires until a renewal is answered, and a candidate does not

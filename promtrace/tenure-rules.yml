@@ -1,0 +1,88 @@
+# Alerts for Tenure. Copy this file, and name it under rule_files, as prometheus.yml does.
+groups:
+  - name: tenure
+    rules:
+      - alert: NobodyLeads
+        # More than half of the last two minutes, by the lowest count of any member.
+        expr: min by (election) (rate(tenure_leaderless_seconds_total[2m])) > 0.5
+        annotations:
+          summary: "{{ $labels.election }} has no leader"
+      - alert: SessionLost
+        expr: tenure_session_remaining_seconds == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.member }} has no session"
+      - alert: LeaderWithoutStore
+        # The leader still works, until tenure_session_remaining_seconds is 0.
+        expr: tenure_is_leader == 1 and ignoring (election) tenure_renewal_age_seconds > 3 * tenure_session_heartbeat_seconds
+        annotations:
+          summary: "{{ $labels.member }} leads {{ $labels.election }} without its store"
+      - alert: LeaderWithoutDeputy
+        # Only while a second member with peers is scraped, so a lone member never fires.
+        expr: >
+          tenure_is_leader == 1 and ignoring (election) tenure_has_deputy == 0
+          and on (election) count by (election) (tenure_is_leader and ignoring (election) tenure_has_deputy) > 1
+        for: 5m
+        annotations:
+          summary: "{{ $labels.member }} leads {{ $labels.election }} without a deputy"
+      - alert: ElectionHasNoMembers
+        expr: max by (election) (tenure_election_outage) == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.election }} has lost all its members"
+      - alert: WorkNotStopped
+        # Scrape the members too: one that is cut off from the store cannot tell "tenure ui".
+        expr: max by (election, member) (tenure_unstopped_work) == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.member }} cannot stop the work of {{ $labels.election }}"
+      - alert: ShardsWithoutHolder
+        # A shard that moves has no holder for a moment. For a group that must never stop,
+        # not even cleanly, use tenure_group_free_shards.
+        expr: max by (group) (tenure_group_unserved_shards) > 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.group }} has {{ $value }} shards without a holder"
+      - alert: ShardFailing
+        # A single failure is forgotten before this fires.
+        expr: min by (group, shard) (tenure_shard_trouble_timestamp_seconds{state="failing"})
+        for: 5m
+        annotations:
+          summary: "{{ $labels.group }}/{{ $labels.shard }} has failed since {{ $value | humanizeTimestamp }}"
+      - alert: ShardStuck
+        expr: min by (group, shard) (tenure_shard_trouble_timestamp_seconds{state="stuck"})
+        for: 1m
+        annotations:
+          summary: "{{ $labels.group }}/{{ $labels.shard }} has been stuck since {{ $value | humanizeTimestamp }}"
+      - alert: JobFailed
+        # Several processes may report one job. If they read different stores, add a label to "by".
+        expr: max by (job_name) (tenure_job_failed) == 1
+        annotations:
+          summary: "{{ $labels.job_name }} has failed"
+      - alert: JobHasNotRun
+        expr: max by (job_name) (tenure_job_late) == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.job_name }} has not run at its scheduled time"
+      - alert: JobMissedATime
+        # It also fires if the job has run again since, and ends after an hour.
+        expr: time() - max by (job_name) (tenure_job_last_missed_timestamp_seconds) < 3600
+        annotations:
+          summary: "{{ $labels.job_name }} has missed a scheduled time"
+      - alert: JobsUnknown
+        # No process reads the jobs, so the three alerts above cannot fire. Leave it out if you have no jobs.
+        expr: absent(tenure_store_readable{records="jobs"})
+        for: 5m
+        annotations:
+          summary: "no process reports the jobs"
+      - alert: CrontabRefused
+        # Only "tenure cron --listen" has this metric, so scrape each replica.
+        expr: min by (instance) (tenure_cron_last_reload_successful) == 0
+        for: 2m
+        annotations:
+          summary: "{{ $labels.instance }} has refused its crontab, and runs the earlier jobs"
+      - alert: StoreUnreadable
+        expr: min by (instance) (tenure_store_readable) == 0
+        for: 2m
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the store"
