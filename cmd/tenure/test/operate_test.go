@@ -332,6 +332,18 @@ func TestDrainOfAMemberThatDoesNotRun(t *testing.T) {
 	w.do("undrain", "a").expect(0) // it is not drained any more
 }
 
+func TestDrainWarnsOfAnUnknownName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.lead("web-1", append([]string{"web"}, forever...)...)
+	w.once("true", "--id", "host-a").expect(0)
+	for name, want := range map[string]int{"web-1": 0, "host-a": 0, "web1": 1} {
+		if p := w.do("drain", name, "--yes").expect(0); count(p, "check the name") != want {
+			t.Errorf("drain %s: want %d warnings, got %q", name, want, p.stderr.String())
+		}
+	}
+}
+
 func TestPause(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

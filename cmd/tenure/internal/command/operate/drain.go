@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 )
@@ -25,7 +29,7 @@ func NewDrain(c *cli.Flags) *cobra.Command {
 
 Each leadership passes to the next member once the member's work has ended cleanly. ("tenure
 run" sends TERM to its CMD, which has its --grace, and then waits.) tenure drain does not wait
-for this. MEMBER need not be running. Asks first.`,
+for this. MEMBER need not be running, but an unknown name gets a warning. Asks first.`,
 		Example: `  tenure drain host-b --reason "kernel update"`,
 		Args:    cli.OneMember,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -37,6 +41,10 @@ for this. MEMBER need not be running. Asks first.`,
 				return err
 			}
 			defer func() { _ = st.Close() }() // every write is acknowledged already
+			if isUnknown(cmd.Context(), st, args[0]) {
+				cmd.PrintErrf("tenure: warning: no running member and no host of a job is named %s; "+
+					"check the name with \"tenure status\" or \"tenure jobs\"\n", cli.Plain(args[0]))
+			}
 			if err := confirmDrain(cmd.Context(), &f, st, args[0]); err != nil {
 				return err
 			}
@@ -50,6 +58,20 @@ for this. MEMBER need not be running. Asks first.`,
 	}
 	f.Add(cmd)
 	return cmd
+}
+
+// isUnknown reports whether a name is neither the ID of a running member nor a host of a job. It may then be misspelt.
+// If the store cannot tell within a moment, the result is false: the drain matters more than the warning.
+func isUnknown(ctx context.Context, st store.Store, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if members, err := st.List(ctx, store.Keys(protocol.MemberKey(name))); err != nil || len(members.Entries) > 0 {
+		return false
+	}
+	jobs, err := once.Jobs(ctx, st)
+	return err == nil && !slices.ContainsFunc(jobs, func(j once.Job) bool {
+		return slices.Contains(j.Replicas, name) || slices.ContainsFunc(j.Runs, func(r once.Record) bool { return r.Host == name })
+	})
 }
 
 func confirmDrain(ctx context.Context, f *cli.OrderFlags, st store.Store, member string) error {
