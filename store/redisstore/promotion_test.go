@@ -107,7 +107,7 @@ func TestSettingsThatChangeLaterAreJudged(t *testing.T) {
 			}
 		}
 		testenv.Own(t, s.Replicate)
-		await("has 1 replicas", false)
+		await("has 1 replica,", false)
 		do(t, s, "CONFIG SET maxmemory 1gb")
 		do(t, s, "CONFIG SET maxmemory-policy allkeys-lru")
 		st.settings.Expire()

@@ -128,7 +128,7 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 		case err != nil:
 			return fmt.Errorf("%w: redis: no replica has confirmed a write: %w", store.ErrUnavailable, err)
 		case n < needed:
-			return fmt.Errorf("%w: redis: %d replicas have confirmed a write, and %d must%s", store.ErrUnavailable, n, needed, q.origin())
+			return fmt.Errorf("%w: redis: %s confirmed a write, and %d must%s", store.ErrUnavailable, replicasText(int(n)), needed, q.origin())
 		case beyond && !others.enough(n, began):
 			return fmt.Errorf("%w: redis: %d of %d replicas have confirmed a write; the others get %v, because a failover may have begun",
 				store.ErrUnavailable, n, all, revisions.ReplicaGrace)
@@ -200,11 +200,18 @@ func (q *quorum) warningWithoutInfo() string {
 func (q *quorum) warning(master string, online int) string {
 	switch needed := q.needed(master); {
 	case needed > online:
-		return fmt.Sprintf("redis: the server has %d replicas, and %d must confirm each write%s", online, needed, q.origin())
+		return fmt.Sprintf("redis: the server has %s, and %d must confirm each write%s", replicasText(online), needed, q.origin())
 	case needed == 0 && online > 0 && !q.automatic:
-		return fmt.Sprintf("redis: the server has %d replicas, which may lack the newest writes after a failover, so two members may lead if the old master runs on: "+
+		return fmt.Sprintf("redis: the server has %s, which may lack the newest writes after a failover, so two members may lead if the old master runs on: "+
 			"let %d confirm each write (replicas=%d), and keep one more than that, or nobody leads after a failover",
-			online, majority(online), majority(online))
+			replicasText(online), majority(online), majority(online))
 	}
 	return q.undecided()
+}
+
+func replicasText(n int) string {
+	if n == 1 {
+		return "1 replica"
+	}
+	return fmt.Sprintf("%d replicas", n)
 }

@@ -79,7 +79,7 @@ func (p *parser) guessUsers() {
 	t := &p.table
 	other := slices.IndexFunc(t.Jobs, func(j Job) bool { return !p.beginsWithUser(&j) })
 	if other < 0 && len(t.Jobs) > 0 {
-		t.UserColumn, t.Why = true, "every job begins with a word that is a user and no command"
+		t.UserColumn, t.Why = true, "every job begins with the name of a user"
 		return
 	}
 	if other >= 0 && !slices.ContainsFunc(t.Jobs, func(j Job) bool { return !p.beginsWithUser(&j) && !p.mayBeginWithUser(&j) }) {
@@ -90,7 +90,7 @@ func (p *parser) guessUsers() {
 		word, _ := cutWord(t.Jobs[0].Command) // reading it as the user would rename the jobs
 		p.warn(t.Jobs[0].Line, "%q is both a user and a program, and is run as the program; say how to read the file with --user-column or --user-column=false", word)
 	}
-	t.Why = "no job begins with a word that is a user and no command"
+	t.Why = "every job begins with a command"
 	if other >= 0 {
 		line := t.Jobs[other].Line
 		p.keep(func(j *Job) error {
