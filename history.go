@@ -25,9 +25,6 @@ type PastTerm struct {
 	Cause string
 }
 
-// unknownEnd is the cause of a term that has ended without a record of its end.
-const unknownEnd = "no word of its end (crashed, cut off, or just over)"
-
 // History asks the store for the last terms of the election, at most 100, by rising tokens. The
 // present leader is the last of them, even if it records no history. Other terms of members
 // without Options.History are missing. A small store keeps fewer terms: see
@@ -93,7 +90,7 @@ func withLeader(terms []PastTerm, leader Leader) []PastTerm {
 // the vacancy.
 func markDeposed(terms []PastTerm, v Vacancy) {
 	if i, written := findTerm(terms, v.Victim.Token); written && terms[i].Cause == "" {
-		terms[i].Cause = ErrDeposed.Error() + protocol.Order(v.Reason).String()
+		terms[i].Cause = history.Cause(history.Lost, ErrDeposed.Error()+protocol.Order(v.Reason).String())
 	}
 }
 
@@ -103,7 +100,7 @@ func endOpenTerms(terms []PastTerm, leading Token) {
 	var next time.Time
 	for i, t := range slices.Backward(terms) {
 		if t.Cause == "" && t.Token != leading {
-			terms[i].To, terms[i].Cause = next, unknownEnd
+			terms[i].To, terms[i].Cause = next, history.UnrecordedCause
 		}
 		next = t.From
 	}

@@ -170,11 +170,7 @@ func (h *historyWriter) take() (urgent bool) {
 		urgent = urgent || !l.note.IsRun()
 		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
 		if !n.ended.IsZero() {
-			cause := errorText(l.Cause())
-			if l.Cause() == ErrResigned { //nolint:errorlint // a cause that wraps it says more than the note
-				cause = cmp.Or(l.note.Cause(), cause)
-			}
-			t = t.End(n.ended, cause)
+			t = t.End(n.ended, storedCause(l))
 		}
 		election := l.c.election
 		if h.pending[election] == nil {
@@ -184,6 +180,34 @@ func (h *historyWriter) take() (urgent bool) {
 		h.pending[election].Put(t)
 	}
 	return urgent
+}
+
+// storedCause returns the cause of a term's end as the history stores it.
+func storedCause(l *Leadership) string {
+	cause := l.Cause()
+	if noted := l.note.Cause(); noted != "" && cause == ErrResigned { //nolint:errorlint // a cause that wraps it says more than the note
+		return noted
+	}
+	ending := history.Other
+	_ = catchPanic(func() { ending = endingOf(cause) }) // the cause may be the user's error
+	return history.Cause(ending, errorText(cause))
+}
+
+// endingOf classifies the cause of a term's end. The first two causes can wrap any other error, so they come first.
+func endingOf(cause error) history.Ending {
+	switch {
+	case errors.Is(cause, ErrUnhealthy):
+		return history.Unhealthy
+	case errors.Is(cause, history.ErrCommandFailed):
+		return history.CommandFailed
+	case errors.Is(cause, ErrLost):
+		return history.Lost
+	case errors.Is(cause, ErrTransferred), errors.Is(cause, ErrPreempted):
+		return history.HandedOver
+	case errors.Is(cause, ErrResigned), errors.Is(cause, ErrClosed):
+		return history.Released
+	}
+	return history.Other
 }
 
 // errorText returns the text of an error. The error may be the user's, and may panic.

@@ -3,6 +3,7 @@ package once
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -165,6 +166,15 @@ func decode(job string, e store.Entry) (Record, error) {
 		return Record{}, fmt.Errorf("%w: the run under the key %q cannot be read: %w; delete the key, unless a newer version has written it", tenure.ErrCorrupt, protocol.DataPrefix+e.Key, err)
 	}
 	return Record{at, State(v.State), v.Member, v.Token, v.Began.UTC(), v.Ended.UTC(), v.Error, v.Host, v.ExitCode, "", v.ByHand, v.TimedOut, v.Tries, v.Note, "", v.Marks}, nil
+}
+
+// storedError returns the error of a failed run as its record has it. An ErrUnable gets its tag, however it is wrapped.
+func storedError(err error) string {
+	text := err.Error()
+	if errors.Is(err, ErrUnable) && !strings.HasPrefix(text, jobrecord.UnableTag) {
+		text = jobrecord.UnableTag + ": " + text
+	}
+	return shorten(text)
 }
 
 // shorten returns the beginning of a text, as UTF-8.

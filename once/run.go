@@ -67,7 +67,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	case errors.Is(err, ErrLost):
 		r = r.lost()
 	case err != nil:
-		r.State, r.Error, r.marks.Unable = Failed, shorten(err.Error()), errors.Is(err, ErrUnable) && !t.byHand
+		r.State, r.Error, r.marks.Unable = Failed, storedError(err), errors.Is(err, ErrUnable) && !t.byHand
 		if exit, ok := errors.AsType[*ExitError](err); ok && exit != nil {
 			r.ExitCode, output = exit.Code, tail(exit.Output)
 		}
@@ -155,7 +155,7 @@ func (t *turn) callWork(ctx context.Context, r *Record) error {
 		}
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		note.End("failed: " + shorten(err.Error()))
+		note.End(history.RunFailed, shorten(err.Error()))
 	}
 	return err
 }

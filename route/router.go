@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
@@ -157,7 +158,7 @@ func (r *Router) observe(view *tenure.View) {
 			}
 			if err != nil {
 				r.opts.Logger.Error("cannot follow the leader", "election", r.election, "error", err)
-				if errors.Is(err, store.ErrClosed) || errors.Is(err, store.ErrUnsupported) {
+				if errclass.Of(err).Permanent {
 					return
 				}
 				break

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/groups"
+	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
@@ -134,7 +135,7 @@ func TestFailuresCountUntilTheGroupIsStopped(t *testing.T) {
 				case <-ctx.Done():
 				}
 			}
-			return outage.Exited(37)
+			return history.Exited(37)
 		})
 		for _, want := range []struct {
 			state            string

@@ -1,12 +1,15 @@
 package history
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// Ending is the way in which a term has ended. A record has only the text of the cause, so all code that decides
-// by a cause calls EndingOf.
+// Ending is the way in which a term has ended. A stored cause begins with a tag for its ending: Cause writes the tag, and EndingOf
+// reads it. The ending has no field of its own, because older members do not trim a history with a field that they do not know.
 type Ending int
 
 // The endings of a term.
@@ -22,38 +25,50 @@ const (
 	RunFailed                   // the run of a job has failed
 )
 
-// The stored cause of a failed command begins with CommandFailedTag. If the command has exited, ExitFormat follows.
+// UnrecordedCause is the cause that View.History gives an Unrecorded term.
+const UnrecordedCause = "no word of its end (crashed, cut off, or just over)"
+
 const (
-	CommandFailedTag = "command failed"
-	ExitFormat       = ": exit code %d"
+	commandFailedTag = "command failed"
+	exitFormat       = ": exit code %d" // follows that tag if the command has exited
 )
+
+// ErrCommandFailed is the cause of a term whose command has failed.
+var ErrCommandFailed = errors.New(commandFailedTag)
+
+// Exited returns the ErrCommandFailed of a command that has ended with an exit code.
+func Exited(code int) error { return fmt.Errorf("%w"+exitFormat, ErrCommandFailed, code) }
 
 // ExitCode returns the exit code in the stored cause of a term, or in the stored error of a shard.
 func ExitCode(cause string) (code int, ok bool) {
-	_, rest, _ := strings.Cut(cause, CommandFailedTag)
-	_, err := fmt.Sscanf(rest, ExitFormat, &code)
+	_, rest, _ := strings.Cut(cause, commandFailedTag)
+	_, err := fmt.Sscanf(rest, exitFormat, &code)
 	return code, err == nil
 }
 
-// endings maps the beginnings of causes. These texts are a stored format, so they are not taken from the errors:
-// old records keep the old text of an error, and old releases know no other.
-var endings = []struct {
-	prefix string
-	ending Ending
-}{
-	{"no word of its end", Unrecorded},
-	{"tenure: resigned", Released},
-	{"tenure: member closed", Released},
-	{"tenure: leadership lost", Lost},
-	{"tenure: session expired", Lost},
-	{"tenure: leadership unproven for too long", Lost},
-	{"tenure: seat taken away", Lost},
-	{"tenure: deposed", Lost},
-	{"tenure: transferred", HandedOver},
-	{"tenure: preempted", HandedOver},
-	{"tenure: unhealthy", Unhealthy},
-	{CommandFailedTag, CommandFailed},
-	{"failed: ", RunFailed},
+// tags are a stored format that all releases read, so they must not change. Cause adds the first tag of an ending.
+var tags = map[Ending][]string{
+	Other:         {"error"},
+	Unrecorded:    {UnrecordedCause},
+	Released:      {"tenure: resigned", "tenure: member closed"},
+	HandedOver:    {"tenure: transferred", "tenure: preempted"},
+	Unhealthy:     {"tenure: unhealthy"},
+	CommandFailed: {commandFailedTag},
+	RunFailed:     {"failed: "},
+	Lost: {
+		"tenure: leadership lost", "tenure: session expired", "tenure: leadership unproven for too long",
+		"tenure: seat taken away", "tenure: deposed",
+	},
+}
+
+// Cause returns the cause to store for a term that has ended. It puts a tag before the message, unless the message already reads as
+// that ending. So the wording of a message never decides the ending.
+func Cause(ending Ending, message string) string {
+	message = cmp.Or(message, noReason)
+	if EndingOf(message) == ending {
+		return message
+	}
+	return strings.TrimSuffix(tags[ending][0], ": ") + ": " + message
 }
 
 // EndingOf returns the ending for the cause of a Term or of a tenure.PastTerm.
@@ -61,9 +76,9 @@ func EndingOf(cause string) Ending {
 	if cause == "" {
 		return Open
 	}
-	for _, e := range endings {
-		if strings.HasPrefix(cause, e.prefix) {
-			return e.ending
+	for ending, tags := range tags {
+		if slices.ContainsFunc(tags, func(tag string) bool { return strings.HasPrefix(cause, tag) }) {
+			return ending
 		}
 	}
 	return Other

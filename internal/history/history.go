@@ -23,6 +23,9 @@ const (
 
 const format = 1
 
+// noReason replaces an empty cause, which would mean that the term goes on.
+const noReason = "no reason given"
+
 // Term is one term. Only its leader writes it.
 type Term struct {
 	Token    protocol.Token `json:"token"`
@@ -42,7 +45,7 @@ func NewTerm(token protocol.Token, member, endpoint string, from time.Time) Term
 
 // End returns the term with its end and cause.
 func (t Term) End(to time.Time, cause string) Term {
-	t.To, t.Cause = moment(to), cmp.Or(shortened(cause), "no reason given")
+	t.To, t.Cause = moment(to), cmp.Or(shortened(cause), noReason)
 	return t
 }
 

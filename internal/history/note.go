@@ -61,14 +61,14 @@ func (n *Note) IsRun() bool { return n != nil && n.run.Load() }
 // Kept reports whether the history records the term.
 func (n *Note) Kept() bool { return n == nil || n.kept.Load() }
 
-// End sets the text that the history has instead of "resigned".
-func (n *Note) End(cause string) {
+// End sets the cause that the history has instead of "resigned".
+func (n *Note) End(ending Ending, message string) {
 	if n != nil {
-		n.cause.Store(&cause)
+		n.cause.Store(new(Cause(ending, message)))
 	}
 }
 
-// Cause returns the text of End, or "".
+// Cause returns the cause that End has set, or "".
 func (n *Note) Cause() string {
 	if n == nil || n.cause.Load() == nil {
 		return ""

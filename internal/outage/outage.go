@@ -44,12 +44,6 @@ type Facts struct {
 	Last    *history.Term // the last recorded term, or nil
 }
 
-// ErrFailed begins the cause of a term whose command has failed. See history.CommandFailed.
-var ErrFailed = errors.New(history.CommandFailedTag)
-
-// Exited returns the ErrFailed of a command that has ended with an exit code.
-func Exited(code int) error { return fmt.Errorf("%w"+history.ExitFormat, ErrFailed, code) }
-
 // unclean are the endings after which an election needs another leader.
 var unclean = []history.Ending{history.Open, history.Lost, history.HandedOver, history.Unhealthy, history.CommandFailed}
 

@@ -84,7 +84,7 @@ var directions = []struct {
 		why: "the page, the metrics and the command -> groups -> shard: they judge a group by one rule"},
 	{unit: "internal/snapshot", may: []string{".", "once", "store", "internal/failover", "internal/groups", "internal/jobrecord", "internal/name", "internal/outage", "internal/protocol", "internal/unstopped"}, tests: []string{"shard", "store/memstore"},
 		why: "the page, the metrics and the command -> snapshot -> groups, outage and once: it knows none of its renderers"},
-	{unit: "internal/history", may: []string{"store", "internal/protocol"}, tests: []string{".", "once", "store/memstore", "internal/outage"},
+	{unit: "internal/history", may: []string{"store", "internal/protocol"}, tests: []string{".", "once", "store/memstore"},
 		why: "tenure -> history -> protocol: it is a format (its tests compare the stored texts with their writers)"},
 	{unit: "internal/web", may: []string{".", "cluster", "once", "store", "internal/*"}, tests: []string{"shard", "store/memstore"},
 		why: "service and the command -> web -> tenure: the pages show elections and clusters over any store"},
@@ -109,7 +109,7 @@ var directions = []struct {
 		why: "examples are copied: they import what their readers can"},
 	{unit: "service", may: []string{".", "store", "internal/warn", "internal/web"}, tests: []string{"route", "store/memstore", "store/faultstore"},
 		why: "service -> tenure: a service runs over any store, and its program chooses routing and metrics"},
-	{unit: "route", may: []string{".", "store", "internal/cutoff", "internal/name", "internal/retry", "internal/warn"}, tests: []string{"store/memstore"},
+	{unit: "route", may: []string{".", "store", "internal/cutoff", "internal/errclass", "internal/name", "internal/retry", "internal/warn"}, tests: []string{"store/memstore"},
 		why: "route -> tenure: requests reach the leader over any store"},
 	{unit: "*", may: []string{".", "*", "*/*"}},   // cluster and its like
 	{unit: "*/*", may: []string{".", "*", "*/*"}}, // commands

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -55,7 +55,7 @@ var errOver = &failure{"", "the client's request is complete"}
 var (
 	errShutdown = &failure{"shutdown", "the agent stops"}
 	errClosed   = errors.New("the client has closed its connection")
-	errDied     = fmt.Errorf("%w: the client was killed, or has crashed", outage.ErrFailed)
+	errDied     = fmt.Errorf("%w: the client was killed, or has crashed", history.ErrCommandFailed)
 	errSilent   = errors.New("the client has not asked the agent in time")
 )
 

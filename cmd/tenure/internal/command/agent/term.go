@@ -9,7 +9,6 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/history"
-	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -53,7 +52,7 @@ func (t *term) record() {
 func (t *term) resign() {
 	if err := t.failure(); err != nil {
 		t.record()
-		history.NoteIn(t.Context()).End(fmt.Sprintf("%v: %v", outage.ErrFailed, err))
+		history.NoteIn(t.Context()).End(history.CommandFailed, err.Error())
 	}
 	_ = t.Resign(t.Context()) // never fails or waits
 }

@@ -145,6 +145,14 @@ func TestAJobShowsWhyItCannotStart(t *testing.T) {
 	})
 }
 
+func TestAJobCannotStartWhateverItsErrorSaysFirst(t *testing.T) {
+	inShop(t, func(s shop) {
+		s.replica("a", s.hourly(func(context.Context, once.Run) error { return fmt.Errorf("no such shell: %w", once.ErrUnable) }))
+		pass(40 * time.Minute)
+		s.shows("/overview.json", `"error":"no such shell`, `"unable":true`)
+	})
+}
+
 func TestARetiredJobRaisesNoAlert(t *testing.T) {
 	inShop(t, func(s shop) {
 		stays := s.hourly(func(context.Context, once.Run) error { return nil })

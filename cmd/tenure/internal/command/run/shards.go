@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
-	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -47,7 +47,7 @@ func (r *runner) runShards(ctx context.Context, m *tenure.Member) (int, error) {
 	opts.MaxMoves = f.moves
 	opts.Warn = func(err error) {
 		if e, ok := errors.AsType[notStartedError](err); ok && child.Unstartable(e.reason) {
-			fail(fmt.Errorf("%w: %w", outage.ErrFailed, e)) // only now, when package shard knows of the failure
+			fail(fmt.Errorf("%w: %w", history.ErrCommandFailed, e)) // only now, when package shard knows of the failure
 		} else {
 			r.warn(err)
 		}
@@ -93,7 +93,7 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 		if !child.Unstartable(err) { // that ends the run, with a message of its own
 			s.Log.Warn("restart", "shard %s: command not started: %v; trying again", name, err)
 		}
-		return fmt.Errorf("%w: %w", outage.ErrFailed, notStartedError{err})
+		return fmt.Errorf("%w: %w", history.ErrCommandFailed, notStartedError{err})
 	case exit.Killed == guard.ByDeadline && exit.Stop != guard.NoStop:
 		s.Log.Info("lost", "shard %s: %v", name, errStopTime)
 		return nil
@@ -102,7 +102,7 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 		return nil
 	}
 	s.Log.Warn("restart", "shard %s: command %s; starting it again, here or on another member", name, child.Describe(exit))
-	return outage.Exited(exit.ShellCode())
+	return history.Exited(exit.ShellCode())
 }
 
 // notStartedError has the reason why CMD has not started.

@@ -15,7 +15,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/internal/history"
-	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -56,7 +55,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	case r.Signals.Stopping() && !child.Unstartable(err):
 		return nil // the exit code reports the signal
 	}
-	r.failed(t, fmt.Errorf("%w: not started", outage.ErrFailed))
+	r.failed(t, fmt.Errorf("%w: not started", history.ErrCommandFailed))
 	return err
 }
 
@@ -79,7 +78,7 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 // failed makes a failure of CMD the recorded cause of a term's end.
 func (r *runner) failed(t tenure.Term, failure error) {
 	r.failure = failure
-	history.NoteIn(t.Context()).End(failure.Error())
+	history.NoteIn(t.Context()).End(history.CommandFailed, failure.Error())
 }
 
 // started shows with --listen that CMD runs, and applies --max-hold, until ended is called.
@@ -116,11 +115,11 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	switch code := exit.ShellCode(); {
 	case code == 0 || t.Cause() != nil:
 	case exit.Killed == guard.ByDeadline && r.flags.stop.Given():
-		history.NoteIn(t.Context()).End(tenure.ErrSessionExpired.Error())
+		history.NoteIn(t.Context()).End(history.Lost, tenure.ErrSessionExpired.Error())
 	case code == 128+int(syscall.SIGINT) && guard.HasTerminal(): // Ctrl-C reaches only CMD
-		history.NoteIn(t.Context()).End(member.StoppedBy(os.Interrupt).Error())
+		history.NoteIn(t.Context()).End(history.Other, member.StoppedBy(os.Interrupt).Error())
 	default:
-		r.failed(t, outage.Exited(code))
+		r.failed(t, history.Exited(code))
 	}
 	// Resign ends the term now, and returns at once inside Lead. Otherwise something else could end
 	// the term after CMD, and Lead would campaign again for a command that has done its work.
