@@ -236,7 +236,8 @@ func (c *Cluster) SwitchOver(key string) {
 // FailOver runs CLUSTER FAILOVER with an option on a replica of the master of a key, and waits until the other nodes of the shard follow it.
 func (c *Cluster) FailOver(key string, next *Node, option string) {
 	c.tb.Helper()
-	shard := len(c.Replicas(c.Master(key)))
+	old := c.Master(key)
+	shard := len(c.Replicas(old))
 	for _, n := range c.alive() {
 		c.text(n, calm) // a node votes for a shard only once in twice the timeout
 	}
@@ -249,6 +250,12 @@ func (c *Cluster) FailOver(key string, next *Node, option string) {
 		return c.myself(next)[3] == "-"
 	})
 	testenv.Eventually(c.tb, "the shard follows the new master", func() bool {
+		// In Redis 7.0, a replica keeps following the old master if it hears of the demotion before it hears of the promotion.
+		if c.myself(old)[3] == next.ID {
+			for _, n := range c.Replicas(old) {
+				_, _ = n.Do(c.tb.Context(), "CLUSTER REPLICATE "+next.ID) // refused until the node has heard of the promotion
+			}
+		}
 		return strings.Count(c.text(next, "INFO replication"), "state=online") == shard
 	})
 	c.settle()
