@@ -41,7 +41,7 @@ func TestNegativeControls(t *testing.T) {
 		"vacancies outlived too early":    {mutation{shortVacancies: true}, false, 1, []rule{ruleOneHolder}, true},
 		"a witness that stays":            {mutation{witnessForEver: true}, false, 1, []rule{ruleWatch}, false},
 		"take not guarded":                {mutation{unguardedTake: true}, false, 1, []rule{ruleOneHolder, ruleDrain}, true},
-		"tokens restart after a deletion": {mutation{tokensRestart: true}, false, 1, []rule{ruleTokens}, true},
+		"tokens restart after a deletion": {mutation{tokensRestart: true}, false, 780, []rule{ruleTokens}, true},
 		"store ends leases early":         {mutation{earlyLeases: true}, false, 1, []rule{ruleOneHolder}, true},
 		"store judges before it writes":   {mutation{splitCommits: true}, false, 1, []rule{ruleOneHolder}, true},
 		"a term on a seat that was read":  {mutation{unconfirmed: true}, false, 1, []rule{ruleOneHolder}, true},

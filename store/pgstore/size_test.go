@@ -7,15 +7,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
+const defaultRenewals = 20_000
+
 // A member renews its session 778,000 times a month with the default TTL.
-var renewals = flag.Int("pgstore.renewals", 20_000, "renewals in TestTablesStaySmall")
+var renewals = flag.Int("pgstore.renewals", defaultRenewals, "renewals in TestTablesStaySmall")
 
 // Renewals and hand-overs update the same few rows. PostgreSQL uses their space again.
 func TestTablesStaySmall(t *testing.T) {
 	t.Parallel()
+	testenv.Representative(t, *renewals != defaultRenewals) // it keeps a server busy for a minute
 	st := open(t, newDatabase(t), Options{})
 	l, err := st.Grant(t.Context(), time.Hour)
 	if err != nil {

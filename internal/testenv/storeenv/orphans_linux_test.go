@@ -35,6 +35,7 @@ func TestServersDieWithAKilledTest(t *testing.T) {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			testenv.Slow(t)
+			testenv.Representative(t, kind == storeenv.Postgres || kind == storeenv.Redis) // as another user, and as the test's
 			dir, err := os.MkdirTemp("", "victim-") //nolint:usetesting // the user of PostgreSQL cannot enter t.TempDir
 			testenv.Check(t, err)
 			defer os.RemoveAll(dir)
