@@ -187,7 +187,7 @@ func testOrders(t *testing.T, w *world, name string, token tenure.Token) {
 	if drained.Member != other {
 		t.Errorf("drained: %+v", drained)
 	}
-	w.do("undrain", "--", other).expect(0).says(cli.Plain(other) + " is not drained, and may lead\n")
+	w.do("undrain", "--", other).expect(0).says(cli.Plain(other) + " is back in service, and may lead\n")
 }
 
 // says0 is like says, but for a process that is still running.

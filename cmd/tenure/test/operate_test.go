@@ -289,7 +289,7 @@ func TestDrain(t *testing.T) {
 	w.do("status", "n").expect(0).says(table("MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|draining|0|-|-"))
 	w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|drained: a"))
 	b := w.lead("b", append([]string{"n"}, cmd...)...)
-	w.do("undrain", "a").expect(0).says("a is not drained, and may lead\n")
+	w.do("undrain", "a").expect(0).says("a is back in service, and may lead\n")
 	w.awaitState("a", "waiting")
 	b.signal(syscall.SIGTERM)
 	b.wait()

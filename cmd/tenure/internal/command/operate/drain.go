@@ -29,7 +29,10 @@ func NewDrain(c *cli.Flags) *cobra.Command {
 
 Each leadership passes to the next member once the member's work has ended cleanly. ("tenure
 run" sends TERM to its CMD, which has its --grace, and then waits.) tenure drain does not wait
-for this. MEMBER need not be running, but an unknown name gets a warning. Asks first.`,
+for this. MEMBER need not be running, but an unknown name gets a warning. Asks first.
+
+For "tenure cron" and "tenure once", MEMBER is the name of the host. That host then begins no
+scheduled run. While all hosts of a job are drained, the job misses its times.`,
 		Example: `  tenure drain host-b --reason "kernel update"`,
 		Args:    cli.OneMember,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,7 +46,7 @@ for this. MEMBER need not be running, but an unknown name gets a warning. Asks f
 			defer func() { _ = st.Close() }() // every write is acknowledged already
 			if isUnknown(cmd.Context(), st, args[0]) {
 				cmd.PrintErrf("tenure: warning: no running member and no host of a job is named %s; "+
-					"check the name with \"tenure status\" or \"tenure jobs\"\n", cli.Plain(args[0]))
+					"check the name with \"tenure status\" or \"tenure jobs\", and undo a mistake with \"tenure undrain\"\n", cli.Plain(args[0]))
 			}
 			if err := confirmDrain(cmd.Context(), &f, st, args[0]); err != nil {
 				return err
@@ -128,7 +131,7 @@ func NewUndrain(c *cli.Flags) *cobra.Command {
 			if err := tenure.Undrain(cmd.Context(), st, args[0]); err != nil {
 				return err
 			}
-			return c.PrintOrder(cmd, cli.Plain(args[0])+" is not drained, and may lead", cli.OrderJSON{Event: "undrained", Member: args[0]})
+			return c.PrintOrder(cmd, cli.Plain(args[0])+" is back in service, and may lead", cli.OrderJSON{Event: "undrained", Member: args[0]})
 		},
 	})
 }
