@@ -36,7 +36,7 @@ func TestServersDieWithAKilledTest(t *testing.T) {
 			t.Parallel()
 			testenv.Slow(t)
 			testenv.Representative(t, kind == storeenv.Postgres || kind == storeenv.Redis) // as another user, and as the test's
-			dir, err := os.MkdirTemp("", "victim-") //nolint:usetesting // the user of PostgreSQL cannot enter t.TempDir
+			dir, err := os.MkdirTemp("", "victim-")                                        //nolint:usetesting // the user of PostgreSQL cannot enter t.TempDir
 			testenv.Check(t, err)
 			defer os.RemoveAll(dir)
 			testenv.Check(t, os.Chmod(dir, 0o755))
