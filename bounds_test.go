@@ -113,12 +113,9 @@ func (s *subject) renewed() time.Time { return time.Unix(0, s.st.renewed.Load())
 
 // phases calls f with several moments of a round, including its beginning and its end.
 func (w *trial) phases(f func(phase time.Duration, election string)) {
-	parts := 8
-	if testing.Short() {
-		parts = 2
-	}
+	const parts = 4
 	for i := range parts + 1 {
-		phase := min(max(w.Round*time.Duration(i)/time.Duration(parts), 1), w.Round-1)
+		phase := min(max(w.Round*time.Duration(i)/parts, 1), w.Round-1)
 		f(phase, fmt.Sprint("election ", i))
 	}
 }

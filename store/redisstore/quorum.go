@@ -128,7 +128,7 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 		case err != nil:
 			return fmt.Errorf("%w: redis: no replica has confirmed a write: %w", store.ErrUnavailable, err)
 		case n < needed:
-			return fmt.Errorf("%w: redis: %s confirmed a write, and %d must%s", store.ErrUnavailable, replicasText(int(n)), needed, q.origin())
+			return fmt.Errorf("%w: redis: %s confirmed a write, and %d must%s", store.ErrUnavailable, replicasText(n), needed, q.origin())
 		case beyond && !others.enough(n, began):
 			return fmt.Errorf("%w: redis: %d of %d replicas have confirmed a write; the others get %v, because a failover may have begun",
 				store.ErrUnavailable, n, all, revisions.ReplicaGrace)
