@@ -52,7 +52,7 @@ func TestTheWordingOfACauseDoesNotDecideItsEnding(t *testing.T) {
 	t.Parallel()
 	for want, causes := range map[history.Ending][]error{
 		history.Released:      {tenure.ErrResigned, tenure.ErrClosed},
-		history.Lost:          {tenure.ErrSessionExpired, tenure.ErrUnproven, tenure.ErrDispossessed, tenure.ErrDeposed},
+		history.Lost:          {tenure.ErrLost, tenure.ErrSessionExpired, tenure.ErrUnproven, tenure.ErrDispossessed, tenure.ErrDeposed},
 		history.HandedOver:    {tenure.ErrTransferred, tenure.ErrPreempted},
 		history.Unhealthy:     {tenure.ErrUnhealthy},
 		history.CommandFailed: {history.Exited(3)},
