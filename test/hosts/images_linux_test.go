@@ -1,6 +1,10 @@
 package hosts
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
 
 func TestAJobInARunningContainerStops(t *testing.T) {
 	g := newGuest(t)
@@ -8,13 +12,13 @@ func TestAJobInARunningContainerStops(t *testing.T) {
 	g.run("stop-job web report; docker run -d --name web -v /srv/app:/data your-image sleep 1000; stop-job web report")
 	g.write("your-crontab", fromManual(t, "exec job"))
 	g.follow("cron")
+	// Runs fail until the first stop command has succeeded, and an emulated Docker can need several tries.
+	var request *testenv.Process
 	g.eventually("a run by hand works", func() bool {
-		if len(g.log.lines()) > 0 {
-			return true
+		if request == nil || request.HasEnded() {
+			request = testenv.Run(t, g.tenure("jobs", "shop/report", "--run", "--wait"))
 		}
-		// No run starts until the first stop command has succeeded, and an emulated Docker can need several tries.
-		_ = g.tenure("jobs", "shop/report", "--run").Run()
-		return false
+		return len(g.log.lines()) > 0
 	})
 	g.awaitWork("guest")
 	g.run("pgrep -ox report >/run/old")
