@@ -41,7 +41,7 @@ type disk string // where it is mounted
 // newDisk mounts a disk. A separate process thaws and unmounts it, even if the test crashes.
 func newDisk(t *testing.T) disk {
 	t.Helper()
-	folder := t.TempDir()
+	folder := memoryDir(t)
 	image, at := filepath.Join(folder, "image"), filepath.Join(folder, "disk")
 	if err := errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, 512<<20), os.Mkdir(at, 0o700)); err != nil {
 		t.Fatal(err)

@@ -83,7 +83,7 @@ func TestADirectoryThatWasLost(t *testing.T) {
 	servers := startAll(t, confs)
 	stop(t, servers[2])
 	lost := confs[2]
-	lost.Dir = filepath.Join(t.TempDir(), "new")
+	lost.Dir = filepath.Join(memoryDir(t), "new")
 	refused(t, lost, embedded.ErrOtherCluster, `knows server "c"`, lost.Dir, "in place of it")
 }
 

@@ -39,7 +39,7 @@ func config(t *testing.T, name string) embedded.Config {
 	t.Helper()
 	a := addresses(t, 1)
 	return embedded.Config{
-		Name: name, Dir: filepath.Join(t.TempDir(), name), Client: a[0],
+		Name: name, Dir: filepath.Join(memoryDir(t), name), Client: a[0],
 		ElectionTimeout: 300 * time.Millisecond,
 		Logger:          slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
