@@ -18,7 +18,7 @@ func memoryDir(t *testing.T) string {
 	if err := unix.Statfs(memory, &fs); err != nil || fs.Bavail*uint64(fs.Bsize) < room {
 		return t.TempDir()
 	}
-	dir, err := os.MkdirTemp(memory, "tenure-embedded-")
+	dir, err := os.MkdirTemp(memory, "tenure-embedded-") //nolint:usetesting // t.TempDir is on the disk
 	testenv.Check(t, err)
 	t.Cleanup(func() { testenv.Check(t, os.RemoveAll(dir)) })
 	return dir
