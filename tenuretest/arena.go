@@ -39,7 +39,7 @@ type ArenaOptions struct {
 	// The arena closes the handles. The store must have no keys of Tenure at the start, its
 	// watch must show every change, and it must not compact changes during the test. If the
 	// store is a server, the arena works only in real time. If others write to the store, too,
-	// Check may have to wait until a watch without events reports that it is complete.
+	// Check and Close may take a second longer, and write a temporary key.
 	Open func() store.Store
 	// Wrap, if not nil, wraps the store of each process, below the faults. Use it to break the
 	// store in ways that no fault does.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -173,6 +174,12 @@ func (r *recorder) catchUp() (store.Revision, error) {
 	if err != nil {
 		return 0, err
 	}
+	caughtUp := make(chan struct{})
+	var waking sync.WaitGroup
+	waking.Go(func() { r.wakeWatch(caughtUp) })
+	defer waking.Wait()
+	defer close(caughtUp)
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for r.seen < l.Revision {
@@ -184,6 +191,30 @@ func (r *recorder) catchUp() (store.Revision, error) {
 		}
 	}
 	return r.seen, nil
+}
+
+const (
+	markerKey     = protocol.DataPrefix + "tenuretest-marker"
+	markerDelay   = time.Second
+	markerTimeout = 10 * time.Second
+)
+
+// wakeWatch writes a marker if the recorder has not caught up after markerDelay, and deletes it once it has. The last revision may
+// belong to another program's key, outside the arena's prefix. A watch need not report such a revision until its own next event.
+func (r *recorder) wakeWatch(caughtUp <-chan struct{}) {
+	select {
+	case <-caughtUp:
+		return
+	case <-time.After(markerDelay):
+	}
+	commit := func(op store.Op) {
+		ctx, cancel := context.WithTimeout(context.Background(), markerTimeout)
+		defer cancel()
+		_, _ = r.st.Commit(ctx, store.Tx{Then: []store.Op{op}}) // a watch that is only slow needs no marker
+	}
+	commit(store.Put(markerKey, nil, store.NoLease))
+	<-caughtUp
+	commit(store.Delete(markerKey))
 }
 
 func (r *recorder) stop() error {
