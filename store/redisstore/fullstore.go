@@ -122,6 +122,7 @@ func (k *keyspace) Capabilities() store.Capabilities {
 	return store.Capabilities{
 		Name: "redis", MultiKey: true, ForeignLease: true, ForeignRevoke: true, EveryChange: true, VisibleEarly: k.conn.quorum().mayWait(),
 		MaxOps: 128, MaxValue: 1 << 20, MinTTL: 100 * time.Millisecond, PowerLoss: powerLoss, Forgetful: k.conn.quorum().settings.Forgetful(),
+		FailoverWait: true,
 	}
 }
 

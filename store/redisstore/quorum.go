@@ -203,8 +203,8 @@ func (q *quorum) warning(master string, online int) string {
 		return fmt.Sprintf("redis: the server has %s, and %d must confirm each write%s", replicasText(online), needed, q.origin())
 	case needed == 0 && online > 0 && !q.automatic:
 		return fmt.Sprintf("redis: the server has %s, which may lack the newest writes after a failover, so two members may lead if the old master runs on: "+
-			"let %d confirm each write (replicas=%d), and keep one more than that, or nobody leads after a failover",
-			replicasText(online), majority(online), majority(online))
+			"run at least %d replicas, and add replicas=%d to the URL",
+			replicasText(online), majority(online)+1, majority(online))
 	}
 	return q.undecided()
 }

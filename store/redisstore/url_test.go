@@ -95,3 +95,17 @@ func FuzzURL(f *testing.F) {
 		}
 	})
 }
+
+// The command opens stores through the driver. "tenure verify" and "tenure cron" warn by this capability.
+func TestEachFormOfTheDriverReportsTheWaitAfterAFailover(t *testing.T) {
+	t.Parallel()
+	url := "redis://" + redistest.New(t).Addr() + "/"
+	for _, query := range []string{"?key=tenure", "?name=shop"} {
+		st, err := storeurl.Open(t.Context(), url+query, Driver())
+		testenv.Check(t, err)
+		testenv.CloseAtEnd(t, st)
+		if !st.Capabilities().FailoverWait {
+			t.Errorf("%q: FailoverWait is false", query)
+		}
+	}
+}
