@@ -60,6 +60,7 @@ scheduled run. While all hosts of a job are drained, the job misses its times.`,
 		},
 	}
 	f.Add(cmd)
+	cmd.Flags().Lookup("reason").Usage = "reason to show in history and logs"
 	return cmd
 }
 
