@@ -45,13 +45,14 @@ func Contract() int { return len(storetest.Cases()) }
 // Once ctx has ended, the remaining rules count as not exercised.
 //
 // A case that got no answer runs once more, alone. In a store that keeps all keys in one object,
-// a large commit can lose every race against the other cases.
+// a large commit can lose every race against the other cases. A case whose history was compacted also
+// runs again, because the writes of other programs can push it out of a short log.
 func Store(ctx context.Context, space *scratch.Space, h storetest.Harness, tell Tell) []Result {
 	h.Open, h.Prefix = space.Whole, space.Prefix()
 	cases := storetest.Cases()
 	results := make([]Result, len(cases))
 	slots := make(chan struct{}, atOnce)
-	var unanswered []int // indexes of cases
+	var disturbed []int // indexes of cases
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for i, c := range cases {
@@ -62,15 +63,15 @@ func Store(ctx context.Context, space *scratch.Space, h storetest.Harness, tell 
 			results[i] = resultOf(ctx, space, c.Name, c.Rule, err)
 			mu.Lock()
 			defer mu.Unlock()
-			if errors.Is(err, store.ErrUnavailable) {
-				unanswered = append(unanswered, i)
+			if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrCompacted) {
+				disturbed = append(disturbed, i)
 				return
 			}
 			tell(results[i])
 		})
 	}
 	all.Wait()
-	for _, i := range unanswered {
+	for _, i := range disturbed {
 		if c := cases[i]; ctx.Err() == nil {
 			results[i] = resultOf(ctx, space, c.Name, c.Rule, c.Run(ctx, h))
 		}
