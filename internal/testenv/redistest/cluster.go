@@ -71,6 +71,7 @@ func NewCluster(tb testing.TB, o ClusterOptions) *Cluster {
 			return !slices.ContainsFunc(c.Nodes, func(other *Node) bool { return !strings.Contains(known, other.ID) })
 		})
 	}
+	c.spreadSlots()
 	for i, n := range c.Nodes[shards:] {
 		c.text(n, "CLUSTER REPLICATE "+c.Nodes[i%shards].ID)
 		c.greet(n, c.Nodes) // gossip would take many seconds to spread the new role
@@ -82,6 +83,18 @@ func NewCluster(tb testing.TB, o ClusterOptions) *Cluster {
 		})
 	}
 	return c
+}
+
+// spreadSlots waits until each node knows the masters of all slots. A node reports "ok" earlier, because it requires no full coverage.
+func (c *Cluster) spreadSlots() {
+	for _, master := range c.Nodes[:shards] {
+		c.greet(master, c.Nodes)
+	}
+	for _, n := range c.Nodes {
+		testenv.Eventually(c.tb, "the nodes know all slots", func() bool {
+			return strings.Contains(c.text(n, "CLUSTER INFO"), fmt.Sprint("cluster_slots_assigned:", slots))
+		})
+	}
 }
 
 // AddReplica starts a new node, and waits until it follows a master.
