@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats.go v1.46.1
 	github.com/nats-io/nkeys v0.4.11
-	github.com/tenure-go/tenure v0.0.0-20261230000752-3359e9c2e74a
+	github.com/tenure-go/tenure v0.0.0-20261230020031-f8b629887361
 )
 
 require (
