@@ -19,6 +19,7 @@ import (
 )
 
 // An end is one way in which a function or its program ends. testdata/ends.py and ends.cjs play it.
+// A program that "awaits" the promise or task of its job ends right after it; with "first", before the client has seen it end.
 type end struct {
 	kind     string // job, leader, handle; or waiter, whose job runs elsewhere
 	function string // how it ends after the event; for a handle, how the main program does
@@ -60,6 +61,20 @@ var ends = []end{
 	{"job", "hangs", "", "TERM to all", repeated, ""},
 	{"job", "hangs", "signals itself", "TERM to all", repeated, "node"},
 	{"job", "hangs", "", "KILL", crashed, ""},
+
+	{"job", "returns", "awaits and exits 0", "TERM", "done", "asyncio node"},
+	{"job", "returns", "awaits and exits 3", "TERM", "done", "asyncio node"},
+	{"job", "returns", "awaits and throws", "TERM", "done", "node"},
+	{"job", "returns", "awaits and dies", "TERM", "done", "asyncio node"},
+	{"job", "throws", "awaits and exits 0", "TERM", "failed", "asyncio node"},
+	{"job", "gives up", "awaits and exits 0", "TERM", repeated, "asyncio node"},
+	{"job", "returns", "awaits first and exits 3", "TERM", "done", "asyncio node"},
+	{"job", "returns", "awaits first and throws", "TERM", "done", "node"},
+	{"job", "throws", "awaits first and exits 0", "TERM", "failed", "asyncio node"},
+	{"job", "gives up", "awaits first and exits 0", "TERM", repeated, "asyncio node"},
+	{"job", "returns no promise and exits 3", "", "", "done", "node"},
+	{"job", "returns no promise and dies", "", "", "done", "node"},
+	{"job", "returns into TERM", "exits", "", "done", "threads"},
 
 	{"waiter", "hangs", "goes on", "TERM to all", "pending", ""},
 	{"waiter", "hangs", "goes on", "TERM", "pending", "node"},

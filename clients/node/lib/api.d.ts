@@ -37,9 +37,9 @@ export interface Options {
   id?: string;
   /** The address at which others reach this member. */
   endpoint?: string;
-  /** The TTL of the lease, in milliseconds. */
+  /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 10000, and 30000 for a job. */
   ttlMs?: number;
-  /** The time between two renewals of the lease, in milliseconds. Default: a third of the TTL. */
+  /** The time between two renewals of the lease, in milliseconds. Default: a third of the TTL, but 3333 for a job without a TTL. */
   heartbeatMs?: number;
   /** The UDP address for heartbeats between members. A bare IP address takes any free port. */
   peerListen?: string;

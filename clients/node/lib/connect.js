@@ -8,7 +8,7 @@
 const { clearTimeout, setTimeout } = require("node:timers");
 const { packaged } = require("./binary.js");
 const { TenureError } = require("./error.js");
-const { open, VERSION } = require("./link.js");
+const { isResult, open, VERSION } = require("./link.js");
 const { dial, endAgents, launch } = require("./peer.js");
 
 /** A job that runs each minute keeps its agent, and a program that has led once at its start does not. */
@@ -31,6 +31,7 @@ class SharedAgent {
     let answer;
     let greeted = false;
     this.key = key;
+    this.peer = peer;
     /** @type {Promise<string | TenureError | undefined>} the socket, or why no agent starts; undefined if it cannot share */
     this.socket = new Promise((resolve) => (answer = resolve));
     const decline = () => (answer(), void this.link.close());
@@ -155,7 +156,10 @@ function connectToOwn(options, onEvent, onGone) {
 
   void agent.socket.then(attach);
   return {
-    send: (message) => link?.send("v" in message ? { ...message, stay: true } : message),
+    send(message) {
+      agent.peer.records ||= isResult(message);
+      link?.send("v" in message ? { ...message, stay: true } : message);
+    },
     poll: () => link?.poll(),
     async close(crashed) {
       closed = true;

@@ -1,4 +1,4 @@
-// Notices that the program stops, and tells a job's own process.exit() from any other.
+// Notices that the program stops, and tells whether its exit cuts a job off.
 //
 // The client listens for a signal only while the program does, and steps aside before the program's listeners run. So it
 // never changes whether a signal ends the process.
@@ -6,6 +6,7 @@
 "use strict";
 
 const { AsyncLocalStorage } = require("node:async_hooks");
+const { inspect, types } = require("node:util");
 
 const STOPS = ["SIGTERM", "SIGINT"];
 /** A listener of these may exit as well, but they often mean a reload. */
@@ -17,12 +18,12 @@ const MARK = Symbol.for("tenure.listener");
 const events = process;
 /** @type {AsyncLocalStorage<object>} */
 const context = new AsyncLocalStorage();
-/** @type {Set<object>} the runs that have seen no signal and no uncaught error */
-const undisturbed = new Set();
+/** @type {WeakSet<object>} the runs that have seen no signal and no uncaught error */
+let undisturbed = new WeakSet();
 /** @type {Set<() => void>} */
 const watchers = new Set();
 
-const disturb = () => undisturbed.clear();
+const disturb = () => void (undisturbed = new WeakSet());
 
 /** @param {string} signal */
 function heard(signal) {
@@ -68,12 +69,12 @@ function watchStop(stops) {
 /**
  * Calls the function of a job, during a watch.
  *
- * @template T @param {object} run @param {() => Promise<T>} work
+ * @template T @param {object} run @param {() => T} work
  */
 function asJob(run, work) {
   undisturbed.add(run);
   follow(true);
-  return context.run(run, work).finally(() => undisturbed.delete(run));
+  return context.run(run, work);
 }
 
 /**
@@ -84,4 +85,19 @@ function asJob(run, work) {
  */
 const isOwnExit = (run) => context.getStore() === run && undisturbed.has(run);
 
-module.exports = { asJob, isOwnExit, watchStop };
+/** @param {Promise<unknown>} promise @returns {string | undefined} */
+const markOf = (promise) => /^[^{]*\{\s*<(pending|rejected)>/.exec(inspect(promise, { depth: 0, colors: false, customInspect: false }))?.[1];
+
+/**
+ * Reads the state of a promise when the program exits. The code that exits can come before the client among the promise's
+ * reactions, and Node shows the state only through inspect.
+ *
+ * @param {unknown} promise
+ * @returns {string | undefined} "pending", "fulfilled" or "rejected"; undefined if it cannot tell
+ */
+function stateOf(promise) {
+  if (!types.isPromise(promise) || markOf(new Promise(() => {})) !== "pending") return undefined;
+  return markOf(promise) ?? "fulfilled";
+}
+
+module.exports = { asJob, isOwnExit, stateOf, watchStop };

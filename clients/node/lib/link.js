@@ -10,6 +10,9 @@ const VERSION = 1;
 const MAX_LINE = 64 * 1024;
 const HELLO_SECONDS = 30;
 
+/** Reports whether a line has the result of a job. @param {{complete?: boolean}} message */
+const isResult = (message) => message.complete === true;
+
 /**
  * Opens a connection. It calls onEvent for each line, and onGone at most once, when the agent has failed or gone.
  * Only close() closes the client's side, because the agent reads that as "the work has stopped".
@@ -64,6 +67,7 @@ function open(peer, onEvent, onGone) {
   /** @param {object} message */
   function send(message) {
     owesBye ||= "bye" in message;
+    peer.records ||= isResult(message);
     if (!over) peer.output.write(JSON.stringify(message) + "\n");
   }
 
@@ -105,4 +109,4 @@ function open(peer, onEvent, onGone) {
   };
 }
 
-module.exports = { open, VERSION };
+module.exports = { isResult, open, VERSION };

@@ -23,6 +23,7 @@ const KILL_MS = 30_000;
  * @property {Socket} output
  * @property {(cause?: Error) => TenureError} absent explains why no greeting came
  * @property {() => void} unref lets the program end while the peer is open
+ * @property {boolean} [records] it has got the result of a job, and may wait for the store for any time, so it is never killed
  * @property {(greeted: boolean) => Promise<void>} close
  */
 
@@ -69,7 +70,7 @@ function launch(program, store) {
 
   function kill() {
     try {
-      if (child.pid) process.kill(-child.pid, "SIGKILL");
+      if (child.pid && !peer.records) process.kill(-child.pid, "SIGKILL");
     } catch {
       // It has just ended.
     }

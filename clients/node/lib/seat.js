@@ -25,6 +25,8 @@ class Seat {
   timer;
   /** @type {string | undefined} the error of the work, for "done" */
   failure;
+  /** @type {unknown} what the work has returned, usually a promise */
+  result;
   working = false;
   lost = false;
   /** False once the work has ended without a loss and without the caller's signal. */
@@ -71,9 +73,9 @@ class Seat {
    *
    * @param {(term: AnyTerm) => unknown} work
    * @param {(late: string) => void} report
-   * @returns {Promise<{value: any} | {error: unknown}>}
+   * @param {(outcome: import("./session.js").Outcome) => void} settled is called at once, because the program may exit in the next microtask
    */
-  async run(work, report) {
+  async run(work, report, settled) {
     const { token, shard } = this.term;
     const { signal } = this.controller;
     /** @type {NodeJS.Timeout | undefined} */
@@ -92,16 +94,19 @@ class Seat {
     };
     const ended = () => count(0);
     signal.addEventListener("abort", ended);
+    let outcome;
     try {
-      return { value: await work(this.term) };
+      /** @type {any} */
+      const result = (this.result = work(this.term));
+      outcome = { value: typeof result?.then === "function" ? await result : result };
     } catch (error) {
-      return { error };
-    } finally {
-      signal.removeEventListener("abort", ended);
-      clearTimeout(timer);
-      // Work that blocks the event loop gives the timer no chance.
-      if (!reported && !this.promised() && this.left() < -1000 * OVERDUE_SECONDS.lost) complain();
+      outcome = { error };
     }
+    signal.removeEventListener("abort", ended);
+    clearTimeout(timer);
+    // Work that blocks the event loop gives the timer no chance.
+    if (!reported && !this.promised() && this.left() < -1000 * OVERDUE_SECONDS.lost) complain();
+    settled(outcome);
   }
 
   /** The milliseconds until the deadline, on the clock that is closer to it. */

@@ -5,6 +5,7 @@
 //   - A deadline is a reading of the clocks from before the ask, plus the answer. A passed deadline is final,
 //     unless the agent confirms the run of a patient job before the work can see it.
 //   - A run is complete if its work has ended by itself, and cannot know of a stop.
+//   - The agent gets the result of a job in the microtask in which the client learns it, or else when the program exits.
 //   - At most one ask is unanswered.
 //   - "done" and the close come only after the work has settled.
 
@@ -14,7 +15,7 @@ const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
 const { inspect } = require("node:util");
 const { connect } = require("./connect.js");
-const { asJob, isOwnExit, watchStop } = require("./ends.js");
+const { asJob, isOwnExit, stateOf, watchStop } = require("./ends.js");
 const { installError, isAbort, isError, TenureError, warning } = require("./error.js");
 const { block, RELEASE_MS } = require("./peer.js");
 const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
@@ -127,13 +128,17 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     seat.working = true;
     // Lines that came with the answer go first: one of them may end the term.
     await undefined;
-    if (seat.term.cause === undefined) {
-      const call = () => seat.run(work, (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`)));
-      const outcome = await (isJob ? asJob(seat, call) : call());
+    if (seat.term.cause !== undefined) return finish(seat);
+    /** @param {string} late */
+    const overdue = (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`));
+    /** @param {Outcome} outcome */
+    const ended = (outcome) => {
       const interrupted = conclude(seat, outcome) && !cancelled.has(seat);
       if (settled(outcome, interrupted)) leave();
-    }
-    finish(seat);
+      finish(seat);
+    };
+    // Only the work runs in the job's context: an exit in onError is not the job's own.
+    await seat.run(isJob ? (term) => asJob(seat, () => work(term)) : work, overdue, ended);
   }
 
   /** Notes how the work has ended, and reports whether a stop has reached it. @param {Seat} seat @param {Outcome} outcome */
@@ -150,11 +155,22 @@ async function session({ request, options, signal, work, report, warnOnce, news,
 
   /** @param {number} code @param {boolean} crashed */
   function exits(code, crashed) {
-    for (const seat of [...seats.values()].filter(isOwnExit)) {
-      conclude(seat, Number(code) === 0 ? { value: undefined } : { error: new Error(`the job has called process.exit(${code})`) });
+    for (const seat of isJob ? [...seats.values()] : []) {
+      const outcome = outcomeAtExit(seat, code);
+      if (!outcome) continue;
+      conclude(seat, outcome);
       finish(seat);
     }
     if (patient && !crashed) link.send({ op: "bye" });
+  }
+
+  /** @param {Seat} seat of a job @param {number} code @returns {Outcome | undefined} undefined if the exit cuts the run off */
+  function outcomeAtExit(seat, code) {
+    const state = stateOf(seat.result);
+    if (state === "fulfilled") return { value: undefined };
+    if (state === "rejected") return { error: signal.aborted ? signal.reason : new Error("the job has thrown, and its program has exited") };
+    if (!isOwnExit(seat)) return undefined;
+    return Number(code) === 0 ? { value: undefined } : { error: new Error(`the job has called process.exit(${code})`) };
   }
 
   /** Ends the call of a program that stops, as soon as it only waits. */
@@ -176,8 +192,8 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     idleSince = lost || seat.failure ? performance.now() : Infinity;
     if (patient && lost && (seat.cause === "cancelled" || signal.aborted)) link.send({ op: "bye" });
     if (!last || seat.failure || isJob) link.send({ op: "done", token, shard, error: seat.failure, lost, complete });
-    // A caller that has cancelled too late still gets the result.
-    if (last && complete && !error) return void (release = setTimeout(leave, RELEASE_MS));
+    // A caller that has cancelled too late still gets the result. After a failure, the agent may be waiting for a retry.
+    if (last && complete && !error) return void (seat.failure && (release = setTimeout(leave, RELEASE_MS)));
     if (last) return idle();
     // The agent closes after the only term of a try, when the seat is free for the caller's next try.
     if (request.try) release = setTimeout(leave, RELEASE_MS);

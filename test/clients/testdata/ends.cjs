@@ -23,7 +23,29 @@ async function work(term) {
   if (does.startsWith("exits")) process.exit(Number(does.at(-1)));
 }
 
+/** Ends the program as the last words say. */
+function quit(words) {
+  if (words.endsWith("dies")) process.kill(process.pid, "SIGKILL");
+  else if (words.endsWith("throws")) queueMicrotask(() => JSON.parse(""));
+  else process.exit(Number(words.at(-1)));
+}
+
+let running;
+
+function job(term) {
+  if (does.startsWith("returns no promise")) return say("begun"), queueMicrotask(() => quit(does));
+  running = work(term);
+  if (program.startsWith("awaits first")) awaitAndQuit();
+  return running;
+}
+
+function awaitAndQuit() {
+  const end = () => quit(program);
+  running.then(end, end);
+}
+
 function onTerm() {
+  if (program.startsWith("awaits and")) awaitAndQuit();
   say("signalled");
   if (program.startsWith("exits")) process.exit(0);
   if (program === "cancels") stop.abort();
@@ -31,7 +53,7 @@ function onTerm() {
 }
 
 async function main() {
-  if (kind === "job") return say((await once("e", "@yearly", work, options)).state);
+  if (kind === "job") return say((await once("e", "@yearly", job, options)).state);
   if (kind === "leader") return lead("e", work, options);
   const handle = start("e", options);
   while (!handle.held()) await sleep(20);

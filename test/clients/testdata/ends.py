@@ -8,8 +8,10 @@ if RUNTIME == "gevent":
 if RUNTIME == "eventlet":
     __import__("eventlet").monkey_patch()
 
+import _thread
 import asyncio
 import concurrent.futures
+import functools
 import os
 import posix
 import signal
@@ -43,8 +45,17 @@ def end(term):
         sys.exit(int(FUNCTION[-1]))
 
 
+class Signals:
+    """Makes TERM arrive while Python frees a function's variables, after its last statement."""
+
+    __del__ = staticmethod(functools.partial(_thread.interrupt_main, signal.SIGTERM))
+
+
 def work(term):
     say("begun")
+    if FUNCTION == "returns into TERM":
+        _variable = Signals()
+        return
     if FUNCTION == "subscribes":
         term.ended.wait()
         return
@@ -67,6 +78,28 @@ async def work_async(term):
         if FUNCTION != "subscribes":
             raise
     end(term)
+
+
+def quit_at_once(_):
+    if PROGRAM.endswith("dies"):
+        os._exit(1)
+    sys.exit(int(PROGRAM[-1]))
+
+
+def awaited_job(term):
+    def await_job():
+        task.add_done_callback(quit_at_once)
+
+    def on_signal():
+        await_job()
+        say("signalled")
+
+    task = asyncio.create_task(work_async(term))
+    if "first" in PROGRAM:
+        await_job()
+    else:
+        task.get_loop().add_signal_handler(signal.SIGTERM, on_signal)
+    return task
 
 
 def on_term(number, _):
@@ -111,7 +144,8 @@ async def main_async():
         task = asyncio.current_task()
         task.get_loop().add_signal_handler(signal.SIGTERM, lambda: (task.cancel(), say("signalled")))
     if KIND == "job":
-        say((await tenure.once_async("e", "@yearly", work_async, **OPTIONS)).state)
+        function = awaited_job if PROGRAM.startswith("awaits") else work_async
+        say((await tenure.once_async("e", "@yearly", function, **OPTIONS)).state)
     elif KIND == "leader":
         async with tenure.lead_async("e", **OPTIONS) as term:
             await work_async(term)

@@ -108,6 +108,8 @@ class Process:
         ours, theirs = _socket.socketpair()
         self.socket = Socket(fileno=ours.detach())
         self.stopped: float | None = None
+        self.records = False
+        """It has got the result of a job, and may wait for the store for any time."""
         try:
             self.socket.setblocking(False)
             theirs.setblocking(True)  # socket.setdefaulttimeout() changes the default.
@@ -142,7 +144,7 @@ def reap() -> None:
         for process in [process for process in _processes if process.stopped is not None]:
             if process.child.poll() is not None:
                 _processes.discard(process)
-            elif time.monotonic() > (process.stopped or 0) + _KILL_WAIT:
+            elif not process.records and time.monotonic() > (process.stopped or 0) + _KILL_WAIT:
                 process.child.kill()
 
 

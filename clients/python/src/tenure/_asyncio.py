@@ -107,7 +107,7 @@ class Driver:
 
     def finish(self, term: AsyncTerm) -> None:
         self.tasks.pop(term, None)
-        if not self.link.forked:
+        if not self.link.forked and term in self.link.session.running:
             with self.link.lock:
                 self.link.finish(term)
             term.ended.set()
@@ -219,6 +219,10 @@ async def once_async(
         term._record(error)
         if error and not term._completed:
             raise error
+        # Another task may exit before the callbacks of this one run. But if the work has swallowed
+        # a cancellation, the driver must first learn whether the program stops.
+        if sys.version_info >= (3, 11) and not driver.tasks[term].cancelling():
+            driver.finish(term)
 
     _request.is_async(work)
     driver = Driver(Link(AsyncTerm, _request.job(job, schedule, options)))
@@ -247,7 +251,14 @@ async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm)
     result = work(term)
     if not inspect.isawaitable(result):
         raise TypeError("work is not async: make it an async def, or use the call without _async")
-    return await result
+    try:
+        return await result
+    except asyncio.CancelledError:
+        if not asyncio.isfuture(result) or not result.done() or result.cancelled():
+            raise
+        if sys.version_info >= (3, 11) and (task := asyncio.current_task()):
+            task.uncancel()  # The work had ended before the cancellation.
+        return result.result()
 
 
 async def _serve(request: _request.Request, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:

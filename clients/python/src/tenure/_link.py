@@ -85,6 +85,9 @@ class Link(Generic[T]):
         self._idle_since = math.inf if succeeded else time.monotonic()
         self.session.finish(term)
         self._flush()
+        process = self._process or (self._shared and self._shared.process)
+        if process and term._confirm and term._completed:
+            process.records = True
 
     def confirm(self) -> None:
         """Extend or end a run whose deadline has passed. Any thread may call it.

@@ -165,9 +165,11 @@ class BaseTerm:
 
     def _record(self, err: BaseException | None) -> None:
         """Note how the work has ended, so that "done" reports it."""
-        self._completed = err is None or not is_interruption(err, self._outer)
+        if err is not None and is_interruption(err, self._outer):
+            return  # Work that has returned before it stays complete.
+        self._completed = True
         succeeded = isinstance(err, SystemExit) and err.code in (None, 0)
-        if err is not None and self._completed and not succeeded:
+        if err is not None and not succeeded:
             text = traceback.format_exception_only(type(err), err)
             self._error = "".join(text).strip()[:MAX_ERROR]
             self._failed = self._why() is None

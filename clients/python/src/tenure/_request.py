@@ -14,9 +14,9 @@ from ._binary import packaged
 
 class _AgentOptions(TypedDict, total=False):
     ttl: float
-    """The lease's time to live, in seconds."""
+    """The lease's time to live, in seconds. Default: the agent's --ttl, or 10; for a job, 30."""
     heartbeat: float
-    """The seconds between two renewals of the lease. The default is a third of the TTL."""
+    """The seconds between two renewals. Default: a third of the TTL; for a job without one, 3.3."""
     peer_listen: str
     """The UDP address for heartbeats between members. A bare IP address takes any free port."""
     peer_advertise: str

@@ -280,7 +280,9 @@ def once(
         while term := driver.next():
             error = None
             try:
-                value = refuse_awaitable(work(term))
+                value = work(term)
+                term._completed = True  # Before any call, in which a signal handler could raise.
+                refuse_awaitable(value)
             except (Exception, SystemExit) as err:
                 error = err
             term._record(error)
