@@ -13,10 +13,9 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/redistest"
 )
 
-var recipes = flag.Bool("recipes", false, "run the recipes for installs, Next.js, Celery, pytest and vitest")
+var recipes = flag.Bool("recipes", false, "run the recipes for installs, frameworks, pytest and vitest")
 
 func needRecipes(t *testing.T) {
 	t.Helper()
@@ -96,30 +95,6 @@ func TestRecipeForNext(t *testing.T) {
 				return err == nil && answer.Body == `{"leads":true}`
 			})
 		})
-	}
-}
-
-func TestRecipeForCeleryBeat(t *testing.T) {
-	w := newProject(t, "celery")
-	w.env = append(w.env, "BROKER=redis://"+redistest.New(t).Addr())
-	worker := w.start("sh", "-c", "exec celery -A tasks worker --pool solo")
-	sent := regexp.MustCompile(`sent with token \d+\.`)
-	senders := func() []string { return slices.Compact(sent.FindAllString(worker.out.String(), -1)) }
-	beat := func() *program { return w.start("sh", "-c", "exec "+commands(t, "frameworks", "Celery beat")) }
-
-	leader := beat()
-	for i, end := range []func(*program){(*program).stop, (*program).Kill, (*program).stop} {
-		testenv.Eventually(t, "the next beat sends", func() bool { return len(senders()) > i })
-		standby := beat()
-		worker.await(senders()[i], 5) // a second beat would have begun by now
-		if got := senders(); len(got) != i+1 {
-			t.Fatalf("two beats have sent side by side: %q", got)
-		}
-		end(leader)
-		leader = standby
-	}
-	if files := w.shell("ls"); strings.Contains(files, "celerybeat-schedule") {
-		t.Errorf("beat keeps a file, which is stale in its next term:\n%s", files)
 	}
 }
 

@@ -14,7 +14,7 @@ import traceback
 from collections.abc import Collection
 from types import FrameType
 
-_STOPS = (signal.SIGTERM, signal.SIGINT)
+STOPS = (signal.SIGTERM, signal.SIGINT)
 
 
 def is_interruption(err: BaseException, outer: BaseException | None) -> bool:
@@ -31,7 +31,7 @@ def is_interruption(err: BaseException, outer: BaseException | None) -> bool:
         frames = [frame for frame, _ in traceback.walk_tb(cause.__traceback__)]
         exits = isinstance(cause, SystemExit)
         # An Exception from another handler, such as that of an alarm, is a failure.
-        signals = signal.valid_signals() if exits else _STOPS
+        signals = signal.valid_signals() if exits else STOPS
         if isinstance(cause, KeyboardInterrupt) or _has_handler(frames[1:], signals):
             return True
         if exits and any(_package(frame) in ("gevent", "eventlet") for frame in frames):
@@ -78,7 +78,7 @@ def _is_main_leaving() -> bool:
     handled = handled[1] if isinstance(handled, tuple) else handled
     if isinstance(handled, (SystemExit, KeyboardInterrupt)):
         return True
-    frame, handlers = sys._current_frames().get(main), _handlers(_STOPS)
+    frame, handlers = sys._current_frames().get(main), _handlers(STOPS)
     while frame:
         code = frame.f_code
         if code in handlers or (code.co_name == "shutdown" and _package(frame) == "apscheduler"):

@@ -1,15 +1,36 @@
-"""Beat sends a task each second. The worker prints the token of its sender."""
+"""Beat sends a task each second, and another each minute. The worker prints them."""
 
 import os
+import signal
 
 from celery import Celery
+from celery.beat import BeatLazyFunc
+from celery.schedules import crontab
+
+
+def while_sending():
+    if os.getenv("TERM_WHILE_SENDING"):
+        signal.raise_signal(signal.SIGTERM)
+
 
 app = Celery(broker=os.environ["BROKER"])
+app.conf.timezone = "Asia/Kolkata"
 app.conf.beat_schedule = {
     "report": {"task": "tasks.report", "schedule": 1, "args": [os.getenv("TENURE_TOKEN")]},
+    "bill": {"task": "tasks.bill", "schedule": crontab(), "args": [BeatLazyFunc(while_sending)]},
 }
 
 
 @app.task
 def report(token):
     print(f"sent with token {token}.")
+
+
+@app.task
+def bill(_):
+    print("the minute's task")
+
+
+@app.task
+def mark():
+    print("marked")
