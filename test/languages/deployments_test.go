@@ -17,9 +17,17 @@ import (
 )
 
 var (
-	deployments = flag.Int("deployments", 0, "restart both hosts of gunicorn and NestJS so often")
+	deployments = flag.Int("deployments", 0, "restart both hosts of each framework so often")
 	control     = flag.Bool("control", false, "the packages and the command repeat jobs in deployments, and the test must notice")
 )
+
+// graceful has the recipes that wait for their jobs when they stop.
+var graceful = []framework{
+	frameworks[0],
+	{name: "NestJS", line: "node nest-shutdown.js"},
+	{name: "node-cron", line: "node cron.mjs"},
+	{name: "APScheduler", line: "python3 scheduler.py"},
+}
 
 // A host is a service with two workers, each with its scheduler and its agent.
 type host struct {
@@ -114,7 +122,11 @@ func TestDeploymentsRepeatAndSkipNoTime(t *testing.T) {
 		t.Skip(`"make deployments" runs it`)
 	}
 	t.Parallel()
-	for _, f := range []framework{frameworks[0], {name: "NestJS", line: "node nest-shutdown.js"}} {
+	deployed := graceful
+	if *control {
+		deployed = graceful[:2]
+	}
+	for _, f := range deployed {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
 			w := newApplication(t, f.line)

@@ -1,10 +1,13 @@
-// The job. It logs its start and its end for the test.
-const { appendFileSync } = require("node:fs");
+// The job. It logs its start and its end for the test, which can prolong it with the script "hold".
+const { execFile } = require("node:child_process");
+const { appendFileSync, existsSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
+const { promisify } = require("node:util");
 
 exports.report = async (term) => {
   const log = (event) => appendFileSync("runs.log", `${event} ${term.at.toISOString()} ${process.pid}\n`);
   log("start");
   await sleep(300);
+  if (existsSync("hold")) await promisify(execFile)("sh", ["hold"]);
   log(term.held() ? "end" : "lost");
 };

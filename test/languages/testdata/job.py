@@ -1,6 +1,7 @@
-"""The job. It logs its start and its end for the test."""
+"""The job. It logs its start and its end for the test, which can prolong it with "hold"."""
 
 import os
+import subprocess
 import time
 
 
@@ -12,4 +13,6 @@ def log(event, term):
 def report(term):
     log("start", term)
     time.sleep(0.3)
+    if os.path.exists("hold"):
+        subprocess.run(["sh", "hold"], check=True)
     log("end" if term.held() else "lost", term)
