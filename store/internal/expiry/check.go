@@ -128,6 +128,10 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 	arrived, found := time.Now(), make(map[store.LeaseID]lease, len(pulses))
 	for _, p := range pulses {
 		l := o.add(p.ID)
+		if l.own && l.since.After(sent) { // a renewal may have overtaken the read, whose older pulse would start the count again
+			found[p.ID] = *l
+			continue
+		}
 		if l.since.IsZero() || p.Mark != l.Mark {
 			l.moved, l.since = !l.since.IsZero(), arrived
 		}

@@ -1,6 +1,7 @@
 package expiry
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -255,4 +256,32 @@ func TestAwaitOverdue(t *testing.T) {
 			})
 		}
 	}
+}
+
+// slowReplies answers each read of pulses a second late.
+type slowReplies struct{ *world }
+
+func (s slowReplies) Pulses(ctx context.Context, ids []store.LeaseID) ([]Pulse, error) {
+	defer time.Sleep(time.Second) // virtual
+	return s.world.Pulses(ctx, ids)
+}
+
+// The timer of a failover is such a lease: its handle renews it once, just after a notification has named it.
+func TestALateReadDoesNotProlongAnOwnLease(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(t *testing.T, w *world) {
+		t.Helper()
+		const long = 10 * ttl
+		p := process{Observer: New(slowReplies{w}, false)}
+		defer p.Close()
+		p.ids = []store.LeaseID{p.NewID()}
+		w.renew(p, kind{ttl: long})
+		p.Unanswered(p.ids[0])      // so the handle reads the pulse
+		time.Sleep(time.Second / 2) // virtual
+		w.renew(p, kind{ttl: long})
+		time.Sleep(2 * long) // virtual
+		if ttls := w.outlived(p); ttls > 1.05 {
+			t.Errorf("the lease has outlived its last renewal by %.2f TTLs", ttls)
+		}
+	})
 }
