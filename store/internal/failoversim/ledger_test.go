@@ -21,6 +21,7 @@ const (
 	ruleToken     rule = "a token does not rise"
 	ruleFence     rule = "a replaced term commits"
 	ruleEnded     rule = "a failover without a loss ends a term"
+	ruleLate      rule = "a member that returns late ends a term"
 	ruleSlow      rule = "an election waits too long"
 	ruleUnnoticed rule = "a commit vanishes unnoticed"
 )

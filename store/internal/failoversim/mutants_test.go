@@ -41,6 +41,10 @@ var mutants = []mutant{
 	{"F6 the jump hides a loss", "jumps.go", "func (s *Store) checkJumps(", "return", "write", ruleUnnoticed},
 	{"F10 own leases do not count", "leases.go", "func (o *ownLeases) anyLive(", "return false", "restore", ruleOverlap},
 	{"F10 a loss has no wait", "admit.go", "func (s *Store) hiddenTTL(", "if w.loss { return 0 }", "restore", ruleOverlap},
+	{"F12 the wait is not resumed", "resume.go", "func (s *Store) prolong(", "return store.Tx{}, nil", "newcomer", ruleOverlap},
+	{"F12 a short wait counts as a long one", "resume.go", "func (s *Store) resume(", "k.waited.Length = ttl", "newcomer", ruleOverlap},
+	{"F12 all elections wait again", "resume.go", "func (s *Store) resume(", "k.waited.Length = 0", "newcomer", ruleSlow},
+	{"F13 a late witness raises the base", "late.go", "func (s *Store) isLate(", "return false", "late", ruleLate},
 }
 
 // TestMutants shows that the handle needs each rule, and that the schedules find its absence. One binary has all mutants, and a

@@ -19,6 +19,7 @@ import (
 var kinds = map[string]func(*world){
 	"chaos": chaos, "lossless": lossless, "hidden": hiddenHolder, "reply": lostReply, "renewals": lostRenewals,
 	"write": lostWrite, "restore": restored, "offer": outlivedOffer, "successor": absentSuccessor,
+	"newcomer": newElection, "late": lateWitness,
 }
 
 // TestSchedules runs members through random failovers and losses of their store.
@@ -257,6 +258,58 @@ func lostWrite(w *world) {
 	if _, err := writer.List(w.ctx, store.Keys("data/run")); !errors.Is(err, store.ErrWentBack) {
 		w.fail(ruleUnnoticed, "the writer's listing returns %v", err)
 	}
+}
+
+// newElection loses a whole election, and with it the longest TTL. Its second member mostly starts after the timer has ended.
+// That delays no election with a TTL that the timer has outlasted.
+func newElection(w *world) {
+	const ttl = 2 * pastTTL
+	w.populate(short, shortTTL)
+	w.cut(w.live()[0], 2*time.Second)
+	r, first := w.lag(), w.start("new", ttl)
+	w.needHolder("new", time.Second)
+	w.promote(r, 0, first)
+	w.cut(first, forever)
+	later := pick(w, w.upTo(pastTTL), waitOf(pastTTL)+w.upTo(longTTL), waitOf(pastTTL))
+	w.pass(later)
+	second := w.start("new", ttl)
+	if later >= waitOf(pastTTL) {
+		w.pass(time.Second)
+		w.start("free", longTTL)
+		w.needHolder("free", time.Second)
+	}
+	w.pass(ttl - later + heartbeat)
+	if t := w.needHolder("new", ttl); t.holder != second {
+		w.fail(ruleSlow, "%v goes on without its store", t)
+	}
+}
+
+// lateWitness loses a hand-over. The members that have seen it reach the new primary only after its timer has ended.
+func lateWitness(w *world) {
+	name := w.populateAny()
+	r, witnesses := w.lag(), w.live()
+	w.resign(pick(w, w.held()...))
+	w.pass(heartbeat)
+	w.promote(r, 0, witnesses...)
+	for _, p := range witnesses {
+		w.cut(p, forever)
+	}
+	successor := w.start(name, longTTL)
+	w.pass(waitOf(pastTTL) + w.upTo(longTTL))
+	w.needHolders(0)
+	terms := w.held()
+	for _, p := range witnesses {
+		w.cut(p, w.upTo(heartbeat))
+	}
+	w.pass(longTTL)
+	for _, t := range terms {
+		if errors.Is(t.Cause(), tenure.ErrLost) { // a shard may move
+			w.fail(ruleLate, "%v has ended: %v", t, t.Cause())
+		}
+	}
+	w.end(successor)
+	w.pass(time.Second)
+	w.needHolders(heartbeat)
 }
 
 // restored empties the store, or brings back the seat of an earlier holder, while the present one is cut off. The election with the

@@ -37,7 +37,7 @@
 // has had, so it disappears by itself, even if the handle that wrote it has died.
 //
 // A handle first answers no requests of members. Later it admits the commits of each election whose
-// own TTL has passed. Package internal/failover has the rules, F1 to F10. Older releases obey the
+// own TTL has passed. Package internal/failover has the rules, F1 to F13. Older releases obey the
 // whole hold.
 //
 // # Failovers
@@ -58,7 +58,9 @@
 //
 // While the key exists, commits that may meet a hidden holder fail with store.ErrUnavailable. Renewals and listings pass, so a term
 // that the new primary knows goes on, and clears its election. A handle that remembers a lost commit raises the base, as after any
-// other loss.
+// other loss. If the key is gone by then, the handle only reports the loss once, and forgets the lost history.
+//
+// A commit that raises the longest TTL soon after a failover puts the key again, for the time by which the timer was too short.
 //
 // # States of a handle
 //
@@ -68,6 +70,7 @@
 //
 //	new    -> steady, held   the first read of the record
 //	steady -> held           a reply shows a loss, or a record with another base
+//	steady -> steady         a reply shows the loss of a failover whose wait is over (F13)
 //	held   -> steady         a read that does not find HoldKey, or the end of F10
 //
 // # Invariants

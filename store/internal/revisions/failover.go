@@ -76,12 +76,8 @@ func (s *Store) startTimer(ctx context.Context, k known) error {
 	// renewal makes its time count from now.
 	if _, err = s.raw.Renew(ctx, lease.ID); err == nil {
 		_, err = s.raw.Commit(ctx, store.Tx{
-			If: []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
-			Then: []store.Op{
-				store.Put(FailoverKey, strconv.AppendInt(nil, int64(lease.TTL), 10), lease.ID),
-				putProgress(lease.ID, progress{Began: time.Now()}),
-				k.putJumps(lease.ID),
-			},
+			If:   []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
+			Then: append(timerOps(lease.ID, waited{time.Now(), lease.TTL}, 0), k.putJumps(lease.ID)),
 		})
 	}
 	if errors.Is(err, store.ErrLeaseNotFound) { // the caller would take it for its own lease

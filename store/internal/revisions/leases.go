@@ -5,14 +5,17 @@ import (
 	"errors"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
-// ownLeases has the leases that callers of a handle may rely on, for F5 and F10.
+// ownLeases has the leases that callers of a handle may rely on, for F5, F10 and F13.
 type ownLeases struct {
+	replies atomic.Int64 // counts the replies that have shown the store's state
+
 	mu      sync.Mutex
 	all     map[store.LeaseID]ownLease
 	pruneAt int // the number of leases at which the expired ones are dropped
@@ -22,6 +25,7 @@ type ownLease struct {
 	ttl   time.Duration
 	until time.Time // no caller relies on it after that
 	after waitID    // the last failover that the handle knew of when it sent a renewal
+	born  int64     // the count of replies at its grant
 }
 
 func newOwnLeases() *ownLeases { return &ownLeases{all: map[store.LeaseID]ownLease{}} }
@@ -35,7 +39,11 @@ func (o *ownLeases) renewed(l store.Lease, after waitID) {
 		maps.DeleteFunc(o.all, func(_ store.LeaseID, l ownLease) bool { return !now.Before(l.until) })
 		o.pruneAt = 2 * (len(o.all) + 1)
 	}
-	o.all[l.ID] = ownLease{l.TTL, now.Add(l.TTL), after}
+	born := o.replies.Load()
+	if earlier, ok := o.all[l.ID]; ok {
+		born = earlier.born
+	}
+	o.all[l.ID] = ownLease{l.TTL, now.Add(l.TTL), after, born}
 }
 
 // refreshed notes a renewal that no caller has asked for.
@@ -66,6 +74,18 @@ func (o *ownLeases) anyLive() bool {
 	defer o.mu.Unlock()
 	for _, l := range o.all {
 		if time.Now().Before(l.until) {
+			return true
+		}
+	}
+	return false
+}
+
+// anyInformed reports whether the owner of a live lease may have seen the store's state since the grant.
+func (o *ownLeases) anyInformed() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.all {
+		if l.born < o.replies.Load() && time.Now().Before(l.until) {
 			return true
 		}
 	}

@@ -88,16 +88,32 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 	}
 	if rev >= s.from { // otherwise this reply belongs to an earlier request
 		if s.from > 0 && k.Base != s.known.Base || lost {
-			clear(s.memory)
-			s.endEpoch(store.ErrCompacted)
-			s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
+			s.forget()
 		}
-		s.gap = s.gap || k.failover.exists() && !s.known.failover.exists() // the audit finds what the failover has lost
-		s.noteTimers(k)
-		s.known, s.fresh, s.from = k, true, rev
+		s.adopt(k, rev)
 	}
-	s.high, s.requestFailed = max(s.high, rev), false
+	s.noteReply(rev)
 	return true
+}
+
+// forget drops the facts of an earlier history, and ends its watches. The caller holds s.mu.
+func (s *Store) forget() {
+	clear(s.memory)
+	s.endEpoch(store.ErrCompacted)
+	s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
+}
+
+// adopt makes a record that was read at rev the known one. The caller holds s.mu.
+func (s *Store) adopt(k known, rev store.Revision) {
+	s.gap = s.gap || k.failover.exists() && !s.known.failover.exists() // the audit finds what the failover has lost
+	s.noteTimers(k)
+	s.known, s.fresh, s.from = k, true, rev
+}
+
+// noteReply notes that a caller may see the state at rev. The caller holds s.mu.
+func (s *Store) noteReply(rev store.Revision) {
+	s.high, s.requestFailed = max(s.high, rev), false
+	s.leases.replies.Add(1)
 }
 
 // otherLife reports whether k has another life than the known record: the record was deleted and
@@ -117,7 +133,7 @@ func (s *Store) highest() store.Revision {
 func (s *Store) noteRevision(rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.high, s.requestFailed = max(s.high, rev), false
+	s.noteReply(rev)
 	if s.known.skipped(rev) { // a late reply of the old primary
 		s.noteFork()
 		return false
@@ -140,8 +156,8 @@ func (s *Store) failed(err error) error {
 var errOlder = fmt.Errorf("%w: its answer was older than an earlier one; ask again", store.ErrUnavailable)
 
 // repair raises the base above every revision that this handle remembers, and begins a hold,
-// unless another handle has already done so. It returns the error for the request that showed the
-// loss.
+// unless another handle has already done so, or this one is a late witness. It returns the error for
+// the request that showed the loss.
 func (s *Store) repair(ctx context.Context) error {
 	select {
 	case s.repairing <- struct{}{}:
@@ -158,6 +174,9 @@ func (s *Store) repair(ctx context.Context) error {
 		k, err := find(l.Entries)
 		if err != nil {
 			return err
+		}
+		if s.catchUp(k, l.Revision+k.Base) {
+			return errLate
 		}
 		if s.cache(k, l.Revision+k.Base, high) {
 			if raised || k.hold.exists() {
@@ -197,7 +216,7 @@ func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 		hold = append(hold, store.Put(HoldKey, nil, lease.ID), putProgress(lease.ID, progress{Began: time.Now()}))
 	}
 	// The base must exceed what other handles have seen under the present one, or they would raise it again, and so on in turn.
-	return s.write(ctx, k, next.reborn(max(high, k.Base+res.Revision)+baseMargin), hold...)
+	return s.write(ctx, k, next.reborn(max(high, k.Base+res.Revision)+baseMargin), store.Tx{Then: hold})
 }
 
 // Raise makes every later revision higher than the given one; see store.Raise. Nothing is lost, so no hold
@@ -215,20 +234,21 @@ func (s *Store) Raise(ctx context.Context, above store.Revision) error {
 		if l.Revision < k.Base {
 			continue // another handle has raised the base since
 		}
-		if err := s.write(ctx, k, k.reborn(above+baseMargin)); err != nil {
+		if err := s.write(ctx, k, k.reborn(above+baseMargin), store.Tx{}); err != nil {
 			return err
 		}
 	}
 }
 
 // write replaces the record k, unless another handle was first. In both cases the record must be
-// read again.
-func (s *Store) write(ctx context.Context, k known, next record, ops ...store.Op) error {
+// read again. The commit also has the conditions and writes of with.
+func (s *Store) write(ctx context.Context, k known, next record, with store.Tx) error {
 	if next.Life == "" {
 		next.Life = rand.Text()
 	}
-	ops = append(ops, store.Put(RecordKey, next.encode(), store.NoLease))
-	_, err := s.raw.Commit(ctx, store.Tx{If: []store.Cond{k.unchanged()}, Then: ops})
+	_, err := s.raw.Commit(ctx, store.Tx{
+		If: append(with.If, k.unchanged()), Then: append(with.Then, store.Put(RecordKey, next.encode(), store.NoLease)),
+	})
 	s.mu.Lock()
 	s.fresh = false
 	s.mu.Unlock()

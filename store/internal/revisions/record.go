@@ -90,13 +90,14 @@ type known struct {
 	hold, failover wait
 	jump           jump
 	jumps          []jump
+	waited         waited
 	timers         map[string][]byte // the keys under timersPrefix
 }
 
 // find extracts the record from the entries of a listing or of a refused transaction.
 func find(entries []store.Entry) (known, error) {
 	var k known
-	var hold, failedOver store.Entry
+	var hold, failedOver, lastTimer store.Entry
 	for _, e := range entries {
 		switch e.Key {
 		case RecordKey:
@@ -113,6 +114,8 @@ func find(entries []store.Entry) (known, error) {
 			k.jump = jumpOf(e)
 		case jumpsKey:
 			k.jumps = jumpsOf(e)
+		case waitedKey:
+			lastTimer = e
 		}
 		if strings.HasPrefix(e.Key, timersPrefix) {
 			if k.timers == nil {
@@ -121,6 +124,7 @@ func find(entries []store.Entry) (known, error) {
 			k.timers[e.Key] = e.Value
 		}
 	}
+	k.waited = waitedOf(lastTimer, k.jump)
 	k.hold = wait{waitID: waitID{hold.Modified, hold.Lease}, loss: true, length: k.TTL, timed: hold.Lease != store.NoLease}
 	if failedOver.Key != "" {
 		k.failover = failoverOf(failedOver, k.TTL)

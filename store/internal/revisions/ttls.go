@@ -3,6 +3,7 @@ package revisions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -122,5 +123,16 @@ func (s *Store) extend(ctx context.Context, k known, longer record) error {
 	if !current {
 		return nil
 	}
-	return s.write(ctx, k, k.merged(longer))
+	var with store.Tx
+	if longer.TTL > k.TTL {
+		var err error
+		if with, err = s.prolong(ctx, k, longer.TTL); err != nil {
+			return err
+		}
+	}
+	err := s.write(ctx, k, k.merged(longer), with)
+	if errors.Is(err, store.ErrLeaseNotFound) { // the caller would take it for its own lease
+		return nil
+	}
+	return err
 }
