@@ -2,7 +2,9 @@ package failover
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -16,6 +18,7 @@ type Claim struct {
 	EndsSession  bool     // a deputy marks a session
 	Names        bool     // it chooses names of jobs
 	Shared       bool     // it writes data outside any term
+	Result       bool     // it only ends a run of a job; see isResult
 }
 
 // Empty reports whether the claim names nothing.
@@ -55,7 +58,21 @@ func ClaimOf(tx store.Tx) Claim {
 		}
 	}
 	c.Shared = data && !c.Names && len(c.Elections)+len(c.Groups)+len(c.Shards) == 0
+	c.Result = len(c.Elections) == 1 && isResult(tx)
 	return c
+}
+
+// isResult reports whether tx is the commit with which package once records a result without the seat. That commit requires the
+// record which it replaces, and the job's pause. Every commit that begins a run requires the seat.
+func isResult(tx store.Tx) bool {
+	if len(tx.If) != 2 {
+		return false
+	}
+	record, pause, write := tx.If[0], tx.If[1], tx.Then[0]
+	kind, seat := classify(record.Key)
+	folder, job := cutLast(seat)
+	replaces := kind == electionKey && record.Kind == store.CondModifiedAt && write.Key == record.Key && !write.Delete
+	return replaces && pause.Key == strings.TrimSuffix(folder, protocol.LeadersPrefix)+protocol.PausePrefix+job
 }
 
 func with(keys []string, key string) []string {

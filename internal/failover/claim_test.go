@@ -23,7 +23,8 @@ func writing(keys string, conds ...store.Cond) store.Tx {
 
 func TestClaims(t *testing.T) {
 	const appointment = "deputies/" + session + "/0000000000000007"
-	held := store.ModifiedAt("leaders/web", 7)
+	const record, pause = "data/once/web/2026", "control/elections/web"
+	held, running := store.ModifiedAt("leaders/web", 7), store.ModifiedAt(record, 8)
 	for _, prefix := range []string{"", "app", "/team/app/", "leaders/"} {
 		web, appointed := []string{prefix + "leaders/web"}, []string{prefix + appointment}
 		for name, c := range map[string]struct {
@@ -41,6 +42,9 @@ func TestClaims(t *testing.T) {
 			"a confirmation":          {writing("candidates/web/"+session, held), failover.Claim{Elections: web}},
 			"a commit through a term": {writing("data/x", held), failover.Claim{Elections: web}},
 			"a job's records":         {writing("data/once/web/2026 data/once-jobs/web/hand/2026"), failover.Claim{Elections: web}},
+			"a result":                {writing(record, running, store.Absent(pause)), failover.Claim{Elections: web, Result: true}},
+			"a result with the seat":  {writing(record, running, held), failover.Claim{Elections: web}},
+			"a new record":            {writing(record, store.Absent(record), store.Absent(pause)), failover.Claim{Elections: web}},
 			"the receipt of a move":   {writing(protocol.ReceiptKey("web")), failover.Claim{Elections: web}},
 			"a grant of a shard":      {writing("data/.shards/web/s/1 data/.shards/web/plan", held), failover.Claim{Elections: web, Groups: web}},
 			"a commit of a shard":     {writing("data/x", store.ModifiedAt("data/.shards/web/s/1", 7)), failover.Claim{Shards: web}},

@@ -27,6 +27,7 @@
 //	    narrows that risk.
 //	F10 After a loss, no term survives, so nobody clears. A handle refuses all requests until its own leases have run out: with the
 //	    new base, their seats would look like offers. Then F1 applies.
+//	F11 The result of a run passes the wait after a failover, because it begins no work. It does not pass the wait after a loss.
 //
 // F2 and F7 are in internal/protocol, F9 is in internal/peer, and the handle keeps the others.
 package failover

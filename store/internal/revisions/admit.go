@@ -96,14 +96,15 @@ func (s *Store) writtenDuring(ctx context.Context, w wait, keys []string) (bool,
 	return w.timed && len(l.Entries) == len(keys) && !older, s.failed(err)
 }
 
-// hiddenTTL returns the longest TTL that a hidden holder of a claim may have, or 0 if there can be none (F1, F3).
+// hiddenTTL returns the longest TTL that a hidden holder of a claim may have, or 0 if there can be none (F1, F3, F11).
 func (s *Store) hiddenTTL(k known, w wait, c failover.Claim, vouched bool) (ttl time.Duration) {
 	seats := slices.Clone(c.Groups)
 	if !vouched {
 		seats = append(seats, c.Shards...)
 	}
 	for _, seat := range c.Elections {
-		if w.loss || !w.timed || !k.cleared(seat) {
+		exempt := c.Result || k.cleared(seat)
+		if w.loss || !w.timed || !exempt {
 			seats = append(seats, seat)
 		}
 	}
