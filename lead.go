@@ -157,7 +157,7 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 		return r.outcome, r.err
 	case <-l.ctx.Done():
 	}
-	defer warn.IfLate(l.Cause(), l.s.m.logWarning, "election", l.c.election, "token", l.token)()
+	defer warn.IfLate(l.Cause(), l.warnOfWork, "election", l.c.election, "token", l.token)()
 	timer := time.NewTimer(opts.DrainTimeout)
 	defer timer.Stop()
 	select {
@@ -165,7 +165,9 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 		return r.outcome, r.err
 	case <-timer.C:
 	}
-	l.s.m.overran(l, opts.DrainTimeout)
+	if !l.isIdle() {
+		l.s.m.overran(l, opts.DrainTimeout)
+	}
 	overrun := l.fail("lead", errors.Join(ErrDrainTimeout, l.Cause()))
 	if opts.ReleaseOverrun {
 		return givenUp, overrun
@@ -175,6 +177,13 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 		return r.outcome, r.err
 	case <-l.s.m.abandoned:
 		return abandoned, overrun
+	}
+}
+
+// warnOfWork logs a warning about work that goes on, unless the function only waits for the store.
+func (l *Leadership) warnOfWork(message string, args ...any) {
+	if !l.isIdle() {
+		l.s.m.logWarning(message, args...)
 	}
 }
 

@@ -77,6 +77,12 @@ func (l *Leadership) setIdle(seated bool) {
 	}
 }
 
+func (l *Leadership) isIdle() bool {
+	l.s.m.mu.Lock()
+	defer l.s.m.mu.Unlock()
+	return l.c.idle == l
+}
+
 // detach is memberapi.Member.Detach.
 func (m *Member) detach(done <-chan struct{}, elections ...string) bool {
 	needed := func(election string) bool { return !m.mayLeave(m.candidacy(election)) }

@@ -46,8 +46,8 @@ type Session struct {
 	// Context ends when the member has stopped renewing the lease for good. Member.Close ends it
 	// after the functions of all terms have returned.
 	Context context.Context
-	// Idle says that the term has ended, and that its function does nothing but clear keys away until Context ends. seated says
-	// whether other members wait for those keys.
+	// Idle says that the term has ended, and that its function only finishes its writes to the store. So the member does not warn of
+	// it. seated says whether other members wait for those writes.
 	Idle func(seated bool)
 }
 
