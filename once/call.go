@@ -9,6 +9,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -36,9 +37,11 @@ import (
 //
 // # Invariants
 //
-//   - Only the leader writes records, except for restored ones. Each write requires that the seat is
-//     still at the token of the term, and that the record is as it was read. So a request that comes
-//     late has no effect, and a host that was paused cannot record a run that another has done.
+//   - Each write requires that the record is as it was read. So a request that comes late has no effect,
+//     and a host that was paused cannot record a run that another has done.
+//   - Only the leader writes records: each write requires the seat at the token of the term. The exceptions are
+//     restored records, and the result of a run, which only its own host writes (result.go).
+//   - A run without a seat counts as lost only after its host has had time to write a result (contact.go).
 //   - The function is called only after "running" was written, and in the same term. So no two runs
 //     overlap, whatever their scheduled times, if the guarantees of package tenure hold.
 //   - The commit that writes "running" for a scheduled run requires that the host is not drained.
@@ -71,8 +74,9 @@ import (
 //	                                 more; see Options.Retry
 //	host dies after the job, before  the same: nobody knows that the job was done
 //	the record
-//	store is away after the job      the call waits to record the end. If another host has begun by
-//	                                 then, its run counts
+//	store is away during the job     the run goes on for tenure.Bounds.Outage, and is then lost
+//	store is away after the job      the call waits to record the end, and the other hosts wait for
+//	                                 that. If only this host is cut off, another one runs the job
 //	store is away when the job       the call waits, until the next scheduled time at most
 //	should begin
 //	job takes longer than the        the next run begins when the job has ended. Times that have
@@ -117,6 +121,8 @@ type environment interface {
 	delay(p *poll, free time.Duration) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.
 	handOver() time.Duration
+	// settle returns how long a turn keeps the seat before it takes another host's run for lost; see contact.
+	settle() time.Duration
 	// slots returns a semaphore, or nil. The loop fills one slot before each campaign, and the campaign frees it.
 	slots() chan<- struct{}
 	// campaign is tenure.Member.Lead for the job's election. After errAgain the call waits on.
@@ -147,6 +153,7 @@ func newCall(st store.Store, job string, work func(context.Context, Run) error, 
 	if opts.Host, opts.Member.ID, err = identity(opts.Host, opts.Member.ID); err != nil {
 		return nil, err
 	}
+	opts.Member = joblease.Apply(opts.Member, st.Capabilities().MinTTL)
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}

@@ -20,8 +20,10 @@
 //
 // Make your job safe to repeat. It can run again for the same time in these cases:
 //
-//   - A host dies or loses the store before it has recorded the end of its run. Another host then runs
+//   - A host dies before it has recorded the end of its run, or it alone loses the store. Another host then runs
 //     the job, unless [Options.Retry] refuses. The same holds if a stop or an operator cuts the run off.
+//   - The store is away during a run for longer than its lease lasts: 22 s by default. A run that ends
+//     before that is not repeated, however long the outage goes on.
 //   - The store loses the record, for example in a restore from a backup, and a host has not seen the run.
 //   - The clock of a host is so far behind that the store no longer has the record of its time.
 //

@@ -130,7 +130,7 @@ func (l *loop) run() {
 			l.onTimer()
 		case l.slots <- struct{}{}:
 			l.campaign()
-		case turnStarts <- turn{progress: l.progress, deadline: l.wait.deadline}:
+		case turnStarts <- turn{progress: l.progress, callCtx: l.ctx, deadline: l.wait.deadline}:
 			l.turns++
 			l.enter(inTurn)
 		case t := <-l.turnEnds:
@@ -208,8 +208,8 @@ func (l *loop) onPoll(p poll) {
 		if !l.needsCampaign(js) && !js.takenBy(l.opts.Member.ID) {
 			l.withdraw()
 		}
-	case l.pending == nil && l.timeLeft(js.record) > 0:
-		l.freeSince, l.timer = time.Time{}, time.After(l.timeLeft(js.record))
+	case l.pending == nil && l.pauseLeft(js) > 0:
+		l.freeSince, l.timer = time.Time{}, time.After(l.pauseLeft(js))
 	case l.needsCampaign(js):
 		l.campaignAfterDelay(&p)
 	default:

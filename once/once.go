@@ -105,6 +105,7 @@ type Options struct {
 	// Member has the settings of the member that campaigns and runs the job for this call. The member
 	// exists only for that time. Its ID must not be that of another call that may still run, so it is
 	// best left empty. With History, only terms in which the job has run are recorded.
+	// Without a TTL, the member has one of 30 s and a heartbeat of 3.3 s, so a run outlasts an outage of the store of 22 s.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time
@@ -122,7 +123,8 @@ type Options struct {
 // The context of work ends when ctx ends, and when this process may no longer run the job. A result
 // that comes afterwards does not count, and the run is lost. If work returns nil before that, the job is
 // done. Any other result is a failure, except [ErrUnable] and [ErrLost]: with the latter, work says
-// itself that the run was lost.
+// itself that the run was lost. If the store is away when work returns, Do waits for it and records the result.
+// It gives up 30 s after the end of ctx.
 //
 // The name of the job is that of its election: operators see who runs it with tenure.View. The name of a group
 // of package shard is refused with tenure.ErrInvalid.

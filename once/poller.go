@@ -31,6 +31,7 @@ var errGroup = invalid("the name belongs to a group of shards; give the job anot
 type poller struct {
 	st         store.Store
 	heartbeat  time.Duration
+	contact    *contact
 	gather     time.Duration // see batchSizes
 	shared     store.Query   // a part of every request
 	persistent bool          // it retries after all errors that may pass, also if no read has succeeded
@@ -71,7 +72,7 @@ type interest struct {
 
 func newPoller(st store.Store, member tenure.Options, shared store.Query, report func(error)) *poller {
 	ttl := member.TTL
-	if ttl < tenure.MinTTL { // the default, or one that Join will refuse
+	if ttl < tenure.MinTTL { // Join will refuse it
 		ttl = max(tenure.DefaultTTL, st.Capabilities().MinTTL)
 	}
 	heartbeat := ttl / 3
@@ -79,7 +80,10 @@ func newPoller(st store.Store, member tenure.Options, shared store.Query, report
 	if b, err := member.Bounds(); err == nil { // Join reports the error
 		heartbeat = protocol.RequestTimeout(ttl, b.Round)
 	}
-	return &poller{st: st, heartbeat: heartbeat, shared: shared, report: report, wake: make(chan struct{}, 1), interests: map[*subscription]interest{}}
+	return &poller{
+		st: st, heartbeat: heartbeat, contact: newContact(ttl, heartbeat), shared: shared, report: report,
+		wake: make(chan struct{}, 1), interests: map[*subscription]interest{},
+	}
 }
 
 // subscribe makes the poller read for a call, until unsubscribe.
@@ -173,6 +177,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		q.Keys = slices.Compact(q.Keys)
 		sent := time.Now()
 		listing, err := listWithin(ctx, p.st, q)
+		p.contact.note(err)
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)
 		}

@@ -24,6 +24,7 @@ type progress struct {
 	crowded error      // why a full store has refused the last campaign
 
 	ran, ranInCampaign bool // the call has begun a run: at all, and in the present campaign
+	expectsResult      bool // a turn has given the seat back, because another host may still write its result
 }
 
 func newProgress(c *call) progress {

@@ -32,7 +32,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Closer: before.marks.Closer, Request: requestID(t.request)}
 	begun, err := t.write(ctx, js.entry, r.reserve(t.opts), t.beginTx(js))
 	if err != nil {
-		return err
+		return t.awaitLoss(err)
 	}
 	t.last = r
 	t.ran, t.ranInCampaign = true, true

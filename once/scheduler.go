@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/store"
 )
@@ -50,7 +51,7 @@ type Source struct {
 // SchedulerOptions are the settings of a [Scheduler]. The zero value works.
 type SchedulerOptions struct {
 	// Member has the settings of the one member that runs all jobs. Its ID must differ from
-	// that of other replicas: leave it empty, or use tenure.NewID.
+	// that of other replicas: leave it empty, or use tenure.NewID. The default TTL is as in [Options].
 	Member tenure.Options
 	// Host is as in [Options].
 	Host string
@@ -109,6 +110,7 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	if err != nil {
 		return nil, &tenure.Error{Op: "schedule", Err: err}
 	}
+	opts.Member = joblease.Apply(opts.Member, st.Capabilities().MinTTL)
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}

@@ -192,13 +192,21 @@ func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store
 	}
 	// The call may have begun its own run meanwhile.
 	earlier := slices.DeleteFunc(dataUnder(&l, keysOf(c.job)), func(e store.Entry) bool { return e.Created > lookBack })
-	for _, e := range last(earlier, 1) {
-		run, err := decode(c.job, e)
-		resumable := err == nil && run.isUnfinished() && !run.ByHand
-		if resumable && !run.At.Equal(c.planned.at) && run.At.Before(r.opts.Clock()) {
-			r.start(ctx, ro, trigger{job: c.job, at: run.At, now: r.opts.Clock()})
+	run := lastBegun(c.job, earlier)
+	resumable := run.isUnfinished() && !run.ByHand
+	if resumable && !run.At.Equal(c.planned.at) && run.At.Before(r.opts.Clock()) {
+		r.start(ctx, ro, trigger{job: c.job, at: run.At, now: r.opts.Clock()})
+	}
+}
+
+// lastBegun returns the run with the highest token, or zero. The newest write may be the late result of an earlier run.
+func lastBegun(job string, records []store.Entry) (newest Record) {
+	for _, e := range records {
+		if r, err := decode(job, e); err == nil && r.Token >= newest.Token {
+			newest = r
 		}
 	}
+	return newest
 }
 
 func (tc *taskCall) admit(js jobState, final bool, spec *store.Entry) bool {
@@ -252,6 +260,8 @@ func (tc *taskCall) handOver() time.Duration {
 	}
 	return tc.r.poller.heartbeat + maxRank*takeoverDelay + time.Second
 }
+
+func (*taskCall) settle() time.Duration { return 0 }
 
 func (tc *taskCall) runBegun() { tc.release() }
 

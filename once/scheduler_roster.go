@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/memberapi"
@@ -81,7 +82,10 @@ func (r *replica) reconcileLoop(ctx context.Context) (err error) {
 		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, invalidate: func() {},
 		dropped: map[string]bool{}, warned: map[string]bool{},
 	}
-	if r.member, err = join(ctx, r.st, withOrderWarnings(r.opts.Member, r.warn), troubleOf(r.opts.Member, "", requestcode.Join)); err != nil {
+	opts := withOrderWarnings(r.opts.Member, r.warn)
+	opts.Trace = tenure.MultiTrace(r.poller.contact.trace(), opts.Trace)
+	r.member, err = join(ctx, r.st, opts, troubleOf(r.opts.Member, "", requestcode.Join))
+	if err != nil {
 		return err
 	}
 	r.trouble.member.Store(r.member)

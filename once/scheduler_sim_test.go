@@ -22,6 +22,7 @@ const (
 	mixPeriod = 30 * time.Second
 	mixTimes  = 30 // fewer than the records that are kept
 	mixJobs   = 4
+	mixTTL    = 2 * time.Second
 )
 
 // mix has three schedulers and a host that calls Do, for the same jobs.
@@ -35,7 +36,10 @@ type mix struct {
 	works    map[string]string       // the host, by job
 	done     map[string]int          // successes that calls have reported as their own, by job and time
 	tokens   map[string]tenure.Token // of the last run, by job and time
+	finished map[string]bool         // runs whose function has returned in time, by job and time
 	repeated int
+
+	sharedFaults bool // each fault strikes all hosts, so no finished run may be repeated
 }
 
 type mixHost struct {
@@ -53,9 +57,24 @@ func TestSchedulersAndCallsUnderRandomFaults(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			st := memstore.New()
-			if m := runMix(t, seed, mixTimes, func() store.Store { return st.Open() }); m.repeated == 0 {
+			m := newMix(t, func() store.Store { return st.Open() })
+			if m.run(seed, mixTimes, m.strikeOne); m.repeated == 0 {
 				t.Error("no fault has cut off a run")
 			}
+		})
+	})
+}
+
+// TestNoFinishedRunIsRepeatedAfterRandomOutages takes the store from all hosts while runs end. It returns to them one by one.
+func TestNoFinishedRunIsRepeatedAfterRandomOutages(t *testing.T) {
+	t.Parallel()
+	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			st := memstore.New()
+			m := newMix(t, func() store.Store { return st.Open() })
+			m.sharedFaults = true
+			m.run(seed, mixTimes/2, m.strikeAll)
 		})
 	})
 }
@@ -70,45 +89,70 @@ func TestSchedulersAndCallsUnderRandomFaultsInASmallStore(t *testing.T) {
 			b := newBucket(60 * time.Millisecond) // with the default TTL, 300 ms would be as slow
 			b.lossEvery = 11
 			defer b.live.Wait()
-			runMix(t, seed, mixTimes/6, func() store.Store { return b.open(1 + int(seed%2)) }) // polls make each time costly
+			m := newMix(t, func() store.Store { return b.open(1 + int(seed%2)) })
+			m.run(seed, mixTimes/6, m.strikeOne) // polls make each time costly
 		})
 	})
 }
 
-func runMix(t *testing.T, seed uint64, times int, open func() store.Store) *mix {
-	m := &mix{t: t, st: open(), open: open, works: map[string]string{}, done: map[string]int{}, tokens: map[string]tenure.Token{}}
-	defer m.st.Close()
-	m.run(rand.New(rand.NewPCG(seed, 0)), times)
-	return m
+func newMix(t *testing.T, open func() store.Store) *mix {
+	return &mix{
+		t: t, st: open(), open: open,
+		works: map[string]string{}, done: map[string]int{}, tokens: map[string]tenure.Token{}, finished: map[string]bool{},
+	}
 }
 
-func (m *mix) run(random *rand.Rand, times int) {
-	ctx, first := m.t.Context(), time.Now().Add(mixPeriod)
+// strikeOne kills, stops, drains or cuts off one host.
+func (m *mix) strikeOne(random *rand.Rand, hosts []*mixHost) {
+	ctx := m.t.Context()
+	n := random.IntN(len(hosts))
+	h, lasts := hosts[n], time.Duration(random.IntN(8000))*time.Millisecond
+	switch fault := random.IntN(5); fault {
+	case 0, 1:
+		if fault == 0 {
+			h.st.Inject(faultstore.Fault{Kind: faultstore.Partition})
+			h.kill()
+		}
+		h.stop()
+		pass(lasts)
+		hosts[n] = m.start(h.name)
+	case 2:
+		time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.Partition}))
+	case 3:
+		time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 3}))
+		time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Count: 2, Delay: time.Second}))
+	case 4:
+		noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Drain(ctx, m.st, h.name, tenure.Reason{}) }, nil))
+		pass(lasts)
+		noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Undrain(ctx, m.st, h.name) }, nil))
+	}
+}
+
+// strikeAll makes the store fail, hang or refuse writes. A request that hangs can delay a host by up to a TTL.
+func (m *mix) strikeAll(random *rand.Rand, hosts []*mixHost) {
+	fault, lag := faultstore.Fault{Kind: faultstore.Fail}, mixTTL
+	switch random.IntN(3) {
+	case 0:
+		fault.Kind = faultstore.Partition
+	case 1:
+		fault.Ops, lag = faultstore.OpAll&^(faultstore.OpList|faultstore.OpWatch), 1
+	}
+	pass(time.Second)
+	lasts := mixTTL + time.Duration(random.Int64N(int64(4*mixTTL))) // in less time, the lag alone would cost a host its lease
+	for _, h := range hosts {
+		time.AfterFunc(lasts+time.Duration(random.Int64N(int64(lag))), h.st.Inject(fault))
+	}
+}
+
+// run strikes once at each scheduled time, and checks the records.
+func (m *mix) run(seed uint64, times int, strike func(*rand.Rand, []*mixHost)) {
+	defer m.st.Close()
+	ctx, random, first := m.t.Context(), rand.New(rand.NewPCG(seed, 0)), time.Now().Add(mixPeriod)
 	pass(mixPeriod / 2)
 	hosts := []*mixHost{m.start("a"), m.start("b"), m.start("c"), m.start("do")}
 	for i := range times {
 		pass(time.Until(first.Add(time.Duration(i)*mixPeriod + time.Duration(random.IntN(3000)-500)*time.Millisecond)))
-		n := random.IntN(len(hosts))
-		h, lasts := hosts[n], time.Duration(random.IntN(8000))*time.Millisecond
-		switch fault := random.IntN(5); fault {
-		case 0, 1:
-			if fault == 0 {
-				h.st.Inject(faultstore.Fault{Kind: faultstore.Partition})
-				h.kill()
-			}
-			h.stop()
-			pass(lasts)
-			hosts[n] = m.start(h.name)
-		case 2:
-			time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.Partition}))
-		case 3:
-			time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 3}))
-			time.AfterFunc(lasts, h.st.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Count: 2, Delay: time.Second}))
-		case 4:
-			noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Drain(ctx, m.st, h.name, tenure.Reason{}) }, nil))
-			pass(lasts)
-			noError(m.t, store.Await(ctx, func(ctx context.Context) error { return tenure.Undrain(ctx, m.st, h.name) }, nil))
-		}
+		strike(random, hosts)
 	}
 	pass(time.Until(first.Add(time.Duration(times)*mixPeriod - 6*time.Second)))
 	for _, h := range hosts {
@@ -133,7 +177,7 @@ func (m *mix) start(name string) *mixHost {
 	var ctx, alive context.Context
 	ctx, h.stop = context.WithCancel(m.t.Context())
 	alive, h.kill = context.WithCancel(m.t.Context())
-	member := tenure.Options{TTL: 2 * time.Second}
+	member := tenure.Options{TTL: mixTTL}
 	if name == "do" {
 		m.live.Go(func() {
 			defer h.st.Close()
@@ -198,6 +242,9 @@ func (m *mix) work(alive context.Context, job, host string) func(context.Context
 		if m.done[fmt.Sprint(job, r.At)] > 0 {
 			m.t.Errorf("%v: %s begins %s for %v, which is done", time.Now(), host, job, r.At)
 		}
+		if m.sharedFaults && m.finished[fmt.Sprint(job, r.At)] {
+			m.t.Errorf("%v: %s begins %s for %v, which has finished on a live host", time.Now(), host, job, r.At)
+		}
 		m.works[job], m.tokens[fmt.Sprint(job, r.At)] = host, r.Term.Token()
 		m.mu.Unlock()
 		select {
@@ -209,7 +256,9 @@ func (m *mix) work(alive context.Context, job, host string) func(context.Context
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if delete(m.works, job); err != nil {
+		delete(m.works, job)
+		m.finished[fmt.Sprint(job, r.At)] = ctx.Err() == nil && err == nil
+		if err != nil {
 			m.repeated++
 		}
 		return err

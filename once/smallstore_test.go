@@ -90,7 +90,8 @@ func TestAHundredJobsShareTheWritesOfASlowStore(t *testing.T) {
 		for i := range 3 {
 			st := faultstore.New(b.open(1))
 			handles = append(handles, st)
-			s, err := once.NewScheduler(st, once.SchedulerOptions{Member: tenure.Options{ID: fmt.Sprint("m", i), History: true}})
+			// With a longer TTL, the first runs of up to 33 jobs would also record it, in one write each.
+			s, err := once.NewScheduler(st, once.SchedulerOptions{Member: tenure.Options{ID: fmt.Sprint("m", i), TTL: tenure.DefaultTTL, History: true}})
 			noError(t, err)
 			noError(t, s.Set(tasks))
 			live.Go(func() {

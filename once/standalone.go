@@ -94,6 +94,8 @@ func (s *standalone) delay(p *poll, _ time.Duration) time.Duration {
 
 func (s *standalone) handOver() time.Duration { return s.c.poller.heartbeat + time.Second }
 
+func (s *standalone) settle() time.Duration { return retryTime(s.c.opts.Member.TTL) }
+
 func (s *standalone) runBegun() { signal(s.begun) }
 
 func (*standalone) slots() chan<- struct{} { return nil }

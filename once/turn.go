@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,6 +22,8 @@ import (
 //	  whose end is not recorded
 //	none; it is too late to begin   end with ErrMissed
 //	none                            write "running"; call the function; write "done" or "failed"
+//	running, and its host may       give the seat back until that host has had time to write
+//	  have a result (contact.go)      its result (result.go)
 //	running, in an earlier term     the run is lost. If a try is left and due, run the job again.
 //	                                  Otherwise write "lost"; without a try left, end with ErrLost
 //	failed, or lost                 if a try is left, give the seat back until it is due, and run
@@ -30,18 +34,24 @@ import (
 // remembered one counts, and the call writes it again. Options.Previous passes that memory on to the next call.
 // But if later runs may have displaced the record, the call ends, because it may have missed a success.
 
-// recordTimeout is how long a run may take to record its outcome after its term has ended. The seat
-// stays taken for that time.
+// recordTimeout is how long a call may take to record a result after the end of its context, and any other outcome after
+// the end of its term. The seat stays taken for that time.
 const recordTimeout = tenure.DefaultDrainTimeout
 
-// errChanged means that the record is not as it was read.
-var errChanged = errors.New("the record has changed")
+var (
+	// errChanged means that the record is not as it was read.
+	errChanged = errors.New("the record has changed")
+	// errSeatGone means that a write needs the seat, and that the term has lost it.
+	errSeatGone = errors.New("another member may lead by now")
+)
 
 // turn is the work of a call in one term of its member. It runs on the goroutine of the term.
 type turn struct {
 	progress
-	deadline time.Time // see waitLimit
+	callCtx  context.Context // outlasts the term
+	deadline time.Time       // see waitLimit
 	term     tenure.Term
+	settled  bool // the turn has waited for environment.settle
 	result   turnResult
 }
 
@@ -122,7 +132,23 @@ func (t *turn) step(ctx context.Context, js jobState) error {
 	default:
 		r = js.record
 	}
+	if t.mayGetResult(r) && !t.settled {
+		return t.awaitResult(ctx)
+	}
 	return t.stepAfter(ctx, js, r, forgotten)
+}
+
+// awaitResult gives another host the time to write the result of its run; see contact.
+func (t *turn) awaitResult(ctx context.Context) error {
+	if t.poller.contact.left() > 0 {
+		t.result, t.expectsResult = postponed, true
+		return nil
+	}
+	if !retry.Sleep(ctx, t.env.settle()) {
+		return context.Cause(ctx)
+	}
+	t.settled = true
+	return errChanged
 }
 
 // stepAfter takes the step that follows the run r, whose term is over.
@@ -159,25 +185,61 @@ func (t *turn) stepAfter(ctx context.Context, js jobState, r Record, forgotten b
 // recordOutcome replaces the record of a run with its outcome, also if the term has just ended. If it
 // fails, it is tried again in the next term of this call.
 func (t *turn) recordOutcome(ctx context.Context, run *store.Entry) error {
-	o := t.pending
-	until, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(recordTimeout, cancel) })()
-	written, err := t.write(until, run, o.value, store.Tx{Then: o.notes})
-	if errors.Is(err, store.ErrTooLarge) && o.notes != nil {
-		defer t.warn(fmt.Errorf("the output of the run for %s is not kept: %w", stamp(t.at), err))
-		written, err = t.write(until, run, o.value, store.Tx{})
-	}
-	if errors.Is(err, store.ErrTooLarge) && run != nil && o.record.Error+o.record.Note != "" {
-		written, err = t.write(until, run, o.record.encodeWithin(len(run.Value)), store.Tx{})
-	}
+	defer context.AfterFunc(ctx, t.idle)()
+	written, err := t.writeOutcome(ctx, run)
 	switch {
 	case err == nil:
 		return t.onRecorded(modified(written))
 	case errors.Is(err, errChanged):
 		return err
 	}
-	return t.unrecordedError(err)
+	return t.unrecordedError(t.awaitLoss(err))
+}
+
+// idle tells the member that no work goes on after the end of the term.
+func (t *turn) idle() {
+	memberapi.SessionOf(t.term).Idle(!errors.Is(t.term.Cause(), tenure.ErrLost))
+}
+
+func (t *turn) writeOutcome(ctx context.Context, run *store.Entry) (*store.Entry, error) {
+	if run != nil && t.pending.isResult() {
+		return t.writeResult(run)
+	}
+	ctx, cancel := linger(ctx)
+	defer cancel()
+	return t.writeFitting(run, func(value []byte, notes []store.Op) (*store.Entry, error) {
+		return t.write(ctx, run, value, store.Tx{Then: notes})
+	})
+}
+
+// linger returns a context that ends recordTimeout after ctx.
+func linger(ctx context.Context) (context.Context, context.CancelFunc) {
+	until, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	unhook := context.AfterFunc(ctx, func() { time.AfterFunc(recordTimeout, cancel) })
+	return until, func() {
+		unhook()
+		cancel()
+	}
+}
+
+// writeFitting calls write with the pending outcome. If the store is full, it leaves out the output, and then most of the error.
+func (t *turn) writeFitting(run *store.Entry, write func(value []byte, notes []store.Op) (*store.Entry, error)) (*store.Entry, error) {
+	o := t.pending
+	written, err := write(o.value, o.notes)
+	if errors.Is(err, store.ErrTooLarge) && o.notes != nil {
+		defer t.warn(fmt.Errorf("the output of the run for %s is not kept: %w", stamp(t.at), err))
+		o.notes = nil
+		written, err = write(o.value, nil)
+	}
+	if errors.Is(err, store.ErrTooLarge) && run != nil && o.record.Error+o.record.Note != "" {
+		written, err = write(o.record.encodeWithin(len(run.Value)), nil)
+	}
+	return written, err
+}
+
+// ownSeat is the condition that the term has the seat.
+func (t *turn) ownSeat() store.Cond {
+	return store.ModifiedAt(protocol.SeatKey(t.job), t.term.Token())
 }
 
 // write replaces a record with value, while the term has the seat. from is the record as read; nil: there
@@ -187,7 +249,7 @@ func (t *turn) recordOutcome(ctx context.Context, run *store.Entry) error {
 // no harm, because it requires the record to be as read.
 func (t *turn) write(ctx context.Context, from *store.Entry, value []byte, more store.Tx) (*store.Entry, error) {
 	key, seat := t.key(), protocol.SeatKey(t.job)
-	tx := store.Tx{If: []store.Cond{store.Absent(key), store.ModifiedAt(seat, t.term.Token())}, Else: []string{key, seat}}
+	tx := store.Tx{If: []store.Cond{store.Absent(key), t.ownSeat()}, Else: []string{key, seat}}
 	if from != nil {
 		tx.If[0] = store.ModifiedAt(key, from.Modified)
 	}
@@ -219,9 +281,23 @@ func (t *turn) write(ctx context.Context, from *store.Entry, value []byte, more 
 		return now, nil // an earlier request took effect, and its reply was lost
 	case written && current:
 		return t.write(ctx, now, value, store.Tx{}) // a failover can lose it until a write is acknowledged
-	case current:
-		return nil, errChanged
+	}
+	return nil, whyRefused(current)
+}
+
+// whyRefused returns the error for a write whose conditions do not hold. seated says whether the term still has the seat.
+func whyRefused(seated bool) error {
+	if seated {
+		return errChanged
+	}
+	return errSeatGone
+}
+
+// awaitLoss waits for the end of the term if err is errSeatGone, and adds the cause. It returns other errors unchanged.
+func (t *turn) awaitLoss(err error) error {
+	if !errors.Is(err, errSeatGone) {
+		return err
 	}
 	<-t.term.Context().Done() // the member notices within a round
-	return nil, fmt.Errorf("%w: another member may lead by now", context.Cause(t.term.Context()))
+	return fmt.Errorf("%w: %w", context.Cause(t.term.Context()), err)
 }

@@ -109,8 +109,8 @@ func startsAndStopsInAWait(c *cell) string {
 }
 
 func startsInAWait(c *cell) string {
-	c.longTTL = longWait + ttl/2 // so that the wait ends at no scheduled time
-	c.useTTL(election, c.longTTL)
+	c.memberTTL = longWait + ttl/2 // so that the wait ends at no scheduled time
+	c.useTTL(election, c.memberTTL)
 	failOver(c)
 	if c.start(); c.worker() != nil || c.worksWithin(longWait-2*ttl-offset) {
 		return "does not wait"

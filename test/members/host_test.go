@@ -52,10 +52,10 @@ func (h *host) result() (ended bool, err error) {
 
 func (h *host) options(id string) tenure.Options {
 	if h.c.noLogger {
-		return tenure.Options{ID: id}
+		return tenure.Options{ID: id, TTL: h.c.memberTTL}
 	}
 	return tenure.Options{
-		ID: id, TTL: h.c.longTTL, RefusalLimit: period,
+		ID: id, TTL: h.c.memberTTL, RefusalLimit: period,
 		Logger: slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn})),
 		Trace: &tenure.Trace{Trouble: func(_, request string, err error) {
 			if request == "keep an order" {

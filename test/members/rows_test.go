@@ -1,5 +1,7 @@
 package members_test
 
+import "time"
+
 // rows has the situations. These results are usual:
 //
 //	holds     no work begins, and no host warns of a lost order
@@ -50,6 +52,15 @@ var rows = []row{
 	{name: "wrapper, worker cut off", run: wrapped(cutOff), want: "works"},
 	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "warns"},
 
+	{name: "defaults, 20 s away", run: outlasts(away), want: "works", except: []exception{shortLease}},
+	{name: "defaults, 20 s silent", run: outlasts(silent), want: "works", except: []exception{shortLease}},
+	{name: "defaults, promotion", run: promotedAtAScheduledTime, want: "works"},
+	{name: "work ends, store away", run: endsInAnOutage(away, 10*time.Second, leaveAlone), want: "works"},
+	{name: "work ends, store silent", run: endsInAnOutage(silent, 10*time.Second, leaveAlone), want: "works"},
+	{name: "work ends, read-only", run: endsInAnOutage(readOnly, time.Second, leaveAlone), want: "works"},
+	{name: "work ends, promotion", run: endsInAnOutage(away, time.Second, failOver), want: "works"},
+	{name: "work ends, away, paused", run: endsInAnOutage(away, 0, pauseIt), want: "works"},
+
 	{name: "failover at work", run: keepsItsTerm, want: "works"},
 	{name: "failover, worker stops", run: stopsInAWait, want: "hands over", except: []exception{
 		{"shard", "waits", "A planner cannot know of a grant that the failover has lost, so no shard moves."},
@@ -88,6 +99,7 @@ var rows = []row{
 const noRefusalLimit = "A node has no RefusalLimit: Start returns the store's error, and a running node tries for ever."
 
 var (
+	shortLease  = exception{"Lead service shard cluster", "loses its term", "Its default TTL is short, because all work waits while a failed host has the seat."}
 	readsFirst  = exception{"once.Do", "ErrDenied", "A call reads the store before it has a member, and ends if its first read is refused."}
 	callsAgain  = exception{"shard scheduler cluster", "works", "The member has other shards, jobs or roles. It reports the failure, and calls the work again."}
 	writesPause = exception{"shard scheduler", "holds", "It has a lasting key that tells an emptied store from a lifted pause, so it writes the pause again."}

@@ -14,7 +14,7 @@ const exitTime = 2 * time.Second
 // standbyStops stops the host without work during a fault of the store. The TTL is long, so that no end of a session helps.
 func standbyStops(f faultstore.Fault, within time.Duration) func(*cell) string {
 	return func(c *cell) string {
-		c.longTTL = 2 * time.Minute
+		c.memberTTL = 2 * time.Minute
 		worker, standby := c.hosts[0], c.hosts[1]
 		worker.start()
 		c.pass(ttl / 2) // so that it also plans the shards

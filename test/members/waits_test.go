@@ -92,7 +92,7 @@ func TestASchedulerWarnsOnlyOfACostlyFailover(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCell(t, kind{run: runScheduler})
 			h := c.hosts[0]
-			c.longTTL, h.st = tc.ttl, withFailovers{h.st, tc.wait}
+			c.memberTTL, h.st = tc.ttl, withFailovers{h.st, tc.wait}
 			if c.start(); h.said("after a failover") != tc.warnings {
 				t.Errorf("%+v: %d warnings", tc, h.said("after a failover"))
 			}

@@ -1,0 +1,121 @@
+package once
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/errclass"
+	"github.com/tenure-go/tenure/internal/lostorder"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// A result is the "done" or "failed" of a call's own run. It begins no work, so it needs no seat. The turn writes it however long
+// the store is away, also after its term and while another run has the seat. Other hosts leave time for that: see contact.go.
+//
+// The first attempt requires the seat, like every other write. Each later one reads first, and takes the first row that applies:
+//
+//	the read shows                            the attempt
+//	----------------------------------------  ---------------------------------------------------------------------
+//	the result                                is over. With VisibleEarly it goes on, until a write is acknowledged
+//	another record than that of the run       gives up: only a turn with the seat may write
+//	no pause, or the pause of an operator     requires the record and the pause as read; it passes a failover's wait
+//	the mark of a move, and the call's seat   requires the record as read, and the seat
+//	the mark of a move                        gives up: the new store may have its copy of the record already
+//
+// The read cannot be left out, because the revision of the running record may repeat after a restore.
+
+// errNotWritten means that the store has refused an attempt, and that the next read shows why.
+var errNotWritten = errors.New("the store has changed since the read")
+
+// isResult reports whether the outcome needs no seat.
+func (o *outcome) isResult() bool {
+	return o.own && (o.record.State == Done || o.record.State == Failed)
+}
+
+// writeResult replaces the running record with the pending result. It gives up recordTimeout after the end of the call's context.
+func (t *turn) writeResult(run *store.Entry) (*store.Entry, error) {
+	ctx, cancel := linger(t.callCtx)
+	defer cancel()
+	member, report := t.opts.Member, t.trouble("record a run")
+	refusals := refusal.NewStreak(member.RefusalLimit, member.TTL)
+	pauses := retry.Backoff{Min: shortestPause, Max: resultPause(member.TTL), Jitter: retry.Below}
+	written, err := t.commitResult(ctx, run, t.ownSeat())
+	for mayPass(err) {
+		if class := errclass.Of(err); class.NeedsPerson || class.Rejected { // the member reports outages
+			report(err)
+		}
+		if refused := refusals.Add("record a run", err); refused != nil && member.RefusalLimit > 0 {
+			return nil, refused
+		}
+		if !retry.Sleep(ctx, pauses.Next()) {
+			break
+		}
+		written, err = t.retryResult(ctx)
+	}
+	return written, err
+}
+
+// mayPass reports whether another attempt to write a result can succeed after err.
+func mayPass(err error) bool {
+	final := errors.Is(err, errChanged) || errors.Is(err, errSeatGone) || errclass.Of(err).Permanent
+	return err != nil && !final
+}
+
+// retryResult is a later attempt. The table is at the top of this file.
+func (t *turn) retryResult(ctx context.Context) (*store.Entry, error) {
+	reading, cancel := context.WithTimeout(ctx, resultTimeout(t.opts.Member.TTL))
+	defer cancel()
+	pauseKey := protocol.PauseKey(t.job)
+	l, err := t.st.List(reading, store.Keys(t.key(), protocol.SeatKey(t.job), pauseKey))
+	if err != nil {
+		return nil, err
+	}
+	js, _ := t.observe(&l) // a record that cannot be read is not that of the run
+	own := js.record.Member == t.opts.Member.ID && js.record.Token == t.pending.token
+	recorded := own && t.pending.matches(js.record)
+	seated := modified(js.seat) == t.term.Token()
+	switch {
+	case recorded && !t.st.Capabilities().VisibleEarly:
+		return js.entry, nil
+	case !recorded && (!own || js.record.State != Running):
+		return nil, whyRefused(seated)
+	case js.pause == nil:
+		return t.commitResult(ctx, js.entry, store.Absent(pauseKey))
+	case lostorder.ByOperator(js.pause):
+		return t.commitResult(ctx, js.entry, store.ModifiedAt(pauseKey, js.pause.Modified))
+	case seated:
+		return t.commitResult(ctx, js.entry, t.ownSeat())
+	}
+	return nil, errSeatGone
+}
+
+// commitResult writes the result if the record is as read and the guard holds.
+func (t *turn) commitResult(ctx context.Context, run *store.Entry, guard store.Cond) (*store.Entry, error) {
+	return t.writeFitting(run, func(value []byte, notes []store.Op) (*store.Entry, error) {
+		ctx, cancel := context.WithTimeout(ctx, resultTimeout(t.opts.Member.TTL))
+		defer cancel()
+		res, err := t.st.Commit(ctx, store.Tx{
+			If:   []store.Cond{store.ModifiedAt(t.key(), run.Modified), guard},
+			Then: append([]store.Op{store.Put(t.key(), value, store.NoLease)}, notes...),
+		})
+		switch {
+		case err != nil:
+			return nil, err
+		case !res.Committed:
+			return nil, errNotWritten
+		}
+		return &store.Entry{Key: t.key(), Value: value, Modified: res.Revision}, nil
+	})
+}
+
+// resultTimeout limits each request for a result. A request that an outage has left hanging must end before other hosts stop waiting.
+func resultTimeout(ttl time.Duration) time.Duration { return min(ttl, requestTimeout) }
+
+// resultPause is the longest pause between two attempts.
+func resultPause(ttl time.Duration) time.Duration {
+	return max(resultTimeout(ttl)/10, shortestPause)
+}
