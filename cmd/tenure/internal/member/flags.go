@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/joblease"
 )
 
 // RefusalLimit is Options.RefusalLimit of all members of the command. Tests shorten it.
@@ -34,12 +35,15 @@ type Flags struct {
 	Quiet     bool
 	Listen    listen.Flags
 	Peers     Peers
+
+	runsJobs bool
 }
 
 // FlagSet selects the optional flags of a command, and holds the help texts that differ between commands.
 type FlagSet struct {
 	ID, TTL, Quiet string // help texts; the command has no --id if ID is empty
 	Host           bool   // --host, with the old name --id; ID must be empty
+	Jobs           bool   // the default lease is that of package joblease
 	Candidate      bool   // --endpoint and --priority
 	Listen         bool   // --listen and --listen-anywhere
 	Peers          bool   // --peer-listen, --peer-advertise and --peer-timeout
@@ -53,8 +57,13 @@ func ElectionFlags() FlagSet {
 // Add defines the flags.
 func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	flags := cmd.Flags()
-	flags.DurationVar(&f.TTL, "ttl", tenure.DefaultTTL, cmp.Or(set.TTL, "time after which a silent member is replaced"))
-	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, "time between renewals (default a third of --ttl, or the peer timeout)")
+	f.runsJobs = set.Jobs
+	ttl, heartbeat := tenure.DefaultTTL, "time between renewals (default a third of --ttl, or the peer timeout)"
+	if set.Jobs {
+		ttl, heartbeat = joblease.TTL, "time between renewals (default 3.3s, or a third of a given --ttl)"
+	}
+	flags.DurationVar(&f.TTL, "ttl", ttl, cmp.Or(set.TTL, "time after which a silent member is replaced"))
+	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, heartbeat)
 	flags.BoolVarP(&f.Quiet, "quiet", "q", false, cmp.Or(set.Quiet, "log only errors, and the warnings of the store"))
 	if set.ID != "" {
 		flags.StringVar(&f.ID, "id", "", set.ID)
@@ -75,8 +84,22 @@ func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	}
 }
 
-// Check reports values that the library would refuse, before anything is created in a store.
+// Check reports values that the library would refuse, before anything is created in a store. It completes the default lease of jobs.
 func (f *Flags) Check(cmd *cobra.Command) error {
+	jobLease := f.runsJobs && !cmd.Flags().Changed("ttl")
+	if jobLease {
+		f.TTL = fitWatchdog(joblease.TTL)
+	}
+	if err := f.check(cmd); err != nil {
+		return err
+	}
+	if jobLease && f.Heartbeat == 0 {
+		f.Heartbeat = joblease.Heartbeat(f.Peers.Timeout)
+	}
+	return nil
+}
+
+func (f *Flags) check(cmd *cobra.Command) error {
 	for _, name := range []string{"id", "host"} {
 		if !cmd.Flags().Changed(name) {
 			continue

@@ -14,24 +14,6 @@ import (
 	"github.com/tenure-go/tenure/internal/requestcode"
 )
 
-// LeastWatchdog returns the shortest watchdog time that a healthy member can satisfy. A member
-// without a session reports least often: each attempt to join again waits for two answers, and ends
-// with a request and a pause.
-func LeastWatchdog(ttl time.Duration) time.Duration { return 2*ttl + 15*time.Second }
-
-// checkWatchdog returns an error if the service manager's watchdog is too short: it would treat a
-// member as dead while only its store is unreachable.
-func checkWatchdog(ttl time.Duration) error {
-	watchdog, err := systemd.Watchdog()
-	if err != nil {
-		return fmt.Errorf("the service manager's watchdog: %w", err)
-	}
-	if least := LeastWatchdog(ttl); watchdog != 0 && watchdog < least {
-		return fmt.Errorf("WatchdogSec= of the service manager is %v, but with a TTL of %v a member reports only every %v while its store is unreachable: raise WatchdogSec=", watchdog, ttl, least)
-	}
-	return nil
-}
-
 // Status reports the state of a member to the service manager.
 type Status struct {
 	notifier *systemd.Notifier // nil if the command does not notify

@@ -64,6 +64,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set.BoolVar(&f.rawOutput, "raw-output", false, "pass on the lines of jobs unchanged, without the job's name")
 	f.Add(cmd, member.FlagSet{
 		Host:  true,
+		Jobs:  true,
 		TTL:   "time after which a silent replica is replaced",
 		Quiet: "log only warnings, failures and the output of jobs", Listen: true, Peers: true,
 	})

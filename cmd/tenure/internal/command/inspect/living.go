@@ -8,12 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/store"
 )
 
 const (
-	// listPatience is how long a command that lists members waits for those that look dead. It is longer than the default TTL.
-	listPatience = 15 * time.Second
+	// listPatience is how long a command that lists members waits for those that look dead. It is longer than the default TTLs.
+	listPatience = joblease.TTL + 5*time.Second
 	// quietWait is how long a command waits for such members before it says so.
 	quietWait = time.Second
 )

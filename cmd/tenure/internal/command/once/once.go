@@ -45,7 +45,7 @@ func (f *onceFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.now, "now", false, "run CMD now, by hand; needs no schedule")
 	flags.StringVar(&f.again, "again", "", "run CMD by hand for the past scheduled `time`, such as \"2026-12-21 03:00\"")
 	flags.IntVar(&f.elsewhere, "elsewhere-exit", 0, "end with this `code` instead of 0, unless CMD has done the job on this host")
-	f.Add(cmd, member.FlagSet{Host: true, Quiet: "log errors and warnings only"})
+	f.Add(cmd, member.FlagSet{Host: true, Jobs: true, Quiet: "log errors and warnings only"})
 	cli.GroupFlags(flags, "Flags for the schedule", "schedule", "time-zone", "every", "now", "again")
 	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",
 		"wait-timeout", "keep-output", "stop-cmd", "stop-timeout")
