@@ -5,6 +5,7 @@ package job
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guarded"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -95,6 +97,8 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", once.ErrUnable, err)
+	case !j.Overlap && endedUnaided(ctx, exit):
+		runctl.In(ctx).Complete = true
 	case !j.Overlap && member.EndedByOthers(r.Term.Cause()): // the exit code says nothing about the job
 		return &exit, r.Term.Cause()
 	}
@@ -103,6 +107,11 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 		e.Info("try", j.Name, "try %d for %s has ended: %v; --retries is %d, and --retry-delay %v", r.Try, at, cmp.Or(cause, err), j.Retries, j.RetryDelay)
 	}
 	return &exit, err
+}
+
+// endedUnaided reports whether a command had ended by itself when its term was lost. A loss kills a command that still runs, without TERM.
+func endedUnaided(ctx context.Context, exit guard.Exit) bool {
+	return errors.Is(context.Cause(ctx), tenure.ErrLost) && exit.Killed == guard.NotKilled && exit.Signal == 0
 }
 
 // env returns the environment of a job's command and of its hooks.

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/runctl"
 	"github.com/tenure-go/tenure/once"
@@ -44,6 +45,7 @@ type jobCall struct {
 	*client
 	log           memberlog.Log
 	round, margin time.Duration
+	retries       int
 	present       context.Context // ends when the client leaves
 	doing         context.Context // of once.Do
 	end           context.CancelCauseFunc
@@ -154,7 +156,10 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error
 	if err != nil {
 		return err
 	}
-	j.round, j.margin = round, opts.Member.Margin
+	if c.hasJobLease(r) { // a client that is blocked at the start must not hold the job up for longer
+		round = joblease.Heartbeat(round)
+	}
+	j.round, j.margin, j.retries = round, opts.Member.Margin, opts.Retries
 
 	j.doing, j.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer j.running.Wait()
@@ -308,9 +313,14 @@ func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error)
 	case t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil:
 		return cutOff(left, left)
 	}
+	finished := control.Complete || t.report != nil && !t.report.Lost && !t.stopping && t.promised
+	wanted := j.present
+	if finished && (t.failure() == nil || j.retries == 0) { // no try follows, so the call ends when the store has the result
+		wanted = j.serving
+	}
 	j.running.Go(func() {
 		select {
-		case <-j.present.Done():
+		case <-wanted.Done():
 			retry.Sleep(j.doing, afterRun) // A9
 			j.end(context.Cause(j.present))
 		case <-j.doing.Done():
@@ -319,7 +329,7 @@ func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error)
 	if t.stopping && run.Term.Cause() != nil {
 		<-ctx.Done() // at once
 	}
-	if !control.Complete && (t.report == nil || t.report.Lost || t.stopping || !t.promised) {
+	if !finished {
 		return fmt.Errorf("%w: the client has not finished the job", once.ErrLost)
 	}
 	return t.failure()

@@ -36,11 +36,13 @@ const (
 type client struct {
 	*agent
 	stdio bool
-	conn  io.ReadWriteCloser      // Close must interrupt Read and Write
-	leave context.CancelCauseFunc // ends the membership; terms last until hold returns
-	lead  chan checked            // the first line
-	spoke chan struct{}           // a line has come
-	ready chan struct{}           // the queue has lines; closed after the last one
+	// serving ends when the agent stops.
+	serving context.Context
+	conn    io.ReadWriteCloser      // Close must interrupt Read and Write
+	leave   context.CancelCauseFunc // ends the membership; terms last until hold returns
+	lead    chan checked            // the first line
+	spoke   chan struct{}           // a line has come
+	ready   chan struct{}           // the queue has lines; closed after the last one
 
 	mu      sync.Mutex
 	queue   []Event
@@ -59,11 +61,11 @@ type client struct {
 
 // serve serves a connection until its terms have ended and its member has left. It returns the error
 // that the client was sent, if any. With a refusal, it only sends that.
-func (a *agent) serve(ctx context.Context, conn io.ReadWriteCloser, refusal *failure) *failure {
-	ctx, leave := context.WithCancelCause(ctx)
+func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal *failure) *failure {
+	ctx, leave := context.WithCancelCause(serving)
 	defer leave(nil)
 	c := &client{
-		agent: a, conn: conn, leave: leave, room: maxUnread, terms: map[termID]*term{},
+		agent: a, serving: serving, conn: conn, leave: leave, room: maxUnread, terms: map[termID]*term{},
 		lead: make(chan checked, 1), spoke: make(chan struct{}, 1), ready: make(chan struct{}, 1),
 	}
 	_, c.stdio = conn.(stdio)

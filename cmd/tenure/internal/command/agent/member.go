@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/lostorder"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -43,7 +44,11 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	logged := log.Trace()
 	logged.Elected, logged.Ended = nil, nil // the function of a term logs them, with the member and the shard
 	opts := c.flags.Options(r.ID, logged, c.trace())
-	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(tenure.DefaultTTL, c.st.Capabilities().MinTTL))
+	defaultTTL := tenure.DefaultTTL
+	if c.hasJobLease(r) {
+		defaultTTL = joblease.TTL
+	}
+	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(defaultTTL, c.st.Capabilities().MinTTL))
 	opts.Heartbeat = cmp.Or(millis(r.Heartbeat), min(c.flags.Heartbeat, opts.TTL/3)) // the client may have a shorter TTL than the agent
 	switch opts.PeerTimeout = cmp.Or(millis(r.PeerTimeout), opts.PeerTimeout); {
 	case r.PeerListen != "" || r.PeerAdvertise != "": // the agent's addresses belong together
@@ -52,8 +57,14 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 		opts.PeerListen, opts.PeerAdvertise, opts.PeerTimeout = "", "", 0
 	}
 	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
+	if c.hasJobLease(r) {
+		opts = joblease.WithHeartbeat(opts)
+	}
 	return opts
 }
+
+// hasJobLease reports whether a request is for a job, and neither it nor the agent has a TTL.
+func (c *client) hasJobLease(r Request) bool { return r.Job != "" && r.TTL == 0 && c.flags.TTL == 0 }
 
 // firstAskWithin checks the options, and returns the time for a term's first ask. That is the default heartbeat: a third of the TTL,
 // and at most the peer timeout. A shorter heartbeat must not hurry the client.

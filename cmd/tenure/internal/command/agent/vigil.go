@@ -3,15 +3,17 @@
 package agent
 
 import (
+	"errors"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/runctl"
 )
 
 // vigilEvery is the time between two looks at a run whose client is silent.
 const vigilEvery = time.Second
 
-// vigil keeps the run of a patient call while its client is silent (A12). It belongs to the goroutine of the run.
+// vigil keeps the run of a patient call while its client is silent, or works on after an outage (A12). It belongs to the goroutine of the run.
 type vigil struct {
 	control *runctl.Control
 	limit   time.Time // of the run; zero: none
@@ -25,16 +27,21 @@ func (v *vigil) keeps(c *client, t *term) bool {
 	}
 	c.mu.Lock()
 	c.stop(t, t.Cause())
-	live := c.terms[t.termID] == t && t.promised && !t.lost && !c.over() && time.Until(t.Until()) > 0
+	runs := c.terms[t.termID] == t && t.promised && !c.over()
+	live := runs && !t.lost && time.Until(t.Until()) > 0
 	left, asked := time.Until(t.until), t.asked
 	c.mu.Unlock()
+	if runs && hasExpired(t) && !v.isOverLimit() { // nothing can stop the work, and its result may still count
+		t.timer.Reset(vigilEvery)
+		return true
+	}
 	if !live {
 		return false
 	}
 	var note string
 	if left <= 0 {
 		note, left = "its program is blocked or frozen: silent since "+stamp(asked.Truncate(time.Second)), vigilEvery
-		if !v.limit.IsZero() && !time.Now().Before(v.limit) {
+		if v.isOverLimit() {
 			v.note, v.control.Abandoned = note, true
 			return false
 		}
@@ -45,4 +52,11 @@ func (v *vigil) keeps(c *client, t *term) bool {
 		v.control.Show(note)
 	}
 	return true
+}
+
+func (v *vigil) isOverLimit() bool { return !v.limit.IsZero() && !time.Now().Before(v.limit) }
+
+// hasExpired reports whether a term has ended because the store has not answered.
+func hasExpired(t *term) bool {
+	return errors.Is(t.Cause(), tenure.ErrSessionExpired) || errors.Is(t.Cause(), tenure.ErrUnproven)
 }
