@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/measured"
 )
 
 const manual = "../../docs/benchmarks.md"
@@ -58,7 +59,7 @@ func TestTables(t *testing.T) {
 	if b.tenure = *commandFlag; b.tenure == "" && slices.ContainsFunc(chosen, func(p part) bool { return !slices.Contains([]string{"shards", "restarts", costsTable}, p.name) }) {
 		b.tenure = build(t, "../..", "./cmd/tenure")
 	}
-	origin := origin(t)
+	origin := measured.Origin(t)
 	var writing sync.Mutex
 	var running sync.WaitGroup
 	slots := make(chan struct{}, tablesAtOnce)
@@ -78,7 +79,7 @@ func TestTables(t *testing.T) {
 				}
 				writing.Lock()
 				defer writing.Unlock()
-				testenv.Check(t, rewrite(path, p.name, text))
+				testenv.Check(t, measured.Rewrite(path, p.name, text))
 			})
 		})
 		if b.timed && !p.patient {

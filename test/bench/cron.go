@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/measured"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -103,9 +104,9 @@ type footprint struct {
 func footprintOf(t *testing.T, pid int) (f footprint) {
 	add := func(pid string) (rss float64) {
 		file := pid + "/smaps_rollup"
-		f.pss += kilobytes(t, file, "Pss")
-		f.anonymous += kilobytes(t, file, "Anonymous")
-		return kilobytes(t, file, "Rss")
+		f.pss += measured.Kilobytes(t, file, "Pss")
+		f.anonymous += measured.Kilobytes(t, file, "Anonymous")
+		return measured.Kilobytes(t, file, "Rss")
 	}
 	f.rss = add(strconv.Itoa(pid))
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // the pattern is valid
