@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate mutants model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	deployments recipes interop lowest adoption etcdlines benchmarks-short deb hosts
+	ordinary restarts deployments recipes interop lowest adoption etcdlines benchmarks-short deb hosts
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -94,6 +94,36 @@ deployments: build $(call commands,$(repeater)) #: gunicorn and NestJS restart w
 	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && export TENURE_BIN=$(CURDIR)/$(call commands,$(repeater)) && \
 	tools/released/unpack $(repeater) "$$old" && git -C "$$old" init -q && git -C "$$old" add clients && \
 	"$$old"/tools/packages/clients build v0.0.0 "$$old/dist" "$$TENURE_BIN" && $(deploy) -packages "$$old/dist" -control
+
+# With the command, the clients and the manual of a release, which changes no page: make ordinary RELEASE=COMMIT
+RELEASE  ?=
+ordinary := $(gotest) -count=1 -v -timeout 20m ./test/ordinary
+
+.PHONY: ordinary
+ordinary: supercronic $(if $(RELEASE),$(call commands,$(RELEASE)),build) #: restarts, deployments and reboots, beside the tools that Tenure replaces; writes their table; needs root
+ifeq ($(RELEASE),)
+	$(ordinary) -run '^TestOrdinaryDays$$' -tenure $(CURDIR)/tenure -page '$(abspath $(PAGE))'
+else
+	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && tools/released/unpack $(RELEASE) "$$old" && \
+	$(ordinary) -run '^TestOrdinaryDays$$' -tenure $(CURDIR)/$(call commands,$(RELEASE)) -tree "$$old"
+endif
+
+# So many, and other ones: make restarts RESTARTS=5 SEED=7
+RESTARTS     ?= 30
+SEED         ?= 1
+restarts     := $(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -outages $(RESTARTS) -seed $(SEED)
+last-release := $(call commands,$(lastword $(releases)))
+
+.PHONY: restarts
+restarts: restarts-new restarts-mixed #: restarts and promotions of PostgreSQL under jobs; no finished run is repeated, and none overlap; needs root
+
+.PHONY: restarts-new
+restarts-new: build #: the half of "restarts" with today's members
+	$(restarts)
+
+.PHONY: restarts-mixed
+restarts-mixed: build $(last-release) #: the other half, with members of the last release among them
+	$(restarts) -beside $(CURDIR)/$(last-release)
 
 .PHONY: recipes
 recipes: build #: the guide's installs, and its recipes for Next.js, Celery, pytest and vitest; needs Celery with Redis, and pytest

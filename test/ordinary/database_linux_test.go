@@ -1,0 +1,81 @@
+package ordinary
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+)
+
+// A database is a PostgreSQL server, perhaps with an asynchronous standby.
+type database struct {
+	t                *testing.T
+	primary, standby *pgtest.Server
+	url              string
+}
+
+func newDatabase(t *testing.T, withStandby bool) *database {
+	d := &database{t: t, primary: pgtest.New(t)}
+	d.url = d.primary.URL("postgres")
+	if withStandby {
+		d.standby = testenv.Own(t, func(ctx context.Context) (*pgtest.Server, error) { return d.primary.Replicate(ctx) })
+		d.url = strings.Replace(d.url, d.primary.Addr(), d.primary.Addr()+","+d.standby.Addr(), 1) + "&target_session_attrs=read-write"
+		d.awaitStandby()
+	}
+	return d
+}
+
+func (d *database) sql(server *pgtest.Server, statement string) string {
+	out, err := server.SQL(d.t.Context(), statement)
+	testenv.Check(d.t, err)
+	return out
+}
+
+func (d *database) awaitStandby() {
+	testenv.Eventually(d.t, "the standby follows the primary", func() bool {
+		return d.sql(d.primary, "SELECT state FROM pg_stat_replication") == "streaming"
+	})
+}
+
+// stopFor shuts the primary down, and returns when the outage is over.
+func (d *database) stopFor(outage time.Duration) {
+	end := time.Now().Add(outage)
+	testenv.Check(d.t, d.primary.Shutdown(d.t.Context()))
+	sleepUntil(d.t.Context(), end)
+}
+
+func (d *database) restart(outage time.Duration) {
+	d.stopFor(outage)
+	testenv.Check(d.t, d.primary.Run(d.t.Context()))
+}
+
+// promote loses no commit, because a primary that shuts down first sends all of them to its standby.
+func (d *database) promote(outage time.Duration) {
+	written := d.sql(d.primary, "SELECT pg_current_wal_lsn()")
+	d.stopFor(outage)
+	if d.sql(d.standby, fmt.Sprintf("SELECT pg_last_wal_receive_lsn() > '%s'", written)) != "t" {
+		d.t.Fatal("the standby has not received the primary's shutdown")
+	}
+	testenv.Check(d.t, d.standby.Promote(d.t.Context()))
+	d.primary, d.standby = d.standby, d.primary
+}
+
+// mend prepares the next promotion. After a promotion, the old primary becomes the standby.
+func (d *database) mend() {
+	if d.standby.Process() == nil {
+		testenv.Check(d.t, d.standby.Follow(d.t.Context(), d.primary))
+	}
+	d.awaitStandby()
+}
+
+// sleepUntil lets the time of a scenario pass.
+func sleepUntil(ctx context.Context, moment time.Time) {
+	select {
+	case <-time.After(time.Until(moment)):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,181 @@
+package ordinary
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// The course of a day. The first jobs are due a minute before the others, because Celery's schedules have no seconds.
+const (
+	replicas  = 3
+	startTime = 40 * time.Second  // for the hosts, before the first jobs are due
+	dueAfter  = 2 * time.Second   // the other jobs are due so long after the event has begun
+	observed  = 120 * time.Second // from the start of the event
+)
+
+// underWay has the runs that the event meets, and their ends, counted from its start. A repeat ends at the same moment, or at once.
+var underWay = []struct {
+	work work
+	ends time.Duration
+}{{shortRun, 3 * time.Second}, {mediumRun, 20 * time.Second}, {longRun, 85 * time.Second}}
+
+// The scheduler chooses the host of each run. With so many jobs, one host certainly gets enough of them for underWay.
+var firstJobs = replicas*(len(underWay)-1) + 1
+
+// A day is one event that happens to one fleet.
+type day struct {
+	t      *testing.T
+	ledger *ledger
+	db     *database // nil for a rival
+	hosts  []*host
+
+	first  time.Time // the first jobs are due
+	begins time.Time // the event
+	due    time.Time // the other jobs
+
+	cast   chan struct{} // closed when roles is set
+	roles  map[string]work
+	spares []string // the first jobs without a role, which end before the event
+}
+
+// newDay starts a fleet: Tenure's three replicas with their database, or the rival's only host.
+func newDay(t *testing.T, r *release, e event, s subject, withTenure bool) *day {
+	d := &day{t: t, cast: make(chan struct{})}
+	set, count := s.rival, 1
+	if withTenure {
+		set, count = s.tenure, replicas
+		d.db = newDatabase(t, e.standby)
+	}
+	d.first = time.Now().UTC().Add(startTime + s.resolution).Truncate(s.resolution)
+	d.due = d.first.Add(time.Minute)
+	d.begins = d.due.Add(-dueAfter)
+	if e.outage > s.dueInOutage {
+		d.begins = d.due.Add(-s.dueInOutage)
+	}
+	d.ledger = newLedger(t, d.work)
+
+	service := set(t, r, d.ledger, d.jobs())
+	service.env = append(service.env, ledgerEnv+"="+d.ledger.address)
+	if withTenure {
+		service.env = slices.Concat(service.env, r.env(), []string{"TENURE_STORE=" + d.db.url})
+	}
+	for i := range count {
+		d.hosts = append(d.hosts, startHost(t, fmt.Sprint("host", i), service))
+	}
+	for _, h := range d.hosts {
+		h.awaitReady()
+	}
+	if time.Now().After(d.first) {
+		t.Fatalf("the hosts have needed more than %v to start: run the table on an idle machine", startTime)
+	}
+	return d
+}
+
+func (d *day) jobs() []job {
+	daily := func(name string, at time.Time) job {
+		return job{name, strconv.Itoa(at.Second()), strconv.Itoa(at.Minute()), strconv.Itoa(at.Hour())}
+	}
+	jobs := []job{daily("daily", d.due), {"minutely", strconv.Itoa(d.first.Second()), "*", "*"}}
+	for i := range firstJobs {
+		jobs = append(jobs, daily(fmt.Sprint("first", i), d.first))
+	}
+	return jobs
+}
+
+func (r run) isFirst() bool { return r.job != "daily" && r.job != "minutely" }
+
+// work keeps the first jobs running until they have their roles. The other jobs end at once.
+func (d *day) work(ctx context.Context, r run) {
+	if !r.isFirst() {
+		return
+	}
+	select {
+	case <-d.cast:
+	case <-ctx.Done():
+		return
+	}
+	for _, u := range underWay {
+		if d.roles[r.job] == u.work {
+			sleepUntil(ctx, d.begins.Add(u.ends))
+		}
+	}
+}
+
+// assignRoles finds the host with the most runs, and makes it the first one. So an event meets the same work in every fleet.
+func (d *day) assignRoles() {
+	var first []run
+	testenv.Eventually(d.t, "the first jobs begin", func() bool {
+		first = slices.DeleteFunc(d.ledger.runs(), func(r run) bool { return !r.isFirst() })
+		return len(first) >= firstJobs || time.Now().After(d.begins)
+	})
+	if len(first) != firstJobs || time.Now().After(d.begins) {
+		d.t.Fatalf("want %d runs before the event, got %v; the first host has printed:\n%s", firstJobs, first, d.hosts[0].out.String())
+	}
+	count := map[string]int{}
+	for _, r := range first {
+		count[r.host]++
+	}
+	slices.SortFunc(d.hosts, func(a, b *host) int { return count[b.name] - count[a.name] })
+	d.roles = map[string]work{}
+	for _, r := range first {
+		if r.host == d.hosts[0].name && len(d.roles) < len(underWay) {
+			d.roles[r.job] = underWay[len(d.roles)].work
+		} else {
+			d.spares = append(d.spares, r.job)
+		}
+	}
+	close(d.cast)
+}
+
+// pass lets the event happen, and returns what became of the work.
+func (d *day) pass(e event) outcomes {
+	ctx := d.t.Context()
+	sleepUntil(ctx, d.first)
+	d.assignRoles()
+	sleepUntil(ctx, d.begins)
+	if e.hosts != nil {
+		e.hosts(d.hosts)
+	} else if d.db != nil {
+		e.database(d.db, e.outage)
+	}
+	sleepUntil(ctx, d.begins.Add(observed))
+	for _, h := range d.hosts {
+		h.checkAlive()
+	}
+	return d.outcomes()
+}
+
+func (d *day) outcomes() outcomes {
+	runs := d.ledger.runs()
+	of := func(job string) []run {
+		return slices.DeleteFunc(slices.Clone(runs), func(r run) bool { return r.job != job })
+	}
+	// These runs began before the event, so it has not delayed them.
+	ofFirst := func(job string) outcome { return outcomeOf(of(job)[0].began, of(job)) }
+	ofMinute := func(due time.Time) outcome {
+		return outcomeOf(due, slices.DeleteFunc(of("minutely"), func(r run) bool {
+			if r.due.IsZero() { // the scheduler does not say, so the run counts for the latest time
+				return r.began.Before(due) || !r.began.Before(due.Add(time.Minute))
+			}
+			return !r.due.Equal(due)
+		}))
+	}
+
+	all := outcomes{dailyJob: outcomeOf(d.due, of("daily")), thisMinute: ofMinute(d.due), nextMinute: ofMinute(d.due.Add(time.Minute))}
+	for job, role := range d.roles {
+		all[role] = ofFirst(job)
+	}
+	all[earlierRun] = outcome{harm: late}
+	for _, job := range d.spares {
+		if o := ofFirst(job); o.worseThan(all[earlierRun]) {
+			all[earlierRun] = o
+		}
+	}
+	return all
+}

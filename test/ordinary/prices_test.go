@@ -1,0 +1,49 @@
+package ordinary
+
+import "time"
+
+// The names of the rows.
+const (
+	restart5   = "the database restarts for 5 s"
+	restart15  = "the database restarts for 15 s"
+	restart60  = "the database restarts for 60 s"
+	promotion  = "a promotion takes 15 s"
+	deployment = "a rolling deployment"
+	kill       = "a replica is killed"
+	reboot     = "a host reboots"
+)
+
+// The names of Tenure's columns.
+const (
+	tenureCron   = "`tenure cron`"
+	pythonRecipe = "APScheduler with Tenure"
+	nodeRecipe   = "node-cron with Tenure"
+	celeryRecipe = "Celery beat with Tenure"
+)
+
+// The promises that cost something, as the manual prints them below the table.
+const (
+	needsStore  = "Only one replica runs each time. The store chooses it, so a run that falls due in an outage begins when the store is back."
+	waitsForTTL = "Runs never overlap, even if a promoted standby lacks the last commits. So a job that was between two runs also " +
+		"[waits for its TTL](guide/failover.md#what-waits)."
+	needsLease = "The work of a dead host goes to another one. The store cannot tell a dead host from one that it does not hear, so a run cannot " +
+		"outlast an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
+	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
+)
+
+var (
+	jobSubjects = []string{tenureCron, pythonRecipe, nodeRecipe}
+	dueWork     = []work{dailyJob, thisMinute}
+)
+
+// prices lists the harms that Tenure may do although its rival does not. Add one only if a promise makes it unavoidable.
+// The limit of a wait is the outage, the TTL where the promise needs it, and a few seconds to reconnect.
+var prices = []price{
+	{restart5, jobSubjects, dueWork, late, 10 * time.Second, needsStore},
+	{restart15, jobSubjects, dueWork, late, 20 * time.Second, needsStore},
+	{restart60, jobSubjects, dueWork, late, 65 * time.Second, needsStore},
+	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
+	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 70 * time.Second, needsLease},
+	{restart60, []string{pythonRecipe, nodeRecipe}, []work{longRun}, twice, 0, needsLease},
+	{promotion, jobSubjects, dueWork, late, 55 * time.Second, waitsForTTL},
+}

@@ -1,0 +1,84 @@
+package ordinary
+
+import (
+	"flag"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/measured"
+)
+
+var (
+	tree = flag.String("tree", "../..", "take the clients and the recipes from this source `folder`")
+	page = flag.String("page", "", "write the table into this `file`")
+)
+
+// startsAtOnce limits the fleets that start at the same time. That also spreads their events over time.
+const startsAtOnce = 4
+
+// With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some fleets, and judges nothing. With -artifacts, it keeps their logs.
+func TestOrdinaryDays(t *testing.T) {
+	needHosts(t, "ordinary")
+	source, err := filepath.Abs(*tree)
+	testenv.Check(t, err)
+	rows, complete := observe(t, newRelease(t, *command, source))
+	if !complete {
+		return
+	}
+	v := judge(rows, prices)
+	text := fmt.Sprintf("%s\n*Each cell once.\n%s.*\n", v.markdown(), measured.Origin(t))
+	t.Log("\n" + text)
+	if *page != "" {
+		testenv.Check(t, measured.Rewrite(*page, "ordinary", text))
+	}
+	if len(v.faults) > 0 {
+		t.Errorf("Tenure is worse than its rival, and no promise explains it:\n%s", strings.Join(v.faults, "\n"))
+	}
+}
+
+// observe runs all days side by side.
+func observe(t *testing.T, r *release) (rows [][]cell, complete bool) {
+	var running sync.WaitGroup
+	starting := make(chan struct{}, startsAtOnce)
+	launch := func(e event, s subject, column string, result *outcomes) {
+		starting <- struct{}{}
+		started := sync.OnceFunc(func() { <-starting })
+		running.Go(func() {
+			defer started()
+			t.Run(e.name+"/"+column, func(t *testing.T) {
+				d := newDay(t, r, e, s, column == s.name)
+				started()
+				*result = d.pass(e)
+				t.Log(describe(*result, nil))
+			})
+		})
+	}
+
+	rows = make([][]cell, len(events))
+	for i, e := range events {
+		for _, s := range subjects {
+			rows[i] = append(rows[i], cell{event: e.name, subject: s.name, rivalName: s.rivalName})
+		}
+	}
+	for k, s := range slices.Backward(subjects) { // Celery begins, because it has to wait for a full minute
+		for i, e := range events {
+			launch(e, s, s.name, &rows[i][k].tenure)
+			launch(e, s, s.rivalName, &rows[i][k].rival)
+		}
+	}
+	running.Wait()
+
+	for _, row := range rows {
+		for _, c := range row {
+			if c.tenure == nil || c.rival == nil {
+				return nil, false
+			}
+		}
+	}
+	return rows, true
+}

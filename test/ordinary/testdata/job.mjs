@@ -1,0 +1,17 @@
+// The job. It reports to the test's ledger, and works until the ledger answers.
+import { once } from "node:events";
+import { connect } from "node:net";
+import { hostname } from "node:os";
+
+/**
+ * @param {string} name
+ * @param {{at?: Date}} [term]
+ */
+export async function work(name, term) {
+  const [address, port] = String(process.env.LEDGER).split(":");
+  const ledger = connect(Number(port), address);
+  ledger.write(`${name} ${hostname()} ${term?.at?.toISOString() ?? ""}\n`);
+  await once(ledger, "data");
+  ledger.end("done\n");
+  await once(ledger, "finish");
+}
