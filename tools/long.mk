@@ -97,7 +97,7 @@ deployments: build $(call commands,$(repeater)) #: gunicorn and NestJS restart w
 
 # With the command, the clients and the manual of a release, which changes no page: make ordinary RELEASE=COMMIT
 RELEASE  ?=
-ordinary := $(gotest) -count=1 -v -timeout 20m ./test/ordinary
+ordinary := $(gotest) -count=1 -v -timeout 30m ./test/ordinary
 
 .PHONY: ordinary
 ordinary: supercronic $(if $(RELEASE),$(call commands,$(RELEASE)),build) #: restarts, deployments and reboots, beside the tools that Tenure replaces; writes their table; needs root
@@ -111,19 +111,11 @@ endif
 # So many, and other ones: make restarts RESTARTS=5 SEED=7
 RESTARTS     ?= 30
 SEED         ?= 1
-restarts     := $(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -outages $(RESTARTS) -seed $(SEED)
 last-release := $(call commands,$(lastword $(releases)))
 
 .PHONY: restarts
-restarts: restarts-new restarts-mixed #: restarts and promotions of PostgreSQL under jobs; no finished run is repeated, and none overlap; needs root
-
-.PHONY: restarts-new
-restarts-new: build #: the half of "restarts" with today's members
-	$(restarts)
-
-.PHONY: restarts-mixed
-restarts-mixed: build $(last-release) #: the other half, with members of the last release among them
-	$(restarts) -beside $(CURDIR)/$(last-release)
+restarts: build $(last-release) #: restarts and promotions of PostgreSQL under jobs, also beside the last release; no finished run is repeated; needs root
+	$(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -beside $(CURDIR)/$(last-release) -outages $(RESTARTS) -seed $(SEED)
 
 .PHONY: recipes
 recipes: build #: the guide's installs, and its recipes for Next.js, Celery, pytest and vitest; needs Celery with Redis, and pytest

@@ -17,7 +17,7 @@ import (
 
 var (
 	outageCount = flag.Int("outages", 30, "the `number` of restarts and promotions in the campaign")
-	earlier     = flag.String("beside", "", "one or two replicas of each fleet of the campaign run this earlier `command`")
+	earlier     = flag.String("beside", "", "repeat the campaign with fleets in which one or two replicas run this earlier `command`")
 )
 
 const (
@@ -73,15 +73,22 @@ func TestRestartsAndPromotions(t *testing.T) {
 	if *outageCount < 1 || *outageCount > 20*outagesOfLane {
 		t.Fatalf("invalid -outages %d: give 1 to %d, and another -seed for more", *outageCount, 20*outagesOfLane)
 	}
-	var (
-		running sync.WaitGroup
-		adding  sync.Mutex
-		sum     totals
-	)
+	var running sync.WaitGroup
+	running.Go(func() { t.Run("new", func(t *testing.T) { campaign(t, false) }) })
+	if *earlier != "" {
+		running.Go(func() { t.Run("mixed", func(t *testing.T) { campaign(t, true) }) })
+	}
+	running.Wait()
+}
+
+func campaign(t *testing.T, mixed bool) {
+	var running sync.WaitGroup
+	var adding sync.Mutex
+	sum := totals{mixed: mixed}
 	for done, seed := 0, seeds.First(); done < *outageCount; done, seed = done+outagesOfLane, seed+1 {
 		running.Go(func() {
 			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-				l := newLane(t, seed)
+				l := newLane(t, seed, mixed)
 				l.strike(min(outagesOfLane, *outageCount-done))
 				adding.Lock()
 				defer adding.Unlock()
@@ -93,7 +100,7 @@ func TestRestartsAndPromotions(t *testing.T) {
 	t.Log("\n" + sum.String())
 }
 
-func newLane(t *testing.T, seed uint64) *lane {
+func newLane(t *testing.T, seed uint64, mixed bool) *lane {
 	l := &lane{t: t, seed: seed, db: newDatabase(t, true)}
 	l.ledger = newLedger(t, l.work)
 	var jobs []job
@@ -102,7 +109,7 @@ func newLane(t *testing.T, seed uint64) *lane {
 	}
 	for i := range uint64(replicas) {
 		name, r := fmt.Sprint("host", i), &release{command: *command}
-		if *earlier != "" && i <= seed%2 {
+		if mixed && i <= seed%2 {
 			name, r.command = fmt.Sprint("old", i), *earlier
 			l.old = append(l.old, name)
 		}
@@ -213,6 +220,8 @@ func (l *lane) check(sum *totals) {
 }
 
 type totals struct {
+	mixed bool
+
 	restarts, promotions, brief          int
 	runs, finished, met, endedInOutage   int
 	repeated, repeatedWithOld            int
@@ -250,7 +259,7 @@ func (s *totals) String() string {
 	line(s.killedEarly, fmt.Sprint("were killed by an outage of up to ", outlasted))
 	line(s.killedLate, "were killed by a longer one")
 	line(s.overlapped, "overlapped")
-	if *earlier != "" {
+	if s.mixed {
 		line(s.repeatedWithOld, "more finished and were repeated, with one of the two runs on an old member")
 		line(s.killedOnOld, "more were killed on old members")
 	}

@@ -3,6 +3,7 @@ package ordinary
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -41,27 +42,33 @@ func (d *database) awaitStandby() {
 	})
 }
 
-// stopFor shuts the primary down, and returns when the outage is over.
-func (d *database) stopFor(outage time.Duration) {
-	end := time.Now().Add(outage)
-	testenv.Check(d.t, d.primary.Shutdown(d.t.Context()))
-	sleepUntil(d.t.Context(), end)
-}
-
 func (d *database) restart(outage time.Duration) {
-	d.stopFor(outage)
-	testenv.Check(d.t, d.primary.Run(d.t.Context()))
+	ctx, end := d.t.Context(), time.Now().Add(outage)
+	testenv.Check(d.t, d.primary.Shutdown(ctx))
+	sleepUntil(ctx, end)
+	testenv.Check(d.t, d.primary.Run(ctx))
 }
 
 // promote loses no commit, because a primary that shuts down first sends all of them to its standby.
 func (d *database) promote(outage time.Duration) {
-	written := d.sql(d.primary, "SELECT pg_current_wal_lsn()")
-	d.stopFor(outage)
-	if d.sql(d.standby, fmt.Sprintf("SELECT pg_last_wal_receive_lsn() > '%s'", written)) != "t" {
-		d.t.Fatal("the standby has not received the primary's shutdown")
-	}
-	testenv.Check(d.t, d.standby.Promote(d.t.Context()))
+	ctx, end := d.t.Context(), time.Now().Add(outage)
+	testenv.Check(d.t, d.primary.Shutdown(ctx))
+	d.checkStandby()
+	sleepUntil(ctx, end)
+	testenv.Check(d.t, d.standby.Promote(ctx))
 	d.primary, d.standby = d.standby, d.primary
+}
+
+// checkStandby ends the test unless the standby has the checkpoint that the primary wrote at its shutdown.
+func (d *database) checkStandby() {
+	tool := d.primary.Tool(d.t.Context(), "pg_controldata", d.primary.Data())
+	tool.Env = []string{"LC_ALL=C"}
+	control, err := tool.Output()
+	testenv.Check(d.t, err)
+	last := regexp.MustCompile(`Latest checkpoint location: *(\S+)`).FindSubmatch(control)
+	if last == nil || d.sql(d.standby, fmt.Sprintf("SELECT pg_last_wal_receive_lsn() > '%s'", last[1])) != "t" {
+		d.t.Fatalf("the standby lacks the end of the primary's log:\n%s", control)
+	}
 }
 
 // mend prepares the next promotion. After a promotion, the old primary becomes the standby.

@@ -45,14 +45,14 @@ type day struct {
 }
 
 // newDay starts a fleet: Tenure's three replicas with their database, or the rival's only host.
-func newDay(t *testing.T, r *release, e event, s subject, withTenure bool) *day {
+func newDay(t *testing.T, r *release, e event, s subject, withTenure bool, scale testenv.Scale) *day {
 	d := &day{t: t, cast: make(chan struct{})}
 	set, count := s.rival, 1
 	if withTenure {
 		set, count = s.tenure, replicas
 		d.db = newDatabase(t, e.standby)
 	}
-	d.first = time.Now().UTC().Add(startTime + s.resolution).Truncate(s.resolution)
+	d.first = time.Now().UTC().Add(scale.Of(startTime) + s.resolution).Truncate(s.resolution)
 	d.due = d.first.Add(time.Minute)
 	d.begins = d.due.Add(-dueAfter)
 	if e.outage > s.dueInOutage {
@@ -70,9 +70,6 @@ func newDay(t *testing.T, r *release, e event, s subject, withTenure bool) *day 
 	}
 	for _, h := range d.hosts {
 		h.awaitReady()
-	}
-	if time.Now().After(d.first) {
-		t.Fatalf("the hosts have needed more than %v to start: run the table on an idle machine", startTime)
 	}
 	return d
 }
@@ -108,14 +105,18 @@ func (d *day) work(ctx context.Context, r run) {
 }
 
 // assignRoles finds the host with the most runs, and makes it the first one. So an event meets the same work in every fleet.
-func (d *day) assignRoles() {
+func (d *day) assignRoles() error {
 	var first []run
 	testenv.Eventually(d.t, "the first jobs begin", func() bool {
 		first = slices.DeleteFunc(d.ledger.runs(), func(r run) bool { return !r.isFirst() })
 		return len(first) >= firstJobs || time.Now().After(d.begins)
 	})
-	if len(first) != firstJobs || time.Now().After(d.begins) {
-		d.t.Fatalf("want %d runs before the event, got %v; the first host has printed:\n%s", firstJobs, first, d.hosts[0].out.String())
+	if len(first) > firstJobs {
+		return fmt.Errorf("a job has run twice before the event: %v", first)
+	}
+	if time.Now().After(d.begins) {
+		// APScheduler and node-cron skip a time if a busy machine wakes them too late.
+		return testenv.Latef("%d of %d runs began before the event\n%v\n%s", len(first), firstJobs, first, d.hosts[0].out.String())
 	}
 	count := map[string]int{}
 	for _, r := range first {
@@ -131,24 +132,36 @@ func (d *day) assignRoles() {
 		}
 	}
 	close(d.cast)
+	return nil
 }
 
-// pass lets the event happen, and returns what became of the work.
-func (d *day) pass(e event) outcomes {
+// pass lets the event happen, and returns what became of the work. It fails if the machine was too slow to stage the event.
+func (d *day) pass(e event) (outcomes, error) {
 	ctx := d.t.Context()
+	if time.Now().After(d.first) {
+		return nil, testenv.Latef("the hosts were not ready when the first jobs were due")
+	}
 	sleepUntil(ctx, d.first)
-	d.assignRoles()
+	if err := d.assignRoles(); err != nil {
+		return nil, err
+	}
 	sleepUntil(ctx, d.begins)
+	if delay := time.Since(d.begins); delay > dueAfter/2 {
+		return nil, testenv.Latef("the event began %v late", delay)
+	}
 	if e.hosts != nil {
 		e.hosts(d.hosts)
 	} else if d.db != nil {
 		e.database(d.db, e.outage)
+		if lasted := time.Since(d.begins); lasted > e.outage+slack {
+			return nil, testenv.Latef("the outage lasted %v instead of %v", lasted, e.outage)
+		}
 	}
 	sleepUntil(ctx, d.begins.Add(observed))
 	for _, h := range d.hosts {
 		h.checkAlive()
 	}
-	return d.outcomes()
+	return d.outcomes(), nil
 }
 
 func (d *day) outcomes() outcomes {

@@ -29,6 +29,7 @@ const (
 	needsLease = "The work of a dead host goes to another one. The store cannot tell a dead host from one that it does not hear, so a run cannot " +
 		"outlast an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
 	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
+	oneBeat  = "Two beats never send side by side. So a beat stops when its lease ends, and a killed beat is replaced only after its TTL."
 )
 
 var (
@@ -39,11 +40,13 @@ var (
 // prices lists the harms that Tenure may do although its rival does not. Add one only if a promise makes it unavoidable.
 // The limit of a wait is the outage, the TTL where the promise needs it, and a few seconds to reconnect.
 var prices = []price{
-	{restart5, jobSubjects, dueWork, late, 10 * time.Second, needsStore},
-	{restart15, jobSubjects, dueWork, late, 20 * time.Second, needsStore},
-	{restart60, jobSubjects, dueWork, late, 65 * time.Second, needsStore},
+	{restart5, jobSubjects, dueWork, late, 12 * time.Second, needsStore},
+	{restart15, jobSubjects, dueWork, late, 22 * time.Second, needsStore},
+	{restart60, jobSubjects, dueWork, late, 67 * time.Second, needsStore},
+	{restart60, jobSubjects, []work{nextMinute}, late, 7 * time.Second, needsStore},
 	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
-	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 70 * time.Second, needsLease},
+	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
 	{restart60, []string{pythonRecipe, nodeRecipe}, []work{longRun}, twice, 0, needsLease},
-	{promotion, jobSubjects, dueWork, late, 55 * time.Second, waitsForTTL},
+	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
+	{kill, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 }

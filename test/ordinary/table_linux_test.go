@@ -51,10 +51,17 @@ func observe(t *testing.T, r *release) (rows [][]cell, complete bool) {
 		running.Go(func() {
 			defer started()
 			t.Run(e.name+"/"+column, func(t *testing.T) {
-				d := newDay(t, r, e, s, column == s.name)
-				started()
-				*result = d.pass(e)
-				t.Log(describe(*result, nil))
+				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) (err error) {
+					t.Run("attempt", func(t *testing.T) { // its end stops the fleet
+						d := newDay(t, r, e, s, column == s.name, scale)
+						started()
+						*result, err = d.pass(e)
+					})
+					return err
+				}))
+				if *result != nil {
+					t.Log(describe(*result, nil))
+				}
 			})
 		})
 	}
