@@ -153,7 +153,7 @@ func newCall(st store.Store, job string, work func(context.Context, Run) error, 
 	if opts.Host, opts.Member.ID, err = identity(opts.Host, opts.Member.ID); err != nil {
 		return nil, err
 	}
-	opts.Member = joblease.Apply(opts.Member, st.Capabilities().MinTTL)
+	opts.Member = withDefaultLease(opts.Member, st)
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}
@@ -161,6 +161,18 @@ func newCall(st store.Store, job string, work func(context.Context, Run) error, 
 		opts.Retry = func(r Record) bool { return r.State == Lost || opts.Retries > 0 }
 	}
 	return &call{st: st, job: job, work: work, opts: opts, called: time.Now(), limit: opts.WaitTimeout, stop: context.Background()}, nil
+}
+
+// withDefaultLease fills in the TTL and the heartbeat of a member without a TTL.
+func withDefaultLease(member tenure.Options, st store.Store) tenure.Options {
+	if member.TTL != 0 {
+		return member
+	}
+	member.TTL = max(joblease.TTL, st.Capabilities().MinTTL)
+	if b, err := member.Bounds(); err == nil && member.Heartbeat == 0 { // Join reports the error
+		member.Heartbeat = min(b.Round, joblease.Heartbeat)
+	}
+	return member
 }
 
 // identity checks the names of a host and its member, and fills in the defaults.

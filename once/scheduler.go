@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/store"
 )
@@ -110,7 +109,7 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	if err != nil {
 		return nil, &tenure.Error{Op: "schedule", Err: err}
 	}
-	opts.Member = joblease.Apply(opts.Member, st.Capabilities().MinTTL)
+	opts.Member = withDefaultLease(opts.Member, st)
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}

@@ -94,7 +94,7 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 		return err
 	}
 	if jobLease && f.Heartbeat == 0 {
-		f.Heartbeat = joblease.Heartbeat(f.Peers.Timeout)
+		f.Heartbeat = min(cmp.Or(f.Peers.Timeout, f.TTL), joblease.Heartbeat)
 	}
 	return nil
 }

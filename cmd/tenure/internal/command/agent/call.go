@@ -156,8 +156,9 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error
 	if err != nil {
 		return err
 	}
-	if c.hasJobLease(r) { // a client that is blocked at the start must not hold the job up for longer
-		round = joblease.Heartbeat(round)
+	if c.hasJobLease(r) { // the longer TTL delays neither the heartbeats nor the first ask
+		round = min(round, joblease.Heartbeat)
+		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, round)
 	}
 	j.round, j.margin, j.retries = round, opts.Member.Margin, opts.Retries
 

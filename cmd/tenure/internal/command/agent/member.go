@@ -57,9 +57,6 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 		opts.PeerListen, opts.PeerAdvertise, opts.PeerTimeout = "", "", 0
 	}
 	opts.Endpoint, opts.Margin = r.Endpoint, min(opts.TTL/10, time.Second)
-	if c.hasJobLease(r) {
-		opts = joblease.WithHeartbeat(opts)
-	}
 	return opts
 }
 
