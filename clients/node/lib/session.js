@@ -71,7 +71,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
   const cancelled = new Set();
   /** @type {NodeJS.Timeout | undefined} */
   let dismissal;
-  /** Infinite after a success, which awaits its record. */
+  /** Infinite after the last try, which awaits its record. */
   let idleSince = performance.now();
   let patient = false;
   let greeted = false;
@@ -189,11 +189,15 @@ async function session({ request, options, signal, work, report, warnOnce, news,
     const last = leaving && seats.size === 0;
     const lost = (isJob && seat.cutOff) || undefined;
     const complete = (patient && !lost) || undefined;
-    idleSince = lost || seat.failure ? performance.now() : Infinity;
+    const mayRetry = lost || (seat.failure && request.retries);
+    idleSince = mayRetry ? performance.now() : Infinity;
     if (patient && lost && (seat.cause === "cancelled" || signal.aborted)) link.send({ op: "bye" });
     if (!last || seat.failure || isJob) link.send({ op: "done", token, shard, error: seat.failure, lost, complete });
-    // A caller that has cancelled too late still gets the result. After a failure, the agent may be waiting for a retry.
-    if (last && complete && !error) return void (seat.failure && (release = setTimeout(leave, RELEASE_MS)));
+    // A caller that has cancelled too late still gets the result, but does not wait for a retry.
+    if (last && complete && !error) {
+      if (mayRetry) release = setTimeout(leave, RELEASE_MS);
+      return;
+    }
     if (last) return idle();
     // The agent closes after the only term of a try, when the seat is free for the caller's next try.
     if (request.try) release = setTimeout(leave, RELEASE_MS);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { lead, once, start, TenureError } from "tenure-client";
 import { aborted, HOUR, listen, manual } from "./agent.js";
 
@@ -121,6 +122,25 @@ test("a job that the caller cancels is lost, even if its work returns", async (t
   resolve();
   assert.deepEqual(await agent.next(), { op: "done", token: 7, lost: true });
   await assert.rejects(call, { name: "AbortError" });
+});
+
+test("a caller that cancels a job too late waits for its record, however it has ended", async (t) => {
+  const ends = { done: ({ resolve }) => resolve(), failed: ({ reject }) => reject(new Error("broken")) };
+  const play = async ([state, end]) => {
+    const stop = new AbortController();
+    const begin = (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal });
+    const { call, agent, started } = await calling(t, begin, ["once", "patient"]);
+    assert.equal("ttl_ms" in agent.request, false);
+    await agent.elect(7);
+    const run = await started();
+    stop.abort();
+    end(run);
+    assert.equal((await agent.next()).complete, true);
+    assert.equal(await Promise.race([agent.next(), sleep(3000, "open")]), "open"); // Other waits of the client end after 2.5 s.
+    agent.send({ ev: "finished", state, here: true });
+    assert.equal(await call.then(({ state }) => state, ({ message }) => message), state === "done" ? "done" : "broken");
+  };
+  await Promise.all(Object.entries(ends).map(play));
 });
 
 test("start logs the errors of its work, and forgets the leader with the connection", async (t) => {

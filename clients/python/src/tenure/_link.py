@@ -56,7 +56,7 @@ class Link(Generic[T]):
         self._give_up = time.monotonic() + request.timeout + _START_WAIT
         self._due = math.inf  # The latest time for the next step.
         self._exit = ExitWatch() if self.session.short == "once" else None
-        self._idle_since = time.monotonic()  # Infinite after a success, which awaits its record.
+        self._idle_since = time.monotonic()  # Infinite while the last try awaits its record.
         self._report_at: dict[T, float] = {}
         self._lost_at: dict[T, float] = {}
         self._logged_at: dict[str, float] = {}
@@ -81,8 +81,9 @@ class Link(Generic[T]):
         self._notice_loss(term)
         self._report_at.pop(term, None)
         self._lost_at.pop(term, None)
-        succeeded = term._completed and not term._observed and not term._error
-        self._idle_since = math.inf if succeeded else time.monotonic()
+        retries = term._error and self._request.first.get("retries")
+        is_last = term._completed and not term._observed and not retries
+        self._idle_since = math.inf if is_last else time.monotonic()
         self.session.finish(term)
         self._flush()
         process = self._process or (self._shared and self._shared.process)
@@ -192,7 +193,7 @@ class Link(Generic[T]):
         return min(wait, 0.02) if self.session.output and not self.session.failure else wait
 
     def only_waits(self, seconds: float = 0) -> bool:
-        """Report whether a job has had no run for so long, and has no success to record."""
+        """Report whether a job has had no run for so long, and has no result to record."""
         return not self.session.terms and time.monotonic() >= self._idle_since + seconds
 
     def _time_out(self) -> None:
