@@ -16,6 +16,7 @@ const (
 	replicas  = 3
 	startTime = 40 * time.Second  // for the hosts, before the first jobs are due
 	dueAfter  = 2 * time.Second   // the other jobs are due so long after the event has begun
+	latestDue = 40 * time.Second  // the same for a subject that leads, in a long outage
 	observed  = 120 * time.Second // from the start of the event
 )
 
@@ -55,8 +56,8 @@ func newDay(t *testing.T, r *release, e event, s subject, withTenure bool, scale
 	d.first = time.Now().UTC().Add(scale.Of(startTime) + s.resolution).Truncate(s.resolution)
 	d.due = d.first.Add(time.Minute)
 	d.begins = d.due.Add(-dueAfter)
-	if e.outage > s.dueInOutage {
-		d.begins = d.due.Add(-s.dueInOutage)
+	if s.leads && e.outage > 0 {
+		d.begins = d.due.Add(-min(e.outage-dueAfter, latestDue))
 	}
 	d.ledger = newLedger(t, d.work)
 

@@ -48,9 +48,8 @@ func startHost(t *testing.T, name string, s service) *host {
 	for link, target := range s.links {
 		testenv.Check(t, os.Symlink(target, filepath.Join(h.dir, link)))
 	}
-	t.Cleanup(func() {
-		testenv.Check(t, os.WriteFile(filepath.Join(t.ArtifactDir(), name+".log"), []byte(h.out.String()), 0o644))
-	})
+	log := filepath.Join(t.ArtifactDir(), name+".log")
+	t.Cleanup(func() { testenv.Check(t, os.WriteFile(log, []byte(h.out.String()), 0o644)) })
 	h.start()
 	return h
 }

@@ -55,6 +55,7 @@ func newLedger(t *testing.T, work func(context.Context, run)) *ledger {
 			})
 		}
 	})
+	log := filepath.Join(t.ArtifactDir(), "runs.log")
 	t.Cleanup(func() {
 		_ = listener.Close() // this ends the loop above
 		serving.Wait()
@@ -62,7 +63,7 @@ func newLedger(t *testing.T, work func(context.Context, run)) *ledger {
 		for _, r := range l.runs() {
 			fmt.Fprintf(&text, "%s\n", r)
 		}
-		testenv.Check(t, os.WriteFile(filepath.Join(t.ArtifactDir(), "runs.log"), []byte(text.String()), 0o644))
+		testenv.Check(t, os.WriteFile(log, []byte(text.String()), 0o644))
 	})
 	return l
 }

@@ -29,7 +29,7 @@ const (
 	needsLease = "The work of a dead host goes to another one. The store cannot tell a dead host from one that it does not hear, so a run cannot " +
 		"outlast an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
 	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
-	oneBeat  = "Two beats never send side by side. So a beat stops when its lease ends, and a killed beat is replaced only after its TTL."
+	oneBeat  = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
 )
 
 var (
@@ -47,6 +47,7 @@ var prices = []price{
 	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
 	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
 	{restart60, []string{pythonRecipe, nodeRecipe}, []work{longRun}, twice, 0, needsLease},
+	{restart60, []string{celeryRecipe}, dueWork, late, 35 * time.Second, oneBeat},
 	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
 	{kill, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 }

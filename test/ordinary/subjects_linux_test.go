@@ -16,8 +16,8 @@ type subject struct {
 	name, rivalName string
 	tenure, rival   setUp
 	resolution      time.Duration // of its schedules
-	// dueInOutage replaces dueAfter in an outage that lasts longer. A leader goes on until its lease ends, so only a later time is at risk.
-	dueInOutage time.Duration
+	// leads is true if a leader starts the jobs. It goes on until its lease ends, so only a time late in an outage is at risk.
+	leads bool
 }
 
 // setUp returns the service that runs some jobs. It starts all else that the service needs, except the store.
@@ -29,10 +29,10 @@ type job struct{ name, second, minute, hour string }
 func (j job) cron() string { return fmt.Sprintf("%s %s %s * * *", j.second, j.minute, j.hour) }
 
 var subjects = []subject{
-	{tenureCron, "supercronic", cronWithTenure, supercronic, time.Second, dueAfter},
-	{pythonRecipe, "APScheduler alone", apschedulerWithTenure, apschedulerAlone, time.Second, dueAfter},
-	{nodeRecipe, "node-cron alone", nodeCronWithTenure, nodeCronAlone, time.Second, dueAfter},
-	{celeryRecipe, "Celery beat alone", celeryWithTenure, celeryAlone, time.Minute, 13 * time.Second},
+	{tenureCron, "supercronic", cronWithTenure, supercronic, time.Second, false},
+	{pythonRecipe, "APScheduler alone", apschedulerWithTenure, apschedulerAlone, time.Second, false},
+	{nodeRecipe, "node-cron alone", nodeCronWithTenure, nodeCronAlone, time.Second, false},
+	{celeryRecipe, "Celery beat alone", celeryWithTenure, celeryAlone, time.Minute, true},
 }
 
 func cronWithTenure(t *testing.T, _ *release, _ *ledger, jobs []job) service {
