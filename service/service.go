@@ -65,9 +65,24 @@ func New(st store.Store, election string, opts Options) *Service {
 	opts.Member.TTL = cmp.Or(opts.Member.TTL, max(tenure.DefaultTTL, st.Capabilities().MinTTL))
 	opts.Member.RefusalLimit = cmp.Or(opts.Member.RefusalLimit, defaultRefusalLimit)
 	opts.Member.History = true
-	opts.Member.Trace = tenure.MultiTrace(opts.Metrics.Trace(), opts.Member.Trace)
 	state := web.NewMember(st, election, opts.Member)
-	return &Service{st: st, election: election, opts: opts, state: state, handler: web.Handler(state.Pages(), true)}
+	opts.Member.Trace = tenure.MultiTrace(state.Trace(), opts.Metrics.Trace(), opts.Member.Trace)
+	s := &Service{st: st, election: election, opts: opts, state: state}
+	s.handler = web.Handler(s.pages(), true)
+	return s
+}
+
+// pages are those of the member. Before Run there is no member that could fail: a program may serve the handler during a long start.
+func (s *Service) pages() web.Pages {
+	pages := s.state.Pages()
+	healthy := pages.Healthy
+	pages.Healthy = func() error {
+		if !s.ran.Load() {
+			return nil
+		}
+		return healthy()
+	}
+	return pages
 }
 
 // Handler returns the routes of "tenure run --listen", except for the metrics:
@@ -75,7 +90,8 @@ func New(st store.Store, election string, opts Options) *Service {
 //	/                             a page for browsers, with all elections of the store
 //	/leader/NAME                  200 while the work runs here in a term that is held, else 503
 //	/livez                        200, also while the store is away
-//	/healthz                      503 if the member has lost its session, has ended, or a dead leader's transaction blocks it
+//	/healthz                      503 if Run has not reached the store, or the member has lost its session, has ended,
+//	                              or a dead leader's transaction blocks it
 //	/readyz                       the same, and also 503 until the member has joined
 //	/v1/member                    this member
 //	/v1/elections                 all elections

@@ -152,6 +152,30 @@ func TestACancellationWithoutAStopIsAFailure(t *testing.T) {
 	}
 }
 
+func TestHealthzFailsUntilTheReplicaHasReachedItsStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		st := faultstore.New(memstore.New())
+		defer st.Close()
+		mend := st.Inject(faultstore.Fault{Kind: faultstore.Partition})
+		svc := named(st, "a")
+		stop := start(t, svc, idle)
+		time.Sleep(time.Hour)
+		expect(t, svc.Handler(), "/healthz", 503, "has not joined")
+		expect(t, svc.Handler(), "/livez", 200, "true")
+		mend()
+		time.Sleep(time.Minute)
+		expect(t, svc.Handler(), "/healthz", 200, "true")
+
+		again := named(st, "a") // it waits for the ID, so it has reached the store
+		stopAgain := start(t, again, idle)
+		expect(t, again.Handler(), "/healthz", 200, "true")
+		expect(t, again.Handler(), "/readyz", 503, "has not joined")
+		if err := errors.Join(stopAgain(), stop()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestTheHandlerFollowsTheReplicaBelowAPrefix(t *testing.T) {
 	for _, strip := range []string{"/x/tenure", "/x/tenure/"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -24,6 +24,7 @@ type Member struct {
 	mu     sync.Mutex
 	member *tenure.Member // nil until it has joined
 	term   tenure.Term    // the term in which its work runs, or nil
+	idFree time.Time      // when an earlier session with its ID will have ended; zero if it has found none
 }
 
 // NewMember returns the state of the member that will join with opts, whose ID and TTL are set.
@@ -37,6 +38,15 @@ func (s *Member) Pages() Pages {
 	pages.Standing, pages.Healthy, pages.Member = s.standing, s.healthy, s.memberPage
 	pages.Ready = func(context.Context) error { return s.ready() }
 	return pages
+}
+
+// Trace returns a trace that the member's options must include.
+func (s *Member) Trace() *tenure.Trace {
+	return &tenure.Trace{DuplicateWait: func(_, _ string, atMost time.Duration) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.idFree = time.Now().Add(atMost)
+	}}
 }
 
 // Observe follows the leader of the election until ctx ends. Consume reads the events, and returns
@@ -91,13 +101,21 @@ var errNotJoined = errors.New("has not joined yet")
 
 // healthy returns why the process should be replaced, or nil. The reason is a session that has
 // expired, or may have, because renewals have not been answered for a while. An answer counts only
-// once the renewal loop has processed it, so a loop that hangs is reported too. A member that has
-// not joined yet is healthy.
+// once the renewal loop has processed it, so a loop that hangs is reported too.
+//
+// A member that has not joined is unhealthy, so that a rollout with a wrong URL stops. The exception is a member that waits for the
+// end of an earlier session with its ID: it has reached the store, and a restart would only begin the wait again.
 func (s *Member) healthy() error {
-	if err := s.ready(); !errors.Is(err, errNotJoined) {
+	if err := s.ready(); !errors.Is(err, errNotJoined) || !s.awaitsID() {
 		return err
 	}
 	return nil
+}
+
+func (s *Member) awaitsID() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Now().Before(s.idFree)
 }
 
 func (s *Member) ready() error {

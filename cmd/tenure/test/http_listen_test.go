@@ -314,7 +314,7 @@ func TestPortInUse(t *testing.T) {
 	}
 }
 
-// A member that waits to join is healthy, but not ready.
+// A member that waits for its ID is healthy, but not ready.
 func TestPagesOfAMemberThatWaitsToJoin(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -325,26 +325,10 @@ func TestPagesOfAMemberThatWaitsToJoin(t *testing.T) {
 	if code, body := s.ask("GET", "/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "has not joined yet") {
 		t.Errorf("/readyz: %d, %s", code, body)
 	}
-	if got := s.status("/healthz"); got != http.StatusOK {
-		t.Errorf("/healthz: %d", got)
-	}
+	s.awaitStatus("/healthz", http.StatusOK) // once it has found the earlier session
 	w.expire("a")
 	s.awaitStatus("/readyz", http.StatusOK)
 	s.awaitStatus("/leader/n", http.StatusOK)
-}
-
-func TestProbesAreAnsweredBeforeTheStoreAnswers(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.crontab("@daily true")
-	for _, line := range [][]string{args("run", "n", listening, forever), args("campaign", "n", listening), args("cron", "crontab", listening)} {
-		s := w.command(line...).setenv("TENURE_STORE=redis://" + testenv.Addresses(t, 1)[0]).begin().site()
-		for path, want := range map[string]int{"/livez": 200, "/healthz": 200, "/metrics": 200, "/readyz": 503, "/leader/n": 503} {
-			if got := s.status(path); got != want {
-				t.Errorf("%s: %s answers %d, want %d", line[0], path, got, want)
-			}
-		}
-	}
 }
 
 func TestPagesWhileTheStoreIsAway(t *testing.T) {

@@ -32,6 +32,7 @@ var mainJob = []string{
 	"TestHealthCommandEndsWithARunThatIsKilled",
 	"TestManagerIsToldWhatAMemberDoes",
 	"TestPagesOfAMember",
+	"TestProbesOfEveryKindOfMember",
 	// campaign
 	"TestHooksKnowTheElection",
 	"TestACleanEndStopsTheElectedHookFirst",

@@ -47,7 +47,7 @@ func startingPages() web.Pages {
 	pages.Standing = func(election string) web.Standing {
 		return web.Standing{Election: election, Reason: errNoStore.Error()}
 	}
-	pages.Healthy = func() error { return nil }
+	pages.Healthy = func() error { return errNoStore }
 	pages.Ready = func(context.Context) error { return errNoStore }
 	pages.Member = func() (any, error) { return nil, errNoStore }
 	return pages

@@ -54,7 +54,7 @@ func (s *site) trace() *tenure.Trace {
 	if s == nil {
 		return nil
 	}
-	return s.metrics.Trace()
+	return tenure.MultiTrace(s.metrics.Trace(), s.state.Trace())
 }
 
 // close closes the port and waits until all goroutines of the site have ended.

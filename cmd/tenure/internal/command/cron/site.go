@@ -59,7 +59,7 @@ func openSite(f *flags, member string, l *log) (*site, error) {
 		return s, err
 	}
 	pages := listen.StorePages("member "+member, s.store)
-	pages.Metrics, pages.Standing, pages.Healthy, pages.Member = listen.MetricsPage(s.registry), s.standing, s.healthy, s.memberPage
+	pages.Metrics, pages.Standing, pages.Healthy, pages.Member = listen.MetricsPage(s.registry), s.standing, s.ready, s.memberPage
 	pages.Ready = func(context.Context) error { return s.ready() }
 	s.server = f.Listen.ServeSite(listener, pages, func(trouble string) { l.Info("trouble", self, "HTTP: %s", trouble) })
 	l.Info("listening", self, "listening on %s", s.server.URL())
@@ -150,14 +150,6 @@ func (s *site) ready() error {
 		return errNotJoined
 	case time.Now().After(s.until):
 		return errors.New("the session was not renewed in time")
-	}
-	return nil
-}
-
-// healthy is ready, except that a replica may wait for its store at the start.
-func (s *site) healthy() error {
-	if err := s.ready(); !errors.Is(err, errNotJoined) {
-		return err
 	}
 	return nil
 }
