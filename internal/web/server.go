@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,12 +21,17 @@ const (
 	shutdownTimeout = time.Second
 )
 
+// KeptConnections is how many connections may stay open between requests. A listener that limits the connections must allow more,
+// or idle clients would keep a probe out.
+const KeptConnections = 192
+
 // Server answers requests on a listener until Close is called.
 type Server struct {
 	address string
 	http    *http.Server
 	cancel  context.CancelFunc // cancels the reads of the store
 	live    sync.WaitGroup     // the server and the running requests
+	open    atomic.Int64       // connections
 
 	mu     sync.Mutex
 	closed bool
@@ -37,12 +43,16 @@ func Serve(l net.Listener, h http.Handler, report func(string)) *Server {
 	s := &Server{address: l.Addr().String(), cancel: cancel}
 	s.http = &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if s.open.Load() > KeptConnections {
+				w.Header().Set("Connection", "close")
+			}
 			if s.admitRequest() {
 				defer s.live.Done()
 				h.ServeHTTP(w, r)
 			}
 		}),
 		BaseContext:                  func(net.Listener) context.Context { return ctx },
+		ConnState:                    s.count,
 		ReadHeaderTimeout:            headerTimeout,
 		ReadTimeout:                  requestTimeout,
 		WriteTimeout:                 replyTimeout,
@@ -57,6 +67,17 @@ func Serve(l net.Listener, h http.Handler, report func(string)) *Server {
 		}
 	})
 	return s
+}
+
+// count keeps the number of open connections.
+func (s *Server) count(_ net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		s.open.Add(1)
+	case http.StateClosed, http.StateHijacked:
+		s.open.Add(-1)
+	default:
+	}
 }
 
 // admitRequest registers a request in live. It returns false if the server is closed.

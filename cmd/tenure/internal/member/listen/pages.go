@@ -14,8 +14,8 @@ import (
 )
 
 // maxConnections limits the open connections. Each uses a file descriptor, and the process has a
-// limited number.
-const maxConnections = 256
+// limited number. Those beyond web.KeptConnections end with their request, so a new client always gets its turn.
+const maxConnections = web.KeptConnections + 64
 
 // The answers of /v1/elections and /v1/elections/NAME/history.
 type (
