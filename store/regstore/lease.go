@@ -28,6 +28,9 @@ func (s raw) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) 
 	// The pulse comes first: a late write of it must not save a lease that has ended.
 	value := nextPulse()
 	version, err := s.swapPulse(ctx, l.ID, "", []byte(value))
+	if errors.Is(err, ErrRefused) { // the ID is new, so a proxy or the server has repeated this write
+		return store.Lease{}, fmt.Errorf("%w: the reply to the first write of a lease was lost", store.ErrUnavailable)
+	}
 	if err == nil {
 		err = s.change(ctx, func(b *book) (*book, error) {
 			b = b.clone()

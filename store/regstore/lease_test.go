@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -54,5 +55,26 @@ func TestARenewalThatIsOvertakenDoesNotWaitForItsRefusal(t *testing.T) {
 			time.Sleep(900 * time.Millisecond) // the next one begins before this one has ended
 		}
 		renewals.Wait()
+	})
+}
+
+// repeating sends each write twice and returns the second answer, as a proxy does that has lost the first.
+type repeating struct{ regstore.Registers }
+
+func (r repeating) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if _, err := r.Registers.Swap(ctx, name, old, value); err != nil {
+		return "", err
+	}
+	return r.Registers.Swap(ctx, name, old, value)
+}
+
+func TestARefusalOfANewLeaseIsAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := regstore.New(repeating{regstore.NewMemory()}, regstore.Options{Name: "repeating"})
+		defer s.Close()
+		if _, err := s.Grant(t.Context(), time.Minute); !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("got %v, want an error after which a member tries again", err)
+		}
 	})
 }

@@ -110,10 +110,10 @@ func (c *client) do(ctx context.Context, q request) (answer, error) {
 			again, uncertain = attempt == 1 && broken(err), true
 			err = noAnswer(err)
 		case a.status < http.StatusMultipleChoices, a.status == http.StatusNotModified:
+		case a.status >= http.StatusInternalServerError && a.status != http.StatusNotImplemented:
+			again, uncertain = true, true // also after SlowDown, which a gateway may say when its back end has written
 		case a.throttled(), a.status == http.StatusConflict, a.is("RequestTimeout"):
 			again = true
-		case a.status >= http.StatusInternalServerError && a.status != http.StatusNotImplemented:
-			again, uncertain = true, true
 		case a.is("RequestTimeTooSkewed"):
 			again = c.followClock(a)
 		case a.badKeys():

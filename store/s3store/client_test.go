@@ -56,6 +56,8 @@ func TestALostSuccessIsNoRefusal(t *testing.T) {
 	for name, lose := range map[string]func(http.ResponseWriter){
 		"the connection breaks": func(http.ResponseWriter) { panic(http.ErrAbortHandler) },
 		"status 500":            func(w http.ResponseWriter) { refuse(w, http.StatusInternalServerError, "InternalError") },
+		"status 503":            func(w http.ResponseWriter) { refuse(w, http.StatusServiceUnavailable, "SlowDown") },
+		"status 504":            func(w http.ResponseWriter) { refuse(w, http.StatusGatewayTimeout, "RequestTimeout") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, harm := harmed(t)
