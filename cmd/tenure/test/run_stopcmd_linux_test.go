@@ -124,7 +124,7 @@ func TestStopCommandRunsAtTheStart(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
 		w.write("go", "")
-		p := w.once(daemonClient, "-q").expect(0)
+		p := w.once(daemonClient).expect(0)
 		p.printed(&p.stderr, "has left the daemon")
 		w.tool("flock", "-n", "held", "true").begin().expect(1)
 		w.write("broken", "")

@@ -91,9 +91,14 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 			j.Stdout = io.MultiWriter(tail, j.Stdout)
 		}
 	}
-	ended := e.Process.Attend(&j.Command, j.Work(e.Info, e.Warn))
+	work := j.Work(e.Info, e.Warn)
+	work.Completed = func(exit guard.Exit) bool { return exit.ShellCode() == 0 && ctx.Err() == nil }
+	ended := e.Process.Attend(&j.Command, work)
 	exit, err := e.execute(ctx, j, r)
 	ended(exit)
+	if exit.Daemon != 0 && j.Stop.Line == "" && !exit.Leftovers { // a run has one note
+		r.Note("it has left a daemon")
+	}
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", once.ErrUnable, err)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -44,7 +45,8 @@ type Process struct {
 	ctx     context.Context // ends with the first signal
 	unwatch func() bool
 
-	unstopped unstopped.Reporter
+	unstopped      unstopped.Reporter
+	warnedOfHidden atomic.Bool
 }
 
 // Start takes over the signals of this process, and returns a context that ends when one of them stops it. Unless it returns an error,

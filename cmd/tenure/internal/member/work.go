@@ -26,6 +26,9 @@ type Work struct {
 	Info, Warn func(event, format string, args ...any)
 	OnStopping func() // if not nil, is called when the stop command has begun, or a process has survived its kill
 	OnCleared  func() // if not nil, StopLeftovers calls it when no leftover of this work can run any more
+	// Completed is set for a job, and reports whether its run has succeeded by itself. No host repeats such a run, so a process that it
+	// leaves has no rival, and is worth no warning: cron would mail that for every run.
+	Completed func(guard.Exit) bool
 }
 
 // StoreURL returns the URL of the store, also before it is open.
@@ -49,13 +52,30 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 		}
 	}
 	c.Progress = make(chan guard.Progress, 1)
-	done, failed := make(chan struct{}), false
+	if w.Stop.Line == "" {
+		c.Hidden = make(chan int, 1)
+	}
+	hidden, done, failed := c.Hidden, make(chan struct{}), false
 	var watching sync.WaitGroup
+	if w.Completed == nil {
+		watching.Go(func() {
+			select {
+			case pid := <-hidden:
+				p.warnOfHidden(w, pid)
+			case <-done:
+			}
+		})
+	}
 	watching.Go(func() { failed = p.watchProgress(w, c.Progress, done) })
 	return func(exit guard.Exit) {
 		close(done)
 		watching.Wait()
-		log := w.Info
+		log, logLeft := w.Info, w.Warn
+		if w.Completed != nil && w.Completed(exit) {
+			logLeft = w.Info
+		} else if len(hidden) > 0 {
+			p.warnOfHidden(w, <-hidden)
+		}
 		if failed {
 			p.SetUnstopped(w.Election, "")
 			log = w.Warn // a log with the failure must also have its end
@@ -68,10 +88,18 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 		case failed && c.Stop == nil:
 			log("unstopped", "all processes of the command have ended")
 		case exit.Daemon != 0 && w.Stop.Line == "":
-			w.Warn("warning", "the command has left the daemon %d, which goes on; keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
+			logLeft("warning", "the command has left the daemon %d, which goes on; keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
 		case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
 			w.Warn("warning", "a signal has ended only the client %s; its work may go on, because there is no --stop-cmd", w.Stop.Client(c.Args...))
 		}
+	}
+}
+
+// warnOfHidden warns only once, because the cause lies in the host, and every shard and every term would meet it.
+func (p *Process) warnOfHidden(w Work, pid int) {
+	if !p.warnedOfHidden.Swap(true) {
+		w.Warn("warning", "/proc does not show the children of process %d, as with hidepid, ProtectProc= or gVisor, so one in another session "+
+			"can go on beside the next leader; let tenure see all processes, or add a --stop-cmd, or --stop-cmd none", pid)
 	}
 }
 

@@ -33,7 +33,7 @@
 // On Linux, the same holds for all descendants of CMD: in other groups, as under GNU timeout, and in other sessions, as under su. Before
 // a signal that may end their parents, the guard walks the tree, and notes their sessions and groups. SIGTERM reaches them when the main
 // process has ended. Before SIGKILL, the guard suspends the tree, so that no process can leave it. A daemon that has already left its
-// parent and its session stays.
+// parent and its session stays. So does a process in another session whose parent /proc hides; see [Command.Hidden].
 //
 // CMD gets the parent's stdin, stdout and stderr, and any other descriptor that the parent itself
 // was started with, except 3 and 4. It starts with default signal dispositions and no blocked

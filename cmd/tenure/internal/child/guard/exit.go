@@ -79,6 +79,8 @@ type Command struct {
 	Stop *StopCommand
 	// Progress, if not nil, holds the latest news about the command's end. It must have room for one value.
 	Progress chan Progress
+	// Hidden, if not nil, gets a process of the command whose children the guard cannot see. It must have room for one value.
+	Hidden chan int
 }
 
 // Credential is a user with its groups. Only root can run a command as another user.

@@ -34,6 +34,7 @@ type group struct {
 
 	lineage    lineage // the guard's children in it belong to this command
 	claimed    bool    // see supervisor.claim
+	hidden     bool    // see supervisor.walk
 	surveyed   lineage // see supervisor.survey
 	nextSurvey int64   // boot time
 }

@@ -39,10 +39,24 @@ func (s *supervisor) roots(g *group) []int {
 	return g.lineage.among(s.index)
 }
 
+// walk returns the processes of g. Once for each command, it reports a process below which it cannot look.
+func (s *supervisor) walk(g *group) []descendant {
+	all := descendantsOf(s.roots(g))
+	if g.lineage == nil || g.hidden || g.ended {
+		return all
+	}
+	// The main process is missing from all if /proc lists no children at all.
+	if pid := firstHidden(append([]descendant{{pid: g.pgid}}, all...)); pid != 0 {
+		g.hidden = true
+		s.report(report{Op: opSurveyed, ID: g.id, Lineage: g.surveyed, Hidden: pid})
+	}
+	return all
+}
+
 // claim makes all present descendants end with g. It must precede a signal that may kill their parents.
 func (s *supervisor) claim(g *group) {
 	g.claimed = true
-	if g.lineage.claim(descendantsOf(s.roots(g))) {
+	if g.lineage.claim(s.walk(g)) {
 		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
 	}
 }
@@ -54,7 +68,7 @@ func (s *supervisor) survey(g *group) {
 	if began < g.nextSurvey {
 		return
 	}
-	seen := lineageOf(descendantsOf(s.roots(g)))
+	seen := lineageOf(s.walk(g))
 	if !maps.Equal(seen, g.surveyed) {
 		g.surveyed = seen
 		s.report(report{Op: opSurveyed, ID: g.id, Lineage: seen})

@@ -36,6 +36,21 @@ func childrenOf(pid int) (children []int) {
 	return children
 }
 
+// firstHidden returns a process whose children childrenOf cannot list, or 0. With the mount option hidepid, /proc hides the processes of
+// other users, and those with a setgid bit or a file capability. Some kernels and sandboxes list no children at all.
+func firstHidden(all []descendant) int {
+	for _, d := range all {
+		pid := strconv.Itoa(d.pid)
+		if procIsOurs() && unix.Access(filepath.Join("/proc", pid, "task", pid, "children"), unix.F_OK) == nil {
+			continue
+		}
+		if _, exists := lookUp(d.pid); exists { // otherwise it has just ended
+			return d.pid
+		}
+	}
+	return 0
+}
+
 // noProcess is the result of statOf for a number that no process has.
 const noProcess = "-"
 

@@ -6,6 +6,7 @@ package guard
 
 func indexChildren(int) childIndex          { return nil }
 func descendantsOf([]int) []descendant      { return nil }
+func firstHidden([]descendant) int          { return 0 }
 func lineageOf([]descendant) lineage        { return nil }
 func groupsOf([]int, int) []int             { return nil }
 func (lineage) among(childIndex) []int      { return nil }

@@ -102,6 +102,12 @@ func (p *Pool) note(r report) bool {
 		maps.Copy(pr.lineage, r.Lineage)
 	case opSurveyed:
 		pr.surveyed = r.Lineage
+		if r.Hidden != 0 {
+			select {
+			case pr.command.Hidden <- r.Hidden:
+			default: // the channel is nil
+			}
+		}
 	case opStopping:
 		pr.stopping, pr.killing, pr.exit.Killed = true, true, r.Killed
 		pr.tell(Progress{})

@@ -152,6 +152,7 @@ type report struct {
 	Busy     bool   `json:"busy,omitempty"`     // failed: see ErrBusy
 
 	Lineage  lineage    `json:"lineage,omitempty"` // claimed, surveyed
+	Hidden   int        `json:"hidden,omitempty"`  // surveyed: see Command.Hidden
 	Progress Progress   `json:"progress,omitzero"` // progress
 	Daemon   int        `json:"daemon,omitempty"`  // gone
 	Stop     StopResult `json:"stop,omitempty"`    // gone
