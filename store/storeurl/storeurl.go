@@ -120,12 +120,14 @@ func hasFormat(url string) bool {
 	return strings.Contains("&"+query, "&"+urlparams.Format+"=")
 }
 
+var errUnknownScheme = errors.New("unknown scheme")
+
 func spell(text string, drivers []Driver) (d Driver, spelled string, err error) {
 	scheme, rest, _ := strings.Cut(Clean(text), ":")
 	scheme = strings.ToLower(scheme)
 	i := slices.IndexFunc(drivers, func(d Driver) bool { return slices.Contains(d.Schemes, scheme) })
 	if i < 0 {
-		return Driver{}, "", fmt.Errorf("unknown scheme: want %s", forms(drivers))
+		return Driver{}, "", fmt.Errorf("%w: want %s", errUnknownScheme, forms(drivers))
 	}
 	d, spelled = drivers[i], scheme+":"+rest
 	if slices.Contains(fullStores, d.Schemes[0]) && hasFormat(rest) {
@@ -155,11 +157,11 @@ func (o Options) resolveFormer(ctx context.Context, d Driver, text, spelled stri
 		case err != nil:
 			return "", err
 		case there:
-			return "", fmt.Errorf("can mean %q or, in earlier releases, %q, and both hold elections: name the one that you mean", spelled, former)
+			return "", fmt.Errorf("can mean %q or, in earlier releases, %q, and both hold elections: name the one that you mean", Redacted(spelled), Redacted(former))
 		}
 	}
 	if o.Notify != nil {
-		o.Notify(fmt.Sprintf("using store %q for %q, because earlier releases keep its elections there; please write it that way", former, Redacted(text)))
+		o.Notify(fmt.Sprintf("using store %q for %q, because earlier releases keep its elections there; please write it that way", Redacted(former), Redacted(text)))
 	}
 	return former, nil
 }

@@ -55,20 +55,20 @@ func TestFromEnv(t *testing.T) {
 func TestRedacted(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"postgres://u@h/d":                       "postgres://u@h/d",
-		"sqlite:/a:b@c":                          "sqlite:/a:b@c",
-		"postgres://u:se@cr/et@h/d":              "postgres://u:xxxxx@h/d",
-		"u:secret@h/d":                           "u:xxxxx@h/d",
-		"tls://secret@h":                         "tls://xxxxx@h",
-		"nats://secret@h":                        "nats://xxxxx@h",
-		"redis://h/?a=1&sentinel_password=s@t&b": "redis://h/?a=1&sentinel_password=xxxxx&b",
-		"redis://[::1]:6379?password=s@t":        "redis://[::1]:6379?password=xxxxx",
-		"redis://h?ca=C:a.pem&password=s@t":      "redis://h?ca=C:a.pem&password=xxxxx",
-		"host=h password=secret dbname=d":        "host=h password=xxxxx dbname=d",
-		`password = 'a b\' ://c' host=h`:         "password = xxxxx host=h",
-		`"host=h sslpassword=a\ b"`:              `"host=h sslpassword=xxxxx`,
-		"postgres:host=h password=secret":        "postgres:host=h password=xxxxx",
-		"Host=h;Username=u;Password=secret":      "Host=h;Username=u;Password=xxxxx",
+		"postgres://u@h/d":                        "postgres://u@h/d",
+		"sqlite:/a:b@c":                           "sqlite:/a:b@c",
+		"postgres://u:se@cr/et@h/d":               "postgres://u:xxxxx@h/d",
+		"u:secret@h/d":                            "u:xxxxx@h/d",
+		"tls://secret@h":                          "tls://xxxxx@h",
+		"nats://secret@h":                         "nats://xxxxx@h",
+		"redis://h/?db=1&sentinel_password=s@t&b": "redis://h/?db=1&sentinel_password=xxxxx",
+		"redis://[::1]:6379?password=s@t":         "redis://[::1]:6379?password=xxxxx",
+		"redis://h?cert=C:a.pem&password=s@t":     "redis://h?cert=C:a.pem&password=xxxxx",
+		"host=h password=secret dbname=d":         "host=h password=xxxxx dbname=d",
+		`password = 'a b\' ://c' host=h`:          "password = xxxxx host=h",
+		`"host=h sslpassword=a\ b"`:               `"host=h sslpassword=xxxxx"`,
+		"postgres:host=h password=secret":         "postgres:host=h password=xxxxx",
+		"Host=h;Username=u;Password=secret":       "Host=h;Username=u;Password=xxxxx",
 	} {
 		if got := storeurl.Redacted(text); got != want {
 			t.Errorf("%q is shown as %q, want %q", text, got, want)

@@ -1,10 +1,11 @@
 package storeurl
 
 import (
+	"errors"
 	"strings"
 	"unicode"
 
-	"github.com/tenure-go/tenure/store/internal/redact"
+	"github.com/tenure-go/tenure/internal/redact"
 )
 
 // Clean removes what files and shells leave around a value: white space, a byte-order mark, and the quotes of an env file.
@@ -20,13 +21,17 @@ func Clean(text string) string {
 	}
 }
 
-// Redacted returns a URL, or a list of settings, without any password. It also works for a text that cannot be opened.
-func Redacted(url string) string { return redact.URL(url) }
+// Redacted returns a URL, or a list of settings, without any password or token. It also works for a text that cannot be opened. It hides
+// each part that it does not understand, such as the value of an unknown parameter, so two stores may have the same result.
+func Redacted(url string) string {
+	clean := Clean(url)
+	return strings.Replace(url, clean, redact.URL(clean), 1)
+}
 
 // withoutPasswords hides the pieces of a URL's passwords in an error.
 func withoutPasswords(err error, url string) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, errUnknownScheme) { // its text has nothing of the URL
+		return err
 	}
 	if text := redact.Pieces(err.Error(), Clean(url)); text != err.Error() {
 		return &rewordedError{text, []error{err}}

@@ -34,6 +34,10 @@ const refusedEnv = "TENURE_TEST_REFUSED"
 // noRulesEnv makes verify skip its rules, which may break on a busy machine, and measure at once.
 const noRulesEnv = "TENURE_TEST_NO_RULES"
 
+// argumentsEnv names a file, to which each child of a command under test appends its arguments if it is this program. It may end too
+// soon for a look at /proc.
+const argumentsEnv = "TENURE_TEST_ARGUMENTS"
+
 var (
 	roundsFlag = flag.Int("rounds", 3, "rounds of each fault in the campaign")
 	workerPath string
@@ -64,6 +68,10 @@ func TestMain(m *testing.M) {
 // actAsCommand is main with one more kind of store, "broken:". Such a store exists only in this
 // process, so the process itself checks it at the end.
 func actAsCommand() {
+	if file, err := os.OpenFile(os.Getenv(argumentsEnv), os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		fmt.Fprintln(file, os.Args[1:])
+		_ = file.Close() // the test notices a missing line
+	}
 	stores.Drivers = append(stores.Drivers, storeurl.Driver{Schemes: []string{"broken"}, Open: openBroken})
 	if d, err := time.ParseDuration(os.Getenv(refusedEnv)); err == nil {
 		member.RefusalLimit = d

@@ -142,7 +142,7 @@ func TestBadEtcdStores(t *testing.T) {
 		name, url string
 		says      []string
 	}{
-		{"no slashes", "etcd:localhost", []string{`"etcd:localhost"`, "want etcd://HOST"}},
+		{"no slashes", "etcd:localhost", []string{`"etcd:xxxxx"`, "want etcd://HOST"}}, // it could be USER:PASSWORD
 		{"no host", "etcd:///prefix", []string{"host 1 of 1 is missing", "variable is not set", "want etcd://HOST"}},
 		{"an empty host", "etcd://a,,b", []string{"host 2 of 3 is missing", "variable is not set"}},
 		{"a bad port", "etcd://a:port", []string{"endpoint 1 of 1: not an endpoint"}},

@@ -50,9 +50,9 @@ func Perform(ctx context.Context, root *cobra.Command, args []string) int {
 		code, err = exit.Code, exit.Err
 	}
 	if _, usage := errors.AsType[*cli.UsageError](err); usage {
-		root.PrintErrln("tenure:", err)
+		root.PrintErrln("tenure:", cli.WithoutSecrets(err.Error(), args))
 	} else if err != nil {
-		root.PrintErrln("tenure:", cli.OneLine(failover.WithEnd(err).Error()))
+		root.PrintErrln("tenure:", cli.OneLine(cli.WithoutSecrets(failover.WithEnd(err).Error(), args)))
 	}
 	return code
 }

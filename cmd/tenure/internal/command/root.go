@@ -24,13 +24,14 @@ func NewRoot() *cobra.Command {
 	var c cli.Flags
 	var showVersion bool
 	root := &cobra.Command{
-		Use:           "tenure",
-		Short:         "Leader election for programs",
-		Long:          rootHelp,
-		Example:       rootExample,
-		SilenceErrors: true,
-		SilenceUsage:  true,
-		Args:          cobra.ArbitraryArgs, // or cobra reports an unknown command itself
+		Use:               "tenure",
+		Short:             "Leader election for programs",
+		Long:              rootHelp,
+		Example:           rootExample,
+		SilenceErrors:     true,
+		SilenceUsage:      true,
+		Args:              cobra.ArbitraryArgs, // or cobra reports an unknown command itself
+		PersistentPreRunE: cli.RefuseLogins,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if showVersion && len(args) == 0 {
 				return diagnose.PrintVersion(&c, cmd)
@@ -40,6 +41,7 @@ func NewRoot() *cobra.Command {
 	}
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version of this program")
 	root.PersistentFlags().Var(&c.Store, "store", "store, see \"tenure stores\" (default $TENURE_STORE, else a private file)")
+	cli.AllowLogin(root.PersistentFlags(), "store")
 	root.PersistentFlags().BoolVar(&c.JSON, "json", false, "print JSON, one value a line")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return cli.Usage(cmd, "%w", err)

@@ -74,6 +74,7 @@ func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	}
 	if set.Candidate {
 		flags.StringVar(&f.Endpoint, "endpoint", "", "address that others see while this member leads")
+		cli.AllowLogin(flags, "endpoint") // its purpose is to be public
 		flags.IntVar(&f.Priority, "priority", 0, "candidates with a higher priority lead first")
 	}
 	if set.Listen {

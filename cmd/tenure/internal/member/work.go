@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/store/storeurl"
+	"github.com/tenure-go/tenure/internal/redact"
 )
 
 // repeatWarning is how often the log repeats that work has not stopped.
@@ -39,7 +39,7 @@ func (p *Process) StoreURL() string {
 
 // WorkName returns the guard.StopCommand.Work of an election.
 func (p *Process) WorkName(election string) string {
-	return storeurl.Redacted(stores.WithoutTuning(p.StoreURL())) + "\n" + election
+	return redact.Identity(stores.WithoutTuning(p.StoreURL())) + "\n" + election
 }
 
 // Attend gives c the stop command of w, and reports for as long as the work does not stop. Call ended when c has ended or has failed

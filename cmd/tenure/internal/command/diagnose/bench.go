@@ -86,7 +86,7 @@ type benchmark struct {
 func (f *benchFlags) bench(cmd *cobra.Command) error {
 	b := benchmark{members: f.members}
 	err := f.run(cmd, "bench", benchRequests, func(ctx context.Context, t *trial) error {
-		b.store, b.kind, b.ttl = t.url, t.caps.Name, t.ttl
+		b.store, b.kind, b.ttl = storeurl.Redacted(t.url), t.caps.Name, t.ttl
 		plan := measure.Plan{Open: t.space.Open, Members: f.members, TTL: t.ttl}
 		var err error
 		if f.handOvers > 0 {
@@ -137,7 +137,7 @@ func (b *benchmark) json() BenchmarkJSON {
 
 func (b *benchmark) text(width int) string {
 	var s strings.Builder
-	fmt.Fprintf(&s, "%s store %s, %d members, TTL %v\n", b.kind, cli.Plain(storeurl.Redacted(b.store)), b.members, b.ttl)
+	fmt.Fprintf(&s, "%s store %s, %d members, TTL %v\n", b.kind, cli.Plain(b.store), b.members, b.ttl)
 	s.WriteString("The members are of this process, each with a connection of its own; a leader that is killed is another process.\n\n")
 	all := []measured{
 		{"hand-over: function returned to next called", b.handOvers},

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
 	"github.com/tenure-go/tenure/store/storetest"
+	"github.com/tenure-go/tenure/store/storeurl"
 )
 
 const verifyHelp = `Tests whether a store keeps the guarantees that elections need, and recommends a --ttl for it.
@@ -95,7 +96,7 @@ func (f *verifyFlags) verify(cmd *cobra.Command) error {
 	var v verification
 	began := time.Now()
 	err := f.run(cmd, "verify", VerifyRequests, func(ctx context.Context, t *trial) error {
-		v.store, v.kind, v.prefix, v.ttl = t.url, t.caps.Name, t.space.Prefix(), t.ttl
+		v.store, v.kind, v.prefix, v.ttl = storeurl.Redacted(t.url), t.caps.Name, t.space.Prefix(), t.ttl
 		v.warning, v.powerLoss, v.risks = t.warning, t.caps.PowerLoss, t.risks()
 		err := f.try(ctx, t, &v)
 		v.requests, v.handles = t.space.Requests()

@@ -13,7 +13,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
-	"github.com/tenure-go/tenure/store/storeurl"
 )
 
 // JSON forms of a verification. Measured times are in seconds.
@@ -117,7 +116,7 @@ func (v *verification) text() string {
 	var s strings.Builder
 	put := func(format string, args ...any) { fmt.Fprintf(&s, format, args...) }
 	put("%s store %s: %d requests through %d short-lived connections in %v; the test data was removed\n\n",
-		v.kind, cli.Plain(storeurl.Redacted(v.store)), v.requests, v.handles, v.took.Round(100*time.Millisecond))
+		v.kind, cli.Plain(v.store), v.requests, v.handles, v.took.Round(100*time.Millisecond))
 	v.putRisks(&s)
 	v.putHolding(&s)
 	for _, r := range v.named(rules.Broken) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -125,7 +126,8 @@ func startVictim(ctx context.Context, t *trial, election string) (*victim, error
 		return nil, err
 	}
 	v := &victim{ttl: t.ttl, leads: make(chan struct{}), ended: make(chan struct{})}
-	v.cmd = exec.Command(self, victimName, "--store", t.url, "--prefix", t.space.Prefix(), "--election", election, "--ttl", t.ttl.String())
+	v.cmd = exec.Command(self, victimName, "--prefix", t.space.Prefix(), "--election", election, "--ttl", t.ttl.String())
+	v.cmd.Env = append(os.Environ(), stores.StoreEnv+"="+t.url) // other users can see arguments
 	v.cmd.Stderr = &v.stderr
 	stdout, err := v.cmd.StdoutPipe()
 	if err != nil {

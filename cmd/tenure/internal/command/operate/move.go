@@ -64,6 +64,7 @@ func NewMove(c *cli.Flags) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.from, "from", "", "the old store (default: that of --store)")
 	flags.StringVar(&f.to, "to", "", "the new store")
+	cli.AllowLogin(flags, "from", "to")
 	flags.BoolVar(&f.now, "now", false, "do not wait until a member uses the new store")
 	flags.DurationVar(&f.timeout, "timeout", 0, "give up after this time (default: never)")
 	return cmd

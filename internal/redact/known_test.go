@@ -3,10 +3,9 @@ package redact_test
 import (
 	"testing"
 
-	"github.com/tenure-go/tenure/store/internal/redact"
+	"github.com/tenure-go/tenure/internal/redact"
 )
 
-// The tests of package storeurl cover URL and Pieces.
 func TestMessage(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
