@@ -152,7 +152,7 @@ func (l *lane) strike(count int) {
 		}
 		o.ended = time.Now()
 		l.outages = append(l.outages, o)
-		l.t.Logf("%s: %v", o.began.UTC().Format(time.TimeOnly), o)
+		l.t.Logf("%s, %s: %v", l.t.Name(), o.began.UTC().Format(time.TimeOnly), o)
 	}
 	last := time.Now()
 	sleepUntil(ctx, last.Add(settling))

@@ -60,7 +60,7 @@ func (h *host) start() {
 	// The shell stays as process 1, because the kernel gives that process no signal for which it has no handler.
 	cmd := testenv.Command("sh", "-ec", `mount -t proc proc /proc; hostname "$0"; sh -c "exec $1"; exit`, h.name, h.line)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS, Unshareflags: syscall.CLONE_NEWNS, Setsid: true}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = h.dir, &h.out, &h.out
+	cmd.Dir, cmd.Stdout, cmd.Stderr = h.dir, h, h
 	cmd.Env = slices.Concat([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + h.dir, "TZ=UTC"}, h.env)
 	h.init = testenv.Run(h.t, cmd)
 }
@@ -104,6 +104,10 @@ func (h *host) kill() {
 	h.init.Kill()
 }
 
-func (h *host) note(what string) {
-	_, _ = fmt.Fprintf(&h.out, "--- %s: the host %s\n", time.Now().UTC().Format("15:04:05.000"), what) // Output never fails
+func (h *host) note(what string) { _, _ = fmt.Fprintln(h, "--- the host", what) } // Write never fails
+
+// Write logs output with its time.
+func (h *host) Write(text []byte) (int, error) {
+	_, err := fmt.Fprintf(&h.out, "%s %s", time.Now().UTC().Format(clock), text)
+	return len(text), err
 }

@@ -68,8 +68,9 @@ func newLedger(t *testing.T, work func(context.Context, run)) *ledger {
 	return l
 }
 
+const clock = "15:04:05.000"
+
 func (r run) String() string {
-	const clock = "15:04:05.000"
 	return fmt.Sprintf("%s for %s on %s: %s to %s, finished: %t",
 		r.job, r.due.Format(time.TimeOnly), r.host, r.began.UTC().Format(clock), r.ended.UTC().Format(clock), r.finished)
 }

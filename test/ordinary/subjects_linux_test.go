@@ -83,7 +83,7 @@ func gunicorn(t *testing.T, r *release, jobs []job, program string) service {
 	for _, j := range jobs {
 		fmt.Fprintf(&wsgi, "%s = partial(work, %[1]q)\n", j.name)
 	}
-	wsgi.WriteString(program + "def app(environ, start_response): ...\nprint('ready', flush=True)\n")
+	wsgi.WriteString(program + "def app(environ, start_response): ...\nprint('scheduler is ready', flush=True)\n")
 	return service{
 		files: map[string]string{
 			"job.py":           readFile(t, "testdata/job.py"),
@@ -91,7 +91,7 @@ func gunicorn(t *testing.T, r *release, jobs []job, program string) service {
 			"gunicorn.conf.py": r.recipe(t, "frameworks.md", "\n## gunicorn\n", "python"),
 		},
 		line:  "python3 -m gunicorn --bind 127.0.0.1:0 wsgi:app",
-		ready: "ready\n",
+		ready: "scheduler is ready",
 	}
 }
 
@@ -112,12 +112,12 @@ func node(t *testing.T, r *release, jobs []job, program string) service {
 		fmt.Fprintf(&server, "const %s = (term) => work(%[1]q, term);\n", j.name)
 	}
 	server.WriteString(forEachJob(t, program, "cron.schedule(", jobs, func(j job) []string { return []string{"* * * * * *", j.cron()} }))
-	server.WriteString("console.log('ready');\n")
+	server.WriteString("console.log('scheduler is ready');\n")
 	return service{
 		files: map[string]string{"job.mjs": readFile(t, "testdata/job.mjs"), "server.mjs": server.String()},
 		links: map[string]string{"node_modules": r.modules},
 		line:  "node server.mjs",
-		ready: "ready\n",
+		ready: "scheduler is ready",
 	}
 }
 
