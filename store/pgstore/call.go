@@ -51,6 +51,7 @@ func (s *Store) callAfter(ctx context.Context, before []statement, read func(pgx
 	defer context.AfterFunc(s.ctx, cancel)()
 	end, answered := s.silence.BeginAttempt(bounded), true
 	defer func() { end(answered) }()
+	defer s.leaveIfStalled(bounded)()
 	defer s.await(bounded)()
 	if s.tables.absent.Load() {
 		if exist, _, err := s.ensure(bounded); err != nil || !exist {

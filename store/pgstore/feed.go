@@ -151,6 +151,8 @@ func (s *Store) receive(f *feedLoop) error {
 			return f.ctx.Err()
 		case ahead:
 			return errAhead
+		case standingOf(conn.PgConn()).behind(s.pools.hosts.standing().timeline):
+			return errReplaced
 		case err == nil && n.Channel == conn.PgConn().CustomData()[probeKey]:
 			if interval, err = checkInterval, subscribe(f.ctx, conn, channel(s.schema)); err == nil {
 				err = s.catchUp(f)

@@ -33,8 +33,26 @@ func severalHosts(conf *pgconn.Config) bool {
 // hosts remembers which of several hosts works. pgx tries one after the other, so a silent host would delay every connection.
 type hosts struct {
 	mu    sync.Mutex
-	best  host
+	at    choice
 	works bool // the latest login has succeeded, and no connection has fallen silent since
+
+	conf    *pgconn.Config // of the latest login that has succeeded, for advance; never changed
+	looking bool           // advance runs
+	looked  time.Time      // when it last ended
+	moves   int            // counts its successes
+}
+
+// choice is a host that has accepted a login.
+type choice struct {
+	host
+	standing
+}
+
+// standing describes the server of the latest login. It is zero with one host.
+func (h *hosts) standing() standing {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.at.standing
 }
 
 // doubt makes the next login search for a host.
@@ -50,22 +68,29 @@ func (h *hosts) order(ctx context.Context, conf *pgconn.Config) error {
 		return nil
 	}
 	h.mu.Lock()
-	best, works := h.best, h.works
+	best, works, moves := h.at, h.works, h.moves
 	h.works = false // pgx has no hook for a login that fails
 	h.mu.Unlock()
+	noteStanding(conf, best.timeline)
 	if !works {
 		var err error
-		if best, err = search(ctx, conf, best); err != nil {
+		if best, err = search(ctx, conf, best.host, best.timeline); err != nil {
 			return err
 		}
 	}
-	first, others := split(conf, best)
+	first, others := split(conf, best.host)
 	setServers(conf, append(first, others...))
-	after := conf.AfterConnect
+	after, used := conf.AfterConnect, conf.Copy()
 	conf.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		h.mu.Lock()
-		h.best, h.works = best, true
+		overtaken := h.moves != moves && standingOf(conn).behind(h.at.timeline)
+		if !overtaken {
+			h.at, h.works, h.conf = choice{best.host, standingOf(conn)}, true, used
+		}
 		h.mu.Unlock()
+		if overtaken {
+			return errReplaced
+		}
 		if after == nil {
 			return nil
 		}
@@ -91,13 +116,13 @@ func setServers(conf *pgconn.Config, all []*pgconn.FallbackConfig) {
 }
 
 // search returns the first host that accepts a login. It begins with best, and tries the next host when the one before has
-// failed or takes long.
-func search(ctx context.Context, conf *pgconn.Config, best host) (host, error) {
-	var all []host
+// failed or takes long. If a server is stalled or has less than this timeline, the other hosts get hostTimeout to show a higher one.
+func search(ctx context.Context, conf *pgconn.Config, best host, timeline uint64) (choice, error) {
+	var all []choice
 	first, others := split(conf, best)
 	for _, s := range append(first, others...) {
-		if !slices.Contains(all, hostOf(s)) {
-			all = append(all, hostOf(s))
+		if c := (choice{host: hostOf(s)}); !slices.Contains(all, c) {
+			all = append(all, c)
 		}
 	}
 	var logins sync.WaitGroup
@@ -107,37 +132,48 @@ func search(ctx context.Context, conf *pgconn.Config, best host) (host, error) {
 	errs, ended := make([]error, len(all)), make(chan int, len(all))
 	next := time.NewTimer(0)
 	defer next.Stop()
-	for begun, failed := 0, 0; failed < len(all); {
+	var found *choice
+	var enough <-chan time.Time
+	for begun, answers := 0, 0; answers < len(all); {
 		select {
 		case <-next.C:
 			if i := begun; i < len(all) {
 				logins.Go(func() {
-					errs[i] = tryHost(ctx, conf, all[i])
+					all[i].standing, errs[i] = tryHost(ctx, conf, all[i].host)
 					ended <- i
 				})
 				begun++
 				next.Reset(stagger)
 			}
 		case i := <-ended:
-			if errs[i] == nil {
-				return all[i], nil
+			if errs[i] == nil && (found == nil || all[i].timeline > found.timeline) {
+				found, enough = &all[i], time.After(hostTimeout)
 			}
-			failed++
+			if found != nil && !found.stalled && !found.behind(timeline) {
+				return *found, nil
+			}
+			answers++
 			next.Reset(0)
+		case <-enough:
+			return *found, nil
 		}
 	}
-	return host{}, errors.Join(errs...)
+	if found == nil {
+		return choice{}, errors.Join(errs...)
+	}
+	return *found, nil
 }
 
 // tryHost logs in and out. The pool cannot take over a connection.
-func tryHost(ctx context.Context, conf *pgconn.Config, h host) error {
+func tryHost(ctx context.Context, conf *pgconn.Config, h host) (standing, error) {
 	conf = conf.Copy()
 	its, _ := split(conf, h)
 	setServers(conf, its)
 	conf.AfterConnect = nil
 	conn, err := pgconn.ConnectConfig(ctx, conf)
-	if err == nil {
-		_ = conn.Close(ctx) // nothing was written
+	if err != nil {
+		return standing{}, err
 	}
-	return err
+	defer func() { _ = conn.Close(ctx) }() // nothing was written
+	return standingOf(conn), nil
 }

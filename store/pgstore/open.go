@@ -173,7 +173,10 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		s.settings.Start(first, s.checkReplication)
 	}
 	if err != nil {
+		s.mu.Lock() // prevents a new goroutine
 		s.close(err)
+		s.mu.Unlock()
+		s.running.Wait()
 		s.pools.close()
 		return nil, err
 	}

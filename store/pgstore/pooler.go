@@ -77,15 +77,23 @@ func notePoolers(conf *pgxpool.Config, primary bool) {
 
 // inspect asks in one round trip what a new connection leads to.
 func inspect(ctx context.Context, conn *pgconn.PgConn) (proxied, readOnly bool, err error) {
-	results, err := conn.Exec(ctx, "SELECT pg_backend_pid(), current_setting('transaction_read_only')").ReadAll()
+	row, err := onlyRow(ctx, conn, 2, "SELECT pg_backend_pid(), current_setting('transaction_read_only')")
 	if err != nil {
 		return false, false, err
 	}
-	if len(results) != 1 || len(results[0].Rows) != 1 || len(results[0].Rows[0]) != 2 {
-		return false, false, errors.New("the server does not answer as PostgreSQL does")
-	}
-	row := results[0].Rows[0]
 	return string(row[0]) != strconv.FormatUint(uint64(conn.PID()), 10), string(row[1]) == "on", nil
+}
+
+// onlyRow returns the row of a statement that runs during a login.
+func onlyRow(ctx context.Context, conn *pgconn.PgConn, columns int, sql string) ([][]byte, error) {
+	results, err := conn.Exec(ctx, sql).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	if len(results) != 1 || len(results[0].Rows) != 1 || len(results[0].Rows[0]) != columns {
+		return nil, errors.New("the server does not answer as PostgreSQL does")
+	}
+	return results[0].Rows[0], nil
 }
 
 // prepares reports whether a statement needs something that an earlier request has left in the session.

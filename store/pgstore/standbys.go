@@ -25,8 +25,8 @@ const (
 	recountPause = 100 * time.Millisecond
 
 	// Any user sees these columns. Only logical replication connects to a database.
-	standbysSQL = `SELECT current_setting('synchronous_standby_names'),
-		(SELECT count(*) FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid) WHERE a.datid IS NULL AND r.application_name <> 'pg_basebackup'),
+	connectedSQL = `(SELECT count(*) FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid) WHERE a.datid IS NULL AND r.application_name <> 'pg_basebackup')`
+	standbysSQL  = `SELECT current_setting('synchronous_standby_names'), ` + connectedSQL + `,
 		(SELECT value FROM "tenure".entries WHERE substr(key, 1, 1000) = $1 AND key = $1)`
 )
 

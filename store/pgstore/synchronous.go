@@ -46,6 +46,9 @@ func waitWasCancelled(conn *pgx.Conn) bool {
 const synchronousHint = "postgres: the server replicates synchronously, but synchronous=on is not set, so jobs and free elections wait for their TTL " +
 	"after a failover: add synchronous=on to the URL of all members if only a synchronous standby is ever promoted, or else synchronous=off"
 
+// waitsForStandbys reads a value of synchronous_commit.
+func waitsForStandbys(commit string) bool { return commit != "off" && commit != "local" }
+
 // checkReplication compares the server's settings with Options.Synchronous.
 func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
 	var standbys, commit, lack string
@@ -55,7 +58,7 @@ func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err er
 		return v, err
 	case standbys == "":
 		lack = "synchronous_standby_names is empty"
-	case commit == "off" || commit == "local":
+	case !waitsForStandbys(commit):
 		lack = "synchronous_commit is " + commit
 	case !s.synchronous:
 		v.Warning = synchronousHint

@@ -1,0 +1,133 @@
+//go:build unix
+
+package pgstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/store"
+)
+
+// portOf returns the port of the server that answers the calls of a store.
+func portOf(t *testing.T, st *Store) (port int) {
+	t.Helper()
+	testenv.Eventually(t, "the store answers", func() bool { return st.call(t.Context(), firstRow(&port), "SELECT inet_server_port()") == nil })
+	return port
+}
+
+// distantPair is pair with a standby whose logins take longer than stagger.
+func distantPair(t *testing.T) (primary, standby *pgtest.Server, url string) {
+	t.Helper()
+	primary, standby, url = pair(t)
+	way := testenv.ProxyTo(t, standby.Addr())
+	way.Delay(stagger / 5)
+	return primary, standby, strings.Replace(url, standby.Addr(), way.Addr, 1)
+}
+
+// The old primary answers logins and reads, and sooner than the new one. Its writes wait for the standby.
+func TestMembersLeaveASynchronousPrimaryThatWasReplaced(t *testing.T) {
+	t.Parallel()
+	primary, standby, url := distantPair(t)
+	synchronize(t, primary)
+	handles := map[string]*Store{"synchronous=on": open(t, url, Options{Synchronous: true}), "a plain URL": open(t, url, Options{Schema: "plain"})}
+	var members []*tenure.Member
+	terms := map[string]*tenure.Leadership{}
+	for name, st := range handles {
+		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", TTL: time.Hour, Heartbeat: time.Second})
+		testenv.Check(t, err)
+		defer m.Close()
+		members = append(members, m)
+		terms[name], err = m.Campaign(t.Context(), "x", tenure.CampaignOptions{})
+		testenv.Check(t, err)
+	}
+	testenv.Check(t, standby.Promote(t.Context()))
+
+	for name, st := range handles {
+		testenv.Eventually(t, "the member with "+name+" has left", func() bool { return portOf(t, st) == standby.Port })
+		testenv.Eventually(t, "the term with "+name+" commits", func() bool {
+			_, err := terms[name].Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
+			return err == nil || !terms[name].Held()
+		})
+		if !terms[name].Held() {
+			t.Errorf("the term with %s has ended: %v", name, terms[name].Cause())
+		}
+		if st.pools.retire(); portOf(t, st) != standby.Port {
+			t.Errorf("the member with %s has returned to the old primary", name)
+		}
+	}
+	for _, opts := range []Options{{Synchronous: true}, {ReadOnly: true}} {
+		if portOf(t, open(t, url, opts)) != standby.Port {
+			t.Errorf("a new process with %+v uses the old primary", opts)
+		}
+	}
+	for _, m := range members {
+		testenv.Check(t, m.Close())
+	}
+	standby.Kill()
+	for name, st := range handles {
+		for range 3 {
+			if err := st.call(t.Context(), nothing, "SELECT"); !errors.Is(err, store.ErrUnavailable) {
+				t.Errorf("without the new primary, a call with %s returns %v", name, err)
+			}
+		}
+	}
+}
+
+// A proxy keeps the connection of the standby open, so only the writes that hang show the fault.
+func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
+	t.Parallel()
+	primary, standby, url := distantPair(t)
+	link := testenv.ProxyTo(t, primary.Addr())
+	_, port, _ := strings.Cut(link.Addr, ":")
+	set(t, standby, fmt.Sprintf("primary_conninfo = 'host=127.0.0.1 port=%s user=%s password=%s application_name=far'", port, pgtest.User, pgtest.Password))
+	standby.Kill()
+	testenv.Check(t, standby.Run(t.Context()))
+	set(t, primary, "wal_sender_timeout = 0")
+	set(t, primary, "synchronous_standby_names = 'far'")
+	testenv.Eventually(t, "replication is synchronous", func() bool {
+		return exec1(t, primary.URL("postgres"), "SELECT sync_state FROM pg_stat_replication WHERE application_name = 'far'") == "sync"
+	})
+	st := open(t, url, Options{Synchronous: true})
+	lease, err := st.Grant(t.Context(), time.Hour)
+	testenv.Check(t, err)
+	l, err := st.List(t.Context(), store.Keys("a"))
+	testenv.Check(t, err)
+	seen := make(chan struct{})
+	go func() {
+		for t.Context().Err() == nil {
+			for ch := range st.Watch(t.Context(), "a", l.Revision) {
+				if len(ch.Events) > 0 {
+					close(seen)
+					return
+				}
+			}
+		}
+	}()
+	testenv.Eventually(t, "the store listens", func() bool {
+		return exec1(t, primary.URL("postgres"), "SELECT count(*)::text FROM pg_stat_activity WHERE query LIKE 'LISTEN%'") == "1"
+	})
+	link.Silence()
+	testenv.Check(t, standby.Promote(t.Context()))
+
+	testenv.Eventually(t, "a renewal succeeds", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		_, err := st.Renew(ctx, lease.ID)
+		return err == nil
+	})
+	_, err = open(t, standby.URL("postgres"), Options{Synchronous: true}).Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
+	testenv.Check(t, err)
+	select {
+	case <-seen:
+	case <-time.After(testenv.Patience):
+		t.Error("the watch has stayed with the old primary")
+	}
+}
