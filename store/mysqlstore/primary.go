@@ -76,16 +76,8 @@ func withSurveyTime(ctx context.Context) (context.Context, context.CancelFunc) {
 // choosePrimary makes the pool begin at the first host that could be the primary. It fails if two servers could: members that name
 // them in another order would elect a second leader. It ignores a host that fails or is slow.
 func (r *registers) choosePrimary(ctx context.Context) error {
-	ctx, cancel := withSurveyTime(ctx)
-	defer cancel()
-	servers := make([]string, len(r.pool.hosts))
-	var asking sync.WaitGroup
-	for i := range servers {
-		asking.Go(func() { servers[i] = r.primaryAt(ctx, int64(i)) })
-	}
-	asking.Wait()
 	var primary string
-	for i, server := range servers {
+	for i, server := range r.primaries(ctx) {
 		switch {
 		case server == "", server == primary:
 		case primary == "":
@@ -97,6 +89,19 @@ func (r *registers) choosePrimary(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// primaries returns the result of primaryAt for each host.
+func (r *registers) primaries(ctx context.Context) []string {
+	ctx, cancel := withSurveyTime(ctx)
+	defer cancel()
+	servers := make([]string, len(r.pool.hosts))
+	var asking sync.WaitGroup
+	for i := range servers {
+		asking.Go(func() { servers[i] = r.primaryAt(ctx, int64(i)) })
+	}
+	asking.Wait()
+	return servers
 }
 
 // primaryAt returns the name of the server at a host, if it is writable and shows no replication.

@@ -33,7 +33,7 @@ import (
 //
 // A write takes effect only on the server that the handle has last read from. A member confirms its seat with a write, so no term
 // begins in an election that waits. The nodes of a Galera cluster count as one server. With Options.Synchronous, another server becomes
-// the writer without a failover.
+// the writer without a failover. A handle then also leaves a server whose writes hang, if another host is writable.
 //
 // # Assumptions
 //
@@ -76,6 +76,8 @@ type registers struct {
 
 	reads atomic.Int64               // counts the requests of Refresh
 	book  atomic.Pointer[sharedRead] // the last one for the book that has succeeded
+
+	stalled atomic.Pointer[conn] // of a write that has hung; see leaveStalled
 
 	mu       sync.Mutex
 	last     row       // the server and the writer of the last read
@@ -225,7 +227,11 @@ func (r *registers) swap(ctx context.Context, name string, old regstore.Version,
 	case value != nil:
 		next = regstore.Version(rand.Text())
 	}
+	r.leaveStalled(ctx)
+	var last *conn
+	defer func(began time.Time) { r.noteStall(last, time.Since(began), err) }(time.Now())
 	err = r.do(ctx, func(ctx context.Context, c *conn) error {
+		last = c
 		at := r.latest()
 		// A write that changes no row does not say why. A read does.
 		for range 3 {
