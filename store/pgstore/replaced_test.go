@@ -131,3 +131,44 @@ func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
 		t.Error("the watch has stayed with the old primary")
 	}
 }
+
+// A write that has waited in vain for the standby is visible on the old primary, and the new one gives its revision to another.
+func TestALateWitnessOfAnUnconfirmedWriteEndsNoTerm(t *testing.T) {
+	t.Parallel()
+	primary, standby, _ := pair(t)
+	synchronize(t, primary)
+	way, opts := testenv.ProxyTo(t, primary.Addr()), Options{Synchronous: true}
+	witness := open(t, strings.Replace(primary.URL("postgres"), primary.Addr(), way.Addr, 1), opts)
+	put := func(ctx context.Context, value string) error {
+		_, err := witness.Commit(ctx, store.Tx{Then: []store.Op{store.Put("a", []byte(value), store.NoLease)}})
+		return err
+	}
+	shows := func(value string) bool {
+		l, err := witness.List(t.Context(), store.Keys("a"))
+		return err == nil && string(l.Entries[0].Value) == value
+	}
+	lease, err := witness.Grant(t.Context(), time.Minute)
+	testenv.Check(t, errors.Join(err, put(t.Context(), "kept"), witness.Revoke(t.Context(), lease.ID)))
+	testenv.Check(t, standby.Promote(t.Context()))
+	unconfirmed := make(chan error, 1)
+	go func() { unconfirmed <- put(t.Context(), "lost") }()
+	testenv.Eventually(t, "the old primary shows the write", func() bool {
+		exec1(t, primary.URL("postgres"), "SELECT count(pg_cancel_backend(pid))::text FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+		return shows("lost")
+	})
+	if err := <-unconfirmed; !errors.Is(err, errUnreplicated) {
+		t.Fatalf("the write on the old primary: %v", err)
+	}
+
+	m, err := tenure.Join(t.Context(), open(t, standby.URL("postgres"), opts), tenure.Options{ID: "b", TTL: time.Minute})
+	testenv.Check(t, err)
+	defer m.Close()
+	l, err := m.Campaign(t.Context(), "x", tenure.CampaignOptions{})
+	testenv.Check(t, err)
+	way.Retarget(standby.Addr())
+	way.Break()
+	testenv.Eventually(t, "the witness reads the new primary", func() bool { return shows("kept") })
+	if _, err := l.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("b", nil, store.NoLease)}}); err != nil {
+		t.Errorf("a commit of the term: %v", err)
+	}
+}

@@ -22,7 +22,16 @@ const (
 
 // Jump returns the writes that record a failover, except for the record. before is the store's last revision before the jump.
 func Jump(before store.Revision) []store.Op {
-	return []store.Op{store.Put(FailoverKey, nil, store.NoLease), store.Put(JumpKey, strconv.AppendInt(nil, int64(before), 10), store.NoLease)}
+	return []store.Op{store.Put(FailoverKey, nil, store.NoLease), putJump(before)}
+}
+
+// JumpWithoutWait is Jump for a failover that has lost no acknowledged commit, in a store that does not wait already.
+func JumpWithoutWait(before store.Revision) []store.Op {
+	return []store.Op{store.Delete(FailoverKey), putJump(before)}
+}
+
+func putJump(before store.Revision) store.Op {
+	return store.Put(JumpKey, strconv.AppendInt(nil, int64(before), 10), store.NoLease)
 }
 
 // jump has the store's own revisions that a failover has skipped: those above From, up to To.
