@@ -28,6 +28,10 @@
 //	F10 After a loss, no term survives, so nobody clears. A handle refuses all requests until its own leases have run out: with the
 //	    new base, their seats would look like offers. Then F1 applies.
 //	F11 The result of a run passes the wait after a failover, because it begins no work. It does not pass the wait after a loss.
+//	F12 A commit that raises the store's longest TTL also prolongs or resumes the wait of the last failover, which may have lost that
+//	    TTL. It does not if the wall clock shows that the TTL and an hour have passed.
+//	F13 A loss under F6 begins no hold if the timer has outlasted every TTL that the handle remembers, and no session of the handle
+//	    has survived. Hidden holders have stopped by then, and tokens have risen.
 //
 // F2 and F7 are in internal/protocol, F9 is in internal/peer, and the handle keeps the others.
 package failover

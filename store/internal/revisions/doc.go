@@ -50,7 +50,7 @@
 //   - It puts FailoverKey and JumpKey, without a lease.
 //   - It puts the record again, if there is one. So the store refuses the commits of handles that have not seen FailoverKey.
 //
-// The key then has these states:
+// If the failover has lost no acknowledged commit, a driver may leave FailoverKey out. Otherwise the key has these states:
 //
 //	untimed   it has no lease; the old primary may still confirm writes
 //	timed     a majority has confirmed a write of the new primary; after that a handle has put the key on a lease of the longest TTL
