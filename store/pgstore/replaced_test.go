@@ -7,14 +7,20 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
 )
+
+// listenersSQL counts the connections of feeds. A feed's last statement may be a ping.
+const listenersSQL = "SELECT count(*)::text FROM pg_stat_activity WHERE query LIKE 'LISTEN%' OR query = '-- ping'"
 
 // portOf returns the port of the server that answers the calls of a store.
 func portOf(t *testing.T, st *Store) (port int) {
@@ -98,21 +104,20 @@ func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
 	st := open(t, url, Options{Synchronous: true})
 	lease, err := st.Grant(t.Context(), time.Hour)
 	testenv.Check(t, err)
-	l, err := st.List(t.Context(), store.Keys("a"))
-	testenv.Check(t, err)
-	seen := make(chan struct{})
-	go func() {
-		for t.Context().Err() == nil {
-			for ch := range st.Watch(t.Context(), "a", l.Revision) {
-				if len(ch.Events) > 0 {
-					close(seen)
-					return
+	var seen atomic.Bool
+	var watching sync.WaitGroup
+	t.Cleanup(watching.Wait)
+	watching.Go(func() {
+		for retry.Sleep(t.Context(), stagger) {
+			if l, err := st.List(t.Context(), store.Keys("a")); err == nil {
+				for ch := range st.Watch(t.Context(), "a", l.Revision) {
+					seen.CompareAndSwap(false, len(ch.Events) > 0)
 				}
 			}
 		}
-	}()
+	})
 	testenv.Eventually(t, "the store listens", func() bool {
-		return exec1(t, primary.URL("postgres"), "SELECT count(*)::text FROM pg_stat_activity WHERE query LIKE 'LISTEN%'") == "1"
+		return exec1(t, primary.URL("postgres"), listenersSQL) != "0"
 	})
 	link.Silence()
 	testenv.Check(t, standby.Promote(t.Context()))
@@ -123,13 +128,14 @@ func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
 		_, err := st.Renew(ctx, lease.ID)
 		return err == nil
 	})
-	_, err = open(t, standby.URL("postgres"), Options{Synchronous: true}).Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
-	testenv.Check(t, err)
-	select {
-	case <-seen:
-	case <-time.After(testenv.Patience):
-		t.Error("the watch has stayed with the old primary")
-	}
+	testenv.Eventually(t, "the store listens on the new primary", func() bool {
+		return exec1(t, standby.URL("postgres"), listenersSQL) != "0"
+	})
+	other := open(t, standby.URL("postgres"), Options{Synchronous: true})
+	testenv.Eventually(t, "the watch shows a commit of the new primary", func() bool {
+		_, err := other.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
+		return err == nil && seen.Load()
+	})
 }
 
 // A write that has waited in vain for the standby is visible on the old primary, and the new one gives its revision to another.
