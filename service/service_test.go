@@ -159,11 +159,11 @@ func TestHealthzFailsUntilTheReplicaHasReachedItsStore(t *testing.T) {
 		mend := st.Inject(faultstore.Fault{Kind: faultstore.Partition})
 		svc := named(st, "a")
 		stop := start(t, svc, idle)
-		time.Sleep(time.Hour)
+		time.Sleep(time.Hour) // virtual time: the verdict must last
 		expect(t, svc.Handler(), "/healthz", 503, "has not joined")
 		expect(t, svc.Handler(), "/livez", 200, "true")
 		mend()
-		time.Sleep(time.Minute)
+		time.Sleep(time.Minute) // virtual time, longer than any pause between two attempts
 		expect(t, svc.Handler(), "/healthz", 200, "true")
 
 		again := named(st, "a") // it waits for the ID, so it has reached the store
