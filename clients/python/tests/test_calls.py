@@ -94,45 +94,6 @@ class OnceTest(Case):
             """)
         self.assertEqual(output, "again\ndone\n")
 
-    def test_a_program_that_stops_waits_until_the_store_has_the_result(self) -> None:
-        output = self.python("""
-            import sqlite3
-            stop, free = threading.Event(), threading.Event()
-            def work(term):
-                path = os.environ["TENURE_STORE"].removeprefix("sqlite:")
-                db = sqlite3.connect(path, timeout=60, check_same_thread=False)
-                db.execute("BEGIN IMMEDIATE")
-                threading.Timer(1, lambda: (free.set(), db.close())).start()
-                stop.set()
-                raise KeyError("broken")
-            try:
-                tenure.once("job", "@yearly", work, stop=stop, ttl=600)
-            except KeyError:
-                print(free.is_set(), tenure.once("job", "@yearly", work, retry="never").state)
-            """)
-        self.assertEqual(output, "True failed\n")
-
-    def test_a_slow_agent_is_killed_unless_it_has_got_a_result(self) -> None:
-        output = self.python("""
-            from tenure import _agent
-            _agent._KILL_WAIT = -1
-            def stop_frozen_agent():
-                [process] = _agent._processes
-                process.child.send_signal(signal.SIGSTOP)
-                process.stop()
-                _agent.reap()
-                process.child.send_signal(signal.SIGCONT)
-                print(process.child.wait())
-                _agent._shared.clear()
-                _agent.reap()
-            with tenure.lead("job", timeout=0):
-                pass
-            stop_frozen_agent()
-            tenure.once("job", "@yearly", lambda term: None)
-            stop_frozen_agent()
-            """)
-        self.assertEqual(output, "-9\n0\n")
-
 
 class ElectionTest(Case):
     def test_handles_share_an_agent_and_know_the_leader(self) -> None:

@@ -140,20 +140,22 @@ func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, str
 }
 
 // awaitExit returns the result of an agent with --stdio. After the end of its input and of all terms, it gives the store
-// only a short time (A11), because the client may be waiting for the exit.
+// only a short time (A11), because the client may be waiting for the exit. For the result of a job it waits until a further TERM or
+// INT comes, because another host would repeat the run.
 func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error) error {
 	select {
 	case err := <-result:
 		return err
 	case <-inputEnded:
 	}
+	signalled := a.program.signalled.Load()
 	for steps := 0; steps < exitSteps; steps++ { // in steps, so that a stall of this process does not use up the time
 		select {
 		case err := <-result:
 			return err
 		case <-time.After(exitTimeout / exitSteps):
 		}
-		if a.anyClient(func(c *client) bool { return len(c.terms) > 0 }) {
+		if a.anyClient(func(c *client) bool { return len(c.terms) > 0 }) || a.awaitsRecord() && a.program.signalled.Load() == signalled {
 			steps = -1
 		}
 	}

@@ -53,6 +53,7 @@ type client struct {
 	told    *told    // limits its trouble lines
 	terms   map[termID]*term
 	silent  bool
+	records bool     // the last try of its job has ended, so the call ends when the store has the result
 	owesBye bool     // a close now means that the client has died
 	saidBye bool     // or its program was told to stop before the close
 	failure *failure // why the last line has been queued
@@ -185,6 +186,7 @@ func (c *client) handle(r checked) *failure {
 		if t := c.terms[id]; t != nil {
 			r.Complete = r.Complete && !r.Lost && t.promised
 			t.report, r.Lost = &r.Request, r.Lost || c.over() // an error line has told the client to stop
+			c.records = c.first.Op == "once" && r.Complete && (r.Error == "" || c.first.Retries == nil || *c.first.Retries == 0)
 			if c.first.Op == "lead" && (r.Error != "" || t.shard == "") && !t.stopping && !c.over() {
 				t.resign()
 			}
@@ -318,6 +320,9 @@ func (a *agent) allClients() (all []*client) {
 func (a *agent) anyClient(f func(*client) bool) bool {
 	return slices.ContainsFunc(a.allClients(), func(c *client) bool { return c.is(f) })
 }
+
+// awaitsRecord reports whether the store has yet to get the result of a job.
+func (a *agent) awaitsRecord() bool { return a.anyClient(func(c *client) bool { return c.records }) }
 
 // is calls f with c.mu held.
 func (c *client) is(f func(*client) bool) bool {

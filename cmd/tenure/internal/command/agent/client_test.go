@@ -86,6 +86,25 @@ func TestAnIDIsFreeAfterAClose(t *testing.T) {
 	})
 }
 
+func TestTheExitWaitsForTheRecordOfAJobUntilASignal(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, ended := w.agent(), make(chan struct{})
+		p := a.request(patient)
+		p.begin()
+		defer takeStore(a)()
+		p.complete()
+		p.close()
+		a.program.signalled.Store(new(time.Now())) // it has stopped the program
+		close(ended)
+		began := time.Now()
+		time.AfterFunc(time.Minute, func() { a.program.signalled.Store(new(time.Now())) })
+		testenv.Check(w.T, a.awaitExit(ended, nil))
+		if after := time.Since(began); after < time.Minute || after > time.Minute+exitTimeout {
+			w.Errorf("the exit came after %v, and the signal after a minute", after)
+		}
+	})
+}
+
 func TestTheExitWaitsForTermsButNotForTheStore(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, ended := w.agent(), make(chan struct{})

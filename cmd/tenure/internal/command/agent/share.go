@@ -9,6 +9,8 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // share serves the other connections of the client's process, until ctx ends and their terms are over.
@@ -26,6 +28,11 @@ func (c *client) share(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() {
 		if errors.Is(context.Cause(ctx), errClosed) {
 			awaitClose(serving, func() bool { return !c.anyClient(func(other *client) bool { return !other.over() }) })
+			for c.awaitsRecord() { // A11
+				if !retry.Sleep(c.serving, exitTimeout/exitSteps) {
+					break
+				}
+			}
 		}
 		stop(errShutdown)
 	})()
