@@ -51,8 +51,9 @@ shards: etcd nats consul kube versitygw released #: groups of shards: random sch
 	$(gotest) -count=1 -v -timeout 60m -run '^TestShardCampaign$$' ./test/faults -strikes 440
 
 .PHONY: outlast
-outlast: servers #: a leader keeps its term through 110 s without its store: every store, frozen, cut off, silent and restarted
+outlast: servers #: a leader keeps its term through 110 s without its store, and a job runs once: every store, frozen, cut off, silent and restarted
 	$(gotest) -count=1 -v -timeout 20m -run '^TestALeaderOutlastsAnOutage$$' ./test/faults -outlast
+	$(gotest) -count=1 -v -timeout 20m -run '^TestAJobRunsOnceThroughAnOutage$$' ./test/faults -outlast
 
 # So many: make peers STRIKES=100
 STRIKES ?= 200

@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	outlastFlag    = flag.Bool("outlast", false, "run TestALeaderOutlastsAnOutage, which needs an idle machine")
+	outlastFlag    = flag.Bool("outlast", false, "run the tests of long outages, which need an idle machine")
 	outlastControl = flag.Bool("outlast.control", false, "leave the heartbeat at its default, so that every leader loses its term")
 )
 
@@ -122,7 +122,12 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 		t.Skip(`"make outlast" runs this test`)
 	}
 	const ttl, length = 120 * time.Second, 110 * time.Second
-	// A leader has little time at the end of an outage. So all servers start before the first one, and the outages end one by one.
+	eachOutage(t, ttl/120, func(t *testing.T, o storeOutage, s *storeenv.Store) error { return o.outlast(t, s, ttl, length) })
+}
+
+// eachOutage runs a subtest for each outage of each store. A leader has little time at the end of an outage. So all servers start before
+// the first subtest, and the subtests begin a step apart.
+func eachOutage(t *testing.T, step time.Duration, test func(*testing.T, storeOutage, *storeenv.Store) error) {
 	var cells sync.WaitGroup
 	defer cells.Wait()
 	var servers sync.WaitGroup
@@ -148,8 +153,8 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 					st := s.start(t, needs)
 					started()
 					servers.Wait()
-					time.Sleep(time.Duration(turns.Add(1)) * ttl / 120) // its turn
-					testenv.Check(t, o.outlast(t, st, ttl, length))
+					time.Sleep(time.Duration(turns.Add(1)) * step) // its turn
+					testenv.Check(t, test(t, o, st))
 				})
 			})
 		}
