@@ -89,7 +89,7 @@ deploy      := $(gotest) -count=1 -v -timeout 60m -run '^TestDeployments' ./test
 repeater    := 27be66d
 
 .PHONY: deployments
-deployments: build $(call commands,$(repeater)) #: gunicorn and NestJS restart with SIGTERM to all processes; no time runs twice or never
+deployments: build $(call commands,$(repeater)) #: gunicorn, NestJS, node-cron and APScheduler restart with SIGTERM to all processes; no time runs twice or never
 	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && tools/packages/clients build v0.0.0 "$$packages" tenure && \
 	TENURE_BIN=$(CURDIR)/tenure $(deploy) -packages "$$packages"
 	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && export TENURE_BIN=$(CURDIR)/$(call commands,$(repeater)) && \
@@ -119,7 +119,7 @@ restarts: build $(last-release) #: restarts and promotions of PostgreSQL under j
 	$(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -beside $(CURDIR)/$(last-release) -outages $(RESTARTS) -seed $(SEED)
 
 .PHONY: recipes
-recipes: build #: the guide's installs, and its recipes for Next.js, Celery, pytest and vitest; needs Celery with Redis, and pytest
+recipes: build #: the guide's installs, and its recipes for frameworks, pytest and vitest; needs Celery with Redis, Django with psycopg2, and pytest
 	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && \
 	for kind in wheel npm; do tools/packages/clients $$kind $$(tools/packages/version) "$$packages" tenure || exit; done && \
 	$(gotest) -count=1 -v -timeout 60m -run '^TestRecipe' ./test/languages -packages "$$packages" -recipes

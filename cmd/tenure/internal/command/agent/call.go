@@ -45,7 +45,6 @@ type jobCall struct {
 	*client
 	log           memberlog.Log
 	round, margin time.Duration
-	retries       int
 	present       context.Context // ends when the client leaves
 	doing         context.Context // of once.Do
 	end           context.CancelCauseFunc
@@ -160,7 +159,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error
 		round = min(round, joblease.Heartbeat)
 		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, round)
 	}
-	j.round, j.margin, j.retries = round, opts.Member.Margin, opts.Retries
+	j.round, j.margin = round, opts.Member.Margin
 
 	j.doing, j.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer j.running.Wait()
@@ -314,9 +313,8 @@ func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error)
 	case t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil:
 		return cutOff(left, left)
 	}
-	finished := control.Complete || t.report != nil && !t.report.Lost && !t.stopping && t.promised
 	wanted := j.present
-	if finished && (t.failure() == nil || j.retries == 0) { // no try follows, so the call ends when the store has the result
+	if j.is(func(c *client) bool { return c.records }) {
 		wanted = j.serving
 	}
 	j.running.Go(func() {
@@ -330,7 +328,7 @@ func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error)
 	if t.stopping && run.Term.Cause() != nil {
 		<-ctx.Done() // at once
 	}
-	if !finished {
+	if !control.Complete && (t.report == nil || t.report.Lost || t.stopping || !t.promised) {
 		return fmt.Errorf("%w: the client has not finished the job", once.ErrLost)
 	}
 	return t.failure()
