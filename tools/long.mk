@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate mutants model campaigns jobs shards outlast peers soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	ordinary restarts deployments recipes interop lowest adoption etcdlines benchmarks-short deb hosts
+	ordinary restarts restarts-mixed deployments recipes interop lowest adoption etcdlines benchmarks-short deb hosts
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -112,11 +112,16 @@ endif
 # So many, and other ones: make restarts RESTARTS=5 SEED=7
 RESTARTS     ?= 30
 SEED         ?= 1
+restarts     := $(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -outages $(RESTARTS) -seed $(SEED)
 last-release := $(call commands,$(lastword $(releases)))
 
 .PHONY: restarts
-restarts: build $(last-release) #: restarts and promotions of PostgreSQL under jobs, also beside the last release; no finished run is repeated; needs root
-	$(ordinary) -run '^TestRestartsAndPromotions$$' -tenure $(CURDIR)/tenure -beside $(CURDIR)/$(last-release) -outages $(RESTARTS) -seed $(SEED)
+restarts: build #: restarts and promotions of PostgreSQL under jobs; no finished run is repeated, and none overlap; needs root
+	$(restarts)
+
+.PHONY: restarts-mixed
+restarts-mixed: build $(last-release) #: the same, with members of the last release in each fleet
+	$(restarts) -beside $(CURDIR)/$(last-release)
 
 .PHONY: recipes
 recipes: build #: the guide's installs, and its recipes for frameworks, pytest and vitest; needs Celery with Redis, Django with psycopg2, and pytest

@@ -17,17 +17,20 @@ import (
 
 var (
 	outageCount = flag.Int("outages", 30, "the `number` of restarts and promotions in the campaign")
-	earlier     = flag.String("beside", "", "repeat the campaign with fleets in which one or two replicas run this earlier `command`")
+	earlier     = flag.String("beside", "", "one or two replicas of each fleet of the campaign run this earlier `command`")
 )
 
 const (
 	outagesOfLane = 5
-	shortest      = 5 * time.Second // of the outages, and of the pauses between them
+	mostOutages   = 8 * outagesOfLane // more lanes would starve each other on two cores
+	shortest      = 5 * time.Second   // of the outages, and of the pauses between them
 	longestOutage = 60 * time.Second
 	longestPause  = 45 * time.Second
 
 	// outlasted is the longest outage that must kill no run.
 	outlasted = 20 * time.Second
+	// starved is the time for an answer beyond which a database counts as short of processor time.
+	starved = time.Second
 	// settling is the time after the last outage. It covers the wait after a promotion, and the wait before a run counts as lost.
 	settling = 60 * time.Second
 )
@@ -65,34 +68,28 @@ type lane struct {
 	hosts   []*host
 	old     []string // the hosts that run the earlier command
 	outages []outage
+	runs    []run         // at the end, before the test kills the hosts
+	slowest time.Duration // of the database's answers
 }
 
 // The seed gives the outages, the pauses and the lengths of the runs. Real processes decide the rest.
 func TestRestartsAndPromotions(t *testing.T) {
 	needHosts(t, "restarts")
-	if *outageCount < 1 || *outageCount > 20*outagesOfLane {
-		t.Fatalf("invalid -outages %d: give 1 to %d, and another -seed for more", *outageCount, 20*outagesOfLane)
+	if *outageCount < 1 || *outageCount > mostOutages {
+		t.Fatalf("invalid -outages %d: give 1 to %d, and another -seed for more", *outageCount, mostOutages)
 	}
-	var running sync.WaitGroup
-	running.Go(func() { t.Run("new", func(t *testing.T) { campaign(t, false) }) })
-	if *earlier != "" {
-		running.Go(func() { t.Run("mixed", func(t *testing.T) { campaign(t, true) }) })
-	}
-	running.Wait()
-}
-
-func campaign(t *testing.T, mixed bool) {
 	var running sync.WaitGroup
 	var adding sync.Mutex
-	sum := totals{mixed: mixed}
+	var sum totals
 	for done, seed := 0, seeds.First(); done < *outageCount; done, seed = done+outagesOfLane, seed+1 {
 		running.Go(func() {
 			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-				l := newLane(t, seed, mixed)
-				l.strike(min(outagesOfLane, *outageCount-done))
+				l := runLane(t, seed, min(outagesOfLane, *outageCount-done))
 				adding.Lock()
 				defer adding.Unlock()
-				l.check(&sum)
+				for _, fault := range l.check(&sum) {
+					t.Error(fault)
+				}
 			})
 		})
 	}
@@ -100,7 +97,25 @@ func campaign(t *testing.T, mixed bool) {
 	t.Log("\n" + sum.String())
 }
 
-func newLane(t *testing.T, seed uint64, mixed bool) *lane {
+// runLane repeats a lane whose faults a busy machine can explain: for the members, a database that gets no processor time is away too.
+func runLane(t *testing.T, seed uint64, outages int) (l *lane) {
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+		if !t.Run("attempt", func(t *testing.T) { // its end stops the fleet
+			l = newLane(t, seed)
+			l.strike(outages)
+		}) {
+			t.FailNow()
+		}
+		var own totals
+		if faults := l.check(&own); len(faults) > 0 && own.overlapped == 0 && l.slowest > starved {
+			return testenv.Latef("the database needed %v to answer a connection\n%s", l.slowest, strings.Join(faults, "\n"))
+		}
+		return nil
+	}))
+	return l
+}
+
+func newLane(t *testing.T, seed uint64) *lane {
 	l := &lane{t: t, seed: seed, db: newDatabase(t, true)}
 	l.ledger = newLedger(t, l.work)
 	var jobs []job
@@ -109,7 +124,7 @@ func newLane(t *testing.T, seed uint64, mixed bool) *lane {
 	}
 	for i := range uint64(replicas) {
 		name, r := fmt.Sprint("host", i), &release{command: *command}
-		if mixed && i <= seed%2 {
+		if *earlier != "" && i <= seed%2 {
 			name, r.command = fmt.Sprint("old", i), *earlier
 			l.old = append(l.old, name)
 		}
@@ -140,6 +155,7 @@ func (l *lane) strike(count int) {
 	testenv.Eventually(l.t, "a long job runs", func() bool {
 		return slices.ContainsFunc(l.ledger.runs(), func(r run) bool { return strings.HasPrefix(r.job, "long") })
 	})
+	slowest := l.db.timeAnswers()
 	for range count {
 		next := time.Now().Add(between(chance, shortest, longestPause))
 		l.db.mend()
@@ -152,7 +168,7 @@ func (l *lane) strike(count int) {
 		}
 		o.ended = time.Now()
 		l.outages = append(l.outages, o)
-		l.t.Logf("%s, %s: %v", l.t.Name(), o.began.UTC().Format(time.TimeOnly), o)
+		l.t.Logf("seed %d, %s: %v", l.seed, o.began.UTC().Format(time.TimeOnly), o)
 	}
 	last := time.Now()
 	sleepUntil(ctx, last.Add(settling))
@@ -165,9 +181,13 @@ func (l *lane) strike(count int) {
 	for _, h := range l.hosts {
 		h.checkAlive()
 	}
+	l.runs, l.slowest = l.ledger.runs(), slowest()
 }
 
 func (o outage) String() string {
+	if o.began.IsZero() {
+		return "no outage"
+	}
 	kind := "restart"
 	if o.promotion {
 		kind = "promotion"
@@ -185,9 +205,11 @@ func (l *lane) latest(moment time.Time) (found outage) {
 	return found
 }
 
-// check adds the lane to the totals. Members of an earlier release may kill and repeat runs, as they did before. No runs may overlap.
-func (l *lane) check(sum *totals) {
-	runs := l.ledger.runs()
+// check adds the lane to the totals, and returns its faults. Members of an earlier release may kill and repeat runs, as they did before.
+// No runs may overlap.
+func (l *lane) check(sum *totals) (faults []string) {
+	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
+	runs := l.runs
 	got := tallyOf(runs)
 	sum.runs += len(runs)
 	sum.finished += got.finished
@@ -196,7 +218,7 @@ func (l *lane) check(sum *totals) {
 	}
 	for _, r := range got.overlapped {
 		sum.overlapped++
-		l.t.Errorf("this run began beside another one of its job: %v", r)
+		fault("this run began beside another one of its job: %v", r)
 	}
 	for _, r := range got.repeated {
 		if slices.Contains(l.old, r.first.host) || slices.Contains(l.old, r.again.host) {
@@ -204,7 +226,7 @@ func (l *lane) check(sum *totals) {
 			continue
 		}
 		sum.repeated++
-		l.t.Errorf("a finished run was repeated after %v:\n%v\n%v", l.latest(r.again.began), r.first, r.again)
+		fault("a finished run was repeated after %v:\n%v\n%v", l.latest(r.again.began), r.first, r.again)
 	}
 	for _, r := range got.killed {
 		switch o := l.latest(r.ended); {
@@ -214,14 +236,13 @@ func (l *lane) check(sum *totals) {
 			sum.killedLate++
 		default:
 			sum.killedEarly++
-			l.t.Errorf("a run was killed by %v: %v", o, r)
+			fault("a run was killed by %v: %v", o, r)
 		}
 	}
+	return faults
 }
 
 type totals struct {
-	mixed bool
-
 	restarts, promotions, brief          int
 	runs, finished, met, endedInOutage   int
 	repeated, repeatedWithOld            int
@@ -259,7 +280,7 @@ func (s *totals) String() string {
 	line(s.killedEarly, fmt.Sprint("were killed by an outage of up to ", outlasted))
 	line(s.killedLate, "were killed by a longer one")
 	line(s.overlapped, "overlapped")
-	if s.mixed {
+	if *earlier != "" {
 		line(s.repeatedWithOld, "more finished and were repeated, with one of the two runs on an old member")
 		line(s.killedOnOld, "more were killed on old members")
 	}

@@ -3,8 +3,11 @@ package ordinary
 import (
 	"context"
 	"fmt"
+	"io"
+	"net"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -77,6 +80,38 @@ func (d *database) mend() {
 		testenv.Check(d.t, d.standby.Follow(d.t.Context(), d.primary))
 	}
 	d.awaitStandby()
+}
+
+// timeAnswers connects to both servers each second, until the test ends or slowest is called. That function returns the longest wait.
+func (d *database) timeAnswers() (slowest func() time.Duration) {
+	const askForTLS = "\x00\x00\x00\x08\x04\xd2\x16\x2f" // a new process of the server answers this with one byte
+	ctx, cancel := context.WithCancel(d.t.Context())
+	addresses := []string{d.primary.Addr(), d.standby.Addr()}
+	var longest time.Duration
+	var timing sync.WaitGroup
+	timing.Go(func() {
+		for ; ctx.Err() == nil; sleepUntil(ctx, time.Now().Add(time.Second)) {
+			for _, address := range addresses {
+				began := time.Now()
+				conn, err := net.DialTimeout("tcp", address, testenv.Patience)
+				if err != nil {
+					continue // an outage
+				}
+				// Only the time counts. A server that shuts down may close the connection instead.
+				_ = conn.SetDeadline(began.Add(testenv.Patience))
+				_, _ = io.WriteString(conn, askForTLS)
+				_, _ = conn.Read(make([]byte, 1))
+				_ = conn.Close()
+				longest = max(longest, time.Since(began))
+			}
+		}
+	})
+	d.t.Cleanup(timing.Wait)
+	return func() time.Duration {
+		cancel()
+		timing.Wait()
+		return longest
+	}
 }
 
 // sleepUntil lets the time of a scenario pass.
