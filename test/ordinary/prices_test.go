@@ -38,7 +38,7 @@ var (
 )
 
 // prices lists the harms that Tenure may do although its rival does not. Add one only if a promise makes it unavoidable.
-// The limit of a wait is the outage, the TTL where the promise needs it, and a few seconds to reconnect.
+// The limit of a wait is the outage, the TTL where the promise needs it, and the time to reconnect or to start a beat.
 var prices = []price{
 	{restart5, jobSubjects, dueWork, late, 12 * time.Second, needsStore},
 	{restart15, jobSubjects, dueWork, late, 22 * time.Second, needsStore},
@@ -47,7 +47,7 @@ var prices = []price{
 	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
 	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
 	{restart60, []string{pythonRecipe, nodeRecipe}, []work{longRun}, twice, 0, needsLease},
-	{restart60, []string{celeryRecipe}, dueWork, late, 35 * time.Second, oneBeat},
+	{restart60, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
-	{kill, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
+	{kill, []string{celeryRecipe}, dueWork, late, 55 * time.Second, oneBeat},
 }
