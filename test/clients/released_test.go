@@ -4,6 +4,7 @@ package clients
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -100,6 +101,42 @@ func TestReleasesHandOverThroughSockets(t *testing.T) {
 		}
 		if breaches, held := e.breaches(); len(breaches) > 0 || held != len(probes) {
 			t.Errorf("%d of %d clients have held a term; breaches: %q", held, len(probes), breaches)
+		}
+	})
+}
+
+// releasedEnds have one end for each word that the protocol got together with patient calls.
+var releasedEnds = map[string]end{
+	"give_up":  {kind: "job", function: "gives up", want: repeated},
+	"patient":  {kind: "job", function: "blocks", event: "silence", want: "done"},
+	"stay":     {kind: "job", function: "returns", program: "goes on", event: "TERM to all", want: "done"},
+	"complete": {kind: "job", function: "returns", event: "TERM to a shared agent", want: "done"},
+	"bye":      {kind: "job", function: "hangs", program: "exits", event: "TERM", want: repeated},
+	"stop":     {kind: "job", function: "returns", program: "cancels", event: "TERM", want: "done"},
+}
+
+// TestReleasesAgreeOnHowAJobEnds plays those ends. It needs a release with patient calls.
+func TestReleasesAgreeOnHowAJobEnds(t *testing.T) {
+	bothWays(t, func(t *testing.T, clients, command string) {
+		probes := clientProbes(t, clients)
+		clients, err := filepath.Abs(clients)
+		testenv.Check(t, err)
+		programs, err := filepath.Abs("testdata")
+		testenv.Check(t, err)
+		for runtime, line := range map[string][]string{
+			"threads": {probes["python"][0], programs + "/ends.py", "threads"},
+			"node":    {probes["node"][0], programs + "/ends.cjs", "node"},
+		} {
+			for word, e := range releasedEnds {
+				t.Run(runtime+"/"+word, func(t *testing.T) {
+					t.Parallel()
+					testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+						s := newScene(t, clients)
+						testenv.Check(t, os.WriteFile(s.dir+"/agent", fmt.Appendf(nil, `echo $$ >pid; exec '%s' agent "$@"`, command), 0o600))
+						return s.play(e, line, scale)
+					}))
+				})
+			}
 		}
 	})
 }
