@@ -48,7 +48,8 @@ const (
 func TestPromotions(t *testing.T) {
 	needPromotions(t)
 	all := releases(t)
-	released := releasedCommand(t, all[len(all)-1].commit)
+	// Today's command, the last release, and one whose members wait for the store's longest TTL.
+	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit), releasedCommand(t, peersAndRetries)}
 	var mu sync.Mutex
 	counts := map[string]map[string]int{}
 	t.Cleanup(func() { reportPromotions(t, counts) })
@@ -60,7 +61,7 @@ func TestPromotions(t *testing.T) {
 				t.Parallel()
 				p := newPromotion(t, r, lag, i, "")
 				if members == "mixed" {
-					p.release = func() string { return []string{"", released}[p.chance.IntN(2)] }
+					p.release = func() string { return mixed[p.chance.IntN(len(mixed))] }
 				}
 				testenv.Check(t, p.play())
 				t.Log(p.counts)

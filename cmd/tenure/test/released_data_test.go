@@ -32,6 +32,12 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 				t.Parallel()
 				r.opens(t, kind)
 			})
+			if r.has(failoverMarks) && slices.Contains(storesThatFailOver, kind) {
+				t.Run(r.commit+"/"+failoverData+"/"+string(kind), func(t *testing.T) {
+					t.Parallel()
+					r.continuesFailover(t, kind)
+				})
+			}
 		}
 	}
 }
@@ -53,10 +59,17 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(peersAndRetries) {
 		w.expectOldPeers(st)
 	}
+	if r.has(unstoppedAndMissed) {
+		w.expectUnstopped(true)
+		w.expectOldMissed(st)
+	}
 	if t.Failed() {
 		return
 	}
 	w.joinsOldNodes()
+	if r.has(secondFormat) && isSmall(kind) {
+		w.expectFormat2()
+	}
 	// Each format has been read and written by now. For the rest, CI takes a full store and a small one.
 	if kind != storeenv.SQLite && kind != storeenv.NATS && !testenv.FullBreadth() {
 		return
@@ -80,6 +93,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	}
 	if r.has(shardHealth) {
 		w.continuesOldTroubles(st)
+	}
+	if r.has(unstoppedAndMissed) {
+		w.expectUnstopped(false)
 	}
 }
 
@@ -122,7 +138,7 @@ func (w *world) expectOldValues(st store.Store) {
 }
 
 // byTheClock has the fields of a job that depend on the clock of the reader.
-var byTheClock = []string{"next", "late", "missed"}
+var byTheClock = []string{"next", "late", "missed", "last_missed"}
 
 // differing lists the values that are missing or different now. Additional values are allowed.
 func differing(then, now any, at string) (all []string) {

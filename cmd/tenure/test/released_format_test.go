@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +21,31 @@ import (
 const onlyFormat1 = "27be66d"
 
 var smallStores = []storeenv.Kind{storeenv.NATS, storeenv.Redis, storeenv.Consul, storeenv.Kube, storeenv.MySQL, storeenv.S3}
+
+func isSmall(kind storeenv.Kind) bool { return slices.Contains(smallStores, kind) }
+
+func withFormat2(url string) string {
+	place, query, _ := strings.Cut(url, "?")
+	return strings.TrimSuffix(place+"?format=2&"+query, "&")
+}
+
+// statusInFormat1 runs the status command of a release that reads only format 1. So no code of today judges the format.
+func (w *world) statusInFormat1() *proc {
+	w.t.Helper()
+	w.binary = releasedCommand(w.t, onlyFormat1)
+	defer func() { w.binary = "" }()
+	return w.do("status")
+}
+
+func (w *world) expectFormat1() {
+	w.t.Helper()
+	w.statusInFormat1().expect(0)
+}
+
+func (w *world) expectFormat2() {
+	w.t.Helper()
+	w.statusInFormat1().expectSays("format 2", "upgrade")
+}
 
 // Each driver has warnings of its own, which must not hide this one.
 func TestEverySmallStoreSuggestsFormat2(t *testing.T) {
@@ -51,8 +77,7 @@ func TestASmallStoreChangesItsFormatAfterTheLastOldMember(t *testing.T) {
 }
 
 func (u *upgrade) changesFormat() {
-	place, query, _ := strings.Cut(u.store, "?")
-	format2 := "--store=" + strings.TrimSuffix(place+"?format=2&"+query, "&")
+	format2 := "--store=" + withFormat2(u.store)
 	job := func(release, name, script string, flags ...string) *proc {
 		args := append([]string{"once", name, "--schedule", "@yearly", "--keep-output"}, flags...)
 		return u.as(release).do(append(args, "--", "sh", "-c", script)...)

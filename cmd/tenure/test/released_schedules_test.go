@@ -20,6 +20,7 @@ const (
 	dataReport = "report" // has a changed schedule, a missed time, kept output, a timeout and a run by hand
 	dataListed = "listed" // has a schedule without a text
 	dataTask   = "task"   // belongs to a scheduler that is alive, and has not run yet
+	dataMissed = "missed" // has missed the second and third of its four days, and a host has reported that
 
 	dataScope   = "shop"
 	dataSourced = "export"  // is in the scope, and names its line in a crontab
@@ -76,7 +77,7 @@ func (w *world) fillWithSchedules() {
 	})
 }
 
-// fillWithScope starts a scheduler with a scope, and takes one of its two jobs away.
+// fillWithScope starts a scheduler with a scope, and takes one of its two jobs away. The scheduler then refuses a reload.
 func (w *world) fillWithScope() {
 	w.t.Helper()
 	st := w.openStore(w.store)
@@ -96,6 +97,32 @@ func (w *world) fillWithScope() {
 	testenv.Check(w.t, s.Set(tasks[:1]))
 	await(dataRetired, true)
 	await(dataSourced, false)
+	s.Refuse("/etc/cron.d/shop:3: ½ is no minute")
+	testenv.Eventually(w.t, "the refused reload", func() bool {
+		job, err := once.ReadJob(w.t.Context(), st, dataScope+"/"+dataSourced)
+		return err == nil && len(job.Refused) == 1
+	})
+}
+
+// fillWithMissed creates the job. Its schedule has ended, so the date adds no missed times.
+func (w *world) fillWithMissed() {
+	w.t.Helper()
+	st, ctx := w.openStore(w.store), w.t.Context()
+	for _, day := range []int{1, 4} {
+		_, err := once.Do(ctx, st, dataMissed, w.schedule("0 0 0 1-4 3 * 2026"), succeeds, hostAt("r3", dataDay(day).Add(time.Minute)))
+		testenv.Check(w.t, err)
+	}
+	if m, err := once.ClaimMissed(ctx, st, dataMissed); len(m.Times) != 2 || err != nil {
+		w.t.Fatalf("%s: the report is %+v, error %v; want two times", dataMissed, m, err)
+	}
+}
+
+// expectOldMissed checks that no missed time is reported twice.
+func (w *world) expectOldMissed(st store.Store) {
+	w.t.Helper()
+	if m, err := once.ClaimMissed(w.t.Context(), st, dataMissed); len(m.Times) > 0 || err != nil {
+		w.t.Errorf("%s: the report is %+v, error %v; want no time", dataMissed, m, err)
+	}
 }
 
 // schedules runs a scheduler until the test ends, on a host whose clock stands at the given time.

@@ -19,6 +19,9 @@ const (
 	mySQLAndS3         = "27be66d"
 	peersAndRetries    = "27be66d" // and scopes of jobs
 	shardHealth        = "27be66d" // and slots as a kind of group
+	failoverMarks      = "4a436f8" // and the TTL of each election
+	secondFormat       = "4a436f8" // of small stores
+	unstoppedAndMissed = "4a436f8" // reports of unstopped work, missed times and refused reloads
 )
 
 var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)
@@ -57,7 +60,7 @@ func (r release) stores() []storeenv.Kind {
 }
 
 // releasedCommand returns the path of the command of a release.
-func releasedCommand(t *testing.T, commit string) string {
+func releasedCommand(t testing.TB, commit string) string {
 	t.Helper()
 	binary, err := testenv.InBin("tenure-"+commit+"/tenure", "released")
 	testenv.Check(t, err)

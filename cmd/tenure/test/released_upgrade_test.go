@@ -50,6 +50,11 @@ func TestARollingUpgrade(t *testing.T) {
 					if r.has(groupsAndSchedules) {
 						fresh().sharesGroup()
 					}
+					if r.has(secondFormat) && isSmall(kind) {
+						url := storeenv.Shared(t, kind).URL
+						newUpgrade(newWorldOver(t, t.TempDir(), withFormat2(url)), binary).sharesJob("new", "old")
+						newWorldOver(t, t.TempDir(), url).expectFormat2()
+					}
 				})
 			})
 		}

@@ -49,18 +49,31 @@ func TestWriteReleased(t *testing.T) {
 	for _, kind := range allStores {
 		t.Run(string(kind), func(t *testing.T) {
 			s, format := storeenv.Own(t, kind), dumpFormats[kind]
-			w := newWorldOver(t, t.TempDir(), s.URL)
+			url := s.URL
+			if isSmall(kind) {
+				url = withFormat2(url)
+			}
+			w := newWorldOver(t, t.TempDir(), url)
 			w.fillWithMoves()
 			w.fillWithRuns()
 			w.fillWithData()
 			w.fillWithSchedules()
 			w.fillWithScope()
+			w.fillWithMissed()
 			w.fillWithRetries()
 			w.fillWithPeers()
 			w.fillWithTroubles()
+			w.fillWithUnstopped()
 			w.fillWithGroups()
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, string(kind)+".printed.json"), w.printed(), 0o644))
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, format.file), format.dump(t, s), 0o644))
+		})
+	}
+	testenv.Check(t, os.Mkdir(filepath.Join(dir, failoverData), 0o755))
+	for _, kind := range storesThatFailOver {
+		t.Run(failoverData+"/"+string(kind), func(t *testing.T) {
+			t.Parallel() // each waits for a TTL
+			writeFailover(t, kind, filepath.Join(dir, failoverData))
 		})
 	}
 }
@@ -216,6 +229,7 @@ func (w *world) printed() []byte {
 		{"shards"}, {"status", dataCounted}, {"shards", dataCounted, "--key", "customer-17"}, {"shards", dataNamed, "--key", dataTenant},
 		{"jobs", dataScope + "/" + dataSourced}, {"jobs", dataScope + "/" + dataRetired}, {"jobs", dataRetrying}, {"jobs", dataGivenUp},
 		{"status", dataPeers}, {"status", dataFailing}, {"status", dataStuck},
+		{"status", dataUnstopped}, {"jobs", dataMissed},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}
