@@ -43,7 +43,7 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		return exit, err
 	}
 	e.Info("background", j.Name, "the command for %s goes on beside later runs", r.At.Format(time.RFC3339))
-	e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) {
+	e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
 			limit := time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) })

@@ -26,7 +26,7 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 		}
 		tasks[i] = once.Task{
 			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp,
-			Retry: j.Retry.After, Retries: j.Retries, RetryDelay: j.RetryDelay, Grace: max(j.Grace, 1), // 0 would mean the flag
+			Retry: j.Retry.After, Retries: j.Retries, RetryDelay: j.RetryDelay, Grace: max(j.Finish, 1), // 0 would mean the flag
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest},
 			Work:   func(ctx context.Context, r once.Run) error { return d.work(ctx, j, r) },
 		}

@@ -5,6 +5,7 @@ package cron
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"sync"
 
@@ -43,7 +44,11 @@ func serve(ctx context.Context, f *flags, file string, table *crontab.Table, rea
 	d := &daemon{flags: f, file: file, member: tenure.NewID(), log: newLog(f), watch: watch{read: read}}
 	hangUp := make(chan os.Signal, 1)
 	ctx, p, err := member.Start(ctx, &f.Flags, member.Config{Name: self, InGroup: true, Unattended: true, Systemd: true, Reload: hangUp, OnStop: func() {
-		d.log.Info("stopping", self, "stopped by a signal; running jobs have %v or their own --grace to finish, and a second signal kills them", d.defaults.Grace)
+		limit := fmt.Sprintf("have %v or their own --grace to finish", d.defaults.Finish)
+		if d.defaults.Finish == jobopt.MaxGrace {
+			limit = "may finish, unless they have a --grace"
+		}
+		d.log.Info("stopping", self, "stopped by a signal; running jobs %s, and a second signal kills them", limit)
 	}})
 	if err == nil {
 		d.status = p.Status
@@ -84,7 +89,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 		Member: p.Options(d.member, runner.Trace(url), d.site.trace(), d.log.trace(d.member)),
 		Host:   d.ID,
 		Scope:  d.name,
-		Grace:  d.defaults.Grace,
+		Grace:  d.defaults.Finish,
 		Ended: func(name string, r once.Record, err error) {
 			d.unrecorded.remove(name, r.At)
 			d.log.ended(d.member, name, r, err)

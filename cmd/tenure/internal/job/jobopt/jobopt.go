@@ -30,7 +30,8 @@ const defaultHookTimeout = 30 * time.Second
 type Options struct {
 	Retry                       Retry
 	WaitTimeout, Timeout, Grace time.Duration
-	Retries                     int // 0 if none were given
+	Finish                      time.Duration // how long a job of a crontab may go on after a stop: a given Grace, or else MaxGrace
+	Retries                     int           // 0 if none were given
 	RetryDelay                  time.Duration
 	OnFailure, OnSuccess        string
 	OnMissed                    string
@@ -54,7 +55,7 @@ func (o *Options) Add(flags *pflag.FlagSet) {
 // defaults, so a job can start from a copy of the options of the command line.
 func (o *Options) AddShared(flags *pflag.FlagSet) {
 	if *o == (Options{}) {
-		o.Retry, o.Grace = RetryLost, DefaultGrace
+		o.Retry, o.Grace, o.Finish = RetryLost, DefaultGrace, MaxGrace
 	}
 	flags.StringVar(&o.Zone, "time-zone", o.Zone, "zone of the schedule, such as Asia/Tokyo (default CRON_TZ, or the local one)")
 	flags.Var(&o.Retry, "retry", "run CMD again: never, if lost with its host, or if failed too")
@@ -73,8 +74,11 @@ func (o *Options) AddShared(flags *pflag.FlagSet) {
 	flags.BoolVar(&o.KeepOutput, "keep-output", o.KeepOutput, "keep the last 2 KiB of a failed run's standard error in the store")
 }
 
-// Check reports invalid options, and sets the policy that --retries implies. It takes the flags that Add has defined.
+// Check reports invalid options, and sets those that --grace and --retries imply. It takes the flags that Add has defined.
 func (o *Options) Check(flags *pflag.FlagSet) error {
+	if flags.Changed("grace") {
+		o.Finish = o.Grace
+	}
 	if flags.Changed("retries") {
 		var err error
 		if o.Retry, err = o.Retry.With(o.Retries, flags.Changed("retry"), "--"); err != nil {
