@@ -200,9 +200,15 @@ func (o *offers) written(t *testing.T) {
 		ast.Inspect(parsed, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
-				f, ok := n.Fun.(*ast.SelectorExpr)
+				logs := false
+				switch f := n.Fun.(type) {
+				case *ast.SelectorExpr:
+					logs = f.Sel.Name == "Info" || f.Sel.Name == "Warn"
+				case *ast.Ident: // a variable with one of those methods
+					logs = f.Name == "log" || f.Name == "warn"
+				}
 				server := filepath.Base(filepath.Dir(file)) == "serve" // it logs with slog
-				if ok && !server && (f.Sel.Name == "Info" || f.Sel.Name == "Warn") && len(n.Args) > 1 {
+				if logs && !server && len(n.Args) > 1 {
 					said("a member with --json, on standard error", n.Args[0])
 				}
 			case *ast.TypeSpec:
