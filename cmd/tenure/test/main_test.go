@@ -69,7 +69,7 @@ func TestMain(m *testing.M) {
 // process, so the process itself checks it at the end.
 func actAsCommand() {
 	if file, err := os.OpenFile(os.Getenv(argumentsEnv), os.O_WRONLY|os.O_APPEND, 0); err == nil {
-		fmt.Fprintln(file, os.Args[1:])
+		_, _ = fmt.Fprintln(file, os.Args[1:])
 		_ = file.Close() // the test notices a missing line
 	}
 	stores.Drivers = append(stores.Drivers, storeurl.Driver{Schemes: []string{"broken"}, Open: openBroken})
