@@ -110,8 +110,8 @@ func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
 	watching.Go(func() {
 		for retry.Sleep(t.Context(), stagger) {
 			if l, err := st.List(t.Context(), store.Keys("a")); err == nil {
-				for ch := range st.Watch(t.Context(), "a", l.Revision) {
-					seen.CompareAndSwap(false, len(ch.Events) > 0)
+				for ch, err := range st.Watch(t.Context(), "a", l.Revision) {
+					seen.CompareAndSwap(false, err == nil && len(ch.Events) > 0)
 				}
 			}
 		}

@@ -63,7 +63,7 @@ func TestRecipeForCeleryBeatSendsADueTaskOnce(t *testing.T) {
 	stopped := time.Now().Truncate(time.Minute)
 	w.shell("celery -A tasks call tasks.report --queue tenure.beat.beat; celery -A tasks call tasks.mark")
 	worker.await("marked", 1)
-	time.Sleep(time.Until(stopped.Add(time.Minute)))
+	time.Sleep(time.Until(stopped.Add(time.Minute))) // a task falls due while no beat runs
 
 	w.env = append(w.env, "TERM_WHILE_SENDING=1")
 	next := w.startBeat()

@@ -57,7 +57,7 @@ func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 			w.start(line...)
 
 			testenv.Check(t, busy.Signal(syscall.SIGTERM))
-			time.Sleep(outlast)
+			time.Sleep(outlast) // no event marks a process that goes on waiting
 			if _, lives := processes(t)[held.pid]; !lives {
 				t.Fatal("the process has not waited for its job")
 			}
@@ -88,7 +88,7 @@ func TestRecipeForPM2(t *testing.T) {
 		log, _ := os.ReadFile(w.dir + "/home/pm2.log") // an empty log does not match
 		return strings.Contains(string(log), fmt.Sprintf("pid=%d msg=", held.pid))
 	})
-	time.Sleep(outlast)
+	time.Sleep(outlast) // no event marks a process that goes on waiting
 	release()
 	testenv.Eventually(t, "the reload ends", reload.HasEnded)
 	testenv.Check(t, reload.Wait())
