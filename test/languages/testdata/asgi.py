@@ -14,7 +14,9 @@ async def report(term):
 async def app(scope, receive, send):
     await receive()  # the test sends no requests, so this is the start of the lifespan
     scheduler = AsyncIOScheduler()
-    scheduler.add_job(tenure.once_async, "cron", second="*", args=["report", 1, report])
+    scheduler.add_job(
+        tenure.once_async, "cron", second="*", args=["report", 1, report], max_instances=2
+    )
     scheduler.start()
     await send({"type": "lifespan.startup.complete"})
     await receive()

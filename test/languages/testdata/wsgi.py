@@ -5,7 +5,7 @@ from job import report
 
 def start_scheduler():
     scheduler = BackgroundScheduler()
-    scheduler.add_job(tenure.once, "cron", second="*", args=["report", 1, report])
+    scheduler.add_job(tenure.once, "cron", second="*", args=["report", 1, report], max_instances=2)
     scheduler.start()
     return scheduler
 

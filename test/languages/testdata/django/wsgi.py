@@ -22,6 +22,6 @@ def run(command, schedule):
 
 def start_scheduler():
     scheduler = BackgroundScheduler()
-    scheduler.add_job(run, "cron", second="*", args=["report", 1])
+    scheduler.add_job(run, "cron", second="*", args=["report", 1], max_instances=2)
     scheduler.start()
     return scheduler
