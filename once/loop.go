@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/capacity"
 	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/runctl"
 )
 
 // state is the state of a call. These events change it:
@@ -192,6 +193,8 @@ func (l *loop) onPoll(p poll) {
 		}
 		l.enter(waiting)
 	}
+	heldBack := js.pause != nil || js.drain != nil || js.taken() && !js.takenBy(l.opts.Member.ID)
+	runctl.ReportDue(l.ctx, js.entry == nil && !heldBack)
 	if l.slots != nil { // this poll decides anew
 		l.queueFor(nil)
 	}

@@ -249,6 +249,9 @@ async function session({ request, options, signal, work, report, warnOnce, news,
         return news?.(event);
       case "trouble":
         return report(warning(String(event.code), String(event.message)));
+      case "delayed":
+        idleSince = Math.max(idleSince, performance.now());
+        return;
       case "taken":
       case "finished":
         verdict = event;

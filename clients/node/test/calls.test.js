@@ -185,3 +185,21 @@ test("wrong arguments of the calls are refused", async () => {
   assert.throws(() => start("x", { priority: "1" }), /priority must be/);
   assert.throws(() => start("x", Promise.resolve()), /without calling it/);
 });
+
+test("a program that stops waits for a run that the store holds back", async (t) => {
+  const handler = () => {};
+  process.on("SIGTERM", handler);
+  t.after(() => process.off("SIGTERM", handler));
+  const { call, agent, started, logged } = await calling(t, (work, options) => once("job", "@daily", work, options), ["once", "patient"]);
+  const later = performance.now() + HOUR;
+  t.mock.method(performance, "now", () => later);
+  agent.send({ ev: "delayed" }, { ev: "trouble", code: "unreachable", message: "away" });
+  await logged();
+  process.emit("SIGTERM", "SIGTERM");
+  await sleep(200);
+  await agent.elect(7);
+  (await started()).resolve();
+  assert.equal((await agent.next()).op, "done");
+  agent.send({ ev: "finished", state: "done", here: true });
+  assert.equal((await call).state, "done");
+});

@@ -1,4 +1,4 @@
-"""The result of a job reaches a store that is busy when the job ends."""
+"""A store that is busy costs a job neither its run nor its result."""
 
 from __future__ import annotations
 
@@ -68,3 +68,21 @@ class RecordTest(Case):
             stop_frozen_agent()
             """)
         self.assertEqual(output, "-9\n0\n")
+
+    def test_a_program_that_stops_waits_for_a_run_that_the_store_holds_back(self) -> None:
+        output = self.python("""
+            import sqlite3
+            tenure.once("first", "@yearly", lambda term: None)
+            path = os.environ["TENURE_STORE"].removeprefix("sqlite:")
+            db = sqlite3.connect(path, timeout=60, check_same_thread=False)
+            db.execute("BEGIN IMMEDIATE")
+            stop = threading.Event()
+            def stop_in_the_delay():
+                until(lambda: any(k.session.delayed_at > 0 for k in list(tenure._agent.links)))
+                stop.set()
+                time.sleep(0.5)  # The call looks at the event ten times a second.
+                db.close()
+            threading.Thread(target=stop_in_the_delay).start()
+            print(tenure.once("job", "@yearly", lambda term: None, stop=stop).state)
+            """)
+        self.assertEqual(output, "done\n")

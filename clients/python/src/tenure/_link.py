@@ -193,8 +193,9 @@ class Link(Generic[T]):
         return min(wait, 0.02) if self.session.output and not self.session.failure else wait
 
     def only_waits(self, seconds: float = 0) -> bool:
-        """Report whether a job has had no run for so long, and has no result to record."""
-        return not self.session.terms and time.monotonic() >= self._idle_since + seconds
+        """Report whether a job has had no run for so long, and has no due run or pending result."""
+        until = max(self._idle_since + seconds, self.session.delayed_at + _LAST_CHANCE)
+        return not self.session.terms and time.monotonic() >= until
 
     def _time_out(self) -> None:
         self._give_up = math.inf

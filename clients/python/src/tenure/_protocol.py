@@ -14,6 +14,7 @@ It can end in each of these states. These rules always hold:
 from __future__ import annotations
 
 import json
+import math
 import os
 import re
 import sys
@@ -200,6 +201,7 @@ class Session(Generic[T]):
         self.ops: list[object] = []
         self.leader: Leader | None = None
         self.troubles: list[tuple[str, str]] = []
+        self.delayed_at = -math.inf  # When the agent last said that the store holds the run back.
         """Codes and messages that the caller has yet to log."""
         self.short = "once" if first["op"] == "once" else "try" if "try" in first else None
         """The feature that a call needs if it has one connection only."""
@@ -328,6 +330,8 @@ class Session(Generic[T]):
                     self.troubles.append(("option", message))
         elif event == "trouble":
             self.troubles.append((str(line.get("code")), str(line.get("message"))))
+        elif event == "delayed":
+            self.delayed_at = time.monotonic()
         elif event == "leader":
             self.leader = _leader(line)
         elif event == "taken" and self.short == "try":

@@ -53,6 +53,7 @@ type jobCall struct {
 	began         bool           // once.Do has begun a run; client.mu guards it
 	idleSince     time.Time      // zero during a run, and after a success; client.mu guards it
 	patient       bool
+	delay         *delay
 }
 
 // maxJobs is how many jobs a callMemory holds.
@@ -123,12 +124,18 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if warning := p.mismatch(r.Job, last.first, called); warning != "" {
 		c.trouble("warning", warning)
 	}
+	d := newDelay(r)
+	announcing, stop := context.WithCancel(ctx)
+	var announcer sync.WaitGroup
+	defer announcer.Wait()
+	defer stop()
+	announcer.Go(func() { d.announce(announcing, c) })
 	limit := min(p.patience(called), cmp.Or(p.opts.WaitTimeout, longest))
 	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
 		return err
 	}
 	for {
-		if err := c.do(ctx, r, p, last); !errors.Is(err, errAside) {
+		if err := c.do(ctx, r, p, last, d); !errors.Is(err, errAside) {
 			return err
 		}
 		if c.awaitLine(ctx); ctx.Err() != nil {
@@ -142,8 +149,8 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 }
 
 // do calls once.Do, and sends its result. It never returns nil.
-func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error {
-	j := &jobCall{client: c, log: c.log, present: ctx, patient: r.Patient, idleSince: time.Now()}
+func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, d *delay) error {
+	j := &jobCall{client: c, log: c.log, present: ctx, patient: r.Patient, delay: d, idleSince: time.Now()}
 	j.log.Election, r.ID = r.Job, tenure.NewID()
 	opts := p.opts
 	opts.Member, opts.Warn, opts.Previous = c.options(r, j.log), c.warn, last.record
@@ -169,7 +176,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall) error
 	if c.program.known.Load() {
 		j.running.Go(j.releaseAtStop)
 	}
-	record, err := once.Do(j.doing, c.st, r.Job, p.schedule, j.work, opts)
+	record, err := once.Do(runctl.WithDue(j.doing, d.due.Store), c.st, r.Job, p.schedule, j.work, opts)
 	c.lastCalls.end(r.Job, last.next, record)
 	return j.conclude(r, record, err, began)
 }
@@ -234,6 +241,9 @@ func (j *jobCall) release(patience, ttl time.Duration) {
 func (j *jobCall) releaseAtStop() {
 	for retry.Sleep(j.doing, lastChance/8) {
 		j.mu.Lock()
+		if j.delay.lasts() && !j.idleSince.IsZero() {
+			j.idleSince = time.Now()
+		}
 		if j.program.stops() && !j.idleSince.IsZero() && time.Since(j.idleSince) >= lastChance {
 			j.end(errExits)
 		}
@@ -251,6 +261,7 @@ func (j *jobCall) endUnlessBegun(cause error) {
 
 // work is the function of a run. doc.go has the table of its results.
 func (j *jobCall) work(ctx context.Context, run once.Run) (err error) {
+	j.delay.due.Store(false)
 	j.mu.Lock()
 	j.began, j.idleSince = true, time.Time{}
 	j.mu.Unlock()

@@ -74,5 +74,5 @@
 //   - A12. The end of a promise ends the run of a patient call only after its time limit, a failure of the connection, or a
 //     loss that is not due to an outage. After an outage the call waits for the client's done, but other hosts may repeat the run.
 //   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT release the calls that only
-//     wait, and stand for the bye of a client that dies.
+//     wait, unless the store delays their run. They also stand for the bye of a client that dies.
 package agent

@@ -73,3 +73,26 @@ func TestTheResultOfAClientThatHasLeftIsRecordedAfterALongOutage(t *testing.T) {
 		}
 	})
 }
+
+// A deployment would otherwise end every call for this time.
+func TestAProgramThatStopsWaitsForARunThatTheStoreDelays(t *testing.T) {
+	for outage, runs := range map[time.Duration]bool{50 * time.Second: true, 2 * longestDelay: false} {
+		t.Run(outage.String(), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				a := w.agent()
+				a.program.known.Store(true)
+				a.program.signalled.Store(new(time.Now()))
+				defer time.AfterFunc(outage, takeStore(a)).Stop()
+				p := a.request(patient)
+				p.expect("delayed")
+				if !runs {
+					p.expectFinished("pending", false)
+					return
+				}
+				p.begin()
+				p.complete()
+				p.expectFinished("done", true)
+			})
+		})
+	}
+}

@@ -1,0 +1,41 @@
+//go:build unix
+
+package agent
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// longestDelay covers a restart of the store, or a quick promotion and the wait after it.
+const longestDelay = time.Minute
+
+// delay keeps a program that stops from leaving a run that only the store holds back. A deployment ends every call for that
+// time, and the new processes make none.
+type delay struct {
+	until time.Time   // zero unless the call is patient
+	due   atomic.Bool // see runctl.WithDue; true before the first read
+}
+
+func newDelay(r Request) *delay {
+	d := &delay{}
+	if r.Patient {
+		d.until = time.Now().Add(longestDelay)
+	}
+	d.due.Store(true)
+	return d
+}
+
+func (d *delay) lasts() bool { return d.due.Load() && time.Now().Before(d.until) }
+
+// announce sends a line several times within each lastChance, while the delay lasts.
+func (d *delay) announce(ctx context.Context, c *client) {
+	for retry.Sleep(ctx, lastChance/3) && time.Now().Before(d.until) {
+		if d.lasts() {
+			c.send(Event{Ev: "delayed"})
+		}
+	}
+}
