@@ -1,37 +1,36 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
 )
 
 var (
-	assignment = regexp.MustCompile(`^[\w-]+=`)
-	webScheme  = regexp.MustCompile(`^(?i:https?)://`)
-	webLogin   = regexp.MustCompile(`^\w+://[^/:@]*:[^/]*@`)
+	assignment = lazy(`^[\w-]+=`)
+	webScheme  = lazy(`^(?i:https?)://`)
+	webLogin   = lazy(`^\w+://[^/:@]*:[^/]*@`)
 	// goDSN matches a DSN of Go's driver for MySQL, if it has a password.
-	goDSN = regexp.MustCompile(`^[^\s:]*:.+@(?:(?:tcp|unix)(?:\(.*\))?)?/`)
+	goDSN = lazy(`^[^\s:]*:.+@(?:(?:tcp|unix)(?:\(.*\))?)?/`)
 	// The lists of libpq and ADO.NET. A command of the shell has a word without "=".
-	libpqList   = regexp.MustCompile(`^(?:\s*\w+\s*=\s*(?:'(?:[^'\\]|\\.)*'|[^\s']*)(?:\s|$)){2,}$`)
-	adoList     = regexp.MustCompile(`^[\w ]+=[^;]*(?:;[\w ]+=[^;]*)+;?$`)
-	passwordKey = regexp.MustCompile(`(?i)(?:^|[\s;])(?:password|pwd)\s*=`)
+	libpqList   = lazy(`^(?:\s*\w+\s*=\s*(?:'(?:[^'\\]|\\.)*'|[^\s']*)(?:\s|$)){2,}$`)
+	adoList     = lazy(`^[\w ]+=[^;]*(?:;[\w ]+=[^;]*)+;?$`)
+	passwordKey = lazy(`(?i)(?:^|[\s;])(?:password|pwd)\s*=`)
 )
 
 // HasScheme reports whether a text begins like a URL.
-func HasScheme(text string) bool { return schemePattern.MatchString(text) }
+func HasScheme(text string) bool { return schemePattern().MatchString(text) }
 
 // HasLogin reports whether a text as a whole is the address of a server together with a secret. It is false for the names that people
 // choose, such as "worker:1@host", or a page of the web with a token.
 func HasLogin(text string) bool {
-	if value := assignment.ReplaceAllString(text, ""); HasScheme(value) && !strings.Contains(value, " ") { // TENURE_STORE=URL
+	if value := assignment().ReplaceAllString(text, ""); HasScheme(value) && !strings.Contains(value, " ") { // TENURE_STORE=URL
 		text = value
 	}
 	switch {
-	case webScheme.MatchString(text):
-		return webLogin.MatchString(text)
+	case webScheme().MatchString(text):
+		return webLogin().MatchString(text)
 	case HasScheme(text):
 		r := read(text)
 		return len(r.passwords) > 0 || len(r.unknown) > 0 && strings.Contains(text, "@")
 	}
-	return goDSN.MatchString(text) || passwordKey.MatchString(text) && (libpqList.MatchString(text) || adoList.MatchString(text))
+	return goDSN().MatchString(text) || passwordKey().MatchString(text) && (libpqList().MatchString(text) || adoList().MatchString(text))
 }

@@ -2,7 +2,6 @@ package redact
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -18,16 +17,16 @@ var harmless = strings.Fields(`name key format poll replicas schema synchronous 
 
 var (
 	// A key has no digit and no space, because a token that ends in "=" would otherwise count as one.
-	keyPattern = regexp.MustCompile(`^[?&;\s]*((?i:user id|data source|initial catalog)|[A-Za-z_][A-Za-z_.-]{0,39})\s*=\s*`)
+	keyPattern = lazy(`^[?&;\s]*((?i:user id|data source|initial catalog)|[A-Za-z_][A-Za-z_.-]{0,39})\s*=\s*`)
 	// The values in a URL, and in the lists of libpq, JDBC and ADO.NET.
-	queryValue = regexp.MustCompile(`^[^&]*`)
-	listValue  = regexp.MustCompile(`(?s)^(?:'(?:[^'\\]|\\.)*'|"[^"]*"|(?:[^\s;&\\]|\\.?)*)`)
+	queryValue = lazy(`^[^&]*`)
+	listValue  = lazy(`(?s)^(?:'(?:[^'\\]|\\.)*'|"[^"]*"|(?:[^\s;&\\]|\\.?)*)`)
 
-	secretKey = regexp.MustCompile(`pass|pwd|token|secret|auth|credential|sig|key`)
+	secretKey = lazy(`pass|pwd|token|secret|auth|credential|sig|key`)
 	// switchValue matches the values that are too small to be a secret.
-	switchValue = regexp.MustCompile(`^(?i:true|false|on|off|yes|no|-?\d{0,4}(?:ms|[smh])?)$`)
+	switchValue = lazy(`^(?i:true|false|on|off|yes|no|-?\d{0,4}(?:ms|[smh])?)$`)
 	// oddValue matches a value that has more than a name or a path: another parameter, a login, or the content of a file with a key.
-	oddValue = regexp.MustCompile(`(?i)[;?#\n]|:.*@|-----BEGIN|^\{.*(?:key|pass|pfx)|(?:password|pwd|token|secret)\s*=`)
+	oddValue = lazy(`(?i)[;?#\n]|:.*@|-----BEGIN|^\{.*(?:key|pass|pfx)|(?:password|pwd|token|secret)\s*=`)
 
 	dropSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
 )
@@ -39,7 +38,7 @@ type parameter struct {
 }
 
 func (p parameter) secret() bool {
-	return !slices.Contains(harmless, p.key) && secretKey.MatchString(p.key)
+	return !slices.Contains(harmless, p.key) && secretKey().MatchString(p.key)
 }
 
 func (p parameter) known() bool { return slices.Contains(harmless, p.key) || p.secret() }
@@ -51,11 +50,11 @@ func splitParameters(text string) (all []parameter, rest string) {
 		pattern = queryValue
 	}
 	for strings.Trim(text, "?&; ") != "" {
-		head := keyPattern.FindStringSubmatch(text)
+		head := keyPattern().FindStringSubmatch(text)
 		if head == nil {
 			break
 		}
-		p := parameter{head[0], dropSeparators.Replace(strings.ToLower(head[1])), pattern.FindString(text[len(head[0]):])}
+		p := parameter{head[0], dropSeparators.Replace(strings.ToLower(head[1])), pattern().FindString(text[len(head[0]):])}
 		if head[1][0] == '_' { // SQLCipher's _key is not our key
 			p.key = "_" + p.key
 		}
@@ -106,16 +105,16 @@ func (r *reading) value(p parameter) {
 	case p.secret():
 		r.hidePassword(p.value)
 		r.unknown = append(r.unknown, p.value) // a client that expects another separator takes the parameter for a part of the path
-	case switchValue.MatchString(plain):
+	case switchValue().MatchString(plain):
 		r.shown += p.value
-	case p.known() && schemePattern.MatchString(plain): // of a proxy or an endpoint
+	case p.known() && schemePattern().MatchString(plain): // of a proxy or an endpoint
 		inner := read(plain)
 		if inner.shown == plain {
 			inner.shown = p.value
 		}
 		r.shown += inner.shown
 		r.passwords, r.unknown = append(r.passwords, inner.passwords...), append(r.unknown, inner.unknown...)
-	case p.known() && !oddValue.MatchString(plain) && (!strings.Contains(p.value, "@") || len(r.passwords) == 0):
+	case p.known() && !oddValue().MatchString(plain) && (!strings.Contains(p.value, "@") || len(r.passwords) == 0):
 		r.shown += p.value
 	default:
 		r.hideUnknown(p.value)

@@ -1,7 +1,6 @@
 package redact
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +15,7 @@ const (
 	shortestCut = 16
 )
 
-var escape = regexp.MustCompile(`%.{0,2}`)
+var escape = lazy(`%.{0,2}`)
 
 // Pieces removes from the text of an error everything that URL hides of a URL. A client takes a piece of a password for a host or a
 // database if the password has an "@" or a "/", and names that piece in its error. A password before the host without such a character is
@@ -25,7 +24,7 @@ func Pieces(text, url string) string {
 	text, r := Replace(text, url), read(url)
 	var pieces []string
 	for _, part := range append(slices.DeleteFunc(slices.Clone(r.passwords), func(p string) bool { return !strings.ContainsAny(p, special) }), r.unknown...) {
-		for _, bad := range escape.FindAllString(part, -1) { // package net/url quotes it
+		for _, bad := range escape().FindAllString(part, -1) { // package net/url quotes it
 			text = strings.ReplaceAll(text, strconv.Quote(bad), strconv.Quote(mask))
 		}
 		for _, form := range []string{part, unescaped(part), strings.ReplaceAll(unescaped(part), "+", " "), quoted(part), quoted(unescaped(part))} {

@@ -5,29 +5,28 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
 )
 
 const mask = "xxxxx"
 
 var (
-	schemePattern = regexp.MustCompile(`^(?i:jdbc:|r2dbc:)?[A-Za-z][\w+.-]*://`)
-	fileScheme    = regexp.MustCompile(`^(?i:sqlite|file):`)
+	schemePattern = lazy(`^(?i:jdbc:|r2dbc:)?[A-Za-z][\w+.-]*://`)
+	fileScheme    = lazy(`^(?i:sqlite|file):`)
 	// namesUser matches the schemes for which a word before "@" is a user. NATS, redis-cli and others take it for a token or a password.
-	namesUser = regexp.MustCompile(`(?i)postgres|mysql|mariadb|trilogy|etcd`)
-	plainUser = regexp.MustCompile(`^[\pL\pN_.%+$-]*$`)
+	namesUser = lazy(`(?i)postgres|mysql|mariadb|trilogy|etcd`)
+	plainUser = lazy(`^[\pL\pN_.%+$-]*$`)
 
 	// endOfPlace matches the beginning of the parameters, which follow the hosts and the path.
-	endOfPlace = regexp.MustCompile(`[?&;#]|\s*[\w.-]*\s*=`)
+	endOfPlace = lazy(`[?&;#]|\s*[\w.-]*\s*=`)
 	// inParameter matches a text that ends within the value of a parameter.
-	inParameter = regexp.MustCompile(`(?:^|[?&;:\s])[\w.-]+\s*=`)
+	inParameter = lazy(`(?:^|[?&;:\s])[\w.-]+\s*=`)
 	// notHost matches the parts of a list of hosts whose colons begin no port.
-	notHost = regexp.MustCompile(`(?i)\[[[:xdigit:].]*:[[:xdigit:]:.]*(?:%[\w.~-]*)?\]?|(?:^|,\s*)(?:https?|etcds?|nats|tls)://`)
+	notHost = lazy(`(?i)\[[[:xdigit:].]*:[[:xdigit:]:.]*(?:%[\w.~-]*)?\]?|(?:^|,\s*)(?:https?|etcds?|nats|tls)://`)
 	// badPort matches a colon that may begin a password whose end is missing, as after a "#" in a file of variables.
-	badPort = regexp.MustCompile(`^[^/]*?(:)(?:\d{0,5}[^\d,/)\s]|\d{6})`)
+	badPort = lazy(`^[^/]*?(:)(?:\d{0,5}[^\d,/)\s]|\d{6})`)
 	// placeAlone matches the texts without a scheme that are no secret by themselves: files, hosts with ports, and a lone scheme.
-	placeAlone = regexp.MustCompile(`^(?:[.~]*/.*|.*\.(?:db|sqlite3?)|[\w.-]+:\d*(?:[,/].*)?)?$`)
+	placeAlone = lazy(`^(?:[.~]*/.*|.*\.(?:db|sqlite3?)|[\w.-]+:\d*(?:[,/].*)?)?$`)
 )
 
 // URL returns a URL, or a list of settings, without its secrets. It takes any text.
@@ -51,8 +50,8 @@ func (r *reading) hideUnknown(text string) {
 }
 
 func read(text string) (r reading) {
-	scheme := schemePattern.FindString(text)
-	if fileScheme.MatchString(text) && (scheme == "" || text[len(scheme):] == "" || text[len(scheme)] == '/') {
+	scheme := schemePattern().FindString(text)
+	if fileScheme().MatchString(text) && (scheme == "" || text[len(scheme):] == "" || text[len(scheme)] == '/') {
 		end := strings.IndexAny(text+"?", "?;") // a path may have any other character
 		r.shown = text[:end]
 		r.parameters(text[end:])
@@ -62,7 +61,7 @@ func read(text string) (r reading) {
 	rest := text[len(scheme):]
 	at, certain := endOfLogin(rest)
 	if !certain {
-		if user, password, found := strings.Cut(rest, ":"); found && plainUser.MatchString(user) {
+		if user, password, found := strings.Cut(rest, ":"); found && plainUser().MatchString(user) {
 			r.shown += user + ":"
 			rest = password
 		}
@@ -77,7 +76,7 @@ func read(text string) (r reading) {
 	case colon >= 0:
 		r.shown += place[:colon+1]
 		r.hideUnknown(place[colon+1:] + params)
-	case scheme == "" && at < 0 && !placeAlone.MatchString(place):
+	case scheme == "" && at < 0 && !placeAlone().MatchString(place):
 		r.hideUnknown(rest)
 	default:
 		r.shown += place
@@ -90,25 +89,25 @@ func read(text string) (r reading) {
 // last "@", unless it belongs to a parameter. The result is not certain if both readings are likely.
 func endOfLogin(rest string) (at int, certain bool) {
 	at = strings.LastIndexByte(rest, '@')
-	if at < 0 || !inParameter.MatchString(rest[:at]) {
+	if at < 0 || !inParameter().MatchString(rest[:at]) {
 		return at, true
 	}
 	at = strings.LastIndexByte(rest[:strings.IndexAny(rest+"/", "/?; ")], '@')
 	place, params := cutPlace(rest[at+1:])
 	if !strings.Contains(params, "@") {
-		return at, !strings.Contains(place, "@") && !inParameter.MatchString(strings.ReplaceAll(rest[:max(at, 0)], ":", "/"))
+		return at, !strings.Contains(place, "@") && !inParameter().MatchString(strings.ReplaceAll(rest[:max(at, 0)], ":", "/"))
 	}
 	return at, beginsKnown(params) && badColon(place, params) < 0 && !strings.Contains(place, "@")
 }
 
 func (r *reading) login(scheme, login string) {
 	switch user, password, found := strings.Cut(login, ":"); {
-	case !plainUser.MatchString(user):
+	case !plainUser().MatchString(user):
 		r.hidePassword(login)
 	case found:
 		r.shown += user + ":"
 		r.hidePassword(password)
-	case namesUser.MatchString(scheme) || len(user) < shortestPiece:
+	case namesUser().MatchString(scheme) || len(user) < shortestPiece:
 		r.shown += user
 	default:
 		r.hidePassword(user)
@@ -118,7 +117,7 @@ func (r *reading) login(scheme, login string) {
 
 // cutPlace cuts a text between the hosts with their path, and the parameters.
 func cutPlace(text string) (place, params string) {
-	if end := endOfPlace.FindStringIndex(text); end != nil {
+	if end := endOfPlace().FindStringIndex(text); end != nil {
 		return text[:end[0]], text[end[0]:]
 	}
 	return text, ""
@@ -129,8 +128,8 @@ func badColon(place, params string) int {
 	if strings.HasSuffix(place, ":") && params != "" && !beginsKnown(params) { // a password with "=" looks like a parameter
 		place += "x"
 	}
-	hosts := notHost.ReplaceAllStringFunc(place, func(part string) string { return strings.Repeat(",", len(part)) })
-	if found := badPort.FindStringSubmatchIndex(hosts); found != nil {
+	hosts := notHost().ReplaceAllStringFunc(place, func(part string) string { return strings.Repeat(",", len(part)) })
+	if found := badPort().FindStringSubmatchIndex(hosts); found != nil {
 		return found[2]
 	}
 	return -1

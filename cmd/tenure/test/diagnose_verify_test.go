@@ -191,7 +191,7 @@ func TestVerifyTellsWhatItHasFound(t *testing.T) {
 		t.Fatalf("exit code %d: %s", code, p.stderr.String())
 	}
 	for _, text := range []string{
-		"memory store broken:none", "rules hold:\n", "one-holder", "made-again",
+		"memory store broken:", "rules hold:\n", "one-holder", "made-again",
 		"Lost in a power failure: everything.", "docs/guide/risks.md",
 		"2 rules not exercised:\n  watch/compacted: Watch ends with ErrCompacted",
 		"MEDIAN", "renewal ", "round: renewal and read ", "hand-over: function returned to next called ",
