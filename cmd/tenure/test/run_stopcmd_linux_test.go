@@ -226,9 +226,9 @@ func TestBadStopCommandsAreRefused(t *testing.T) {
 		p := w.refuse(strings.Fields("run n " + flags + " -- true")...).expect(cli.ExitRunFailed)
 		p.printed(&p.stderr, want)
 	}
-	w.crontab("# tenure: a --stop-cmd x --stop-timeout 15s", "@daily x", "# tenure: b --stop-cmd x --background", "@daily y")
+	w.crontab("# tenure: a --stop-cmd x --stop-timeout 25s", "@daily x", "# tenure: b --stop-cmd x --background", "@daily y")
 	p := w.refuse("cron", "--check", w.path("crontab")).expect(cli.ExitFailed)
-	p.printed(&p.stderr, "at least --ttl 50s", "--background lets work go on")
+	p.printed(&p.stderr, "at least --ttl 33s and --heartbeat 3.33s", "--background lets work go on")
 }
 
 // Root without CAP_KILL may not signal another user's process, as a user may not signal sudo.

@@ -94,6 +94,9 @@ func (o Options) Fits(l Lease) error {
 	}
 	if need.TTL != l.TTL {
 		remedies = append(remedies, fmt.Sprintf("--ttl %v", need.TTL))
+		if l.Heartbeat != 0 { // jobs have a default one, which a given TTL would replace
+			remedies = append(remedies, fmt.Sprintf("--heartbeat %v", l.Heartbeat.Truncate(10*time.Millisecond)))
+		}
 	}
 	if len(remedies) == 0 {
 		return nil

@@ -63,7 +63,7 @@ func TestARefusalNamesALeaseThatFits(t *testing.T) {
 	}{
 		{0, Lease{TTL: 3 * s}, Lease{TTL: 9 * s}, "least --ttl 9s,"},
 		{15 * s, Lease{TTL: 49 * s}, Lease{TTL: 50 * s}, "least --ttl 50s,"},
-		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "least --ttl 19s,"},
+		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "least --ttl 19s and --heartbeat 1s,"},
 		{0, Lease{TTL: 120 * s, PeerTimeout: 3 * s}, Lease{TTL: 120 * s, PeerTimeout: 8 * s}, "least --peer-timeout 8s,"},
 		{5 * s, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: 25 * s, PeerTimeout: 20 * s}, "least --peer-timeout 20s and --ttl 25s,"},
 		{maxTimeout, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: time.Hour, PeerTimeout: 40 * time.Minute}, "--peer-timeout 40m0s and"},

@@ -55,13 +55,13 @@ func TestAllRenderersShowAWait(t *testing.T) {
 		during := renderAll(t, st)
 		time.Sleep(time.Minute) // of virtual time
 		after := renderAll(t, st)
-		const text, field = `until about \S+ UTC \(in 10s\), because the store has failed over`, `"wait":\{"cause":"failover","until":"2000-`
+		const text, field = `until about \S+ UTC \(in (11|30)s\), because the store has failed over`, `"wait":\{"cause":"failover","until":"2000-`
 		for _, pattern := range []string{
 			"^the election waits " + text, "^tenure: new: the election waits " + text, "^tenure: elections without a leader .*" + text,
 			"^payments .*the election waits " + text, "^report .*runs wait " + text, "^orders .*moves of shards wait " + text,
 			"^backup, report: runs wait " + text, "^orders: moves of shards wait " + text,
 			`^\{"election":"new".*` + field, `^\{"job":"report".*` + field, `^\{"group":"orders".*` + field,
-			`"names":\["backup","mail","orders","payments","report"\]`,
+			`"names":\["backup","report"\]`, `"names":\["mail","orders","payments"\]`,
 			`^tenure_store_wait_seconds\{cause="failover"`, `^tenure_job_wait_seconds.*"report"`, `^tenure_group_wait_seconds.*"orders"`,
 		} {
 			if p := map[string]string{pattern: ""}; factsIn(during, p) == nil || factsIn(after, p) != nil {
