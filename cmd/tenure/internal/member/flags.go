@@ -35,6 +35,8 @@ type Flags struct {
 	Quiet     bool
 	Listen    listen.Flags
 	Peers     Peers
+	// SetsWatchdog says that the process raises the service manager's watchdog itself. Then no check or advice concerns WatchdogSec=.
+	SetsWatchdog bool
 
 	runsJobs bool
 }
@@ -89,7 +91,7 @@ func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 func (f *Flags) Check(cmd *cobra.Command) error {
 	jobLease := f.runsJobs && !cmd.Flags().Changed("ttl")
 	if jobLease {
-		f.TTL = fitWatchdog(joblease.TTL)
+		f.TTL = f.fitWatchdog(joblease.TTL)
 	}
 	if err := f.check(cmd); err != nil {
 		return err

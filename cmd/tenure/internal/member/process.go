@@ -55,7 +55,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 	p := &Process{Log: f.Log(c.Name, c.Unattended), flags: f, inGroup: c.InGroup}
 	var notifier *systemd.Notifier
 	if c.Systemd {
-		if err := checkWatchdog(f.TTL); err != nil {
+		if err := f.checkWatchdog(); err != nil {
 			return nil, nil, err
 		}
 		notifier = systemd.Start(func(err error) { p.Log.Info("trouble", "%v", err) })

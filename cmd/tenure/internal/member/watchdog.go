@@ -13,10 +13,19 @@ import (
 // with a request and a pause.
 func LeastWatchdog(ttl time.Duration) time.Duration { return 2*ttl + 15*time.Second }
 
+// watchdog returns the WatchdogSec= that the times must fit, or 0.
+func (f *Flags) watchdog() (time.Duration, error) {
+	if f.SetsWatchdog {
+		return 0, nil
+	}
+	return systemd.Watchdog()
+}
+
 // checkWatchdog returns an error if the service manager's watchdog is too short: it would treat a
 // member as dead while only its store is unreachable.
-func checkWatchdog(ttl time.Duration) error {
-	watchdog, err := systemd.Watchdog()
+func (f *Flags) checkWatchdog() error {
+	ttl := f.TTL
+	watchdog, err := f.watchdog()
 	if err != nil {
 		return fmt.Errorf("the service manager's watchdog: %w", err)
 	}
@@ -27,8 +36,8 @@ func checkWatchdog(ttl time.Duration) error {
 }
 
 // fitWatchdog shortens a default TTL until the watchdog allows it, but not below that of an election. checkWatchdog reports errors.
-func fitWatchdog(ttl time.Duration) time.Duration {
-	watchdog, _ := systemd.Watchdog()
+func (f *Flags) fitWatchdog(ttl time.Duration) time.Duration {
+	watchdog, _ := f.watchdog()
 	for watchdog != 0 && watchdog < LeastWatchdog(ttl) && ttl > tenure.DefaultTTL {
 		ttl -= time.Second
 	}
