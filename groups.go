@@ -8,7 +8,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file gives package shard, package once and the agent access to private parts of a member.
+// This file gives package shard, package once and the command access to private parts of a member.
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
@@ -25,6 +25,7 @@ func (m *Member) parts() memberapi.Member {
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.notify, Trouble: m.trouble,
 		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, Obey: m.setOrders, OrderLost: m.orderLost,
 		Warn: m.logWarning, Absence: m.absence, Detach: m.detach,
+		AwaitHealth: func() { m.setUnhealthy(ErrUnhealthy) }, WatchHealth: m.watchHealth,
 		Failed: func(election string, token Token, err error) {
 			if f := m.opts.Trace.Failed; f != nil {
 				m.notify(func() { f(TermInfo{election, m.opts.ID, token}, err) })

@@ -1,4 +1,4 @@
-// Package memberapi gives packages shard and once, and the agent, the parts of a member that are not public. Package tenure
+// Package memberapi gives packages shard and once, and the command, the parts of a member that are not public. Package tenure
 // sets the functions when it is initialised.
 package memberapi
 
@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Member has the parts of a *tenure.Member. Only Detach blocks.
+// Member has the parts of a *tenure.Member. Only Detach and WatchHealth block.
 type Member struct {
 	Store    store.Store
 	Endpoint string
@@ -33,6 +33,11 @@ type Member struct {
 	Obey func(lease store.LeaseID, orders []lostorder.Order)
 	// OrderLost gives that warning to the log and the Trace.
 	OrderLost func(lostorder.Order)
+	// AwaitHealth makes the member unhealthy until the next success of Options.Health.
+	AwaitHealth func()
+	// WatchHealth calls check in the same way as Options.Health, until ctx ends. It passes nil to report after a success, and an
+	// error after each failure beyond the grace.
+	WatchHealth func(ctx context.Context, election string, check func(context.Context) error, report func(error))
 	// Absence limits the last requests of a member that leaves.
 	Absence *absence.Detector
 	// Detach waits until done is closed. The campaigns for the elections must have been told to end. It returns true early if the

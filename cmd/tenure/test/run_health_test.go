@@ -4,6 +4,7 @@ package test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -38,15 +39,20 @@ func TestUnhealthyLeaderHandsOverAndWaitsUntilItIsWell(t *testing.T) {
 	a.stdout.awaitTimes(a, "works", 2)
 }
 
-// TestMemberThatIsNotHealthyYetDoesNotCampaign checks that nobody is elected before the first
-// successful health check.
-func TestMemberThatIsNotHealthyYetDoesNotCampaign(t *testing.T) {
+// TestMemberThatIsNotHealthyYetIsShownButNotElected checks the time before the first successful
+// health check.
+func TestMemberThatIsNotHealthyYetIsShownButNotElected(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.write("sick-a", "")
 	a := w.start(append(append([]string{"run", "n", "--id", "a"}, healthy...), forever...)...)
 	a.stderr.await(a, "a waits for its health command to succeed")
 	a.stderr.await(a, "health check: exit code 1: it is sick")
+	a.stderr.await(a, "check the service itself with --check-cmd")
+	w.awaitCandidate("a")
+	if status := w.do("status", "n").expect(0).stdout.String(); !strings.Contains(status, "ineligible") {
+		t.Errorf("the status is %q", status)
+	}
 	if count(a, "elected") > 0 {
 		t.Error("it was elected")
 	}
@@ -55,6 +61,23 @@ func TestMemberThatIsNotHealthyYetDoesNotCampaign(t *testing.T) {
 	a.signal(syscall.SIGTERM)
 	a.expect(128 + 15)
 	w.expectEmpty()
+}
+
+func TestMemberOfAGroupThatIsNotHealthyYetIsShown(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"--slots", "--shards"} {
+		w := newWorld(t)
+		w.write("sick-ailing", "")
+		a := w.start(slices.Concat([]string{"run", "n", mode, "1", "--id", "ailing"}, healthy, forever)...)
+		testenv.Eventually(t, "the member in the list", func() bool {
+			return strings.Contains(w.do("shards", "n").stdout.String(), "ailing (ineligible)")
+		})
+		if count(a, "holds") > 0 {
+			t.Errorf("%s: it works", mode)
+		}
+		w.remove("sick-ailing")
+		a.stdout.await(a, "works")
+	}
 }
 
 func TestWaitTimeoutOfAMemberThatIsNeverHealthy(t *testing.T) {

@@ -44,6 +44,14 @@ func TestLimitsOfARunAreChecked(t *testing.T) {
 		{[]string{"--health-cmd", "true", "--health-grace", "-1s"}, "invalid --health-grace -1s"},
 		{[]string{"--health-grace", "1s"}, "--health-grace needs --health-cmd"},
 		{[]string{"--health-cmd", " "}, "--health-cmd is empty"},
+		{[]string{"--check-cmd", ""}, "--check-cmd is empty"},
+		{[]string{"--check-start", "5s"}, "--check-start needs --check-cmd"},
+		{[]string{"--check-cmd", "true", "--check-start", "0s"}, "invalid --check-start 0s: want at least 1s"},
+		{[]string{"--check-cmd", "true", "--shards", "2"}, "--check-cmd does not work with --shards: use --health-cmd"},
+		{[]string{"--failback", "0s"}, "invalid --failback 0s: want at least 1s"},
+		{[]string{"--failback", "1s", "--max-hold", "1h"}, "--failback would undo each hand-over of --max-hold"},
+		{[]string{"--failback", "1s", "--slots", "2"}, "--failback does not work with --slots"},
+		{[]string{"--failback", "1s", "--shards", "2"}, "--failback does not work with --shards"},
 		{[]string{"--pre-stop", ""}, "--pre-stop is empty"},
 	} {
 		args := slices.Concat([]string{"run", "n"}, c.args, []string{"--", "true"})

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -40,6 +39,8 @@ func (f *groupFlags) given() bool { return f.sharded() || f.slots != 0 }
 // notWithShards lists the flags that a run with shards refuses, each with its reason.
 var notWithShards = [][2]string{
 	{"priority", "use --weight to give a member more shards"},
+	{"failback", "a member that returns gets its share of the shards after --settle"},
+	{"check-cmd", "use --health-cmd, which checks the whole member, or let CMD exit when its shard fails"},
 	{"wait-timeout", "a member without shards stays, to replace members that fail"},
 	{"max-hold", "a shard moves only when members come or go; to limit each run, use timeout(1) in CMD"},
 	{"max-stopped", "suspended commands are not watched there; use --health-cmd"},
@@ -70,8 +71,10 @@ func (f *groupFlags) check(cmd *cobra.Command, restart restartPolicy) error {
 	case "":
 		return nil
 	case "slots":
-		if changed("priority") {
-			return errors.New("--priority does not work with --slots: a free slot goes to the member that has waited longest")
+		for _, name := range []string{"priority", "failback"} {
+			if changed(name) {
+				return fmt.Errorf("--%s does not work with --slots: a free slot goes to the member that has waited longest", name)
+			}
 		}
 		return cli.CheckCount("--slots", f.slots)
 	}

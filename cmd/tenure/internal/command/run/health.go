@@ -4,72 +4,60 @@ package run
 
 import (
 	"context"
-	"sync"
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/memberapi"
 )
 
-// healthCheck runs --health-cmd. The library calls check once per heartbeat while the member
-// lives. The context of each call ends after a third of the TTL.
+// healthCheck has the results of --health-cmd.
 type healthCheck struct {
-	line   string
-	env    func() []string // for the next call
-	joined <-chan struct{} // closed when env may be called
-
-	once sync.Once
-	good chan struct{} // closed after the first successful call
+	answered bool                      // a check has ended; only checkHealth uses it
+	since    atomic.Pointer[time.Time] // the first success after the last failure; nil while the check fails
 }
 
-func newHealthCheck(line string, joined <-chan struct{}, env func() []string) *healthCheck {
-	return &healthCheck{line: line, joined: joined, env: env, good: make(chan struct{})}
+// startUnhealthy keeps the member from being elected before its first successful check. The library
+// treats a member as healthy until its check fails. The member campaigns meanwhile, so that operators
+// see it. Call it before r.joined is closed, because no check succeeds until then.
+func (r *runner) startUnhealthy() {
+	if r.flags.healthCmd != "" {
+		memberapi.MemberOf(r.member.Member).AwaitHealth()
+	}
 }
 
-func (h *healthCheck) check(ctx context.Context) error {
+// checkHealth runs --health-cmd. The library calls it once per heartbeat while the member lives, one
+// call at a time. The context of each call ends after a third of the TTL.
+func (r *runner) checkHealth(ctx context.Context) error {
 	select {
-	case <-h.joined:
+	case <-r.joined:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	until, _ := ctx.Deadline() // a check always has a deadline
-	run := shellcmd.Command{Guard: child.GuardCommand(), Line: h.line, Env: h.env()}
-	err := run.Run(ctx, func() time.Time { return until }, nil)
-	if err == nil && ctx.Err() == nil {
-		h.once.Do(func() { close(h.good) })
+	err := runCheck(ctx, r.flags.healthCmd, r.environment(tenure.Token(r.token.Load())))
+	if err == nil {
+		r.health.since.CompareAndSwap(nil, new(time.Now()))
+	} else {
+		r.health.since.Store(nil)
 	}
+	if err != nil && !r.health.answered && !errors.Is(ctx.Err(), context.Canceled) {
+		remedy := "; it also runs while the service is off, so check the service itself with --check-cmd"
+		if r.flags.group.sharded() {
+			remedy = "; it must succeed before CMD runs"
+		}
+		r.Log.Warn("health", "member %s waits for its health command to succeed%s", cli.Plain(r.member.ID()), remedy)
+	}
+	r.health.answered = true
 	return err
 }
 
-// awaitHealth waits for the first successful health check of this member. The library treats a
-// member as healthy until its check fails, but a member that was never healthy should not be
-// elected. The wait also ends with the member.
-func (r *runner) awaitHealth(ctx context.Context, m *tenure.Member) error {
-	if r.health == nil {
-		return nil
-	}
-	select {
-	case <-r.health.good:
-		return nil
-	default:
-	}
-	r.Log.Info("health", "member %s waits for its health command to succeed", cli.Plain(r.member.ID()))
-	for {
-		session, err := m.Session(ctx)
-		if err != nil {
-			return err
-		}
-		select {
-		case <-r.health.good:
-			return nil
-		case <-session.Context().Done():
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+// runCheck runs the shell command of a check once. ctx must have a deadline.
+func runCheck(ctx context.Context, line string, env []string) error {
+	until, _ := ctx.Deadline()
+	run := shellcmd.Command{Guard: child.GuardCommand(), Line: line, Env: env}
+	return run.Run(ctx, func() time.Time { return until }, nil)
 }
-
-// healthEnv returns the current environment for a health command.
-func (r *runner) healthEnv() []string { return r.environment(tenure.Token(r.token.Load())) }

@@ -43,6 +43,9 @@ type runFlags struct {
 	stop        stopcmd.Options
 	healthCmd   string
 	healthGrace time.Duration
+	checkCmd    string
+	checkStart  time.Duration
+	failback    time.Duration
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -57,9 +60,13 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
 	f.stop.Add(flags)
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command that succeeds while this member is fit to lead")
-	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long --health-cmd may fail before a hand-over (default --ttl)")
-	cli.GroupFlags(flags, "Flags for one leader", "restart", "priority", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
-	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --priority)", "slots")
+	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long a check may fail before a hand-over (default --ttl)")
+	flags.StringVar(&f.checkCmd, "check-cmd", "", "shell command that succeeds while the service works; only the leader runs it")
+	flags.DurationVar(&f.checkStart, "check-start", time.Minute, "time for the first success of --check-cmd in a term")
+	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
+	cli.GroupFlags(flags, "Flags for one leader",
+		"restart", "priority", "failback", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
+	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --priority and --failback)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
@@ -79,10 +86,18 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 		return fmt.Errorf("invalid --max-stopped %v: want at least %v, or leave it out", f.maxStopped, minHold)
 	case f.healthGrace < 0:
 		return fmt.Errorf("invalid --health-grace %v: want 0s or more", f.healthGrace)
-	case f.healthCmd == "" && cmd.Flags().Changed("health-grace"):
-		return errors.New("--health-grace needs --health-cmd")
+	case f.healthCmd == "" && f.checkCmd == "" && cmd.Flags().Changed("health-grace"):
+		return errors.New("--health-grace needs --health-cmd or --check-cmd")
+	case f.checkStart < minHold:
+		return fmt.Errorf("invalid --check-start %v: want at least %v", f.checkStart, minHold)
+	case !cmd.Flags().Changed("check-cmd") && cmd.Flags().Changed("check-start"):
+		return errors.New("--check-start needs --check-cmd")
+	case cmd.Flags().Changed("failback") && f.failback < minHold:
+		return fmt.Errorf("invalid --failback %v: want at least %v, or leave it out to let every leader stay", f.failback, minHold)
+	case f.failback != 0 && f.maxHold != 0:
+		return errors.New("--failback would undo each hand-over of --max-hold: leave one of them out")
 	}
-	for _, name := range []string{"health-cmd", "pre-stop"} {
+	for _, name := range []string{"health-cmd", "check-cmd", "pre-stop"} {
 		if flag := cmd.Flags().Lookup(name); flag.Changed && strings.TrimSpace(flag.Value.String()) == "" {
 			return fmt.Errorf("--%s is empty: give a shell command, or leave it out", name)
 		}

@@ -5,6 +5,7 @@ package run
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -37,7 +38,7 @@ type runner struct {
 	url       string
 	view      *tenure.View
 	wait      *waitLimit
-	health    *healthCheck // nil without --health-cmd
+	health    healthCheck
 	leftovers leftovers
 
 	member *member.Member // valid after joined is closed
@@ -50,6 +51,7 @@ type runner struct {
 	working      context.Context // of the present term; ends when its stop command begins
 	exit         *guard.Exit     // of CMD, unless others ended its term first
 	failure      error           // of CMD in its last term, or nil
+	checked      checkResult     // of --check-cmd in the last term
 	gaveUp       bool            // a signal ended the run while it led, and it gave up the leadership
 	limitReached atomic.Bool     // CMD was stopped because of --max-hold or --max-stopped
 }
@@ -117,12 +119,13 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	}
 	opts := r.Options(r.flags.ID, trace)
 	if r.flags.healthCmd != "" {
-		r.health = newHealthCheck(r.flags.healthCmd, r.joined, r.healthEnv)
-		opts.Health, opts.HealthGrace = r.health.check, r.flags.healthGrace
+		opts.Health = r.checkHealth
 	}
+	opts.HealthGrace = r.flags.healthGrace
 	if r.member, err = r.Join(ctx, st, url, opts); err != nil {
 		return r.Failed(ctx, err)
 	}
+	r.startUnhealthy()
 	close(r.joined)
 	if err := r.awaitLeftovers(ctx, st); err != nil {
 		return r.Failed(ctx, errors.Join(err, r.member.Close()))
@@ -134,9 +137,10 @@ func (r *runner) run(ctx context.Context) (int, error) {
 
 // lead campaigns and leads until CMD has ended for good or a signal ends the run.
 func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
+	defer r.startFailback(ctx)()
 	pauses := retry.Backoff{Min: RestartMin, Max: restartMax, Jitter: retry.Below}
 	for ; ; r.wait.again() {
-		if err := r.ready(ctx, m); err != nil {
+		if err := r.foreground.Prepare(ctx, ownStreams()); err != nil {
 			return r.Failed(ctx, err)
 		}
 		r.Status.Set("waits to lead %s", r.election)
@@ -159,16 +163,17 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 		case r.limitReached.Load() && ctx.Err() == nil && err == nil:
 			pauses.Reset()
 			continue // now last in line
-		case ctx.Err() != nil || !r.flags.restart.again(r.exit.ShellCode()):
-			return r.exit.ShellCode(), err
+		case ctx.Err() != nil || !r.flags.restart.again(r.exitCode()):
+			return r.exitCode(), err
 		}
-		if time.Since(began) > restartMax {
+		if r.workedFor(began) > restartMax {
 			pauses.Reset()
 		}
 		wait := pauses.Next()
-		r.Log.Info("restart", "command ended with exit code %d; campaigning again in %v", r.exit.ShellCode(), wait.Round(time.Millisecond))
+		end := r.describeEnd(fmt.Sprintf("ended with exit code %d", r.exit.ShellCode()))
+		r.Log.Info("restart", "command %s; campaigning again in %v", end, wait.Round(time.Millisecond))
 		if !retry.Sleep(ctx, wait) {
-			return r.exit.ShellCode(), nil
+			return r.exitCode(), nil
 		}
 	}
 }
@@ -192,14 +197,6 @@ func (r *runner) drainTimeout() time.Duration {
 		return r.flags.grace + KillGrace + r.flags.stop.Time(r.flags.Lease())
 	}
 	return r.flags.grace + KillGrace
-}
-
-// ready waits until this member may campaign.
-func (r *runner) ready(ctx context.Context, m *tenure.Member) error {
-	if err := r.awaitHealth(ctx, m); err != nil {
-		return err
-	}
-	return r.foreground.Prepare(ctx, ownStreams())
 }
 
 // again reports whether to campaign again after CMD's end.

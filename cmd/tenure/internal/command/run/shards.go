@@ -32,9 +32,6 @@ type shardRunner struct {
 // runShards holds shards until a signal ends the run, or CMD cannot be started. In the second case, the group's history gets the
 // reason, so a group without other members is an outage.
 func (r *runner) runShards(ctx context.Context, m *tenure.Member) (int, error) {
-	if err := r.awaitHealth(ctx, m); err != nil {
-		return r.Failed(ctx, err)
-	}
 	r.Signals.ForwardToAll(r.commands.Signal)
 	holding, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

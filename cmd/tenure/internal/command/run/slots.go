@@ -47,9 +47,9 @@ func (r *runner) leadSlot(ctx context.Context, m *tenure.Member, work func(conte
 			r.logEnd("slot", t)
 			return nil
 		}
-		if err == nil && r.exit != nil && r.failure != nil && !r.Signals.Stopping() && r.flags.restart.again(r.exit.ShellCode()) {
+		if err == nil && r.exit != nil && r.failure != nil && !r.Signals.Stopping() && r.flags.restart.again(r.exitCode()) {
 			failed, r.exit = r.exit, nil
-			r.Log.Warn("restart", "slot %s: command %s; starting it again after a pause", cli.Plain(t.Name()), child.Describe(*failed))
+			r.Log.Warn("restart", "slot %s: command %s; starting it again after a pause", cli.Plain(t.Name()), r.describeEnd(child.Describe(*failed)))
 			if err = r.prepareAgain(t); err == nil {
 				return r.failure // work has resigned, so a waiting member gets the slot
 			}

@@ -43,7 +43,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 		return nil // --wait-timeout has passed, so the election was won too late
 	}
 	r.limitReached.Store(false)
-	r.failure = nil
+	r.failure, r.checked = nil, checkResult{}
 	r.token.Store(int64(t.Token()))
 	defer r.token.Store(0)
 	exit, err := r.execute(ctx, t)
@@ -81,24 +81,27 @@ func (r *runner) failed(t tenure.Term, failure error) {
 	history.NoteIn(t.Context()).End(history.CommandFailed, failure.Error())
 }
 
-// started shows with --listen that CMD runs, and applies --max-hold, until ended is called.
+// started shows with --listen that CMD runs, and applies --max-hold and --check-cmd, until ended is called.
 func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 	hide := sync.OnceFunc(r.member.Works(t))
 	context.AfterFunc(r.working, hide)
-	if r.flags.maxHold == 0 {
-		return hide
-	}
 	ctx, cancel := context.WithCancel(ctx)
-	var timer sync.WaitGroup
-	timer.Go(func() {
-		if retry.Sleep(ctx, r.flags.maxHold) && r.working.Err() == nil {
-			r.Log.Info("held", "has led for %v, the --max-hold; handing over", r.flags.maxHold)
-			r.handOver(t)
-		}
-	})
+	context.AfterFunc(r.working, cancel)
+	var watchers sync.WaitGroup
+	if r.flags.maxHold != 0 {
+		watchers.Go(func() {
+			if retry.Sleep(ctx, r.flags.maxHold) && r.working.Err() == nil {
+				r.Log.Info("held", "has led for %v, the --max-hold; handing over", r.flags.maxHold)
+				r.handOver(t)
+			}
+		})
+	}
+	if r.flags.checkCmd != "" {
+		watchers.Go(func() { r.checkService(ctx, t) })
+	}
 	return func() {
 		cancel()
-		timer.Wait()
+		watchers.Wait()
 		hide()
 	}
 }

@@ -1,0 +1,123 @@
+//go:build unix
+
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// This file runs --check-cmd, from the start of CMD until its stop begins:
+//
+//	starting -> serving   the first success
+//	starting -> failed    --check-start has passed
+//	serving  -> failed    the check has failed for --health-grace
+//
+// "failed" resigns the term, so CMD stops in order. A term that has already ended keeps its cause.
+
+// startPause is the longest time between two checks of a service that starts.
+const startPause = time.Second
+
+// checkResult is the result of --check-cmd in one term. Only checkService writes it while CMD runs.
+type checkResult struct {
+	served time.Duration // from the first success to the last one
+	failed bool          // the check has ended the term
+}
+
+// checkService checks the service until ctx ends, or ends the term as a failure of CMD.
+func (r *runner) checkService(ctx context.Context, t tenure.Term) {
+	m, env := memberapi.MemberOf(r.member.Member), r.termEnvironment(t)
+	check := func(ctx context.Context) error { return runCheck(ctx, r.flags.checkCmd, env) }
+	err := r.awaitService(ctx, m, check)
+	if err == nil {
+		r.Log.Info("check", "--check-cmd has succeeded")
+		err = r.watchService(ctx, m, check)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	r.Log.Warn("check", "%s; stopping the command, and handing over", cli.Plain(err.Error()))
+	r.checked.failed = true
+	r.failed(t, fmt.Errorf("%w: %w", history.ErrCommandFailed, err))
+	_ = t.Resign(t.Context()) // returns at once inside Lead
+}
+
+// awaitService waits for the first success, for at most --check-start.
+func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check func(context.Context) error) error {
+	end := time.Now().Add(r.flags.checkStart)
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	var last error
+	for {
+		attempt, cancel := context.WithTimeout(ctx, m.TTL/3)
+		err := check(attempt)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		if last == nil || time.Now().Before(end) { // an attempt that was cut short says less than the one before it
+			last = err
+		}
+		if !retry.Sleep(ctx, min(startPause, m.Heartbeat)) {
+			return fmt.Errorf("--check-cmd has not succeeded within the --check-start of %v: %w", r.flags.checkStart, last)
+		}
+	}
+}
+
+// watchService returns when the check has failed for its grace, or ctx has ended.
+func (r *runner) watchService(ctx context.Context, m memberapi.Member, check func(context.Context) error) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	first := time.Now()
+	var last error
+	m.WatchHealth(ctx, r.election, func(ctx context.Context) error {
+		last = check(ctx)
+		if last != nil {
+			return fmt.Errorf("--check-cmd: %w", last)
+		}
+		return nil
+	}, func(err error) {
+		if err == nil {
+			r.checked.served = time.Since(first)
+			return
+		}
+		if last == nil { // it has succeeded too late
+			last = shellcmd.ErrOverrun
+		}
+		stop()
+	})
+	return fmt.Errorf("--check-cmd has failed for the --health-grace of %v: %w", cmp.Or(r.flags.healthGrace, m.TTL), last)
+}
+
+// exitCode returns the exit code of the last term. After a failed check, CMD's own code only says how it has stopped.
+func (r *runner) exitCode() int {
+	if r.checked.failed {
+		return cli.ExitRunTimeout
+	}
+	return r.exit.ShellCode()
+}
+
+// describeEnd returns the words for the end of CMD in the last term: exit, unless its check has failed.
+func (r *runner) describeEnd(exit string) string {
+	if r.checked.failed {
+		return "has failed its --check-cmd"
+	}
+	return exit
+}
+
+// workedFor returns how long CMD has worked in the last term. With a check, a long start or stop does not count.
+func (r *runner) workedFor(began time.Time) time.Duration {
+	if r.flags.checkCmd != "" {
+		return r.checked.served
+	}
+	return time.Since(began)
+}
