@@ -6,21 +6,27 @@ import (
 	"context"
 	"iter"
 	"sync"
+	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // parallelStops is how many stop commands StopLeftovers runs at a time.
 const parallelStops = 16
 
+// lockPause is the time between two looks at a host lock that an untrusted user holds.
+const lockPause = time.Second
+
 // StopLeftovers ends work that a crash or a reboot has left on this host. It runs each stop command, with the environment, folder and
-// user of its command, until it succeeds.
+// user of its command, until it succeeds. Then it waits for as long as an untrusted user holds the host lock of any of them, so that a
+// member does not campaign for work that it cannot start.
 func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.Command]) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var pool *guard.Pool
-	var stops sync.WaitGroup
+	var stops, waits sync.WaitGroup
 	turns := make(chan struct{}, parallelStops)
 	for work, cmd := range all {
 		if turns <- struct{}{}; ctx.Err() != nil {
@@ -38,8 +44,13 @@ func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.C
 			ended(guard.Exit{Stop: result})
 			if err != nil {
 				fail(err)
-			} else if work.OnCleared != nil {
+				return
+			}
+			if work.OnCleared != nil {
 				work.OnCleared()
+			}
+			if result == guard.StopSucceeded {
+				waits.Go(func() { p.awaitLock(ctx, work, cmd.Stop.Work) })
 			}
 		})
 	}
@@ -47,5 +58,25 @@ func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.C
 	if pool != nil {
 		pool.Close()
 	}
+	waits.Wait()
 	return context.Cause(ctx)
+}
+
+// awaitLock reports an untrusted holder of a host lock, and returns when there is none or ctx has ended.
+func (p *Process) awaitLock(ctx context.Context, w Work, lock string) {
+	var logged time.Time
+	for err := guard.CheckLock(lock); err != nil; err = guard.CheckLock(lock) {
+		p.SetUnstopped(w.Election, err.Error())
+		if time.Since(logged) >= repeatWarning {
+			logged = time.Now()
+			w.Warn("warning", "%v", err)
+		}
+		if !retry.Sleep(ctx, lockPause) {
+			return
+		}
+	}
+	if !logged.IsZero() {
+		p.SetUnstopped(w.Election, "")
+		w.Warn("warning", "the other user no longer holds the stop command's lock")
+	}
 }

@@ -46,11 +46,13 @@
 //	state     event                                      step
 //	--------  -----------------------------------------  ------------------------------------------------
 //	starting  another guard has the host lock            fail with ErrBusy
+//	starting  an untrusted user has the host lock        fail with ErrUntrusted
 //	working   CMD's groups are gone                      attempt, as a final one
 //	working   CMD survives SIGKILL for 100 ms            attempt
 //	attempt   a final one succeeds                       over: free the lock, and report the end
 //	attempt   any other end; a kill after its Timeout    pause; free the lock if CMD is gone
 //	pause     it is over, and no other guard has a lock  attempt
+//	pause     it is over; an untrusted user has the lock attempt, without the lock
 //	pause     it is over, and another guard works        over: that guard now owes the stop
 //	any       the guard dies                             the parent goes on with a new guard, at "pause"
 //
@@ -60,6 +62,8 @@
 //   - Wait returns, and the [Session] is released, only after the state "over".
 //   - The host lock of [StopCommand].Work is held while CMD runs, and during each attempt. So no attempt runs beside the CMD of another
 //     guard, and the first attempt never waits.
+//   - Any local user can take that lock, so only a holder that is root or the guard's own user counts as a guard. Another holder
+//     neither delays nor skips an attempt. If it lets go during the attempt, another guard can start CMD beside that attempt.
 //
 // # After the parent's death
 //

@@ -14,6 +14,7 @@ var (
 	ErrDeadline      = errors.New("deadline passed")
 	ErrLost          = errors.New("guard process lost")
 	ErrBusy          = errors.New("another tenure on this host still runs or stops the same work")
+	ErrUntrusted     = errors.New("another user holds the lock of the stop command")
 	ErrUnsupported   = errors.New("not supported on this system")
 )
 

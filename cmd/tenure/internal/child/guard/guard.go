@@ -67,7 +67,7 @@ func (g *Guard) finish() {
 
 // Run starts cmd and returns its process id, which is also the id of its group. It returns when
 // cmd runs, when cmd cannot be started, or when d has passed. The error is ErrNotFound,
-// ErrNotExecutable, ErrDeadline, ErrBusy, ErrLost or a system error. After an error, the next command needs
+// ErrNotExecutable, ErrDeadline, ErrBusy, ErrUntrusted, ErrLost or a system error. After an error, the next command needs
 // a new guard.
 func (g *Guard) Run(cmd Command, d Deadline) (pid int, err error) {
 	pr, err := g.begin(cmd, d)

@@ -113,7 +113,7 @@ func (p *Pool) spawn(s Streams, args []string) (err error) {
 // for the turn, and d bounds the start itself.
 //
 // After an error, cmd has certainly not started. The error is ErrNotFound, ErrNotExecutable,
-// ErrDeadline, ErrBusy, ErrLost, the cause of ctx or a system error. Only after ErrLost does the next command
+// ErrDeadline, ErrBusy, ErrUntrusted, ErrLost, the cause of ctx or a system error. Only after ErrLost does the next command
 // need a new pool. If the guard is lost while it starts cmd, cmd may have run for a moment. Then
 // Run returns a process that has ended.
 func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Process, error) {

@@ -131,6 +131,8 @@ func failure(r report) error {
 		return ErrDeadline
 	case r.Busy:
 		return ErrBusy
+	case r.Untrusted:
+		return &startError{sentinel: ErrUntrusted, text: r.Error}
 	case r.Code == CodeNotFound:
 		return &startError{sentinel: ErrNotFound, text: r.Error}
 	case r.Code == CodeNotExecutable:

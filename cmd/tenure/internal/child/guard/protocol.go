@@ -151,6 +151,8 @@ type report struct {
 	Error    string `json:"error,omitempty"`    // failed, fault
 	Busy     bool   `json:"busy,omitempty"`     // failed: see ErrBusy
 
+	Untrusted bool `json:"untrusted,omitempty"` // failed: see ErrUntrusted
+
 	Lineage  lineage    `json:"lineage,omitempty"` // claimed, surveyed
 	Hidden   int        `json:"hidden,omitempty"`  // surveyed: see Command.Hidden
 	Progress Progress   `json:"progress,omitzero"` // progress

@@ -3,7 +3,6 @@
 package guard
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -22,11 +21,7 @@ const (
 	minStopPause, maxStopPause = 100 * time.Millisecond, 5 * time.Second
 	// attemptBit is set in the id of an attempt's group. The parent gets no reports about such a group.
 	attemptBit = 1 << 63
-	noLock     = -1
 )
-
-// lockName names the host lock. Releases that run side by side must agree on it.
-func lockName(work string) string { return fmt.Sprintf("tenure-%.16x", sha256.Sum256([]byte(work))) }
 
 // stopper is the guard's state for one stop command. The package comment has its states and invariants.
 type stopper struct {
@@ -110,7 +105,7 @@ func (s *supervisor) beginAttempt(st *stopper) {
 		return
 	}
 	st.busy = 0
-	if err == nil {
+	if err == nil || errors.Is(err, ErrUntrusted) { // no guard works while an untrusted user has the lock
 		st.attempt, err = st.start()
 	}
 	if err != nil {

@@ -36,7 +36,8 @@ func (s *supervisor) run(c command) error {
 		if err == nil {
 			return nil
 		}
-		failed.Code, failed.Error, failed.Busy = code, err.Error(), errors.Is(err, ErrBusy)
+		failed.Code, failed.Error = code, err.Error()
+		failed.Busy, failed.Untrusted = errors.Is(err, ErrBusy), errors.Is(err, ErrUntrusted)
 	}
 	s.report(failed)
 	return nil
