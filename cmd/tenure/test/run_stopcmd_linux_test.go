@@ -220,15 +220,15 @@ func TestBadStopCommandsAreRefused(t *testing.T) {
 		"--stop-cmd=":                            "--stop-cmd is empty",
 		"--stop-timeout=1s":                      "needs --stop-cmd",
 		"--stop-cmd=x --stop-timeout=0s":         "want 100ms to 10m",
-		"--stop-cmd=x --stop-timeout=15s":        "at least --ttl 50s",
-		"--stop-cmd=x --peer-listen=127.0.0.1:0": "at least --peer-timeout 8s",
+		"--stop-cmd=x --stop-timeout=15s":        "with --ttl 23s --heartbeat 3s",
+		"--stop-cmd=x --peer-listen=127.0.0.1:0": "with --ttl 10s --heartbeat 3s --peer-timeout 8s",
 	} {
 		p := w.refuse(strings.Fields("run n " + flags + " -- true")...).expect(cli.ExitRunFailed)
 		p.printed(&p.stderr, want)
 	}
 	w.crontab("# tenure: a --stop-cmd x --stop-timeout 25s", "@daily x", "# tenure: b --stop-cmd x --background", "@daily y")
 	p := w.refuse("cron", "--check", w.path("crontab")).expect(cli.ExitFailed)
-	p.printed(&p.stderr, "at least --ttl 33s and --heartbeat 3.33s", "--background lets work go on")
+	p.printed(&p.stderr, "with --ttl 33s --heartbeat 3s", "--background lets work go on")
 }
 
 // Root without CAP_KILL may not signal another user's process, as a user may not signal sudo.

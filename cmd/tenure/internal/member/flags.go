@@ -38,7 +38,7 @@ type Flags struct {
 	// SetsWatchdog says that the process raises the service manager's watchdog itself. Then no check or advice concerns WatchdogSec=.
 	SetsWatchdog bool
 
-	runsJobs bool
+	runsJobs, unwatched bool
 }
 
 // FlagSet selects the optional flags of a command, and holds the help texts that differ between commands.
@@ -49,6 +49,7 @@ type FlagSet struct {
 	Candidate      bool   // --endpoint and --priority
 	Listen         bool   // --listen and --listen-anywhere
 	Peers          bool   // --peer-listen, --peer-advertise and --peer-timeout
+	Unwatched      bool   // the command does not report to the service manager's watchdog
 }
 
 // ElectionFlags returns the flags of a member that campaigns in one election.
@@ -59,7 +60,7 @@ func ElectionFlags() FlagSet {
 // Add defines the flags.
 func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	flags := cmd.Flags()
-	f.runsJobs = set.Jobs
+	f.runsJobs, f.unwatched = set.Jobs, set.Unwatched
 	ttl, heartbeat := tenure.DefaultTTL, "time between renewals (default a third of --ttl, or the peer timeout)"
 	if set.Jobs {
 		ttl, heartbeat = joblease.TTL, "time between renewals (default 3.3s, or a third of a given --ttl)"
@@ -88,6 +89,9 @@ func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 }
 
 // Check reports values that the library would refuse, before anything is created in a store. It completes the default lease of jobs.
+//
+// A command with --stop-cmd must then check its Lease with package stopcmd, also if the flag is not given. Check leaves times that
+// contradict each other to that call, because the advice depends on the stop commands.
 func (f *Flags) Check(cmd *cobra.Command) error {
 	jobLease := f.runsJobs && !cmd.Flags().Changed("ttl")
 	if jobLease {
@@ -99,7 +103,10 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 	if jobLease && f.Heartbeat == 0 {
 		f.Heartbeat = min(cmp.Or(f.Peers.Timeout, f.TTL), joblease.Heartbeat)
 	}
-	return nil
+	if cmd.Flags().Lookup("stop-cmd") != nil {
+		return nil
+	}
+	return f.Lease().Check()
 }
 
 func (f *Flags) check(cmd *cobra.Command) error {
@@ -114,14 +121,14 @@ func (f *Flags) check(cmd *cobra.Command) error {
 	switch {
 	case f.TTL < tenure.MinTTL || f.TTL > tenure.MaxTTL:
 		return fmt.Errorf("invalid --ttl %v: want %v to %v", f.TTL, tenure.MinTTL, tenure.MaxTTL)
-	case cmd.Flags().Changed("heartbeat") && (f.Heartbeat < MinHeartbeat || f.Heartbeat > f.TTL/3):
+	case cmd.Flags().Changed("heartbeat") && f.Heartbeat < MinHeartbeat:
 		return fmt.Errorf("invalid --heartbeat %v: want %v to a third of the --ttl of %v", f.Heartbeat, MinHeartbeat, f.TTL)
 	case len(f.Endpoint) > tenure.MaxEndpoint:
 		return fmt.Errorf("--endpoint has %d bytes: want at most %d", len(f.Endpoint), tenure.MaxEndpoint)
 	case !utf8.ValidString(f.Endpoint):
 		return fmt.Errorf("--endpoint %q is not UTF-8", f.Endpoint)
 	}
-	return cmp.Or(f.Listen.Check(), f.Peers.check(cmd.Flags(), f.TTL))
+	return cmp.Or(f.Listen.Check(), f.Peers.check(cmd.Flags()))
 }
 
 // Options returns the options of a member with this ID.
@@ -134,9 +141,10 @@ func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	}
 }
 
-// Lease returns the times that a stop command must fit.
+// Lease returns the times that must fit each other, and each stop command.
 func (f *Flags) Lease() stopcmd.Lease {
-	return stopcmd.Lease{TTL: f.TTL, Heartbeat: f.Heartbeat, PeerTimeout: f.Peers.Timeout}
+	watchdog, _ := f.watchdog() // Start reports the error
+	return stopcmd.Lease{TTL: f.TTL, Heartbeat: f.Heartbeat, PeerTimeout: f.Peers.Timeout, Watchdog: watchdog}
 }
 
 // Log returns the log that the flags ask for.

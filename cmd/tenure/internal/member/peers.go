@@ -23,7 +23,7 @@ func (p *Peers) add(flags *pflag.FlagSet) {
 }
 
 // check refuses empty values too: an unset shell variable must not leave a member with its long TTL alone.
-func (p *Peers) check(flags *pflag.FlagSet, ttl time.Duration) error {
+func (p *Peers) check(flags *pflag.FlagSet) error {
 	for _, name := range []string{"peer-listen", "peer-advertise", "peer-timeout"} {
 		switch flag := flags.Lookup(name); {
 		case flag == nil || !flag.Changed:
@@ -37,8 +37,8 @@ func (p *Peers) check(flags *pflag.FlagSet, ttl time.Duration) error {
 		p.Timeout = 0
 		return nil
 	}
-	if p.Timeout < tenure.MinTTL || p.Timeout >= ttl {
-		return fmt.Errorf("invalid --peer-timeout %v: want at least %v, and less than the --ttl of %v", p.Timeout, tenure.MinTTL, ttl)
+	if p.Timeout < tenure.MinTTL || p.Timeout >= tenure.MaxTTL {
+		return fmt.Errorf("invalid --peer-timeout %v: want at least %v, and less than %v", p.Timeout, tenure.MinTTL, tenure.MaxTTL)
 	}
 	return peer.CheckAddresses(p.Listen, p.Advertise)
 }

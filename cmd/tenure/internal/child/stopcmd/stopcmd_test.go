@@ -61,15 +61,17 @@ func TestARefusalNamesALeaseThatFits(t *testing.T) {
 		short, fits Lease
 		remedy      string
 	}{
-		{0, Lease{TTL: 3 * s}, Lease{TTL: 9 * s}, "least --ttl 9s,"},
-		{15 * s, Lease{TTL: 49 * s}, Lease{TTL: 50 * s}, "least --ttl 50s,"},
-		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "least --ttl 19s and --heartbeat 1s,"},
-		{0, Lease{TTL: 120 * s, PeerTimeout: 3 * s}, Lease{TTL: 120 * s, PeerTimeout: 8 * s}, "least --peer-timeout 8s,"},
-		{5 * s, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: 25 * s, PeerTimeout: 20 * s}, "least --peer-timeout 20s and --ttl 25s,"},
-		{maxTimeout, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: time.Hour, PeerTimeout: 40 * time.Minute}, "--peer-timeout 40m0s and"},
+		{0, Lease{TTL: 3 * s}, Lease{TTL: 5 * s, Heartbeat: s}, "with --ttl 5s --heartbeat 1s"},
+		{15 * s, Lease{TTL: 49 * s}, Lease{TTL: 49 * s, Heartbeat: 3 * s}, "with --ttl 49s --heartbeat 3s"},
+		{100 * s, Lease{TTL: 10 * s}, Lease{TTL: 109 * s, Heartbeat: 3 * s}, "with --ttl 1m49s --heartbeat 3s"},
+		{100 * s, Lease{TTL: 10 * s, Watchdog: 40 * s}, Lease{TTL: 109 * s, Heartbeat: 3 * s}, "with --ttl 1m49s --heartbeat 3s, and set WatchdogSec=233s"},
+		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "with --ttl 19s --heartbeat 1s"},
+		{0, Lease{TTL: 120 * s, PeerTimeout: 3 * s}, Lease{TTL: 120 * s, PeerTimeout: 8 * s}, "with --ttl 2m0s --peer-timeout 8s"},
+		{5 * s, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: 21 * s, Heartbeat: 3 * s, PeerTimeout: 20 * s}, "with --ttl 21s --heartbeat 3s --peer-timeout 20s"},
+		{maxTimeout, Lease{TTL: 10 * s, PeerTimeout: 3 * s}, Lease{TTL: time.Hour, PeerTimeout: 40 * time.Minute}, "--peer-timeout 40m0s"},
 	} {
 		o := Options{Line: "true", Timeout: c.timeout}
-		if err := o.Fits(c.short); err == nil || !strings.Contains(err.Error(), c.remedy) {
+		if err := o.Fits(c.short); err == nil || !strings.HasSuffix(err.Error(), c.remedy) {
 			t.Errorf("%v in %+v: got %v, want %q", c.timeout, c.short, err, c.remedy)
 		}
 		if err := o.Fits(c.fits); err != nil {

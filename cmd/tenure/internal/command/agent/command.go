@@ -56,7 +56,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set.BoolVar(&f.stdio, "stdio", false, "serve one client on standard input and output")
 	set.StringVar(&f.modeText, "socket-mode", "0600", "permissions of the socket, in octal")
 	set.IntVar(&f.maxClients, "max-clients", defaultMaxClients, "most clients at a time; 100 or fewer save connections")
-	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that choose none; for jobs 30s", Peers: true})
+	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that choose none; for jobs 30s", Peers: true, Unwatched: true})
 	return cmd
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
@@ -82,6 +83,9 @@ func (f *flags) run(cmd *cobra.Command, file string) error {
 	if err := f.complete(cmd); err != nil {
 		return cli.Usage(cmd, "%w", err)
 	}
+	if err := f.checkLease(file); err != nil {
+		return cli.Usage(cmd, "%w", err)
+	}
 	read := fingerprint(file) // first, so that no change is missed
 	table, err := f.read(file)
 	if refused, ok := errors.AsType[*crontab.RefusedError](err); ok {
@@ -119,8 +123,21 @@ func (f *flags) complete(cmd *cobra.Command) error {
 	return cmp.Or(f.Check(cmd), f.defaults.Check(cmd.Flags()))
 }
 
-func (f *flags) read(file string) (*crontab.Table, error) {
-	s := crontab.Settings{Defaults: f.defaults, Host: crontab.ThisHost(), Lease: f.Lease()}
+// checkLease refuses times that contradict each other. Its advice also fits the stop commands of the file, if that is valid.
+func (f *flags) checkLease(file string) error {
+	err := f.Lease().Check(f.defaults.Stop)
+	if err != nil {
+		if table, unread := f.readFor(file, stopcmd.Lease{}); unread == nil {
+			return f.Lease().Check(table.Stops()...)
+		}
+	}
+	return err
+}
+
+func (f *flags) read(file string) (*crontab.Table, error) { return f.readFor(file, f.Lease()) }
+
+func (f *flags) readFor(file string, l stopcmd.Lease) (*crontab.Table, error) {
+	s := crontab.Settings{Defaults: f.defaults, Host: crontab.ThisHost(), Lease: l}
 	if !f.guessUsers {
 		s.UserColumn = &f.userColumn
 	}

@@ -78,7 +78,7 @@ type Settings struct {
 	Defaults   Options
 	UserColumn *bool // nil: guess
 	Host       Host
-	Lease      stopcmd.Lease // each stop command must fit it
+	Lease      stopcmd.Lease // each stop command must fit it, unless it is the zero value
 }
 
 // Problem is a message about a line, or about a whole file if Line is 0.

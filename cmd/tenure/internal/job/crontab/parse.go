@@ -51,6 +51,7 @@ func parseFiles(files []source, s Settings) (*Table, error) {
 			break
 		}
 	}
+	p.stopTimes()
 	p.names()
 	p.schedules()
 	byPlace := func(a, b Problem) int { return cmp.Or(strings.Compare(a.File, b.File), a.Line-b.Line) }

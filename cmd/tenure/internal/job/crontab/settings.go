@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
@@ -49,14 +50,35 @@ func (j *Job) set(text string) error {
 	return j.Check(flags)
 }
 
-// stopCommands warns of jobs that lack a stop command, and refuses those whose stop command does not fit the lease.
+// stopCommands warns of jobs that lack a stop command.
 func (p *parser) stopCommands() {
 	p.keep(func(j *Job) error {
 		if warning := j.Stop.Warning(j.Command); warning != "" {
 			p.warn(j.Line, `%s (options of tenure follow "# tenure:" above the job)`, warning)
 		}
-		return j.Stop.Fits(p.Lease)
+		return nil
 	})
+}
+
+// stopTimes refuses the jobs whose stop command does not fit the lease. All get the same advice, which fits the jobs of all files.
+func (p *parser) stopTimes() {
+	stops := p.table.Stops()
+	p.keep(func(j *Job) error {
+		if !j.Stop.Given() || p.Lease == (stopcmd.Lease{}) {
+			return nil
+		}
+		return j.Stop.Fits(p.Lease, stops...)
+	})
+}
+
+// Stops returns the stop commands of the jobs.
+func (t *Table) Stops() (stops []stopcmd.Options) {
+	for i := range t.Jobs {
+		if stop := t.Jobs[i].Stop; stop.Given() {
+			stops = append(stops, stop)
+		}
+	}
+	return stops
 }
 
 // dispatcher matches the commands of frameworks that run only the tasks of the present minute.
