@@ -24,6 +24,7 @@ type Member struct {
 	st            store.Store
 	opts          Options
 	instance      string // tells this start from other starts with the same ID
+	host          string // whose drain applies to the member; empty: none
 	notifications *inbox.Inbox[func()]
 	failures      *warn.Failures
 	absence       *absence.Detector
@@ -99,6 +100,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		return nil, err
 	}
 	m := newMember(st, opts)
+	m.host = hostOfMember(ctx)
 	if err := m.start(ctx); err != nil {
 		return nil, err
 	}

@@ -133,25 +133,29 @@ func (r *registrations) has(one registration) bool {
 }
 
 // register writes members/<id> on the new lease. It replaces a record only if mayReplace agrees.
+// On a drained host, the same commit drains the member.
 func (m *Member) register(ctx context.Context, lease store.Lease) error {
 	key := protocol.MemberKey(m.opts.ID)
 	record := protocol.NewMember(m.opts.ID, protocol.SessionID(lease.ID), m.instance, m.opts.Endpoint, lease.TTL)
 	if !m.opts.OutlivesProcess {
 		record.Process = process.Name()
 	}
+	record.Host = m.host
 	cond := store.Absent(key)
+	var refused store.Result
 	for {
-		res, err := m.st.Commit(ctx, store.Tx{
+		res, err := m.st.Commit(ctx, m.withHostDrain(store.Tx{
 			If:   []store.Cond{cond},
 			Then: []store.Op{store.Put(key, protocol.Encode(record), lease.ID)},
 			Else: []string{key},
-		})
+		}, lease.ID, refused))
 		if err != nil || res.Committed {
 			return err
 		}
+		refused = res
 		e := res.Entry(key)
 		if e == nil {
-			cond = store.Absent(key) // its owner has just gone
+			cond = store.Absent(key) // its owner has just gone, or the host is drained
 			continue
 		}
 		owner, err := protocol.DecodeMember(e.Value)

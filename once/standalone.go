@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/requestcode"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/runctl"
@@ -120,7 +121,7 @@ func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context
 // join is tenure.Join, and retries while the store does not answer.
 func join(ctx context.Context, st store.Store, opts tenure.Options, report func(error)) (m *tenure.Member, err error) {
 	err = store.Await(ctx, func(ctx context.Context) (err error) {
-		m, err = tenure.Join(ctx, st, opts)
+		m, err = tenure.Join(memberapi.ForJobs(ctx), st, opts)
 		return err
 	}, report)
 	return m, err

@@ -56,6 +56,10 @@ func PauseKey(election string) string { return PausePrefix + Escape(election) }
 // DrainKey exists while the member is drained: it gives up its seats and takes none.
 func DrainKey(member string) string { return DrainPrefix + Escape(member) }
 
+// HostDrainKey exists while a host is drained. No session obeys it: each member of the host gets a DrainKey from it.
+// It lies among the drains, so that stores and moves treat it as one. Escape never returns "%h", so it is no member's key.
+func HostDrainKey(host string) string { return DrainPrefix + "%host:" + Escape(host) }
+
 // TransferKey has the order to the leader of an election to hand over to a named member. It is
 // on the leader's lease.
 func TransferKey(election string) string { return TransferPrefix + Escape(election) }

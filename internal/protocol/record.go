@@ -75,6 +75,8 @@ type Control struct {
 	Store string `json:"store,omitempty"`
 	// Left is the value of ReceiptKey that was written with a mark "out". Old clients leave it out.
 	Left store.Revision `json:"left,omitempty"`
+	// Host marks a drain that is part of the drain of this host, and ends with it.
+	Host string `json:"host,omitempty"`
 }
 
 // NewControl returns an order in the present format.
@@ -127,6 +129,8 @@ type Member struct {
 	// Process names the process whose death ends the session, as package process does. Empty:
 	// something may work for the member after that.
 	Process string `json:"process,omitempty"`
+	// Host is the host whose drain applies to the member. Members of jobs and old clients leave it out.
+	Host string `json:"host,omitempty"`
 }
 
 // Encode returns the value of a record. It returns no error, because strings, numbers and

@@ -36,6 +36,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/inspect"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/command/operate"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
@@ -138,7 +139,7 @@ func (o *offers) json() {
 	for command, value := range map[string]any{
 		"leader": cli.LeaderJSON{}, "wait": cli.LeaderJSON{}, "watch": cli.EventJSON{}, "watch --write FILE": cli.LeaderJSON{},
 		"status": inspect.StatusJSON{}, "history": inspect.TermJSON{}, "jobs": inspect.JobJSON{}, "depose": cli.EventJSON{}, "transfer": cli.EventJSON{}, "resign": cli.EventJSON{},
-		"drain": cli.OrderJSON{}, "undrain": cli.OrderJSON{}, "pause": cli.OrderJSON{}, "unpause": cli.OrderJSON{},
+		"drain": operate.DrainJSON{}, "undrain": operate.DrainJSON{}, "pause": cli.OrderJSON{}, "unpause": cli.OrderJSON{},
 		"jobs --delete": cli.OrderJSON{}, "jobs --run": inspect.RunJSON{}, "nodes": inspect.NodeJSON{}, "nodes --watch": inspect.NodeEventJSON{},
 		"state get": inspect.ValueJSON{}, "state list": inspect.ValueJSON{}, "state watch": inspect.StateEventJSON{}, "state put": inspect.StateEventJSON{}, "state delete": inspect.StateEventJSON{},
 		"shards": inspect.ShardsJSON{}, "shards --key": inspect.ShardKeyJSON{}, "shards --count": cli.OrderJSON{}, "shards --add": cli.OrderJSON{}, "shards --remove": cli.OrderJSON{}, "shards --delete": cli.OrderJSON{},

@@ -1,0 +1,236 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file gives and ends the drain of a host. hostdrain.go in the root package has the members' part, and the invariants.
+
+// namesShown limits a list of names in a warning.
+const namesShown = 8
+
+func (f *drainFlags) drainHost(cmd *cobra.Command, st store.Store) error {
+	t := target{f.host, true}
+	before, err := takeFirstCensus(cmd, st)
+	if err != nil {
+		return err
+	}
+	known := before.knows(f.host)
+	if !known {
+		warnf(cmd, "no running member and no job is on the host %s%s; undo a mistake with: %s",
+			cli.Plain(f.host), nearText(before.hosts(), f.host), undrainLine(f.host))
+	}
+	before.warnOfGaps(cmd, t)
+	before.warnOfObstacles(cmd, t)
+	if err := f.Confirm("%s runs %s.\nDrain it?", cli.Plain(f.host), cmp.Or(workText(before.workOf(t), ", "), "nothing")); err != nil {
+		return err
+	}
+	order := f.Order()
+	drain := protocol.NewControl(protocol.Order(order))
+	drain.Host = f.host
+	now, err := writeHostDrain(cmd.Context(), st, t, protocol.Encode(drain))
+	if err != nil {
+		return fmt.Errorf("drain host %q: %w; a part of the host may be drained, so run the command again", f.host, err)
+	}
+	out := DrainJSON{
+		OrderJSON: cli.OrderJSON{Event: "draining", ReasonJSON: cli.NewReasonJSON(order)},
+		Host:      f.host, Members: now.membersOf(t), Remaining: now.workOf(t),
+	}
+	lines := []string{"host " + cli.Plain(f.host) + " is draining: it gives up its work, and takes none until it is undrained"}
+	if len(out.Members) > 0 {
+		lines = append(lines, "members: "+namesText(out.Members, len(out.Members)))
+	}
+	for _, w := range out.Remaining {
+		lines = append(lines, "still there: "+w.text())
+	}
+	if err := printDrain(cmd, f.Flags, out, lines...); err != nil || f.wait == 0 {
+		return err
+	}
+	if !known {
+		return cannotWait(t)
+	}
+	return f.await(cmd, st, t, before, out)
+}
+
+// writeHostDrain drains the host, its jobs and its running members. It returns the census in which it found those.
+func writeHostDrain(ctx context.Context, st store.Store, t target, drain []byte) (*census, error) {
+	if _, err := commitWithin(ctx, st, store.Tx{Then: []store.Op{store.Put(protocol.HostDrainKey(t.name), drain, store.NoLease)}}); err != nil {
+		return nil, err
+	}
+	c, err := takeCensus(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	// Members with work come last, or they could hand it to another member of the host.
+	ids, work := append([]string{t.name}, c.membersOf(t)...), c.workOf(t)
+	for _, working := range []bool{false, true} {
+		for _, id := range ids {
+			if slices.ContainsFunc(work, func(w WorkJSON) bool { return w.Member == id }) != working {
+				continue
+			}
+			key := protocol.DrainKey(id) // a drain that exists keeps its reason, and its own end
+			tx := store.Tx{If: []store.Cond{store.Absent(key)}, Then: []store.Op{store.Put(key, drain, store.NoLease)}}
+			if _, err := commitWithin(ctx, st, tx); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, nil
+}
+
+// warnOfGaps names the members that the drain of a host may miss.
+func (c *census) warnOfGaps(cmd *cobra.Command, t target) {
+	var unplaced []string
+	for _, id := range slices.Sorted(maps.Keys(c.members)) {
+		switch m := c.members[id]; {
+		case c.belongs(id, t) && m.fleeting:
+			warnf(cmd, "%s is of an older release and gets a new id at each start, so its drain ends when it restarts; "+
+				"upgrade it, give it a fixed --id, or keep it from starting", cli.Plain(id))
+		case c.belongs(id, t), c.isDrained(id):
+		case m.host == "":
+			unplaced = append(unplaced, id)
+		case !m.inferred && strings.HasPrefix(id, t.name+"-") && !strings.HasPrefix(id+"-", m.host+"-"):
+			warnf(cmd, `%s is not drained, because its host is named %s; if that is a container on %s, drain it with "tenure drain MEMBER"`,
+				cli.Plain(id), cli.Plain(m.host), cli.Plain(t.name))
+		}
+	}
+	if len(unplaced) > 0 {
+		warnf(cmd, `these members of an older release do not tell their host, and are not drained: %s; if one runs on %s, drain it with "tenure drain MEMBER"`,
+			namesText(nearest(unplaced, t.name), namesShown), cli.Plain(t.name))
+	}
+}
+
+func undrainHost(cmd *cobra.Command, f *cli.Flags, st store.Store, host string) error {
+	c, err := takeFirstCensus(cmd, st)
+	if err != nil {
+		return err
+	}
+	lifted, err := deleteHostDrain(cmd.Context(), st, host)
+	if err != nil {
+		return fmt.Errorf("undrain host %q: %w; a part of the host may still be drained, so run the command again", host, err)
+	}
+	text := " is back in service, and may take work"
+	if _, was := c.drains[protocol.HostDrainKey(host)]; !was && len(lifted) == 0 {
+		text = " was not drained; nothing has changed"
+		if others := c.drainedHosts(); len(others) > 0 {
+			warnf(cmd, "these hosts are drained: %s", namesText(nearest(others, host), namesShown))
+		}
+	} else if c.warnOfOwnDrains(cmd, host) {
+		text = " is no longer drained, but other drains remain"
+	}
+	out := DrainJSON{OrderJSON: cli.OrderJSON{Event: "undrained"}, Host: host, Members: lifted}
+	return printDrain(cmd, f, out, "host "+cli.Plain(host)+text)
+}
+
+// deleteHostDrain deletes the drain of a host, and then the drains that came from it. It returns their IDs.
+func deleteHostDrain(ctx context.Context, st store.Store, host string) (ids []string, err error) {
+	if _, err := commitWithin(ctx, st, store.Tx{Then: []store.Op{store.Delete(protocol.HostDrainKey(host))}}); err != nil {
+		return nil, err
+	}
+	l, err := listWithin(ctx, st, store.Prefix(protocol.DrainPrefix))
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range l.Entries {
+		if drain, _ := protocol.DecodeControl(e.Value); drain.Host != host || e.Key == protocol.HostDrainKey(host) {
+			continue
+		}
+		res, err := commitWithin(ctx, st, store.Tx{If: []store.Cond{store.ModifiedAt(e.Key, e.Modified)}, Then: []store.Op{store.Delete(e.Key)}})
+		if err != nil {
+			return nil, err
+		}
+		if res.Committed { // otherwise it has ended, or an operator has drained the member by its ID
+			ids = append(ids, protocol.Unescape(strings.TrimPrefix(e.Key, protocol.DrainPrefix)))
+		}
+	}
+	return ids, nil
+}
+
+// warnOfOwnDrains names the running members of a host that were drained by their IDs, and reports whether it has found one.
+func (c *census) warnOfOwnDrains(cmd *cobra.Command, host string) (found bool) {
+	ids := append(c.membersOf(target{host, true}), host)
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if drain, ok := c.drains[protocol.DrainKey(id)]; ok && drain.Host != host {
+			warnf(cmd, "%s stays drained%s; end that with: tenure undrain %s", cli.Plain(id), cli.Plain(drain.Order.String()), cli.Plain(name.ForShell(id)))
+			found = true
+		}
+	}
+	return found
+}
+
+func (c *census) drainedHosts() (hosts []string) {
+	for _, key := range slices.Sorted(maps.Keys(c.drains)) {
+		if host, ok := strings.CutPrefix(key, protocol.HostDrainKey("")); ok {
+			hosts = append(hosts, protocol.Unescape(host))
+		}
+	}
+	return hosts
+}
+
+// drainedHostOf returns the drained host that an ID belongs to, or "". It ignores errors, because only a warning depends on it.
+func drainedHostOf(ctx context.Context, st store.Store, id string) string {
+	l, _ := listWithin(ctx, st, store.Query{Keys: []string{protocol.MemberKey(id)}, Prefixes: []string{protocol.DrainPrefix}})
+	hosts := []string{id}
+	if e := l.Entry(protocol.MemberKey(id)); e != nil {
+		m, _ := protocol.DecodeMember(e.Value)
+		hosts = append(hosts, m.Host)
+	}
+	if e := l.Entry(protocol.DrainKey(id)); e != nil {
+		drain, _ := protocol.DecodeControl(e.Value)
+		hosts = append(hosts, drain.Host)
+	}
+	for _, host := range hosts {
+		if l.Entry(protocol.HostDrainKey(host)) != nil {
+			return host
+		}
+	}
+	return ""
+}
+
+// commitWithin repeats a commit after a conflict, within requestTime.
+func commitWithin(ctx context.Context, st store.Store, tx store.Tx) (store.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	for {
+		if res, err := st.Commit(ctx, tx); !errors.Is(err, store.ErrConflict) || ctx.Err() != nil {
+			return res, err
+		}
+	}
+}
+
+func undrainLine(host string) string {
+	return "tenure undrain --host " + cli.Plain(name.ForShell(host))
+}
+
+func nearText(hosts []string, host string) string {
+	if len(hosts) == 0 {
+		return ", and the store knows no other host"
+	}
+	return "; the nearest names are " + namesText(nearest(hosts, host), namesShown)
+}
+
+// namesText lists the first names, and counts the others.
+func namesText(names []string, limit int) string {
+	var shown []string
+	for _, n := range names[:min(len(names), limit)] {
+		shown = append(shown, cli.Plain(n))
+	}
+	if len(names) > limit {
+		shown = append(shown, fmt.Sprintf("and %d more", len(names)-limit))
+	}
+	return strings.Join(shown, ", ")
+}

@@ -1,0 +1,59 @@
+package tenure
+
+import (
+	"context"
+	"os"
+
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/store"
+)
+
+// The drain of a host consists of ordinary drains, so the protocol knows nothing of hosts, and older members obey it.
+// "tenure drain --host" writes the host's key, then lists the members, and drains those of the host. A member that
+// registers later drains itself. The registration depends on the host's key, which gives two invariants:
+//
+//   - A member has registered before that key was written, and is in the list, or it registers together with its drain.
+//   - After that key was deleted, no member drains itself. So a later list has all drains that must end.
+
+// hostOfMember returns the host whose drain applies to a member that joins with ctx, or "".
+func hostOfMember(ctx context.Context) string {
+	host, err := os.Hostname()
+	if err != nil || checkName("host name", host) != nil || memberapi.IsForJobs(ctx) {
+		return ""
+	}
+	return host
+}
+
+// withHostDrain completes a registration. refused is the result of the previous attempt. The first attempt has none, and
+// assumes that the host is not drained, so an ordinary start costs no further request.
+func (m *Member) withHostDrain(tx store.Tx, lease store.LeaseID, refused store.Result) store.Tx {
+	if m.host == "" {
+		return tx
+	}
+	hostKey, ownKey := protocol.HostDrainKey(m.host), protocol.DrainKey(m.opts.ID)
+	tx.Else = append(tx.Else, hostKey, ownKey)
+	ofHost, own := refused.Entry(hostKey), refused.Entry(ownKey)
+	tx.If = append(tx.If, unchanged(hostKey, ofHost))
+	if ofHost == nil {
+		return tx
+	}
+	tx.If = append(tx.If, unchanged(ownKey, own))
+	if own != nil && own.Lease == store.NoLease {
+		return tx // an operator has written it, and it outlasts the session
+	}
+	given, _ := protocol.DecodeControl(ofHost.Value) // an order that cannot be read applies, too
+	drain := protocol.NewControl(given.Order)
+	drain.Host = m.host
+	// On the lease, or a member that restarts with ever new IDs would fill the store.
+	tx.Then = append(tx.Then, store.Put(ownKey, protocol.Encode(drain), lease))
+	return tx
+}
+
+// unchanged returns the condition that a key is as it was read. e is nil if the key was absent.
+func unchanged(key string, e *store.Entry) store.Cond {
+	if e == nil {
+		return store.Absent(key)
+	}
+	return store.ModifiedAt(key, e.Modified)
+}
