@@ -139,7 +139,7 @@ func (o *offers) json() {
 	for command, value := range map[string]any{
 		"leader": cli.LeaderJSON{}, "wait": cli.LeaderJSON{}, "watch": cli.EventJSON{}, "watch --write FILE": cli.LeaderJSON{},
 		"status": inspect.StatusJSON{}, "history": inspect.TermJSON{}, "jobs": inspect.JobJSON{}, "depose": cli.EventJSON{}, "transfer": cli.EventJSON{}, "resign": cli.EventJSON{},
-		"drain": operate.DrainJSON{}, "undrain": operate.DrainJSON{}, "pause": cli.OrderJSON{}, "unpause": cli.OrderJSON{},
+		"drain": operate.DrainJSON{}, "undrain": operate.UndrainJSON{}, "pause": cli.OrderJSON{}, "unpause": cli.OrderJSON{},
 		"jobs --delete": cli.OrderJSON{}, "jobs --run": inspect.RunJSON{}, "nodes": inspect.NodeJSON{}, "nodes --watch": inspect.NodeEventJSON{},
 		"state get": inspect.ValueJSON{}, "state list": inspect.ValueJSON{}, "state watch": inspect.StateEventJSON{}, "state put": inspect.StateEventJSON{}, "state delete": inspect.StateEventJSON{},
 		"shards": inspect.ShardsJSON{}, "shards --key": inspect.ShardKeyJSON{}, "shards --count": cli.OrderJSON{}, "shards --add": cli.OrderJSON{}, "shards --remove": cli.OrderJSON{}, "shards --delete": cli.OrderJSON{},

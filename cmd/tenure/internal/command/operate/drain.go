@@ -32,11 +32,22 @@ the work and fails. The drain stays in either case.
 MEMBER or HOST need not be running. An unknown name gets a warning, and fails with --wait. Asks
 first.`
 
-// DrainJSON is the output of "tenure drain" and "tenure undrain".
+// HostJSON has the fields that --host adds to the output.
+type HostJSON struct {
+	Host    string   `json:"host,omitempty"`
+	Members []string `json:"members,omitempty"`
+}
+
+// UndrainJSON is the output of "tenure undrain".
+type UndrainJSON struct {
+	cli.OrderJSON
+	HostJSON
+}
+
+// DrainJSON is the output of "tenure drain".
 type DrainJSON struct {
 	cli.OrderJSON
-	Host      string     `json:"host,omitempty"`
-	Members   []string   `json:"members,omitempty"`   // of the host
+	HostJSON
 	Remaining []WorkJSON `json:"remaining,omitempty"` // work that has not left yet
 }
 
@@ -133,7 +144,7 @@ func (f *drainFlags) drainMember(cmd *cobra.Command, st store.Store, member stri
 }
 
 // printDrain prints either the value or the lines.
-func printDrain(cmd *cobra.Command, c *cli.Flags, value DrainJSON, lines ...string) error {
+func printDrain(cmd *cobra.Command, c *cli.Flags, value any, lines ...string) error {
 	if c.JSON {
 		return cli.PrintJSON(cmd.OutOrStdout(), value)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/protocol"
@@ -47,7 +48,7 @@ func (f *drainFlags) drainHost(cmd *cobra.Command, st store.Store) error {
 	}
 	out := DrainJSON{
 		OrderJSON: cli.OrderJSON{Event: "draining", ReasonJSON: cli.NewReasonJSON(order)},
-		Host:      f.host, Members: now.membersOf(t), Remaining: now.workOf(t),
+		HostJSON:  HostJSON{f.host, now.membersOf(t)}, Remaining: now.workOf(t),
 	}
 	lines := []string{"host " + cli.Plain(f.host) + " is draining: it gives up its work, and takes none until it is undrained"}
 	if len(out.Members) > 0 {
@@ -131,7 +132,7 @@ func undrainHost(cmd *cobra.Command, f *cli.Flags, st store.Store, host string) 
 	} else if c.warnOfOwnDrains(cmd, host) {
 		text = " is no longer drained, but other drains remain"
 	}
-	out := DrainJSON{OrderJSON: cli.OrderJSON{Event: "undrained"}, Host: host, Members: lifted}
+	out := UndrainJSON{cli.OrderJSON{Event: "undrained"}, HostJSON{host, lifted}}
 	return printDrain(cmd, f, out, "host "+cli.Plain(host)+text)
 }
 
@@ -165,7 +166,7 @@ func (c *census) warnOfOwnDrains(cmd *cobra.Command, host string) (found bool) {
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		if drain, ok := c.drains[protocol.DrainKey(id)]; ok && drain.Host != host {
-			warnf(cmd, "%s stays drained%s; end that with: tenure undrain %s", cli.Plain(id), cli.Plain(drain.Order.String()), cli.Plain(name.ForShell(id)))
+			warnf(cmd, "%s stays drained%s; end that with: tenure undrain %s", cli.Plain(id), cli.ReasonText(tenure.Reason(drain.Order)), cli.Plain(name.ForShell(id)))
 			found = true
 		}
 	}
