@@ -6,15 +6,14 @@
 package stoppost
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
+	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 )
 
 // Arg is the argument that selects Main. Units that users have copied contain it, so it must stay.
@@ -36,16 +35,12 @@ func run(args []string, guardArg string) error {
 	if len(args) != 1 || os.Getenv("SERVICE_RESULT") == "" {
 		return fmt.Errorf("this command is for a unit: ExecStopPost=+tenure %s %%n", Arg)
 	}
-	own, err := os.ReadFile("/proc/self/cgroup")
-	if err != nil {
-		return err
-	}
-	folder := folderOf(args[0], string(own))
-	if folder == "" {
+	group := systemd.OwnGroup()
+	if group == "" || path.Base(group) != args[0] {
 		return fmt.Errorf("this process is not in the service %q", args[0])
 	}
 	for ; ; time.Sleep(pause) {
-		left, err := others(folder)
+		left, err := systemd.Processes(group)
 		if err != nil || len(left) == 0 {
 			return err
 		}
@@ -59,43 +54,6 @@ func run(args []string, guardArg string) error {
 			}
 		}
 	}
-}
-
-// folderOf returns the control group of a service, or "" if the text of /proc/PID/cgroup names another one.
-func folderOf(unit, cgroups string) string {
-	for _, h := range []struct{ controller, mount string }{{"name=systemd", "/sys/fs/cgroup/systemd"}, {"", "/sys/fs/cgroup"}} {
-		for line := range strings.Lines(cgroups) {
-			fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
-			if len(fields) != 3 || fields[1] != h.controller {
-				continue
-			}
-			path := strings.TrimSuffix(fields[2], "/.control") // with Delegate=
-			if strings.HasSuffix(unit, ".service") && strings.HasSuffix(path, "/"+unit) {
-				return h.mount + path
-			}
-		}
-	}
-	return ""
-}
-
-// others returns the processes in a control group and below it, except this one.
-func others(folder string) (pids []int, err error) {
-	err = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
-		var list []byte
-		if err == nil && d.Name() == "cgroup.procs" {
-			list, err = os.ReadFile(path)
-		}
-		for field := range strings.FieldsSeq(string(list)) {
-			if pid, _ := strconv.Atoi(field); pid > 0 && pid != os.Getpid() { // 0 is a process of another namespace
-				pids = append(pids, pid)
-			}
-		}
-		if path != folder && errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return err
-	})
-	return pids, err
 }
 
 // isOrphanedGuard reports whether a process is a guard whose parent has ended. The guard of a daemon that a job has left behind
