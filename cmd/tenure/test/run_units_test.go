@@ -151,7 +151,7 @@ func TestUnitsAreVerified(t *testing.T) {
 	t.Parallel()
 	verify := testenv.Program(t, "systemd-analyze", "systemd")
 	dir := t.TempDir()
-	for _, name := range []string{"tenure@.service", "tenure-cron@.service", "tenure-serve.service"} {
+	for _, name := range []string{"tenure@.service", "tenure-unit@.service", "tenure-cron@.service", "tenure-serve.service"} {
 		text, err := os.ReadFile(filepath.Join(unitsDir, name))
 		if err != nil {
 			t.Fatal(err)
@@ -162,7 +162,7 @@ func TestUnitsAreVerified(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"),
+	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"), filepath.Join(dir, "tenure-unit@app.service"),
 		filepath.Join(dir, "tenure-cron@shop.service"), filepath.Join(dir, "tenure-serve.service")).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v: %s", err, out)

@@ -15,12 +15,13 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/stoppost"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
 // Main is the main function of the command. The same program also runs as a guard, at the end of a unit,
-// and as process 1 of a container.
+// as the commands of --unit, and as process 1 of a container.
 func Main() {
 	switch {
 	case reaper.Needed():
@@ -30,6 +31,8 @@ func Main() {
 		os.Exit(guard.Main(connectToRelease)) // before anything that takes time
 	case len(os.Args) >= 2 && os.Args[1] == stoppost.Arg:
 		os.Exit(stoppost.Main(os.Args[2:], child.GuardArg))
+	case len(os.Args) >= 2 && os.Args[1] == unit.Arg:
+		os.Exit(unit.Main(os.Args[2:]))
 	}
 	os.Exit(Execute(context.Background(), os.Args[1:]))
 }

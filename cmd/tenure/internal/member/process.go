@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/internal/refusal"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
 )
@@ -60,6 +61,9 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 		}
 		notifier = systemd.Start(func(err error) { p.Log.Info("trouble", "%v", err) })
 	}
+	if watchdog, _ := systemd.Watchdog(); f.SetsWatchdog && watchdog != 0 { // a bad value leaves the watchdog as it is
+		notifier.SetWatchdog(max(watchdog, LeastWatchdog(f.TTL)))
+	}
 	p.ctx, p.Signals = catchSignals(ctx, c)
 	p.Status = &Status{notifier: notifier, ttl: f.TTL}
 	p.Status.Set("joins the members of %s", c.Name)
@@ -74,6 +78,22 @@ func (p *Process) Close() {
 	p.unwatch()
 	p.Status.notifier.Close()
 	p.Signals.close()
+}
+
+// extendInterval is how often ExtendStop asks for more time.
+const extendInterval = 5 * time.Second
+
+// ExtendStop keeps the service manager from killing this process after a signal has stopped it. It returns when ctx ends, and the
+// process then has a minute for the rest.
+func (p *Process) ExtendStop(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-p.ctx.Done():
+	}
+	for ok := true; ok; ok = retry.Sleep(ctx, extendInterval) {
+		p.Status.notifier.Extend(extendInterval + time.Minute)
+	}
 }
 
 // Open opens the store, and retries for as long as it is unreachable. The log, the service manager and the trace, which may be nil, get

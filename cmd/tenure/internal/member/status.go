@@ -66,7 +66,7 @@ func (s *Status) extend(next time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.ready {
-		s.notifier.Starting(next)
+		s.notifier.Extend(next)
 	}
 }
 

@@ -26,6 +26,8 @@ type Work struct {
 	Info, Warn func(event, format string, args ...any)
 	OnStopping func() // if not nil, is called when the stop command has begun, or a process has survived its kill
 	OnCleared  func() // if not nil, StopLeftovers calls it when no leftover of this work can run any more
+	// OnStopped, if not nil, logs the success of the stop command instead.
+	OnStopped func(guard.Exit)
 	// Completed is set for a job, and reports whether its run has succeeded by itself. No host repeats such a run, so a process that it
 	// leaves has no rival, and is worth no warning: cron would mail that for every run.
 	Completed func(guard.Exit) bool
@@ -81,6 +83,8 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 			log = w.Warn // a log with the failure must also have its end
 		}
 		switch {
+		case exit.Stop == guard.StopSucceeded && w.OnStopped != nil && !failed:
+			w.OnStopped(exit)
 		case exit.Stop == guard.StopSucceeded:
 			log("stop-cmd", "the stop command has succeeded")
 		case exit.Stop == guard.StopSkipped:

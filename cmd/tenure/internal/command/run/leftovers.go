@@ -39,6 +39,9 @@ func (r *runner) stopLeftovers(ctx context.Context) (end func()) {
 // awaitLeftovers returns when this member may campaign. It also stops the shards that only the store knows.
 func (r *runner) awaitLeftovers(ctx context.Context, st store.Store) error {
 	r.leftovers.running.Wait()
+	if r.leftovers.err == nil && r.units != nil {
+		return r.awaitUnits(ctx)
+	}
 	if r.leftovers.err != nil || !r.flags.stop.Given() || !r.flags.group.given() {
 		return r.leftovers.err
 	}
@@ -95,5 +98,9 @@ func (r *runner) stopAll(ctx context.Context, work map[string][]string) error {
 func (r *runner) workFor(election string) member.Work {
 	log := r.Log
 	log.Election = election
-	return member.Work{Election: election, Stop: r.flags.stop, Info: log.Info, Warn: log.Warn}
+	work := member.Work{Election: election, Stop: r.flags.stop, Info: log.Info, Warn: log.Warn}
+	if r.units != nil {
+		r.describeUnits(&work)
+	}
+	return work
 }

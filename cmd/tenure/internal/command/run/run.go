@@ -34,6 +34,7 @@ const (
 type runFlags struct {
 	member.Flags
 	group       groupFlags
+	units       []string
 	restart     restartPolicy
 	grace       time.Duration
 	waitTimeout time.Duration
@@ -52,6 +53,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	f.Add(cmd, member.ElectionFlags())
 	f.group.add(cmd)
 	flags := cmd.Flags()
+	flags.StringArrayVar(&f.units, "unit", nil, "run this systemd `unit` instead of CMD; several start in their order")
 	flags.Var(&f.restart, "restart", "campaign again after CMD has ended: no, on-failure, always")
 	flags.DurationVar(&f.grace, "grace", StopGrace, "time for --pre-stop and CMD to end before CMD is killed")
 	flags.DurationVar(&f.waitTimeout, "wait-timeout", 0, "give up, with exit code 124, if not elected within this time")
@@ -65,8 +67,8 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.checkStart, "check-start", time.Minute, "time for the first success of --check-cmd in a term")
 	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
 	cli.GroupFlags(flags, "Flags for one leader",
-		"restart", "priority", "failback", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
-	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --priority and --failback)", "slots")
+		"unit", "restart", "priority", "failback", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
+	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority and --failback)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
@@ -113,6 +115,17 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 	return cmp.Or(cli.CheckName("election name", election), f.Check(cmd), f.stop.CheckAlone(cmd.Flags(), f.Lease()))
 }
 
+// split returns the election and CMD. With --unit there is no CMD yet.
+func (f *runFlags) split(cmd *cobra.Command, args []string) (election string, argv []string, err error) {
+	if len(f.units) == 0 {
+		return cli.SplitCommand(cmd, args)
+	}
+	if election, err = f.useUnits(cmd, args); err != nil {
+		return "", nil, cli.Usage(cmd, "%w", err)
+	}
+	return election, nil, nil
+}
+
 // New returns the command "tenure run".
 func New(c *cli.Flags) *cobra.Command {
 	f := runFlags{Flags: member.Flags{Flags: c}, restart: restartNo}
@@ -123,10 +136,11 @@ func New(c *cli.Flags) *cobra.Command {
 		Example: `  tenure run nightly -- ./backup.sh
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --restart always -- ./server
   tenure run worker --health-cmd ./healthy -- ./worker
-  tenure run app --stop-cmd 'systemctl stop app' -- systemctl start --wait app
+  tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --unit nginx
+  tenure run app --stop-cmd 'docker rm -f app' -- docker run --name app your-image
   tenure run orders --shards 16 -- ./worker`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			election, argv, err := cli.SplitCommand(cmd, args)
+			election, argv, err := f.split(cmd, args)
 			if err != nil {
 				return err
 			}

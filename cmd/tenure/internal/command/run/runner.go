@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guarded"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/retry"
 )
@@ -40,6 +41,7 @@ type runner struct {
 	wait      *waitLimit
 	health    healthCheck
 	leftovers leftovers
+	units     *unit.Keeper // nil without --unit
 
 	member *member.Member // valid after joined is closed
 	joined chan struct{}
@@ -66,7 +68,11 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 	ctx, wait := newWaitLimit(ctx, f.waitTimeout)
 	defer wait.elected()
 	r := &runner{Process: p, flags: f, election: election, argv: argv, wait: wait, joined: make(chan struct{})}
-	code, err := r.run(ctx)
+	perform := r.run
+	if len(f.units) > 0 {
+		perform = r.runUnits
+	}
+	code, err := perform(ctx)
 	switch why := p.Refused(err); {
 	case why != nil && r.exit == nil:
 		return cli.ExitRunFailed, why
@@ -109,6 +115,11 @@ func (r *runner) run(ctx context.Context) (int, error) {
 		return r.Failed(ctx, err)
 	}
 	defer func() { _ = st.Close() }() // after the member's Close, which reports errors
+	if r.units != nil {
+		if err := r.units.Begin(ctx); err != nil {
+			return r.Failed(ctx, err)
+		}
+	}
 	r.wait.opened(st)
 	r.url, r.view, r.foreground = url, tenure.NewView(st, r.election), r.newForeground()
 	lead, trace := r.lead, r.foreground.Trace(url)
@@ -156,6 +167,11 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 		case errors.Is(err, errLate) && ctx.Err() == nil:
 			r.Log.Info("lost", "%v; waiting to lead again", err)
 			continue
+		case errors.Is(err, guard.ErrUntrusted) && ctx.Err() == nil:
+			if err := r.stopAll(ctx, r.workOf(r.flags.group.spec())); err != nil { // reports the holder, and waits until it has gone
+				return r.Failed(ctx, err)
+			}
+			continue
 		case r.exit == nil:
 			return r.Failed(ctx, err)
 		case r.limitReached.Load() && ctx.Err() == nil && r.flags.restart == restartNo:
@@ -171,7 +187,7 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 		}
 		wait := pauses.Next()
 		end := r.describeEnd(fmt.Sprintf("ended with exit code %d", r.exit.ShellCode()))
-		r.Log.Info("restart", "command %s; campaigning again in %v", end, wait.Round(time.Millisecond))
+		r.Log.Info("restart", "%scampaigning again in %v", r.afterCommand(end), wait.Round(time.Millisecond))
 		if !retry.Sleep(ctx, wait) {
 			return r.exitCode(), nil
 		}

@@ -60,7 +60,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 }
 
 // execute runs CMD, and then its stop command.
-func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error) {
+func (r *runner) execute(ctx context.Context, t tenure.Term) (exit guard.Exit, err error) {
 	work := r.workFor(r.election)
 	if slot, ok := t.(*shard.Term); ok {
 		work = r.workFor(slot.Election())
@@ -69,8 +69,12 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 	defer stopping()
 	r.working, work.OnStopping = working, stopping
 	cmd := guard.Command{Args: r.argv, Env: r.termEnvironment(t)}
+	if r.units != nil {
+		unitsEnded := r.leadUnits(ctx, t)
+		defer func() { unitsEnded(exit) }()
+	}
 	ended := r.Attend(&cmd, work)
-	exit, err := r.foreground.Run(ctx, t, cmd, ownStreams(), r.flags.grace)
+	exit, err = r.foreground.Run(ctx, t, cmd, ownStreams(), r.flags.grace)
 	ended(exit)
 	return exit, err
 }
@@ -122,7 +126,7 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	case code == 128+int(syscall.SIGINT) && guard.HasTerminal(): // Ctrl-C reaches only CMD
 		history.NoteIn(t.Context()).End(history.Other, member.StoppedBy(os.Interrupt).Error())
 	default:
-		r.failed(t, history.Exited(code))
+		r.failed(t, r.failureOf(code))
 	}
 	// Resign ends the term now, and returns at once inside Lead. Otherwise something else could end
 	// the term after CMD, and Lead would campaign again for a command that has done its work.
@@ -148,7 +152,7 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 
 // again prepares the run for another term after others have ended one.
 func (r *runner) again(t tenure.Term, command string) error {
-	r.Log.Info("waiting", "command %s; waiting to lead again", command)
+	r.Log.Info("waiting", "%swaiting to lead again", r.afterCommand(command))
 	return r.prepareAgain(t)
 }
 

@@ -51,10 +51,15 @@ func (n *Notifier) Reloading() {
 	n.post(strings.TrimSpace(daemon.SdNotifyReloading + "\n" + daemon.SdNotifyMonotonicUsec())) // Type=notify-reload needs both in one message
 }
 
-// Starting reports that the service is not up yet, and will report again within next. It keeps the
-// manager from aborting a start that takes longer than the service's TimeoutStartSec.
-func (n *Notifier) Starting(next time.Duration) {
+// Extend reports that the service still starts or stops, and will report again within next. It keeps the
+// manager from aborting that after the service's TimeoutStartSec or TimeoutStopSec.
+func (n *Notifier) Extend(next time.Duration) {
 	n.post(fmt.Sprint("EXTEND_TIMEOUT_USEC=", next.Microseconds()))
+}
+
+// SetWatchdog replaces the service's WatchdogSec.
+func (n *Notifier) SetWatchdog(d time.Duration) {
+	n.post(fmt.Sprint("WATCHDOG_USEC=", d.Microseconds()))
 }
 
 // Alive reports to a manager with a watchdog that the service works.

@@ -1,0 +1,36 @@
+// Package unit runs units of systemd for "tenure run --unit". It calls systemctl, and links no client.
+//
+// The set is the named units, their parts (ConsistsOf=), and their sockets, timers and paths with the services that these start. Wants=
+// does not count, because it also names units that others share. Three processes act on the set:
+//
+//   - The member has a [Keeper]. It refuses unsafe units, installs the gate, and stops units that run on a standby.
+//   - The client is the member's CMD for one term. It starts the set, watches it, and stops it in order.
+//   - The stop command follows the client under the same guard. It kills all that is left.
+//
+// # The gate
+//
+// A generator gives each unit of the set a drop-in with the condition that the file "leads" exists. It does so while the member runs or
+// its unit is enabled. So the gate is there before the boot starts anything, and "systemctl disable" removes it.
+//
+// # States
+//
+// The state is the set of files in the folder of the election, below /run/tenure. So it outlives each process, but not the boot.
+//
+//	state     files        event                                  step
+//	--------  -----------  -------------------------------------  ---------------------------------------------
+//	standby   none         a unit runs                            the keeper stops it in order
+//	standby   none         the client starts                      working: write term, env and leads
+//	working   term, leads  TERM; a unit ends, and has no job      stopping: remove leads, stop in order
+//	stopping  term         the client has ended                   killing
+//	working   term, leads  the client is killed                   killing: remove leads
+//	killing   term         every unit has stopped                 standby: remove env and term
+//	killing   term         a unit's own stop has failed           stay, until an operator resets that unit
+//
+// The invariants:
+//
+//   - leads exists only after term, and is removed before any stop. So nothing starts a unit that is being stopped.
+//   - term exists whenever a unit of a term may run. A member that finds it at its start kills, because the lease may be gone.
+//   - env outlives the stop, because ExecStop= reads it too.
+//   - A unit has stopped when it is inactive or failed, has no job, and has no process in its control group.
+//   - Only the client's stop has no limit. The guard kills the client when the lease is about to end.
+package unit

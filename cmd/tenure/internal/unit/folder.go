@@ -1,0 +1,114 @@
+package unit
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// The files of a folder. Releases that follow each other on a host share them.
+const (
+	memberFile = "member"    // a member runs
+	termFile   = "term"      // holds a term
+	envFile    = "env"       // the variables of the term
+	leadsFile  = "leads"     // opens the gate
+	causeFile  = "cause"     // why the client has ended the term
+	stuckFile  = "unstopped" // followed by "-UNIT": the stop of that unit has failed
+)
+
+// folder has the state of one election on this host.
+type folder struct {
+	root string // "/", except in tests
+	key  string
+}
+
+// maxKey leaves room for a prefix in a file's name.
+const maxKey = 100
+
+// keyOf returns a name for an election that is safe in a path, a unit file and a script.
+func keyOf(election string) string {
+	plain := strings.TrimLeft(strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_.@:-", r) {
+			return r
+		}
+		return '_'
+	}, election), ".-")
+	if plain == election && len(plain) <= maxKey {
+		return plain
+	}
+	return fmt.Sprintf("%.*s_%.8x", maxKey-17, plain, sha256.Sum256([]byte(election)))
+}
+
+func (f folder) path(file string) string { return filepath.Join(f.root, "run/tenure", f.key, file) }
+
+func (f folder) has(file string) bool {
+	_, err := os.Stat(f.path(file))
+	return err == nil
+}
+
+func (f folder) write(file, text string) error { return replaceFile(f.path(file), text, 0o600) }
+
+func (f folder) remove(files ...string) (err error) {
+	for _, file := range files {
+		if failed := os.Remove(f.path(file)); !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// replaceFile writes a file whole or not at all. systemd ignores the hidden copy.
+func replaceFile(path, text string, mode os.FileMode) error {
+	draft := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
+	file, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode) //nolint:gosec // our own folders
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(draft, path)
+}
+
+// term tells the stop command what the client has started.
+type term struct {
+	selection
+	// Groups has the control groups that the stop command may kill before it has asked systemd, which may be busy.
+	Groups []string
+}
+
+func (f folder) writeTerm(t term) error {
+	text, err := json.Marshal(t)
+	if err != nil {
+		return err
+	}
+	return f.write(termFile, string(text))
+}
+
+// readTerm returns fs.ErrNotExist on a standby.
+func (f folder) readTerm() (t term, err error) {
+	text, err := os.ReadFile(f.path(termFile))
+	if err != nil {
+		return t, err
+	}
+	return t, json.Unmarshal(text, &t)
+}
+
+// environmentFile returns the variables of the term in the form of EnvironmentFile=. The URL of the store is not among them: it can have
+// a password, and the units may run as other users.
+func environmentFile(getenv func(string) string) string {
+	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`")
+	var text strings.Builder
+	for _, name := range []string{"TENURE_TOKEN", "TENURE_ELECTION", "TENURE_MEMBER", "TENURE_ENDPOINT"} {
+		if value := getenv(name); value != "" {
+			text.WriteString(name + `="` + quote.Replace(value) + "\"\n")
+		}
+	}
+	return text.String()
+}

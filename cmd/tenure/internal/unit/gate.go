@@ -1,0 +1,120 @@
+package unit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// dropInPrefix sorts last, because a later drop-in could reset all conditions.
+const dropInPrefix = "zz-tenure-"
+
+// wantsFolders has the links that "systemctl enable" makes.
+var wantsFolders = []string{"etc/systemd/system/*.wants", "etc/systemd/system/*.requires", "run/systemd/system/*.wants"}
+
+func (f folder) dropIn() string { return dropInPrefix + f.key + ".conf" }
+
+func (f folder) generator() string {
+	return filepath.Join(f.root, "etc/systemd/system-generators", "tenure-"+f.key+"-gate")
+}
+
+// owners returns the units that keep the gate while they are enabled. The packaged one counts even for a member that runs by hand.
+func (f folder) owners(own string) []string {
+	return slices.Compact(append(strings.Fields(own), "tenure-unit@"+f.key+".service"))
+}
+
+// script returns the generator. A generator cannot ask systemd for the parts of a unit, so the script lists them. No name has a quote.
+func (f folder) script(own string, units []string) string {
+	reasons := []string{f.path(memberFile), f.path(termFile)}
+	for _, owner := range f.owners(own) {
+		for _, wants := range wantsFolders {
+			reasons = append(reasons, filepath.Join(f.root, wants)+"/'"+owner+"'")
+		}
+	}
+	return fmt.Sprintf(`#!/bin/sh -e
+# "tenure run %[1]s --unit" has written this file. It lets these units start only while this host leads.
+# It does nothing unless the member runs or is enabled, and can then be removed.
+wanted=
+for file in %[2]s; do
+	if [ -e "$file" ] || [ -L "$file" ]; then wanted=yes; fi
+done
+[ "$wanted" ] || exit 0
+for unit in '%[3]s'; do
+	mkdir -p "$1/$unit.d"
+	{
+		printf '[Unit]\nConditionPathExists=%[5]s\n'
+		case $unit in *.service) printf '[Service]\nEnvironmentFile=-%[6]s\n' ;; esac
+	} >"$1/$unit.d/%[4]s"
+done
+`, f.key, strings.Join(reasons, " \\\n\t"), strings.Join(units, "' '"), f.dropIn(), f.path(leadsFile), f.path(envFile))
+}
+
+// ungated returns the units that systemd would start on a standby.
+func (f folder) ungated(s set) []unit {
+	return s.where(func(u unit) bool {
+		return u.is("LoadState", "loaded") && !slices.ContainsFunc(u.list("DropInPaths"), func(file string) bool { return path.Base(file) == f.dropIn() })
+	})
+}
+
+// installGate gives the gate to the units of s, unless exactly these have it.
+func (f folder) installGate(ctx context.Context, sel *selection, s set) error {
+	if err := f.write(memberFile, ""); err != nil {
+		return err
+	}
+	script := f.script(sel.Own, slices.Sorted(slices.Values(ids(s.units))))
+	if old, _ := os.ReadFile(f.generator()); string(old) == script && len(f.ungated(s)) == 0 { // a missing file differs
+		return nil
+	}
+	err := os.MkdirAll(filepath.Dir(f.generator()), 0o755) //nolint:gosec // as all folders of systemd
+	if err == nil {
+		err = replaceFile(f.generator(), script, 0o755)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot keep the units from starting on a standby: %w; make that folder writable", err)
+	}
+	if _, err := systemctl(ctx, "daemon-reload"); err != nil {
+		return err
+	}
+	if s, err = sel.read(ctx); err != nil {
+		return err
+	}
+	if open := f.ungated(s); len(open) > 0 {
+		return fmt.Errorf("cannot keep %s from starting on a standby: systemd has not run %s; \"journalctl -b _PID=1\" says why", listed(open), f.generator())
+	}
+	return nil
+}
+
+// enabled reports whether the member starts at the next boot.
+func (f folder) enabled(own string) bool {
+	for _, pattern := range wantsFolders {
+		folders, _ := filepath.Glob(filepath.Join(f.root, pattern)) // the patterns are valid
+		for _, wants := range folders {
+			for _, owner := range f.owners(own) {
+				if _, err := os.Lstat(filepath.Join(wants, owner)); err == nil {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// leave records the end of the member. It removes the gate, unless the member is enabled or its units may still run.
+func (f folder) leave(ctx context.Context, own string) error {
+	if err := f.remove(memberFile); err != nil || f.enabled(own) || f.has(termFile) {
+		return err
+	}
+	if err := os.Remove(f.generator()); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	_, err := systemctl(ctx, "daemon-reload")
+	return err
+}

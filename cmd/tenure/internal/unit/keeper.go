@@ -1,0 +1,177 @@
+//go:build unix
+
+package unit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// sweepInterval is how often a standby looks for new parts, such as a cluster that an upgrade has added. sweepRetry follows a failure.
+const sweepInterval, sweepRetry = time.Minute, 5 * time.Second
+
+var errManaged = errors.New("another tenure on this host manages the units of this election; stop it first")
+
+// Keeper keeps the units from running while the member does not lead. Its methods must not run concurrently.
+type Keeper struct {
+	folder
+	selection selection
+	log       memberlog.Log
+	unstopped func(reason string) // reports why a unit may still run, or ""
+	lock      *os.File
+	argv      []string
+
+	endSweeps context.CancelFunc // nil while no sweeps run
+	sweeps    sync.WaitGroup
+}
+
+// Open checks the named units, and installs their gate. If they run already without one, that waits for Begin: a wrong store must not
+// take them down. Unless Open returns an error, call Close.
+func Open(ctx context.Context, log memberlog.Log, named []string, unstopped func(reason string)) (*Keeper, error) {
+	if _, err := os.Stat("/run/systemd/system"); err != nil {
+		return nil, errors.New("--unit needs a host that runs systemd; elsewhere, give the command after \"--\"")
+	}
+	if os.Geteuid() != 0 {
+		return nil, errors.New("--unit needs root; set User= in the unit that does the work, and not in that of the member")
+	}
+	k := &Keeper{folder: folder{root: "/", key: keyOf(log.Election)}, selection: selection{Named: named}, log: log, unstopped: unstopped}
+	var err error
+	if k.lock, err = k.folder.lock(); err != nil {
+		return nil, err
+	}
+	if err := k.open(ctx); err != nil {
+		return nil, errors.Join(err, k.lock.Close())
+	}
+	return k, nil
+}
+
+func (k *Keeper) open(ctx context.Context) error {
+	k.selection.Own = systemd.OwnService()
+	s, err := k.selection.read(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains([]int{os.Getpid(), os.Getppid()}, s.own.number("MainPID")) { // such as the service of a login or of cron
+		k.selection.Own, s.own = "", nil
+	}
+	if err := s.check(k.dropIn()); err != nil {
+		return err
+	}
+	if !k.enabled(k.selection.Own) {
+		k.log.Warn("warning", "this member does not start at boot, so nothing then keeps its units from starting; enable its unit, such as tenure-unit@%s", k.key)
+	}
+	k.argv = append([]string{
+		os.Args[0], Arg, "lead", fmt.Sprint("-json=", k.log.JSON), fmt.Sprint("-quiet=", k.log.Quiet), "-own=" + k.selection.Own, "--", k.log.Election,
+	}, k.selection.Named...)
+	if slices.ContainsFunc(k.ungated(s), func(u unit) bool { return u.named && u.active() }) {
+		return nil
+	}
+	return k.installGate(ctx, &k.selection, s)
+}
+
+// lock makes this process the only one that manages the election's units on this host.
+func (f folder) lock() (*os.File, error) {
+	if err := os.MkdirAll(f.path(""), 0o700); err != nil {
+		return nil, err
+	}
+	dir, err := os.Open(f.path(""))
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil { //nolint:gosec // a descriptor fits
+		return nil, errors.Join(errManaged, dir.Close())
+	}
+	return dir, nil
+}
+
+// Client returns the command that runs the units for one term.
+func (k *Keeper) Client() []string { return k.argv }
+
+// Begin installs the gate, if Open has not. Call it when this process has a connection to the store.
+func (k *Keeper) Begin(ctx context.Context) error {
+	s, err := k.selection.read(ctx)
+	if err != nil {
+		return err
+	}
+	for id, pids := range processesOf(s.units) {
+		if serves(pids) {
+			return fmt.Errorf("cannot manage %s: it serves this member's store, so no host could be elected once it has stopped; use another store", id)
+		}
+	}
+	return k.installGate(ctx, &k.selection, s)
+}
+
+// Clear stops in order the units that run without a term, such as before the first one. It returns when they have stopped.
+func (k *Keeper) Clear(ctx context.Context) error {
+	defer k.unstopped("")
+	for logged := ""; ; {
+		err := k.sweep(ctx)
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err.Error() != logged {
+			logged = err.Error()
+			k.log.Warn("unstopped", "%s; trying again", logged)
+			k.unstopped(logged)
+		}
+		retry.Sleep(ctx, sweepRetry)
+	}
+}
+
+// sweep gives new parts the gate, and stops all that runs.
+func (k *Keeper) sweep(ctx context.Context) error {
+	s, err := k.selection.read(ctx)
+	if err != nil {
+		return err
+	}
+	if err := k.installGate(ctx, &k.selection, s); err != nil {
+		return err
+	}
+	st := stopper{folder: k.folder, selection: &k.selection, report: func(text string) { k.log.Warn("unit", "%s", text) }}
+	if running := s.where(unit.active); len(running) > 0 {
+		k.log.Warn("unit", "stopping %s, because this member does not lead", listed(running))
+	}
+	return st.run(ctx)
+}
+
+// Standby repeats Clear in the background, until Lead or Close is called.
+func (k *Keeper) Standby(ctx context.Context) {
+	ctx, k.endSweeps = context.WithCancel(ctx)
+	k.sweeps.Go(func() {
+		for retry.Sleep(ctx, sweepInterval) {
+			_ = k.Clear(ctx) // it fails only when ctx ends
+		}
+	})
+}
+
+// Lead leaves the units to the client.
+func (k *Keeper) Lead() {
+	if k.endSweeps != nil {
+		k.endSweeps()
+		k.sweeps.Wait()
+	}
+	_ = k.remove(causeFile) // an old cause would only mislead the history
+}
+
+// Cause returns why the client has ended the last term by itself, or "".
+func (k *Keeper) Cause() string {
+	text, _ := os.ReadFile(k.path(causeFile)) // the file is missing after any other end
+	return strings.TrimSpace(string(text))
+}
+
+// Close removes the gate, unless the member is enabled.
+func (k *Keeper) Close(ctx context.Context) error {
+	k.Lead()
+	return errors.Join(k.leave(ctx, k.selection.Own), k.lock.Close())
+}

@@ -1,0 +1,67 @@
+//go:build unix
+
+package unit
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+)
+
+// Main runs one step for an election, and returns the exit code. A member starts a newer program after an upgrade, and users copy the
+// packaged unit, so these command lines must stay:
+//
+//	lead [-json] [-quiet] [-own UNIT] -- ELECTION UNIT...   the client
+//	kill -- ELECTION                                        the stop command
+//	stop-post -own UNIT -- ELECTION                         ExecStopPost=, for a member that was killed
+func Main(args []string) int {
+	var log memberlog.Log
+	flags := flag.NewFlagSet(Arg, flag.ContinueOnError)
+	flags.BoolVar(&log.JSON, "json", false, "")
+	flags.BoolVar(&log.Quiet, "quiet", false, "")
+	own := flags.String("own", "", "")
+	if len(args) == 0 || flags.Parse(args[1:]) != nil || flags.NArg() == 0 {
+		args = []string{""}
+	}
+	log.Election = flags.Arg(0)
+	f := folder{root: "/", key: keyOf(log.Election)}
+	report := func(text string) { fmt.Fprintln(os.Stderr, text) } // the guard reports the last line
+	var err error
+	switch {
+	case args[0] == "lead" && flags.NArg() > 1:
+		c := client{folder: f, log: log, term: term{selection: selection{Named: flags.Args()[1:], Own: *own}}}
+		if c.run() != nil { // the client or the stop command logs the reason
+			return 1
+		}
+	case args[0] == "kill":
+		err = f.killTerm(context.Background(), report) // the guard limits its time
+	case args[0] == "stop-post":
+		err = f.afterMember(context.Background(), *own, report) // TimeoutStopSec= limits its time
+	default:
+		err = errors.New("tenure: " + Arg + " is a part of \"tenure run --unit\"")
+	}
+	if err != nil {
+		report(err.Error())
+		return 1
+	}
+	return 0
+}
+
+// afterMember does what a member and its guard have left undone, unless another member runs.
+func (f folder) afterMember(ctx context.Context, own string, report func(string)) error {
+	lock, err := f.lock()
+	if errors.Is(err, errManaged) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }() // only read
+	if err := f.killTerm(ctx, report); err != nil {
+		return err
+	}
+	return f.leave(ctx, own)
+}

@@ -1,0 +1,80 @@
+package unit
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+)
+
+// processesOf returns the processes of each unit.
+func processesOf(units []unit) map[string][]int {
+	all := map[string][]int{}
+	for _, u := range units {
+		all[u.id()], _ = systemd.Processes(u.get("ControlGroup")) // after an error, the unit does not count as stopped
+	}
+	return all
+}
+
+// parentOf returns 0 if the process is gone.
+func parentOf(pid int) int {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // after an error, the process is gone
+	_, rest, _ := strings.Cut(string(status), "\nPPid:\t")
+	line, _, _ := strings.Cut(rest, "\n")
+	parent, _ := strconv.Atoi(line) // as above
+	return parent
+}
+
+func descendsFrom(pid, ancestor int) bool {
+	for ; pid > 1; pid = parentOf(pid) {
+		if pid == ancestor {
+			return true
+		}
+	}
+	return false
+}
+
+// serves reports whether one of the processes has the other end of a TCP connection of this process.
+func serves(pids []int) bool {
+	ports := portsBySocket()
+	var wanted [][2]string
+	for _, socket := range socketsOf(os.Getpid()) {
+		if p, ok := ports[socket]; ok {
+			wanted = append(wanted, [2]string{p[1], p[0]})
+		}
+	}
+	return slices.ContainsFunc(pids, func(pid int) bool {
+		return slices.ContainsFunc(socketsOf(pid), func(socket string) bool { return slices.Contains(wanted, ports[socket]) })
+	})
+}
+
+// portsBySocket returns the local and the remote port of each TCP socket, by the name that its descriptor links to.
+func portsBySocket() map[string][2]string {
+	const local, remote, inode = 1, 2, 9 // the columns
+	ports := map[string][2]string{}
+	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		text, _ := os.ReadFile(table) //nolint:gosec // a host without IPv6 lacks the second one
+		for line := range strings.Lines(string(text)) {
+			if fields := strings.Fields(line); len(fields) > inode {
+				_, from, _ := strings.Cut(fields[local], ":")
+				_, to, _ := strings.Cut(fields[remote], ":")
+				ports["socket:["+fields[inode]+"]"] = [2]string{from, to}
+			}
+		}
+	}
+	return ports
+}
+
+func socketsOf(pid int) (sockets []string) {
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+	for _, descriptor := range descriptors {
+		if target, err := os.Readlink(descriptor); err == nil {
+			sockets = append(sockets, target)
+		}
+	}
+	return sockets
+}

@@ -1,0 +1,86 @@
+//go:build unix
+
+package unit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// start starts the named units one after another, each with its group.
+func (c *client) start(ctx context.Context) (set, error) {
+	s, err := c.look(ctx)
+	if err != nil {
+		return s, err
+	}
+	if failed := s.where(unit.failed); len(failed) > 0 { // this also lifts the limit on starts
+		if _, err := systemctl(ctx, append([]string{"reset-failed", "--"}, ids(failed)...)...); err != nil {
+			return s, err
+		}
+	}
+	for group := range c.term.Named {
+		for _, units := range s.startOrder(group) {
+			if s, err = c.startAll(ctx, ids(units)); err != nil {
+				return s, err
+			}
+		}
+	}
+	return s, nil
+}
+
+// startOrder returns the units of a group that the boot would start without the gate. A socket cannot start after its service.
+func (s set) startOrder(group int) [][]unit {
+	wanted := func(ok func(unit) bool) []unit {
+		return s.where(func(u unit) bool { return u.group == group && (u.named || u.enabled()) && ok(u) })
+	}
+	return slices.DeleteFunc([][]unit{
+		wanted(func(u unit) bool { return u.isTrigger() }),
+		wanted(func(u unit) bool { return !u.isTrigger() && u.named }),
+		wanted(func(u unit) bool { return !u.isTrigger() && !u.named && !u.isPulledIn(s) }),
+	}, func(units []unit) bool { return len(units) == 0 })
+}
+
+// isPulledIn reports whether a named unit starts u. A second start would run a oneshot twice.
+func (u unit) isPulledIn(s set) bool {
+	return slices.ContainsFunc(s.units, func(other unit) bool {
+		return other.named && slices.Contains(slices.Concat(other.list("Wants"), other.list("Requires")), u.id())
+	})
+}
+
+// startAll starts units, and waits until the set has no job. Each unit has its own TimeoutStartSec=.
+func (c *client) startAll(ctx context.Context, names []string) (set, error) {
+	if err := queue(ctx, "start", "replace", names); err != nil {
+		return set{}, err
+	}
+	for pauses := pollPauses(); retry.Sleep(ctx, pauses.Next()); {
+		s, err := c.look(ctx)
+		if err == nil {
+			err = c.watcher.ending(s)
+		}
+		if err != nil {
+			return s, err
+		}
+		if slices.ContainsFunc(s.units, func(u unit) bool { return u.hasJob() && !s.periodic(u) }) {
+			continue
+		}
+		for _, u := range s.where(func(u unit) bool { return u.named && slices.Contains(names, u.id()) && !u.active() }) {
+			return s, fmt.Errorf("%s has not started; one of its conditions or of the units that it requires has failed, see \"systemctl status %[1]s\"", u.id())
+		}
+		return s, nil
+	}
+	return set{}, ctx.Err()
+}
+
+// killableGroups returns the control groups in which a kill cannot hit a command that ends the work.
+func (s set) killableGroups() (groups []string) {
+	for _, u := range s.units {
+		if !u.stateless() && len(u.commandLines("ExecStopPost")) == 0 {
+			groups = append(groups, strings.Fields(u.get("ControlGroup"))...)
+		}
+	}
+	return groups
+}

@@ -1,0 +1,176 @@
+//go:build unix
+
+package unit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// stopper stops a set whose gate is closed.
+type stopper struct {
+	folder
+	selection *selection
+	urgent    bool // kill, instead of waiting for each unit's own stop
+	// report gets each new reason for which the stop goes on, if urgent is set. Otherwise it gets the troubles.
+	report func(string)
+
+	reported map[string]bool
+	watched  map[string]bool // the units that were seen to run
+}
+
+// run returns nil when every unit has stopped. It retries the errors of systemctl until ctx ends.
+func (st *stopper) run(ctx context.Context) error {
+	st.reported, st.watched = map[string]bool{}, map[string]bool{}
+	var s set
+	for pauses := pollPauses(); ; {
+		older := processesOf(s.units) // before the next look, so none of them belongs to a stop command that the look misses
+		var err error
+		if s, err = st.selection.read(ctx); err == nil {
+			running := s.where(func(u unit) bool { return !u.stopped() })
+			if len(running) == 0 {
+				return st.verdict(s)
+			}
+			err = st.step(ctx, s, running, older)
+		}
+		if err != nil && ctx.Err() == nil {
+			st.reportOnce(err.Error())
+		}
+		if !retry.Sleep(ctx, pauses.Next()) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (st *stopper) reportOnce(text string) {
+	if !st.reported[text] {
+		st.reported[text] = true
+		st.report(text)
+	}
+}
+
+// step queues the stops that are due, and kills.
+func (st *stopper) step(ctx context.Context, s set, running []unit, older map[string][]int) error {
+	due, mode := running, "ignore-dependencies"
+	if st.urgent {
+		st.reportOnce(listed(running) + " has not stopped yet")
+	} else {
+		due, mode = s.nextToStop(running)
+	}
+	// The job comes before the kill. Otherwise Restart= could start the unit again, which newer versions do without its conditions.
+	err := queue(ctx, "stop", mode, ids(slices.DeleteFunc(slices.Clone(due), func(u unit) bool {
+		return u.is("ActiveState", "deactivating") && u.hasJob() && st.watched[u.id()]
+	})))
+	for _, u := range running {
+		st.watched[u.id()] = true
+		if st.urgent || u.idle() && len(older[u.id()]) > 0 {
+			st.kill(u, older[u.id()])
+		}
+	}
+	return err
+}
+
+// nextToStop returns the units that an orderly stop concerns now: first all triggers, and then the groups in reverse order.
+//
+// A unit that starts before the member also stops after it. So while the member stops, such a unit's job would wait for ever.
+func (s set) nextToStop(running []unit) (due []unit, mode string) {
+	early := func(u unit) bool {
+		return u.kind() != "service" && u.kind() != "target" || slices.Contains(s.own.list("After"), u.id())
+	}
+	rank := func(u unit) int {
+		switch {
+		case u.isTrigger():
+			return math.MaxInt
+		case early(u):
+			return 2 * u.group
+		}
+		return 2*u.group + 1
+	}
+	first := slices.MaxFunc(running, func(a, b unit) int { return cmp.Compare(rank(a), rank(b)) })
+	// A named unit that has stopped already still passes its job on to its parts, and so systemd stops these in their order.
+	due = s.where(func(u unit) bool { return rank(u) == rank(first) && (u.named || !u.idle()) })
+	if early(first) && s.own.hasJob() {
+		return due, "ignore-dependencies"
+	}
+	return due, "replace"
+}
+
+// kill kills those of the processes that do the unit's work. It spares a command that ends work outside the control group.
+func (st *stopper) kill(u unit, pids []int) {
+	if !st.urgent {
+		st.reportOnce(u.id() + " has left processes behind; killing them")
+	}
+	spared := 0
+	if u.is("SubState", "stop-post") || u.stateless() && u.is("ActiveState", "deactivating") {
+		spared = u.number("ControlPID")
+	}
+	for _, pid := range append(pids, u.number("MainPID")) { // PAMName= moves the main process to another group
+		if pid > 1 && !descendsFrom(pid, spared) {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // a process that survives is found again
+		}
+	}
+}
+
+// verdict returns an error if a unit has stopped, but its work may not have. A daemon-reload forgets which command has failed, so a file
+// remembers it.
+func (st *stopper) verdict(s set) (err error) {
+	for _, u := range s.units {
+		mark := stuckFile + "-" + keyOf(u.id())
+		switch {
+		case u.failed() && (st.has(mark) || u.stopFailed()):
+			err = errors.Join(st.write(mark, ""),
+				fmt.Errorf("the stop of %s has failed; end its work by hand, and then run \"systemctl reset-failed %[1]s\"", u.id()))
+		case u.failed() && st.watched[u.id()] && !st.urgent:
+			st.reportOnce(fmt.Sprintf("%s has not stopped in order, but with the result %s", u.id(), u.get("Result")))
+		default:
+			err = cmp.Or(err, st.remove(mark))
+		}
+	}
+	return err
+}
+
+// stopFailed reports whether a command has failed that alone can end the unit's work.
+func (u unit) stopFailed() bool {
+	if u.stateless() {
+		return u.is("RemainAfterExit", "yes") && u.commandFailed("ExecStop") && len(u.commandLines("ExecStopPost")) == 0 ||
+			u.kind() == "service" && u.commandFailed("ExecStopPost")
+	}
+	return u.client() != "" && u.commandFailed("ExecStopPost")
+}
+
+// killTerm is the stop command. It ends all that is left of a term.
+func (f folder) killTerm(ctx context.Context, report func(string)) error {
+	t, err := f.readTerm()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := errors.Join(err, f.remove(leadsFile)); err != nil {
+		return err
+	}
+	for _, group := range t.Groups {
+		pids, _ := systemd.Processes(group) // the stopper finds what this misses
+		for _, pid := range pids {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // as above
+		}
+	}
+	st := stopper{folder: f, selection: &t.selection, urgent: true, report: report}
+	if err := st.run(ctx); err != nil {
+		return err
+	}
+	return f.remove(envFile, termFile)
+}
+
+// pollPauses returns the pauses between two looks at units that have jobs.
+func pollPauses() *retry.Backoff {
+	return &retry.Backoff{Min: 10 * time.Millisecond, Max: 500 * time.Millisecond}
+}

@@ -1,0 +1,129 @@
+package unit
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os/exec"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
+)
+
+// callTimeout limits one call of systemctl. No call waits for a job, but each waits for a daemon-reload that is under way.
+const callTimeout = 2 * time.Minute
+
+func systemctl(ctx context.Context, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "systemctl", append([]string{"--no-ask-password", "--no-pager"}, args...)...)
+	cmd.Env, cmd.Stderr, cmd.WaitDelay = childenv.With(), &stderr, time.Second
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("systemctl %s: %s", args[0], cmp.Or(strings.Join(strings.Fields(stderr.String()), " "), err.Error()))
+	}
+	return string(out), nil
+}
+
+// queue gives units a job, and does not wait for it.
+func queue(ctx context.Context, verb, mode string, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	_, err := systemctl(ctx, append([]string{verb, "--no-block", "--job-mode=" + mode, "--"}, names...)...)
+	return err
+}
+
+// properties holds what "systemctl show" says about one unit. Only the Exec properties have several values.
+type properties map[string][]string
+
+const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
+	"ConsistsOf,TriggeredBy,Triggers,Wants,Requires,Before,After,Accept," +
+	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStart,ExecStop,ExecStopPost"
+
+// show returns the properties of the units, in their order.
+func show(ctx context.Context, names ...string) ([]properties, error) {
+	out, err := systemctl(ctx, append([]string{"show", "--property=" + shown, "--"}, names...)...)
+	if err != nil {
+		return nil, err
+	}
+	all := parse(out)
+	if len(all) != len(names) {
+		return nil, fmt.Errorf("systemctl show has described %d units instead of %d", len(all), len(names))
+	}
+	return all, nil
+}
+
+// parse reads the output of "systemctl show". An empty line separates the units. But a command can contain any lines, so they count only
+// after the end of that command.
+func parse(text string) []properties {
+	var all []properties
+	p, pending := properties{}, ""
+	for line := range strings.Lines(text + "\n") {
+		pending += line
+		name, value, _ := strings.Cut(strings.TrimSuffix(pending, "\n"), "=")
+		switch {
+		case strings.HasPrefix(value, "{ path=") && !strings.HasSuffix(line, " }\n"):
+			continue
+		case name != "":
+			p[name] = append(p[name], value)
+		case len(p) > 0:
+			all = append(all, p)
+			p = properties{}
+		}
+		pending = ""
+	}
+	return all
+}
+
+func (p properties) get(name string) string { return strings.Join(p[name], "\n") }
+
+func (p properties) is(name string, values ...string) bool {
+	return slices.Contains(values, p.get(name))
+}
+
+func (p properties) number(name string) int {
+	n, _ := strconv.Atoi(p.get(name)) // a unit of another type lacks the property
+	return n
+}
+
+// list returns the items of a property. systemctl quotes an item that has a backslash.
+func (p properties) list(name string) []string {
+	items := strings.Fields(p.get(name))
+	for i, item := range items {
+		if plain, err := strconv.Unquote(item); err == nil {
+			items[i] = plain
+		}
+	}
+	return items
+}
+
+func (p properties) id() string { return p.get("Id") }
+
+// kind returns the type of the unit, such as "service".
+func (p properties) kind() string { return strings.TrimPrefix(path.Ext(p.id()), ".") }
+
+// commandLines returns the commands of an Exec property.
+func (p properties) commandLines(name string) (lines []string) {
+	for _, command := range p[name] {
+		if _, line, ok := strings.Cut(command, " ; argv[]="); ok {
+			line, _, _ = strings.Cut(line, " ; ignore_errors=")
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// commandFailed reports whether the last run of an Exec property has failed, unless the unit ignores that.
+func (p properties) commandFailed(name string) bool {
+	return slices.ContainsFunc(p[name], func(command string) bool {
+		_, run, checked := strings.Cut(command, " ; ignore_errors=no ; ")
+		return checked && !strings.Contains(run, " ; code=(null) ; ") && !strings.Contains(run, " ; code=exited ; status=0")
+	})
+}
