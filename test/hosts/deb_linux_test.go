@@ -78,11 +78,15 @@ func TestTheShippedUnits(t *testing.T) {
 			--peers a=127.0.0.1:3380,b=127.0.0.1:3381,c=127.0.0.1:3382; systemctl stop lone`)
 	})
 	g.step("removing the package stops all", func() {
-		g.run("dpkg -r tenure; ! { pgrep -x tenure || ls /etc/systemd/system/*.wants/tenure*; }")
+		g.follow("unit")
+		g.await("systemctl is-active app")
+		g.run("dpkg -r tenure; ! { pgrep -x tenure || ls /etc/systemd/system/*.wants/tenure* || ls /etc/systemd/system-generators/*; }")
+		g.run("! systemctl is-active app")
 	})
 	g.step("without a package", func() {
 		g.run("cp /mnt/tenure /mnt/examples/systemd/*.service .")
-		g.follow("without package", "member", "cron", "server")
+		g.follow("without package", "member", "cron", "server", "unit")
 		g.awaitWork("guest")
+		g.await("systemctl is-active app")
 	})
 }

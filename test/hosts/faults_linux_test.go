@@ -7,7 +7,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-const appUnit = "tenure@app"
+const appUnit = "tenure-unit@app"
 
 // fault ends the guest's term. Mend lets the guest campaign again.
 type fault struct {
@@ -18,14 +18,15 @@ type fault struct {
 var (
 	transfer = fault{"transfer", func(g *guest) { g.transfer("other") }, nothing}
 	term     = fault{"TERM", send("TERM"), nothing}
+	restart  = fault{"restart of the member", func(g *guest) { g.run("systemctl restart " + g.member) }, nothing}
 	kill     = fault{"kill -9", send("KILL"), nothing}
-	killBoth = fault{"kill -9 with the guard", func(g *guest) { g.killWithGuard(appUnit) }, nothing}
+	killBoth = fault{"kill -9 with the guard", func(g *guest) { g.killWithGuard(g.member) }, nothing}
 	freeze   = fault{"frozen tenure", send("STOP"), send("CONT")}
 	cut      = fault{"network cut", link("down"), link("up")}
 	powerOff = fault{"power-off", func(g *guest) { g.run("sync"); g.machine.Kill() }, boot}
 	reboot   = fault{"reboot", (*guest).shutDown, func(g *guest) {
 		boot(g)
-		g.run("journalctl -b -1 -n 5 -u " + appUnit + " | grep 'Deactivated successfully'")
+		g.run("journalctl -b -1 -n 5 -u " + g.member + " | grep 'Deactivated successfully'")
 	}}
 )
 
@@ -33,7 +34,7 @@ func nothing(*guest) {}
 
 func boot(g *guest) { g.powerOn("boot") }
 
-func send(signal string) func(*guest) { return func(g *guest) { g.signal(appUnit, signal) } }
+func send(signal string) func(*guest) { return func(g *guest) { g.signal(g.member, signal) } }
 
 func link(state string) func(*guest) {
 	return func(g *guest) { g.must(g.outside("ip", "link", "set", "tap0", state)) }
@@ -64,9 +65,9 @@ func (g *guest) survive(f fault) {
 	f.strike(g)
 	g.awaitWork("other")
 	f.mend(g)
-	g.awaitStatus(appUnit, "waits to lead|no longer leads")
+	g.awaitStatus(g.member, "waits to lead|no longer leads")
 	g.awaitWork("other")
-	g.transfer("guest")
+	g.transfer(g.id)
 	g.awaitWork("guest")
 	if turns := g.log.turns(from); !slices.Equal(turns, []string{"guest", "other", "guest"}) {
 		g.t.Errorf("the work has overlapped: %v", turns)
@@ -76,8 +77,8 @@ func (g *guest) survive(f fault) {
 // overlapWithoutStopCommand shows that the log would reveal an overlap.
 func (g *guest) overlapWithoutStopCommand() {
 	g.run(`sed -i -E "s/--stop-(cmd='[^']*'|timeout=[^ ]*)//" /etc/systemd/system/tenure@app.service.d/work.conf
-		systemctl daemon-reload; systemctl restart ` + appUnit)
-	g.transfer("guest")
+		systemctl daemon-reload; systemctl restart ` + g.member)
+	g.transfer(g.id)
 	g.awaitWork("guest")
 	from := len(g.log.lines())
 	kill.strike(g)
@@ -85,33 +86,46 @@ func (g *guest) overlapWithoutStopCommand() {
 }
 
 func TestTheWorkRunsOnOneHost(t *testing.T) {
-	all := []fault{transfer, term, kill, killBoth, freeze, cut, powerOff, reboot}
 	for _, c := range []struct {
-		recipe string
+		name   string
+		recipe []string
 		faults []fault
-	}{{"unit", all}, {"container", all}, {"compose", []fault{transfer, kill, cut}}} {
-		t.Run(c.recipe, func(t *testing.T) {
+	}{
+		{"unit", []string{"unit"}, []fault{transfer, term, kill, killBoth, freeze, cut, powerOff, reboot}},
+		{"container", []string{"container", "unit"}, []fault{transfer, kill, killBoth, cut, powerOff, reboot}},
+		{"compose", []string{"compose", "unit"}, []fault{transfer, kill, cut}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
 			g := newGuest(t)
-			if c.recipe == "unit" {
-				g.run("systemctl enable --no-reload app") // the recipe must undo this
-			}
-			g.follow("prepare", c.recipe)
-			g.addOther()
-			for _, f := range c.faults {
-				g.step(f.name, func() { g.survive(f) })
-			}
-			g.step("control overlaps without the stop command", g.overlapWithoutStopCommand)
+			g.run("systemctl enable --no-reload app") // the boot must not start it on a standby
+			g.follow(c.recipe...)
+			g.surviveAll(c.faults...)
 		})
+	}
+	t.Run("stop command", func(t *testing.T) {
+		g := newGuest(t)
+		g.member, g.id = "tenure@app", "guest"
+		g.run("/mnt/released-recipe")
+		g.surviveAll(transfer, restart, kill, killBoth, freeze, cut, reboot)
+		g.step("control overlaps without the stop command", g.overlapWithoutStopCommand)
+	})
+}
+
+func (g *guest) surviveAll(faults ...fault) {
+	g.addOther()
+	for _, f := range faults {
+		g.step(f.name, func() { g.survive(f) })
 	}
 }
 
 func TestAKilledCampaignRunsOnLost(t *testing.T) {
 	g := newGuest(t)
-	g.follow("prepare")
+	g.member = "tenure@app"
+	g.write("/etc/tenure/app/env", "TENURE_STORE=etcd://"+storeAddress)
 	g.write("/etc/systemd/system/tenure@app.service.d/work.conf", `[Service]
+WatchdogSec=100s
 ExecStart=
-ExecStart=tenure campaign app --id=%H --ttl=30s --on-elected 'systemctl start app' --on-lost 'systemctl stop app'`)
-	g.run("systemctl start " + appUnit)
-	g.addOther()
-	g.survive(kill)
+ExecStart=tenure campaign app --id=%H-%i --ttl=30s --on-elected 'systemctl start app' --on-lost 'systemctl stop app'`)
+	g.run("systemctl start " + g.member)
+	g.surviveAll(kill)
 }

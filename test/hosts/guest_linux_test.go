@@ -31,9 +31,20 @@ type guest struct {
 	store   *testenv.Process
 	machine *testenv.Process
 	log     workLog
+
+	member, id string // the unit and the ID of its member in the election "app"
 }
 
 func newGuest(t *testing.T) *guest {
+	t.Helper()
+	g := newMachine(t)
+	g.startStore()
+	g.install("guest")
+	return g
+}
+
+// newMachine returns a guest that is switched off, and has no store.
+func newMachine(t *testing.T) *guest {
 	t.Helper()
 	if *files == "" {
 		t.Skip("make hosts")
@@ -42,21 +53,35 @@ func newGuest(t *testing.T) *guest {
 	testenv.Check(t, err)
 	network, err := nettest.New(t).Add("outside")
 	testenv.Check(t, err)
-	g := &guest{t: t, dir: t.TempDir(), vm: vm, network: network}
+	g := &guest{t: t, dir: t.TempDir(), vm: vm, network: network, member: appUnit, id: "guest-app"}
 	g.must(g.outside(vm, "new", *files))
-	g.store = testenv.Run(t, g.tenure("serve", "--data=store", "--client="+storeAddress, "--insecure"))
 	t.Cleanup(g.close)
-	g.powerOn("resume")
-	g.run(fmt.Sprintf("date -s @%d; mount -r /dev/vdb /mnt; /mnt/prepare", time.Now().Unix()))
 	return g
 }
 
+func (g *guest) startStore() {
+	g.t.Helper()
+	var err error
+	g.store, err = testenv.Start(g.tenure("serve", "--data=store", "--client="+storeAddress, "--insecure"))
+	testenv.Check(g.t, err)
+}
+
+// install switches the machine on, and gives it its name and the package.
+func (g *guest) install(name string) {
+	g.t.Helper()
+	g.powerOn("resume")
+	g.run(fmt.Sprintf("date -s @%d; hostname %s; hostname >/etc/hostname; mount -r /dev/vdb /mnt; /mnt/prepare", time.Now().Unix(), name))
+}
+
 func (g *guest) close() {
+	if g.store != nil {
+		defer g.store.Kill()
+	}
 	if g.machine == nil {
 		return
 	}
 	if g.t.Failed() {
-		journal, _ := g.try("journalctl -n 80 -o short-precise -u 'tenure*' -u app -u backup") // the machine may be off
+		journal, _ := g.try("journalctl -n 80 -o short-precise -u 'tenure*' -u app -u part -u address -u nginx -u 'postgresql*' -u backup") // the machine may be off
 		g.t.Log(journal)
 	}
 	g.machine.Kill()

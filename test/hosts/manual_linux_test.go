@@ -20,9 +20,9 @@ const (
 )
 
 var manual = map[string]block{
-	"prepare":         {recipesPage, "times.conf"},
-	"unit":            {recipesPage, "disable --now app"},
-	"container":       {recipesPage, "docker run"},
+	"unit":            {recipesPage, "tenure-unit@app"},
+	"address":         {recipesPage, "arping"},
+	"container":       {recipesPage, "ExecStart=docker run"},
 	"compose":         {recipesPage, "docker compose up"},
 	"exec script":     {recipesPage, "Usage: stop-job"},
 	"exec job":        {recipesPage, "# tenure: report"},

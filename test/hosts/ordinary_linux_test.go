@@ -1,0 +1,124 @@
+package hosts
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/measured"
+)
+
+var page = flag.String("page", "", "write the table of ordinary days into this `file`")
+
+// slack is the longer downtime that does not count. An emulated machine takes seconds for each command.
+const slack = 20 * time.Second
+
+// day has the hosts for the events. Without Tenure there is only one, which then also stands for the standby.
+type day struct {
+	leader, standby *guest
+	store           *guest // the store runs beside it
+}
+
+const upgrade = "cd /var/cache/apt/archives; DEBIAN_FRONTEND=noninteractive dpkg -i nginx_*.deb postgresql-*.deb"
+
+var events = []struct {
+	name   string
+	happen func(d day)
+}{
+	{"the store restarts for 15 s", func(d day) {
+		d.store.store.Kill()
+		time.Sleep(15 * time.Second) // the length of the outage
+		d.store.startStore()
+	}},
+	{"the packages are upgraded on the standby", func(d day) { d.standby.run(upgrade) }},
+	{"Tenure is upgraded on both hosts", func(d day) {
+		d.standby.run("dpkg -i /mnt/tenure.deb")
+		d.leader.run("dpkg -i /mnt/tenure.deb")
+	}},
+	{"the packages are upgraded on the leader", func(d day) { d.leader.run(upgrade) }},
+	{"a stop takes 45 s: a restart, or with Tenure a hand-over", func(d day) {
+		d.leader.run("touch /run/slow")
+		if d.standby == d.leader {
+			d.leader.run("systemctl restart nginx postgresql postgresql@*")
+		} else {
+			d.leader.run("systemctl restart 'tenure-unit@*'")
+		}
+		d.leader.run("rm /run/slow; [ $(ls /run/saved-* | wc -l) = 2 ]")
+	}},
+	{"the leader reboots", func(d day) {
+		d.leader.shutDown()
+		boot(d.leader)
+		d.leader.await("systemctl is-active multi-user.target")
+	}},
+}
+
+// TestOrdinaryDays lets each event happen to Debian's nginx and PostgreSQL: on one host, and then with Tenure on two.
+func TestOrdinaryDays(t *testing.T) {
+	a := newGuest(t)
+	a.run("/mnt/services")
+	plain := observe(day{a, a, a}, func() {})
+
+	b := newMachine(t)
+	b.forwardStore(a)
+	b.install("second")
+	b.run("/mnt/services")
+	for _, g := range []*guest{a, b} {
+		for _, s := range services {
+			g.run(strings.ReplaceAll(fromManual(t, "unit"), "@app", "@"+s.unit))
+		}
+	}
+	b.await("! systemctl is-active nginx postgresql postgresql@*")
+	managed := observe(day{a, b, a}, func() {
+		for _, s := range services {
+			a.awaitSaying("second-"+s.unit, "status", s.unit)
+			a.eventually("the first host leads", func() bool { return a.tenure("transfer", s.unit, "--to", "guest-"+s.unit, "--yes").Run() == nil })
+		}
+	})
+
+	table := "| event | nginx with Tenure | nginx alone | PostgreSQL with Tenure | PostgreSQL alone |\n|---|---|---|---|---|\n"
+	for i, e := range events {
+		table += "| " + e.name
+		for k, s := range services {
+			with, alone := managed[i][k], plain[i][k]
+			table += fmt.Sprintf(" | %v | %v", with, alone)
+			if with.twice || with.killed && !alone.killed || with.down > alone.down+slack || with.down > 0 && alone.down == 0 {
+				t.Errorf("%s: %s is worse with Tenure: %v, instead of %v", e.name, s.unit, with, alone)
+			}
+		}
+		table += " |\n"
+	}
+	version, err := a.try("systemctl --version | head -1")
+	testenv.Check(t, err)
+	table += fmt.Sprintf("\n*Each cell once, in emulated machines with %s.\n%s.*\n", strings.TrimSpace(version), measured.Origin(t))
+	t.Log("\n" + table)
+	if *page != "" {
+		testenv.Check(t, measured.Rewrite(*page, "ordinary-units", table))
+	}
+}
+
+// observe returns the harm of each event to each service. prepare comes before each event.
+func observe(d day, prepare func()) (rows [][]harm) {
+	hosts := []*guest{d.leader}
+	if d.standby != d.leader {
+		hosts = append(hosts, d.standby)
+	}
+	for _, e := range events {
+		prepare()
+		awaitServices(hosts)
+		kills := countKills(hosts)
+		stop := probe(hosts)
+		e.happen(d)
+		time.Sleep(slack) // late harm counts too
+		awaitServices(hosts)
+		row := stop()
+		for k, n := range countKills(hosts) {
+			row[k].killed = n > kills[k]
+		}
+		d.leader.t.Log(e.name, row)
+		rows = append(rows, row)
+	}
+	return rows
+}

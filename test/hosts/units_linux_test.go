@@ -1,0 +1,244 @@
+package hosts
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// says returns the output of a command of Tenure that runs outside the machine.
+func (g *guest) says(args ...string) string {
+	out, _ := g.tenure(args...).CombinedOutput() // the callers judge the text
+	return string(out)
+}
+
+func (g *guest) awaitSaying(text string, args ...string) {
+	g.t.Helper()
+	g.eventually(strings.Join(args, " ")+" says "+text, func() bool { return strings.Contains(g.says(args...), text) })
+}
+
+// refuses runs a script that must fail, and say a text.
+func (g *guest) refuses(script, text string) {
+	g.t.Helper()
+	if out, err := g.try(script); err == nil || !strings.Contains(out, text) {
+		g.t.Errorf("%s: %v: got %q, want a failure with %q", script, err, out, text)
+	}
+}
+
+// keepsTerm checks that the leader is the same after an event, and that no other host has worked.
+func (g *guest) keepsTerm(event func()) {
+	g.t.Helper()
+	g.run("cp /run/tenure/app/env /run/before")
+	from := len(g.log.lines())
+	event()
+	for range 3 { // longer than the member takes to notice the end of a unit
+		g.awaitWork("guest")
+	}
+	g.run("cmp /run/before /run/tenure/app/env")
+	if turns := g.log.turns(from); !slices.Equal(turns, []string{"guest"}) {
+		g.t.Errorf("the work has moved: %v", turns)
+	}
+}
+
+// by returns a fault that runs a script in the machine.
+func by(script string) fault {
+	return fault{script, func(g *guest) { g.run(script) }, nothing}
+}
+
+func TestUnsafeUnitsAreRefused(t *testing.T) {
+	g := newGuest(t)
+	g.run("/mnt/unsafe-units")
+	const run = "tenure run x --store etcd://" + storeAddress + " --unit "
+	for name, text := range map[string]string{
+		"missing":          "does not exist",
+		"masked":           "systemctl unmask",
+		"empty.target":     "PartOf=empty.target",
+		"brief":            "ends by itself",
+		"client":           "ExecStopPost=docker rm -f",
+		"stubborn":         "RefuseManualStop=",
+		"forking.socket":   "Accept=no",
+		"systemd-networkd": "the member itself needs it",
+	} {
+		g.refuses(run+name, text)
+	}
+	g.refuses("setpriv --reuid nobody "+run+"app", "needs root")
+	g.step("the template has no store", func() {
+		g.refuses("systemctl enable --now tenure-unit@app", "failed")
+		g.await("journalctl -u tenure-unit@app | grep /etc/tenure/env")
+		g.run("systemctl disable --now tenure-unit@app")
+	})
+	g.step("the unit is the store", func() {
+		g.run("systemctl start tenure-serve")
+		g.refuses("tenure run x --store etcd://127.0.0.1 --unit tenure-serve", "serves this member's store")
+		g.run("systemctl is-active tenure-serve; systemctl stop tenure-serve")
+	})
+	g.run("! ls /etc/systemd/system-generators/*")
+	g.step("a wrong store leaves a running unit alone", func() {
+		g.run("systemctl start app; echo TENURE_STORE=etcd://127.0.0.1:1 >/etc/tenure/env; systemctl enable --now tenure-unit@app")
+		g.awaitWork("guest")
+		g.run("systemctl restart app; systemctl is-active app; systemctl disable --now tenure-unit@app; systemctl is-active app")
+	})
+	g.step("a unit has one member", func() {
+		g.follow("unit")
+		g.awaitStatus(appUnit, "^leads")
+		g.refuses(run+"app", "the election app manages it already")
+		g.refuses(strings.Replace(run, " x ", " app ", 1)+"app", "another tenure on this host")
+		g.awaitWork("guest")
+	})
+}
+
+func TestAUnitWithParts(t *testing.T) {
+	const all = "app part app.socket chore.timer chore"
+	g := newGuest(t)
+	g.step("a running unit stops in order, and starts with the token", func() {
+		g.run("/mnt/group; systemctl start app.socket app")
+		g.awaitWork("guest")
+		g.follow("unit")
+		g.await("[ $(cat /run/token) -gt 0 ] && [ -e /run/chore ] && systemctl is-active app.socket")
+		g.run("! journalctl -u part | grep status=9/KILL")
+		g.addOther()
+	})
+	g.step("a reload, a restart and a failed chore keep the term", func() {
+		g.keepsTerm(func() {
+			g.run("systemctl reload app; systemctl restart app; systemctl restart part; systemctl daemon-reexec")
+			g.await("systemctl is-failed chore")
+		})
+	})
+	g.step("a stop takes longer than the TTL", func() {
+		g.run("touch /run/slow")
+		g.survive(fault{"", func(g *guest) {
+			g.run("cp /run/left /run/old")
+			g.transfer("other")
+			g.run("rm /run/saved; ! kill -0 $(cat /run/old)")
+		}, nothing})
+	})
+	g.step("it takes longer than the member's own TimeoutStopSec", func() {
+		g.write("/run/systemd/system/"+appUnit+".service.d/short.conf", "[Service]\nTimeoutStopSec=20s")
+		g.survive(by("systemctl daemon-reload; touch /run/slow; systemctl restart " + appUnit + "; rm /run/saved"))
+	})
+	g.step("a cut during a slow stop kills", func() {
+		g.survive(fault{"", func(g *guest) {
+			g.run("rm /run/saving; touch /run/slow; systemctl restart --no-block " + appUnit)
+			g.await("[ -e /run/saving ]")
+			cut.strike(g)
+		}, cut.mend})
+		g.run("[ ! -e /run/saved ]; journalctl -u " + appUnit + " | grep 'killed app.service'")
+	})
+	g.step("a part fails", func() {
+		g.survive(by("systemctl kill --kill-who=main -s KILL part"))
+		g.awaitSaying("part.service has failed with the result signal", "history", "app")
+	})
+	g.step("a unit with Restart= fails", func() {
+		g.survive(by("systemctl kill -s KILL app"))
+		g.awaitSaying("app.service has ended", "history", "app")
+	})
+	g.step("nothing starts it on a standby", func() {
+		const idle = "! systemctl is-active " + all
+		g.run("systemctl stop app.socket app")
+		g.awaitWork("other")
+		from := len(g.log.lines())
+		g.run("systemctl start " + all + "; systemctl restart " + all + "; " + idle)
+		g.run("systemctl stop " + appUnit + "; systemctl start " + all + "; " + idle)
+		g.shutDown()
+		boot(g)
+		g.await("systemctl is-active multi-user.target")
+		g.run(idle)
+		if turns := g.log.turns(from); !slices.Equal(turns, []string{"other"}) {
+			g.t.Errorf("the standby has worked: %v", turns)
+		}
+	})
+	g.step("a new part is stopped on a standby", func() {
+		g.write("/etc/systemd/system/late.service", "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity")
+		g.run("systemctl start late; systemctl is-active late")
+		g.await("! systemctl is-active late")
+		g.run("systemctl start late; ! systemctl is-active late")
+	})
+	g.step("a reboot of the leader stops its socket", func() {
+		g.transfer(g.id)
+		g.awaitWork("guest")
+		g.survive(reboot)
+	})
+	g.step("disabling gives it back", func() {
+		g.run("systemctl disable --now " + appUnit + "; ! systemctl cat " + all + " | grep -i tenure/")
+		g.run("systemctl start app; systemctl is-active part; systemctl is-enabled app; ! ls /etc/systemd/system-generators/*")
+	})
+}
+
+func TestFlagsNeedNoOtherChange(t *testing.T) {
+	g := newGuest(t)
+	g.follow("unit")
+	g.addOther()
+	outage := func(d time.Duration) {
+		g.keepsTerm(func() {
+			testenv.Check(g.t, g.store.Freeze(t.Context()))
+			time.Sleep(d) // the length of the outage
+			testenv.Check(g.t, g.store.Thaw())
+		})
+	}
+	g.step("no flag outlasts 20 s", func() { outage(20 * time.Second) })
+	g.step("a longer TTL and peers", func() {
+		g.write("/etc/tenure/app/env", "FLAGS=--ttl 2m --peer-listen 10.78.0.2")
+		g.survive(restart)
+		g.run("systemctl show -p WatchdogUSec " + appUnit + " | grep -x 'WatchdogUSec=4min 15s'")
+		outage(20 * time.Second)
+	})
+}
+
+func TestAFloatingAddress(t *testing.T) {
+	const has = "ip address show dev eth0 | grep 192.0.2.10"
+	g := newGuest(t)
+	g.must(g.outside("ip", "address", "add", "192.0.2.1/24", "dev", "tap0"))
+	g.run("ip route add 192.0.2.0/24 dev eth0")
+	answers := func() bool { return g.outside("curl", "-fsm2", "--noproxy", "*", "http://192.0.2.10/").Run() == nil }
+	g.follow("unit", "address") // the second service of this host
+	g.eventually("nginx answers at the address", answers)
+	g.awaitWork("guest")
+	// The other host refuses to work while the address still answers.
+	var overlaps workLog
+	other := g.tenure("run", "nginx", "--id=other", "--ttl=30s", "--", "sh", "-c", "! curl -fsm2 http://192.0.2.10/ >/dev/null || echo works; sleep 1d")
+	other.Stdout = overlaps.writer("other")
+	testenv.Run(t, other)
+	moveTo := func(id string) {
+		g.eventually("a transfer to "+id, func() bool { return g.tenure("transfer", "nginx", "--to", id, "--yes").Run() == nil })
+	}
+	comesBack := func() {
+		g.awaitSaying("other", "leader", "nginx")
+		g.run("! " + has)
+		moveTo("guest-nginx")
+		g.eventually("nginx answers at the address", answers)
+		g.await("journalctl -n 1 -u tenure-unit@nginx | grep -E 'check-cmd has succeeded|started'")
+	}
+	g.step("a transfer", func() {
+		moveTo("other")
+		comesBack()
+	})
+	g.step("a killed member", func() {
+		g.signal("tenure-unit@nginx", "KILL")
+		comesBack()
+	})
+	g.step("the check notices a lost address", func() {
+		g.await("journalctl -n 3 -u tenure-unit@nginx | grep 'check-cmd has succeeded'")
+		g.run("ip address flush to 192.0.2.10/32")
+		comesBack()
+	})
+	g.step("a failed stop is no success", func() {
+		g.write("/run/systemd/system/address.service.d/fail.conf", "[Service]\nExecStopPost=\nExecStopPost=false")
+		g.run("systemctl daemon-reload; systemctl stop nginx")
+		g.awaitSaying("not stopped", "status", "nginx")
+		g.run("rm -r /run/systemd/system/address.service.d; systemctl daemon-reload; sleep 10")
+		g.awaitSaying("guest-nginx", "leader", "nginx")
+		g.run("journalctl -u tenure-unit@nginx | grep 'systemctl reset-failed address.service'")
+		g.run("ip address flush to 192.0.2.10/32; systemctl reset-failed address")
+		comesBack()
+	})
+	g.step("one drain for the host", func() {
+		g.must(g.tenure("drain", "--host", "guest", "--yes", "--wait", "2m"))
+		g.run("! systemctl is-active app nginx address")
+	})
+	if len(overlaps.lines()) > 0 {
+		t.Error("the address has answered while the other host led")
+	}
+}
