@@ -99,8 +99,8 @@ func TestAUnitWithParts(t *testing.T) {
 		g.follow("unit")
 		g.await("[ $(cat /run/token) -gt 0 ] && [ -e /run/chore ] && systemctl is-active app.socket")
 		g.run("! journalctl -u part | grep status=9/KILL")
-		g.addOther()
 	})
+	g.addOther()
 	g.step("a reload, a restart and a failed chore keep the term", func() {
 		g.keepsTerm(func() {
 			g.run("systemctl reload app; systemctl restart app; systemctl restart part; systemctl daemon-reexec")

@@ -21,6 +21,9 @@ const (
 	pidInterval  = 100 * time.Millisecond
 )
 
+// quietFailures is the number of failed looks in a row at which the log begins. A daemon-reexec causes one or two.
+const quietFailures = 5
+
 // client runs the set for one term.
 type client struct {
 	folder
@@ -77,7 +80,7 @@ func (c *client) work(ctx context.Context) error {
 // look reads the set, and notes it for the stop command. systemd may be busy with its own upgrade while the units run, so look retries.
 func (c *client) look(ctx context.Context) (set, error) {
 	before := c.term
-	for logged := false; ; logged = true {
+	for failures := 1; ; failures++ {
 		s, err := c.term.read(ctx)
 		if err == nil {
 			c.term.Groups = s.killableGroups()
@@ -89,7 +92,7 @@ func (c *client) look(ctx context.Context) (set, error) {
 		if !retry.Sleep(ctx, time.Second) {
 			return s, ctx.Err()
 		}
-		if !logged {
+		if failures == quietFailures {
 			c.log.Warn("trouble", "%v; trying again", err)
 		}
 	}
