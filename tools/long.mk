@@ -307,4 +307,4 @@ HOSTS ?= .
 hosts: compose #: the .deb and the manual's recipes under systemd and Docker, in an emulated machine; needs root on Debian for amd64
 	test/hosts/vm image
 	test/hosts/files
-	$(gotest) -count=1 -v -timeout 150m -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts -page '$(abspath $(PAGE))'
+	$(gotest) -count=1 -v -timeout 90m -parallel 2 -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts -page '$(abspath $(PAGE))'

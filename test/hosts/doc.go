@@ -2,5 +2,5 @@
 // Run "make hosts".
 //
 // The machine is the host "guest". The store and the member "other" run outside it, in a network namespace. Emulation is slow, so the
-// tests judge the order of events, and run one machine at a time.
+// tests judge the order of events, and at most two of them run at a time.
 package hosts

@@ -86,6 +86,7 @@ func (g *guest) overlapWithoutStopCommand() {
 }
 
 func TestTheWorkRunsOnOneHost(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		recipe []string

@@ -37,6 +37,7 @@ type guest struct {
 
 func newGuest(t *testing.T) *guest {
 	t.Helper()
+	t.Parallel()
 	g := newMachine(t)
 	g.startStore()
 	g.install("guest")
