@@ -106,3 +106,28 @@ func TestCheckEndsWhenTheStopBegins(t *testing.T) {
 		t.Errorf("%d checks; the log:\n%s", n, a.stderr.String())
 	}
 }
+
+func TestCheckThatCannotRunLeavesTheServiceUp(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.write("check", "not executable")
+	a := w.lead("a", slices.Concat([]string{"n", "--ttl", keptTTL, "--heartbeat", "200ms", "--health-grace", "1ms", "--check-start", "1s",
+		"--check-cmd", "echo tried >>checks-a; ./check"}, stopsCleanly)...)
+	a.stderr.await(a, "--check-cmd cannot run, so the service goes on without a check: exit code 126")
+	w.awaitChecks("a", "tried", 10)
+	if count(a, "cannot run") != 1 || count(a, "handing over")+count(a, "has succeeded") > 0 {
+		t.Errorf("the log is %q", a.stderr.String())
+	}
+}
+
+func TestFailedCheckKeepsTheTermWhileTheElectionIsPaused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.lead("a", slices.Concat([]string{"n", "--health-grace", "1ms", "--check-start", "1s"}, checked, stopsCleanly)...)
+	w.do("pause", "n", "--yes").expect(0)
+	w.write("down-a", "")
+	a.stderr.await(a, "keeps the term while the election is paused")
+	w.awaitChecks("a", "down", 2)
+	w.do("unpause", "n", "--yes").expect(0)
+	a.expect(cli.ExitRunTimeout).says("works\nstops\n")
+}

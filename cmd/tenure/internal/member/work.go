@@ -26,8 +26,10 @@ type Work struct {
 	Info, Warn func(event, format string, args ...any)
 	OnStopping func() // if not nil, is called when the stop command has begun, or a process has survived its kill
 	OnCleared  func() // if not nil, StopLeftovers calls it when no leftover of this work can run any more
-	// OnStopped, if not nil, logs the success of the stop command instead.
-	OnStopped func(guard.Exit)
+	// OnStopped, if not nil, logs the success of the stop command instead. failed says that the log has had a failure of it.
+	OnStopped func(exit guard.Exit, failed bool)
+	// Explain, if not nil, rewords the failures of the stop command.
+	Explain func(guard.Progress) guard.Progress
 	// Completed is set for a job, and reports whether its run has succeeded by itself. No host repeats such a run, so a process that it
 	// leaves has no rival, and is worth no warning: cron would mail that for every run.
 	Completed func(guard.Exit) bool
@@ -83,8 +85,8 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 			log = w.Warn // a log with the failure must also have its end
 		}
 		switch {
-		case exit.Stop == guard.StopSucceeded && w.OnStopped != nil && !failed:
-			w.OnStopped(exit)
+		case exit.Stop == guard.StopSucceeded && w.OnStopped != nil:
+			w.OnStopped(exit, failed)
 		case exit.Stop == guard.StopSucceeded:
 			log("stop-cmd", "the stop command has succeeded")
 		case exit.Stop == guard.StopSkipped:
@@ -120,6 +122,9 @@ func (p *Process) watchProgress(w Work, progress <-chan guard.Progress, done <-c
 			}
 			if news.Failure == "" {
 				continue
+			}
+			if w.Explain != nil {
+				news = w.Explain(news)
 			}
 			p.SetUnstopped(w.Election, news.Failure)
 			if time.Since(logged[news.Failure]) >= repeatWarning {

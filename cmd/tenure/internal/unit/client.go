@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"reflect"
 	"slices"
 	"syscall"
 	"time"
@@ -30,51 +31,90 @@ type client struct {
 	log     memberlog.Log
 	term    term
 	watcher watcher
+	news    News
 }
 
-// run returns when the set has stopped. An error means that the term has failed.
-func (c *client) run() error {
+// run returns the exit code, when the set has stopped or the stop command must take over.
+func (c *client) run() int {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2) // the member passes all on
 	ctx, release := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer release()
-	cause := c.work(ctx)
+	err := c.work(ctx)
 	if ctx.Err() != nil {
-		cause = nil
 		c.log.Info("unit", "stopping the units")
-	} else {
-		c.log.Warn("unit", "%v; stopping the units, and handing over", cause)
-		_ = c.write(causeFile, cause.Error()) // without it, the history has only the exit code
+		err = c.stop(context.WithoutCancel(ctx))
 	}
-	if err := c.remove(leadsFile); err != nil {
-		return err
+	if err != nil {
+		c.log.Warn("unit", "%v", err)
 	}
-	st := stopper{folder: c.folder, selection: &c.term.selection, report: func(text string) { c.log.Warn("unit", "%s", text) }}
-	if err := st.run(context.WithoutCancel(ctx)); err != nil || errors.Is(cause, errStopped) {
-		return err
+	if err != nil || c.news.Failed {
+		return 1
 	}
-	return cause
+	return 0
 }
 
-// work starts the set, and returns why the term must end.
+// work starts the set, and reports its state until ctx ends. It returns earlier only if it cannot write its files.
 func (c *client) work(ctx context.Context) error {
-	if err := errors.Join(c.writeTerm(c.term), c.write(envFile, environmentFile(os.Getenv))); err != nil {
+	if err := errors.Join(c.save(termFile, c.term), c.write(envFile, environmentFile(os.Getenv))); err != nil {
 		return err
 	}
 	if err := c.write(leadsFile, ""); err != nil {
 		return err
 	}
-	s, err := c.start(ctx)
-	if err != nil {
-		return err
+	s, ending := c.start(ctx)
+	if ending != nil && ctx.Err() == nil { // later groups have not started, so this term cannot recover
+		if err := c.tellEnding(ending); err != nil {
+			return err
+		}
+		<-ctx.Done()
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
 	c.log.Info("unit", "started %s", listed(s.where(unit.active)))
-	for err == nil {
+	for {
 		awaitChange(ctx, s)
-		if s, err = c.look(ctx); err == nil {
-			err = c.watcher.ending(s)
+		var err error
+		if s, err = c.look(ctx); err != nil {
+			return err
+		}
+		if err := c.tellEnding(c.watcher.ending(s)); err != nil {
+			return err
 		}
 	}
-	return err
+}
+
+func (c *client) tellEnding(ending error) error {
+	if ending == nil {
+		return c.tell(News{})
+	}
+	return c.tell(News{Ended: ending.Error(), Failed: !errors.Is(ending, errStopped)})
+}
+
+func (c *client) tell(news News) error {
+	if news == c.news {
+		return nil
+	}
+	c.news = news
+	return c.save(newsFile, news)
+}
+
+// stop stops the set in order, and leaves nothing to do for the stop command.
+func (c *client) stop(ctx context.Context) error {
+	if err := c.remove(leadsFile); err != nil {
+		return err
+	}
+	st := stopper{folder: c.folder, selection: &c.term.selection}
+	st.report = func(text string) { c.log.Warn("unit", "%s", text) }
+	st.unstopped = func(reason string) {
+		news := c.news
+		news.Unstopped = reason
+		_ = c.tell(news) // the log has it
+	}
+	if err := st.run(ctx); err != nil {
+		return err
+	}
+	return c.remove(envFile, termFile)
 }
 
 // look reads the set, and notes it for the stop command. systemd may be busy with its own upgrade while the units run, so look retries.
@@ -84,8 +124,8 @@ func (c *client) look(ctx context.Context) (set, error) {
 		s, err := c.term.read(ctx)
 		if err == nil {
 			c.term.Groups = s.killableGroups()
-			if !slices.Equal(before.Groups, c.term.Groups) || !slices.Equal(before.Known, c.term.Known) {
-				err = c.writeTerm(c.term)
+			if !reflect.DeepEqual(before, c.term) {
+				err = c.save(termFile, c.term)
 			}
 			return s, err
 		}
@@ -101,7 +141,7 @@ func (c *client) look(ctx context.Context) (set, error) {
 // awaitChange returns when another look is due.
 func awaitChange(ctx context.Context, s set) {
 	gone := func(u unit) bool { return u.number("MainPID") > 0 && syscall.Kill(u.number("MainPID"), 0) != nil }
-	changing := func(u unit) bool { return !u.active() && !u.idle() && !s.periodic(u) }
+	changing := func(u unit) bool { return u.hasJob() && !s.periodic(u) }
 	interval := lookInterval
 	if slices.ContainsFunc(s.units, changing) {
 		interval /= 4

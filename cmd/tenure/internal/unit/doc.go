@@ -4,7 +4,7 @@
 // does not count, because it also names units that others share. Three processes act on the set:
 //
 //   - The member has a [Keeper]. It refuses unsafe units, installs the gate, and stops units that run on a standby.
-//   - The client is the member's CMD for one term. It starts the set, watches it, and stops it in order.
+//   - The client is the member's CMD for one term. It starts the set, reports [News] of it, and stops it in order.
 //   - The stop command follows the client under the same guard. It kills all that is left.
 //
 // # The gate
@@ -20,8 +20,10 @@
 //	--------  -----------  -------------------------------------  ---------------------------------------------
 //	standby   none         a unit runs                            the keeper stops it in order
 //	standby   none         the client starts                      working: write term, env and leads
-//	working   term, leads  TERM; a unit ends, and has no job      stopping: remove leads, stop in order
-//	stopping  term         the client has ended                   killing
+//	working   term, leads  a unit ends, and has no job            tell the member; it resigns, unless in a pause
+//	working   term, leads  TERM                                   stopping: remove leads, stop in order
+//	stopping  term         every unit has stopped                 standby: remove env and term
+//	stopping  term         the client fails, or is killed         killing
 //	working   term, leads  the client is killed                   killing: remove leads
 //	killing   term         every unit has stopped                 standby: remove env and term
 //	killing   term         a unit's own stop has failed           stay, until an operator resets that unit

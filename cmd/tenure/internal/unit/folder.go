@@ -17,7 +17,7 @@ const (
 	termFile   = "term"      // holds a term
 	envFile    = "env"       // the variables of the term
 	leadsFile  = "leads"     // opens the gate
-	causeFile  = "cause"     // why the client has ended the term
+	newsFile   = "news"      // holds News
 	stuckFile  = "unstopped" // followed by "-UNIT": the stop of that unit has failed
 )
 
@@ -83,21 +83,27 @@ type term struct {
 	Groups []string
 }
 
-func (f folder) writeTerm(t term) error {
-	text, err := json.Marshal(t)
+// News is the client's report to the member. The zero value says that all is well.
+type News struct {
+	Ended     string // why the set no longer works
+	Failed    bool   // that was no orderly stop
+	Unstopped string // why its stop goes on, if that is not the unit's own time
+}
+
+func (f folder) save(file string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return f.write(termFile, string(text))
+	return f.write(file, string(text))
 }
 
-// readTerm returns fs.ErrNotExist on a standby.
-func (f folder) readTerm() (t term, err error) {
-	text, err := os.ReadFile(f.path(termFile))
+func (f folder) load(file string, value any) error {
+	text, err := os.ReadFile(f.path(file))
 	if err != nil {
-		return t, err
+		return err
 	}
-	return t, json.Unmarshal(text, &t)
+	return json.Unmarshal(text, value)
 }
 
 // environmentFile returns the variables of the term in the form of EnvironmentFile=. The URL of the store is not among them: it can have

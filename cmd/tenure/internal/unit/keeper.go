@@ -3,12 +3,12 @@
 package unit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -20,6 +20,8 @@ import (
 
 // sweepInterval is how often a standby looks for new parts, such as a cluster that an upgrade has added. sweepRetry follows a failure.
 const sweepInterval, sweepRetry = time.Minute, 5 * time.Second
+
+const leftOver = "the last member has ended without a stop of its units; killing them"
 
 var errManaged = errors.New("another tenure on this host manages the units of this election; stop it first")
 
@@ -65,11 +67,14 @@ func (k *Keeper) open(ctx context.Context) error {
 	if !slices.Contains([]int{os.Getpid(), os.Getppid()}, s.own.number("MainPID")) { // such as the service of a login or of cron
 		k.selection.Own, s.own = "", nil
 	}
-	if err := s.check(k.dropIn()); err != nil {
+	if err := cmp.Or(checkEnvironmentFiles(s.own), s.check(k.dropIn())); err != nil {
 		return err
 	}
 	if !k.enabled(k.selection.Own) {
 		k.log.Warn("warning", "this member does not start at boot, so nothing then keeps its units from starting; enable its unit, such as tenure-unit@%s", k.key)
+	}
+	if k.has(termFile) {
+		k.log.Warn("unit", "%s", leftOver)
 	}
 	k.argv = append([]string{
 		os.Args[0], Arg, "lead", fmt.Sprint("-json=", k.log.JSON), fmt.Sprint("-quiet=", k.log.Quiet), "-own=" + k.selection.Own, "--", k.log.Election,
@@ -138,7 +143,7 @@ func (k *Keeper) sweep(ctx context.Context) error {
 	if err := k.installGate(ctx, &k.selection, s); err != nil {
 		return err
 	}
-	st := stopper{folder: k.folder, selection: &k.selection, report: func(text string) { k.log.Warn("unit", "%s", text) }}
+	st := stopper{folder: k.folder, selection: &k.selection, report: func(text string) { k.log.Warn("unit", "%s", text) }, unstopped: k.unstopped}
 	if running := s.where(unit.active); len(running) > 0 {
 		k.log.Warn("unit", "stopping %s, because this member does not lead", listed(running))
 	}
@@ -155,23 +160,27 @@ func (k *Keeper) Standby(ctx context.Context) {
 	})
 }
 
-// Lead leaves the units to the client.
-func (k *Keeper) Lead() {
+func (k *Keeper) endStandby() {
 	if k.endSweeps != nil {
 		k.endSweeps()
 		k.sweeps.Wait()
 	}
-	_ = k.remove(causeFile) // an old cause would only mislead the history
 }
 
-// Cause returns why the client has ended the last term by itself, or "".
-func (k *Keeper) Cause() string {
-	text, _ := os.ReadFile(k.path(causeFile)) // the file is missing after any other end
-	return strings.TrimSpace(string(text))
+// Lead leaves the units to the client.
+func (k *Keeper) Lead() error {
+	k.endStandby()
+	return k.remove(newsFile)
+}
+
+// News returns the client's latest report. It is safe for concurrent use.
+func (k *Keeper) News() (news News) {
+	_ = k.load(newsFile, &news) // the file is missing while all is well
+	return news
 }
 
 // Close removes the gate, unless the member is enabled.
 func (k *Keeper) Close(ctx context.Context) error {
-	k.Lead()
+	k.endStandby()
 	return errors.Join(k.leave(ctx, k.selection.Own), k.lock.Close())
 }

@@ -34,9 +34,7 @@ func Main(args []string) int {
 	switch {
 	case args[0] == "lead" && flags.NArg() > 1:
 		c := client{folder: f, log: log, term: term{selection: selection{Named: flags.Args()[1:], Own: *own}}}
-		if c.run() != nil { // the client or the stop command logs the reason
-			return 1
-		}
+		return c.run()
 	case args[0] == "kill":
 		err = f.killTerm(context.Background(), report) // the guard limits its time
 	case args[0] == "stop-post":
@@ -60,6 +58,9 @@ func (f folder) afterMember(ctx context.Context, own string, report func(string)
 		return err
 	}
 	defer func() { _ = lock.Close() }() // only read
+	if f.has(termFile) {
+		report(leftOver)
+	}
 	if err := f.killTerm(ctx, report); err != nil {
 		return err
 	}

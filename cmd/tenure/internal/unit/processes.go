@@ -3,6 +3,7 @@ package unit
 import (
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -36,6 +37,33 @@ func descendsFrom(pid, ancestor int) bool {
 		}
 	}
 	return false
+}
+
+func nameOf(pid int) string {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // after an error, the process is gone
+	return strings.TrimSpace(string(name))
+}
+
+// usersOf returns the processes that have their folder, their program or a file below a mount point. It compares paths and not devices,
+// because a bind mount shares its device with the rest of the host. A process with other mounts, as in a container, has other paths.
+func usersOf(mount string) (pids []int) {
+	ownMounts, _ := os.Readlink("/proc/self/ns/mnt") // after an error, no process is compared with it
+	folders, _ := filepath.Glob("/proc/[0-9]*")      // the pattern is valid
+	for _, folder := range folders {
+		pid, _ := strconv.Atoi(filepath.Base(folder)) // the name begins with a digit
+		mounts, err := os.Readlink(folder + "/ns/mnt")
+		if err != nil || mounts != ownMounts || pid <= 1 || descendsFrom(os.Getpid(), pid) {
+			continue
+		}
+		links, _ := filepath.Glob(folder + "/fd/*") // as above
+		if slices.ContainsFunc(append(links, folder+"/cwd", folder+"/root", folder+"/exe"), func(link string) bool {
+			target, err := os.Readlink(link)
+			return err == nil && path.IsAbs(mount) && strings.HasPrefix(target+"/", mount+"/")
+		}) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 // serves reports whether one of the processes has the other end of a TCP connection of this process.

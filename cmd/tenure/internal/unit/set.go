@@ -39,8 +39,9 @@ func Name(given string) (string, error) {
 // unit is a unit of the set.
 type unit struct {
 	properties
-	named bool
-	group int // the position of the named unit that it belongs to
+	named  bool
+	group  int  // the position of the named unit that it belongs to
+	daemon bool // see selection.Daemons
 }
 
 // set has the units at one moment. Each named unit comes before the rest of its group.
@@ -54,6 +55,8 @@ type selection struct {
 	Named []string
 	Own   string   // the member's unit, or ""
 	Known []string // the set at the last call of read
+	// Daemons has the services that were seen to run processes of which systemd watches none, as with a SysV script.
+	Daemons []string
 }
 
 // read returns the present set. It calls systemctl once, unless the set has grown.
@@ -75,6 +78,13 @@ func (s *selection) read(ctx context.Context) (set, error) {
 	}
 	found.own = seen[s.Own]
 	s.Known = ids(found.units)
+	for i, u := range found.units {
+		unwatched := u.is("Type", "forking") && u.stateless() && u.active() && !u.hasJob()
+		if unwatched && !slices.Contains(s.Daemons, u.id()) && u.hasProcesses() {
+			s.Daemons = append(s.Daemons, u.id())
+		}
+		found.units[i].daemon = slices.Contains(s.Daemons, u.id())
+	}
 	return found, nil
 }
 
@@ -94,7 +104,7 @@ func collect(named []string, seen map[string]properties) (units []unit, missing 
 	for i, name := range named {
 		add(name, unit{named: true, group: i})
 	}
-	for i := 0; i < len(units); i++ {
+	for i := 0; i < len(units); i++ { //nolint:intrange // the list grows
 		u := units[i]
 		for _, name := range slices.Concat(u.list("ConsistsOf"), u.list("TriggeredBy"), u.list("Triggers")) {
 			add(name, unit{group: u.group})
@@ -138,17 +148,17 @@ func (p properties) hasJob() bool { return p.number("Job") != 0 }
 // idle reports whether systemd regards the unit as stopped. With KillMode=process, it may still have processes.
 func (u unit) idle() bool { return u.is("ActiveState", "inactive", "failed") && !u.hasJob() }
 
-func (u unit) stopped() bool {
-	if !u.idle() {
-		return false
-	}
+func (u unit) stopped() bool { return u.idle() && !u.hasProcesses() }
+
+// hasProcesses is also true if the control group cannot be read.
+func (u unit) hasProcesses() bool {
 	pids, err := systemd.Processes(u.get("ControlGroup"))
-	return err == nil && len(pids) == 0
+	return err != nil || len(pids) > 0
 }
 
 // stateless reports whether the unit's work has no main process, as with an address or a mount. Only the unit's own stop ends such work.
 func (u unit) stateless() bool {
-	return u.kind() != "service" || u.is("Type", "oneshot") || u.is("RemainAfterExit", "yes") && u.number("ExecMainPID") == 0
+	return u.kind() != "service" || u.is("Type", "oneshot") || u.is("RemainAfterExit", "yes") && u.number("ExecMainPID") == 0 && !u.daemon
 }
 
 // client returns the program, such as docker, through which the unit starts work outside its control group, or "".

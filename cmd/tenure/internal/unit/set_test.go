@@ -3,6 +3,7 @@
 package unit
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -17,9 +18,7 @@ func setOf(t *testing.T, named string, descriptions ...string) set {
 	seen := map[string]properties{}
 	for _, d := range descriptions {
 		p := parse("LoadState=loaded\nActiveState=inactive\nType=simple\nRemainAfterExit=no\nJob=\n")[0]
-		for name, values := range parse("Id=" + strings.ReplaceAll(d, "|", "\n") + "\n")[0] {
-			p[name] = values
-		}
+		maps.Copy(p, parse("Id=" + strings.ReplaceAll(d, "|", "\n") + "\n")[0])
 		seen[p.id()] = p
 	}
 	units, missing := collect(strings.Fields(named), seen)
@@ -110,8 +109,8 @@ func TestOnlyACertainEndEndsTheTerm(t *testing.T) {
 		{"ActiveState=inactive", "active", ""},
 		{"ActiveState=inactive", "inactive", "app.service has stopped"},
 		{"ActiveState=failed|Result=oom-kill", "active", "oom-kill"},
-		{"ActiveState=activating|SubState=auto-restart", "active", "would restart"},
-		{"ActiveState=active|NRestarts=4", "active", "would restart"},
+		{"ActiveState=activating|SubState=auto-restart", "active", "restarts it"},
+		{"ActiveState=active|NRestarts=4", "active", "restarts it"},
 	} {
 		var w watcher
 		if err := w.ending(setOf(t, "app.service", append(rest, app+"ActiveState=active|NRestarts=3", "app.socket|ActiveState=active")...)); err != nil {

@@ -68,7 +68,7 @@ func (c *client) startAll(ctx context.Context, names []string) (set, error) {
 			continue
 		}
 		for _, u := range s.where(func(u unit) bool { return u.named && slices.Contains(names, u.id()) && !u.active() }) {
-			return s, fmt.Errorf("%s has not started; one of its conditions or of the units that it requires has failed, see \"systemctl status %[1]s\"", u.id())
+			return s, fmt.Errorf("%s is not active after its start; \"systemctl status %[1]s\" says why", u.id())
 		}
 		return s, nil
 	}

@@ -21,17 +21,18 @@ import (
 type stopper struct {
 	folder
 	selection *selection
-	urgent    bool // kill, instead of waiting for each unit's own stop
-	// report gets each new reason for which the stop goes on, if urgent is set. Otherwise it gets the troubles.
-	report func(string)
+	urgent    bool         // kill, instead of waiting for each unit's own stop
+	report    func(string) // gets each trouble once
+	unstopped func(string) // gets a trouble that holds the stop up
 
 	reported map[string]bool
-	watched  map[string]bool // the units that were seen to run
+	watched  map[string]bool      // the units that were seen to run
+	queued   map[string]time.Time // when a unit got its first job
 }
 
 // run returns nil when every unit has stopped. It retries the errors of systemctl until ctx ends.
 func (st *stopper) run(ctx context.Context) error {
-	st.reported, st.watched = map[string]bool{}, map[string]bool{}
+	st.reported, st.watched, st.queued = map[string]bool{}, map[string]bool{}, map[string]time.Time{}
 	var s set
 	for pauses := pollPauses(); ; {
 		older := processesOf(s.units) // before the next look, so none of them belongs to a stop command that the look misses
@@ -66,6 +67,13 @@ func (st *stopper) step(ctx context.Context, s set, running []unit, older map[st
 		st.reportOnce(listed(running) + " has not stopped yet")
 	} else {
 		due, mode = s.nextToStop(running)
+	}
+	for _, u := range due {
+		if since, ok := st.queued[u.id()]; !ok {
+			st.queued[u.id()] = time.Now()
+		} else if u.kind() == "mount" && u.active() && !u.hasJob() {
+			st.freeMount(u, time.Since(since))
+		}
 	}
 	// The job comes before the kill. Otherwise Restart= could start the unit again, which newer versions do without its conditions.
 	err := queue(ctx, "stop", mode, ids(slices.DeleteFunc(slices.Clone(due), func(u unit) bool {
@@ -121,6 +129,26 @@ func (st *stopper) kill(u unit, pids []int) {
 	}
 }
 
+// mountGrace is the time that the users of a mount have after TERM, in an orderly stop.
+const mountGrace = 5 * time.Second
+
+// freeMount ends the processes that keep a mount busy, such as a shell. Otherwise the service would stay down on all hosts.
+func (st *stopper) freeMount(u unit, waited time.Duration) {
+	signal := syscall.SIGKILL
+	if !st.urgent && waited < mountGrace {
+		signal = syscall.SIGTERM
+	}
+	for _, pid := range usersOf(u.get("Where")) {
+		st.reportOnce(fmt.Sprintf("%s is busy; ending process %d (%s), which uses it", u.id(), pid, nameOf(pid)))
+		_ = syscall.Kill(pid, signal) // a process that survives is found again
+	}
+	if waited >= 2*mountGrace {
+		reason := fmt.Sprintf("%s cannot be unmounted; \"journalctl -u %[1]s\" says why", u.id())
+		st.reportOnce(reason)
+		st.unstopped(reason)
+	}
+}
+
 // verdict returns an error if a unit has stopped, but its work may not have. A daemon-reload forgets which command has failed, so a file
 // remembers it.
 func (st *stopper) verdict(s set) (err error) {
@@ -150,7 +178,8 @@ func (u unit) stopFailed() bool {
 
 // killTerm is the stop command. It ends all that is left of a term.
 func (f folder) killTerm(ctx context.Context, report func(string)) error {
-	t, err := f.readTerm()
+	var t term
+	err := f.load(termFile, &t)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -163,7 +192,7 @@ func (f folder) killTerm(ctx context.Context, report func(string)) error {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // as above
 		}
 	}
-	st := stopper{folder: f, selection: &t.selection, urgent: true, report: report}
+	st := stopper{folder: f, selection: &t.selection, urgent: true, report: report, unstopped: func(string) {}}
 	if err := st.run(ctx); err != nil {
 		return err
 	}

@@ -40,11 +40,11 @@ func queue(ctx context.Context, verb, mode string, names []string) error {
 	return err
 }
 
-// properties holds what "systemctl show" says about one unit. Only the Exec properties have several values.
+// properties holds what "systemctl show" says about one unit. Only EnvironmentFiles and the Exec properties have several values.
 type properties map[string][]string
 
 const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
-	"ConsistsOf,TriggeredBy,Triggers,Wants,Requires,Before,After,Accept," +
+	"ConsistsOf,TriggeredBy,Triggers,Wants,Requires,Before,After,Accept,Where,EnvironmentFiles," +
 	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStart,ExecStop,ExecStopPost"
 
 // show returns the properties of the units, in their order.

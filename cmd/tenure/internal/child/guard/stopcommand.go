@@ -21,6 +21,9 @@ const (
 	StopSkipped   StopResult = "skipped"
 )
 
+// StopFailed begins the Progress.Failure of an attempt that has run.
+const StopFailed = "the stop command has failed"
+
 // Progress describes a command that was told to end, and whose work may go on. The zero value says that the stop command begins.
 type Progress struct {
 	Failure string `json:"failure"` // has no output of a command, and so no secret

@@ -170,7 +170,7 @@ func (s *supervisor) endAttempt(st *stopper) {
 	st.attempt = nil
 	switch err := a.failure(st.timeout); {
 	case err != nil:
-		s.attemptFailed(st, Progress{Failure: "the stop command has failed: " + err.Error(), Detail: a.output.String()})
+		s.attemptFailed(st, Progress{Failure: StopFailed + ": " + err.Error(), Detail: a.output.String()})
 	case a.final:
 		s.endStopper(st, StopSucceeded)
 	case st.client != nil: // otherwise the final attempt is already due

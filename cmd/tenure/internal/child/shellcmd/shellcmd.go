@@ -32,6 +32,17 @@ type Command struct {
 // ErrOverrun means that a command was killed because it had not ended in time.
 var ErrOverrun = errors.New("has not ended in time, and was killed")
 
+// ErrCannotRun matches the exit codes with which a shell reports a program that is missing or not executable.
+var ErrCannotRun = errors.New("cannot run")
+
+type exitError int
+
+func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
+
+func (e exitError) Is(target error) bool {
+	return target == ErrCannotRun && (e == guard.CodeNotFound || e == guard.CodeNotExecutable)
+}
+
 // Run runs the command, and waits until its whole process group has ended. It kills the command
 // when ctx ends and at the deadline. It calls until again after each of the renewals, which may be nil.
 func (c Command) Run(ctx context.Context, until func() time.Time, renewals *child.Renewals) error {
@@ -82,7 +93,7 @@ func verdict(exit guard.Exit) error {
 	case exit.Signal != 0:
 		return fmt.Errorf("ended by signal %d", exit.Signal)
 	case exit.Code != 0:
-		return fmt.Errorf("exit code %d", exit.Code)
+		return exitError(exit.Code)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -21,8 +22,10 @@ import (
 //	starting -> serving   the first success
 //	starting -> failed    --check-start has passed
 //	serving  -> failed    the check has failed for --health-grace
+//	failed   -> starting  the election is paused
 //
-// "failed" resigns the term, so CMD stops in order. A term that has already ended keeps its cause.
+// Otherwise "failed" resigns the term, so CMD stops in order. A term that has already ended keeps its cause. A check that cannot run says
+// nothing about the service, and would fail on every host, so it counts as a success.
 
 // startPause is the longest time between two checks of a service that starts.
 const startPause = time.Second
@@ -36,19 +39,39 @@ type checkResult struct {
 // checkService checks the service until ctx ends, or ends the term as a failure of CMD.
 func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 	m, env := memberapi.MemberOf(r.member.Member), r.termEnvironment(t)
-	check := func(ctx context.Context) error { return runCheck(ctx, r.flags.checkCmd, env) }
-	err := r.awaitService(ctx, m, check)
-	if err == nil {
-		r.Log.Info("check", "--check-cmd has succeeded")
-		err = r.watchService(ctx, m, check)
+	warned := false
+	check := func(ctx context.Context) error {
+		err := runCheck(ctx, r.flags.checkCmd, env)
+		if !errors.Is(err, shellcmd.ErrCannotRun) {
+			return err
+		}
+		if !warned {
+			warned = true
+			r.Log.Warn("check", "--check-cmd cannot run, so the service goes on without a check: %s", cli.Plain(err.Error()))
+		}
+		return nil
 	}
-	if ctx.Err() != nil {
-		return
+	for {
+		err := r.awaitService(ctx, m, check)
+		if err == nil {
+			if !warned {
+				r.Log.Info("check", "--check-cmd has succeeded")
+			}
+			err = r.watchService(ctx, m, check)
+		}
+		switch {
+		case ctx.Err() != nil:
+			return
+		case r.isPaused(ctx):
+			r.Log.Warn("check", "%s; this member keeps the term while the election is paused", cli.Plain(err.Error()))
+		default:
+			r.giveUp(t, err.Error(), func() {
+				r.checked.failed = true
+				r.failed(t, fmt.Errorf("%w: %w", history.ErrCommandFailed, err))
+			})
+			return
+		}
 	}
-	r.Log.Warn("check", "%s; stopping the command, and handing over", cli.Plain(err.Error()))
-	r.checked.failed = true
-	r.failed(t, fmt.Errorf("%w: %w", history.ErrCommandFailed, err))
-	_ = t.Resign(t.Context()) // returns at once inside Lead
 }
 
 // awaitService waits for the first success, for at most --check-start.
@@ -79,8 +102,11 @@ func (r *runner) watchService(ctx context.Context, m memberapi.Member, check fun
 	defer stop()
 	first := time.Now()
 	var last error
-	m.WatchHealth(ctx, r.election, func(ctx context.Context) error {
-		last = check(ctx)
+	m.WatchHealth(ctx, r.election, func(attempt context.Context) error {
+		if ctx.Err() != nil { // a tick after the end must not replace the cause
+			return ctx.Err()
+		}
+		last = check(attempt)
 		if last != nil {
 			return fmt.Errorf("--check-cmd: %w", last)
 		}

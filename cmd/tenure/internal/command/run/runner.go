@@ -55,6 +55,7 @@ type runner struct {
 	failure      error           // of CMD in its last term, or nil
 	checked      checkResult     // of --check-cmd in the last term
 	gaveUp       bool            // a signal ended the run while it led, and it gave up the leadership
+	givesUp      atomic.Bool     // see giveUp
 	limitReached atomic.Bool     // CMD was stopped because of --max-hold or --max-stopped
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/retry"
@@ -43,6 +44,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 		return nil // --wait-timeout has passed, so the election was won too late
 	}
 	r.limitReached.Store(false)
+	r.givesUp.Store(false)
 	r.failure, r.checked = nil, checkResult{}
 	r.token.Store(int64(t.Token()))
 	defer r.token.Store(0)
@@ -60,7 +62,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 }
 
 // execute runs CMD, and then its stop command.
-func (r *runner) execute(ctx context.Context, t tenure.Term) (exit guard.Exit, err error) {
+func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error) {
 	work := r.workFor(r.election)
 	if slot, ok := t.(*shard.Term); ok {
 		work = r.workFor(slot.Election())
@@ -70,11 +72,14 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (exit guard.Exit, e
 	r.working, work.OnStopping = working, stopping
 	cmd := guard.Command{Args: r.argv, Env: r.termEnvironment(t)}
 	if r.units != nil {
-		unitsEnded := r.leadUnits(ctx, t)
-		defer func() { unitsEnded(exit) }()
+		unitsEnded, err := r.leadUnits(ctx, t)
+		if err != nil {
+			return guard.Exit{}, err
+		}
+		defer unitsEnded()
 	}
 	ended := r.Attend(&cmd, work)
-	exit, err = r.foreground.Run(ctx, t, cmd, ownStreams(), r.flags.grace)
+	exit, err := r.foreground.Run(ctx, t, cmd, ownStreams(), r.flags.grace)
 	ended(exit)
 	return exit, err
 }
@@ -83,6 +88,25 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (exit guard.Exit, e
 func (r *runner) failed(t tenure.Term, failure error) {
 	r.failure = failure
 	history.NoteIn(t.Context()).End(history.CommandFailed, failure.Error())
+}
+
+// giveUp ends a term whose work no longer serves, so that CMD stops in order. Only the first call of a term records its cause.
+func (r *runner) giveUp(t tenure.Term, why string, record func()) {
+	if r.givesUp.Swap(true) || t.Cause() != nil {
+		return
+	}
+	r.Log.Warn("resigned", "%s; handing over", cli.Plain(why))
+	record()
+	_ = t.Resign(t.Context()) // returns at once inside Lead
+}
+
+// isPaused reports whether an operator has paused the election. No member could then take over, so work that does not serve keeps its
+// term, and the operator can repair it.
+func (r *runner) isPaused(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, r.flags.TTL/3)
+	defer cancel()
+	s, err := r.view.Status(ctx) // the member's own requests report the trouble
+	return err == nil && s.Paused != nil && !r.flags.group.given()
 }
 
 // started shows with --listen that CMD runs, and applies --max-hold and --check-cmd, until ended is called.
@@ -126,7 +150,7 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	case code == 128+int(syscall.SIGINT) && guard.HasTerminal(): // Ctrl-C reaches only CMD
 		history.NoteIn(t.Context()).End(history.Other, member.StoppedBy(os.Interrupt).Error())
 	default:
-		r.failed(t, r.failureOf(code))
+		r.failed(t, history.Exited(code))
 	}
 	// Resign ends the term now, and returns at once inside Lead. Otherwise something else could end
 	// the term after CMD, and Lead would campaign again for a command that has done its work.

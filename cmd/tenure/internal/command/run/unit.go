@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
 	"github.com/tenure-go/tenure/internal/history"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // This file has the steps of a run with --unit. CMD and the stop command are then those of package unit.
@@ -40,36 +42,75 @@ func (r *runner) awaitUnits(ctx context.Context) error {
 }
 
 // leadUnits leaves the units to CMD until ended is called. If the service manager stops this member meanwhile, it waits for their stop.
-func (r *runner) leadUnits(ctx context.Context, t tenure.Term) (ended func(guard.Exit)) {
-	r.units.Lead()
+func (r *runner) leadUnits(ctx context.Context, t tenure.Term) (ended func(), err error) {
+	if err := r.units.Lead(); err != nil {
+		return nil, err
+	}
 	working, done := context.WithCancel(r.working)
-	var extending sync.WaitGroup
-	extending.Go(func() { r.ExtendStop(working) })
-	return func(exit guard.Exit) {
+	var watchers sync.WaitGroup
+	watchers.Go(func() { r.ExtendStop(working) })
+	watchers.Go(func() {
+		r.awaitEndOfUnits(ctx, working, t)
+		r.reportSlowStop(working)
+	})
+	return func() {
 		done()
-		extending.Wait()
-		if cause := r.units.Cause(); cause != "" && exit.ShellCode() == 0 {
-			history.NoteIn(t.Context()).End(history.Other, cause)
-		}
+		watchers.Wait()
+		r.SetUnstopped(r.election, "")
 		r.units.Standby(context.WithoutCancel(ctx)) // until the next term, or Close
+	}, nil
+}
+
+// newsInterval is how often the member reads the client's report, which is a file in memory. pauseInterval is how often it asks the store
+// whether a pause goes on.
+const newsInterval, pauseInterval = 100 * time.Millisecond, 2 * time.Second
+
+// awaitEndOfUnits resigns when the units no longer work. It returns when the term or CMD has ended.
+func (r *runner) awaitEndOfUnits(ctx, working context.Context, t tenure.Term) {
+	var excused unit.News
+	for retry.Sleep(working, newsInterval) && ctx.Err() == nil {
+		news := r.units.News()
+		switch {
+		case news.Ended == "":
+			excused = news
+		case r.isPaused(ctx):
+			if news != excused {
+				r.Log.Warn("unit", "%s; this member keeps the term while the election is paused", news.Ended)
+			}
+			excused = news
+			retry.Sleep(working, pauseInterval)
+		case news.Failed:
+			r.giveUp(t, news.Ended, func() { r.failed(t, fmt.Errorf("%w: %s", history.ErrCommandFailed, news.Ended)) })
+		default:
+			r.giveUp(t, news.Ended, func() { history.NoteIn(t.Context()).End(history.Released, news.Ended) })
+		}
 	}
 }
 
-// failureOf returns the failure of a CMD that has ended with this exit code.
-func (r *runner) failureOf(code int) error {
-	if r.units != nil && r.units.Cause() != "" {
-		return fmt.Errorf("%w: %s", history.Exited(code), r.units.Cause())
+// reportSlowStop shows why the client's stop goes on, until CMD has ended.
+func (r *runner) reportSlowStop(working context.Context) {
+	for retry.Sleep(working, newsInterval) {
+		if reason := r.units.News().Unstopped; reason != "" {
+			r.SetUnstopped(r.election, reason)
+		}
 	}
-	return history.Exited(code)
 }
 
 // describeUnits makes the log of w speak of the units, instead of a stop command.
 func (r *runner) describeUnits(w *member.Work) {
 	names := strings.Join(r.flags.units, ", ")
-	w.OnStopped = func(exit guard.Exit) {
+	w.Explain = func(p guard.Progress) guard.Progress {
+		if strings.HasPrefix(p.Failure, guard.StopFailed) && p.Detail != "" { // our own output, which has no secret
+			return guard.Progress{Failure: p.Detail}
+		}
+		return p
+	}
+	w.OnStopped = func(exit guard.Exit, failed bool) {
 		switch {
 		case exit.Killed != guard.NotKilled || exit.Signal != 0:
 			w.Warn("stop-cmd", "killed %s, without an orderly stop", names)
+		case failed:
+			w.Warn("stop-cmd", "stopped %s", names)
 		case r.token.Load() != 0: // otherwise the member begins, and may stop them in order later
 			w.Info("stop-cmd", "stopped %s", names)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,8 +35,11 @@ var notWithUnit = [][2]string{
 // useUnits returns the election of a run with --unit. It completes the flags that are not given.
 func (f *runFlags) useUnits(cmd *cobra.Command, args []string) (election string, err error) {
 	changed := cmd.Flags().Changed
-	if len(args) != 1 {
-		return "", errors.New("want NAME --unit UNIT, and no command; repeat --unit for several units")
+	switch {
+	case slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "#") }):
+		return "", errors.New(`"#" is no flag: in the file with FLAGS=, put each comment on a line of its own`)
+	case len(args) != 1:
+		return "", errors.New("want NAME --unit UNIT, and no command; repeat --unit for several units, and quote a value that has spaces")
 	}
 	for _, refused := range notWithUnit {
 		if changed(refused[0]) {

@@ -67,6 +67,7 @@ func TestUnitsRefuseFlagsWithTheRemedy(t *testing.T) {
 	t.Setenv("TENURE_STORE", "etcd://store")
 	for more, want := range map[string]string{
 		"-- ./server":     "no command",
+		"# preferred":     "line of its own",
 		"--stop-cmd true": "ExecStopPost=",
 		"--shards 2":      "runs on one host",
 		"--slots 2":       "runs on one host",
