@@ -78,6 +78,7 @@ func TestTheShippedUnits(t *testing.T) {
 			--peers a=127.0.0.1:3380,b=127.0.0.1:3381,c=127.0.0.1:3382; systemctl stop lone`)
 	})
 	g.step("removing the package stops all", func() {
+		g.run("chmod +x your-program")
 		g.follow("unit")
 		g.await("systemctl is-active app")
 		g.run("dpkg -r tenure; ! { pgrep -x tenure || ls /etc/systemd/system/*.wants/tenure* || ls /etc/systemd/system-generators/*; }")

@@ -23,6 +23,7 @@ var (
 	killBoth = fault{"kill -9 with the guard", func(g *guest) { g.killWithGuard(g.member) }, nothing}
 	freeze   = fault{"frozen tenure", send("STOP"), send("CONT")}
 	cut      = fault{"network cut", link("down"), link("up")}
+	noDocker = fault{"Docker stops", runs("systemctl stop docker.socket docker"), nothing}
 	powerOff = fault{"power-off", func(g *guest) { g.run("sync"); g.machine.Kill() }, boot}
 	reboot   = fault{"reboot", (*guest).shutDown, func(g *guest) {
 		boot(g)
@@ -31,6 +32,8 @@ var (
 )
 
 func nothing(*guest) {}
+
+func runs(script string) func(*guest) { return func(g *guest) { g.run(script) } }
 
 func boot(g *guest) { g.powerOn("boot") }
 
@@ -93,12 +96,15 @@ func TestTheWorkRunsOnOneHost(t *testing.T) {
 		faults []fault
 	}{
 		{"unit", []string{"unit"}, []fault{transfer, term, kill, killBoth, freeze, cut, powerOff, reboot}},
-		{"container", []string{"container", "unit"}, []fault{transfer, kill, killBoth, cut, powerOff, reboot}},
+		{"container", []string{"container", "unit"}, []fault{transfer, kill, noDocker, cut, powerOff, reboot}},
 		{"compose", []string{"compose", "unit"}, []fault{transfer, kill, cut}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGuest(t)
 			g.run("systemctl enable --no-reload app") // the boot must not start it on a standby
+			if c.name == "compose" { // an emulated Compose needs up to 20 s to kill a container
+				g.write("/etc/tenure/app/env", "FLAGS=--stop-timeout 30s")
+			}
 			g.follow(c.recipe...)
 			g.surviveAll(c.faults...)
 		})

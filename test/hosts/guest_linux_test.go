@@ -82,7 +82,7 @@ func (g *guest) close() {
 		return
 	}
 	if g.t.Failed() {
-		journal, _ := g.try("journalctl -n 80 -o short-precise -u 'tenure*' -u app -u part -u address -u nginx -u 'postgresql*' -u backup") // the machine may be off
+		journal, _ := g.try("journalctl -n 80 -o short-precise -u 'tenure*' -u app -u part -u lever -u address -u nginx -u 'postgresql*' -u backup") // the machine may be off
 		g.t.Log(journal)
 	}
 	g.machine.Kill()

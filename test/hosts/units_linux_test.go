@@ -44,9 +44,7 @@ func (g *guest) keepsTerm(event func()) {
 }
 
 // by returns a fault that runs a script in the machine.
-func by(script string) fault {
-	return fault{script, func(g *guest) { g.run(script) }, nothing}
-}
+func by(script string) fault { return fault{script, runs(script), nothing} }
 
 func TestUnsafeUnitsAreRefused(t *testing.T) {
 	g := newGuest(t)
@@ -69,6 +67,12 @@ func TestUnsafeUnitsAreRefused(t *testing.T) {
 		g.refuses("systemctl enable --now tenure-unit@app", "failed")
 		g.await("journalctl -u tenure-unit@app | grep /etc/tenure/env")
 		g.run("systemctl disable --now tenure-unit@app")
+	})
+	g.step("the template would lose flags", func() {
+		g.write("/etc/tenure/app/env", "TENURE_STORE=etcd://etcd-1\nexport FLAGS=--unit=nginx")
+		g.refuses("systemctl start tenure-unit@app", "failed")
+		g.await("journalctl -u tenure-unit@app | grep '/etc/tenure/app/env, line 2'")
+		g.run("systemctl stop tenure-unit@app; rm /etc/tenure/app/env")
 	})
 	g.step("the unit is the store", func() {
 		g.run("systemctl start tenure-serve")
@@ -105,6 +109,15 @@ func TestAUnitWithParts(t *testing.T) {
 		g.keepsTerm(func() {
 			g.run("systemctl reload app; systemctl restart app; systemctl restart part; systemctl daemon-reexec")
 			g.await("systemctl is-failed chore")
+		})
+	})
+	g.step("a pause keeps the term through a stop by hand", func() {
+		g.keepsTerm(func() {
+			g.must(g.tenure("pause", "app", "--yes"))
+			g.run("systemctl stop app.socket app")
+			g.await("journalctl -u " + appUnit + " | grep 'keeps the term'")
+			g.run("systemctl start app.socket app chore.timer; sleep 5")
+			g.must(g.tenure("unpause", "app", "--yes"))
 		})
 	})
 	g.step("a stop takes longer than the TTL", func() {
@@ -167,6 +180,39 @@ func TestAUnitWithParts(t *testing.T) {
 	})
 }
 
+func TestWorkThatSystemdDoesNotWatch(t *testing.T) {
+	g := newGuest(t)
+	g.run("/mnt/unwatched")
+	g.follow("unit")
+	g.addOther()
+	g.step("the daemon of a SysV script dies", func() {
+		g.survive(by("systemctl kill -s KILL app"))
+		g.awaitSaying("all processes of app.service have ended", "history", "app")
+	})
+	g.step("a shell keeps a mount busy", func() {
+		g.run(`systemd-run -u sitter sh -c 'cd /srv/data; trap "" TERM; sleep infinity'`)
+		g.survive(fault{"", func(g *guest) {
+			g.transfer("other")
+			g.run("! mountpoint /srv/data && ! systemctl is-active sitter")
+		}, nothing})
+	})
+	g.step("a cut runs the stop of a oneshot", func() {
+		g.survive(fault{"", cut.strike, func(g *guest) {
+			cut.mend(g)
+			g.run("[ ! -e /run/lever ] && ! mountpoint /srv/data")
+		}})
+	})
+	g.step("a failed stop is no success", func() {
+		g.survive(fault{"", func(g *guest) {
+			g.run("touch /run/jammed; systemctl stop app")
+			g.awaitSaying("systemctl reset-failed lever.service", "status", "app")
+			g.run("systemctl daemon-reload; sleep 10")
+			g.awaitSaying(g.id, "leader", "app")
+			g.run("rm /run/jammed /run/lever; systemctl reset-failed lever")
+		}, nothing})
+	})
+}
+
 func TestFlagsNeedNoOtherChange(t *testing.T) {
 	g := newGuest(t)
 	g.follow("unit")
@@ -191,7 +237,7 @@ func TestAFloatingAddress(t *testing.T) {
 	const has = "ip address show dev eth0 | grep 192.0.2.10"
 	g := newGuest(t)
 	g.must(g.outside("ip", "address", "add", "192.0.2.1/24", "dev", "tap0"))
-	g.run("ip route add 192.0.2.0/24 dev eth0")
+	g.run("printf '[Route]\\nDestination=192.0.2.0/24\\n' >>/etc/systemd/network/eth0.network; ip route add 192.0.2.0/24 dev eth0")
 	answers := func() bool { return g.outside("curl", "-fsm2", "--noproxy", "*", "http://192.0.2.10/").Run() == nil }
 	g.follow("unit", "address") // the second service of this host
 	g.eventually("nginx answers at the address", answers)
@@ -209,7 +255,7 @@ func TestAFloatingAddress(t *testing.T) {
 		g.run("! " + has)
 		moveTo("guest-nginx")
 		g.eventually("nginx answers at the address", answers)
-		g.await("journalctl -n 1 -u tenure-unit@nginx | grep -E 'check-cmd has succeeded|started'")
+		g.await("journalctl -n 2 -u tenure-unit@nginx | grep ': started '")
 	}
 	g.step("a transfer", func() {
 		moveTo("other")
@@ -219,19 +265,19 @@ func TestAFloatingAddress(t *testing.T) {
 		g.signal("tenure-unit@nginx", "KILL")
 		comesBack()
 	})
-	g.step("the check notices a lost address", func() {
-		g.await("journalctl -n 3 -u tenure-unit@nginx | grep 'check-cmd has succeeded'")
-		g.run("ip address flush to 192.0.2.10/32")
-		comesBack()
+	g.step("the address outlasts a restart of the network", func() {
+		g.run("cp /run/tenure/nginx/env /run/before; systemctl restart systemd-networkd; sleep 3; ip address flush to 192.0.2.10/32")
+		g.eventually("nginx answers at the address", answers)
+		g.run("cmp /run/before /run/tenure/nginx/env")
 	})
-	g.step("a failed stop is no success", func() {
-		g.write("/run/systemd/system/address.service.d/fail.conf", "[Service]\nExecStopPost=\nExecStopPost=false")
-		g.run("systemctl daemon-reload; systemctl stop nginx")
-		g.awaitSaying("not stopped", "status", "nginx")
-		g.run("rm -r /run/systemd/system/address.service.d; systemctl daemon-reload; sleep 10")
-		g.awaitSaying("guest-nginx", "leader", "nginx")
-		g.run("journalctl -u tenure-unit@nginx | grep 'systemctl reset-failed address.service'")
-		g.run("ip address flush to 192.0.2.10/32; systemctl reset-failed address")
+	g.step("a failed check hands over", func() {
+		g.write("/etc/tenure/nginx/env", "FLAGS=--unit address --health-grace 5s --check-cmd 'curl -fsS -o /dev/null localhost'")
+		g.run("systemctl restart tenure-unit@nginx")
+		comesBack()
+		g.await("journalctl -n 1 -u tenure-unit@nginx | grep 'check-cmd has succeeded'")
+		g.run("mv /var/www/html /var/www/away")
+		g.awaitSaying("404", "history", "nginx")
+		g.run("mv /var/www/away /var/www/html")
 		comesBack()
 	})
 	g.step("one drain for the host", func() {
