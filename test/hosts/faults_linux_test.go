@@ -102,7 +102,7 @@ func TestTheWorkRunsOnOneHost(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGuest(t)
 			g.run("systemctl enable --no-reload app") // the boot must not start it on a standby
-			if c.name == "compose" { // an emulated Compose needs up to 20 s to kill a container
+			if c.name == "compose" {                  // an emulated Compose needs up to 20 s to kill a container
 				g.write("/etc/tenure/app/env", "FLAGS=--stop-timeout 30s")
 			}
 			g.follow(c.recipe...)
