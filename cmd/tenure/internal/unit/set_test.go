@@ -43,7 +43,7 @@ func TestParseKeepsACommandWithEmptyLines(t *testing.T) {
 	}
 }
 
-func FuzzParse(f *testing.F) {
+func FuzzShow(f *testing.F) {
 	f.Add("Id=a.service\nExecStop=" + command("x", "no", notRun) + "\n\nId=b.socket\nTriggers=a.service\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		seen := map[string]properties{}
