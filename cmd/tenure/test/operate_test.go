@@ -408,7 +408,7 @@ func TestBadOrders(t *testing.T) {
 		{[]string{"unpause"}, "want the name of one election"},
 		{[]string{"unpause", long}, "election name has 1025 bytes"},
 		{[]string{"unpause", "n", "--reason", "r"}, "unknown flag: --reason"},
-		{[]string{"drain", "--yes"}, "want the id of one member, got 0 arguments"},
+		{[]string{"drain", "--yes"}, "want the id of one member, or --host HOST"},
 		{[]string{"drain", "a", "b", "--yes"}, "want the id of one member, got 2 arguments"},
 		{[]string{"drain", "", "--yes"}, "member id is empty: want 1 to 1024 bytes"},
 		{[]string{"drain", long, "--yes"}, "member id has 1025 bytes"},

@@ -137,7 +137,7 @@ func New(c *cli.Flags) *cobra.Command {
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --restart always -- ./server
   tenure run worker --health-cmd ./healthy -- ./worker
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --unit nginx
-  tenure run app --stop-cmd 'docker rm -f app' -- docker run --name app your-image
+  tenure run app --stop-cmd 'docker compose down' -- docker compose up
   tenure run orders --shards 16 -- ./worker`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			election, argv, err := f.split(cmd, args)
