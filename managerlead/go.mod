@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/go-logr/logr v1.4.2
-	github.com/tenure-go/tenure v0.0.0-20261230083119-eed0e79c1a1f
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261230083119-eed0e79c1a1f
+	github.com/tenure-go/tenure v0.0.0-20261230120807-5754c9f66535
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20261230120807-5754c9f66535
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0
