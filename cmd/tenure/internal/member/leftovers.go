@@ -62,7 +62,7 @@ func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.C
 	return context.Cause(ctx)
 }
 
-// awaitLock reports an untrusted holder of a host lock, and returns when there is none or ctx has ended.
+// awaitLock reports an untrusted holder of a host lock, and waits until that holder has gone or ctx has ended.
 func (p *Process) awaitLock(ctx context.Context, w Work, lock string) {
 	var logged time.Time
 	for err := guard.CheckLock(lock); err != nil; err = guard.CheckLock(lock) {

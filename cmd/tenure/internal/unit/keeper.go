@@ -48,10 +48,11 @@ func Open(ctx context.Context, log memberlog.Log, named []string, unstopped func
 		return nil, errors.New("--unit needs root; set User= in the unit that does the work, and not in that of the member")
 	}
 	k := &Keeper{folder: folder{root: "/", key: keyOf(log.Election)}, selection: selection{Named: named}, log: log, unstopped: unstopped}
-	var err error
-	if k.lock, err = k.folder.lock(); err != nil {
+	lock, err := k.folder.lock()
+	if err != nil {
 		return nil, err
 	}
+	k.lock = lock
 	if err := k.open(ctx); err != nil {
 		return nil, errors.Join(err, k.lock.Close())
 	}

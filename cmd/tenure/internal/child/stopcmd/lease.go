@@ -86,7 +86,7 @@ func (l Lease) room() time.Duration {
 	return b.Trust - 2*b.Round - l.PeerTimeout/10
 }
 
-// refuse returns the error with the advice. That names each time, because the default of one can depend on whether another is given.
+// refuse returns the error with the advice. The advice lists all times, because giving one flag can change another's default.
 func (l Lease) refuse(why string, stops []Options) error {
 	fit := l.advice(stops)
 	text := fmt.Sprintf("%s; start tenure with --ttl %v", why, fit.TTL)
@@ -120,8 +120,8 @@ func (l Lease) advice(stops []Options) Lease {
 	return l
 }
 
-// decisive returns the two stop commands that may need the most time: one with the longest timeout, and one with the default. Each
-// is the zero value if there is none.
+// decisive returns the two stop commands that may need the most time: one with the longest timeout, and one with the default. It
+// returns the zero value for a missing one.
 func decisive(stops []Options) []Options {
 	var longest, usual Options
 	for _, o := range stops {
