@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
@@ -28,6 +29,7 @@ const (
 type flags struct {
 	member.Flags
 	stdio      bool
+	probe      bool
 	socket     string
 	modeText   string
 	mode       fs.FileMode
@@ -42,11 +44,15 @@ func New(c *cli.Flags) *cobra.Command {
 		Short: "Let programs in any language lead from inside their process",
 		Long:  help,
 		Example: `  tenure agent --socket /run/tenure/agent.sock
+  tenure agent --socket /run/tenure/agent.sock --probe
   tenure agent --stdio`,
 		Args: cli.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := f.check(cmd); err != nil {
 				return cli.Usage(cmd, "%w", err)
+			}
+			if f.probe {
+				return probe(cmd.Context(), f.socket)
 			}
 			return f.run(cmd.Context())
 		},
@@ -54,6 +60,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set := cmd.Flags()
 	set.StringVar(&f.socket, "socket", "", "path of the Unix socket on which to serve many clients")
 	set.BoolVar(&f.stdio, "stdio", false, "serve one client on standard input and output")
+	set.BoolVar(&f.probe, "probe", false, "start no agent; succeed if one answers on --socket")
 	set.StringVar(&f.modeText, "socket-mode", "0600", "permissions of the socket, in octal")
 	set.IntVar(&f.maxClients, "max-clients", defaultMaxClients, "most clients at a time; 100 or fewer save connections")
 	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that choose none; for jobs 30s", Peers: true, Unwatched: true})
@@ -62,6 +69,9 @@ func New(c *cli.Flags) *cobra.Command {
 
 // check reports flags that are invalid or would have no effect.
 func (f *flags) check(cmd *cobra.Command) error {
+	if f.probe {
+		return f.checkProbe(cmd)
+	}
 	given := cmd.Flags().Changed
 	for _, name := range []string{"socket", "socket-mode", "max-clients"} {
 		if f.stdio && given(name) {
@@ -85,4 +95,17 @@ func (f *flags) check(cmd *cobra.Command) error {
 		f.TTL = 0
 	}
 	return nil
+}
+
+// checkProbe refuses the flags of a real agent, because the probe would ignore them.
+func (f *flags) checkProbe(cmd *cobra.Command) (err error) {
+	if f.socket == "" {
+		return errors.New("--probe needs --socket PATH")
+	}
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed && flag.Name != "probe" && flag.Name != "socket" && flag.Name != "quiet" {
+			err = fmt.Errorf("--%s does not go with --probe, which starts no agent: leave one of them out", flag.Name)
+		}
+	})
+	return err
 }

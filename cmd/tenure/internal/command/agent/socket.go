@@ -28,13 +28,21 @@ type socket struct {
 	file fs.FileInfo
 }
 
-// listen creates the socket. It changes the umask for a moment, so call it before anything else creates files.
-func listen(ctx context.Context, path string, mode fs.FileMode) (net.Listener, error) {
+// checkPath reports a path that cannot be the socket of an agent.
+func checkPath(path string) error {
 	switch {
 	case len(path) > maxPath:
-		return nil, fmt.Errorf("the path of --socket has %d bytes, and this system allows %d: choose a shorter one", len(path), maxPath)
+		return fmt.Errorf("the path of --socket has %d bytes, and this system allows %d: choose a shorter one", len(path), maxPath)
 	case strings.HasPrefix(path, "@"):
-		return nil, fmt.Errorf("--socket %q names an abstract socket, which every user can reach: give the path of a file", path)
+		return fmt.Errorf("--socket %q names an abstract socket, which every user can reach: give the path of a file", path)
+	}
+	return nil
+}
+
+// listen creates the socket. It changes the umask for a moment, so call it before anything else creates files.
+func listen(ctx context.Context, path string, mode fs.FileMode) (net.Listener, error) {
+	if err := checkPath(path); err != nil {
+		return nil, err
 	}
 	defer lockFolder(ctx, filepath.Dir(path))()
 	if err := removeStale(ctx, path); err != nil {
