@@ -157,6 +157,9 @@ func complete(c *cli.Flags, cmd *cobra.Command, word string, args []string, begu
 	if word == "STORE" {
 		return stores.CompleteStore(begun)
 	}
+	if word == "DIR" {
+		return nil, cobra.ShellCompDirectiveFilterDirs
+	}
 	if word == "NAME" && cmd.Name() == "jobs" {
 		word = "JOB"
 	}

@@ -36,6 +36,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/inspect"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/command/install"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/operate"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
@@ -147,6 +148,7 @@ func (o *offers) json() {
 		"cron --check": cron.CheckJSON{},
 		"verify":       diagnose.VerificationJSON{}, "bench": diagnose.BenchmarkJSON{}, "serve": serve.ServingJSON{}, "servers": serve.ServerJSON{},
 		"servers backup": serve.ChangeJSON{}, "servers remove": serve.ChangeJSON{}, "serve --restore": serve.ChangeJSON{}, "ui": inspect.UIJSON{}, "version": cli.VersionJSON{},
+		"install": install.JSON{},
 	} {
 		o.fields("tenure "+command+" --json", "", reflect.TypeOf(value))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/cron"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/inspect"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/command/install"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/once"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/operate"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/run"
@@ -58,7 +59,7 @@ func NewRoot() *cobra.Command {
 		}},
 		commandGroup{"more", "Set up stores and this program", []*cobra.Command{
 			serve.NewServe(&c), serve.NewServers(&c), serve.NewSchema(),
-			diagnose.NewVerify(&c), diagnose.NewBench(&c), operate.NewMove(&c), diagnose.NewVersion(&c),
+			diagnose.NewVerify(&c), diagnose.NewBench(&c), operate.NewMove(&c), install.New(&c), diagnose.NewVersion(&c),
 		}},
 	)
 	root.AddCommand(diagnose.NewVictim(&c), newStores(), newHTTP(), newEnvironment(), newExitCodes())
