@@ -1,0 +1,60 @@
+# This patch is merged into the Deployment. steps.yaml adds the flags, and fills in the names.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: DEPLOYMENT
+spec:
+  strategy: # an old pod must remain, to take the work back from a broken release
+    $patch: replace
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  template:
+    metadata:
+      annotations: {tenure-deployment: DEPLOYMENT}
+    spec:
+      automountServiceAccountToken: true
+      volumes:
+        - {name: tenure-command, emptyDir: {}}
+      initContainers:
+        - name: tenure-install
+          image: tenure
+          imagePullPolicy: IfNotPresent
+          args: [install, /opt/tenure]
+          volumeMounts: [{name: tenure-command, mountPath: /opt/tenure}]
+          resources: # equal, so that a Guaranteed pod stays so
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {cpu: 100m, memory: 64Mi}
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532 # also in a pod that runs as root
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: FIRST
+          volumeMounts: [{name: tenure-command, mountPath: /opt/tenure, readOnly: true}]
+          ports: [{name: tenure, containerPort: 7481}] # not 9100, which the program may use for metrics
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}} # for a --peer-listen of yours
+            - {name: TENURE_RELEASE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
+            - {name: TENURE_DEPLOYMENT, valueFrom: {fieldRef: {fieldPath: "metadata.annotations['tenure-deployment']"}}}
+            - {name: TENURE_STORE, value: "kube:///$(TENURE_DEPLOYMENT)"}
+            # The program gets nine tenths of the pod's grace period, and the hand-over gets the rest.
+            # kustomize cannot calculate, but the parts of a duration add up: 30 s become nine times 3000ms.
+            - {name: TENURE_TENTH, value: SECONDS00ms}
+            - name: TENURE_GRACE
+              value: $(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)
+          # The program's own probes would fail on a standby.
+          startupProbe: null
+          readinessProbe:
+            $patch: replace
+            httpGet: {path: /readyz, port: tenure}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          livenessProbe:
+            $patch: replace
+            httpGet: {path: /livez, port: tenure}
+            timeoutSeconds: 5
+            failureThreshold: 6
