@@ -1,5 +1,5 @@
 # Three pods of a web server, each with "tenure agent" beside it. It needs ../rights.yaml, and
-# Kubernetes 1.29 or later. The agent's image is that of ../../container.
+# Kubernetes 1.29 or later. The image "tenure" is that of a release.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -21,24 +21,34 @@ spec:
       initContainers:
         - name: tenure
           restartPolicy: Always # a native sidecar: it starts before the program, and stops after it
-          image: tenure-example
+          image: tenure
           imagePullPolicy: IfNotPresent
           command: [tenure]
-          args: [agent, --socket=/run/tenure/agent.sock]
+          args: [agent, --socket=/run/tenure/agent.sock, --ttl=30s, --heartbeat=2s] # outlasts an outage of 24 s
           env: [{name: TENURE_STORE, value: "kube:///web"}]
           volumeMounts: [{name: tenure, mountPath: /run/tenure}]
           startupProbe:
-            exec: {command: [test, -S, /run/tenure/agent.sock]}
+            exec: {command: [tenure, agent, --socket=/run/tenure/agent.sock, --probe]}
+            timeoutSeconds: 5
             periodSeconds: 1
             failureThreshold: 60
+          resources:
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {memory: 128Mi}
           securityContext:
+            readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
       containers:
         - name: web
           image: your-program
+          imagePullPolicy: IfNotPresent
           env: [{name: TENURE_AGENT, value: /run/tenure/agent.sock}]
           volumeMounts: [{name: tenure, mountPath: /run/tenure}]
+          resources:
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {memory: 128Mi}
           securityContext:
+            readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}

@@ -11,6 +11,9 @@ spec:
       labels: {app: operator}
     spec:
       serviceAccountName: operator
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints: # a deputy on the leader's node would fail with it
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -34,6 +37,11 @@ spec:
             - {name: tenure, mountPath: /run/tenure}
           resources:
             requests: {cpu: 100m, memory: 64Mi} # a leader that starves for 3 s loses its term
+            limits: {memory: 128Mi}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
           livenessProbe: # it must not ask the API server
             httpGet: {path: /healthz, port: 8081}
           readinessProbe:

@@ -1,0 +1,68 @@
+# Two replicas of "tenure cron": each job of the crontab runs on one of them. It needs ../rights.yaml.
+# The image is that of ../../container. Yours needs tenure, /bin/sh and the programs of the jobs.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: crontab
+data: # the replicas load a change without a restart
+  crontab: |
+    # tenure: hello --max-runtime 30s
+    * * * * * echo "hello from $(hostname)"
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: cron
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: cron}
+  template:
+    metadata:
+      labels: {app: cron}
+    spec:
+      serviceAccountName: worker
+      terminationGracePeriodSeconds: 130 # more than twice --grace
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
+      volumes:
+        - {name: crontab, configMap: {name: crontab}}
+        - {name: tmp, emptyDir: {}}
+      containers:
+        - name: cron
+          image: tenure-example
+          imagePullPolicy: IfNotPresent
+          command: [tenure]
+          args: [cron, /etc/tenure/crontab, --name=cron, --grace=1m, "--listen=:9100", --listen-anywhere]
+          env: [{name: TENURE_STORE, value: "kube:///worker?label=app=worker"}]
+          volumeMounts:
+            - {name: crontab, mountPath: /etc/tenure} # a subPath would never change
+            - {name: tmp, mountPath: /tmp}
+          ports:
+            - {name: tenure, containerPort: 9100}
+          resources:
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          readinessProbe:
+            httpGet: {path: /readyz, port: tenure}
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: {path: /livez, port: tenure}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+---
+# A drain of nodes leaves a replica, so no scheduled time is missed.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: cron
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app: cron}
