@@ -12,6 +12,8 @@ etcd-guarded := $(call server,etcd-guarded)
 kube-version := $(call pinned,kube,k8s.io/kubernetes)
 # conda-forge has this one ready-made.
 KUBE_PACKAGE := kubernetes-server=1.34.3
+# The other programs of a cluster.
+NODE_PACKAGES := $(KUBE_PACKAGE) $(subst server,node,$(KUBE_PACKAGE)) $(subst server,client,$(KUBE_PACKAGE))
 # Some tests need a newer PostgreSQL than Debian has.
 POSTGRES_PACKAGE := postgresql=18.6
 # Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
@@ -95,6 +97,9 @@ garage: bin/garage/bin/garage #: the same for Garage
 .PHONY: compose
 compose: bin/compose/bin/docker-compose #: the same for Docker Compose
 
+.PHONY: kube-node
+kube-node: bin/kube-node/bin/kubelet #: the same for the kubelet, kubectl and the rest of a cluster
+
 bin/postgres-new/bin/initdb: package := $(POSTGRES_PACKAGE)
 bin/postgres-new/bin/initdb: title := PostgreSQL 17 or newer
 # The tests also find a PostgreSQL of the system, so "make servers" goes on without this one.
@@ -105,8 +110,10 @@ bin/garage/bin/garage: package := $(GARAGE_PACKAGE)
 bin/garage/bin/garage: title := Garage
 bin/compose/bin/docker-compose: package := $(COMPOSE_PACKAGE)
 bin/compose/bin/docker-compose: title := Docker Compose
+bin/kube-node/bin/kubelet: package := $(NODE_PACKAGES)
+bin/kube-node/bin/kubelet: title := the kubelet
 # The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
-bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compose/bin/docker-compose:
+bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compose/bin/docker-compose bin/kube-node/bin/kubelet:
 	if command -v micromamba >/dev/null; then \
 		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
 		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \
