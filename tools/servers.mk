@@ -10,10 +10,11 @@ etcd-oldest  := $(call server,etcd-oldest)
 etcd-guarded := $(call server,etcd-guarded)
 
 kube-version := $(call pinned,kube,k8s.io/kubernetes)
-# conda-forge has this one ready-made.
-KUBE_PACKAGE := kubernetes-server=1.34.3
-# The other programs of a cluster.
-NODE_PACKAGES := $(KUBE_PACKAGE) $(subst server,node,$(KUBE_PACKAGE)) $(subst server,client,$(KUBE_PACKAGE))
+# conda-forge has these ready-made.
+KUBE_PACKAGE    := kubernetes-server=1.34.3
+KUBECTL_PACKAGE := $(subst server,client,$(KUBE_PACKAGE))
+# Debian's Prometheus cannot discover pods.
+NODE_PACKAGES := $(KUBE_PACKAGE) $(KUBECTL_PACKAGE) $(subst server,node,$(KUBE_PACKAGE)) prometheus=2.34.0
 # Some tests need a newer PostgreSQL than Debian has.
 POSTGRES_PACKAGE := postgresql=18.6
 # Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
@@ -74,15 +75,17 @@ $(supercronic):
 	cd tools/supercronic && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/aptible/supercronic
 
 .PHONY: kube
-kube: bin/kube-apiserver #: get the API server of Kubernetes into ./bin: in seconds with micromamba, else it is built in minutes
+kube: bin/kube-apiserver bin/kubectl #: get the API server of Kubernetes and kubectl into ./bin: in seconds with micromamba, else they are built in minutes
 
-bin/kube-apiserver: tools/kube/go.mod
+bin/kube-apiserver: package := $(KUBE_PACKAGE)
+bin/kubectl: package := $(KUBECTL_PACKAGE)
+bin/kube-apiserver bin/kubectl: tools/kube/go.mod
 	rm -f $@
-	if command -v micromamba >/dev/null && micromamba create -y -q -p $(CURDIR)/bin/conda-kubernetes -c conda-forge $(KUBE_PACKAGE); then \
-		cp bin/conda-kubernetes/bin/kube-apiserver $@ && rm -r bin/conda-kubernetes; \
+	if command -v micromamba >/dev/null && micromamba create -y -q -p $(CURDIR)/$@-conda -c conda-forge $(package); then \
+		cp $@-conda/$@ $@ && rm -r $@-conda; \
 	else \
 		cd tools/kube && GOWORK=off $(GO) build -ldflags '-s -w -X k8s.io/component-base/version.gitVersion=$(kube-version)' \
-			-o $(CURDIR)/$@ k8s.io/kubernetes/cmd/kube-apiserver; \
+			-o $(CURDIR)/$@ k8s.io/kubernetes/cmd/$(@F); \
 	fi
 
 .PHONY: postgres-new
