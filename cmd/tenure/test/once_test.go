@@ -201,7 +201,7 @@ func TestOnceWhenTheCommandFails(t *testing.T) {
 		waits.signal(syscall.SIGTERM)
 		waits.expect(128+15).expectSays("stopped by a signal; ", "Z is not done")
 		first.signal(syscall.SIGTERM)
-		first.expect(0).expectSays("stopped by a signal; ", "Z is not done")
+		first.expect(128+15).expectSays("stopped by a signal; ", "Z is not done") // with 0, an evicted pod would complete its Job
 		w.once("echo >>runs").expect(0)
 		expectRuns(t, w, 1)
 	})

@@ -249,7 +249,8 @@ func (r *runner) outcome(ctx context.Context, record once.Record, err error) (in
 	case r.Signals.Stopping():
 		r.Log.Info("ended", "stopped by a signal; %s is not done", at)
 		if r.exit != nil {
-			return cmp.Or(r.exit.ShellCode(), r.f.elsewhere), nil
+			bySignal, _ := r.Failed(ctx, nil) // for a command that answers the signal with 0, which would mean success
+			return cmp.Or(r.exit.ShellCode(), r.f.elsewhere, bySignal), nil
 		}
 	}
 	return r.Failed(ctx, err)
