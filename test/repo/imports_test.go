@@ -94,7 +94,7 @@ var directions = []struct {
 		why: "tenure -> history -> keyspace: it is a format (its tests compare the stored texts with their writers)"},
 	{unit: "internal/web", may: []string{".", "cluster", "once", "store", "internal/*"}, tests: []string{"shard", "store/memstore"},
 		why: "service and the command -> web -> tenure: the pages show elections and clusters over any store"},
-	{unit: "internal/unstopped", may: []string{"store", "internal/name", "internal/keyspace", "internal/retry"}, tests: []string{"store/memstore"},
+	{unit: "internal/unstopped", may: []string{"store", "internal/name", "internal/keyspace", "internal/leasedkey"}, tests: []string{"store/memstore"},
 		why: "members and the snapshot -> unstopped -> store: the writer and the readers share one format"},
 	{unit: "internal/failover", may: []string{"store", "internal/keyspace", "internal/handlestate"},
 		why: "members and drivers share it, so it may import neither"},
