@@ -1,0 +1,87 @@
+package release
+
+// State is an election as one member has read it.
+type State struct {
+	Record      Record
+	Leader      Leader   // zero if there is none
+	HandingOver bool     // the leader has an order to hand over
+	Paused      bool     // no member can be elected
+	Eligible    bool     // the member is in line, and a transfer may name it
+	Others      []string // the other candidates, except the leader
+}
+
+// Leader describes the leader of an election.
+type Leader struct {
+	Member  string
+	Release string // empty without --release
+	Ready   bool   // it knows that its release is proved
+}
+
+// Phase says how far a member's release has come.
+type Phase int
+
+// The phases of a member.
+const (
+	Waits   Phase = iota // for its trial
+	OnTrial              // it leads
+	Follows              // another member of its release leads
+	Failed               // its release has had its trial
+	Ready
+)
+
+// Step is the phase of a member, and its next write.
+type Step struct {
+	Phase    Phase
+	Write    *Record // nil: none
+	Transfer bool    // together with the write, ask the leader to hand over to the member
+}
+
+// Member is the memory of one process. It is not safe for concurrent use.
+type Member struct {
+	ID, Release string
+
+	// cutShort says that the member's trial did not fail through its work, if that trial is over. It is set with the request for
+	// the seat, because the seat may never arrive.
+	cutShort bool
+}
+
+// Ended records the end of a term. cutShort says that it has ended through no fault of its work.
+func (m *Member) Ended(cutShort bool) { m.cutShort = cutShort }
+
+// Next returns the member's step. lasted says that its work in the present term has lasted for the whole trial.
+func (m *Member) Next(s State, lasted bool) Step {
+	r := s.Record
+	last := r.TryOf(m.Release)
+	own := Try{Release: m.Release, Member: m.ID, Second: last.Second}
+	leads, follows := s.Leader.Member == m.ID, s.Leader.Release == m.Release
+	switch {
+	case r.accepts(m.Release, m.ID):
+		return Step{Phase: Ready}
+	case leads && lasted:
+		return Step{Phase: OnTrial, Write: r.withProof(m.Release, s.Others)}
+	case leads && last.Member != m.ID:
+		return Step{Phase: OnTrial, Write: r.withTry(own)}
+	case leads:
+		return Step{Phase: OnTrial}
+	case follows && s.Leader.Ready: // the store has lost the record, or this is a rollback. A ready member writes nothing.
+		return Step{Phase: Follows, Write: r.withProof(m.Release, s.Others)}
+	case follows:
+		return Step{Phase: Follows}
+	case s.HandingOver:
+		return Step{Phase: Waits}
+	case last.Member == m.ID && m.cutShort && !last.Second:
+		return Step{Phase: Waits, Write: r.withTry(Try{Release: m.Release, Second: true})}
+	case last.Member != "":
+		return Step{Phase: Failed}
+	case s.Leader.Member == "" || s.Paused || !s.Eligible:
+		return Step{Phase: Waits}
+	}
+	m.cutShort = true
+	return Step{Phase: Waits, Write: r.withTry(own), Transfer: true}
+}
+
+// Priority returns the priority of a member that is not ready. It keeps the order among such members.
+func Priority(own int) int {
+	const lower = 1000
+	return min(own, own-lower) // the difference can overflow
+}
