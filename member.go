@@ -10,6 +10,8 @@ import (
 	"github.com/tenure-go/tenure/internal/absence"
 	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/inbox"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -23,6 +25,7 @@ type Member struct {
 	opts          Options
 	instance      string // tells this start from other starts with the same ID
 	host          string // whose drain applies to the member; empty: none
+	about         keyspace.About
 	notifications *inbox.Inbox[func()]
 	failures      *warn.Failures
 	absence       *absence.Detector
@@ -98,7 +101,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		return nil, err
 	}
 	m := newMember(st, opts)
-	m.host = hostOfMember(ctx)
+	m.host, m.about = hostOfMember(ctx), memberapi.AboutIn(ctx)
 	if err := m.start(ctx); err != nil {
 		return nil, err
 	}

@@ -140,7 +140,7 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 	if !m.opts.OutlivesProcess {
 		record.Process = process.Name()
 	}
-	record.Host = m.host
+	record.Host, record.About = m.host, m.about
 	cond := store.Absent(key)
 	var refused store.Result
 	for {

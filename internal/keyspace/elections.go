@@ -16,6 +16,7 @@ const (
 	AnnouncePrefix   = "announce/"
 	HistoryPrefix    = "history/"
 	UnstoppedPrefix  = "unstopped/"
+	ReadinessPrefix  = "readiness/"
 	DataPrefix       = "data/"
 
 	// historyPagesPrefix lies outside HistoryPrefix, where earlier releases would take a page for a history.
@@ -92,6 +93,12 @@ func MemberKey(id string) string { return MembersPrefix + Escape(id) }
 
 // UnstoppedKey has the work that a member has failed to stop.
 func UnstoppedKey(id string) string { return UnstoppedPrefix + Escape(id) }
+
+// ReadinessKey has the report of a member of "tenure run".
+func ReadinessKey(id string) string { return ReadinessPrefix + Escape(id) }
+
+// ReleasesKey has the proved and the tried releases of an election.
+func ReleasesKey(election string) string { return "releases/" + Escape(election) }
 
 var (
 	escaper   = strings.NewReplacer("%", "%25", "/", "%2F")

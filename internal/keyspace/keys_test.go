@@ -33,6 +33,7 @@ var keys = []struct {
 	{"sessions/<session>/terms/<election>", TermKey(session, "web"), leased, RoleHarmless, ContentOther},
 	{"members/<id>", MemberKey("a"), leased, RoleHarmless, ContentOther},
 	{"unstopped/<id>", UnstoppedKey("a"), leased, RoleHarmless, ContentOther},
+	{"readiness/<id>", ReadinessKey("a"), leased, RoleHarmless, ContentOther},
 	{"peers/<session>", PeerKey(session), leased, RoleHarmless, ContentOther},
 	{"deputies/<session>/<nonce>", DeputiesOf(session) + "0000000000000007", leased, RoleAppointment, ContentOther},
 	{"deputies/<session>/ended", EndedKey(session), leased, RoleHarmless, ContentOther},
@@ -41,6 +42,7 @@ var keys = []struct {
 	{"control/members/%host:<host>", HostDrainKey("h"), lasting, RoleHarmless, ContentOrder},
 	{"control/transfers/<election>", TransferKey("web"), leased, RoleData, ContentOrder}, // its commit requires the seat
 	{"announce/<election>", AnnounceKey("web"), leased, RoleData, ContentOther},          // its commit requires the seat
+	{"releases/<election>", ReleasesKey("web"), lasting, RoleData, ContentOther},         // its commit requires the seat
 	{"history/<election>", HistoryKey("web"), lasting, RoleHarmless, ContentHistory},
 	{"history-pages/<election>%:<page>", HistoryPageKey("leaders", 7, 0), lasting, RoleHarmless, ContentOther}, // never in a small store
 	{"moves/id", StoreIDKey, lasting, RoleData, ContentMoveNote},

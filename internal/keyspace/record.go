@@ -149,6 +149,14 @@ type Member struct {
 	Process string `json:"process,omitempty"`
 	// Host is the host whose drain applies to the member. Members of jobs and old clients leave it out.
 	Host string `json:"host,omitempty"`
+	About
+}
+
+// About describes the program of a member. Old clients leave it out.
+type About struct {
+	Version string `json:"version,omitempty"` // of Tenure
+	Release string `json:"release,omitempty"` // of the user's program
+	Checks  bool   `json:"checks,omitempty"`  // it checks its service in each term
 }
 
 // Encode returns the value of a record. It returns no error, because strings, numbers and

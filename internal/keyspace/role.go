@@ -22,7 +22,7 @@ const (
 
 // harmlessFolders have the keys of members, sessions and elections, without further folders.
 var harmlessFolders = []string{
-	MembersPrefix, PeersPrefix, PausePrefix, DrainPrefix, HistoryPrefix, historyPagesPrefix, UnstoppedPrefix,
+	MembersPrefix, PeersPrefix, PausePrefix, DrainPrefix, HistoryPrefix, historyPagesPrefix, UnstoppedPrefix, ReadinessPrefix,
 }
 
 // ownedTrees have a folder for each job or group, with keys at any depth.

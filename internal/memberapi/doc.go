@@ -18,6 +18,7 @@
 //	overdue.key              "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
 //	termctx.key              route; managerlead        route.TermOf              it returns false
 //	memberapi.forJobsKey     once, for Join            the member                nothing: no wrapper lies between
+//	memberapi.aboutKey       the command, for Join     the member                the same
 //	memberapi.aloneKey       "tenure once"             once.Do                   the same
 //	memberapi.pollsKey       "tenure once"             once.Do                   the same
 //	memberapi.dueKey         the agent                 once.Do                   the same

@@ -41,6 +41,10 @@ type (
 		Endpoint string `json:"endpoint"`
 		Priority int    `json:"priority"`
 		State    string `json:"state"`
+		// Only "tenure status" has these.
+		Version  string `json:"version,omitempty"`
+		Release  string `json:"release,omitempty"`
+		NotReady string `json:"not_ready,omitempty"`
 	}
 	ReasonJSON struct {
 		By  string `json:"by,omitempty"`
@@ -90,7 +94,7 @@ func NewStatusJSON(s tenure.Status) StatusJSON {
 		out.Paused = &paused
 	}
 	for _, c := range s.Candidates {
-		out.Candidates = append(out.Candidates, candidateJSON{c.Member, c.Endpoint, c.Priority, StateOf(s, c)})
+		out.Candidates = append(out.Candidates, candidateJSON{Member: c.Member, Endpoint: c.Endpoint, Priority: c.Priority, State: StateOf(s, c)})
 	}
 	return out
 }
@@ -113,6 +117,10 @@ type EntryJSON struct {
 func (e *Entry) JSON() EntryJSON {
 	out := EntryJSON{StatusJSON: NewStatusJSON(e.Status), Job: e.JobJSON(), Outage: e.Outage != nil, Drains: e.Drains, Unstopped: e.Unstopped, Wait: e.Wait}
 	out.PausedSince = e.PausedSince
+	for i, c := range e.Candidates {
+		m, shown := e.Members[c.Session], &out.Candidates[i]
+		shown.Version, shown.Release, shown.NotReady = m.Version, m.Release, m.NotReady
+	}
 	if e.Group != nil {
 		out.Group, out.Outage = e.Group.JSON(), e.Group.State == groups.Outage
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/readiness"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -58,6 +59,8 @@ type Entry struct {
 	Present       bool // the election has a leader or a candidate, or is paused
 
 	PausedSince time.Time // zero if unknown; see SetPauseTimes
+
+	Members map[string]readiness.Member // by the session of a candidate; see SetMembers
 
 	Job    *once.Job
 	Outage *outage.Outage

@@ -53,7 +53,7 @@ func TestStatus(t *testing.T) {
 	w := newWorld(t)
 	w.do("status").expect(0).says("ELECTION  LEADER  TOKEN  ENDPOINT  WAITING  NOTE\n")
 	w.do("status", "--json").expect(0).says("")
-	w.do("status", "n").expect(0).says("MEMBER  STATE  PRIORITY  TOKEN  ENDPOINT\n")
+	w.do("status", "n").expect(0).says("MEMBER  STATE  PRIORITY  TOKEN  ENDPOINT  VERSION\n")
 	w.do("status", "n", "--json").expect(0).says(`{"election":"n","leader":null,"candidates":[]}` + "\n")
 	w.lead("a", append([]string{"n", "--endpoint", "10.0.0.1:80"}, forever...)...)
 	w.member("b", append([]string{"n"}, forever...)...)
@@ -61,12 +61,10 @@ func TestStatus(t *testing.T) {
 	w.lead("d", append([]string{"other"}, forever...)...)
 	s := decode[snapshot.StatusJSON](t, w.do("status", "n", "--json").expect(0).stdout.String())
 	token := s.Leader.Token
-	if got := fmt.Sprint(s.Candidates); got != "[{a 10.0.0.1:80 0 leading} {c  2 waiting} {b  0 waiting}]" {
+	if got := fmt.Sprint(s.Candidates); got != fmt.Sprintf("[{a 10.0.0.1:80 0 leading %[1]s  } {c  2 waiting %[1]s  } {b  0 waiting %[1]s  }]", cli.Version().Version) {
 		t.Errorf("candidates: %s", got)
 	}
-	w.do("status", "n").expect(0).says(table(
-		"MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT",
-		fmt.Sprintf("a|leading|0|%d|10.0.0.1:80", token), "c|waiting|2|-|-", "b|waiting|0|-|-"))
+	w.do("status", "n").expect(0).says(candidates(fmt.Sprintf("a|leading|0|%d|10.0.0.1:80", token), "c|waiting|2|-|-", "b|waiting|0|-|-"))
 	all := strings.SplitAfter(w.do("status", "--json").expect(0).stdout.String(), "\n")
 	if len(all) != 3 || decode[snapshot.StatusJSON](t, all[0]).Leader.Leader != "a" || decode[snapshot.StatusJSON](t, all[1]).Leader.Leader != "d" {
 		t.Errorf("got %q", all)
@@ -75,6 +73,15 @@ func TestStatus(t *testing.T) {
 	w.do("status").expect(0).says(table(
 		"ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE",
 		fmt.Sprintf("n|a|%d|10.0.0.1:80|2|-", token), fmt.Sprintf("other|d|%d|-|0|-", other)))
+}
+
+// candidates returns the table of an election whose members run this command.
+func candidates(rows ...string) string {
+	all := []string{"MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT|VERSION"}
+	for _, row := range rows {
+		all = append(all, row+"|"+cli.Version().Version)
+	}
+	return table(all...)
 }
 
 // table aligns rows of cells as the command does.

@@ -117,8 +117,7 @@ func TestVacancyIsShownWithItsReason(t *testing.T) {
 	vacancy := fmt.Sprintf("a, token %d, was deposed by %s: %q", token, by, "does\nnot answer")
 	w.do("depose", "n", "--yes", "--reason", "does\nnot answer").expect(0).says("the seat is vacant: " + vacancy + "\n")
 
-	w.do("status", "n").expect(0).says(table(
-		"MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|deposed|0|-|10.0.0.1:80") + "vacant: " + vacancy + "\n")
+	w.do("status", "n").expect(0).says(candidates("a|deposed|0|-|10.0.0.1:80") + "vacant: " + vacancy + "\n")
 	w.do("status").expect(0).says(table(
 		"ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|vacant: "+vacancy))
 	want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "1h0m0s", ReasonJSON: snapshot.ReasonJSON{By: by, Why: "does\nnot answer"}}
@@ -289,7 +288,7 @@ func TestDrain(t *testing.T) {
 	}
 	w.do("leader", "n").expect(cli.ExitNobody) // although no other member can lead
 	drained := "a is drained by " + cli.Operator() + ": new disk" + w.since(keyspace.DrainKey("a")) + "; end that with: tenure undrain a\n"
-	w.do("status", "n").expect(0).says(table("MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|draining|0|-|-") + drained)
+	w.do("status", "n").expect(0).says(candidates("a|draining|0|-|-") + drained)
 	w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|drained: a") + drained)
 	b := w.lead("b", append([]string{"n"}, cmd...)...)
 	w.do("undrain", "a").expect(0).says("a is no longer drained\n")
@@ -357,7 +356,7 @@ func TestPause(t *testing.T) {
 	a := w.member("a", append([]string{"n"}, forever...)...)
 	w.do("leader", "n").expect(cli.ExitNobody)
 	paused := `paused by ` + cli.Operator() + `: "a\tmove"` + w.since(keyspace.PauseKey("n"))
-	w.do("status", "n").expect(0).says(table("MEMBER|STATE|PRIORITY|TOKEN|ENDPOINT", "a|waiting|0|-|-") + paused + "\n")
+	w.do("status", "n").expect(0).says(candidates("a|waiting|0|-|-") + paused + "\n")
 	w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|1|"+paused))
 	s := decode[snapshot.EntryJSON](t, w.do("status", "n", "--json").expect(0).stdout.String())
 	if s.Paused == nil || *s.Paused != (snapshot.ReasonJSON{By: cli.Operator(), Why: "a\tmove"}) {

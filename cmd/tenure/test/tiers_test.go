@@ -32,6 +32,7 @@ var mainJob = []string{
 	"TestHealthCommandEndsWithARunThatIsKilled",
 	"TestManagerIsToldWhatAMemberDoes",
 	"TestPagesOfAMember",
+	"TestAGoodReleaseTakesOneHandOver",
 	"TestProbesOfEveryKindOfMember",
 	// campaign
 	"TestHooksKnowTheElection",

@@ -17,9 +17,9 @@ import (
 // A block of commands, and the output that the page shows for it.
 var tutorialStep = regexp.MustCompile("(?ms)^(<!-- not run: [^\n]+ -->\n)?```sh\n(.*?)^```\n(?:```text\n(.*?)^```$)?")
 
-// shows repeats a step until it prints $want, as a reader would who has typed too fast. Only 0 and 1 must be the page's numbers.
+// shows repeats a step until it prints $want, as a reader would who has typed too fast. Only 0 and 1 must be the page's numbers, and any version will do.
 const shows = `shows() {
-	local got pattern=$(tr -s ' ' <<<"$want" | sed -E 's/\b([2-9]|[0-9]{2,})\b/[0-9]*/g') end=$((SECONDS + patience))
+	local got pattern=$(tr -s ' ' <<<"$want" | sed -E 's/ v[0-9][^ ]*$/ v*/; s/\b([2-9]|[0-9]{2,})\b/[0-9]*/g') end=$((SECONDS + patience))
 	until got=$(step | tr -s ' '); [[ $got == $pattern ]]; do
 		((SECONDS < end)) || { printf 'got:\n%s\nwant:\n%s\n' "$got" "$want"; exit 1; }
 		sleep 0.1

@@ -23,6 +23,7 @@ var exitCodes = []struct {
 	{0, "a signal has stopped it", "campaign, cron, agent"},
 	{0, "CMD has run on another host, even if it failed there; see --elsewhere-exit", "once"},
 	{0, "with shards: TERM or INT has stopped it", "run"},
+	{0, "with --release: a signal has stopped it while it waited", "run"},
 	{cli.ExitFailed, "failure, or an order that was not confirmed; the error message says which", allButRun},
 	{cli.ExitUsage, "invalid command line", allButRun},
 	{cli.ExitNobody, "the election has no leader, or the shard no holder", "leader, depose, transfer"},

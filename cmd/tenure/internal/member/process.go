@@ -17,6 +17,8 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/internal/warn"
@@ -29,6 +31,8 @@ type Config struct {
 	InGroup    bool   // Name stands for many elections: a group of shards, or a crontab
 	Unattended bool   // see memberlog.Log
 	Systemd    bool   // notify the service manager, and check its watchdog
+	Release    string // of the user's program
+	Checks     bool   // it checks its service in each term
 
 	Forward bool             // pass signals on to children
 	Reload  chan<- os.Signal // if not nil, gets HUP and USR2, which then do not stop the process
@@ -37,9 +41,10 @@ type Config struct {
 
 // Process is this process as a member.
 type Process struct {
-	Log     memberlog.Log
-	Signals *Signals
-	Status  *Status
+	Log       memberlog.Log
+	Signals   *Signals
+	Status    *Status
+	Readiness Readiness
 
 	flags   *Flags
 	inGroup bool
@@ -70,6 +75,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 	if f.cmd != nil { // from now on, an error is the last line of a log
 		f.cmd.Root().SetErr(p.Log.Errors(f.cmd.Root().ErrOrStderr()))
 	}
+	ctx = memberapi.WithAbout(ctx, keyspace.About{Version: cli.Version().Version, Release: c.Release, Checks: c.Checks})
 	p.ctx, p.Signals = catchSignals(ctx, c)
 	p.Status = &Status{notifier: notifier, ttl: f.TTL}
 	p.Status.Set("joins the members of %s", c.Name)
@@ -81,6 +87,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 func (p *Process) Close() {
 	p.port.close()
 	p.unstopped.Close()
+	p.Readiness.key.Close()
 	p.unwatch()
 	p.Status.notifier.Close()
 	p.Signals.close()
@@ -108,16 +115,30 @@ func (p *Process) Open(ctx context.Context, open memberlog.Open, trace *tenure.T
 	st, url, err := p.Log.Reach(ctx, p.flags.Flags, open, tenure.MultiTrace(p.Status.trace(), trace))
 	if err == nil {
 		p.unstopped.SetStore(st)
+		p.Readiness.key.SetStore(st)
 		p.attention.Store(p.Log.Attention(st))
 	}
 	return st, url, err
 }
 
-// Options is Flags.Options for a member that reports its state to the service manager, and its unstopped work to the store.
+// Options is Flags.Options for a member that reports its state to the service manager, and its unstopped work and readiness to the store.
 // An empty ID is replaced by a new one.
 func (p *Process) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	id = cmp.Or(id, tenure.NewID())
 	return p.flags.Options(id, p.reportAs(id), p.filter(p.Status.trace()), p.attention.Load(), tenure.MultiTrace(traces...))
+}
+
+// reportAs names the member in its reports, and returns the trace that puts them on each of its sessions.
+func (p *Process) reportAs(id string) *tenure.Trace {
+	use := func(lease store.LeaseID) {
+		p.unstopped.SetSession(id, lease)
+		p.Readiness.key.SetSession(id, lease)
+	}
+	use(store.NoLease)
+	return &tenure.Trace{
+		SessionStarted: func(s tenure.SessionInfo) { use(s.Lease) },
+		SessionLost:    func(tenure.SessionInfo, error) { use(store.NoLease) },
+	}
 }
 
 // filter removes the reports of terms from the trace of a group. The elections inside a group say nothing about CMD.

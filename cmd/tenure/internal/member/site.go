@@ -3,6 +3,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -45,7 +46,10 @@ func (p *Process) openSite(st store.Store, opts tenure.Options) (*site, error) {
 			log.Info("trouble", "%v; trying again in %v", err, pause)
 		})
 	})
-	s.port.show(s.state.Pages())
+	pages := s.state.Pages()
+	hasLease := pages.Ready
+	pages.Ready = func(ctx context.Context) error { return cmp.Or(hasLease(ctx), p.Readiness.err()) }
+	s.port.show(pages)
 	return s, nil
 }
 

@@ -8,9 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/unstopped"
-	"github.com/tenure-go/tenure/store"
 )
 
 // SetUnstopped reports that work of this host has not stopped, and why. An empty reason withdraws the report. The election may also be
@@ -36,15 +34,6 @@ func unstoppedText(all []unstopped.Work) string {
 		return fmt.Sprintf("not stopped: %s: %s; ", all[0].Election, all[0].Reason)
 	}
 	return fmt.Sprintf("not stopped: %s and %d more: %s; ", all[0].Election, len(all)-1, all[0].Reason)
-}
-
-// reportAs names the member in the reports, and returns the trace that puts them on each of its sessions.
-func (p *Process) reportAs(id string) *tenure.Trace {
-	p.unstopped.SetSession(id, store.NoLease)
-	return &tenure.Trace{
-		SessionStarted: func(s tenure.SessionInfo) { p.unstopped.SetSession(id, s.Lease) },
-		SessionLost:    func(tenure.SessionInfo, error) { p.unstopped.SetSession(id, store.NoLease) },
-	}
 }
 
 // UnstoppedMetric returns the gauge for the reports of SetUnstopped. It needs no store.

@@ -4,6 +4,7 @@ package shellcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -20,13 +21,26 @@ type Checker struct{ runner *guarded.Runner }
 // NewChecker returns a Checker. guardArgs is the command line that makes this program a guard.
 func NewChecker(guardArgs []string) *Checker { return &Checker{guarded.New(guardArgs)} }
 
-// Prepare starts the guard ahead of the first check.
-func (c *Checker) Prepare(ctx context.Context) { c.runner.Prepare(ctx) }
+// Prepare starts the guard ahead of the first check, unless the line is a URL.
+func (c *Checker) Prepare(ctx context.Context, line string) {
+	if u, _ := ParseProbe(line); u == nil {
+		c.runner.Prepare(ctx)
+	}
+}
 
 // Run runs a command line with an empty input, and waits until its whole process group has ended. It kills the command when ctx ends, or
 // when the shell has run for limit. The work before the shell's start and after its end does not count. An error contains the last line
-// of the output.
+// of the output. The line may also be a URL: see ParseProbe.
 func (c *Checker) Run(ctx context.Context, line string, env []string, limit time.Duration) error {
+	if u, _ := ParseProbe(line); u != nil { // the flag's check has refused an invalid one
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		err := probe(ctx, u)
+		if err != nil && ctx.Err() != nil {
+			return errors.New("has not answered in time")
+		}
+		return err
+	}
 	guard.ReapOrphans() // left behind by earlier commands
 	var last lastline.Writer
 	out, err := child.NewOutput(&last, nil)
@@ -38,6 +52,9 @@ func (c *Checker) Run(ctx context.Context, line string, env []string, limit time
 	cmd.OwnGroupOnly = false // checks repeat, so the processes of one that hangs would pile up
 	exit, err := c.runner.RunLimited(ctx, cmd, guard.Streams{Out: out.File, Err: out.File})
 	out.Close()
+	if errors.Is(err, guard.ErrNotFound) {
+		return fmt.Errorf("%w; without a shell, give a URL such as http://127.0.0.1:8080/healthz", err)
+	}
 	if err != nil {
 		return overrun(ctx, err)
 	}

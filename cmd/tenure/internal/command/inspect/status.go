@@ -31,7 +31,8 @@ jobs nor these elections while they have no members. Work that a member fails to
 After a failover of the store or a loss of its data, notes and the field "wait" show each wait.
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
-tell of a deposed leader, a pause, an election outage, the leader's deputy, and the last run of a job.
+tell of a deposed leader, a pause, an election outage, the leader's deputy, the last run of a job, and
+members that are not ready. VERSION is that of Tenure, and RELEASE that of "tenure run --release".
 States:
 
     leading
@@ -93,6 +94,7 @@ an election has the drains of its members in the field "drains". Use --drains
 			noteIdlePrivateStore(c, cmd, st)
 			one := []snapshot.Entry{e}
 			snapshot.SetPauseTimes(cmd.Context(), st, one)
+			noteIncomplete(cmd, snapshot.SetMembers(cmd.Context(), st, one))
 			return printStatus(c, cmd, one[0])
 		},
 	}
@@ -113,6 +115,7 @@ func showAll(c *cli.Flags, cmd *cobra.Command, st store.Store, url string) error
 	switch {
 	case err != nil:
 	case len(all) > 0:
+		noteIncomplete(cmd, snapshot.SetMembers(cmd.Context(), st, all))
 		noteIdlePrivateStore(c, cmd, st)
 	default:
 		if !c.JSON && s.Incomplete == nil {
@@ -151,7 +154,7 @@ func printSurvey(c *cli.Flags, cmd *cobra.Command, all []snapshot.Entry, drains 
 		if g := e.Group; g != nil {
 			waiting, words = g.Waiting, slices.Concat(groupNotes(g, shortList), troubleNotes(g, 1), holdersNote(g), words, stateNote(e, keyspace.Ineligible, "ineligible"))
 		}
-		words = append(unstoppedNotes(e.Unstopped, 1), words...)
+		words = slices.Concat(unstoppedNotes(e.Unstopped, 1), words, notReadyNote(e))
 		t.add(cli.Plain(e.Election), leader, token, endpoint, fmt.Sprint(waiting), cmp.Or(strings.Join(words, "; "), "-"))
 	}
 	t.addDrains(drains)
@@ -169,23 +172,11 @@ func printStatus(c *cli.Flags, cmd *cobra.Command, e snapshot.Entry) error {
 	} else {
 		t = candidateTable(e)
 	}
-	for _, note := range append(unstoppedNotes(e.Unstopped, troubleLines), words...) {
+	for _, note := range slices.Concat(unstoppedNotes(e.Unstopped, troubleLines), words, notReadyReasons(e)) {
 		t.add(note)
 	}
 	t.addDrains(e.Drains)
 	return t.print(cmd.OutOrStdout())
-}
-
-func candidateTable(e snapshot.Entry) table {
-	t := table{{"MEMBER", "STATE", "PRIORITY", "TOKEN", "ENDPOINT"}}
-	for _, candidate := range e.Candidates {
-		token := "-"
-		if e.Leader != nil && candidate.Session == e.Leader.Session {
-			token = fmt.Sprint(e.Leader.Token)
-		}
-		t.add(cli.Plain(candidate.Member), cli.Plain(snapshot.StateOf(e.Status, candidate)), fmt.Sprint(candidate.Priority), token, orDash(candidate.Endpoint))
-	}
-	return t
 }
 
 // stateNote names the first members in a state, for the table that does not list the candidates.

@@ -20,6 +20,7 @@ import (
 const transferHelp = `Asks the leader of the election NAME to hand over to MEMBER, and waits until MEMBER leads. The
 leader ends its work cleanly first, and stays a candidate.
 MEMBER must be a candidate that waits or backs off: see "tenure status NAME". Asks first.
+With --wait, it succeeds only when the --check-cmd of MEMBER has passed.
 
 NAME may also be GROUP/SHARD, to move one shard. If the leader does not respond, use
 "tenure depose".`
@@ -34,6 +35,7 @@ type transferFlags struct {
 	to      string
 	token   int64
 	timeout time.Duration
+	wait    time.Duration
 }
 
 // NewTransfer returns the command "tenure transfer".
@@ -58,6 +60,7 @@ func NewTransfer(c *cli.Flags) *cobra.Command {
 	cmd.Flags().StringVar(&f.to, "to", "", "id of the member that takes over")
 	cmd.Flags().Int64Var(&f.token, "token", 0, "hand over only if the leader has this token")
 	cmd.Flags().DurationVar(&f.timeout, "timeout", transferTimeout, "how long to wait until the member leads")
+	cmd.Flags().DurationVar(&f.wait, "wait", 0, "then wait up to this long until the member's --check-cmd has passed")
 	return cmd
 }
 
@@ -70,6 +73,9 @@ func (f *transferFlags) check(cmd *cobra.Command) error {
 	}
 	if f.timeout <= 0 {
 		return fmt.Errorf("invalid --timeout %v: want more than 0s", f.timeout)
+	}
+	if f.wait < 0 {
+		return fmt.Errorf("invalid --wait %v: want 0s or more", f.wait)
 	}
 	if err := cli.CheckToken(f.token); err != nil {
 		return err
@@ -85,6 +91,8 @@ func (f *transferFlags) transfer(cmd *cobra.Command, election string) error {
 	defer func() { _ = st.Close() }() // every write is acknowledged already
 	if s, err := findShard(cmd.Context(), st, election); err != nil {
 		return err
+	} else if s != nil && f.wait != 0 {
+		return cli.Usage(cmd, "--wait does not work with a shard: leave it out")
 	} else if s != nil {
 		return f.transferShard(cmd, s)
 	}
@@ -112,6 +120,11 @@ func (f *transferFlags) transfer(cmd *cobra.Command, election string) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), f.timeout)
 	defer cancel()
 	next, err := view.Transfer(ctx, leader.Token, f.to, f.Order())
+	if err == nil && f.wait != 0 {
+		if err := f.awaitCheck(cmd, st, election, next); err != nil {
+			return err
+		}
+	}
 	switch {
 	case err == nil:
 		if !asking.asked {

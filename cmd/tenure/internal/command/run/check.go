@@ -39,9 +39,14 @@ type checkResult struct {
 // checkService checks the service until ctx ends, or ends the term as a failure of CMD.
 func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 	m, env := memberapi.MemberOf(r.member.Member), r.termEnvironment(t)
-	warned, logSuccess := false, r.Log.Info
+	passed, warned, logSuccess := false, false, r.Log.Info
 	check := func(ctx context.Context) error {
 		err := r.checker.Run(ctx, r.flags.checkCmd, env, m.HealthLimit)
+		r.trial.checked(err)
+		if err == nil && !passed {
+			passed = true
+			r.Readiness.SetPassed(t.Token())
+		}
 		if !errors.Is(err, shellcmd.ErrCannotRun) {
 			if warned && ctx.Err() == nil {
 				warned = false
@@ -68,6 +73,7 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 			if !warned {
 				logSuccess("check", "--check-cmd has succeeded")
 			}
+			r.serves(ctx, t)
 			err = r.watchService(ctx, m, check)
 		}
 		switch {
@@ -88,7 +94,7 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 
 // awaitService waits for the first success, for at most --check-start. It calls notYet after each failure.
 func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check func(context.Context) error, notYet func(error)) error {
-	r.checker.Prepare(ctx) // first, because the start of a guard must not use up --check-start
+	r.checker.Prepare(ctx, r.flags.checkCmd) // first, because the start of a guard must not use up --check-start
 	end := time.Now().Add(r.flags.checkStart)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()

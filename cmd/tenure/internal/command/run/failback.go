@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -47,19 +46,6 @@ type claim struct {
 	leader   tenure.Leader
 	enrolled store.Revision
 	healthy  *time.Time
-}
-
-// startFailback applies --failback until end is called.
-func (r *runner) startFailback(ctx context.Context) (end func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	if r.flags.failback != 0 {
-		running.Go(func() { r.failBack(ctx) })
-	}
-	return func() {
-		cancel()
-		running.Wait()
-	}
 }
 
 // failBack follows this member's claim until ctx ends.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
@@ -47,6 +48,7 @@ type runFlags struct {
 	checkCmd    string
 	checkStart  time.Duration
 	failback    time.Duration
+	release     string
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -61,14 +63,15 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
 	f.stop.Add(flags)
-	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command that succeeds while this member is fit to lead")
+	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command or URL that succeeds while this member is fit to lead")
 	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long a check may fail before a hand-over (default --ttl)")
-	flags.StringVar(&f.checkCmd, "check-cmd", "", "shell command that succeeds while the service works; only the leader runs it")
+	flags.StringVar(&f.checkCmd, "check-cmd", "", "shell command or URL that succeeds while the service works; only the leader runs it")
 	flags.DurationVar(&f.checkStart, "check-start", time.Minute, "time for the first success of --check-cmd in a term")
 	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
+	flags.StringVar(&f.release, "release", "", "`name` of CMD's release; /readyz fails until that release has led")
 	cli.GroupFlags(flags, "Flags for one leader",
-		"unit", "restart", "priority", "failback", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
-	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority and --failback)", "slots")
+		"unit", "restart", "priority", "failback", "release", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
+	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority, --failback and --release)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
@@ -92,8 +95,8 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 		return errors.New("--health-grace needs --health-cmd or --check-cmd")
 	case f.checkStart < minHold:
 		return fmt.Errorf("invalid --check-start %v: want at least %v", f.checkStart, minHold)
-	case !cmd.Flags().Changed("check-cmd") && cmd.Flags().Changed("check-start"):
-		return errors.New("--check-start needs --check-cmd")
+	case !cmd.Flags().Changed("check-cmd") && !cmd.Flags().Changed("release") && cmd.Flags().Changed("check-start"):
+		return errors.New("--check-start needs --check-cmd or --release")
 	case cmd.Flags().Changed("failback") && f.failback < minHold:
 		return fmt.Errorf("invalid --failback %v: want at least %v, or leave it out to let every leader stay", f.failback, minHold)
 	case f.failback != 0 && f.maxHold != 0:
@@ -104,7 +107,12 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 			return fmt.Errorf("--%s is empty: give a shell command, or leave it out", name)
 		}
 	}
-	if err := f.group.check(cmd, f.restart); err != nil {
+	for name, line := range map[string]string{"health-cmd": f.healthCmd, "check-cmd": f.checkCmd} {
+		if _, err := shellcmd.ParseProbe(line); err != nil {
+			return fmt.Errorf("--%s %w", name, err)
+		}
+	}
+	if err := cmp.Or(f.group.check(cmd, f.restart), f.checkRelease(cmd)); err != nil {
 		return err
 	}
 	if f.group.given() {

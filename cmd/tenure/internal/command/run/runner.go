@@ -42,6 +42,7 @@ type runner struct {
 	wait      *waitLimit
 	health    healthCheck
 	checker   *shellcmd.Checker // runs --health-cmd and --check-cmd
+	trial     trial
 	leftovers leftovers
 	units     *unit.Keeper // nil without --unit
 
@@ -62,7 +63,9 @@ type runner struct {
 
 // run returns the exit code of "tenure run", and an error to report.
 func run(ctx context.Context, f runFlags, election string, argv []string) (int, error) {
-	ctx, p, err := member.Start(ctx, &f.Flags, member.Config{Name: election, InGroup: f.group.given(), Systemd: true, Forward: true})
+	ctx, p, err := member.Start(ctx, &f.Flags, member.Config{
+		Name: election, InGroup: f.group.given(), Systemd: true, Forward: true, Release: f.release, Checks: f.checkCmd != "",
+	})
 	if err != nil {
 		return cli.ExitRunFailed, err
 	}
@@ -82,6 +85,9 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 		return cli.ExitRunTimeout, errors.Join(p.NotElected(f.waitTimeout), err)
 	case p.Signals.Stopping() && err == nil:
 		r.logStop()
+		if f.release != "" && r.exit == nil { // Kubernetes would show each stopped standby as an error
+			code = 0
+		}
 	case err == nil && r.exit != nil && r.failure != nil && !r.checked.failed && r.units == nil:
 		r.logFailure(*r.exit)
 	}
@@ -122,6 +128,10 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if r.flags.group.sharded() && r.flags.stop.IgnoresShard() {
 		r.Log.Warn("warning", "--stop-cmd runs for each shard, but does not name it; use $TENURE_SHARD, inside single quotation marks")
 	}
+	if r.flags.release != "" {
+		r.Readiness.Set(releaseTopic, "release "+r.flags.release+" is not proved yet")
+	}
+	defer r.awaitProgram(ctx)()
 	defer r.stopLeftovers(ctx)()
 	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)
 	if err != nil {
@@ -155,7 +165,9 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if err := r.awaitLeftovers(ctx, st); err != nil {
 		return r.Failed(ctx, errors.Join(err, r.member.Close()))
 	}
+	endRelease := r.startRelease(ctx, st)
 	code, err := lead(ctx, r.member.Member)
+	endRelease()
 	r.foreground.Close()
 	endChecks()
 	return code, errors.Join(err, r.member.Close())
@@ -163,7 +175,9 @@ func (r *runner) run(ctx context.Context) (int, error) {
 
 // lead campaigns and leads until CMD has ended for good or a signal ends the run.
 func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
-	defer r.startFailback(ctx)()
+	if r.flags.failback != 0 {
+		defer inBackground(ctx, r.failBack)()
+	}
 	pauses := retry.Backoff{Min: RestartMin, Max: restartMax, Jitter: retry.Below}
 	for ; ; r.wait.again() {
 		if err := r.foreground.Prepare(ctx, ownStreams()); err != nil {
@@ -219,7 +233,7 @@ func (r *runner) campaign(ctx context.Context, m *tenure.Member, work func(conte
 	return m.Lead(memberapi.RecordOnRequest(ctx), r.election, func(ctx context.Context, t tenure.Term) error {
 		memberapi.NoteIn(t.Context()).Keep()
 		return work(ctx, t)
-	}, tenure.LeadOptions{Priority: r.flags.Priority, DrainTimeout: r.drainTimeout()})
+	}, tenure.LeadOptions{Priority: r.priority(), DrainTimeout: r.drainTimeout()})
 }
 
 // drainTimeout returns how long the orderly end of a term may take.

@@ -50,6 +50,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	r.token.Store(int64(t.Token()))
 	defer r.token.Store(0)
 	exit, err := r.execute(ctx, t)
+	r.trial.ended(r.cutShort(t))
 	switch {
 	case err == nil:
 		return r.ended(exit, t)
@@ -125,8 +126,12 @@ func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 			}
 		})
 	}
+	r.trial.began(t.Token(), r.flags.checkCmd != "")
+	context.AfterFunc(ctx, func() { r.trial.stopping(t.Token()) })
 	if r.flags.checkCmd != "" {
 		watchers.Go(func() { r.checkService(ctx, t) })
+	} else {
+		r.serves(ctx, t)
 	}
 	return func() {
 		cancel()
@@ -134,6 +139,10 @@ func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 		hide()
 	}
 }
+
+// serves is called when the service of a term works: at the first success of --check-cmd, or without one at the start of CMD. In a
+// paused election it can be called again. ctx ends when the stop begins. It must not block.
+func (r *runner) serves(context.Context, tenure.Term) {}
 
 // handOver ends a term that has reached a limit.
 func (r *runner) handOver(t tenure.Term) {

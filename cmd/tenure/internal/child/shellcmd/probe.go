@@ -1,0 +1,56 @@
+package shellcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// This file has the checks that are a URL. They need no shell, and are judged as the kubelet judges a probe.
+
+// ParseProbe returns the URL of a check, or nil if the line is a shell command. Its errors do not repeat the line, which may have a password.
+func ParseProbe(line string) (*url.URL, error) {
+	line = strings.TrimSpace(line)
+	switch scheme, _, isURL := strings.Cut(strings.ToLower(line), "://"); {
+	case isURL && scheme == "https":
+		return nil, errors.New("cannot check a URL with https://: use http:// or tcp://, or a shell command such as curl")
+	case !isURL || scheme != "http" && scheme != "tcp":
+		return nil, nil
+	}
+	u, err := url.Parse(line)
+	if err != nil || u.Hostname() == "" || u.Scheme == "tcp" && u.Port() == "" || strings.ContainsAny(line, " \n") {
+		return nil, errors.New("is no valid URL: want http://HOST:PORT/PATH or tcp://HOST:PORT, with a number as PORT")
+	}
+	return u, nil
+}
+
+// probe succeeds if a connection opens, and for HTTP if the status is from 200 to 399. It uses no proxy, and follows no redirect.
+func probe(ctx context.Context, u *url.URL) error {
+	if u.Scheme == "tcp" {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", u.Host)
+		if err == nil {
+			_ = conn.Close() // the service has answered
+		}
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	if err != nil {
+		return err
+	}
+	if password, ok := u.User.Password(); ok {
+		req.SetBasicAuth(u.User.Username(), password)
+	}
+	res, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
+	if err != nil {
+		return err
+	}
+	_ = res.Body.Close() // only the status counts
+	if res.StatusCode < http.StatusOK || res.StatusCode >= http.StatusBadRequest {
+		return fmt.Errorf("HTTP status %d", res.StatusCode)
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+//go:build unix
+
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// programPause is the time between two searches for a missing program.
+const programPause = time.Second
+
+// inBackground calls f until end is called. end waits for it.
+func inBackground(ctx context.Context, f func(context.Context)) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { f(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// awaitProgram keeps the member from being ready while CMD cannot be found. A standby would otherwise replace working pods, and fail
+// only when it is elected. The member still campaigns, because the program may arrive before its term.
+func (r *runner) awaitProgram(ctx context.Context) (end func()) {
+	const topic = "program"
+	asked := r.flags.Listen.Address != "" || r.flags.release != ""
+	if !asked || r.units != nil {
+		return func() {}
+	}
+	_, err := exec.LookPath(r.argv[0])
+	missing, ok := errors.AsType[*exec.Error](err)
+	if !ok {
+		return func() {}
+	}
+	reason := fmt.Sprintf("CMD %q cannot start: %v; install it, or correct its name", r.argv[0], missing.Err)
+	r.Readiness.Set(topic, reason)
+	r.Log.Warn("unready", "not ready: %s", cli.Plain(reason))
+	return inBackground(ctx, func(ctx context.Context) {
+		for retry.Sleep(ctx, programPause) {
+			if _, err := exec.LookPath(r.argv[0]); err == nil {
+				r.Readiness.Set(topic, "")
+				r.Log.Warn("recovered", "CMD %q can start now", r.argv[0])
+				return
+			}
+		}
+	})
+}

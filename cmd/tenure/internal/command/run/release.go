@@ -1,0 +1,243 @@
+//go:build unix
+
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/release"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// This file applies --release. Package release has the rules.
+
+const (
+	releaseTopic = "release"
+	// releasePause is the longest time between two reads of a member that may soon be ready.
+	releasePause = time.Second
+	// lastStepLimit limits the step of a member that stops during its trial.
+	lastStepLimit = 2 * time.Second
+)
+
+// trial is the state of this member's release. Without --release nothing reads it.
+type trial struct {
+	mu     sync.Mutex
+	member release.Member
+	ready  bool
+
+	// The present term. Its work has served from since to until, without a failed check.
+	token        tenure.Token
+	since, until time.Time
+	checkBroken  bool // --check-cmd cannot run
+}
+
+// began records that CMD runs.
+func (t *trial) began(token tenure.Token, checked bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.token, t.checkBroken = token, false
+	t.since, t.until = time.Time{}, time.Time{}
+	if !checked {
+		t.since = time.Now()
+	}
+}
+
+// checked records a result of --check-cmd.
+func (t *trial) checked(err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.checkBroken = errors.Is(err, shellcmd.ErrCannotRun)
+	t.until = time.Now()
+	if err != nil {
+		t.since = time.Time{}
+	} else if t.since.IsZero() {
+		t.since = t.until
+	}
+}
+
+// stopping records that CMD no longer serves in a term. The time of its stop proves nothing.
+func (t *trial) stopping(token tenure.Token) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.token == token {
+		t.token = 0
+	}
+}
+
+// ended records the end of a term's work. cutShort says that this was not its fault.
+func (t *trial) ended(cutShort bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.member.Ended(cutShort)
+}
+
+// priority returns the priority of the next campaign.
+func (r *runner) priority() int {
+	r.trial.mu.Lock()
+	defer r.trial.mu.Unlock()
+	if r.flags.release == "" || r.trial.ready {
+		return r.flags.Priority
+	}
+	return release.Priority(r.flags.Priority)
+}
+
+// cutShort reports whether a term has ended through no fault of CMD, and by no order of an operator.
+func (r *runner) cutShort(t tenure.Term) bool {
+	lost := errors.Is(t.Cause(), tenure.ErrLost) && !errors.Is(t.Cause(), tenure.ErrDeposed)
+	return !r.checked.failed && (lost || r.Signals.Stopping())
+}
+
+// startRelease applies --release until end is called. The first read comes before the campaign, so that a member of a proved release
+// gets its place in line.
+func (r *runner) startRelease(ctx context.Context, st store.Store) (end func()) {
+	if r.flags.release == "" {
+		return func() {}
+	}
+	r.trial.member = release.Member{ID: r.member.ID(), Release: r.flags.release}
+	phase := r.stepRelease(ctx, st)
+	if phase == release.Ready {
+		return func() {}
+	}
+	heartbeat := memberapi.MemberOf(r.member.Member).Heartbeat
+	stop := inBackground(ctx, func(ctx context.Context) {
+		for phase != release.Ready {
+			pause := min(releasePause, heartbeat)
+			if phase == release.Failed {
+				pause = heartbeat
+			}
+			if !retry.Sleep(ctx, pause) {
+				return
+			}
+			phase = r.stepRelease(ctx, st)
+		}
+		for r.member.SetPriority(r.election, r.flags.Priority) != nil && retry.Sleep(ctx, releasePause) { // between two campaigns
+		}
+	})
+	return func() {
+		stop()
+		if phase != release.Ready && r.Signals.Stopping() { // an evicted pod leaves its trial to the next one
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastStepLimit)
+			defer cancel()
+			_, _, _ = r.advanceRelease(ctx, st) // after a failure the trial counts, and the next pod says so
+		}
+	}
+}
+
+// stepRelease takes the next steps, and reports the phase in which they end.
+func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase {
+	bounded, cancel := context.WithTimeout(ctx, r.flags.TTL)
+	defer cancel()
+	look, phase, err := r.advanceRelease(bounded, st)
+	log, reason := r.Log.Info, ""
+	switch {
+	case ctx.Err() != nil:
+		return phase
+	case phase == release.Ready:
+		r.Readiness.SetProved()
+		r.Readiness.Set(releaseTopic, "")
+		r.Log.Info("ready", "release %s is proved", cli.Plain(r.flags.release))
+		return phase
+	case errors.Is(err, tenure.ErrCorrupt):
+		log, reason = r.Log.Warn, "cannot be judged: "+cli.Message(err.Error())
+	case err != nil:
+		reason = "waits for the store" // the member's own requests report the trouble
+	case phase == release.Failed:
+		log, reason = r.Log.Warn, r.whyFailed(bounded, look.Record.TryOf(r.flags.release).Member)
+	case phase == release.Follows:
+		reason = "is on trial on the leader " + look.Leader.Member
+	case phase == release.OnTrial:
+		reason = "is on trial: " + r.trialGoal()
+	default:
+		reason = "must lead first, and waits " + whyWaits(look.State)
+	}
+	reason = fmt.Sprintf("release %s %s", r.flags.release, reason)
+	if r.Readiness.Set(releaseTopic, reason) {
+		log("unready", "not ready: %s", cli.Plain(reason))
+	}
+	return phase
+}
+
+// advanceRelease reads and writes until the rules ask for no write, or the store refuses one.
+func (r *runner) advanceRelease(ctx context.Context, st store.Store) (release.Look, release.Phase, error) {
+	order := keyspace.Order{By: "--release", Why: "trial of release " + r.flags.release}
+	for {
+		look, err := release.Read(ctx, st, r.election, r.member.ID())
+		if err != nil {
+			return look, release.Waits, err
+		}
+		look.Eligible = look.Eligible && !r.Readiness.Besides(releaseTopic)
+		step := r.nextStep(look)
+		if step.Write == nil {
+			return look, step.Phase, nil
+		}
+		if committed, err := look.Commit(ctx, st, step, order); !committed {
+			return look, step.Phase, err
+		}
+	}
+}
+
+func (r *runner) nextStep(look release.Look) release.Step {
+	t := &r.trial
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	until := t.until
+	if r.flags.checkCmd == "" {
+		until = time.Now()
+	}
+	lasted := t.token != 0 && t.token == look.Token() && !t.since.IsZero() && until.Sub(t.since) >= r.flags.trialTime()
+	step := t.member.Next(look.State, lasted)
+	t.ready = step.Phase == release.Ready
+	return step
+}
+
+// trialGoal says when the trial of this leader passes.
+func (r *runner) trialGoal() string {
+	r.trial.mu.Lock()
+	defer r.trial.mu.Unlock()
+	switch {
+	case r.flags.checkCmd == "":
+		return fmt.Sprintf("CMD must run for the --check-start of %v", r.flags.trialTime())
+	case r.trial.checkBroken:
+		return "its --check-cmd cannot run, and so proves nothing; correct it"
+	}
+	return fmt.Sprintf("its --check-cmd must pass for %v", r.flags.trialTime())
+}
+
+func whyWaits(s release.State) string {
+	switch {
+	case s.Paused:
+		return `for "tenure unpause"`
+	case s.HandingOver:
+		return "for the leader " + s.Leader.Member + " to stop"
+	case s.Leader.Member == "":
+		return "for the election"
+	case !s.Eligible:
+		return "until this member can lead"
+	}
+	return "to ask the leader " + s.Leader.Member
+}
+
+// whyFailed returns the end of a trial on a member, as far as the history has it, and the remedy.
+func (r *runner) whyFailed(ctx context.Context, member string) string {
+	cause := ""
+	terms, _ := r.view.History(ctx) // the next step reads it again
+	for _, t := range slices.Backward(terms) {
+		if t.Member == member && t.Cause != "" {
+			cause = " (" + cli.Message(t.Cause) + ")"
+			break
+		}
+	}
+	return fmt.Sprintf(`has failed its trial on %s%s; deploy another release, or try again with "kubectl rollout restart" or "tenure transfer %s --to %s"`,
+		member, cause, r.election, r.member.ID())
+}

@@ -1,0 +1,43 @@
+package run
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/release"
+)
+
+// checkedTrial is how long --check-cmd must pass before a release is proved. Some programs fail soon after their first answer.
+const checkedTrial = 10 * time.Second
+
+// trialTime returns how long the work of a release must last.
+func (f *runFlags) trialTime() time.Duration {
+	if f.checkCmd == "" {
+		return f.checkStart
+	}
+	return checkedTrial
+}
+
+// checkRelease reports an invalid --release, and flags that contradict it.
+func (f *runFlags) checkRelease(cmd *cobra.Command) error {
+	switch {
+	case !cmd.Flags().Changed("release"):
+		return nil
+	case f.release == "":
+		return errors.New("--release is empty: give it the pod's label pod-template-hash, or controller-revision-hash in a StatefulSet")
+	case strings.Contains(f.release, "$("):
+		return fmt.Errorf("--release %q has a variable that was not expanded, so all releases would have that name: define it in the container's env", f.release)
+	case f.group.given():
+		return errors.New("--release does not work with slots or shards: a release proves itself as the only leader")
+	case f.failback != 0:
+		return errors.New("--failback would take the work from a release on trial: leave out --failback or --release")
+	case f.maxHold != 0 && f.maxHold <= f.trialTime():
+		return fmt.Errorf("--max-hold %v would end each trial of a --release: want more than %v", f.maxHold, f.trialTime())
+	}
+	return cli.CheckText("--release", f.release, 1, release.MaxName)
+}
