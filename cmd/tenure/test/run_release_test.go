@@ -85,7 +85,7 @@ func TestAReleaseThatExitsGivesTheWorkBack(t *testing.T) {
 	w := newWorld(t)
 	old := w.lead("old", args("n", "--ttl", keptTTL, forever)...) // it knows nothing of releases
 	line := args("--", "sh", "-c", "[ -e mended ] || exit 3; exec sleep 1000")
-	w.pod("b1", "b", line).expect(3)
+	w.pod("b1", "b", "--check-start", "1h", line).expect(3)
 	old.stderr.awaitTimes(old, "elected, token", 2)
 	b := w.pod("b1", "b", line)
 	w.awaitNotReady(b, "has failed its trial on b1", "exit code 3", "kubectl rollout restart", "tenure transfer n --to b1")
