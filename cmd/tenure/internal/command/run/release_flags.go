@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/release"
+	"github.com/tenure-go/tenure/internal/release"
 )
 
 // checkedTrial is how long --check-cmd must pass before a release is proved. Some programs fail soon after their first answer.
