@@ -26,13 +26,14 @@
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
 //
-// Package tenure sets these variables when it is initialised, because this package cannot import it:
+// Packages tenure and kubestore set these variables when they are initialised, because internal packages cannot import them:
 //
 //	variable                 called by                           gives
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
 //	memberapi.SessionOf      once; shard                         the session of a term
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member
+//	podlabel.Open            "run"                               the parts of LabelPod, for --pod-label
 //
 // Errors carry two marks as methods. They survive wrapping with %w.
 //

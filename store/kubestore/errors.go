@@ -78,7 +78,33 @@ var noRoomForOne = regexp.MustCompile(`limited: \S+=[01]$`)
 
 // roleRefuses reports whether the client lacks the right to a request.
 func roleRefuses(err error) bool {
-	return apierrors.IsForbidden(err) && !byPolicy(err) && says(err, " cannot ") && says(err, ` resource "leases"`)
+	return apierrors.IsForbidden(err) && !byPolicy(err) && says(err, " cannot ") && says(err, ` resource "`)
+}
+
+// refusedAccount matches the namespace and the name of a service account in a refusal.
+var refusedAccount = regexp.MustCompile(`User "system:serviceaccount:([^:"]+):([^:"]+)"`)
+
+// roleRemedy says how to get the rule whose lack has caused err. The API server does not tell a client which roles and bindings exist.
+// It only reports a binding whose role is missing.
+func roleRemedy(err error, namespace, rule string) string {
+	account := refusedAccount.FindStringSubmatch(statusOf(err).Message)
+	if account == nil { // a namespace that does not exist has no roles
+		return fmt.Sprintf("the namespace %q must exist, and the role in it needs the rule: %s", namespace, rule)
+	}
+	home, name := account[1], account[2]
+	grant := fmt.Sprintf("a RoleBinding with the subject {kind: ServiceAccount, name: %s, namespace: %s}, and its Role needs the rule: %s", name, home, rule)
+	switch {
+	case home != namespace:
+		return fmt.Sprintf("the service account belongs to the namespace %q, not to %q: name its own, as kube:///NAME does; or else %[2]q must exist, and needs %s",
+			home, namespace, grant)
+	case says(err, "role.rbac.authorization.k8s.io") && says(err, "not found"):
+		return fmt.Sprintf("a RoleBinding names a role that does not exist: correct its roleRef, or create that Role in the namespace %q, with the rule: %s", namespace, rule)
+	case says(err, " cannot create "), says(err, " cannot patch "): // a read has succeeded before, so there is a binding
+		return fmt.Sprintf("the Role of the service account needs the rule: %s", rule)
+	case name == "default":
+		return fmt.Sprintf("the pod runs as the default service account: set its serviceAccountName; or else the namespace %q needs %s", namespace, grant)
+	}
+	return fmt.Sprintf("the namespace %q needs %s", namespace, grant)
 }
 
 // fail maps an error to those of the store contract, and says what helps.
@@ -106,8 +132,8 @@ func (o *objects) explain(err error) (cause, remedy string, kind error) {
 		}
 		return fmt.Sprintf("a quota of the namespace %q allows no more Leases: ", o.namespace),
 			"; raise count/leases.coordination.k8s.io: the store needs one Lease, and one more for each member", kind
-	case roleRefuses(err): // a namespace that does not exist has no roles
-		return "", fmt.Sprintf("; the namespace %q must exist, and the role in it needs the rule: %s", o.namespace, rule), store.ErrDenied
+	case roleRefuses(err):
+		return "", "; " + roleRemedy(err, o.namespace, rule), store.ErrDenied
 	case apierrors.IsForbidden(err):
 		return "the API server, or a proxy before it, refuses the request: ", "", store.ErrDenied
 	case apierrors.IsUnauthorized(err):

@@ -2,6 +2,8 @@ package kubestore
 
 import (
 	"fmt"
+	"os"
+	"strings"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -20,6 +22,10 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 	rules.ExplicitPath, rules.WarnIfAllMissing = u.file, false
 	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(overridden{rules, u}, &clientcmd.ConfigOverrides{CurrentContext: u.context})
 	conf, err = loader.ClientConfig()
+	if clientcmd.IsEmptyConfig(err) && inPod() {
+		return nil, "", fmt.Errorf("%w: kubernetes: this pod has no token of a service account in %s: "+
+			"set automountServiceAccountToken: true in the pod's spec", store.ErrInvalid, accountDir)
+	}
 	if clientcmd.IsEmptyConfig(err) {
 		return nil, "", fmt.Errorf("%w: kubernetes: there is no kubeconfig, and this process does not run in a pod: set KUBECONFIG, or add ?kubeconfig=FILE", store.ErrInvalid)
 	}
@@ -38,6 +44,23 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 		conf.BearerToken, conf.BearerTokenFile = "", "" // of the pod
 	}
 	return conf, namespace, nil
+}
+
+// accountDir is where the kubelet puts the files of a pod's service account.
+const accountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+// inPod reports whether this process runs in a pod. The kubelet sets the variable even with enableServiceLinks: false.
+func inPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }
+
+// podConfig returns the configuration for the cluster of this pod, and the pod's namespace. A kubeconfig may name another cluster, so it
+// counts only in a pod without a token.
+func podConfig() (conf *rest.Config, namespace string, err error) {
+	conf, err = rest.InClusterConfig()
+	text, missing := os.ReadFile(accountDir + "/namespace")
+	if err != nil || missing != nil {
+		return new(kubeURL).config()
+	}
+	return conf, strings.TrimSpace(string(text)), nil
 }
 
 // overridden loads a kubeconfig without the parts that a URL replaces. clientcmd.ConfigOverrides would add to them instead.

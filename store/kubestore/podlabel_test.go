@@ -5,7 +5,6 @@ package kubestore
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
@@ -45,7 +44,7 @@ func TestTheLabelFollowsTheLeader(t *testing.T) {
 			now.stop()
 		}
 		now = next
-		if names, err := now.labeled(t.Context()); err != nil || !slices.Equal(names, []string{leader}) {
+		if names, err := now.labeled(t.Context()); err != nil || len(names) != 1 || names[0].Name != leader {
 			t.Errorf("%s leads, and the label is on %v, %v", leader, names, err)
 		}
 	}

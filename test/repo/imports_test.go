@@ -54,7 +54,7 @@ var directions = []struct {
 		why: "the contract stands on nothing but the pauses of Await and Follow, so that everything can stand on it"},
 	{unit: "store/internal", may: []string{"store", "internal/retry", "internal/credentials", "internal/handlestate", "internal/failover", "internal/keyspace", "internal/overdue", "internal/redact"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "store/regstore", ".", "shard", "internal/keyspace"},
 		why: "what drivers share knows no driver"},
-	{unit: "store/kubestore", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/keyspace", "internal/outlast", "internal/credentials", "internal/retry"},
+	{unit: "store/kubestore", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/keyspace", "internal/outlast", "internal/podlabel", "internal/credentials", "internal/retry"},
 		tests: []string{"store/storetest", "internal/suites", "."},
 		why:   "like other drivers, and it reads seats, because kubectl shows the leaders"},
 	{unit: "store/mysqlstore", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/keyspace", "internal/credentials", "internal/retry"},
