@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -43,7 +44,7 @@ func (c *Flags) StoreURL() (string, error) {
 		return url, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("state directory for the default store: %w; use --store sqlite:PATH", err)
+		return "", orPodError(fmt.Errorf("state directory for the default store: %w; use --store sqlite:PATH", err))
 	}
 	return url, nil
 }
@@ -51,17 +52,25 @@ func (c *Flags) StoreURL() (string, error) {
 // WhichStore returns the requested store, or the default store and its folder. It creates nothing.
 func (c *Flags) WhichStore() (url, dir string, err error) {
 	if c.Store.given {
-		return c.Store.text, "", notEmpty("--store", c.Store.text, "leave it out")
+		return c.Store.text, "", cmp.Or(notEmpty("--store", c.Store.text, "leave it out"), unexpanded("--store", c.Store.text))
 	}
 	if url, ok := os.LookupEnv(stores.StoreEnv); ok {
-		return url, "", notEmpty(stores.StoreEnv, url, "unset it")
+		return url, "", cmp.Or(notEmpty(stores.StoreEnv, url, "unset it"), unexpanded(stores.StoreEnv, url))
 	}
 	home, err := os.UserHomeDir()
 	dir = stateDir(os.Getenv(stores.StateEnv), home)
 	if dir == "" {
-		return "", "", errors.Join(errors.New("no state directory for the default store; use --store sqlite:PATH"), err)
+		return "", "", orPodError(errors.Join(errors.New("no state directory for the default store; use --store sqlite:PATH"), err))
 	}
 	return "sqlite:" + dir + "/tenure.db", dir, nil
+}
+
+// orPodError replaces an error about the default store in a pod. Its remedy, another file, would let each pod lead.
+func orPodError(err error) error {
+	if stores.InPod() {
+		return errors.New("no store is named: " + stores.PodRemedy)
+	}
+	return err
 }
 
 // notEmpty reports an empty store name. The usual cause is a variable that is not set on a host.
@@ -69,6 +78,9 @@ func (c *Flags) WhichStore() (url, dir string, err error) {
 func notEmpty(what, url, remedy string) error {
 	if storeurl.Clean(url) != "" {
 		return nil
+	}
+	if stores.InPod() {
+		return fmt.Errorf("%s is empty: name a store that all pods share, such as kube:///NAME", what)
 	}
 	return fmt.Errorf("%s is empty, perhaps because a variable is not set: name a store, or %s to use the default, a file of this user on this host", what, remedy)
 }

@@ -24,6 +24,7 @@ var repeats = []struct {
 }{
 	{Pattern(`((?:^|[:;] )"?)(?:(?:tenure|once|shard|cluster|move|embedded): )+`), "$1"},
 	{Pattern(`(store: [a-z ]+: )store: `), "$1"},
+	{Pattern(`(--pod-label: )store: [a-z ]+: kubernetes: `), "$1"}, // the store may be another one
 	// The URL names the store, its kind and its file.
 	{Pattern(`(store "[^"]*": )store: ([a-z ]+: )(?:(?:postgres|mysql|redis|nats|consul|etcd|kubernetes|s3|sqlite file \S+): )?`), "$1$2"},
 	{Pattern(`(store "sqlite:[^"]*": [a-z ]+: )is `), "${1}the file is "},

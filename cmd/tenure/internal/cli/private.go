@@ -67,6 +67,15 @@ func NotePrivateStore(cmd *cobra.Command) {
 // UsesPrivateStore reports whether the command falls back to the private file.
 func (c *Flags) UsesPrivateStore() bool { return c.privateFile() != "" }
 
+// PodWarning returns a warning if the members of a pod would use a file that no other pod sees, and "" otherwise. A pod may be meant to
+// work alone, so this is no error.
+func (c *Flags) PodWarning() string {
+	if !stores.InPod() || !c.UsesPrivateStore() {
+		return ""
+	}
+	return "no store is named, so this pod uses a private file, and every other pod does the work as well; " + stores.PodRemedy
+}
+
 // privateFile returns the path of the private file, or "" if a store is given.
 func (c *Flags) privateFile() string {
 	url, dir, err := c.WhichStore()

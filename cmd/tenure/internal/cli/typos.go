@@ -47,6 +47,9 @@ func FlagError(cmd *cobra.Command, err error) error {
 		return earlier
 	}
 	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		if err := unexpanded("--"+e.GetFlag().Name, e.GetValue()); err != nil {
+			return Usage(cmd, "%w", err)
+		}
 		return Usage(cmd, "invalid argument %q for %q: %w", e.GetValue(), "--"+e.GetFlag().Name, wanted(e.Unwrap()))
 	}
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {

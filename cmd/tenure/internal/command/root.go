@@ -1,6 +1,8 @@
 package command
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
@@ -25,14 +27,16 @@ func NewRoot() *cobra.Command {
 	var c cli.Flags
 	var showVersion bool
 	root := &cobra.Command{
-		Use:               "tenure",
-		Short:             "Leader election for programs",
-		Long:              rootHelp,
-		Example:           rootExample,
-		SilenceErrors:     true,
-		SilenceUsage:      true,
-		Args:              cobra.ArbitraryArgs, // or cobra reports an unknown command itself
-		PersistentPreRunE: cli.RefuseLogins,
+		Use:           "tenure",
+		Short:         "Leader election for programs",
+		Long:          rootHelp,
+		Example:       rootExample,
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          cobra.ArbitraryArgs, // or cobra reports an unknown command itself
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			return cmp.Or(cli.RefuseLogins(cmd, args), cli.RefuseUnexpanded(cmd, args))
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if showVersion && len(args) == 0 {
 				return diagnose.PrintVersion(&c, cmd)

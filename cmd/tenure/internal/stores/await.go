@@ -38,7 +38,7 @@ func OpenPatiently(ctx context.Context, text string, how Access, trouble func(er
 		defer cancel()
 		st, url, err = Open(opening, text, how)
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			return true, fmt.Errorf("store %q has not answered within %v", storeurl.Redacted(url), limit)
+			return true, fmt.Errorf("store %q has not answered within %v%s", storeurl.Redacted(url), limit, policyHint(err, url))
 		}
 		return Away(err), err
 	}, trouble)

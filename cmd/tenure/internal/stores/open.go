@@ -4,6 +4,7 @@ package stores
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	neturl "net/url"
 	"slices"
@@ -83,7 +84,11 @@ func Open(ctx context.Context, text string, how Access) (store.Store, string, er
 	quietClients()
 	report := Throttle(func(err error) { logline.Print(logline.Warn, "warning", err.Error()) })
 	opts := storeurl.Options{ReadOnly: how == ToRead, Frugal: how == Frugally, OneIdle: how == Sparingly, Notify: func(message string) { report(errors.New(message)) }}
-	return opts.Open(ctx, text, Drivers...)
+	st, url, err := opts.Open(ctx, text, Drivers...)
+	if hint := policyHint(err, url); hint != "" {
+		err = fmt.Errorf("%w%s", err, hint)
+	}
+	return st, url, err
 }
 
 // quietClients switches off the logs of the clients of Redis and Kubernetes. They return each error, too.

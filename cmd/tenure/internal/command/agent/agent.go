@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,8 +59,8 @@ func (f *flags) run(ctx context.Context) error {
 	a := &agent{release: cli.Version().Version, flags: f.Flags, log: f.Log(name, f.Quiet), opened: make(chan struct{})}
 	a.sharesLog = f.stdio && f.Quiet
 	if url, dir, err := f.WhichStore(); err == nil && dir != "" {
-		a.private = "no store is named, so this program uses a private file, and every other host or container leads as well; " +
-			"give all of them the same TENURE_STORE, or, for a single host, set TENURE_STORE=" + cli.Plain(url)
+		a.private = cmp.Or(f.PodWarning(), "no store is named, so this program uses a private file, and every other host or container leads as well; "+
+			"give all of them the same TENURE_STORE, or, for a single host, set TENURE_STORE="+cli.Plain(url))
 	}
 	// The agent does not notify systemd: with --stdio, the socket of the service manager belongs to its client.
 	signalled, p, err := member.Start(ctx, &f.Flags, member.Config{Name: name, Unattended: f.Quiet, OnStop: func() {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
@@ -20,7 +21,11 @@ func (c *client) share(ctx context.Context) error {
 		l, err = c.listenPrivately(ctx, "/tmp")
 	}
 	if err != nil {
-		return &failure{"share", fmt.Sprintf("cannot create a socket: %v; set TMPDIR to a folder that this user can write to", err)}
+		remedy := "set TMPDIR to a folder that this user can write to"
+		if stores.InPod() {
+			remedy = "mount an emptyDir volume on /tmp, or " + remedy
+		}
+		return &failure{"share", fmt.Sprintf("cannot create a socket: %v; %s", err, remedy)}
 	}
 	c.send(Event{Ev: "shared", Socket: l.Addr().String()})
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))

@@ -118,8 +118,8 @@ func WarnPrivateStore(c *cli.Flags) string {
 	if err != nil || dir == "" {
 		return ""
 	}
-	return "no store is named, so this host uses a private file, and every other host runs the job as well; " +
-		"give all hosts the same --store or TENURE_STORE, or, for a single host, add --store " + cli.Plain(url)
+	return cmp.Or(c.PodWarning(), "no store is named, so this host uses a private file, and every other host runs the job as well; "+
+		"give all hosts the same --store or TENURE_STORE, or, for a single host, add --store "+cli.Plain(url))
 }
 
 // duration is the value of a flag that also takes days and weeks.

@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+)
+
+// Kubernetes leaves a reference to an unknown variable as it is. All pods would then have the same ID, or a wrong store.
+
+var (
+	reference = Pattern(`\$\(([A-Z][A-Z0-9_]+)\)|\$\{([A-Z][A-Z0-9_]+)\}`)
+	// bareReference is not for URLs, whose passwords may have a dollar sign.
+	bareReference = Pattern(`\$([A-Z][A-Z0-9_]+)`)
+)
+
+// plainFlags are the flags whose values no shell reads, and that take any text.
+var plainFlags = []string{"id", "host", "name", "endpoint", "listen", "peer-listen", "peer-advertise", "release", "pod-label", "socket"}
+
+// RefuseUnexpanded rejects the command line of a pod in which a variable has not been expanded. It leaves CMD and shell commands alone.
+func RefuseUnexpanded(cmd *cobra.Command, args []string) error {
+	if !stores.InPod() || cmd.DisableFlagParsing { // the completion of a command line
+		return nil
+	}
+	var err error
+	if len(args) > 0 && strings.HasPrefix(cmd.Use, cmd.Name()+" NAME") {
+		err = unexpanded("NAME", args[0])
+	}
+	for _, name := range plainFlags {
+		if flag := cmd.Flag(name); flag != nil {
+			err = cmp.Or(err, unexpanded("--"+name, flag.Value.String()))
+		}
+	}
+	for _, name := range []string{"check-cmd", "health-cmd"} {
+		if flag := cmd.Flag(name); flag != nil && isURL(flag.Value.String()) {
+			err = cmp.Or(err, unexpanded("--"+name, flag.Value.String()))
+		}
+	}
+	if err != nil {
+		return Usage(cmd, "%w", err)
+	}
+	return nil
+}
+
+func isURL(text string) bool {
+	before, _, found := strings.Cut(text, "://")
+	return found && !strings.Contains(before, " ")
+}
+
+// unexpanded returns an error if this is a pod, and a value has a reference to a variable. It shows nothing else of the value.
+func unexpanded(what, value string) error {
+	found := reference().FindStringSubmatch(value)
+	if found == nil && !isURL(value) {
+		found = bareReference().FindStringSubmatch(value)
+	}
+	if found == nil || !stores.InPod() {
+		return nil
+	}
+	name, remedy := cmp.Or(found[1:]...), ""
+	if !strings.HasPrefix(found[0], "$(") {
+		remedy = "write $(" + name + "), and "
+	}
+	remedy += "define " + name + " in the container's env"
+	if what == stores.StoreEnv {
+		remedy += ", above " + what
+	}
+	return fmt.Errorf("%s has %s, which Kubernetes has not expanded: %s", what, found[0], remedy)
+}
