@@ -26,6 +26,8 @@ var environment = []struct {
 	{"CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN, CONSUL_CACERT", "tenure", "the agent, the token and the authorities for a Consul store; the client's other CONSUL_ variables work, too"},
 	{"AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_PROFILE", "tenure", "the credentials for an S3 store; the other AWS_ variables work as for aws"},
 	{stores.StateEnv, "tenure", "the folder that holds tenure/tenure.db, the default store; ~/.local/state without it"},
+	{"KUBERNETES_SERVICE_HOST", "tenure", "set by the kubelet; it tells tenure that it runs in a pod"},
+	{"POD_NAME", "run", "the pod that gets the --pod-label; the host name without it"},
 	{"SERVICE_RESULT", "ExecStopPost= of the units", "set by systemd; without it, that line refuses to run"},
 	{"JOURNAL_STREAM", "tenure", "set by systemd; if it names standard error, log lines have no time, because the journal adds one"},
 	{"NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID", "run, campaign, cron, serve", "set by systemd, to receive the status of the service; not passed on to CMD and hooks"},

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/internal/podlabel"
 	"github.com/tenure-go/tenure/shard"
 )
 
@@ -49,6 +50,8 @@ type runFlags struct {
 	checkStart  time.Duration
 	failback    time.Duration
 	release     string
+	podLabel    string
+	pod         podlabel.Pod // nil without --pod-label
 }
 
 func (f *runFlags) add(cmd *cobra.Command) {
@@ -69,9 +72,10 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.checkStart, "check-start", time.Minute, "time for the first success of --check-cmd in a term")
 	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
 	flags.StringVar(&f.release, "release", "", "`name` of CMD's release; /readyz fails until that release has led")
+	flags.StringVar(&f.podLabel, "pod-label", "", "give the leader's pod this label, `KEY=VALUE`, for a Service")
 	cli.GroupFlags(flags, "Flags for one leader",
-		"unit", "restart", "priority", "failback", "release", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
-	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority, --failback and --release)", "slots")
+		"unit", "restart", "priority", "failback", "release", "pod-label", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
+	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority, --failback, --release and --pod-label)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
@@ -112,7 +116,7 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 			return fmt.Errorf("--%s %w", name, err)
 		}
 	}
-	if err := cmp.Or(f.group.check(cmd, f.restart), f.checkRelease(cmd)); err != nil {
+	if err := cmp.Or(f.group.check(cmd, f.restart), f.checkRelease(cmd), f.checkPod(cmd, election)); err != nil {
 		return err
 	}
 	if f.group.given() {

@@ -43,6 +43,7 @@ type runner struct {
 	health    healthCheck
 	checker   *shellcmd.Checker // runs --health-cmd and --check-cmd
 	trial     trial
+	label     podLabel
 	leftovers leftovers
 	units     *unit.Keeper // nil without --unit
 
@@ -131,6 +132,7 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if r.flags.release != "" {
 		r.Readiness.Set(releaseTopic, "release "+r.flags.release+" is not proved yet")
 	}
+	defer r.startLabel(ctx)()
 	defer r.awaitProgram(ctx)()
 	defer r.stopLeftovers(ctx)()
 	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)

@@ -49,6 +49,7 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	r.failure, r.checked = nil, checkResult{}
 	r.token.Store(int64(t.Token()))
 	defer r.token.Store(0)
+	r.label.enter(labelPhase{ctx: ctx, term: t})
 	exit, err := r.execute(ctx, t)
 	r.trial.ended(r.cutShort(t))
 	switch {
@@ -139,10 +140,6 @@ func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 		hide()
 	}
 }
-
-// serves is called when the service of a term works: at the first success of --check-cmd, or without one at the start of CMD. In a
-// paused election it can be called again. ctx ends when the stop begins. It must not block.
-func (r *runner) serves(context.Context, tenure.Term) {}
 
 // handOver ends a term that has reached a limit.
 func (r *runner) handOver(t tenure.Term) {
