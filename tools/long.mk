@@ -169,8 +169,9 @@ switchovers: #: the cost of a promotion at a TTL of 120 s; prints the table "Pro
 	$(gotest) -count=1 -v -timeout 30m -parallel $(LANES) -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -switchovers
 
 .PHONY: upgrades
-upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores
+upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores; its clients and its agent
 	$(gotest) -count=1 -v -timeout 60m -run '^Test(ARollingUpgrade|DataOfEveryReleaseOpens)$$' ./cmd/tenure/test
+	tools/clients releases
 
 # As many as there is time for: make simulate SCHEDULES=50000
 SCHEDULES ?= 1000000

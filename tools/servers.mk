@@ -32,10 +32,10 @@ versitygw := bin/versitygw-$(call pinned,versitygw,github.com/versity/versitygw)
 supercronic := bin/supercronic-$(call pinned,supercronic,github.com/aptible/supercronic)/supercronic
 
 # The commands of releases, which work beside that of today. "make test-all" needs the last one, and
-# three older ones for the tests that name them.
+# four older ones for the tests that name them.
 commands  = $(patsubst %,bin/tenure-%/tenure,$(1))
 releases := $(shell cat tools/released/commits)
-released := $(call commands,d661af1 e0f03ff 27be66d $(lastword $(releases)))
+released := $(call commands,d661af1 e0f03ff 27be66d 4a436f8 $(lastword $(releases)))
 
 .PHONY: servers
 servers: etcd nats consul kube versitygw postgres-new released ## build the servers and releases that tests need, into ./bin

@@ -94,6 +94,7 @@ func TestProbesKeepTheVerdictsOfEarlierReleases(t *testing.T) {
 			continue
 		}
 		t.Run(r.commit, func(t *testing.T) {
+			testenv.Representative(t, r.last)
 			t.Parallel()
 			eachProbe(t, releasedCommand(t, r.commit), func(t *testing.T, kind string, s probeSituation, route string, then bool) {
 				listed := slices.ContainsFunc([]string{kind + " " + s.name, "* " + s.name, "* *"}, func(which string) bool {

@@ -48,8 +48,8 @@ const (
 func TestPromotions(t *testing.T) {
 	needPromotions(t)
 	all := releases(t)
-	// Today's command, the last release, and one whose members wait for the store's longest TTL.
-	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit), releasedCommand(t, peersAndRetries)}
+	// Today's command, the last release, one whose late members end all terms, and one whose members wait for the store's longest TTL.
+	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit), releasedCommand(t, failoverMarks), releasedCommand(t, peersAndRetries)}
 	var mu sync.Mutex
 	counts := map[string]map[string]int{}
 	t.Cleanup(func() { reportPromotions(t, counts) })

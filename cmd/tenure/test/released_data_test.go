@@ -39,12 +39,23 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 				})
 			}
 		}
+		if r.has(serverBackups) {
+			t.Run(r.commit+"/serve", func(t *testing.T) {
+				t.Parallel()
+				r.restoresBackup(t)
+			})
+		}
 	}
 }
 
-func (r release) opens(t *testing.T, kind storeenv.Kind) {
+// load returns a world over a new store with the data of the release.
+func (r release) load(t *testing.T, kind storeenv.Kind) *world {
 	format := dumpFormats[kind]
-	w := newWorldOver(t, t.TempDir(), format.restore(t, readFile(t, releasedData, r.commit, format.file)))
+	return newWorldOver(t, t.TempDir(), format.restore(t, readFile(t, releasedData, r.commit, format.file)))
+}
+
+func (r release) opens(t *testing.T, kind storeenv.Kind) {
+	w := r.load(t, kind)
 	defer func() {
 		if t.Failed() {
 			t.Log("Users have such data. Keep reading it as it is, or change it into the new form when it is opened; see " + releasedData + "/README.md")
@@ -63,6 +74,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 		w.expectUnstopped(true)
 		w.expectOldMissed(st)
 	}
+	if r.has(pastAndHosts) {
+		w.expectOldPast(st)
+	}
 	if t.Failed() {
 		return
 	}
@@ -70,8 +84,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(secondFormat) && isSmall(kind) {
 		w.expectFormat2()
 	}
-	// Each format has been read and written by now. For the rest, CI takes a full store and a small one.
-	if kind != storeenv.SQLite && kind != storeenv.NATS && !testenv.FullBreadth() {
+	// Each format has been read and written by now. For the rest, CI takes a full store, and the newest small one in each format.
+	chosen := kind == storeenv.SQLite || kind == storeenv.NATS && (r.last || r.commit == onlyFormat1)
+	if !chosen && !testenv.FullBreadth() {
 		return
 	}
 	var groups []oldGroup
@@ -96,6 +111,10 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	}
 	if r.has(unstoppedAndMissed) {
 		w.expectUnstopped(false)
+	}
+	if r.has(pastAndHosts) {
+		w.continuesOldPast(st)
+		w.continuesOldHosts(st)
 	}
 }
 
@@ -138,7 +157,7 @@ func (w *world) expectOldValues(st store.Store) {
 }
 
 // byTheClock has the fields of a job that depend on the clock of the reader.
-var byTheClock = []string{"next", "late", "missed", "last_missed"}
+var byTheClock = []string{"next", "late", "missed", "last_missed", "missed_causes"}
 
 // differing lists the values that are missing or different now. Additional values are allowed.
 func differing(then, now any, at string) (all []string) {

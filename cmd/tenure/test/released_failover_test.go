@@ -127,7 +127,9 @@ func (r release) continuesFailover(t *testing.T, kind storeenv.Kind) {
 	leads(dataKept)
 	testenv.Check(t, st.Revoke(t.Context(), timer)) // as time would
 	leads(dataLong)
-	if isSmall(kind) {
+	if isSmall(kind) && r.has(format2ByDefault) {
+		w.expectFormat2()
+	} else if isSmall(kind) {
 		w.expectFormat1()
 	}
 }

@@ -83,7 +83,9 @@ func (w *world) fillWithScope() {
 	st := w.openStore(w.store)
 	var tasks []once.Task
 	for i, name := range []string{dataSourced, dataRetired} {
-		source := once.Source{File: "/etc/cron.d/shop", Line: i + 1, Command: name + " --to ü", ID: "id-" + name, Digest: "digest-" + name}
+		source := once.Source{
+			File: "/etc/cron.d/shop", Line: i + 1, Command: name + " --to ü", ID: "id-" + name, Digest: "digest-" + name, Label: "manage.py " + name,
+		}
 		tasks = append(tasks, once.Task{Name: name, Schedule: w.schedule("@daily"), Work: succeeds, Source: source})
 	}
 	await := func(name string, retired bool) {

@@ -22,6 +22,9 @@ const (
 	failoverMarks      = "4a436f8" // and the TTL of each election
 	secondFormat       = "4a436f8" // of small stores
 	unstoppedAndMissed = "4a436f8" // reports of unstopped work, missed times and refused reloads
+	pastAndHosts       = "269c045" // pages of history, earlier starts, stopped and overlapping runs, and drains of hosts
+	serverBackups      = "269c045" // of "tenure serve"
+	format2ByDefault   = "269c045" // for a new small store
 )
 
 var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)
@@ -29,6 +32,7 @@ var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeen
 type release struct {
 	commit string
 	upTo   []string // the releases before it, and itself
+	last   bool
 }
 
 // releases returns the releases, the oldest first.
@@ -40,7 +44,7 @@ func releases(t *testing.T) (all []release) {
 		t.Fatalf("%s lacks a release: it has %q", list, commits)
 	}
 	for i, commit := range commits {
-		all = append(all, release{commit, commits[:i+1]})
+		all = append(all, release{commit, commits[:i+1], i == len(commits)-1})
 	}
 	return all
 }

@@ -48,27 +48,22 @@ func TestWriteReleased(t *testing.T) {
 	testenv.Check(t, os.Mkdir(dir, 0o755)) // the folder of a release is written only once
 	for _, kind := range allStores {
 		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel() // each waits most of its time
 			s, format := storeenv.Own(t, kind), dumpFormats[kind]
 			url := s.URL
 			if isSmall(kind) {
 				url = withFormat("2", url)
 			}
 			w := newWorldOver(t, t.TempDir(), url)
-			w.fillWithMoves()
-			w.fillWithRuns()
-			w.fillWithData()
-			w.fillWithSchedules()
-			w.fillWithScope()
-			w.fillWithMissed()
-			w.fillWithRetries()
-			w.fillWithPeers()
-			w.fillWithTroubles()
-			w.fillWithUnstopped()
-			w.fillWithGroups()
+			w.fillDataSet()
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, string(kind)+".printed.json"), w.printed(), 0o644))
 			testenv.Check(t, os.WriteFile(filepath.Join(dir, format.file), format.dump(t, s), 0o644))
 		})
 	}
+	t.Run("serve", func(t *testing.T) {
+		t.Parallel()
+		writeBackup(t, dir)
+	})
 	testenv.Check(t, os.Mkdir(filepath.Join(dir, failoverData), 0o755))
 	for _, kind := range storesThatFailOver {
 		t.Run(failoverData+"/"+string(kind), func(t *testing.T) {
@@ -76,6 +71,24 @@ func TestWriteReleased(t *testing.T) {
 			writeFailover(t, kind, filepath.Join(dir, failoverData))
 		})
 	}
+}
+
+// fillDataSet creates all data of a data set.
+func (w *world) fillDataSet() {
+	w.t.Helper()
+	w.fillWithMoves()
+	w.fillWithRuns()
+	w.fillWithData()
+	w.fillWithSchedules()
+	w.fillWithScope()
+	w.fillWithMissed()
+	w.fillWithRetries()
+	w.fillWithPeers()
+	w.fillWithTroubles()
+	w.fillWithUnstopped()
+	w.fillWithPast()
+	w.fillWithHosts()
+	w.fillWithGroups()
 }
 
 // openStore returns a handle that stays open until the test ends.
@@ -230,6 +243,8 @@ func (w *world) printed() []byte {
 		{"jobs", dataScope + "/" + dataSourced}, {"jobs", dataScope + "/" + dataRetired}, {"jobs", dataRetrying}, {"jobs", dataGivenUp},
 		{"status", dataPeers}, {"status", dataFailing}, {"status", dataStuck},
 		{"status", dataUnstopped}, {"jobs", dataMissed},
+		{"history", dataPaged}, {"jobs", dataPaged}, {"jobs", dataRepeated}, {"jobs", dataExcused}, {"jobs", dataCalledOff}, {"jobs", dataOverlapped},
+		{"history", dataCalledOff}, {"status", "--drains"}, {"status", dataHosted},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}

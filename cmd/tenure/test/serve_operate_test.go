@@ -93,9 +93,23 @@ func TestThePrintedURLWorks(t *testing.T) {
 func TestTheDataOfAReleasedServerAreBackedUpAndRestored(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
+	for _, r := range releases(t) {
+		if !r.has(failoverMarks) { // "make servers" does not build all older ones
+			continue
+		}
+		t.Run(r.commit, func(t *testing.T) {
+			testenv.Representative(t, r.last)
+			t.Parallel()
+			r.upgradesServer(t)
+		})
+	}
+}
+
+// upgradesServer starts today's server on the data folder of the release, and restores backups of both.
+func (r release) upgradesServer(t *testing.T) {
 	s := newServing(t, "a")
 	w := s.w
-	w.binary = releasedCommand(t, "4a436f8")
+	w.binary = releasedCommand(t, r.commit)
 	s.start("a")
 	token := func() string {
 		return w.do("run", "n", "--ttl", "2s", "--", "sh", "-c", `printf %020d "$TENURE_TOKEN"`).expect(0).stdout.String()
