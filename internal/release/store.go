@@ -32,14 +32,16 @@ func Read(ctx context.Context, st store.Store, election, member string) (Look, e
 	k := Look{election: election, member: member, record: l.Entry(recordKey), seat: l.Entry(seatKey)}
 	k.Paused, k.HandingOver = l.Entry(pauseKey) != nil, l.Entry(orderKey) != nil
 	if k.record != nil {
-		if k.Record, err = decode(k.record.Value); err != nil {
+		k.Record, err = decode(k.record.Value)
+		if err != nil {
 			return Look{}, err
 		}
 	}
 	if own := l.Entry(memberKey); own != nil {
 		k.session = keyspace.SessionID(own.Lease)
 	}
-	if k.Leader, err = readLeader(ctx, st, k.seat); err != nil {
+	k.Leader, err = readLeader(ctx, st, k.seat)
+	if err != nil {
 		return Look{}, err
 	}
 	for i, e := range l.Entries {

@@ -25,10 +25,13 @@ func (l Log) Reach(ctx context.Context, c *cli.Flags, open Open, trace *tenure.T
 	}
 	troubles.Answered(warn.Read)
 	text := "uses the store " + cli.Plain(storeurl.Redacted(url))
-	if _, dir, err := c.WhichStore(); err == nil && dir != "" && !l.Unattended { // jobs have a warning of their own
-		l.Warn("store", "%s, a file of this user on this host; members of other users or hosts need a shared --store", text) // each host would lead
-	} else {
+	switch {
+	case !c.UsesPrivateStore() || l.Unattended: // jobs have a warning of their own
 		l.Info("store", "%s", text)
+	case c.PodWarning() != "":
+		l.Warn("store", "%s; %s", text, c.PodWarning())
+	default:
+		l.Warn("store", "%s, a file of this user on this host; members of other users or hosts need a shared --store", text) // each host would lead
 	}
 	if warning := store.Warning(st); warning != "" {
 		l.Warn("warning", "%s", cli.Plain(warning)) // most of these warnings say that two members may lead
