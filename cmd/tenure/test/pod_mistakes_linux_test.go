@@ -78,13 +78,13 @@ func podWithWrongVariables(t *testing.T, s *podSpace) {
 		t.Error("the error shows the password")
 	}
 	pod.over(s.store, "--store=$(STORE)").refuses("--store has $(STORE)")
-	pod.over(s.store, "--id=$(POD_NAME)").refuses("--id has $(POD_NAME)", "define POD_NAME in the container's env")
-	pod.over(s.store, "--id=$POD_NAME").refuses("write $(POD_NAME)")
-	pod.over(s.store, "--endpoint=http://${POD_IP}:80").refuses("write $(POD_IP)")
+	pod.over(s.store, "--id=$(POD_NAME)").begin().expect(0).warns("--id has $(POD_NAME)", "define POD_NAME in the container's env")
+	pod.over(s.store, "--id=$POD_NAME").begin().expect(0).warns("write $(POD_NAME)")
+	pod.over(s.store, "--endpoint=http://${POD_IP}:80").begin().expect(0).warns("write $(POD_IP)")
 	pod.over(s.store, "--listen=[$(POD_IP)]:9100").refuses("--listen has $(POD_IP)")
 	pod.over(s.store, "--ttl=$(TTL)").refuses("--ttl has $(TTL)")
 	pod.over(s.store, "--check-cmd=http://$(POD_IP):80/").refuses("--check-cmd has $(POD_IP)")
-	pod.container("run", "$(APP)", "--", "true").refuses("NAME has $(APP)")
+	pod.container("run", "$(APP)", "--", "true").begin().expect(0).warns("NAME has $(APP)")
 
 	// These are no mistakes.
 	pod.container("run", "e", "--health-cmd", `test -z "${NO_SUCH}"`, "--", "echo", "$(ITS_OWN)").begin().expect(0).says("$(ITS_OWN)\n")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 )
 
@@ -18,32 +19,44 @@ var (
 	bareReference = Pattern(`\$([A-Z][A-Z0-9_]+)`)
 )
 
-// plainFlags are the flags whose values no shell reads, and that take any text.
-var plainFlags = []string{"id", "host", "name", "endpoint", "listen", "peer-listen", "peer-advertise", "release", "pod-label", "socket"}
-
 // RefuseUnexpanded rejects the command line of a pod in which a variable has not been expanded. It leaves CMD and shell commands alone.
+// A name with such a reference is valid, and may work in a lone pod, so it only gets a warning.
 func RefuseUnexpanded(cmd *cobra.Command, args []string) error {
 	if !stores.InPod() || cmd.DisableFlagParsing { // the completion of a command line
 		return nil
 	}
-	var err error
+	doubt := unexpandedFlag(cmd, "id", "host", "name", "endpoint", "socket", "peer-advertise")
 	if len(args) > 0 && strings.HasPrefix(cmd.Use, cmd.Name()+" NAME") {
-		err = unexpanded("NAME", args[0])
+		doubt = cmp.Or(unexpanded("NAME", args[0]), doubt)
 	}
-	for _, name := range plainFlags {
-		if flag := cmd.Flag(name); flag != nil {
-			err = cmp.Or(err, unexpanded("--"+name, flag.Value.String()))
+	if doubt != nil {
+		line := logline.New(logline.Warn, "warning", "", doubt.Error())
+		text := line.Text()
+		if cmd.Flag("json").Value.String() == "true" {
+			text = line.JSON()
 		}
+		cmd.PrintErr(text)
 	}
+	err := unexpandedFlag(cmd, "listen", "peer-listen", "release", "pod-label")
 	for _, name := range []string{"check-cmd", "health-cmd"} {
 		if flag := cmd.Flag(name); flag != nil && isURL(flag.Value.String()) {
-			err = cmp.Or(err, unexpanded("--"+name, flag.Value.String()))
+			err = cmp.Or(err, unexpandedFlag(cmd, name))
 		}
 	}
 	if err != nil {
 		return Usage(cmd, "%w", err)
 	}
 	return nil
+}
+
+// unexpandedFlag applies unexpanded to those of the flags that the command has.
+func unexpandedFlag(cmd *cobra.Command, names ...string) (err error) {
+	for _, name := range names {
+		if flag := cmd.Flag(name); flag != nil {
+			err = cmp.Or(err, unexpanded("--"+name, flag.Value.String()))
+		}
+	}
+	return err
 }
 
 func isURL(text string) bool {
