@@ -41,7 +41,6 @@ type (
 		Endpoint string `json:"endpoint"`
 		Priority int    `json:"priority"`
 		State    string `json:"state"`
-		// Only "tenure status" has these.
 		Version  string `json:"version,omitempty"`
 		Release  string `json:"release,omitempty"`
 		NotReady string `json:"not_ready,omitempty"`
@@ -80,8 +79,9 @@ func NewVacancyJSON(v tenure.Vacancy) *VacancyJSON {
 	return &VacancyJSON{v.Victim.Member, v.Victim.Endpoint, v.Victim.Token, v.Victim.TTL.String(), NewReasonJSON(v.Reason)}
 }
 
-// NewStatusJSON returns the JSON form of an election's status. /v1/elections sends it, and EntryJSON extends it.
-func NewStatusJSON(s tenure.Status) StatusJSON {
+// StatusJSON returns the JSON form of an election's status. /v1/elections sends it, and EntryJSON extends it.
+func (e *Entry) StatusJSON() StatusJSON {
+	s := e.Status
 	out := StatusJSON{Election: s.Election, Deputy: s.Deputy, Candidates: []candidateJSON{}}
 	if s.Leader != nil {
 		out.Leader = NewLeaderJSON(s.Election, *s.Leader)
@@ -94,7 +94,8 @@ func NewStatusJSON(s tenure.Status) StatusJSON {
 		out.Paused = &paused
 	}
 	for _, c := range s.Candidates {
-		out.Candidates = append(out.Candidates, candidateJSON{Member: c.Member, Endpoint: c.Endpoint, Priority: c.Priority, State: StateOf(s, c)})
+		m := e.Members[c.Session]
+		out.Candidates = append(out.Candidates, candidateJSON{c.Member, c.Endpoint, c.Priority, StateOf(s, c), m.Version, m.Release, m.NotReady})
 	}
 	return out
 }
@@ -115,12 +116,8 @@ type EntryJSON struct {
 
 // JSON returns the JSON form of the entry.
 func (e *Entry) JSON() EntryJSON {
-	out := EntryJSON{StatusJSON: NewStatusJSON(e.Status), Job: e.JobJSON(), Outage: e.Outage != nil, Drains: e.Drains, Unstopped: e.Unstopped, Wait: e.Wait}
+	out := EntryJSON{StatusJSON: e.StatusJSON(), Job: e.JobJSON(), Outage: e.Outage != nil, Drains: e.Drains, Unstopped: e.Unstopped, Wait: e.Wait}
 	out.PausedSince = e.PausedSince
-	for i, c := range e.Candidates {
-		m, shown := e.Members[c.Session], &out.Candidates[i]
-		shown.Version, shown.Release, shown.NotReady = m.Version, m.Release, m.NotReady
-	}
 	if e.Group != nil {
 		out.Group, out.Outage = e.Group.JSON(), e.Group.State == groups.Outage
 	}

@@ -9,11 +9,26 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// SetMembers sets Members in all entries. It costs one request.
+// fewKeys is the most keys that SetMembers reads by name. So a small election does not pay for the other members of its store.
+const fewKeys = 32
+
+// SetMembers sets Members in all entries. It costs one request if they have a candidate.
 func SetMembers(ctx context.Context, st store.Store, entries []Entry) error {
+	var q store.Query
+	for _, e := range entries {
+		for _, c := range e.Candidates {
+			q.Keys = append(q.Keys, readiness.Keys(c.Member)...)
+		}
+	}
+	switch {
+	case len(q.Keys) == 0:
+		return nil
+	case len(q.Keys) > fewKeys:
+		q = store.Prefix(keyspace.MembersPrefix, keyspace.ReadinessPrefix)
+	}
 	ctx, cancel := context.WithTimeout(ctx, drainsTimeout)
 	defer cancel()
-	l, err := st.List(ctx, store.Prefix(keyspace.MembersPrefix, keyspace.ReadinessPrefix))
+	l, err := st.List(ctx, q)
 	if err != nil {
 		return fmt.Errorf("read the versions and the readiness of the members: %w", err)
 	}

@@ -30,12 +30,13 @@ func StorePages(from string, st func() (store.Store, error)) Pages {
 			if !snapshot.Readable(err) {
 				return nil, err
 			}
+			_ = snapshot.SetMembers(ctx, st, s.Entries) // the elections are right without these fields
 			found := ElectionsJSON{Elections: []snapshot.StatusJSON{}}
 			for _, e := range s.Entries {
 				if e.Group != nil {
 					found.Groups = append(found.Groups, e.Group.JSON())
 				} else {
-					found.Elections = append(found.Elections, snapshot.NewStatusJSON(e.Status))
+					found.Elections = append(found.Elections, e.StatusJSON())
 				}
 			}
 			// Clients get the order of tenure.Survey.
@@ -57,7 +58,9 @@ func StorePages(from string, st func() (store.Store, error)) Pages {
 			if err != nil {
 				return nil, err
 			}
-			return snapshot.NewStatusJSON(status), nil
+			one := []snapshot.Entry{{Status: status}}
+			_ = snapshot.SetMembers(ctx, st, one) // as above
+			return one[0].StatusJSON(), nil
 		},
 		Leader: func(ctx context.Context, name string) (any, error) {
 			st, err := st()
