@@ -61,7 +61,7 @@ func recipeOfUnit(t *testing.T, name string) recipe {
 func recipeOfPod(t *testing.T) recipe {
 	t.Helper()
 	const file = "examples/kubernetes/deployment.yaml"
-	line := strings.NewReplacer("$(POD_NAME)", "pod", "$(POD_IP)", "127.0.0.1").Replace(testenv.Recipes(t, file, `args: \[(.*), --, `)[0])
+	line := strings.NewReplacer("$(POD_NAME)", "pod", "$(RELEASE)", "1", "--check-start=20s", "--check-start=1s").Replace(testenv.Recipes(t, file, `args: \[(.*), --, `)[0])
 	stopTime, err := time.ParseDuration(testenv.Recipes(t, file, `terminationGracePeriodSeconds: (\d+)`)[0] + "s")
 	testenv.Check(t, err)
 	return recipe{name: "kubernetes", args: testenv.Words(line), stopTime: stopTime, probes: testenv.Recipes(t, file, `httpGet: \{path: (/\w+)`)}

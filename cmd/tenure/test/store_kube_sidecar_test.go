@@ -20,9 +20,11 @@ import (
 // kubeSidecar runs the agent of the example as a process. A folder stands for the volume, and the test for the program.
 func kubeSidecar(t *testing.T, server *kubetest.Server) {
 	const space = "sidecar"
-	pod := applyManifests(t, server, space, "sidecar/deployment.yaml")
+	objects := exampleManifests(t, "rights.yaml", "sidecar/deployment.yaml")
+	objects.apply(t, server, space)
+	pod := objects["Deployment/web"].pod(t)
 	w := worldOfPod(t, server, space, pod)
-	sidecar, program := pod.InitContainers[0], pod.Containers[0]
+	sidecar, program := pod.Spec.InitContainers[0], pod.Spec.Containers[0]
 	if sidecar.RestartPolicy != "Always" || !slices.Equal(sidecar.VolumeMounts, program.VolumeMounts) {
 		t.Fatal("the agent must be a native sidecar, and share its volume with the program")
 	}
@@ -38,7 +40,7 @@ func kubeSidecar(t *testing.T, server *kubetest.Server) {
 
 	agent := w.command(mounted(sidecar.Args...)...).setenv(sidecar.Env[0].Name + "=" + sidecar.Env[0].Value).begin()
 	testenv.Eventually(t, "the startup probe succeeds", func() bool {
-		return testenv.Command(mounted(sidecar.StartupProbe.Exec.Command...)...).Run() == nil
+		return w.do(mounted(sidecar.StartupProbe.Exec.Command[1:]...)...).wait() == 0
 	})
 	if program.Env[0].Name != "TENURE_AGENT" {
 		t.Fatalf("the program's first variable is %s, want TENURE_AGENT", program.Env[0].Name)
