@@ -25,6 +25,7 @@ spec:
       containers:
         - name: operator
           image: operator # yours
+          imagePullPolicy: IfNotPresent
           args: [--leader-elect, "--metrics-bind-address=:8080", "--health-probe-bind-address=:8081"]
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
