@@ -83,6 +83,37 @@ func TestRunAsProcessOne(t *testing.T) {
 	})
 }
 
+func TestARestartedContainerEndsItsOldLease(t *testing.T) {
+	t.Parallel()
+	requireNamespaces(t)
+	w := newWorld(t)
+	line := args("run", "n", "--id", "a", "--ttl", keptTTL, "--lock-file", "lock", "--", "sh", "-c", traps)
+	killed := w.asProcessOne(line...).begin()
+	killed.stdout.await(killed, "works")
+	b := w.member("b", args("n", "--ttl", keptTTL, forever)...)
+	killed.signal(syscall.SIGKILL)
+	killed.wait()
+	restarted := w.asProcessOne(line...).begin()
+	b.stderr.await(b, "elected, token")
+	restarted.stderr.await(restarted, "waits to lead")
+}
+
+func TestALockFileProvesNothingIfTheWorkCanOutliveTheProcess(t *testing.T) {
+	t.Parallel()
+	requireNamespaces(t)
+	w := newWorld(t)
+	for reason, p := range map[string]*proc{
+		"not process 1": w.command(args("run", "a", "--lock-file", "lock", forever)...),
+		"--stop-cmd":    w.asProcessOne(args("run", "b", "--lock-file", "lock", "--stop-cmd", "true", forever)...),
+	} {
+		p.begin().token()
+		p.stderr.await(p, reason)
+	}
+	if slices.Contains(w.files(), "lock") {
+		t.Error("a member has signed the lock file")
+	}
+}
+
 // compose holds the services in the example's Compose file.
 type compose struct {
 	Services map[string]struct {

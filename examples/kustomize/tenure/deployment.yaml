@@ -15,6 +15,7 @@ spec:
       automountServiceAccountToken: true
       volumes:
         - {name: tenure-command, emptyDir: {}}
+        - {name: tenure-lock, emptyDir: {}}
       initContainers:
         - name: tenure-install
           image: tenure
@@ -33,7 +34,9 @@ spec:
             seccompProfile: {type: RuntimeDefault}
       containers:
         - name: FIRST
-          volumeMounts: [{name: tenure-command, mountPath: /opt/tenure, readOnly: true}]
+          volumeMounts:
+            - {name: tenure-command, mountPath: /opt/tenure, readOnly: true}
+            - {name: tenure-lock, mountPath: /opt/tenure-lock}
           ports: [{name: tenure, containerPort: 7481}] # not 9100, which the program may use for metrics
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

@@ -109,6 +109,7 @@ metadata: {name: end}
 target: {kind: Deployment, labelSelector: tenure=run}
 patch: |-
   - {op: replace, path: /spec/template/spec/containers/0/command/0, value: /opt/tenure/tenure}
+  - {op: add, path: /spec/template/spec/containers/0/command/2, value: --lock-file=/opt/tenure-lock/lock}
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: --listen-anywhere}
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: "--listen=:7481"}
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: --grace=$(TENURE_GRACE)}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -12,6 +13,12 @@ import (
 
 // Needed reports whether this process is process 1.
 func Needed() bool { return os.Getpid() == 1 }
+
+// IsChild reports whether Main has started this process. Its end then kills all processes of its container.
+func IsChild() bool {
+	first, err := os.ReadFile("/proc/1/cmdline")
+	return err == nil && os.Getppid() == 1 && string(first) == strings.Join(os.Args, "\x00")+"\x00"
+}
 
 // Main runs this program again with the same arguments, and returns the exit code for process 1.
 // It must be called before other code starts processes.

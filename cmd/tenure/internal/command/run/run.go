@@ -50,6 +50,7 @@ type runFlags struct {
 	checkStart  time.Duration
 	failback    time.Duration
 	release     string
+	lockFile    string
 	podLabel    string
 	pod         podlabel.Pod // nil without --pod-label
 }
@@ -73,13 +74,14 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
 	flags.StringVar(&f.release, "release", "", "`name` of CMD's release; /readyz fails until that release has led")
 	flags.StringVar(&f.podLabel, "pod-label", "", "give the leader's pod this label, `KEY=VALUE`, for a Service")
+	flags.StringVar(&f.lockFile, "lock-file", "", "`file` in a volume, by which a restarted container ends its old lease at once")
 	cli.GroupFlags(flags, "Flags for one leader",
 		"unit", "restart", "priority", "failback", "release", "pod-label", "check-cmd", "check-start", "wait-timeout", "max-hold", "max-stopped", "pre-stop")
 	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority, --failback, --release and --pod-label)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
-		"endpoint", "grace", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "listen", "listen-anywhere", "quiet")
+		"endpoint", "grace", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "lock-file", "listen", "listen-anywhere", "quiet")
 }
 
 // check reports invalid flags before anything is created in a store.

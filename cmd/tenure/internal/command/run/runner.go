@@ -155,6 +155,7 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	}
 	opts := r.Options(r.flags.ID, trace)
 	opts.HealthGrace = r.flags.healthGrace
+	r.useLockFile(&opts)
 	r.member, err = r.Join(ctx, st, url, opts)
 	if err != nil {
 		return r.Failed(ctx, err)
