@@ -5,6 +5,8 @@
 //
 //	state                                      phase    write
 //	-----------------------------------------  -------  ------------------------------------------------------
+//	it has restarted since it proved its       Failed   its release is tried, and the former one is proved
+//	  release, and an old member is still here
 //	its release is proved, or was when the     Ready    none, ever again
 //	  member last waited in line
 //	it leads, and its work has lasted          OnTrial  its release is proved

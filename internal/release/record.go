@@ -18,8 +18,9 @@ const maxTried, maxFormer = 8, 16
 
 // Record has the releases of an election. Its methods return a changed copy.
 type Record struct {
-	V      int    `json:"v"`
-	Proved string `json:"proved,omitempty"`
+	V        int    `json:"v"`
+	Proved   string `json:"proved,omitempty"`
+	ProvedOn string `json:"provedOn,omitempty"` // the member that had its trial
 	// Tried has the last releases whose trial has begun, and has not passed. With only one, two new releases would take turns.
 	Tried []Try `json:"tried,omitempty"`
 	// Former was proved before Proved, and FormerMembers were in line at that change. They stay ready when they restart. A new member
@@ -73,9 +74,15 @@ func (r Record) withTry(t Try) *Record {
 	return &r
 }
 
-func (r Record) withProof(release string, others []string) *Record {
+func (r Record) withProof(release, member string, others []string) *Record {
 	r = r.untried(release)
 	r.Former, r.FormerMembers = r.Proved, others[:min(len(others), maxFormer)]
-	r.Proved = release
+	r.Proved, r.ProvedOn = release, member
 	return &r
+}
+
+// withoutProof returns to the former release. The proved one has failed its trial.
+func (r Record) withoutProof() *Record {
+	failed := Try{Release: r.Proved, Member: r.ProvedOn}
+	return Record{Proved: r.Former, Tried: r.Tried}.withTry(failed)
 }

@@ -1,5 +1,7 @@
 package release
 
+import "slices"
+
 // State is an election as one member has read it.
 type State struct {
 	Record      Record
@@ -8,6 +10,14 @@ type State struct {
 	Paused      bool     // no member can be elected
 	Eligible    bool     // the member is in line, and a transfer may name it
 	Others      []string // the other candidates, except the leader
+}
+
+// fallsBack reports whether the former release has got the work back, or is about to.
+func (s State) fallsBack() bool {
+	if s.Leader.Member != "" && s.Leader.Release != s.Record.Former {
+		return false
+	}
+	return slices.ContainsFunc(s.Record.FormerMembers, func(id string) bool { return id == s.Leader.Member || slices.Contains(s.Others, id) })
 }
 
 // Leader describes the leader of an election.
@@ -43,6 +53,7 @@ type Member struct {
 	// cutShort says that the member's trial did not fail through its work, if that trial is over. It is set with the request for
 	// the seat, because the seat may never arrive.
 	cutShort bool
+	proves   bool // this process has passed a trial
 }
 
 // Ended records the end of a term. cutShort says that it has ended through no fault of its work.
@@ -55,16 +66,19 @@ func (m *Member) Next(s State, lasted bool) Step {
 	own := Try{Release: m.Release, Member: m.ID, Second: last.Second}
 	leads, follows := s.Leader.Member == m.ID, s.Leader.Release == m.Release
 	switch {
+	case r.Proved == m.Release && r.ProvedOn == m.ID && !m.proves && !leads && s.fallsBack():
+		return Step{Phase: Failed, Write: r.withoutProof()}
 	case r.accepts(m.Release, m.ID):
 		return Step{Phase: Ready}
 	case leads && lasted:
-		return Step{Phase: OnTrial, Write: r.withProof(m.Release, s.Others)}
+		m.proves = true
+		return Step{Phase: OnTrial, Write: r.withProof(m.Release, m.ID, s.Others)}
 	case leads && last.Member != m.ID:
 		return Step{Phase: OnTrial, Write: r.withTry(own)}
 	case leads:
 		return Step{Phase: OnTrial}
 	case follows && s.Leader.Ready: // the store has lost the record, or this is a rollback. A ready member writes nothing.
-		return Step{Phase: Follows, Write: r.withProof(m.Release, s.Others)}
+		return Step{Phase: Follows, Write: r.withProof(m.Release, "", s.Others)}
 	case follows:
 		return Step{Phase: Follows}
 	case s.HandingOver:

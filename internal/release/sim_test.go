@@ -290,6 +290,15 @@ func (s *sim) ordinaryDays() {
 	}
 	s.expect("the restart of an old pod after the proof", 0, true)
 
+	s.wanted = good + "5"
+	s.until(func() bool { return s.record.Proved == s.wanted })
+	if s.surge == 1 { // as with minReadySeconds, no other pod is replaced before the crash
+		s.restart(s.leader)
+		s.expect("a crash soon after the proof", 1, false)
+	}
+	s.wanted = good + "3"
+	s.until(s.done)
+
 	s.wanted = good + "4"
 	s.until(func() bool { return s.leader != nil && s.isNew(s.leader) })
 	s.evict(s.leader)
@@ -350,6 +359,7 @@ func TestTheSimulationNoticesBrokenRules(t *testing.T) {
 		"every leader is ready": func(_ *Member, s *State) { s.Leader.Ready = true },
 		"no leader is ready":    func(_ *Member, s *State) { s.Leader.Ready = false },
 		"no former members":     func(_ *Member, s *State) { s.Record.FormerMembers = nil },
+		"no prover":             func(_ *Member, s *State) { s.Record.ProvedOn = "" },
 		"no trial is cut short": func(m *Member, _ *State) { m.cutShort = false },
 		"trials repeat for ever": func(_ *Member, s *State) {
 			s.Record.Tried = slices.Clone(s.Record.Tried)
