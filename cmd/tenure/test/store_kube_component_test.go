@@ -38,7 +38,6 @@ spec:
           env: [{name: Z, value: own}, {name: A, value: $(Z)}]
           ports: [{containerPort: 53, protocol: UDP}, {containerPort: 53, protocol: TCP}]
           volumeMounts: [{name: own-volume, mountPath: /own}]
-          startupProbe: {tcpSocket: {port: 53}}
           readinessProbe: {tcpSocket: {port: 53}}
           livenessProbe: {tcpSocket: {port: 53}}
         - name: another-container
@@ -97,7 +96,7 @@ func TestComponentKeepsWhatADeploymentHas(t *testing.T) {
 	for _, account := range []string{"serviceAccountName", "serviceAccount"} {
 		manifest := strings.Replace(teamManifest, "serviceAccountName", account, 1)
 		before, after := parseManifests(t, manifest), kustomized(t, withComponent(manifest))
-		want := []string{"Deployment/my-app", "Deployment/other", "Role/my-app-tenure", "RoleBinding/my-app-tenure", "Service/other"}
+		want := []string{"Deployment/my-app", "Deployment/other", "Role/my-app-tenure", "RoleBinding/my-app-tenure:own-account", "Service/other"}
 		if got := slices.Sorted(maps.Keys(after)); !slices.Equal(got, want) {
 			t.Fatalf("got the objects %q, want %q", got, want)
 		}
@@ -105,7 +104,7 @@ func TestComponentKeepsWhatADeploymentHas(t *testing.T) {
 			after[other].mustHave(t, before[other].text)
 		}
 		after["Role/my-app-tenure"].mustHave(t, `"namespace":"team"`)
-		after["RoleBinding/my-app-tenure"].mustHave(t, `"namespace":"team"`, `"Role","name":"my-app-tenure"`, `"subjects":[{"kind":"ServiceAccount","name":"own-account"}]`)
+		after["RoleBinding/my-app-tenure:own-account"].mustHave(t, `"namespace":"team"`, `"Role","name":"my-app-tenure"`, `"subjects":[{"kind":"ServiceAccount","name":"own-account"}]`)
 		app := after["Deployment/my-app"]
 		app.mustHave(t, `"serviceAccountName":"own-account"`, `"own":"annotation"`, `"terminationGracePeriodSeconds":100`, `{"emptyDir":{},"name":"own-volume"}`,
 			`{"name":"own-init"}`, `"name":"own-container"`, `,{"name":"another-container"}]`, `"mountPath":"/own"`,
@@ -123,13 +122,15 @@ func TestComponentKeepsWhatADeploymentHas(t *testing.T) {
 	}
 }
 
-func TestComponentRefusesWhatWouldRunWithoutTenure(t *testing.T) {
+func TestComponentRefusesWhatWouldNotWork(t *testing.T) {
 	t.Parallel()
 	const command, label = "the first container needs command: [tenure, run, NAME, --, PROGRAM]", "exactly-one-Deployment-needs-the-label-tenure-run"
 	for name, c := range map[string]struct{ old, with, says string }{
 		"no command":      {"command:", "workingDir:", command},
 		"a plain command": {"tenure, run, app, --ttl=1m, --, ", "", command},
 		"another command": {"tenure, run,", "tenure, campaign,", command},
+		"a hook":          {"readinessProbe: {tcpSocket: {port: 53}}", "lifecycle: {preStop: {sleep: {seconds: 5}}}", "--pre-stop"},
+		"a slow start":    {"readinessProbe:", "startupProbe:", "--check-start"},
 		"no label":        {"tenure: run", "tenure: ran", label},
 		"two labels": {"name: other, namespace: team}\nspec: {template: {spec: {containers: [{",
 			"name: other, namespace: team, labels: {tenure: run}}\nspec: {template: {spec: {containers: [{command: [tenure, run], ", label},

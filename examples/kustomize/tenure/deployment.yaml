@@ -50,7 +50,6 @@ spec:
             - name: TENURE_GRACE
               value: $(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)$(TENURE_TENTH)
           # The program's own probes would fail on a standby.
-          startupProbe: null
           readinessProbe:
             $patch: replace
             httpGet: {path: /readyz, port: tenure}

@@ -14,10 +14,12 @@ rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [list, patch]} # for --pod-label
 ---
+# Its name also gets that of the account. So the old pods keep their rights in a rollout to another account.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: DEPLOYMENT-tenure
+  labels: {tenure: rights}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: DEPLOYMENT-tenure}
 subjects:
   - {kind: ServiceAccount, name: ACCOUNT}

@@ -11,6 +11,11 @@ patch: |-
   - {op: copy, from: /spec/template/spec/containers/0/command, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]"}
   - {op: test, value: tenure, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/0"}
   - {op: test, value: run, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/1"}
+  # A hand-over stops the program without the kubelet, and starts it long after its container.
+  - {op: copy, from: /spec/template/spec/containers/0/lifecycle, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop"}
+  - {op: test, value: null, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop"}
+  - {op: copy, from: /spec/template/spec/containers/0/startupProbe, path: "/saved/remove startupProbe: give its whole time to --check-start"}
+  - {op: test, value: null, path: "/saved/remove startupProbe: give its whole time to --check-start"}
   - {op: copy, from: /metadata/name, path: /saved/name}
   - {op: copy, from: /spec/template/spec/containers/0/name, path: /saved/container}
   - {op: copy, from: /metadata/namespace, path: /metadata/labels/tenure-namespace}
@@ -86,9 +91,11 @@ replacements:
   - source: {name: exactly-one-Deployment-needs-the-label-tenure-run, fieldPath: spec.template.spec.serviceAccountName}
     targets:
       - {select: {kind: RoleBinding, name: DEPLOYMENT-tenure}, fieldPaths: [subjects.0.name]}
+      - {select: {kind: RoleBinding, name: DEPLOYMENT-tenure}, fieldPaths: [metadata.name], options: {delimiter: ":", index: 1}}
   - source: {name: exactly-one-Deployment-needs-the-label-tenure-run, fieldPath: saved.name}
     targets:
       - {select: {name: DEPLOYMENT-tenure}, fieldPaths: [metadata.name], options: {delimiter: "-"}}
+      - {select: {kind: RoleBinding, labelSelector: tenure=rights}, fieldPaths: [metadata.name], options: {delimiter: "-"}}
 ---
 apiVersion: builtin
 kind: PatchTransformer
