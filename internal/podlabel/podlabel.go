@@ -11,7 +11,7 @@ type Label struct {
 	Election, Store string
 }
 
-// Pod is the pod in which this process runs. Calls must not be concurrent. Each request has a time limit. The errors are
+// Pod is the pod in which this process runs. Calls of Clear and Move must not be concurrent. Each request has a time limit. The errors are
 // store.ErrDenied, store.ErrInvalid and store.ErrUnavailable.
 type Pod interface {
 	// Clear takes the label from this pod. After it has succeeded, no earlier request can put the label back. The first success also
@@ -20,6 +20,8 @@ type Pod interface {
 	// Move takes the label from the other pods of the election, and gives it to this pod if serves is true. Call it only after a
 	// Clear has succeeded. It changes a pod only if held was true after it has read that pod, and the pod has not changed since.
 	Move(ctx context.Context, serves bool, held func() bool) error
+	// Stopped names a container of this pod that does not run, with the kubelet's reason, or returns "".
+	Stopped(ctx context.Context) (string, error)
 }
 
 // Open checks a label, and finds the credentials of the pod. It sends no request. Package kubestore sets it.

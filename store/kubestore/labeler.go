@@ -61,16 +61,24 @@ func (l *labeler) labeled(ctx context.Context) ([]meta.ObjectMeta, error) {
 	return l.list(ctx, "labelSelector", l.label.Key+"="+l.label.Value)
 }
 
-// list returns the pods that a selector of this kind matches.
-func (l *labeler) list(ctx context.Context, kind, selector string) ([]meta.ObjectMeta, error) {
+// listAs returns the pods that a selector of this kind matches, in a form that accept names.
+func (l *labeler) listAs(ctx context.Context, accept, kind, selector string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(quiet(ctx), labelTimeout)
 	defer cancel()
 	defer l.silence.Begin(ctx)()
-	result := l.client.Get().AbsPath("/api/v1/namespaces", l.label.Namespace, "pods").Param(kind, selector).
-		SetHeader("Accept", "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json").Do(ctx)
+	result := l.client.Get().AbsPath("/api/v1/namespaces", l.label.Namespace, "pods").Param(kind, selector).SetHeader("Accept", accept).Do(ctx)
 	text, err := result.Raw()
 	if err != nil {
 		return nil, l.fail("list the pods", result.Error()) // unlike err, it has the server's message
+	}
+	return text, nil
+}
+
+// list returns only the metadata of those pods.
+func (l *labeler) list(ctx context.Context, kind, selector string) ([]meta.ObjectMeta, error) {
+	text, err := l.listAs(ctx, "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json", kind, selector)
+	if err != nil {
+		return nil, err
 	}
 	var list meta.PartialObjectMetadataList
 	if err := json.Unmarshal(text, &list); err != nil {

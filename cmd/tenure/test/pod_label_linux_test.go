@@ -175,3 +175,28 @@ func labelIsRefused(t *testing.T, s *podSpace) {
 	line("--pod-label=a=b", "--slots=2").refuses("does not work with slots or shards")
 	line("--pod-label=a=b").unsetenv("KUBERNETES_SERVICE_HOST").refuses("needs a pod of Kubernetes", "leave it out")
 }
+
+// setProxy reports the state of a pod's other container, as a kubelet does.
+func (s *podSpace) setProxy(pod, state string) {
+	s.t.Helper()
+	s.call(http.MethodPut, "/api/v1/namespaces/"+s.name+"/pods/"+pod+"/status", `{"metadata": {"name": "`+pod+`"},
+		"status": {"containerStatuses": [{"name": "proxy", "state": `+state+`}]}}`)
+}
+
+func aBrokenContainerFailsTheTrial(t *testing.T, s *podSpace) {
+	const broken = `{"waiting": {"reason": "CrashLoopBackOff"}}`
+	s.bind("r", s.name, "app", labelRule)
+	a := s.pod("a", "app", "").labeling("--", "sleep", "1000")
+	s.awaitLabelOn("a")
+	listen, awaitReadyz := readyz(t)
+	pod := s.pod("b", "app", "")
+	s.setProxy("b", broken)
+	b := pod.labeling(listen, "--release=b", "--check-start=1h", "--heartbeat=100ms", "--", "sleep", "1000")
+	awaitReadyz("waits for the container proxy (CrashLoopBackOff)")
+	s.setProxy("b", `{"running": {}}`)
+	s.awaitLabelOn("b")
+	s.setProxy("b", broken)
+	b.expectSays("proxy (CrashLoopBackOff) does not run")
+	a.stderr.awaitTimes(a, "elected, token", 2)
+	s.awaitLabelOn("a")
+}

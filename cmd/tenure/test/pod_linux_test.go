@@ -27,6 +27,7 @@ func TestInAPod(t *testing.T) {
 		"label-outlasts-an-outage":   labelOutlastsAnOutage,
 		"label-needs-its-rights":     labelNeedsItsRights,
 		"label-is-refused":           labelIsRefused,
+		"broken-container":           aBrokenContainerFailsTheTrial,
 		"wrong-rights":               podWithWrongRights,
 		"wrong-namespace":            podWithAWrongNamespace,
 		"wrong-variables":            podWithWrongVariables,

@@ -107,6 +107,20 @@ func (p *proc) expectPrints(part string) {
 	}
 }
 
+// minReadySeconds keeps the old pods for such a crash.
+func TestAReleaseThatCrashesSoonAfterItsTrialIsNotReadyAgain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.pod("a", "a", forever).awaitReady()
+	b := w.pod("b", "b", "--", "sh", "-c", "until [ -e crash ]; do sleep 0.05; done; exit 3").awaitReady()
+	w.write("crash", "")
+	b.expect(3)
+	a.stderr.awaitTimes(a, "elected, token", 2)
+	w.awaitNotReady(w.pod("b", "b", forever), "has failed its trial on b", "exit code 3")
+	w.pod("a2", "a", forever).awaitReady()
+	w.expectTerms("a", "b", "a")
+}
+
 func TestAReleaseThatHangsGivesTheWorkBack(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -27,8 +27,8 @@ import (
 // Otherwise "failed" resigns the term, so CMD stops in order. A term that has already ended keeps its cause. A check that cannot run says
 // nothing about the service, and would fail on every host, so it counts as a success.
 
-// startPause is the longest time between two checks of a service that starts.
-const startPause = time.Second
+// The time between two checks of a service that starts doubles from firstPause to startPause. Requests wait for its first success.
+const firstPause, startPause = 50 * time.Millisecond, time.Second
 
 // checkResult is the result of --check-cmd in one term. Only checkService writes it while CMD runs.
 type checkResult struct {
@@ -99,7 +99,7 @@ func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check fun
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	var last error
-	for {
+	for pause := firstPause; ; pause = min(2*pause, startPause) {
 		err := check(ctx)
 		if err == nil {
 			return nil
@@ -108,7 +108,7 @@ func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check fun
 		if last == nil || time.Now().Before(end) { // an attempt that was cut short says less than the one before it
 			last = err
 		}
-		if !retry.Sleep(ctx, min(startPause, m.Heartbeat)) {
+		if !retry.Sleep(ctx, min(pause, m.Heartbeat)) {
 			return fmt.Errorf("--check-cmd has not succeeded within the --check-start of %v: %w", r.flags.checkStart, last)
 		}
 	}

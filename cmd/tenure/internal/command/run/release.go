@@ -35,6 +35,7 @@ type trial struct {
 	mu     sync.Mutex
 	member release.Member
 	ready  bool
+	asked  bool // it has asked a leader to hand over, and is not ready yet
 
 	// The present term. Its work has served from since to until, without a failed check.
 	token        tenure.Token
@@ -80,6 +81,12 @@ func (t *trial) ended(cutShort bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.member.Ended(cutShort)
+}
+
+func (t *trial) isAsked() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.asked
 }
 
 // priority returns the priority of the next campaign.
@@ -129,7 +136,7 @@ func (r *runner) startRelease(ctx context.Context, st store.Store) (end func()) 
 		if phase != release.Ready && r.Signals.Stopping() { // an evicted pod leaves its trial to the next one
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastStepLimit)
 			defer cancel()
-			_, _, _ = r.advanceRelease(ctx, st) // after a failure the trial counts, and the next pod says so
+			_, _, _ = r.advanceRelease(ctx, st, false) // after a failure the trial counts, and the next pod says so
 		}
 	}
 }
@@ -138,7 +145,8 @@ func (r *runner) startRelease(ctx context.Context, st store.Store) (end func()) 
 func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase {
 	bounded, cancel := context.WithTimeout(ctx, r.flags.TTL)
 	defer cancel()
-	look, phase, err := r.advanceRelease(bounded, st)
+	stopped := r.stoppedContainer(bounded)
+	look, phase, err := r.advanceRelease(bounded, st, stopped == "" && !r.Readiness.Besides(releaseTopic))
 	log, reason := r.Log.Info, ""
 	switch {
 	case ctx.Err() != nil:
@@ -158,6 +166,8 @@ func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase 
 		reason = "is on trial on the leader " + look.Leader.Member
 	case phase == release.OnTrial:
 		reason = "is on trial: " + r.trialGoal()
+	case stopped != "":
+		reason = "must lead first, and waits for the container " + stopped
 	default:
 		reason = "must lead first, and waits " + whyWaits(look.State)
 	}
@@ -169,14 +179,14 @@ func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase 
 }
 
 // advanceRelease reads and writes until the rules ask for no write, or the store refuses one.
-func (r *runner) advanceRelease(ctx context.Context, st store.Store) (release.Look, release.Phase, error) {
+func (r *runner) advanceRelease(ctx context.Context, st store.Store, mayAsk bool) (release.Look, release.Phase, error) {
 	order := keyspace.Order{By: "--release", Why: "trial of release " + r.flags.release}
 	for {
 		look, err := release.Read(ctx, st, r.election, r.member.ID())
 		if err != nil {
 			return look, release.Waits, err
 		}
-		look.Eligible = look.Eligible && !r.Readiness.Besides(releaseTopic)
+		look.Eligible = look.Eligible && mayAsk
 		step := r.nextStep(look)
 		if step.Write == nil {
 			return look, step.Phase, nil
@@ -198,6 +208,7 @@ func (r *runner) nextStep(look release.Look) release.Step {
 	lasted := t.token != 0 && t.token == look.Token() && !t.since.IsZero() && until.Sub(t.since) >= r.flags.trialTime()
 	step := t.member.Next(look.State, lasted)
 	t.ready = step.Phase == release.Ready
+	t.asked = (t.asked || step.Transfer) && !t.ready
 	return step
 }
 

@@ -129,6 +129,7 @@ func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 	}
 	r.trial.began(t.Token(), r.flags.checkCmd != "")
 	context.AfterFunc(ctx, func() { r.trial.stopping(t.Token()) })
+	watchers.Go(func() { r.watchContainers(ctx, t) })
 	if r.flags.checkCmd != "" {
 		watchers.Go(func() { r.checkService(ctx, t) })
 	} else {
