@@ -27,20 +27,48 @@ type config struct {
 	Nfpms []map[string]any
 }
 
+// readConfig reads .goreleaser.yaml.
+func readConfig(file string) (config, error) {
+	var c config
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return c, err
+	}
+	if err := yaml.Unmarshal(text, &c); err != nil {
+		return c, fmt.Errorf("%s: %w", file, err)
+	}
+	if len(c.Builds) == 0 || len(c.Nfpms) != 1 {
+		return c, fmt.Errorf("%s has %d builds and %d packages; want the build for Linux, first, and one package", file, len(c.Builds), len(c.Nfpms))
+	}
+	return c, nil
+}
+
+// writeBinary builds the command for this machine like goreleaser.
+func writeBinary(ctx context.Context, out string, c config, r release) error {
+	build := c.Builds[0]
+	ldflags, err := expand(strings.Join(build.Ldflags, " "), r)
+	if err != nil {
+		return err
+	}
+	out, err = filepath.Abs(out)
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, "go", append(append([]string{"build", "-o", out, "-ldflags", ldflags}, build.Flags...), ".")...)
+	cmd.Dir, cmd.Env, cmd.Stderr = build.Dir, append(os.Environ(), build.Env...), os.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("go build in %s: %w", build.Dir, err)
+	}
+	return nil
+}
+
 // writeDeb builds the binary for this machine and packs it like goreleaser: with the same
 // configuration file and the same library. It does not use goreleaser itself, because building
 // goreleaser takes longer than everything else.
 func writeDeb(ctx context.Context, out, file string, r release) error {
-	text, err := os.ReadFile(file)
+	c, err := readConfig(file)
 	if err != nil {
 		return err
-	}
-	var c config
-	if err := yaml.Unmarshal(text, &c); err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	if len(c.Builds) == 0 || len(c.Nfpms) != 1 {
-		return fmt.Errorf("%s has %d builds and %d packages; want the build for Linux, first, and one package", file, len(c.Builds), len(c.Nfpms))
 	}
 	dir, err := os.MkdirTemp("", "tenure-deb-")
 	if err != nil {
@@ -48,17 +76,11 @@ func writeDeb(ctx context.Context, out, file string, r release) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // a copy of what the package has
 
-	build, binary := c.Builds[0], filepath.Join(dir, "tenure")
-	ldflags, err := expand(strings.Join(build.Ldflags, " "), r)
-	if err != nil {
+	binary := filepath.Join(dir, "tenure")
+	if err := writeBinary(ctx, binary, c, r); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "go", append(append([]string{"build", "-o", binary, "-ldflags", ldflags}, build.Flags...), ".")...)
-	cmd.Dir, cmd.Env, cmd.Stderr = build.Dir, append(os.Environ(), build.Env...), os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("go build in %s: %w", build.Dir, err)
-	}
-	info, err := packageInfo(c.Nfpms[0], filepath.ToSlash(binary), build.Binary, r)
+	info, err := packageInfo(c.Nfpms[0], filepath.ToSlash(binary), c.Builds[0].Binary, r)
 	if err != nil {
 		return fmt.Errorf("%s: nfpms: %w", file, err)
 	}

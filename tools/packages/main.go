@@ -1,6 +1,6 @@
 // Command packages makes the packages that goreleaser does not make. One is the container image of
-// a release, which it makes without a container engine. The other is for tests: the .deb for this
-// machine only, which it makes without goreleaser. See .goreleaser.yaml.
+// a release, which it makes without a container engine. The others are for tests: the binary and
+// the .deb for this machine only, which it makes without goreleaser. See .goreleaser.yaml.
 package main
 
 import (
@@ -31,7 +31,7 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) error {
-	const usage = "say what to make: packages image|deb [flags]"
+	const usage = "say what to make: packages image|binary|deb [flags]"
 	if len(args) == 0 {
 		return fmt.Errorf("%s", usage)
 	}
@@ -52,6 +52,14 @@ func run(ctx context.Context, args []string) error {
 				return err
 			}
 			return writeImage(*out, *parts, r, date)
+		}
+	case "binary":
+		work = func(time.Time) error {
+			c, err := readConfig(".goreleaser.yaml")
+			if err != nil {
+				return err
+			}
+			return writeBinary(ctx, *out, c, r)
 		}
 	case "deb":
 		config := flags.String("config", ".goreleaser.yaml", "file that says what is in it")
