@@ -4,7 +4,7 @@ gotest := $(CURDIR)/tools/gotest
 
 long-parts := breadth simulate mutants model campaigns jobs shards outlast peers operator soak agents frameworks capacity failovers promotions switchovers upgrades \
 	postgres-suite mysql-suite s3-suite race-all faults chaos outage scheduler raftkv fuzz systems-all \
-	ordinary ordinary-recipes restarts restarts-mixed deployments recipes interop lowest vulnerabilities adoption etcdlines benchmarks-short deb serve-tasks hosts
+	ordinary ordinary-recipes restarts restarts-mixed deployments recipes interop lowest vulnerabilities adoption etcdlines benchmarks-short deb serve-tasks hosts pods
 
 # With "make -k long", a part that fails does not end the others.
 .PHONY: long
@@ -205,7 +205,7 @@ ONLY ?=
 PAGE ?= docs/benchmarks.md
 
 # The tables of ordinary days have another page.
-ordinary ordinary-recipes hosts: PAGE = docs/comparison.md
+ordinary ordinary-recipes hosts pods: PAGE = docs/comparison.md
 
 .PHONY: benchmarks
 benchmarks: etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs an idle Linux
@@ -334,3 +334,13 @@ hosts: compose #: the .deb and the manual's recipes under systemd and Docker, in
 	test/hosts/vm image
 	test/hosts/files
 	$(gotest) -count=1 -v -timeout 90m -parallel 2 -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts -page '$(abspath $(PAGE))'
+
+# Some of the tests: make pods PODS=Manifests/cron
+# With the image that "make packages" has built: make pods IMAGE=dist/release/tenure_VERSION_linux_image.tar
+PODS  ?= .
+IMAGE ?=
+
+.PHONY: pods
+pods: $(etcd) kube-node $(last-release) #: the image and every manifest on a real kubelet; writes the tables of pods; needs root on Debian
+	test/pods/files $(IMAGE)
+	$(gotest) -count=1 -v -timeout 60m -exec '$(CURDIR)/test/pods/cluster with' -run '$(PODS)' ./test/pods -files $(CURDIR)/dist/pods -page '$(abspath $(PAGE))'

@@ -27,7 +27,7 @@ jobs:
     timeout-minutes: 350
     container: # as in ci.yml
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init ${{ matrix.part == 'pods' && '--cgroupns=host -v /var/tmp -v /lib/modules:/lib/modules:ro' || '' }}
     strategy:
       fail-fast: false
       matrix:
@@ -46,6 +46,11 @@ jobs:
           generate-run-shell: false
           post-cleanup: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The cluster of "pods" needs the kernel's filter for bridges, a parent for its cgroups, and a folder that is no overlay.
+      - if: matrix.part == 'pods'
+        run: |
+          apt-get update -qq && apt-get install -y -qq kmod && modprobe br_netfilter
+          printf '%s\n' CLUSTER_CGROUP=/ TMPDIR=/var/tmp >>"$GITHUB_ENV"
       - run: .ci/run long
         env:
           PARTS: ${{ matrix.part }}
