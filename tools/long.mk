@@ -327,13 +327,19 @@ serve-tasks: build #: the commands of docs/stores/serve.md on three servers with
 	$(gotest) -count=1 -v -timeout 20m -run '^TestTheTasksOfThreeServers$$' ./test/hosts -tenure $(CURDIR)/tenure
 
 # Some of the tests: make hosts HOSTS=TheWorkRunsOnOneHost/unit
-HOSTS ?= .
+# With a command that is already built: make hosts COMMAND=tenure
+# Each system is built once, into HOSTS_CACHE. AT_ONCE tests run at a time.
+HOSTS   ?= .
+COMMAND ?=
+AT_ONCE ?= 24
+export HOSTS_CACHE ?= $(or $(TMPDIR),/tmp)/tenure-hosts
 
 .PHONY: hosts
-hosts: compose #: the .deb and the manual's recipes under systemd and Docker, in an emulated machine; needs root on Debian for amd64
-	test/hosts/vm image
-	test/hosts/files
-	$(gotest) -count=1 -v -timeout 90m -parallel 2 -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts -page '$(abspath $(PAGE))'
+hosts: compose #: the .deb and the manual's recipes under systemd 252 and 257, Docker and Podman; needs root on Debian for amd64
+	@for program in mmdebstrap systemd-nspawn qemu-system-x86_64 mke2fs ip nft curl openssl; do command -v $$program >/dev/null || { \
+		echo "$$program is missing: apt-get install mmdebstrap systemd-container qemu-system-x86 e2fsprogs iproute2 nftables curl openssl" >&2; exit 1; }; done
+	printf '%s\n' 'image bookworm' 'image trixie' 'vm image' 'files $(COMMAND)' | xargs -P 4 -I SCRIPT sh -c test/hosts/SCRIPT
+	$(gotest) -count=1 -v -timeout 40m -parallel $(AT_ONCE) -run '$(HOSTS)' ./test/hosts -files $(CURDIR)/dist/hosts -images $(HOSTS_CACHE) -page '$(abspath $(PAGE))'
 
 # Some of the tests: make pods PODS=Manifests/cron
 # With the image that "make packages" has built: make pods IMAGE=dist/release/tenure_VERSION_linux_image.tar

@@ -7,14 +7,11 @@ import (
 )
 
 const crontab = `# tenure: login
-@every 5s echo "$HOME $USER $LOGNAME $PWD" >/run/login
-# tenure: long
-@every 5s if rm /run/begin 2>/dev/null; then until [ -e /run/end ]; do sleep 1; done; touch /run/ended; fi
-# tenure: greedy
-@every 5s if rm /run/eat 2>/dev/null; then dd if=/dev/zero of=/dev/null bs=400M count=1; fi`
+@every 5s echo "$HOME $USER $LOGNAME $PWD" >/run/login`
 
-func TestTheShippedUnits(t *testing.T) {
-	g := newGuest(t)
+func TestTheShippedUnits(t *testing.T) { onEachSystem(t, theShippedUnits) }
+
+func theShippedUnits(t *testing.T, g *guest) {
 	g.step("a member", func() {
 		g.write("your-program", "#!/bin/sh\n/mnt/work &\necho $! >/run/child\nwait")
 		g.follow("member")
@@ -31,14 +28,6 @@ func TestTheShippedUnits(t *testing.T) {
 		g.follow("cron")
 		g.await("grep -x '/root root root /root' /run/login")
 		g.run("systemctl reload tenure-cron@shop")
-	})
-	g.step("a job without memory ends no other", func() {
-		g.run("systemctl set-property --runtime tenure-cron@shop MemoryMax=150M; touch /run/begin")
-		g.await("[ ! -e /run/begin ] && touch /run/eat")
-		g.await("dmesg | grep 'Killed process.*(dd)' && rm /run/login")
-		g.await("[ -e /run/login ] && touch /run/end")
-		g.await("[ -e /run/ended ]")
-		g.run("systemctl show -p NRestarts tenure-cron@shop | grep -x NRestarts=0")
 	})
 	g.step("the watchdog ends a frozen member", func() {
 		g.signal("tenure@nightly", "STOP")

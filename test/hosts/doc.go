@@ -1,8 +1,8 @@
-// Package hosts tests the .deb, the images and the manual's recipes under a real systemd and a real Docker, in an emulated machine.
-// Run "make hosts".
+// Package hosts tests the .deb, the images and the manual's recipes under a real systemd, Docker and Podman. Run "make hosts".
 //
-// The machine is the host "guest". The store and the member "other" run outside it, in a network namespace. Emulation is slow, so the
-// tests judge the order of events, and at most two of them run at a time.
+// Each test has a network of its own, with the host "guest". That is Debian 12 or 13 under systemd-nspawn: see the script ./host.
+// The store and the member "other" run beside it. The tests mostly wait, so many run at a time. Only the test of a job without memory
+// needs a kernel of its own, and runs in an emulated machine.
 //
 // "make serve-tasks" runs the tasks of docs/stores/serve.md. They need six hosts, which are namespaces and have no systemd.
 package hosts

@@ -22,9 +22,9 @@ var (
 	kill     = fault{"kill -9", send("KILL"), nothing}
 	killBoth = fault{"kill -9 with the guard", func(g *guest) { g.killWithGuard(g.member) }, nothing}
 	freeze   = fault{"frozen tenure", send("STOP"), send("CONT")}
-	cut      = fault{"network cut", link("down"), link("up")}
+	cut      = fault{"network cut", link("nomaster"), link("master", "lan0")}
 	noDocker = fault{"Docker stops", runs("systemctl stop docker.socket docker"), nothing}
-	powerOff = fault{"power-off", func(g *guest) { g.run("sync"); g.machine.Kill() }, boot}
+	powerOff = fault{"power-off", (*guest).powerOff, boot}
 	reboot   = fault{"reboot", (*guest).shutDown, func(g *guest) {
 		boot(g)
 		g.run("journalctl -b -1 -n 5 -u " + g.member + " | grep 'Deactivated successfully'")
@@ -35,12 +35,13 @@ func nothing(*guest) {}
 
 func runs(script string) func(*guest) { return func(g *guest) { g.run(script) } }
 
-func boot(g *guest) { g.powerOn("boot") }
-
 func send(signal string) func(*guest) { return func(g *guest) { g.signal(g.member, signal) } }
 
-func link(state string) func(*guest) {
-	return func(g *guest) { g.must(g.outside("ip", "link", "set", "tap0", state)) }
+// link changes the other end of eth0. With "nomaster" all packets are lost, and with "down" the carrier too.
+func link(settings ...string) func(*guest) {
+	return func(g *guest) {
+		g.must(g.outside(append([]string{"ip", "link", "set", g.name + "-0"}, settings...)...))
+	}
 }
 
 // killWithGuard stops both processes first, so that neither sees the other's end.
@@ -54,11 +55,10 @@ func (g *guest) transfer(to string) {
 }
 
 // addOther starts the standby, once the guest works.
-func (g *guest) addOther() {
+func (g *guest) addOther(flags ...string) {
 	g.awaitWork("guest")
-	cmd := g.tenure("run", "app", "--id=other", "--ttl=30s", "--", "sh", "-c", "while echo works; do sleep 0.25; done")
-	cmd.Stdout = g.log.writer("other")
-	testenv.Run(g.t, cmd)
+	const work = "while echo works other work $TENURE_TOKEN; do sleep 0.25; done >log"
+	testenv.Run(g.t, g.tenure(slices.Concat([]string{"run", "app", "--id=other", "--ttl=30s"}, flags, []string{"--", "sh", "-c", work})...))
 	g.awaitWork("guest")
 }
 
@@ -100,21 +100,23 @@ func TestTheWorkRunsOnOneHost(t *testing.T) {
 		{"compose", []string{"compose", "unit"}, []fault{transfer, kill, cut}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g := newGuest(t)
-			g.run("systemctl enable --no-reload app") // the boot must not start it on a standby
-			if c.name == "compose" {                  // an emulated Compose needs up to 20 s to kill a container
-				g.write("/etc/tenure/app/env", "FLAGS=--stop-timeout 30s")
-			}
-			g.follow(c.recipe...)
-			g.surviveAll(c.faults...)
+			onEachSystem(t, func(_ *testing.T, g *guest) {
+				g.run("systemctl enable --no-reload app") // the boot must not start it on a standby
+				if c.name != "unit" {
+					g.run("/mnt/your-image docker")
+				}
+				g.follow(c.recipe...)
+				g.surviveAll(c.faults...)
+			})
 		})
 	}
 	t.Run("stop command", func(t *testing.T) {
-		g := newGuest(t)
-		g.member, g.id = "tenure@app", "guest"
-		g.run("/mnt/released-recipe")
-		g.surviveAll(transfer, restart, kill, killBoth, freeze, cut, reboot)
-		g.step("control overlaps without the stop command", g.overlapWithoutStopCommand)
+		onEachSystem(t, func(_ *testing.T, g *guest) {
+			g.member, g.id = "tenure@app", "guest"
+			g.run("/mnt/released-recipe")
+			g.surviveAll(transfer, restart, kill, killBoth, freeze, cut, reboot)
+			g.step("control overlaps without the stop command", g.overlapWithoutStopCommand)
+		})
 	})
 }
 
@@ -125,8 +127,9 @@ func (g *guest) surviveAll(faults ...fault) {
 	}
 }
 
-func TestAKilledCampaignRunsOnLost(t *testing.T) {
-	g := newGuest(t)
+func TestAKilledCampaignRunsOnLost(t *testing.T) { onEachSystem(t, aKilledCampaignRunsOnLost) }
+
+func aKilledCampaignRunsOnLost(_ *testing.T, g *guest) {
 	g.member = "tenure@app"
 	g.write("/etc/tenure/app/env", "TENURE_STORE=etcd://"+storeAddress)
 	g.write("/etc/systemd/system/tenure@app.service.d/work.conf", `[Service]

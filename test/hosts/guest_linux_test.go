@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -15,49 +18,112 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/nettest"
 )
 
-var files = flag.String("files", "", "absolute path of the folder that ./files has built")
+var (
+	files  = flag.String("files", "", "absolute path of the folder that ./files has built")
+	images = flag.String("images", "", "absolute path of the folder in which ./image has built the systems")
+)
 
 const (
 	storeAddress = "10.78.0.1:2379"
-	shellAddress = "10.78.0.2:23"
-	patience     = 5 * time.Minute
+	patience     = 3 * time.Minute
 )
 
-// guest is a machine with the package, and the store outside it.
-type guest struct {
-	t       *testing.T // the test or subtest that runs
-	dir, vm string
+// system is a release of Debian.
+type system struct{ release, systemd string }
+
+var (
+	debian12 = system{"bookworm", "252"}
+	debian13 = system{"trixie", "257"}
+	systems  = []system{debian12, debian13}
+)
+
+// lan has two networks, 10.78.0.0/24 with fd78::/64 and 10.79.0.0/24 with fd79::/64. The test has the first address of each, on the
+// bridges lan0 and lan1. It runs the store and the member "other" there.
+type lan struct {
+	system
+	dir     string
 	network *nettest.Host
 	store   *testenv.Process
-	machine *testenv.Process
 	log     workLog
+	guests  int
+}
+
+// guest is a host under systemd-nspawn. The first one of a lan has the addresses that end in 2, on eth0 and eth1.
+type guest struct {
+	*lan
+	t             *testing.T // the test or subtest that runs
+	name, address string
+	machine       *testenv.Process
 
 	member, id string // the unit and the ID of its member in the election "app"
 }
 
-func newGuest(t *testing.T) *guest {
+// onEachSystem runs a parallel subtest for each version of systemd. Its guest runs, and has the package and a store.
+func onEachSystem(t *testing.T, test func(*testing.T, *guest)) {
+	t.Parallel()
+	for _, s := range systems {
+		t.Run(s.systemd, func(t *testing.T) { test(t, newGuest(t, s)) })
+	}
+}
+
+// newGuest makes its test parallel.
+func newGuest(t *testing.T, s system) *guest {
 	t.Helper()
 	t.Parallel()
-	g := newMachine(t)
+	g := newLAN(t, s).add(t, "guest")
 	g.startStore()
-	g.install("guest")
 	return g
 }
 
-// newMachine returns a guest that is switched off, and has no store.
-func newMachine(t *testing.T) *guest {
+func newLAN(t *testing.T, s system) *lan {
 	t.Helper()
 	if *files == "" {
 		t.Skip("make hosts")
 	}
-	vm, err := filepath.Abs("vm")
-	testenv.Check(t, err)
 	network, err := nettest.New(t).Add("outside")
 	testenv.Check(t, err)
-	g := &guest{t: t, dir: t.TempDir(), vm: vm, network: network, member: appUnit, id: "guest-app"}
-	g.must(g.outside(vm, "new", *files))
+	l := &lan{system: s, dir: t.TempDir(), network: network}
+	out, err := l.outside("sh", "-ec", `for i in 0 1; do
+		ip link add lan$i address 02:00:00:00:0$i:01 up type bridge mcast_snooping 0
+		ip address add 10.$((78 + i)).0.1/24 dev lan$i; ip address add fd$((78 + i))::1/64 dev lan$i nodad; done`).CombinedOutput()
+	if err != nil {
+		t.Fatalf("no bridges: %v\n%s", err, out)
+	}
+	l.log.listen(t, filepath.Join(l.dir, "log"))
+	t.Cleanup(func() {
+		if l.store != nil {
+			l.store.Kill()
+		}
+	})
+	return l
+}
+
+// add switches a new host on, and gives it the package.
+func (l *lan) add(t *testing.T, name string) *guest {
+	t.Helper()
+	l.guests++
+	number := strconv.Itoa(l.guests + 1)
+	g := &guest{lan: l, t: t, name: name, address: "10.78.0." + number, member: appUnit, id: name + "-app"}
+	testenv.Check(t, os.Mkdir(g.path(), 0o755))
+	testenv.Check(t, os.Symlink("../log", g.path("log")))
+	g.must(g.script("new", number, name))
 	t.Cleanup(g.close)
+	boot(g)
+	g.run("/mnt/prepare")
 	return g
+}
+
+func (g *guest) path(names ...string) string {
+	return filepath.Join(g.dir, g.name, filepath.Join(names...))
+}
+
+// script returns a command of ./host.
+func (g *guest) script(args ...string) *exec.Cmd {
+	script, err := filepath.Abs("host")
+	testenv.Check(g.t, err)
+	cmd := g.outside(append([]string{script}, args...)...)
+	cmd.Dir = g.path()
+	return cmd
 }
 
 func (g *guest) startStore() {
@@ -67,25 +133,15 @@ func (g *guest) startStore() {
 	testenv.Check(g.t, err)
 }
 
-// install switches the machine on, and gives it its name and the package.
-func (g *guest) install(name string) {
-	g.t.Helper()
-	g.powerOn("resume")
-	g.run(fmt.Sprintf("date -s @%d; hostname %s; hostname >/etc/hostname; mount -r /dev/vdb /mnt; /mnt/prepare", time.Now().Unix(), name))
-}
-
 func (g *guest) close() {
-	if g.store != nil {
-		defer g.store.Kill()
-	}
 	if g.machine == nil {
 		return
 	}
 	if g.t.Failed() {
-		journal, _ := g.try("journalctl -n 80 -o short-precise -u 'tenure*' -u app -u part -u lever -u address -u nginx -u 'postgresql*' -u backup") // the machine may be off
-		g.t.Log(journal)
+		journal, _ := g.try("journalctl -n 100 -o short-precise --no-hostname | cut -c 8-400") // the host may be off
+		g.t.Logf("the journal of %s:\n%s", g.name, journal)
 	}
-	g.machine.Kill()
+	g.powerOff()
 }
 
 // step runs a subtest. Steps build on each other, so a failure ends the test.
@@ -100,10 +156,10 @@ func (g *guest) step(name string, f func()) {
 	}
 }
 
-// outside returns a command that runs beside the machine.
-func (g *guest) outside(line ...string) *exec.Cmd {
-	cmd := testenv.Command(append(g.network.Before(), line...)...)
-	cmd.Dir = g.dir
+// outside returns a command that runs beside the hosts.
+func (l *lan) outside(line ...string) *exec.Cmd {
+	cmd := testenv.Command(append(l.network.Before(), line...)...)
+	cmd.Dir = l.dir
 	return cmd
 }
 
@@ -120,27 +176,44 @@ func (g *guest) must(cmd *exec.Cmd) {
 	}
 }
 
-func (g *guest) powerOn(how string) {
+func boot(g *guest) {
 	g.t.Helper()
-	cmd := g.outside(g.vm, how)
-	cmd.Stdout = g.log.writer("guest")
+	var console testenv.Output
+	cmd := g.script("run", filepath.Join(*images, g.release), *files)
+	cmd.Stdout, cmd.Stderr = &console, &console
 	var err error
 	g.machine, err = testenv.Start(cmd)
 	testenv.Check(g.t, err)
-	g.await("true")
+	g.eventually(g.name+" has booted", func() bool {
+		if g.machine.HasEnded() {
+			g.t.Fatalf("%s has not booted: %v\n%s", g.name, g.machine.Wait(), &console)
+		}
+		_, err := g.try("true")
+		return err == nil
+	})
 }
 
-// shutDown returns when the machine has stopped all units, and is off.
+// powerOff lets no process act, and no packet leave. The disk keeps all writes.
+func (g *guest) powerOff() {
+	_ = g.machine.Signal(syscall.SIGTERM) // the host may be off
+	<-g.machine.Ended()
+}
+
+// shutDown returns when the host has stopped all units, and is off.
 func (g *guest) shutDown() {
 	g.t.Helper()
 	_, _ = g.try("systemctl poweroff") // the shell may end before it answers
-	g.eventually("the machine is off", g.machine.HasEnded)
+	g.eventually("the host is off", g.machine.HasEnded)
 }
 
-// try runs a script as root in the machine, up to its first error.
+// try runs a script as root in the host, up to its first error. It needs no network.
 func (g *guest) try(script string) (output string, err error) {
-	var conn net.Conn
-	g.network.Do(func() { conn, err = net.DialTimeout("tcp", shellAddress, 2*time.Second) })
+	folder, err := os.Open(g.path("shared")) // the whole path may be too long for a socket
+	if err != nil {
+		return "", err
+	}
+	defer folder.Close()
+	conn, err := net.DialTimeout("unix", fmt.Sprintf("/proc/self/fd/%d/shell", folder.Fd()), patience)
 	if err != nil {
 		return "", err
 	}
@@ -190,10 +263,10 @@ func (g *guest) awaitStatus(unit, pattern string) {
 	g.await("systemctl show --value -p StatusText " + unit + " | grep -E '" + pattern + "'")
 }
 
-// eventually asks less often than testenv.Eventually, whose questions would leave the machine no time to work.
+// eventually asks less often than testenv.Eventually, whose questions would leave the hosts no time to work.
 func (g *guest) eventually(what string, ok func() bool) {
 	g.t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Second) { // the machine sends no events
+	for end := time.Now().Add(patience); !ok(); time.Sleep(500 * time.Millisecond) { // a host sends no events
 		if time.Now().After(end) {
 			g.t.Fatalf("not within %v: %s", patience, what)
 		}

@@ -6,13 +6,15 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-func TestAJobInARunningContainerStops(t *testing.T) {
-	g := newGuest(t)
+func TestAJobInARunningContainerStops(t *testing.T) { onEachSystem(t, aJobInARunningContainerStops) }
+
+func aJobInARunningContainerStops(t *testing.T, g *guest) {
+	g.run("/mnt/your-image docker")
 	g.follow("exec script")
 	g.run("stop-job web report; docker run -d --name web -v /srv/app:/data your-image sleep 1000; stop-job web report")
 	g.write("your-crontab", fromManual(t, "exec job"))
 	g.follow("cron")
-	// Runs fail until the first stop command has succeeded, and an emulated Docker can need several tries.
+	// Runs fail until the first stop command has succeeded, and a busy Docker can need several tries.
 	var request *testenv.Process
 	g.eventually("a run by hand works", func() bool {
 		if request == nil || request.HasEnded() {
@@ -27,8 +29,10 @@ func TestAJobInARunningContainerStops(t *testing.T) {
 	g.run("docker exec web true; ! kill -0 $(cat /run/old)")
 }
 
-func TestTheImages(t *testing.T) {
-	g := newGuest(t)
+func TestTheImages(t *testing.T) { onEachSystem(t, theImages) }
+
+func theImages(t *testing.T, g *guest) {
+	g.run("/mnt/your-image docker")
 	g.step("of a release", func() {
 		g.run("docker load -i /mnt/image.tar; docker run --rm tenure:0.0.0-amd64 run n -- tenure version")
 	})

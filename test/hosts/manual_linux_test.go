@@ -23,7 +23,6 @@ const (
 
 var manual = map[string]block{
 	"unit":            {recipesPage, "tenure-unit@app"},
-	"address":         {recipesPage, "arping"},
 	"container":       {recipesPage, "ExecStart=docker run"},
 	"compose":         {recipesPage, "docker compose up"},
 	"exec script":     {recipesPage, "Usage: stop-job"},
@@ -71,7 +70,7 @@ func fromManual(t *testing.T, name string) string {
 	return found[0]
 }
 
-// follow runs blocks of the manual in the machine.
+// follow runs blocks of the manual in the host.
 func (g *guest) follow(names ...string) {
 	g.t.Helper()
 	for _, name := range names {
@@ -102,7 +101,7 @@ func readFile(t *testing.T, path ...string) string {
 	return string(text)
 }
 
-// This test needs no machine, so a changed page fails before the night.
+// This test needs no host, so a changed page fails before the night.
 func TestTheManualHasTheBlocks(t *testing.T) {
 	for name := range manual {
 		fromManual(t, name)

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -11,14 +12,28 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/measured"
 )
 
-var page = flag.String("page", "", "write the table of ordinary days into this `file`")
+var page = flag.String("page", "", "write the tables into this `file`")
 
-// slack is the longer downtime that does not count. An emulated machine takes seconds for each command.
+// pageMu lets one test at a time change the page.
+var pageMu sync.Mutex
+
+// writeTable logs a table, and writes it into the page unless the test has failed.
+func writeTable(t *testing.T, name, table string) {
+	t.Helper()
+	t.Log("\n" + table)
+	if *page != "" && !t.Failed() {
+		pageMu.Lock()
+		defer pageMu.Unlock()
+		testenv.Check(t, measured.Rewrite(*page, name, table))
+	}
+}
+
+// slack is the longer downtime that does not count. Many other tests load the machine meanwhile.
 const slack = 20 * time.Second
 
 // handOverCosts is the reason for a downtime that is longer with Tenure, within the slack.
 const handOverCosts = "The service never runs on two hosts, so the other host starts it only after the stop has ended. " +
-	"The hand-over and Tenure's calls to systemd come on top, and each command takes seconds in an emulated machine."
+	"The hand-over and Tenure's calls to systemd come on top."
 
 // day has the hosts for the events. Without Tenure there is only one, which then also stands for the standby.
 type day struct {
@@ -26,7 +41,7 @@ type day struct {
 	store           *guest // the store runs beside it
 }
 
-const upgrade = "cd /var/cache/apt/archives; DEBIAN_FRONTEND=noninteractive dpkg -i nginx_*.deb postgresql-*.deb"
+const upgrade = "cd /var/cache/upgrades; DEBIAN_FRONTEND=noninteractive dpkg -i nginx_*.deb postgresql-*.deb"
 
 var events = []struct {
 	name   string
@@ -61,13 +76,11 @@ var events = []struct {
 
 // TestOrdinaryDays lets each event happen to Debian's nginx and PostgreSQL: on one host, and then with Tenure on two.
 func TestOrdinaryDays(t *testing.T) {
-	a := newGuest(t)
+	a := newGuest(t, debian13)
 	a.run("/mnt/services")
 	plain := observe(day{a, a, a}, func() {})
 
-	b := newMachine(t)
-	b.forwardStore(a)
-	b.install("second")
+	b := a.add(t, "second")
 	b.run("/mnt/services")
 	for _, g := range []*guest{a, b} {
 		for _, s := range services {
@@ -104,11 +117,8 @@ func TestOrdinaryDays(t *testing.T) {
 	}
 	version, err := a.try("systemctl --version | head -1")
 	testenv.Check(t, err)
-	table := fmt.Sprintf("%s\n*Each cell once, in emulated machines with %s.\n%s.*\n", v.Markdown(), strings.TrimSpace(version), measured.Origin(t))
-	t.Log("\n" + table)
-	if *page != "" {
-		testenv.Check(t, measured.Rewrite(*page, "ordinary-units", table))
-	}
+	table := fmt.Sprintf("%s\n*Each cell once, under %s.\n%s.*\n", v.Markdown(), strings.TrimSpace(version), measured.Origin(t))
+	writeTable(t, "ordinary-units", table)
 }
 
 // observe returns the harm of each event to each service. prepare comes before each event.

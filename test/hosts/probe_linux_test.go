@@ -26,11 +26,11 @@ var services = []service{
 	{"postgresql", "5432", "\x00\x00\x00\x10\x00\x03\x00\x00user\x00x\x00\x00", func(answer string) bool { return strings.Contains(answer, "C28000") }},
 }
 
-// serves asks the service from outside the machine.
+// serves asks the service from outside the host.
 func (g *guest) serves(s service) bool {
 	var conn net.Conn
 	var err error
-	g.network.Do(func() { conn, err = net.DialTimeout("tcp", "10.78.0.2:"+s.port, time.Second) })
+	g.network.Do(func() { conn, err = net.DialTimeout("tcp", net.JoinHostPort(g.address, s.port), time.Second) })
 	if err != nil {
 		return false
 	}
@@ -108,11 +108,4 @@ func countKills(hosts []*guest) []int {
 		}
 	}
 	return counts
-}
-
-// forwardStore lets g reach the store that runs beside another machine. Each machine has the same addresses, in a network of its own.
-func (g *guest) forwardStore(to *guest) {
-	socket := "UNIX-LISTEN:" + to.dir + "/store.sock,fork"
-	testenv.Run(g.t, to.outside("socat", socket, "TCP:"+storeAddress))
-	testenv.Run(g.t, g.outside("socat", "TCP-LISTEN:2379,bind=10.78.0.1,fork,reuseaddr", "UNIX:"+to.dir+"/store.sock"))
 }

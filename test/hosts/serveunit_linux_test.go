@@ -8,8 +8,15 @@ import (
 // TestTheTasksOfThreeServers has no systemd. This test has, but only one host, so it takes the other two out of --peers.
 func TestTheUnitOfAServer(t *testing.T) {
 	t.Parallel()
-	g := newMachine(t)
-	g.install("guest")
+	for _, s := range systems {
+		t.Run(s.systemd, func(t *testing.T) {
+			t.Parallel()
+			theUnitOfAServer(newLAN(t, s).add(t, "guest"))
+		})
+	}
+}
+
+func theUnitOfAServer(g *guest) {
 	const wipe = "systemctl disable --now tenure-serve; rm -r /var/lib/tenure-serve /var/lib/private/tenure-serve"
 	withStore := func(script string) string { return fromManual(g.t, "variables") + script }
 	awaitPause := func() {

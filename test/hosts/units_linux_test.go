@@ -9,7 +9,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// says returns the output of a command of Tenure that runs outside the machine.
+// says returns the output of a command of Tenure that runs outside the host.
 func (g *guest) says(args ...string) string {
 	out, _ := g.tenure(args...).CombinedOutput() // the callers judge the text
 	return string(out)
@@ -43,11 +43,12 @@ func (g *guest) keepsTerm(event func()) {
 	}
 }
 
-// by returns a fault that runs a script in the machine.
+// by returns a fault that runs a script in the host.
 func by(script string) fault { return fault{script, runs(script), nothing} }
 
-func TestUnsafeUnitsAreRefused(t *testing.T) {
-	g := newGuest(t)
+func TestUnsafeUnitsAreRefused(t *testing.T) { onEachSystem(t, unsafeUnitsAreRefused) }
+
+func unsafeUnitsAreRefused(_ *testing.T, g *guest) {
 	g.run("/mnt/unsafe-units")
 	const run = "tenure run x --store etcd://" + storeAddress + " --unit "
 	for name, text := range map[string]string{
@@ -94,9 +95,10 @@ func TestUnsafeUnitsAreRefused(t *testing.T) {
 	})
 }
 
-func TestAUnitWithParts(t *testing.T) {
+func TestAUnitWithParts(t *testing.T) { onEachSystem(t, aUnitWithParts) }
+
+func aUnitWithParts(_ *testing.T, g *guest) {
 	const all = "app part app.socket chore.timer chore"
-	g := newGuest(t)
 	g.step("a running unit stops in order, and starts with the token", func() {
 		g.run("/mnt/group; systemctl start app.socket app")
 		g.awaitWork("guest")
@@ -180,8 +182,9 @@ func TestAUnitWithParts(t *testing.T) {
 	})
 }
 
-func TestWorkThatSystemdDoesNotWatch(t *testing.T) {
-	g := newGuest(t)
+func TestWorkThatSystemdDoesNotWatch(t *testing.T) { onEachSystem(t, workThatSystemdDoesNotWatch) }
+
+func workThatSystemdDoesNotWatch(_ *testing.T, g *guest) {
 	g.run("/mnt/unwatched")
 	g.follow("unit")
 	g.addOther()
@@ -213,8 +216,9 @@ func TestWorkThatSystemdDoesNotWatch(t *testing.T) {
 	})
 }
 
-func TestFlagsNeedNoOtherChange(t *testing.T) {
-	g := newGuest(t)
+func TestFlagsNeedNoOtherChange(t *testing.T) { onEachSystem(t, flagsNeedNoOtherChange) }
+
+func flagsNeedNoOtherChange(t *testing.T, g *guest) {
 	g.follow("unit")
 	g.addOther()
 	outage := func(d time.Duration) {
@@ -233,19 +237,21 @@ func TestFlagsNeedNoOtherChange(t *testing.T) {
 	})
 }
 
-func TestAFloatingAddress(t *testing.T) {
+func TestAFloatingAddress(t *testing.T) { onEachSystem(t, aFloatingAddress) }
+
+func aFloatingAddress(t *testing.T, g *guest) {
 	const has = "ip address show dev eth0 | grep 192.0.2.10"
-	g := newGuest(t)
-	g.must(g.outside("ip", "address", "add", "192.0.2.1/24", "dev", "tap0"))
+	g.must(g.outside("ip", "address", "add", "192.0.2.1/24", "dev", "lan0"))
 	g.run("printf '[Route]\\nDestination=192.0.2.0/24\\n' >>/etc/systemd/network/eth0.network; ip route add 192.0.2.0/24 dev eth0")
 	answers := func() bool { return g.outside("curl", "-fsm2", "--noproxy", "*", "http://192.0.2.10/").Run() == nil }
-	g.follow("unit", "address") // the second service of this host
+	g.follow("unit")
+	g.run("/mnt/pasted-address") // the second service of this host
 	g.eventually("nginx answers at the address", answers)
 	g.awaitWork("guest")
 	// The other host refuses to work while the address still answers.
-	var overlaps workLog
+	var overlaps testenv.Output
 	other := g.tenure("run", "nginx", "--id=other", "--ttl=30s", "--", "sh", "-c", "! curl -fsm2 http://192.0.2.10/ >/dev/null || echo works; sleep 1d")
-	other.Stdout = overlaps.writer("other")
+	other.Stdout = &overlaps
 	testenv.Run(t, other)
 	moveTo := func(id string) {
 		g.eventually("a transfer to "+id, func() bool { return g.tenure("transfer", "nginx", "--to", id, "--yes").Run() == nil })
@@ -284,7 +290,7 @@ func TestAFloatingAddress(t *testing.T) {
 		g.must(g.tenure("drain", "--host", "guest", "--yes", "--wait", "2m"))
 		g.run("! systemctl is-active app nginx address")
 	})
-	if len(overlaps.lines()) > 0 {
+	if overlaps.String() != "" {
 		t.Error("the address has answered while the other host led")
 	}
 }

@@ -1,42 +1,65 @@
 package hosts
 
 import (
-	"io"
+	"bufio"
+	"fmt"
+	"os"
 	"slices"
-	"strings"
 	"sync"
+	"syscall"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// workLog has the host of each line "works", in the order of arrival. So it needs no common clock.
+// workLog has the lines "works HOST NAME TOKEN" of all hosts. They pass one pipe, so their order is that of the work.
 type workLog struct {
-	mu    sync.Mutex
-	hosts []string
+	mu  sync.Mutex
+	all []beat
 }
 
-type hostWriter struct {
-	log        *workLog
-	host, rest string
+// beat is a line of the log. The token is 0 if the work has none.
+type beat struct {
+	host, name string
+	token      uint64
 }
 
-func (l *workLog) writer(host string) io.Writer { return &hostWriter{log: l, host: host} }
-
-func (w *hostWriter) Write(b []byte) (int, error) {
-	w.log.mu.Lock()
-	defer w.log.mu.Unlock()
-	lines := strings.Split(w.rest+string(b), "\n")
-	w.rest = lines[len(lines)-1]
-	for _, line := range lines[:len(lines)-1] {
-		if strings.TrimSpace(line) == "works" {
-			w.log.hosts = append(w.log.hosts, w.host)
+// listen makes the pipe, and reads it until the test ends.
+func (l *workLog) listen(t *testing.T, path string) {
+	testenv.Check(t, syscall.Mkfifo(path, 0))
+	testenv.Check(t, os.Chmod(path, 0o666))
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	testenv.Check(t, err)
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		for lines := bufio.NewScanner(pipe); lines.Scan(); {
+			var b beat
+			if _, err := fmt.Sscanf(lines.Text(), "works %s %s %d", &b.host, &b.name, &b.token); err != nil {
+				t.Errorf("the log of the work has %q: %v", lines.Text(), err)
+			}
+			l.mu.Lock()
+			l.all = append(l.all, b)
+			l.mu.Unlock()
 		}
-	}
-	return len(b), nil
+	})
+	t.Cleanup(func() {
+		pipe.Close()
+		reader.Wait()
+	})
 }
 
-func (l *workLog) lines() []string {
+func (l *workLog) beats() []beat {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.hosts)
+	return slices.Clone(l.all)
+}
+
+// lines returns the host of each line.
+func (l *workLog) lines() (hosts []string) {
+	for _, b := range l.beats() {
+		hosts = append(hosts, b.host)
+	}
+	return hosts
 }
 
 // turns returns the hosts that have worked, from a line on. Hosts that work together take many turns.
