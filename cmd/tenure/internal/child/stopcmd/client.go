@@ -9,11 +9,24 @@ import (
 	"sync"
 )
 
-// clients has the programs whose work runs under a daemon, each with an example of a stop command.
-var clients = map[string]string{
-	"docker": "docker rm -f NAME", "podman": "podman rm -f -i NAME", "nerdctl": "nerdctl rm -f NAME",
-	"docker-compose": "docker-compose stop", "podman-compose": "podman-compose stop",
-	"systemctl": "systemctl stop UNIT", "systemd-run": "systemctl stop UNIT", "service": "service NAME stop",
+// clients has the programs whose work runs under a daemon, or under a monitor of its own.
+var clients = strings.Fields("docker podman nerdctl docker-compose podman-compose systemctl systemd-run service")
+
+// suggestions has all stop commands that Tenure suggests. test/hosts runs each against work that ignores TERM, so add none without a test.
+// "systemctl stop" is not among them: it waits 90 s for such work.
+var suggestions = map[string]string{
+	"docker":         "docker rm -f NAME",
+	"docker compose": "docker compose down -t 0",
+	"podman":         "podman rm -f -t 0 -i NAME", // without -t 0, it waits 10 s
+}
+
+// Suggestion returns a command that ends the work of the client in args at once, or "".
+func Suggestion(args ...string) string {
+	name := Options{}.Client(args...)
+	if slices.Contains(strings.Fields(strings.Join(args, " ")), "compose") {
+		name += " compose"
+	}
+	return suggestions[name]
 }
 
 // wrappers lists the programs and the words of the shell that run one of their arguments.
@@ -45,7 +58,7 @@ func clientIn(words []string) string {
 		case strings.Contains(word, "="): // a variable or an option
 		case name == "service" && !slices.Contains(words, "start"): // many users' programs have this name
 			return ""
-		case clients[name] != "" && isProgram:
+		case slices.Contains(clients, name) && isProgram:
 			return name
 		case slices.Contains(wrappers, name):
 			wrapped = true
@@ -75,6 +88,12 @@ func (o Options) Warning(args ...string) string {
 	if name == "" {
 		return ""
 	}
+	remedy := "add a --stop-cmd that kills the work at once"
+	if line := Suggestion(args...); line != "" {
+		remedy = fmt.Sprintf("add a stop command, such as --stop-cmd '%s'", line)
+	} else if name == "systemctl" || name == "service" {
+		remedy = `use "tenure run --unit", or ` + remedy
+	}
 	return fmt.Sprintf("tenure cannot stop work that %s starts, so it may run on two hosts at once; "+
-		"add a stop command, such as --stop-cmd '%s', or --stop-cmd none if no work outlives the command", name, clients[name])
+		"%s, or --stop-cmd none if no work outlives the command", name, remedy)
 }

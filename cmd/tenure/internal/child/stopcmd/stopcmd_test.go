@@ -1,6 +1,7 @@
 package stopcmd
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,21 @@ func TestClient(t *testing.T) {
 	}
 }
 
+func TestOnlyATestedStopCommandIsSuggested(t *testing.T) {
+	for line, want := range map[string]string{
+		"podman run app":      "--stop-cmd 'podman rm -f -t 0 -i NAME'",
+		"docker run app":      "--stop-cmd 'docker rm -f NAME'",
+		"docker compose up":   "--stop-cmd 'docker compose down -t 0'",
+		"podman compose up":   "; add a --stop-cmd that kills",
+		"nerdctl run app":     "; add a --stop-cmd that kills",
+		"systemctl start app": "tenure run --unit",
+	} {
+		if got := (Options{}).Warning(line); !strings.Contains(got, want) {
+			t.Errorf("%s: %q lacks %q", line, got, want)
+		}
+	}
+}
+
 func TestDoubtfulStopCommands(t *testing.T) {
 	for line, want := range map[string]bool{
 		"docker run --rm -d app": true, "docker compose up -d": true, "docker run app psql -d db": false, "docker run -d app && docker wait app": false,
@@ -48,7 +64,7 @@ func TestDoubtfulStopCommands(t *testing.T) {
 func FuzzClient(f *testing.F) {
 	f.Add("A=b sudo 'docker' run; ls")
 	f.Fuzz(func(t *testing.T, line string) {
-		if got := (Options{}).Client(line); got != "" && (clients[got] == "" || !strings.Contains(line, got)) {
+		if got := (Options{}).Client(line); got != "" && (!slices.Contains(clients, got) || !strings.Contains(line, got)) {
 			t.Errorf("got %q", got)
 		}
 	})

@@ -150,7 +150,7 @@ func New(c *cli.Flags) *cobra.Command {
 		Example: `  tenure run nightly -- ./backup.sh
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --restart always -- ./server
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --unit nginx
-  tenure run app --stop-cmd 'docker compose down' -- docker compose up
+  tenure run app --stop-cmd 'docker compose down -t 0' -- docker compose up
   tenure run orders --shards 16 -- ./worker`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			election, argv, err := f.split(cmd, args)
