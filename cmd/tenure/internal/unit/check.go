@@ -3,9 +3,18 @@ package unit
 import (
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 )
+
+// memberPrefix begins the name of the packaged unit of a member.
+const memberPrefix = "tenure-unit@"
+
+// rootless is the remedy for a unit of "systemctl --user". A user can change the gate of such a unit, and its manager may not run.
+const rootless = "for rootless Podman, write a system unit with User= and \"podman run\", and run \"loginctl enable-linger\" for that user"
 
 // check refuses a set that Tenure could not start, or could not stop for certain. dropIn is the name of this member's gate.
 func (s set) check(dropIn string) error {
@@ -23,6 +32,8 @@ func (s set) objection(u unit, dropIn string) string {
 	switch {
 	case !loaded && !u.named: // such a part cannot start
 		return ""
+	case u.is("LoadState", "not-found") && ofAUser(u.id()):
+		return "it is a user's unit, and tenure manages only those of the system; " + rootless
 	case u.is("LoadState", "not-found"):
 		return "it does not exist on this host; install it, or look for its name in \"systemctl list-unit-files\""
 	case u.is("LoadState", "masked"):
@@ -31,7 +42,7 @@ func (s set) objection(u unit, dropIn string) string {
 		return fmt.Sprintf("systemd cannot load it; \"systemctl status %s\" says why", u.id())
 	case slices.Contains([]string{"device", "slice", "scope"}, u.kind()) || u.is("UnitFileState", "transient"):
 		return "systemd cannot start it again after a stop; name a service that has a unit file"
-	case u.id() == s.own.id() || strings.HasPrefix(u.id(), "tenure-unit@"):
+	case u.id() == s.own.id() || strings.HasPrefix(u.id(), memberPrefix):
 		return "it is the unit of a member; name the unit that does the work"
 	case neededByMember(u):
 		return "the member itself needs it, or starts after it at boot; name a service that starts after the network is online"
@@ -53,6 +64,14 @@ func (s set) objection(u unit, dropIn string) string {
 	return unstoppable(u)
 }
 
+// ofAUser reports whether a user has a unit of this name, in one of the usual places.
+func ofAUser(name string) bool {
+	return slices.ContainsFunc([]string{"/run/user/*/systemd/generator/", "/home/*/.config/systemd/user/", "/etc/systemd/user/"}, func(folder string) bool {
+		found, _ := filepath.Glob(folder + name) // a name with a backslash is not found
+		return len(found) > 0
+	})
+}
+
 // neededByMember reports whether a service belongs to the base of the host.
 func neededByMember(u unit) bool {
 	base := []string{"sysinit.target", "basic.target", "network-pre.target", "network.target", "network-online.target"}
@@ -62,24 +81,14 @@ func neededByMember(u unit) bool {
 
 // unstoppable objects to a unit whose container would survive its kill. A kill skips ExecStop=, but not ExecStopPost=.
 func unstoppable(u unit) string {
-	client := u.client()
-	switch {
-	case !strings.HasPrefix(client, "docker") && !strings.HasPrefix(client, "podman") && client != "nerdctl":
-		return ""
-	case len(u.commandLines("ExecStopPost")) > 0, u.stateless() && len(u.commandLines("ExecStop")) > 0:
+	if !u.runsContainer() || len(u.commandLines("ExecStopPost")) > 0 || u.removal() != "" ||
+		u.stateless() && len(u.commandLines("ExecStop")) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("killing it would end only the client %s; add a line such as \"ExecStopPost=%s\" with \"systemctl edit %s\", "+
-		"or \"ExecStopPost=true\" if no container outlives the client", client, removal(u, client), u.id())
-}
-
-// removal returns an example of a command that ends a unit's containers.
-func removal(u unit, client string) string {
-	switch line := strings.Join(u.commandLines("ExecStart"), " "); {
-	case strings.HasSuffix(client, "-compose"):
-		return client + " down -t 0"
-	case strings.Contains(line, " compose "):
-		return client + " compose down -t 0"
+	line := "an ExecStopPost= that kills its containers at once"
+	if removal := stopcmd.Suggestion(strings.Join(u.commandLines("ExecStart"), "\n")); removal != "" {
+		line = fmt.Sprintf("a line such as \"ExecStopPost=%s\"", removal)
 	}
-	return client + " rm -f NAME"
+	return fmt.Sprintf("killing it would end only the client %s; add %s with \"systemctl edit %s\", "+
+		"or \"ExecStopPost=true\" if no container outlives the client", u.client(), line, u.id())
 }

@@ -55,10 +55,7 @@ func (c *client) run() int {
 
 // work starts the set, and reports its state until ctx ends. It returns earlier only if it cannot write its files.
 func (c *client) work(ctx context.Context) error {
-	if err := errors.Join(c.save(termFile, c.term), c.write(envFile, environmentFile(os.Getenv))); err != nil {
-		return err
-	}
-	if err := c.write(leadsFile, ""); err != nil {
+	if err := c.save(termFile, c.term); err != nil {
 		return err
 	}
 	s, ending := c.start(ctx)
@@ -104,7 +101,7 @@ func (c *client) stop(ctx context.Context) error {
 	if err := c.remove(leadsFile); err != nil {
 		return err
 	}
-	st := stopper{folder: c.folder, selection: &c.term.selection}
+	st := stopper{folder: c.folder, selection: &c.term.selection, term: &c.term}
 	st.report = func(text string) { c.log.Warn("unit", "%s", text) }
 	st.unstopped = func(reason string) {
 		news := c.news
@@ -126,7 +123,7 @@ func (c *client) look(ctx context.Context) (set, error) {
 			if failures > quietFailures {
 				c.log.Warn("recovered", "systemd answers again")
 			}
-			c.term.Groups = s.killableGroups()
+			c.term.Groups, c.term.Monitored, c.term.Contained = s.killableGroups(), s.monitoredGroups(), s.contained()
 			if !reflect.DeepEqual(before, c.term) {
 				err = c.save(termFile, c.term)
 			}

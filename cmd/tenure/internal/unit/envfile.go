@@ -15,8 +15,7 @@ func checkEnvironmentFiles(own properties) error {
 	if !strings.Contains(own.get("ExecStart"), "$"+flagsVariable) {
 		return nil
 	}
-	for _, value := range own["EnvironmentFiles"] {
-		file, _, _ := strings.Cut(value, " (ignore_errors=")
+	for _, file := range own.environmentFiles() {
 		text, _ := os.ReadFile(file) //nolint:gosec // the unit names it, and it is optional
 		if line, why := lostFlags(string(text)); why != "" {
 			return fmt.Errorf("%s, line %d: %s", file, line, why)

@@ -81,6 +81,9 @@ type term struct {
 	selection
 	// Groups has the control groups that the stop command may kill before it has asked systemd, which may be busy.
 	Groups []string
+	// Monitored has the control groups in which it may likewise kill the containers of Podman.
+	Monitored []string
+	Contained bool // see set.contained
 }
 
 // News is the client's report to the member. The zero value says that all is well.
@@ -106,12 +109,14 @@ func (f folder) load(file string, value any) error {
 	return json.Unmarshal(text, value)
 }
 
+var termVariables = []string{"TENURE_TOKEN", "TENURE_ELECTION", "TENURE_MEMBER", "TENURE_ENDPOINT"}
+
 // environmentFile returns the variables of the term in the form of EnvironmentFile=. The URL of the store is not among them: it can have
 // a password, and the units may run as other users.
 func environmentFile(getenv func(string) string) string {
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`")
 	var text strings.Builder
-	for _, name := range []string{"TENURE_TOKEN", "TENURE_ELECTION", "TENURE_MEMBER", "TENURE_ENDPOINT"} {
+	for _, name := range termVariables {
 		if value := getenv(name); value != "" {
 			text.WriteString(name + `="` + quote.Replace(value) + "\"\n")
 		}

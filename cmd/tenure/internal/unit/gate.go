@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,17 +25,25 @@ func (f folder) generator() string {
 
 // owners returns the units that keep the gate while they are enabled. The packaged one counts even for a member that runs by hand.
 func (f folder) owners(own string) []string {
-	return slices.Compact(append(strings.Fields(own), "tenure-unit@"+f.key+".service"))
+	return slices.Compact(append(strings.Fields(own), memberPrefix+f.key+".service"))
 }
 
 // script returns the generator. A generator cannot ask systemd for the parts of a unit, so the script lists them. No name has a quote.
-func (f folder) script(own string, units []string) string {
+func (f folder) script(own string, units []unit) string {
 	reasons := []string{f.path(memberFile), f.path(termFile)}
 	for _, owner := range f.owners(own) {
 		for _, wants := range wantsFolders {
 			reasons = append(reasons, filepath.Join(f.root, wants)+"/'"+owner+"'")
 		}
 	}
+	var removals []string
+	for _, u := range units {
+		if line := u.removal(); line != "" {
+			removals = append(removals, fmt.Sprintf("echo 'ExecStopPost=%s' >>\"$1\"/'%s.d/%s'\n", line, u.id(), f.dropIn()))
+		}
+	}
+	slices.Sort(removals)
+	names := slices.Sorted(slices.Values(ids(units)))
 	return fmt.Sprintf(`#!/bin/sh -e
 # "tenure run %[1]s --unit" has written this file. It lets these units start only while this host leads.
 # It does nothing unless the member runs or is enabled, and can then be removed.
@@ -52,14 +59,13 @@ for unit in '%[3]s'; do
 		case $unit in *.service) printf '[Service]\nEnvironmentFile=-%[6]s\n' ;; esac
 	} >"$1/$unit.d/%[4]s"
 done
-`, f.key, strings.Join(reasons, " \\\n\t"), strings.Join(units, "' '"), f.dropIn(), f.path(leadsFile), f.path(envFile))
+`, f.key, strings.Join(reasons, " \\\n\t"), strings.Join(names, "' '"), f.dropIn(), f.path(leadsFile), f.path(envFile)) +
+		strings.Join(removals, "")
 }
 
 // ungated returns the units that systemd would start on a host that does not lead.
 func (f folder) ungated(s set) []unit {
-	return s.where(func(u unit) bool {
-		return u.is("LoadState", "loaded") && !slices.ContainsFunc(u.list("DropInPaths"), func(file string) bool { return path.Base(file) == f.dropIn() })
-	})
+	return s.where(func(u unit) bool { return u.is("LoadState", "loaded") && !u.hasDropIn(f.dropIn()) })
 }
 
 // installGate gives the gate to the units of s, unless exactly these have it.
@@ -67,7 +73,7 @@ func (f folder) installGate(ctx context.Context, sel *selection, s set) error {
 	if err := f.write(memberFile, ""); err != nil {
 		return err
 	}
-	script := f.script(sel.Own, slices.Sorted(slices.Values(ids(s.units))))
+	script := f.script(sel.Own, s.units)
 	if old, _ := os.ReadFile(f.generator()); string(old) == script && len(f.ungated(s)) == 0 { // a missing file differs
 		return nil
 	}

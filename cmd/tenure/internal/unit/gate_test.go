@@ -28,7 +28,7 @@ func TestTheGateIsThereWhileTheMemberRunsOrIsEnabled(t *testing.T) {
 		link := filepath.Join(f.root, c.file)
 		testenv.Check(t, os.MkdirAll(filepath.Dir(link), 0o700))
 		testenv.Check(t, os.Symlink("elsewhere", link))
-		if said, err := exec.CommandContext(t.Context(), "sh", "-ec", f.script(own, []string{"app.service", mount}), "-", out).CombinedOutput(); err != nil {
+		if said, err := exec.CommandContext(t.Context(), "sh", "-ec", f.script(own, setOf(t, "app.service "+mount, "app.service", mount).units), "-", out).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, said)
 		}
 		gate := "[Unit]\nConditionPathExists=" + f.path(leadsFile) + "\n"

@@ -45,7 +45,7 @@ func Open(ctx context.Context, log memberlog.Log, named []string, unstopped func
 		return nil, errors.New("--unit needs a host that runs systemd; elsewhere, give the command after \"--\"")
 	}
 	if os.Geteuid() != 0 {
-		return nil, errors.New("--unit needs root; set User= in the unit that does the work, and not in that of the member")
+		return nil, errors.New("--unit needs root; set User= in the unit that does the work, and not in that of the member; " + rootless)
 	}
 	k := &Keeper{folder: folder{root: "/", key: keyOf(log.Election)}, selection: selection{Named: named}, log: log, unstopped: unstopped}
 	lock, err := k.folder.lock()
@@ -60,7 +60,7 @@ func Open(ctx context.Context, log memberlog.Log, named []string, unstopped func
 }
 
 func (k *Keeper) open(ctx context.Context) error {
-	k.selection.Own = systemd.OwnService()
+	k.selection.Own, k.selection.Gate = systemd.OwnService(), k.dropIn()
 	s, err := k.selection.read(ctx)
 	if err != nil {
 		return err
@@ -73,6 +73,9 @@ func (k *Keeper) open(ctx context.Context) error {
 	}
 	if !k.enabled(k.selection.Own) {
 		k.log.Warn("warning", "this member does not start at boot, so nothing then keeps its units from starting; enable its unit, such as tenure-unit@%s", k.key)
+	}
+	for _, warning := range s.leftOut {
+		k.log.Warn("warning", "%s", warning)
 	}
 	if k.has(termFile) {
 		k.log.Warn("unit", "%s", leftOver)

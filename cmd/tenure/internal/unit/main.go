@@ -33,7 +33,7 @@ func Main(args []string) int {
 	var err error
 	switch {
 	case args[0] == "lead" && flags.NArg() > 1:
-		c := client{folder: f, log: log, term: term{selection: selection{Named: flags.Args()[1:], Own: *own}}}
+		c := client{folder: f, log: log, term: term{selection: selection{Named: flags.Args()[1:], Own: *own, Gate: f.dropIn()}}}
 		return c.run()
 	case args[0] == "kill":
 		err = f.killTerm(context.Background(), report) // the guard limits its time

@@ -21,6 +21,15 @@ func processesOf(units []unit) map[string][]int {
 	return all
 }
 
+func allProcesses() (pids []int) {
+	folders, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, folder := range folders {
+		pid, _ := strconv.Atoi(filepath.Base(folder)) // the name begins with a digit
+		pids = append(pids, pid)
+	}
+	return pids
+}
+
 func descendsFrom(pid, ancestor int) bool {
 	for ; pid > 1; pid = systemd.ParentOf(pid) {
 		if pid == ancestor {
@@ -35,18 +44,22 @@ func nameOf(pid int) string {
 	return strings.TrimSpace(string(name))
 }
 
+// mountsOf returns the name of the mount namespace of a process, or "".
+func mountsOf(pid int) string {
+	name, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", pid)) // after an error, the process is gone
+	return name
+}
+
 // usersOf returns the processes that have their folder, their program or a file below a mount point. It compares paths and not devices,
 // because a bind mount shares its device with the rest of the host. A process with other mounts, as in a container, has other paths.
 func usersOf(mount string) (pids []int) {
-	ownMounts, _ := os.Readlink("/proc/self/ns/mnt") // after an error, no process is compared with it
-	folders, _ := filepath.Glob("/proc/[0-9]*")      // the pattern is valid
-	for _, folder := range folders {
-		pid, _ := strconv.Atoi(filepath.Base(folder)) // the name begins with a digit
-		mounts, err := os.Readlink(folder + "/ns/mnt")
-		if err != nil || mounts != ownMounts || pid <= 1 || descendsFrom(os.Getpid(), pid) {
+	ownMounts := mountsOf(os.Getpid())
+	for _, pid := range allProcesses() {
+		folder := fmt.Sprint("/proc/", pid)
+		if mounts := mountsOf(pid); mounts == "" || mounts != ownMounts || pid <= 1 || descendsFrom(os.Getpid(), pid) {
 			continue
 		}
-		links, _ := filepath.Glob(folder + "/fd/*") // as above
+		links, _ := filepath.Glob(folder + "/fd/*") // the pattern is valid
 		if slices.ContainsFunc(append(links, folder+"/cwd", folder+"/root", folder+"/exe"), func(link string) bool {
 			target, err := os.Readlink(link)
 			return err == nil && path.IsAbs(mount) && strings.HasPrefix(target+"/", mount+"/")

@@ -42,19 +42,26 @@ type unit struct {
 	named  bool
 	group  int  // the position of the named unit that it belongs to
 	daemon bool // see selection.Daemons
+	bound  bool // only a BindsTo= leads to it
+	wanted bool // a target outside the set wants it, and that target is active or starts
 }
 
 // set has the units at one moment. Each named unit comes before the rest of its group.
 type set struct {
 	units []unit
 	own   properties // of the member's unit; nil if it has none
+	// leftOut has a warning for each bound unit that Tenure would refuse as a part.
+	leftOut []string
 }
 
 // selection names the units to manage, and remembers the rest of their set.
 type selection struct {
 	Named []string
 	Own   string   // the member's unit, or ""
+	Gate  string   // the name of this election's drop-in
 	Known []string // the set at the last call of read
+	// Others has the units outside the set that the last call of read has needed.
+	Others []string
 	// Daemons has the services that were seen to run processes of which systemd watches none, as with a SysV script.
 	Daemons []string
 }
@@ -62,7 +69,7 @@ type selection struct {
 // read returns the present set. It calls systemctl once, unless the set has grown.
 func (s *selection) read(ctx context.Context) (set, error) {
 	seen := map[string]properties{}
-	missing := slices.Concat(s.Named, s.Known, strings.Fields(s.Own))
+	missing := slices.Concat(s.Named, s.Known, s.Others, strings.Fields(s.Own))
 	var found set
 	for len(missing) > 0 {
 		slices.Sort(missing)
@@ -74,9 +81,8 @@ func (s *selection) read(ctx context.Context) (set, error) {
 		for i, p := range all {
 			seen[missing[i]] = p
 		}
-		found.units, missing = collect(s.Named, seen)
+		found, missing = s.collect(seen)
 	}
-	found.own = seen[s.Own]
 	s.Known = ids(found.units)
 	for i, u := range found.units {
 		unwatched := u.is("Type", "forking") && u.stateless() && u.active() && !u.hasJob()
@@ -89,28 +95,64 @@ func (s *selection) read(ctx context.Context) (set, error) {
 }
 
 // collect follows the named units to the rest of their set. It also returns the names that seen lacks.
-func collect(named []string, seen map[string]properties) (units []unit, missing []string) {
+func (s *selection) collect(seen map[string]properties) (found set, missing []string) {
+	found.own, s.Others = seen[s.Own], nil
 	taken := map[string]bool{}
 	add := func(name string, u unit) {
 		u.properties = seen[name]
-		switch {
-		case u.properties == nil:
+		if u.properties == nil {
 			missing = append(missing, name)
-		case !taken[u.id()]: // a name may be an alias
-			taken[u.id()] = true
-			units = append(units, u)
+			return
+		}
+		if taken[u.id()] { // a name may be an alias
+			return
+		}
+		taken[u.id()] = true
+		// A bound unit must not make the named one unusable. systemd still stops it, but nothing waits for that.
+		why := found.objection(u, s.Gate)
+		switch {
+		case !u.bound || why == "":
+			found.units = append(found.units, u)
+		case u.is("UnitFileState", "transient") || u.id() == found.own.id():
+		default:
+			s.Others = append(s.Others, u.id())
+			found.leftOut = append(found.leftOut, fmt.Sprintf("a hand-over does not wait for the bound unit %s: %s", u.id(), why))
 		}
 	}
-	for i, name := range named {
+	for i, name := range s.Named {
 		add(name, unit{named: true, group: i})
 	}
-	for i := 0; i < len(units); i++ { //nolint:intrange // the list grows
-		u := units[i]
-		for _, name := range slices.Concat(u.list("ConsistsOf"), u.list("TriggeredBy"), u.list("Triggers")) {
-			add(name, unit{group: u.group})
+	// All parts come before the first bound unit, so a unit that is both counts as a part.
+	for parts, bound := 0, 0; bound < len(found.units); {
+		if parts < len(found.units) {
+			u := found.units[parts]
+			parts++
+			for _, name := range slices.Concat(u.list("ConsistsOf"), u.list("TriggeredBy"), u.list("Triggers")) {
+				add(name, unit{group: u.group, bound: u.bound})
+			}
+			continue
+		}
+		u := found.units[bound]
+		bound++
+		for _, name := range u.list("BoundBy") {
+			add(name, unit{group: u.group, bound: true})
 		}
 	}
-	return units, missing
+	// A quadlet is "generated", whether or not the boot starts it. At boot, the member runs before its target is active.
+	for i, u := range found.units {
+		for _, name := range slices.Concat(u.list("WantedBy"), u.list("RequiredBy")) {
+			if u.named || u.enabled() || taken[name] || path.Ext(name) != ".target" {
+				continue
+			}
+			s.Others = append(s.Others, name)
+			if target := seen[name]; target == nil {
+				missing = append(missing, name)
+			} else if target.is("ActiveState", "active") || target.hasJob() {
+				found.units[i].wanted = true
+			}
+		}
+	}
+	return found, missing
 }
 
 // where returns the units that meet a condition.
@@ -164,4 +206,18 @@ func (u unit) stateless() bool {
 // client returns the program, such as docker, through which the unit starts work outside its control group, or "".
 func (u unit) client() string {
 	return stopcmd.Options{}.Client(strings.Join(u.commandLines("ExecStart"), "\n"))
+}
+
+func (u unit) runsContainer() bool {
+	return u.runsPodman() || strings.HasPrefix(u.client(), "docker") || u.client() == "nerdctl"
+}
+
+// startsAtBoot reports whether the boot would start the unit without the gate.
+func (u unit) startsAtBoot() bool { return u.enabled() || u.wanted }
+
+// isPulledIn reports whether a named unit starts u. A second start would run a oneshot twice.
+func (u unit) isPulledIn(s set) bool {
+	return slices.ContainsFunc(s.units, func(other unit) bool {
+		return other.named && slices.Contains(slices.Concat(other.list("Wants"), other.list("Requires")), u.id())
+	})
 }

@@ -21,11 +21,11 @@ func setOf(t *testing.T, named string, descriptions ...string) set {
 		maps.Copy(p, parse("Id=" + strings.ReplaceAll(d, "|", "\n") + "\n")[0])
 		seen[p.id()] = p
 	}
-	units, missing := collect(strings.Fields(named), seen)
+	s, missing := (&selection{Named: strings.Fields(named), Own: "member.service"}).collect(seen)
 	if len(missing) > 0 {
 		t.Fatalf("no description of %v", missing)
 	}
-	return set{units: units, own: seen["member.service"]}
+	return s
 }
 
 func command(line, ignored, result string) string {
@@ -54,7 +54,8 @@ func FuzzShow(f *testing.F) {
 			seen[p.id()] = p
 		}
 		for name := range seen {
-			units, _ := collect([]string{name}, seen)
+			s, _ := (&selection{Named: []string{name}}).collect(seen)
+			units := s.units
 			if len(units) == 0 || len(units) > len(seen) {
 				t.Fatalf("%d of %d units", len(units), len(seen))
 			}

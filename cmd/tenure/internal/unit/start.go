@@ -5,6 +5,7 @@ package unit
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -15,6 +16,9 @@ import (
 func (c *client) start(ctx context.Context) (set, error) {
 	s, err := c.look(ctx)
 	if err != nil {
+		return s, err
+	}
+	if err := c.openGate(ctx, s); err != nil {
 		return s, err
 	}
 	if failed := s.where(unit.failed); len(failed) > 0 { // this also lifts the limit on starts
@@ -32,23 +36,28 @@ func (c *client) start(ctx context.Context) (set, error) {
 	return s, nil
 }
 
+// openGate gives the units the variables of the term, and lets them start.
+func (c *client) openGate(ctx context.Context, s set) error {
+	forPodman, warnings := c.passToken(ctx, s)
+	for _, warning := range warnings {
+		c.log.Warn("warning", "%s", warning)
+	}
+	if err := c.write(envFile, environmentFile(os.Getenv)+forPodman); err != nil {
+		return err
+	}
+	return c.write(leadsFile, "")
+}
+
 // startOrder returns the units of a group that the boot would start without the gate. A socket cannot start after its service.
 func (s set) startOrder(group int) [][]unit {
 	wanted := func(ok func(unit) bool) []unit {
-		return s.where(func(u unit) bool { return u.group == group && (u.named || u.enabled()) && ok(u) })
+		return s.where(func(u unit) bool { return u.group == group && (u.named || u.startsAtBoot()) && ok(u) })
 	}
 	return slices.DeleteFunc([][]unit{
 		wanted(func(u unit) bool { return u.isTrigger() }),
 		wanted(func(u unit) bool { return !u.isTrigger() && u.named }),
 		wanted(func(u unit) bool { return !u.isTrigger() && !u.named && !u.isPulledIn(s) }),
 	}, func(units []unit) bool { return len(units) == 0 })
-}
-
-// isPulledIn reports whether a named unit starts u. A second start would run a oneshot twice.
-func (u unit) isPulledIn(s set) bool {
-	return slices.ContainsFunc(s.units, func(other unit) bool {
-		return other.named && slices.Contains(slices.Concat(other.list("Wants"), other.list("Requires")), u.id())
-	})
 }
 
 // startAll starts units, and waits until the set has no job. Each unit has its own TimeoutStartSec=.
@@ -81,6 +90,14 @@ func (s set) killableGroups() (groups []string) {
 		if !u.stateless() && len(u.commandLines("ExecStopPost")) == 0 {
 			groups = append(groups, strings.Fields(u.get("ControlGroup"))...)
 		}
+	}
+	return groups
+}
+
+// monitoredGroups returns the control groups that may have monitors of Podman.
+func (s set) monitoredGroups() (groups []string) {
+	for _, u := range s.where(unit.runsPodman) {
+		groups = append(groups, strings.Fields(u.get("ControlGroup"))...)
 	}
 	return groups
 }

@@ -21,6 +21,7 @@ import (
 type stopper struct {
 	folder
 	selection *selection
+	term      *term        // nil on a standby
 	urgent    bool         // kill, instead of waiting for each unit's own stop
 	report    func(string) // gets each trouble once
 	unstopped func(string) // gets a trouble that holds the stop up
@@ -28,21 +29,32 @@ type stopper struct {
 	reported map[string]bool
 	watched  map[string]bool      // the units that were seen to run
 	queued   map[string]time.Time // when a unit got its first job
+	killed   map[int]time.Time    // when the container of a monitor was first killed
 }
 
 // run returns nil when every unit has stopped. It retries the errors of systemctl until ctx ends.
 func (st *stopper) run(ctx context.Context) error {
 	st.reported, st.watched, st.queued = map[string]bool{}, map[string]bool{}, map[string]time.Time{}
+	st.killed = map[int]time.Time{}
 	var s set
-	for pauses := pollPauses(); ; {
+	for pauses, retried := pollPauses(), false; ; {
 		older := processesOf(s.units) // before the next look, so none of them belongs to a stop command that the look misses
 		var err error
-		if s, err = st.selection.read(ctx); err == nil {
-			running := s.where(func(u unit) bool { return !u.stopped() })
-			if len(running) == 0 {
-				return st.verdict(s)
+		if st.term != nil && shuttingDown() {
+			if st.stoppedInShutdown() {
+				return nil
 			}
-			err = st.step(ctx, s, running, older)
+		} else if s, err = st.selection.read(ctx); err == nil {
+			running := s.where(func(u unit) bool { return !u.stopped() })
+			switch {
+			case len(running) > 0:
+				err = st.step(ctx, s, running, older)
+			case !retried && slices.ContainsFunc(s.units, st.mayRetry):
+				retried = true
+				err = st.retryAll(ctx, s)
+			default:
+				return st.verdict(ctx, s)
+			}
 		}
 		if err != nil && ctx.Err() == nil {
 			st.reportOnce(err.Error())
@@ -122,11 +134,15 @@ func (st *stopper) kill(u unit, pids []int) {
 	if u.is("SubState", "stop-post") || u.stateless() && u.is("ActiveState", "deactivating") {
 		spared = u.number("ControlPID")
 	}
-	for _, pid := range append(pids, u.number("MainPID")) { // PAMName= moves the main process to another group
-		if pid > 1 && !descendsFrom(pid, spared) {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // a process that survives is found again
+	pids = append(pids, u.number("MainPID")) // PAMName= moves the main process to another group
+	pids = slices.DeleteFunc(pids, func(pid int) bool { return pid <= 1 || descendsFrom(pid, spared) })
+	monitors := slices.DeleteFunc(killContainers(pids), func(monitor int) bool {
+		if st.killed[monitor].IsZero() {
+			st.killed[monitor] = time.Now()
 		}
-	}
+		return time.Since(st.killed[monitor]) > monitorGrace
+	})
+	killAll(slices.DeleteFunc(pids, func(pid int) bool { return cleansUp(pid, monitors) }))
 }
 
 // mountGrace is the time that the users of a mount have after TERM, in an orderly stop.
@@ -149,20 +165,54 @@ func (st *stopper) freeMount(u unit, waited time.Duration) {
 	}
 }
 
-// verdict returns an error if a unit has stopped, but its work may not have. A daemon-reload forgets which command has failed, so a file
-// remembers it.
-func (st *stopper) verdict(s set) (err error) {
-	for _, u := range s.units {
-		mark := stuckFile + "-" + keyOf(u.id())
-		switch {
-		case u.failed() && (st.has(mark) || u.stopFailed()):
-			err = errors.Join(st.write(mark, ""),
-				fmt.Errorf("the stop of %s has failed; end its work by hand, and then run \"systemctl reset-failed %[1]s\"", u.id()))
-		case u.failed() && st.watched[u.id()] && !st.urgent:
-			st.reportOnce(fmt.Sprintf("%s has not stopped in order, but with the result %s", u.id(), u.get("Result")))
-		default:
-			err = cmp.Or(err, st.remove(mark))
+// mark returns the file that says that the unit's stop has failed. A daemon-reload forgets which command has failed.
+func (u unit) mark() string { return stuckFile + "-" + keyOf(u.id()) }
+
+// stuck reports whether a unit has stopped, but its work may not have.
+func (f folder) stuck(u unit) bool {
+	return u.failed() && (u.stopFailed() || f.has(u.mark()) && !u.commandsSucceeded("ExecStopPost"))
+}
+
+func (f folder) markStuck(u unit) error {
+	if f.has(u.mark()) { // its time is that of the first failure
+		return nil
+	}
+	return f.write(u.mark(), "")
+}
+
+func (st *stopper) mayRetry(u unit) bool {
+	return st.stuck(u) && len(u.commandLines("ExecStopPost")) > 0 && st.retryDue(u, time.Now())
+}
+
+func (st *stopper) retryAll(ctx context.Context, s set) error {
+	for _, u := range s.where(st.mayRetry) {
+		st.reportOnce(fmt.Sprintf("the stop of %s has failed; running its ExecStopPost= again", u.id()))
+		if err := st.markStuck(u); err != nil {
+			return err
 		}
+		if err := st.retry(ctx, u); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// verdict returns an error if a unit is stuck.
+func (st *stopper) verdict(ctx context.Context, s set) (err error) {
+	for _, u := range s.units {
+		if st.stuck(u) {
+			remedy := "end its work by hand"
+			if len(u.commandLines("ExecStopPost")) > 0 {
+				remedy = "tenure repeats its ExecStopPost=; or " + remedy
+			}
+			err = errors.Join(st.markStuck(u),
+				fmt.Errorf("the stop of %s has failed; %s, and then run \"systemctl reset-failed %[1]s\"", u.id(), remedy))
+			continue
+		}
+		if u.failed() && st.watched[u.id()] && !st.urgent {
+			st.reportOnce(fmt.Sprintf("%s has not stopped in order, but with the result %s", u.id(), u.get("Result")))
+		}
+		err = cmp.Or(err, st.remove(u.mark()), st.endRetries(ctx, u))
 	}
 	return err
 }
@@ -186,13 +236,14 @@ func (f folder) killTerm(ctx context.Context, report func(string)) error {
 	if err := errors.Join(err, f.remove(leadsFile)); err != nil {
 		return err
 	}
-	for _, group := range t.Groups {
+	for _, group := range slices.Concat(t.Groups, t.Monitored) {
 		pids, _ := systemd.Processes(group) // the stopper finds what this misses
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // as above
+		killContainers(pids)
+		if slices.Contains(t.Groups, group) {
+			killAll(pids)
 		}
 	}
-	st := stopper{folder: f, selection: &t.selection, urgent: true, report: report, unstopped: func(string) {}}
+	st := stopper{folder: f, selection: &t.selection, term: &t, urgent: true, report: report, unstopped: func(string) {}}
 	if err := st.run(ctx); err != nil {
 		return err
 	}

@@ -44,8 +44,9 @@ func queue(ctx context.Context, verb, mode string, names []string) error {
 type properties map[string][]string
 
 const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
-	"ConsistsOf,TriggeredBy,Triggers,Wants,Requires,Before,After,Accept,Where,EnvironmentFiles," +
-	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStart,ExecStop,ExecStopPost"
+	"ConsistsOf,BoundBy,TriggeredBy,Triggers,Wants,Requires,WantedBy,RequiredBy,Before,After,Accept,Where," +
+	"SourcePath,Environment,EnvironmentFiles,PAMName," +
+	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStartPre,ExecStart,ExecStop,ExecStopPost"
 
 // show returns the properties of the units, in their order.
 func show(ctx context.Context, names ...string) ([]properties, error) {
@@ -109,6 +110,18 @@ func (p properties) id() string { return p.get("Id") }
 // kind returns the type of the unit, such as "service".
 func (p properties) kind() string { return strings.TrimPrefix(path.Ext(p.id()), ".") }
 
+func (p properties) hasDropIn(name string) bool {
+	return slices.ContainsFunc(p.list("DropInPaths"), func(file string) bool { return path.Base(file) == name })
+}
+
+func (p properties) environmentFiles() (files []string) {
+	for _, value := range p["EnvironmentFiles"] {
+		file, _, _ := strings.Cut(value, " (ignore_errors=")
+		files = append(files, file)
+	}
+	return files
+}
+
 // commandLines returns the commands of an Exec property.
 func (p properties) commandLines(name string) (lines []string) {
 	for _, command := range p[name] {
@@ -118,6 +131,12 @@ func (p properties) commandLines(name string) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// commandsSucceeded reports whether all commands of an Exec property have run, and none has failed.
+func (p properties) commandsSucceeded(name string) bool {
+	notRun := func(command string) bool { return strings.Contains(command, " ; code=(null) ; ") }
+	return len(p[name]) > 0 && !slices.ContainsFunc(p[name], notRun) && !p.commandFailed(name)
 }
 
 // commandFailed reports whether the last run of an Exec property has failed, unless the unit ignores that.

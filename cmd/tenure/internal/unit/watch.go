@@ -38,12 +38,13 @@ func (w *watcher) endingOf(s set, u unit) error {
 	w.ran[id] = w.ran[id] || u.active()
 	w.empty[id] = u.daemon && u.active() && !u.hasJob() && !u.hasProcesses()
 	switch {
-	case s.periodic(u):
-	case restarted || strings.HasPrefix(u.get("SubState"), "auto-restart"):
+	case s.periodic(u), u.bound && !u.startsAtBoot() && !u.isPulledIn(s): // the term has not started it
+	case (restarted || strings.HasPrefix(u.get("SubState"), "auto-restart")) && (!u.bound || u.runsContainer()):
 		return fmt.Errorf("%s has ended, and systemd restarts it", id)
 	case u.hasJob():
 	case u.failed():
 		return fmt.Errorf("%s has failed with the result %s", id, u.get("Result"))
+	case u.bound: // it may end by design, like a container that prepares its pod
 	case wasEmpty && w.empty[id]: // one look may fall into a restart that bypasses systemd
 		return fmt.Errorf("all processes of %s have ended", id)
 	case w.ran[id] && u.idle() && !slices.ContainsFunc(s.triggersOf(u), unit.listens):

@@ -1,0 +1,99 @@
+package unit
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
+)
+
+// overrideVariable names a containers.conf that Podman reads after all others.
+const overrideVariable = "CONTAINERS_CONF_OVERRIDE"
+
+// passOn is that file. A name without a value takes the value from the unit's environment, so the file has no secret.
+var passOn = "[containers]\nenv = [\"" + strings.Join(termVariables, `", "`) + "\", {append=true}]\n"
+
+func (u unit) runsPodman() bool { return strings.HasPrefix(u.client(), "podman") }
+
+// hasContainerInside reports whether Podman keeps the container in the unit's control group, as it does for a quadlet.
+func (u unit) hasContainerInside() bool {
+	return u.runsPodman() && slices.Contains(u.startWords(), "--cgroups=split")
+}
+
+func (u unit) startWords() []string {
+	return strings.Fields(strings.Join(u.commandLines("ExecStart"), " "))
+}
+
+// passToken returns the line of the term's environment with which Podman gives the token to each new container. If that is not safe, it
+// returns warnings instead.
+func (f folder) passToken(ctx context.Context, s set) (line string, warnings []string) {
+	units := s.where(unit.runsPodman)
+	if len(units) == 0 {
+		return "", nil
+	}
+	// The folder of the election is closed to a unit with User=. The file stays, because Podman's clean-up fails without it.
+	file := filepath.Join(f.root, "run", "tenure-"+f.key+".containers.conf")
+	why := s.noOverride(ctx, f)
+	if why == "" {
+		err := replaceFile(file, passOn, 0o644)
+		if err == nil {
+			err = os.Chmod(file, 0o644) //nolint:gosec // despite the member's UMask=
+		}
+		if err == nil {
+			return overrideVariable + "=" + file + "\n", nil
+		}
+		why = err.Error()
+	}
+	for _, u := range units {
+		if words := u.startWords(); slices.Contains(words, "run") && !strings.Contains(strings.Join(words, " "), "TENURE_") {
+			remedy := `"-e TENURE_TOKEN" after "podman run"`
+			if strings.HasSuffix(u.get("SourcePath"), ".container") {
+				remedy = `"PodmanArgs=-e TENURE_TOKEN" to [Container] in ` + u.get("SourcePath")
+			}
+			warnings = append(warnings, fmt.Sprintf("the container of %s gets no TENURE_TOKEN, because %s; add %s", u.id(), why, remedy))
+		}
+	}
+	return "", warnings
+}
+
+// noOverride returns why the units must not get overrideVariable, or "".
+func (s set) noOverride(ctx context.Context, f folder) string {
+	settings, _ := systemctl(ctx, "show-environment") // the start fails as well
+	for _, u := range s.units {
+		settings += u.get("Environment")
+		for _, file := range u.environmentFiles() {
+			if file != f.path(envFile) {
+				text, _ := os.ReadFile(file) //nolint:gosec // the unit names it, and it may be optional
+				settings += string(text)
+			}
+		}
+	}
+	if strings.Contains(settings, overrideVariable+"=") {
+		return overrideVariable + " is in use"
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	program := "podman"
+	if first := s.where(unit.runsPodman)[0].startWords()[0]; filepath.Base(first) == program {
+		program = first
+	}
+	cmd := exec.CommandContext(ctx, program, "--version") //nolint:gosec // the unit's own program
+	cmd.Env, cmd.WaitDelay = childenv.With(), time.Second
+	if version, _ := cmd.Output(); !appends(string(version)) { // an error leaves no version
+		return "that needs Podman 4.9 or newer"
+	}
+	return ""
+}
+
+// appends reports whether the Podman with this output of --version knows {append=true}. Some older ones would refuse to run.
+func appends(version string) bool {
+	var major, minor int
+	_, err := fmt.Sscanf(version, "podman version %d.%d", &major, &minor)
+	return err == nil && (major > 4 || major == 4 && minor >= 9)
+}
