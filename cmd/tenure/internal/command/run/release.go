@@ -147,7 +147,8 @@ func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase 
 	defer cancel()
 	stopped := r.stoppedContainer(bounded)
 	look, phase, err := r.advanceRelease(bounded, st, stopped == "" && !r.Readiness.Besides(releaseTopic))
-	log, reason := r.Log.Info, ""
+	var reason string
+	log := r.Log.Info
 	switch {
 	case ctx.Err() != nil:
 		return phase
