@@ -65,6 +65,8 @@ nfpms:
       - {dst: /etc/tenure, type: dir, file_info: {mode: 0755}}
       - {src: dist/files/units/tenure@.service, dst: /usr/lib/systemd/system/tenure@.service, file_info: &file {mode: 0644}}
       - {src: dist/files/units/tenure-unit@.service, dst: /usr/lib/systemd/system/tenure-unit@.service, file_info: *file}
+      - {src: dist/files/units/tenure-address@.service, dst: /usr/lib/systemd/system/tenure-address@.service, file_info: *file}
+      - {src: dist/files/units/tenure-address-keeper@.service, dst: /usr/lib/systemd/system/tenure-address-keeper@.service, file_info: *file}
       - {src: dist/files/units/tenure-cron@.service, dst: /usr/lib/systemd/system/tenure-cron@.service, file_info: *file}
       - {src: dist/files/units/tenure-serve.service, dst: /usr/lib/systemd/system/tenure-serve.service, file_info: *file}
       - {src: dist/files/man.gz/*, dst: /usr/share/man/man1/, file_info: *file}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/address"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/reaper"
@@ -21,7 +22,7 @@ import (
 )
 
 // Main is the main function of the command. The same program also runs as a guard, at the end of a unit,
-// as the commands of --unit, and as process 1 of a container.
+// as the commands of --unit, as the keeper of floating addresses, and as process 1 of a container.
 func Main() {
 	switch {
 	case reaper.Needed():
@@ -33,6 +34,8 @@ func Main() {
 		os.Exit(stoppost.Main(os.Args[2:], child.GuardArg))
 	case len(os.Args) >= 2 && os.Args[1] == unit.Arg:
 		os.Exit(unit.Main(os.Args[2:]))
+	case len(os.Args) >= 2 && os.Args[1] == address.Arg:
+		os.Exit(address.Main(os.Args[2:]))
 	}
 	os.Exit(Execute(context.Background(), os.Args[1:]))
 }

@@ -3,7 +3,10 @@
 package run
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +21,20 @@ type healthCheck struct {
 	answered bool                                    // a check has ended; only checkHealth uses it
 	logEnd   func(event, format string, args ...any) // for the next success; nil unless the check fails. Only checkHealth uses it
 	since    atomic.Pointer[time.Time]               // the first success after the last failure; nil while the check fails
+
+	mu            sync.Mutex
+	command, link error // why --health-cmd, or the link of a floating address, forbids this member to lead
+}
+
+// setUnhealthy replaces one of the reasons in r.health. The member may lead while none is left.
+func (r *runner) setUnhealthy(reason *error, err error) {
+	if err != nil && !errors.Is(err, tenure.ErrUnhealthy) {
+		err = fmt.Errorf("%w: %w", tenure.ErrUnhealthy, err)
+	}
+	r.health.mu.Lock()
+	defer r.health.mu.Unlock()
+	*reason = err
+	memberapi.MemberOf(r.member.Member).SetUnhealthy(cmp.Or(r.health.command, r.health.link)) // it does no I/O
 }
 
 // startHealth runs --health-cmd until ctx ends. wait returns when the last check has ended. The member is not elected
@@ -27,10 +44,11 @@ func (r *runner) startHealth(ctx context.Context) (wait func()) {
 		return func() {}
 	}
 	m := memberapi.MemberOf(r.member.Member)
-	m.SetUnhealthy(tenure.ErrUnhealthy)
+	report := func(err error) { r.setUnhealthy(&r.health.command, err) }
+	report(tenure.ErrUnhealthy)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		m.WatchHealth(ctx, "", func(ctx context.Context) error { return r.checkHealth(ctx, m.HealthLimit) }, m.SetUnhealthy)
+		m.WatchHealth(ctx, "", func(ctx context.Context) error { return r.checkHealth(ctx, m.HealthLimit) }, report)
 	})
 	return watcher.Wait
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/address"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
@@ -37,6 +38,7 @@ type runFlags struct {
 	member.Flags
 	group       groupFlags
 	units       []string
+	addresses   address.List // nil without floating addresses
 	restart     restartPolicy
 	grace       time.Duration
 	waitTimeout time.Duration
@@ -159,6 +161,9 @@ func New(c *cli.Flags) *cobra.Command {
 			}
 			if err := f.check(cmd, election); err != nil {
 				return cli.Usage(cmd, "%w", err)
+			}
+			if err := f.useAddresses(cmd.Context(), election); err != nil {
+				return cli.RunResult(cli.ExitRunFailed, err)
 			}
 			return cli.RunResult(run(cmd.Context(), f, election, argv))
 		},

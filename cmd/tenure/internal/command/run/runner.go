@@ -58,6 +58,7 @@ type runner struct {
 	failure      error           // of CMD in its last term, or nil
 	checked      checkResult     // of --check-cmd in the last term
 	gaveUp       bool            // a signal ended the run while it led, and it gave up the leadership
+	hasAddresses atomic.Bool     // the work of a term has begun; see watchLinks
 	givesUp      atomic.Bool     // see giveUp
 	limitReached atomic.Bool     // CMD was stopped because of --max-hold or --max-stopped
 }
@@ -165,6 +166,11 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	checking, endChecks := context.WithCancel(context.WithoutCancel(ctx)) // they go on while CMD stops
 	defer r.startHealth(checking)()
 	defer endChecks()
+	endAddresses, err := r.startAddresses(ctx)
+	if err != nil {
+		return r.Failed(ctx, errors.Join(err, r.member.Close()))
+	}
+	defer endAddresses()
 	if err := r.awaitLeftovers(ctx, st); err != nil {
 		return r.Failed(ctx, errors.Join(err, r.member.Close()))
 	}

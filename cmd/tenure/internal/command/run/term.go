@@ -66,6 +66,11 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 
 // execute runs CMD, and then its stop command.
 func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error) {
+	if err := r.awaitLinks(ctx); err != nil {
+		return guard.Exit{}, err
+	}
+	r.hasAddresses.Store(true)
+	defer r.hasAddresses.Store(false)
 	work := r.workFor(r.election)
 	if slot, ok := t.(*shard.Term); ok {
 		work = r.workFor(slot.Election())

@@ -1,0 +1,161 @@
+package address
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os/exec"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
+)
+
+// lifetime is the number of seconds after which the kernel removes an address that nobody renews.
+const lifetime = 5
+
+// worstMetric marks our route to a subnet. Any route of the host to that subnet wins.
+const worstMetric = 4294967000
+
+// ip runs that program. No word of line has a space.
+func ip(ctx context.Context, format string, args ...any) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	line := fmt.Sprintf(format, args...)
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "ip", strings.Fields(line)...)
+	cmd.Env, cmd.Stderr = childenv.With(), &stderr
+	out, err := cmd.Output()
+	if errors.Is(err, exec.ErrNotFound) {
+		return nil, errors.New("a floating address needs the program ip; install the package iproute2 or iproute")
+	} else if err != nil {
+		return nil, fmt.Errorf("ip %s: %s", line, cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
+	}
+	return out, nil
+}
+
+// sight is the state of an entry's device.
+type sight struct {
+	held    bool  // the device has the address from us
+	foreign error // the device has the address from somebody else
+	covered bool  // the device has another address in whose subnet this one lies
+}
+
+func (e entry) look(ctx context.Context) (s sight, err error) {
+	var devices []struct {
+		Addresses []struct {
+			Local     netip.Addr
+			Prefixlen int
+			Left      uint32 `json:"valid_life_time"`
+		} `json:"addr_info"`
+	}
+	out, err := ip(ctx, "-json address show dev %s", e.device)
+	if err = cmp.Or(err, json.Unmarshal(out, &devices)); err != nil {
+		return s, err
+	}
+	for _, d := range devices {
+		for _, a := range d.Addresses {
+			switch {
+			case a.Local != e.Addr():
+				s.covered = s.covered || netip.PrefixFrom(a.Local, a.Prefixlen).Contains(e.Addr())
+			case a.Left <= lifetime && a.Prefixlen == a.Local.BitLen():
+				s.held = true
+			default:
+				s.foreign = fmt.Errorf("%s is already an address of %s on this host; name a free address, or stop the program that has added it, such as keepalived", e.Addr(), e.device)
+			}
+		}
+	}
+	return s, nil
+}
+
+// Check refuses addresses that this host could never keep.
+func (l List) Check(ctx context.Context) error {
+	for _, e := range l {
+		if err := e.link(); errors.Is(err, errNoDevice) {
+			return fmt.Errorf(`%w; name one that "ip link" lists`, err)
+		}
+		if e.Addr().Is6() && e.setting("disable_ipv6") != "0" {
+			return fmt.Errorf("%s cannot have %s, because IPv6 is off there; set net.ipv6.conf.%[1]s.disable_ipv6=0", e.device, e.Addr())
+		}
+		if s, err := e.look(ctx); err != nil || s.foreign != nil {
+			return cmp.Or(err, s.foreign)
+		}
+	}
+	return nil
+}
+
+// Links returns an error unless each device has its link. It starts no process, so it can be called often.
+func (l List) Links() (err error) {
+	for _, e := range l {
+		err = cmp.Or(err, e.link())
+	}
+	return err
+}
+
+var errNoDevice = errors.New("this host has no device")
+
+// link asks for one device. Package net would list all, and a host with containers has hundreds.
+func (e entry) link() error {
+	request, err := unix.NewIfreq(e.device)
+	if err == nil {
+		err = withSocket(unix.AF_INET, unix.SOCK_DGRAM, 0, func(fd int) error { return unix.IoctlIfreq(fd, unix.SIOCGIFFLAGS, request) })
+	}
+	switch {
+	case errors.Is(err, unix.ENODEV):
+		return fmt.Errorf("%w %s", errNoDevice, e.device)
+	case err != nil:
+		return fmt.Errorf("cannot read the link of %s: %w", e.device, err)
+	case request.Uint16()&unix.IFF_RUNNING == 0:
+		return fmt.Errorf("the link of %s is down", e.device)
+	}
+	return nil
+}
+
+func withSocket(family, kind, protocol int, use func(fd int) error) error {
+	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
+	if err != nil {
+		return err
+	}
+	return errors.Join(use(fd), unix.Close(fd))
+}
+
+// hold adds or renews the address.
+func (e entry) hold(ctx context.Context, s sight) error {
+	verb, noSource := "add", "scope host preferred_lft 0"
+	if s.held {
+		verb = "replace"
+	}
+	if e.Addr().Is6() {
+		noSource = "nodad preferred_lft 0"
+	}
+	_, err := ip(ctx, "address %s %s dev %s noprefixroute valid_lft %d %s", verb, e.Addr(), e.device, lifetime, noSource)
+	return err
+}
+
+// route changes the route by which the address answers its subnet.
+func (e entry) route(ctx context.Context, verb string) error {
+	if e.IsSingleIP() {
+		return nil
+	}
+	_, err := ip(ctx, "route %s %s dev %s metric %d", verb, e.Masked(), e.device, uint32(worstMetric))
+	return err
+}
+
+// drop removes the address if it is ours.
+func (e entry) drop(ctx context.Context) error {
+	s, err := e.look(ctx)
+	if s.held {
+		_, err = ip(ctx, "address delete %s/%d dev %s", e.Addr(), e.Addr().BitLen(), e.device)
+	}
+	_ = e.route(ctx, "delete") // mostly there is none
+	if errors.Is(e.link(), errNoDevice) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,134 @@
+package address
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+const (
+	roundInterval = time.Second
+	leastPause    = 50 * time.Millisecond // between two rounds, in case another program removes addresses in a loop
+	// An address is announced in its first rounds, because packets get lost. A later announcement corrects a neighbour that has heard a
+	// former leader since.
+	firstAnnouncements, laterAnnouncements = 6, 10
+	// maxFailures is the number of failed rounds in a row that ends the keeper. A restart of the network can fail one or two.
+	maxFailures = 4
+)
+
+// Main runs a step for the list in a file, and returns the exit code. Users copy the packaged unit, so these command lines must stay:
+//
+//	keep FILE   ExecStart=, until a signal ends it
+//	drop FILE   ExecStopPost=
+func Main(args []string) int {
+	err := errors.New(`only the leader may have the addresses; run "systemctl enable --now tenure-address@NAME" instead`)
+	if len(args) == 2 && (args[0] == "drop" || args[0] == "keep" && os.Getenv("TENURE_TOKEN") != "") {
+		var list List
+		if list, err = read(args[1]); args[0] == "keep" && err == nil {
+			err = list.keep(context.Background())
+		}
+		for _, e := range list {
+			err = errors.Join(err, e.drop(context.Background()))
+		}
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "tenure:", err)
+		return 1
+	}
+	return 0
+}
+
+// kept is the keeper's memory of an address.
+type kept struct {
+	rounds int  // since it was added, or its link has returned
+	routed bool // we have added the route to its subnet
+}
+
+// keep returns only with an error.
+func (l List) keep(ctx context.Context) error {
+	events, err := subscribe()
+	if err != nil {
+		return fmt.Errorf("cannot watch the addresses: %w", err)
+	}
+	defer func() { _ = events.Close() }() // only read
+	manager := systemd.Start(nil)
+	defer manager.Close()
+	memory := make([]kept, len(l))
+	for failures := maxFailures - 1; ; awaitRound(ctx, events) { // the first round must succeed
+		var failed error
+		for i, e := range l {
+			if err := e.round(ctx, &memory[i]); e.link() == nil { // the member decides about a link that is down
+				failed = errors.Join(failed, err)
+			}
+		}
+		manager.Alive()
+		if failed == nil {
+			failures = 0
+			manager.Ready()
+			continue
+		}
+		failures++
+		if failures == maxFailures {
+			return failed
+		}
+	}
+}
+
+func (e entry) round(ctx context.Context, k *kept) error {
+	s, err := e.look(ctx)
+	if err = cmp.Or(err, s.foreign); err != nil {
+		return err
+	}
+	if err := e.hold(ctx, s); err != nil {
+		return err
+	}
+	if !s.held {
+		fmt.Println("added", e.Addr(), "to", e.device)
+	}
+	if !s.held || e.link() != nil {
+		k.rounds = 0
+	}
+	if k.rounds < firstAnnouncements || k.rounds%laterAnnouncements == 0 {
+		if err := e.announce(); err != nil && k.rounds == firstAnnouncements-1 { // the address works, once the neighbours ask again
+			fmt.Fprintf(os.Stderr, "cannot announce %s on %s: %v\n", e.Addr(), e.device, err)
+		}
+	}
+	k.rounds++
+	if !s.covered {
+		err = e.route(ctx, "replace")
+	} else if k.routed {
+		_ = e.route(ctx, "delete") // a restart of the network may have removed it
+	}
+	k.routed = !s.covered
+	return err
+}
+
+// subscribe returns a socket on which the kernel reports each change of an address.
+func subscribe() (*os.File, error) {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR}); err != nil {
+		return nil, errors.Join(err, unix.Close(fd))
+	}
+	return os.NewFile(uintptr(fd), "netlink"), nil //nolint:gosec // a descriptor is positive
+}
+
+// awaitRound returns when the next round is due, or when any address has been removed.
+func awaitRound(ctx context.Context, events *os.File) {
+	err := events.SetReadDeadline(time.Now().Add(roundInterval))
+	retry.Sleep(ctx, leastPause)
+	for header := make([]byte, unix.SizeofNlMsghdr); err == nil && binary.NativeEndian.Uint16(header[4:]) != unix.RTM_DELADDR; {
+		_, err = events.Read(header) // the kernel drops the rest of the message
+	}
+}

@@ -1,0 +1,112 @@
+package address
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Arg is the argument that selects Main.
+const Arg = "__address"
+
+const (
+	fileName  = "addresses"
+	example   = `"192.0.2.10/24 dev eth0"`
+	maxDevice = 15 // the kernel's limit for a name
+)
+
+// entry is a floating address. Without a prefix length, its prefix has only the address.
+type entry struct {
+	netip.Prefix
+	device string
+}
+
+// List has the floating addresses of an election.
+type List []entry
+
+// Unit returns the unit that keeps an election's addresses.
+func Unit(election string) string { return "tenure-address-keeper@" + election + ".service" }
+
+// Of returns the addresses in the election's folder below dir. It returns none if the file is missing, and not required.
+func Of(dir, election string, required bool) (List, error) {
+	dir = filepath.Join(dir, election)
+	files, _ := os.ReadDir(dir) // the folder is optional
+	if slices.ContainsFunc(files, func(file os.DirEntry) bool { return file.Name() == fileName }) {
+		return read(filepath.Join(dir, fileName))
+	}
+	for _, file := range files {
+		name, path := strings.TrimSuffix(strings.ToLower(file.Name()), ".conf"), filepath.Join(dir, file.Name())
+		if !slices.Contains([]string{"address", "adress", "adresses", fileName}, name) {
+			continue
+		}
+		if _, err := read(path); err == nil { // any other file belongs to the administrator's own units
+			return nil, fmt.Errorf("nothing reads %s; name it %s", path, fileName)
+		}
+	}
+	if required {
+		return nil, fmt.Errorf("%s is missing; write a line such as %s into it", filepath.Join(dir, fileName), example)
+	}
+	return nil, nil
+}
+
+func read(file string) (list List, err error) {
+	text, err := os.ReadFile(file) //nolint:gosec // the administrator's file, or our copy
+	if err != nil {
+		return nil, err
+	}
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		line, _, _ = strings.Cut(strings.ReplaceAll(line, "!", "#"), "#") // keepalived has both kinds of comment
+		if strings.TrimSpace(line) == "" {
+			continue
+		}
+		e, err := parse(strings.Fields(line))
+		if err == nil && slices.ContainsFunc(list, func(other entry) bool { return other.Addr() == e.Addr() && other.device == e.device }) {
+			err = fmt.Errorf("%s is listed twice; remove one line", e.Addr())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s, line %d: %w", file, i+1, err)
+		}
+		list = append(list, e)
+	}
+	if len(list) == 0 {
+		return nil, fmt.Errorf("%s has no address; write a line such as %s, or remove the file", file, example)
+	}
+	return list, nil
+}
+
+func parse(words []string) (entry, error) {
+	if len(words) == 3 && words[1] == "dev" {
+		words = []string{words[0], words[2]}
+	}
+	if len(words) != 2 || words[1] == "dev" {
+		return entry{}, fmt.Errorf("want only an address and its device, such as %s", example)
+	}
+	prefix, err := netip.ParsePrefix(words[0])
+	if a, plain := netip.ParseAddr(words[0]); plain == nil && a.Zone() == "" {
+		prefix, err = a.Prefix(a.BitLen())
+	}
+	a := prefix.Addr()
+	switch {
+	case err != nil || a.Is4In6() || prefix.Bits() == 0:
+		return entry{}, fmt.Errorf("invalid address %.60q: want one such as 192.0.2.10, 192.0.2.10/24 or 2001:db8::10/64", words[0])
+	case !a.IsGlobalUnicast() && !a.IsLinkLocalUnicast(), a.Is4() && prefix.Bits() < 31 && !(prefix.Contains(a.Prev()) && prefix.Contains(a.Next())):
+		return entry{}, fmt.Errorf("%s is no address for a host; name a free address of your network", words[0])
+	case len(words[1]) > maxDevice || strings.ContainsAny(words[1], ":/"):
+		return entry{}, fmt.Errorf(`invalid device %.60q: want a name that "ip link" lists, without a label`, words[1])
+	}
+	return entry{prefix, words[1]}, nil
+}
+
+// Save writes the copy that the keeper reads. So an edit cannot change the addresses behind the member's back, or hide one from its removal.
+func (l List) Save(dir, election string) error {
+	var text strings.Builder
+	for _, e := range l {
+		fmt.Fprintln(&text, e.Prefix, "dev", e.device)
+	}
+	dir = filepath.Join(dir, election)
+	return cmp.Or(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, fileName), []byte(text.String()), 0o600))
+}

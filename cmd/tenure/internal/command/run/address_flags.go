@@ -1,0 +1,25 @@
+package run
+
+import (
+	"context"
+	"slices"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/address"
+)
+
+// useAddresses puts the keeper of the election's floating addresses before the other units, if the host has a list of them.
+func (f *runFlags) useAddresses(ctx context.Context, election string) (err error) {
+	if len(f.units) == 0 {
+		return nil
+	}
+	keeper := address.Unit(election)
+	named := slices.Contains(f.units, keeper)
+	f.addresses, err = address.Of("/etc/tenure", election, named)
+	if f.addresses == nil {
+		return err
+	}
+	if !named {
+		f.units = slices.Insert(f.units, 0, keeper)
+	}
+	return f.addresses.Check(ctx)
+}
