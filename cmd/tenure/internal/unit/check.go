@@ -10,8 +10,10 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 )
 
-// memberPrefix begins the name of the packaged unit of a member.
-const memberPrefix = "tenure-unit@"
+// isMember reports whether a name is that of a packaged member with units.
+func isMember(name string) bool {
+	return strings.HasPrefix(name, "tenure-unit@") || strings.HasPrefix(name, "tenure-address@")
+}
 
 // rootless is the remedy for a unit of "systemctl --user". A user can change the gate of such a unit, and its manager may not run.
 const rootless = "for rootless Podman, write a system unit with User= and \"podman run\", and run \"loginctl enable-linger\" for that user"
@@ -42,7 +44,7 @@ func (s set) objection(u unit, dropIn string) string {
 		return fmt.Sprintf("systemd cannot load it; \"systemctl status %s\" says why", u.id())
 	case slices.Contains([]string{"device", "slice", "scope"}, u.kind()) || u.is("UnitFileState", "transient"):
 		return "systemd cannot start it again after a stop; name a service that has a unit file"
-	case u.id() == s.own.id() || strings.HasPrefix(u.id(), memberPrefix):
+	case u.id() == s.own.id() || isMember(u.id()):
 		return "it is the unit of a member; name the unit that does the work"
 	case neededByMember(u):
 		return "the member itself needs it, or starts after it at boot; name a service that starts after the network is online"

@@ -3,7 +3,10 @@
 package unit
 
 import (
+	"fmt"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
@@ -26,6 +29,20 @@ func killContainers(pids []int) (monitors []int) {
 		return !slices.Contains(monitors, parent) || mountsOf(pid) == mountsOf(parent) // the runtime, or Podman's clean-up
 	}))
 	return monitors
+}
+
+// strayMonitors returns the monitors that the unit has started, in any control group. Rootless Podman moves them to the user's slice.
+func (u unit) strayMonitors() []int {
+	if !u.runsPodman() || u.get("InvocationID") == "" {
+		return nil
+	}
+	return slices.DeleteFunc(allProcesses(), func(pid int) bool {
+		if nameOf(pid) != "conmon" {
+			return true
+		}
+		variables, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // after an error, the process is gone
+		return !slices.Contains(strings.Split(string(variables), "\x00"), "INVOCATION_ID="+u.get("InvocationID"))
+	})
 }
 
 // cleansUp reports whether a process is one of the monitors, or runs for it outside its container.

@@ -25,7 +25,7 @@ func (f folder) generator() string {
 
 // owners returns the units that keep the gate while they are enabled. The packaged one counts even for a member that runs by hand.
 func (f folder) owners(own string) []string {
-	return slices.Compact(append(strings.Fields(own), memberPrefix+f.key+".service"))
+	return slices.Compact(append(strings.Fields(own), "tenure-unit@"+f.key+".service"))
 }
 
 // script returns the generator. A generator cannot ask systemd for the parts of a unit, so the script lists them. No name has a quote.

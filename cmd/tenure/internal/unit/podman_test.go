@@ -52,6 +52,13 @@ func TestABoundUnitEndsTheTermOnlyIfItWasStartedAndFails(t *testing.T) {
 	}
 }
 
+func TestAContainerFailsTheTargetOfItsPod(t *testing.T) {
+	s := setOf(t, "app.target", "app.target|ConsistsOf=pod.service", "pod.service|BoundBy=web.service|Wants=web.service", "web.service|ActiveState=failed")
+	if err := new(watcher).ending(s); err == nil {
+		t.Error("the term goes on")
+	}
+}
+
 func TestAGeneratedPartStartsIfTheBootWouldStartIt(t *testing.T) {
 	for target, want := range map[string]int{"ActiveState=active": 2, "Job=7": 2, "ActiveState=inactive": 1} {
 		s := setOf(t, "app.service", "app.service|ConsistsOf=part.service idle.service", "boot.target|"+target,

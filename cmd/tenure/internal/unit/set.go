@@ -215,9 +215,17 @@ func (u unit) runsContainer() bool {
 // startsAtBoot reports whether the boot would start the unit without the gate.
 func (u unit) startsAtBoot() bool { return u.enabled() || u.wanted }
 
+// starts reports whether the start of u also starts another unit.
+func (u unit) starts(other unit) bool {
+	return slices.Contains(slices.Concat(u.list("Wants"), u.list("Requires")), other.id())
+}
+
 // isPulledIn reports whether a named unit starts u. A second start would run a oneshot twice.
 func (u unit) isPulledIn(s set) bool {
-	return slices.ContainsFunc(s.units, func(other unit) bool {
-		return other.named && slices.Contains(slices.Concat(other.list("Wants"), other.list("Requires")), u.id())
-	})
+	return slices.ContainsFunc(s.units, func(other unit) bool { return other.named && other.starts(u) })
+}
+
+// bystander reports whether u is bound to the set, but does not start with it.
+func (s set) bystander(u unit) bool {
+	return u.bound && !u.startsAtBoot() && !slices.ContainsFunc(s.units, func(other unit) bool { return other.starts(u) })
 }

@@ -41,7 +41,7 @@ func (t *term) sortOut(groups map[int]string) (r remains) {
 			r.work = append(r.work, pid)
 		case slices.Contains(names, t.Own):
 			r.member = append(r.member, pid)
-		case !strings.Contains(text, "/"+memberPrefix): // two members must not wait for each other
+		case !slices.ContainsFunc(names, isMember): // two members must not wait for each other
 			r.others = append(r.others, pid)
 		}
 	}

@@ -45,7 +45,7 @@ type properties map[string][]string
 
 const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
 	"ConsistsOf,BoundBy,TriggeredBy,Triggers,Wants,Requires,WantedBy,RequiredBy,Before,After,Accept,Where," +
-	"SourcePath,Environment,EnvironmentFiles,PAMName," +
+	"SourcePath,Environment,EnvironmentFiles,PAMName,InvocationID," +
 	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStartPre,ExecStart,ExecStop,ExecStopPost"
 
 // show returns the properties of the units, in their order.

@@ -38,7 +38,7 @@ func (w *watcher) endingOf(s set, u unit) error {
 	w.ran[id] = w.ran[id] || u.active()
 	w.empty[id] = u.daemon && u.active() && !u.hasJob() && !u.hasProcesses()
 	switch {
-	case s.periodic(u), u.bound && !u.startsAtBoot() && !u.isPulledIn(s): // the term has not started it
+	case s.periodic(u), s.bystander(u):
 	case (restarted || strings.HasPrefix(u.get("SubState"), "auto-restart")) && (!u.bound || u.runsContainer()):
 		return fmt.Errorf("%s has ended, and systemd restarts it", id)
 	case u.hasJob():
