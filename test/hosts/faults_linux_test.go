@@ -3,6 +3,7 @@ package hosts
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 )
@@ -62,9 +63,10 @@ func (g *guest) addOther(flags ...string) {
 	g.awaitWork("guest")
 }
 
-// survive moves the work away with a fault, and back with a transfer.
-func (g *guest) survive(f fault) {
-	from := len(g.log.lines()) - 1
+// survive moves the work away with a fault, and back with a transfer. It returns the times from the strike to the guest's last work, and
+// to the other's first.
+func (g *guest) survive(f fault) (ended, began time.Duration) {
+	from, struck := len(g.log.lines())-1, time.Now()
 	f.strike(g)
 	g.awaitWork("other")
 	f.mend(g)
@@ -73,8 +75,12 @@ func (g *guest) survive(f fault) {
 	g.transfer(g.id)
 	g.awaitWork("guest")
 	if turns := g.log.turns(from); !slices.Equal(turns, []string{"guest", "other", "guest"}) {
-		g.t.Errorf("the work has overlapped: %v", turns)
+		g.t.Errorf("the work has overlapped: %d turns, which begin with %v", len(turns), turns[:min(len(turns), 6)])
+		return 0, 0
 	}
+	beats := g.log.beats()[from:]
+	first := slices.IndexFunc(beats, func(b beat) bool { return b.host == "other" })
+	return max(0, beats[first-1].at.Sub(struck)), beats[first].at.Sub(struck)
 }
 
 // overlapWithoutStopCommand shows that the log would reveal an overlap.

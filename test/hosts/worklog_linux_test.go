@@ -8,6 +8,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 )
@@ -22,6 +23,7 @@ type workLog struct {
 type beat struct {
 	host, name string
 	token      uint64
+	at         time.Time // of its arrival
 }
 
 // listen makes the pipe, and reads it until the test ends.
@@ -33,7 +35,7 @@ func (l *workLog) listen(t *testing.T, path string) {
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		for lines := bufio.NewScanner(pipe); lines.Scan(); {
-			var b beat
+			b := beat{at: time.Now()}
 			if _, err := fmt.Sscanf(lines.Text(), "works %s %s %d", &b.host, &b.name, &b.token); err != nil {
 				t.Errorf("the log of the work has %q: %v", lines.Text(), err)
 			}

@@ -41,7 +41,7 @@ func (v *Verdict) AddTable(rows [][]Pair) {
 	for _, p := range rows[0] {
 		head = append(head, p.Subject, p.RivalName)
 	}
-	lines := []string{tableRow(head), "|" + strings.Repeat("---|", len(head)) + "\n"}
+	lines := []string{TableRow(head), "|" + strings.Repeat("---|", len(head)) + "\n"}
 	var harmless []string
 	for _, row := range rows {
 		if !slices.ContainsFunc(row, func(p Pair) bool { return len(p.Tenure)+len(p.Rival) > 0 }) {
@@ -52,7 +52,7 @@ func (v *Verdict) AddTable(rows [][]Pair) {
 		for _, p := range row {
 			cells = append(cells, Describe(v.mark(p)), Describe(p.Rival))
 		}
-		lines = append(lines, tableRow(cells))
+		lines = append(lines, TableRow(cells))
 	}
 	if len(harmless) > 0 {
 		lines = append(lines, "\nNo harm on either side: "+strings.Join(harmless, "; ")+".\n")
@@ -60,7 +60,8 @@ func (v *Verdict) AddTable(rows [][]Pair) {
 	v.tables = append(v.tables, strings.Join(lines, ""))
 }
 
-func tableRow(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+// TableRow returns a line of a table.
+func TableRow(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
 // mark returns Tenure's harms. The worse ones are bold. Each has the number of its promise or reason, if it has one.
 func (v *Verdict) mark(p Pair) []Harm {
