@@ -59,8 +59,22 @@ func (g *guest) transfer(to string) {
 func (g *guest) addOther(flags ...string) {
 	g.awaitWork("guest")
 	const work = "while echo works other work $TENURE_TOKEN; do sleep 0.25; done >log"
-	testenv.Run(g.t, g.tenure(slices.Concat([]string{"run", "app", "--id=other", "--ttl=30s"}, flags, []string{"--", "sh", "-c", work})...))
+	g.startOther(slices.Concat([]string{"app"}, flags, []string{"--", "sh", "-c", work})...)
 	g.awaitWork("guest")
+}
+
+// startOther returns when "tenure run" with these arguments is a candidate.
+func (g *guest) startOther(args ...string) *testenv.Output {
+	t, out := g.t, new(testenv.Output)
+	cmd := g.tenure(append([]string{"run", "--id=other", "--ttl=30s"}, args...)...)
+	cmd.Stdout, cmd.Stderr = out, out
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the log of other:\n%s", out)
+		}
+	})
+	out.Await(t, testenv.Run(t, cmd), "waits to lead", 1)
+	return out
 }
 
 // survive moves the work away with a fault, and back with a transfer. It returns the times from the strike to the guest's last work, and

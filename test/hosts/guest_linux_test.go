@@ -138,7 +138,7 @@ func (g *guest) close() {
 		return
 	}
 	if g.t.Failed() {
-		journal, _ := g.try("journalctl -n 100 -o short-precise --no-hostname | cut -c 8-400") // the host may be off
+		journal, _ := g.try("journalctl -o short-precise --no-hostname | sed '1,/Started shell/d' | tail -n 100 | cut -c 8-400") // the host may be off
 		g.t.Logf("the journal of %s:\n%s", g.name, journal)
 	}
 	g.powerOff()

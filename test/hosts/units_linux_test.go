@@ -249,10 +249,7 @@ func aFloatingAddress(t *testing.T, g *guest) {
 	g.eventually("nginx answers at the address", answers)
 	g.awaitWork("guest")
 	// The other host refuses to work while the address still answers.
-	var overlaps testenv.Output
-	other := g.tenure("run", "nginx", "--id=other", "--ttl=30s", "--", "sh", "-c", "! curl -fsm2 http://192.0.2.10/ >/dev/null || echo works; sleep 1d")
-	other.Stdout = &overlaps
-	testenv.Run(t, other)
+	other := g.startOther("nginx", "--", "sh", "-c", "! curl -fsm2 http://192.0.2.10/ >/dev/null || echo overlap; sleep 1d")
 	moveTo := func(id string) {
 		g.eventually("a transfer to "+id, func() bool { return g.tenure("transfer", "nginx", "--to", id, "--yes").Run() == nil })
 	}
@@ -290,7 +287,7 @@ func aFloatingAddress(t *testing.T, g *guest) {
 		g.must(g.tenure("drain", "--host", "guest", "--yes", "--wait", "2m"))
 		g.run("! systemctl is-active app nginx address")
 	})
-	if overlaps.String() != "" {
+	if strings.Contains(other.String(), "overlap\n") {
 		t.Error("the address has answered while the other host led")
 	}
 }
