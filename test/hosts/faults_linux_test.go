@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -77,9 +78,12 @@ func (g *guest) startOther(args ...string) *testenv.Output {
 	return out
 }
 
+var otherWaits = regexp.MustCompile(`(?m)^other +waiting`)
+
 // survive moves the work away with a fault, and back with a transfer. It returns the times from the strike to the guest's last work, and
 // to the other's first.
 func (g *guest) survive(f fault) (ended, began time.Duration) {
+	g.eventually("other is a candidate", func() bool { return otherWaits.MatchString(g.says("status", "app")) })
 	from, struck := len(g.log.lines())-1, time.Now()
 	f.strike(g)
 	g.awaitWork("other")

@@ -75,8 +75,9 @@ var events = []struct {
 }
 
 // TestOrdinaryDays lets each event happen to Debian's nginx and PostgreSQL: on one host, and then with Tenure on two.
-func TestOrdinaryDays(t *testing.T) {
-	a := newGuest(t, debian13)
+func TestOrdinaryDays(t *testing.T) { onEachSystem(t, ordinaryDays) }
+
+func ordinaryDays(t *testing.T, a *guest) {
 	a.run("/mnt/services")
 	plain := observe(day{a, a, a}, func() {})
 
@@ -118,6 +119,10 @@ func TestOrdinaryDays(t *testing.T) {
 	version, err := a.try("systemctl --version | head -1")
 	testenv.Check(t, err)
 	table := fmt.Sprintf("%s\n*Each cell once, under %s.\n%s.*\n", v.Markdown(), strings.TrimSpace(version), measured.Origin(t))
+	if a.system != debian13 { // the page has one table
+		t.Log("\n" + table)
+		return
+	}
 	writeTable(t, "ordinary-units", table)
 }
 
