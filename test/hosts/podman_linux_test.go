@@ -1,0 +1,164 @@
+package hosts
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The containers of these tests ignore TERM.
+const (
+	stubborn = "-v /srv/app:/data your-image report one stubborn"
+	appFile  = "/etc/systemd/system/app.service"
+)
+
+var suggestion = regexp.MustCompile(`such as --stop-cmd '([^']+)'`)
+
+func TestEachSuggestedStopCommandEndsTheWork(t *testing.T) {
+	t.Parallel()
+	for name, line := range map[string]string{
+		"docker": "docker run --name app " + stubborn, "podman": "podman run --name app " + stubborn, "compose": "docker compose up",
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEachSystem(t, func(t *testing.T, g *guest) {
+				engine, _, _ := strings.Cut(line, " ")
+				g.run("/mnt/your-image " + engine)
+				g.write("/srv/app/compose.yaml", `services: {app: {image: your-image, command: report one stubborn, volumes: ["/srv/app:/data"]}}`)
+				client := strings.Join(strings.Fields(line)[:2], " ")
+				warning, _ := g.try("tenure run try --store sqlite:try.db -- " + client + " --help 2>&1")
+				found := suggestion.FindStringSubmatch(warning)
+				if found == nil {
+					t.Fatalf("no suggestion in %s", warning)
+				}
+				g.member, g.id = "tenure@app", "guest"
+				g.write("/etc/tenure/app/env", "TENURE_STORE=etcd://"+storeAddress)
+				g.write("/etc/systemd/system/tenure@app.service.d/work.conf", `[Service]
+WorkingDirectory=/srv/app
+WatchdogSec=100s
+ExecStart=
+ExecStart=tenure run app --id guest --grace 1s --ttl 40s --heartbeat 3s --stop-timeout 8s --stop-cmd '`+
+					strings.ReplaceAll(found[1], "NAME", "app")+"' -- "+line)
+				g.run("systemctl start " + g.member)
+				g.surviveAll(transfer, kill)
+			})
+		})
+	}
+}
+
+func TestPodmanRunNeedsNoOtherLine(t *testing.T) {
+	onEachSystem(t, func(_ *testing.T, g *guest) {
+		g.run("/mnt/your-image podman")
+		g.write(appFile, "[Service]\nTimeoutStopSec=2s\nExecStart=podman run --name app "+stubborn)
+		g.follow("unit")
+		g.surviveAll(transfer, kill, killBoth)
+		if g.system == debian12 {
+			g.run(`journalctl -u tenure-unit@app | grep 'needs Podman 4.9 or newer; add "-e TENURE_TOKEN"'`)
+		} else {
+			g.run("podman exec app env | grep TENURE_TOKEN=")
+		}
+	})
+}
+
+func TestTheUsersOwnOverrideStays(t *testing.T) {
+	g := newGuest(t, debian13)
+	g.run("/mnt/your-image podman; rm " + appFile)
+	g.write("/etc/own.conf", "[containers]\nenv = [\"OWN=yes\", {append=true}]")
+	const quadlet = "/etc/containers/systemd/app.container"
+	g.write(quadlet, "[Service]\nEnvironment=CONTAINERS_CONF_OVERRIDE=/etc/own.conf\n[Container]\nImage=your-image\nVolume=/srv/app:/data")
+	g.follow("unit")
+	g.awaitWork("guest")
+	g.run(`journalctl -u tenure-unit@app | grep -o 'PodmanArgs=[^"]*' >>` + quadlet + "; systemctl daemon-reload; systemctl restart app")
+	g.run("podman exec systemd-app env >env; grep OWN=yes env; grep TENURE_TOKEN= env")
+}
+
+func TestAPodFailsAsOne(t *testing.T) {
+	g := newGuest(t, debian13)
+	g.run("/mnt/your-image podman; rm " + appFile)
+	const container = "[Container]\nImage=your-image\nPod=app.pod\nVolume=/srv/app:/data\nStopTimeout=1\nExec="
+	g.write("/etc/containers/systemd/app.pod", "[Pod]\nServiceName=app")
+	for name, line := range map[string]string{"one": "report one stubborn", "two": "sleep 1000", "prepare": "sleep 3"} {
+		g.write("/etc/containers/systemd/"+name+".container", container+line)
+	}
+	g.follow("unit")
+	g.addOther()
+	g.step("bound units may end by design", func() {
+		g.run("systemd-run -u passing -p BindsTo=app.service -p After=app.service sleep 1000")
+		g.await("! systemctl is-active prepare")
+		g.awaitWork("guest")
+		g.awaitWork("guest")
+		g.run("! journalctl -u tenure-unit@app | grep -E 'has stopped|passing'")
+	})
+	g.step("a container dies", func() {
+		g.survive(fault{"", runs("podman kill systemd-two"), nothing})
+		g.awaitSaying("two.service has failed", "history", "app")
+	})
+}
+
+func TestAFailedStopIsTriedAgain(t *testing.T) {
+	onEachSystem(t, func(_ *testing.T, g *guest) {
+		g.run("/mnt/your-image podman; touch /srv/app/jammed")
+		g.write(appFile, `[Service]
+Restart=always
+TimeoutStopSec=2s
+WorkingDirectory=/srv/app
+ExecStartPre=sh -c 'echo >>starts'
+ExecStart=podman run --name app `+stubborn+`
+ExecStopPost=sh -c 'echo >>tries; [ ! -e jammed ] && podman rm -f -t 0 -i app'`)
+		g.follow("unit")
+		g.addOther()
+		g.survive(fault{"", func(g *guest) {
+			g.run("systemctl stop app")
+			g.awaitSaying("tenure repeats its ExecStopPost=", "status", "app")
+			g.await("[ $(wc -l </srv/app/tries) -ge 3 ]")
+			g.awaitSaying(g.id, "leader", "app")
+			g.run("systemctl daemon-reload; ! systemctl start app; [ $(wc -l </srv/app/starts) = 1 ]; rm /srv/app/jammed")
+		}, nothing})
+	})
+}
+
+func TestRootlessPodman(t *testing.T) {
+	onEachSystem(t, func(_ *testing.T, g *guest) {
+		g.write("/etc/skel/.config/containers/storage.conf", "[storage]\ndriver = \"vfs\"") // the host's disk is an overlay already
+		g.run(`/mnt/your-image podman; useradd -m someone; loginctl enable-linger someone; systemctl start user@$(id -u someone)
+			tar -C /image -c . | systemd-run -qP --wait --uid someone podman import - your-image`)
+		g.write("/home/someone/.config/systemd/user/mine.service", "[Service]\nExecStart=podman run --name mine "+stubborn)
+		g.refuses("tenure run mine --store etcd://"+storeAddress+" --unit mine", "write a system unit with User=")
+		g.write(appFile, "[Service]\nUser=someone\nTimeoutStopSec=2s\nExecStart=podman run --name app --network none "+stubborn)
+		g.follow("unit")
+		g.surviveAll(transfer, kill, cut)
+		if g.system == debian13 {
+			g.step("the kill does not need the removal", func() {
+				g.run("echo ExecStopPost=podman container cleanup --rm --all >>" + appFile + "; sed -i 's/ run / run --replace /' " + appFile + "; systemctl daemon-reload")
+				g.survive(kill)
+			})
+		}
+	})
+}
+
+func TestAForcedShutdownHoldsNoTerm(t *testing.T) {
+	forced := fault{"", func(g *guest) {
+		began := time.Now()
+		_, _ = g.try("systemctl poweroff --force") // the shell may end before it answers
+		g.eventually("the host is off", g.machine.HasEnded)
+		if took := time.Since(began); took >= 90*time.Second {
+			g.t.Errorf("the shutdown took %v, so systemd has had to kill a process", took)
+		}
+	}, boot}
+	t.Parallel()
+	// The history tells whether the member has handed over.
+	for name, c := range map[string]struct{ lines, end string }{
+		"plain":        {"", "told to stop by a signal"},
+		"work outside": {"ExecStopPost=true", "no word of its end"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEachSystem(t, func(_ *testing.T, g *guest) {
+				g.write(appFile+".d/more.conf", "[Service]\n"+c.lines)
+				g.follow("unit")
+				g.addOther()
+				g.survive(forced)
+				g.awaitSaying(c.end, "history", "app")
+			})
+		})
+	}
+}
