@@ -95,10 +95,15 @@ func TestAPodFailsAsOne(t *testing.T) {
 	})
 }
 
+// The unit is bound, as the container of a pod is. systemd then refuses to start it alone.
 func TestAFailedStopIsTriedAgain(t *testing.T) {
 	onEachSystem(t, func(_ *testing.T, g *guest) {
 		g.run("/mnt/your-image podman; touch /srv/app/jammed")
-		g.write(appFile, `[Service]
+		g.write(appFile, "[Unit]\nWants=web.service\n[Service]\nExecStart=sleep infinity")
+		g.write("/etc/systemd/system/web.service", `[Unit]
+BindsTo=app.service
+After=app.service
+[Service]
 Restart=always
 TimeoutStopSec=2s
 WorkingDirectory=/srv/app
@@ -112,8 +117,9 @@ ExecStopPost=sh -c 'echo >>tries; [ ! -e jammed ] && podman rm -f -t 0 -i app'`)
 			g.awaitSaying("tenure repeats its ExecStopPost=", "status", "app")
 			g.await("[ $(wc -l </srv/app/tries) -ge 3 ]")
 			g.awaitSaying(g.id, "leader", "app")
-			g.run("systemctl daemon-reload; ! systemctl start app; [ $(wc -l </srv/app/starts) = 1 ]; rm /srv/app/jammed")
+			g.run("systemctl daemon-reload; systemctl start web || :; [ $(wc -l </srv/app/starts) = 1 ]; rm /srv/app/jammed")
 		}, nothing})
+		g.run("systemctl show -p BindsTo web | grep app.service")
 	})
 }
 
@@ -146,18 +152,16 @@ func TestAForcedShutdownHoldsNoTerm(t *testing.T) {
 		}
 	}, boot}
 	t.Parallel()
-	// The history tells whether the member has handed over.
-	for name, c := range map[string]struct{ lines, end string }{
-		"plain":        {"", "told to stop by a signal"},
-		"work outside": {"ExecStopPost=true", "no word of its end"},
-	} {
+	for name, lines := range map[string]string{"plain": "", "work outside": "ExecStopPost=true"} {
 		t.Run(name, func(t *testing.T) {
-			onEachSystem(t, func(_ *testing.T, g *guest) {
-				g.write(appFile+".d/more.conf", "[Service]\n"+c.lines)
+			onEachSystem(t, func(t *testing.T, g *guest) {
+				g.write(appFile+".d/more.conf", "[Service]\n"+lines)
 				g.follow("unit")
 				g.addOther()
-				g.survive(forced)
-				g.awaitSaying(c.end, "history", "app")
+				// No stop has run, so work outside the unit must wait for the lease. That ends after 36 s at the earliest.
+				if _, began := g.survive(forced); (began > 35*time.Second) != (lines != "") {
+					t.Errorf("the other host has begun after %v", began)
+				}
 			})
 		})
 	}

@@ -76,6 +76,14 @@ func replaceFile(path, text string, mode os.FileMode) error {
 	return os.Rename(draft, path)
 }
 
+// installFile is replaceFile in a folder of systemd, which may be missing.
+func installFile(path, text string, mode os.FileMode) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // as all folders of systemd
+		return err
+	}
+	return replaceFile(path, text, mode)
+}
+
 // term tells the stop command what the client has started.
 type term struct {
 	selection

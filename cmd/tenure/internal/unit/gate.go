@@ -77,17 +77,14 @@ func (f folder) installGate(ctx context.Context, sel *selection, s set) error {
 	if old, _ := os.ReadFile(f.generator()); string(old) == script && len(f.ungated(s)) == 0 { // a missing file differs
 		return nil
 	}
-	err := os.MkdirAll(filepath.Dir(f.generator()), 0o755) //nolint:gosec // as all folders of systemd
-	if err == nil {
-		err = replaceFile(f.generator(), script, 0o755)
-	}
-	if err != nil {
+	if err := installFile(f.generator(), script, 0o755); err != nil {
 		return fmt.Errorf("cannot keep the units from starting on a host that does not lead: %w; make that folder writable", err)
 	}
 	if _, err := systemctl(ctx, "daemon-reload"); err != nil {
 		return err
 	}
-	if s, err = sel.read(ctx); err != nil {
+	s, err := sel.read(ctx)
+	if err != nil {
 		return err
 	}
 	if open := f.ungated(s); len(open) > 0 {

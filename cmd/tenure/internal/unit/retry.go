@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -36,6 +37,16 @@ func (f folder) retryFile(u unit) string {
 	return filepath.Join(f.root, "run/systemd/system", u.id()+".d", retryDropIn)
 }
 
+// unboundFile takes the place of the unit's own file during the tries. A bound unit cannot start alone, and no drop-in can change that.
+func (f folder) unboundFile(u unit) string {
+	return filepath.Join(f.root, "run/systemd/system.control", u.id())
+}
+
+// unbound turns a bound unit into a part, so it stays in the set.
+func unbound(text string) string {
+	return regexp.MustCompile(`(?m)^[ \t]*BindsTo[ \t]*=`).ReplaceAllString(text, "PartOf=")
+}
+
 // retryDue reports whether the next try is due. The times are those of files, because each attempt of the stop command is a new process.
 func (f folder) retryDue(u unit, now time.Time) bool {
 	first, noMark := os.Stat(f.path(u.mark()))
@@ -49,13 +60,20 @@ func (f folder) retryDue(u unit, now time.Time) bool {
 
 // retry runs the ExecStopPost= of a unit again, and waits for it.
 func (f folder) retry(ctx context.Context, u unit) error {
-	if err := os.MkdirAll(filepath.Dir(f.retryFile(u)), 0o755); err != nil { //nolint:gosec // as all folders of systemd
+	if err := installFile(f.retryFile(u), retryText, 0o644); err != nil {
 		return err
 	}
-	if err := replaceFile(f.retryFile(u), retryText, 0o644); err != nil {
-		return err
+	bound := u.get("BindsTo") != "" && u.get("FragmentPath") != f.unboundFile(u)
+	if bound {
+		text, err := os.ReadFile(u.get("FragmentPath"))
+		if err == nil {
+			err = installFile(f.unboundFile(u), unbound(string(text)), 0o600) // the original may have secrets
+		}
+		if err != nil {
+			return err
+		}
 	}
-	if !u.hasDropIn(retryDropIn) {
+	if bound || !u.hasDropIn(retryDropIn) {
 		if _, err := systemctl(ctx, "daemon-reload"); err != nil {
 			return err
 		}
@@ -72,11 +90,13 @@ func (f folder) retry(ctx context.Context, u unit) error {
 
 // endRetries lets a unit start its work again. The unit stays failed.
 func (f folder) endRetries(ctx context.Context, u unit) error {
-	if err := os.Remove(f.retryFile(u)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	if _, err := os.Stat(f.retryFile(u)); err != nil && !u.hasDropIn(retryDropIn) {
+		return nil //nolint:nilerr // there was no try
 	}
-	if !u.hasDropIn(retryDropIn) {
-		return nil
+	for _, file := range []string{f.unboundFile(u), f.retryFile(u)} {
+		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	_, err := systemctl(ctx, "daemon-reload")
 	return err

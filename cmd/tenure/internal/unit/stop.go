@@ -76,7 +76,7 @@ func (st *stopper) reportOnce(text string) {
 func (st *stopper) step(ctx context.Context, s set, running []unit, older map[string][]int) error {
 	due, mode := running, "ignore-dependencies"
 	if st.urgent {
-		st.reportOnce(listed(running) + " has not stopped yet")
+		st.reportOnce("waiting for the stop of " + listed(running))
 	} else {
 		due, mode = s.nextToStop(running)
 	}

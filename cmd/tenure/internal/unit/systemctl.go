@@ -44,8 +44,8 @@ func queue(ctx context.Context, verb, mode string, names []string) error {
 type properties map[string][]string
 
 const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
-	"ConsistsOf,BoundBy,TriggeredBy,Triggers,Wants,Requires,WantedBy,RequiredBy,Before,After,Accept,Where," +
-	"SourcePath,Environment,EnvironmentFiles,PAMName,InvocationID," +
+	"ConsistsOf,BindsTo,BoundBy,TriggeredBy,Triggers,Wants,Requires,WantedBy,RequiredBy,Before,After,Accept,Where," +
+	"FragmentPath,SourcePath,Environment,EnvironmentFiles,PAMName,InvocationID," +
 	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStartPre,ExecStart,ExecStop,ExecStopPost"
 
 // show returns the properties of the units, in their order.
