@@ -100,8 +100,12 @@ func (l *lan) step(name string) *exec.Cmd {
 // expect runs a step to its end. It must fail with a text, or succeed if the text is empty.
 func (l *lan) expect(cmd *exec.Cmd, text string) {
 	l.t.Helper()
-	if out, err := cmd.CombinedOutput(); (err == nil) != (text == "") || !strings.Contains(string(out), text) {
-		l.t.Errorf("%s: got %v, %q, want %q", cmd.Args[len(cmd.Args)-2], err, out, text)
+	var out testenv.Output
+	cmd.Stdout, cmd.Stderr = &out, &out
+	p, name := testenv.Run(l.t, cmd), cmd.Args[len(cmd.Args)-2]
+	testenv.Eventually(l.t, name+" ends", p.HasEnded)
+	if err := p.Wait(); (err == nil) != (text == "") || !strings.Contains(out.String(), text) {
+		l.t.Errorf("%s: got %v, %q, want %q", name, err, &out, text)
 	}
 }
 

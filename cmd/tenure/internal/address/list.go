@@ -36,7 +36,8 @@ func Of(dir, election string, required bool) (List, error) {
 	dir = filepath.Join(dir, election)
 	files, _ := os.ReadDir(dir) // the folder is optional
 	if slices.ContainsFunc(files, func(file os.DirEntry) bool { return file.Name() == fileName }) {
-		return read(filepath.Join(dir, fileName))
+		list, err := read(filepath.Join(dir, fileName))
+		return list, cmp.Or(err, list.onlyIn(dir))
 	}
 	for _, file := range files {
 		name, path := strings.TrimSuffix(strings.ToLower(file.Name()), ".conf"), filepath.Join(dir, file.Name())
@@ -53,6 +54,22 @@ func Of(dir, election string, required bool) (List, error) {
 	return nil, nil
 }
 
+// onlyIn refuses an address that another election lists too. Each would have a leader of its own.
+func (l List) onlyIn(dir string) error {
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(dir), "*", fileName)) // the pattern is valid
+	for _, file := range files {
+		others, _ := read(file) // its own member reports a bad list
+		if i := slices.IndexFunc(others, l.has); i >= 0 && filepath.Dir(file) != dir {
+			return fmt.Errorf("%s lists %s too, so two hosts could have it; remove it from one list", file, others[i].Addr())
+		}
+	}
+	return nil
+}
+
+func (l List) has(e entry) bool {
+	return slices.ContainsFunc(l, func(other entry) bool { return other.Addr() == e.Addr() && other.device == e.device })
+}
+
 func read(file string) (list List, err error) {
 	text, err := os.ReadFile(file) //nolint:gosec // the administrator's file, or our copy
 	if err != nil {
@@ -64,7 +81,7 @@ func read(file string) (list List, err error) {
 			continue
 		}
 		e, err := parse(strings.Fields(line))
-		if err == nil && slices.ContainsFunc(list, func(other entry) bool { return other.Addr() == e.Addr() && other.device == e.device }) {
+		if err == nil && list.has(e) {
 			err = fmt.Errorf("%s is listed twice; remove one line", e.Addr())
 		}
 		if err != nil {

@@ -29,8 +29,11 @@ func TestAListIsReadAsPeopleTypeIt(t *testing.T) {
 	if string(text) != want {
 		t.Errorf("the copy has %q, %v", text, err)
 	}
-	if again, err := Of(dir, "copy", true); !slices.Equal(again, list) {
+	if again, err := read(filepath.Join(dir, "copy", fileName)); !slices.Equal(again, list) {
 		t.Errorf("the copy gives %v, %v", again, err)
+	}
+	if _, err := Of(dir, "web", true); err == nil || !strings.Contains(err.Error(), "copy/addresses lists 192.0.2.10 too") {
+		t.Errorf("two elections with one address: %v", err)
 	}
 }
 
