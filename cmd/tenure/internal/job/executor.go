@@ -36,6 +36,7 @@ type Executor struct {
 	Runner     Runner
 	Hooks      *guarded.Runner
 	Background *Background // only for jobs with that option, or with Overlap
+	Mailed     bool        // see member.Work
 	Member     string      // the ID of the member
 	Info, Warn func(event, job, format string, args ...any)
 	Error      func(event, job, format string, args ...any) // only for jobs with Overlap
@@ -98,6 +99,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 	}
 	work := j.Work(e.Info, e.Warn)
 	work.Completed = func(exit guard.Exit) bool { return exit.ShellCode() == 0 && ctx.Err() == nil }
+	work.Mailed = e.Mailed
 	ended := e.Process.Attend(&j.Command, work)
 	exit, err := e.execute(ctx, j, r)
 	ended(exit)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,9 +53,10 @@ type Process struct {
 	ctx     context.Context // ends with the first signal
 	unwatch func() bool
 
-	unstopped      unstopped.Reporter
-	warnedOfHidden atomic.Bool
-	attention      atomic.Pointer[tenure.Trace] // nil until the store is open
+	unstopped       unstopped.Reporter
+	warnedOfHidden  atomic.Bool
+	warnedOfForeign sync.Map                     // by job
+	attention       atomic.Pointer[tenure.Trace] // nil until the store is open
 }
 
 // Start takes over the signals of this process, and returns a context that ends when one of them stops it. Unless it returns an error,

@@ -33,6 +33,8 @@ type Work struct {
 	// Completed is set for a job, and reports whether its run has succeeded by itself. No host repeats such a run, so a process that it
 	// leaves has no rival, and is worth no warning: cron would mail that for every run.
 	Completed func(guard.Exit) bool
+	// Mailed says that any line of the log may cause a mail for this run. The warning about another user then waits for the run's end.
+	Mailed bool
 }
 
 // StoreURL returns the URL of the store, also before it is open.
@@ -57,9 +59,9 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 	}
 	c.Progress = make(chan guard.Progress, 1)
 	if w.Stop.Line == "" {
-		c.Hidden = make(chan int, 1)
+		c.Hidden, c.Foreign = make(chan int, 1), make(chan int, 1)
 	}
-	hidden, done, failed := c.Hidden, make(chan struct{}), false
+	hidden, foreign, done, failed := c.Hidden, c.Foreign, make(chan struct{}), false
 	var watching sync.WaitGroup
 	if w.Completed == nil {
 		watching.Go(func() {
@@ -70,15 +72,28 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 			}
 		})
 	}
+	if !w.Mailed {
+		watching.Go(func() {
+			select {
+			case pid := <-foreign:
+				p.warnOfForeign(w, pid)
+			case <-done:
+			}
+		})
+	}
 	watching.Go(func() { failed = p.watchProgress(w, c.Progress, done) })
 	return func(exit guard.Exit) {
 		close(done)
 		watching.Wait()
 		log, logLeft := w.Info, w.Warn
-		if w.Completed != nil && w.Completed(exit) {
+		completed := w.Completed != nil && w.Completed(exit)
+		if completed {
 			logLeft = w.Info
 		} else if len(hidden) > 0 {
 			p.warnOfHidden(w, <-hidden)
+		}
+		if len(foreign) > 0 && (!completed || !w.Mailed) {
+			p.warnOfForeign(w, <-foreign)
 		}
 		if failed {
 			p.SetUnstopped(w.Election, "")
@@ -108,6 +123,19 @@ func (p *Process) warnOfHidden(w Work, pid int) {
 	if !p.warnedOfHidden.Swap(true) {
 		w.Warn("warning", "/proc does not show the children of process %d, as with hidepid, ProtectProc= or gVisor, so one in another session "+
 			"can go on beside the next leader; let tenure see all processes, or add a --stop-cmd, or --stop-cmd none", pid)
+	}
+}
+
+// warnOfForeign warns once for each job. All terms and shards of a member have the same command, so they share one warning.
+func (p *Process) warnOfForeign(w Work, pid int) {
+	job := ""
+	if w.Completed != nil {
+		job = w.Election
+	}
+	if _, warned := p.warnedOfForeign.LoadOrStore(job, true); !warned {
+		w.Warn("warning", "process %d of the command runs as another user, so tenure may not kill it, and it can go on beside the next leader; "+
+			"sudo passes on only TERM, and only to its own child; run tenure as that user or as root, or add a --stop-cmd that ends it, "+
+			"or --stop-cmd none", pid)
 	}
 }
 

@@ -19,7 +19,7 @@ func killFirst(p *Pool) {
 			}
 			index := indexChildren(p.proc.Pid)
 			return append(pr.lineage.among(index), index[ownSession()]...)
-		})
+		}, nil)
 		pr.frozen = len(groups) > 0
 	}
 }

@@ -40,6 +40,25 @@
 // was started with, except 3 and 4. It starts with default signal dispositions and no blocked
 // signals.
 //
+// # Processes of other users
+//
+// A guard without privileges may not signal a process that has become another user. Each survey looks for such a foreign process, and
+// [Command].Foreign gets the first. A relay, such as sudo, is a setuid process that takes the guard's signals and has a foreign child.
+// It passes SIGTERM on, unless the sender is in the command's group, which the guard and the parent never are. A kill goes in passes:
+//
+//	a pass finds                       step
+//	---------------------------------  --------------------------------------------------------
+//	no foreign process                 kill all groups; this is the only pass of ordinary work
+//	a new relay                        send it SIGTERM, and continue it; kill all else
+//	a relay of an earlier pass         leave it alone; kill all else
+//	a relay whose child has ended      kill it
+//	a foreign process                  report it, but only 1 s after a relay's SIGTERM; pass again
+//
+// The invariants:
+//
+//   - Only relays are spared, so a script never gets to its next line.
+//   - A main process that has relayed a kill counts as ended by SIGKILL, whatever its exit code is.
+//
 // # Stop commands
 //
 // A [StopCommand] ends work that is no descendant of CMD. CMD is then only a client, such as "docker run".
@@ -124,8 +143,8 @@
 //     that the guard needs to wake up.
 //   - A process in uninterruptible sleep (a dead NFS mount) ends only when that sleep ends. Wait
 //     waits for it.
-//   - A parent without privileges cannot kill a process that became another user (sudo). [Command].Progress reports that, and
-//     Wait waits for the process.
+//   - A foreign process goes on if it has no relay, or survives SIGTERM. [Command].Progress reports that, and Wait waits for the process.
+//     A relay that /proc hides is killed like any other process.
 //   - If the parent and the guard are both killed with SIGKILL at the same moment, CMD itself still
 //     dies on Linux, unless it is setuid or has cleared its parent-death signal. The rest of its
 //     group lives on. On other systems CMD lives on too.

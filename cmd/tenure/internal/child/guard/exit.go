@@ -45,7 +45,7 @@ const (
 // killed when only its background jobs are left.
 type Exit struct {
 	Code   int            // exit code of the main process, if no signal ended it
-	Signal syscall.Signal // signal that ended the main process, or 0
+	Signal syscall.Signal // signal that ended the main process, or 0; SIGKILL for a relay that a kill has ended
 	Killed Reason
 	Detail string // for the log: how the guard process was lost
 	// Leftovers says that the main process exited without being asked to, and left others in its group.
@@ -86,6 +86,8 @@ type Command struct {
 	Progress chan Progress
 	// Hidden, if not nil, gets a process of the command whose children the guard cannot see. It must have room for one value.
 	Hidden chan int
+	// Foreign, if not nil, gets a process of the command that the guard may not kill. It must have room for one value.
+	Foreign chan int
 }
 
 // Credential is a user with its groups. Only root can run a command as another user.

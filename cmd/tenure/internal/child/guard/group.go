@@ -27,7 +27,7 @@ type group struct {
 	others   []int  // the other groups of its lineage, once the main process has ended
 	killing  bool
 	frozen   bool // it is suspended, and killFrozen has not killed it yet
-	refused  bool // a process has refused the kill, and that has been reported
+	killer   killer
 	deadline Deadline
 	grace    int64 // boot time at which the group is killed; 0: it has not been asked to stop
 	graceFor Reason
@@ -37,8 +37,11 @@ type group struct {
 	lineage    lineage // the guard's children in it belong to this command
 	claimed    bool    // see supervisor.claim
 	hidden     bool    // see supervisor.walk
+	foreign    bool    // see supervisor.walk
 	surveyed   lineage // see supervisor.survey
 	nextSurvey int64   // boot time
+	nextVisit  int64   // boot time, or 0; see supervisor.revisit
+	began      int64   // boot time
 }
 
 // due returns the time at which the group must be killed.

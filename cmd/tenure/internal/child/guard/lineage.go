@@ -3,7 +3,6 @@
 package guard
 
 import (
-	"fmt"
 	"maps"
 	"syscall"
 	"time"
@@ -39,9 +38,15 @@ func (s *supervisor) roots(g *group) []int {
 	return g.lineage.among(s.index)
 }
 
-// walk returns the processes of g. Once for each command, it reports a process below which it cannot look.
+// walk returns the processes of g. Once for each command, it reports a process that it may not kill, and one below which it cannot look.
 func (s *supervisor) walk(g *group) []descendant {
 	all := descendantsOf(s.roots(g))
+	if !g.foreign {
+		if pid := firstForeign(all); pid != 0 {
+			g.foreign = true
+			s.report(report{Op: opSurveyed, ID: g.id, Lineage: g.surveyed, Foreign: pid})
+		}
+	}
 	if g.lineage == nil || g.hidden || g.ended {
 		return all
 	}
@@ -77,6 +82,21 @@ func (s *supervisor) survey(g *group) {
 	g.nextSurvey = addClamped(began, max(minSurveyGap, took*surveyShare*time.Duration(len(s.groups))))
 }
 
+// revisit walks the commands whose time for that has come. A heartbeat may be far off, so a running command is also surveyed whenever its
+// age has doubled. A command that has survived its kill gets another pass.
+func (s *supervisor) revisit() {
+	for _, g := range s.groups {
+		switch now := bootNow(); {
+		case g.nextVisit == 0 || now < g.nextVisit:
+		case g.killing:
+			s.killTree(g)
+		default:
+			s.survey(g)
+			g.nextVisit = max(g.nextSurvey, addClamped(now, time.Duration(now-g.began)))
+		}
+	}
+}
+
 // daemonOf returns a child of the guard that is left after the end of g, or 0. In a pool, it could belong to any command.
 func (s *supervisor) daemonOf(g *group) int {
 	if g.inherits {
@@ -85,14 +105,6 @@ func (s *supervisor) daemonOf(g *group) int {
 		}
 	}
 	return 0
-}
-
-// mayNotKill describes a process that has become another user.
-func mayNotKill(pid int) Progress {
-	return Progress{
-		Failure: fmt.Sprintf("tenure may not kill process %d, which runs as another user", pid),
-		Detail:  "end it by hand; to prevent this, run tenure as that user or as root, or add a --stop-cmd that ends it",
-	}
 }
 
 // inherited returns the children of this process that belong to the lineage.

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -151,43 +150,30 @@ func (l lineage) reused(n int) bool {
 	return start != noProcess && start != l[n]
 }
 
-// freeze suspends and claims the roots and all below them. A process can fork until it is suspended, so freeze walks again until it
-// finds no new group. It returns the groups, and the processes of all walks:
-// one walk misses a process whose parent dies meanwhile.
-func (l lineage) freeze(roots func() []int) (groups []int, all []descendant) {
+// freeze suspends and claims the roots and all below them, except for the groups of the relays. A process can fork until it is suspended,
+// and a walk misses a process whose parent dies meanwhile. So freeze walks again until it finds no new group and no new root. It returns
+// the groups, and the processes of all walks.
+func (l lineage) freeze(roots func() []int, relays []descendant) (groups []int, all []descendant) {
 	const maxWalks = 100 // a process of another user may fork without end
 	own := ownNumbers()
+	var tops []int
 	for range maxWalks {
-		before := len(groups)
-		found := descendantsOf(roots())
+		before, earlier := len(groups), tops
+		tops = roots()
+		found := descendantsOf(tops)
 		for _, d := range found {
-			if !slices.Contains(groups, d.pgid) && !slices.Contains(own, d.pgid) {
-				_ = syscall.Kill(-d.pgid, syscall.SIGSTOP) // kill finds the processes that refuse it
+			if !slices.Contains(groups, d.pgid) && !slices.Contains(own, d.pgid) && !inGroup(relays, d.pgid) {
+				_ = syscall.Kill(-d.pgid, syscall.SIGSTOP) // killer.pass finds the processes that refuse it
 				groups = append(groups, d.pgid)
 			}
 		}
 		l.claim(found)
 		all = append(all, found...)
-		if len(groups) == before {
+		if len(groups) == before && slices.Equal(tops, earlier) {
 			break
 		}
 	}
 	return groups, all
-}
-
-// kill kills the roots and all below them. It returns a process that it may not kill, or 0.
-func (l lineage) kill(roots func() []int) (survivor int) {
-	groups, all := l.freeze(roots)
-	// Children first: the kernel continues a suspended group when its parent dies.
-	for _, pgid := range slices.Backward(groups) {
-		_ = syscall.Kill(-pgid, syscall.SIGKILL) // it succeeds if it reaches any member, so ask each one below
-	}
-	for _, d := range slices.Backward(all) {
-		if errors.Is(syscall.Kill(d.pid, 0), syscall.EPERM) && statOf(d.pid, statState) != "Z" {
-			return d.pid
-		}
-	}
-	return 0
 }
 
 // groupsOf returns the groups of these children, except one. They are safe to signal until this process reaps a child.

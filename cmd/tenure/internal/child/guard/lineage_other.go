@@ -4,12 +4,13 @@ package guard
 
 // This system has no subreapers, so only the own group of a command is within reach.
 
-func indexChildren(int) childIndex          { return nil }
-func descendantsOf([]int) []descendant      { return nil }
-func firstHidden([]descendant) int          { return 0 }
-func lineageOf([]descendant) lineage        { return nil }
-func groupsOf([]int, int) []int             { return nil }
-func (lineage) among(childIndex) []int      { return nil }
-func (lineage) claim([]descendant) bool     { return false }
-func (lineage) kill(func() []int) (pid int) { return 0 }
-func (lineage) collect()                    {}
+func indexChildren(int) childIndex         { return nil }
+func descendantsOf([]int) []descendant     { return nil }
+func firstHidden([]descendant) int         { return 0 }
+func firstForeign([]descendant) int        { return 0 }
+func lineageOf([]descendant) lineage       { return nil }
+func groupsOf([]int, int) []int            { return nil }
+func (lineage) among(childIndex) []int     { return nil }
+func (lineage) claim([]descendant) bool    { return false }
+func (*killer) pass(lineage, func() []int) {}
+func (lineage) collect()                   {}

@@ -11,6 +11,9 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // watch follows the guard until it ends, and then ends the groups that it has left behind.
@@ -90,8 +93,10 @@ func (p *Pool) note(r report) bool {
 		p.stops <- syscall.Signal(r.Signal) // there is room, because no other goroutine sends
 	case opKilling:
 		pr.killing, pr.killed = true, cmp.Or(r.Killed, pr.killed)
+	case opRelayed:
+		pr.relayed = true
 	case opExited:
-		pr.exit, pr.exited = r.exit(), true
+		pr.exit, pr.exited = pr.asKilled(r.exit()), true
 	case opLeft:
 		pr.exit.Leftovers = true
 		pr.endMain()
@@ -102,12 +107,8 @@ func (p *Pool) note(r report) bool {
 		maps.Copy(pr.lineage, r.Lineage)
 	case opSurveyed:
 		pr.surveyed = r.Lineage
-		if r.Hidden != 0 {
-			select {
-			case pr.command.Hidden <- r.Hidden:
-			default: // the channel is nil
-			}
-		}
+		offer(pr.command.Hidden, r.Hidden)
+		offer(pr.command.Foreign, r.Foreign)
 	case opStopping:
 		pr.stopping, pr.killing, pr.exit.Killed = true, true, r.Killed
 		pr.tell(Progress{})
@@ -124,6 +125,16 @@ func (p *Pool) note(r report) bool {
 		return false
 	}
 	return true
+}
+
+// offer sends a process id that is not 0.
+func offer(to chan<- int, pid int) {
+	if pid != 0 {
+		select {
+		case to <- pid:
+		default: // the channel is nil
+		}
+	}
 }
 
 func failure(r report) error {
@@ -158,9 +169,7 @@ func (p *Pool) takeOver(pr *Process) {
 	abandoned := len(pr.command.Args) == 0 && p.ended == ByKill
 	mustStop := pr.command.Stop != nil && pr.sent && !abandoned
 	if !pr.stopping {
-		if p.killInherited(pr) && mustStop {
-			p.stopWithNewGuard(pr) // only this can end the survivor
-		}
+		p.killInherited(pr, mustStop)
 		p.collectInherited(pr)
 	}
 	stop := NoStop
@@ -176,16 +185,29 @@ func (p *Pool) takeOver(pr *Process) {
 	pr.finish()
 }
 
-// killInherited kills the descendants that the dead guard has left, and reports whether one has refused that.
-func (p *Pool) killInherited(pr *Process) (refused bool) {
+// killInherited kills the descendants that the dead guard has left, and returns when none refuses that any more.
+func (p *Pool) killInherited(pr *Process, mustStop bool) {
 	if p.ended == ByLoss {
 		maps.Copy(pr.lineage, pr.surveyed)
 	}
-	survivor := pr.lineage.kill(pr.lineage.inherited)
-	if survivor != 0 {
-		p.tell(pr, mayNotKill(survivor))
+	k := killer{onRelay: func(pid int) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		pr.relayed = pr.relayed || pid == pr.pgid
+	}}
+	for pauses := (retry.Backoff{Min: groupPoll, Max: relayWait / 4}); ; time.Sleep(pauses.Next()) {
+		k.pass(pr.lineage, pr.lineage.inherited)
+		if k.survivor == 0 {
+			return
+		}
+		if news, due := k.news(); due {
+			p.tell(pr, news)
+		}
+		if mustStop {
+			mustStop = false
+			p.stopWithNewGuard(pr) // perhaps only this can end the survivor
+		}
 	}
-	return survivor != 0
 }
 
 // collectInherited waits until the groups of a command are gone, and notes how it has ended.
@@ -194,7 +216,7 @@ func (p *Pool) collectInherited(pr *Process) {
 	exit := Exit{Signal: syscall.SIGKILL}
 	if pr.pgid != 0 && !pr.emptied {
 		if status, ok := collect(pr.pgid); ok {
-			exit = exited(status).exit()
+			exit = pr.asKilled(exited(status).exit())
 		}
 	}
 	pr.lineage.collect()

@@ -37,6 +37,7 @@ type Process struct {
 	graceEnd  time.Time
 	killed    Reason  // the first reason to kill the group
 	killing   bool    // the guard has confirmed the kill
+	relayed   bool    // see opRelayed
 	exited    bool    // exit says how the main process ended
 	emptied   bool    // see group.emptied
 	stopping  bool    // all groups are gone, and the stop command has begun
@@ -204,6 +205,14 @@ func (m MainProcess) Done() <-chan struct{} { return m.mainDone }
 func (m MainProcess) Wait() Exit {
 	<-m.mainDone
 	return m.mainExit
+}
+
+// asKilled corrects the end of a main process that has relayed a kill: the work's handler of SIGTERM may have exited with 0.
+func (pr *Process) asKilled(exit Exit) Exit {
+	if pr.relayed {
+		exit.Code, exit.Signal = 0, syscall.SIGKILL
+	}
+	return exit
 }
 
 // endMain ends the MainProcess, unless it has ended. pool.mu must be held.

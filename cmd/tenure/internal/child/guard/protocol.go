@@ -158,6 +158,7 @@ type report struct {
 
 	Lineage  lineage    `json:"lineage,omitempty"` // claimed, surveyed
 	Hidden   int        `json:"hidden,omitempty"`  // surveyed: see Command.Hidden
+	Foreign  int        `json:"foreign,omitempty"` // surveyed: see Command.Foreign
 	Progress Progress   `json:"progress,omitzero"` // progress
 	Daemon   int        `json:"daemon,omitempty"`  // gone
 	Stop     StopResult `json:"stop,omitempty"`    // gone
@@ -177,6 +178,7 @@ const (
 
 	opClaimed  = "claimed"  // see supervisor.claim
 	opSurveyed = "surveyed" // see supervisor.survey
+	opRelayed  = "relayed"  // CMD's main process is a relay, and gets SIGTERM instead of SIGKILL
 	opStopping = "stopping" // CMD's groups are empty, and its stop command begins
 	opProgress = "progress" // the work has not stopped
 )

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// killWait is how long a stop command waits for a killed command to end. A client under sudo ends only through the stop command.
+	// killWait is how long a stop command waits for a killed command to end. A client under sudo may end only through the stop command.
 	killWait = 100 * time.Millisecond
 	// The pause after a failed attempt doubles from minStopPause to maxStopPause.
 	minStopPause, maxStopPause = 100 * time.Millisecond, 5 * time.Second

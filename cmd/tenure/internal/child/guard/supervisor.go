@@ -64,6 +64,7 @@ func (s *supervisor) loop() error {
 		looked := bootNow()
 		s.reap()
 		s.judge(looked)
+		s.revisit()
 		s.advanceStoppers()
 		s.flush()
 		if s.closed && len(s.groups)+len(s.stoppers) == 0 {
@@ -78,20 +79,24 @@ func (s *supervisor) wait() error {
 		fds[1] = -1 // after EOF it always polls as readable
 	}
 	var pause time.Duration
+	wakeIn := func(d time.Duration) { pause = min(cmp.Or(pause, d), d) }
+	wakeAt := func(boot int64) { wakeIn(max(time.Duration(boot-bootNow()), time.Millisecond)) }
 	for _, g := range s.groups {
 		if g.outside {
-			pause = groupPoll
+			wakeIn(groupPoll)
+		}
+		if g.nextVisit != 0 {
+			wakeAt(g.nextVisit)
 		}
 	}
 	if len(s.unsent) > 0 {
-		pause = groupPoll
+		wakeIn(groupPoll)
 	}
 	for _, st := range s.stoppers {
 		if st.attempt != nil {
 			fds = append(fds, st.attempt.r)
 		} else if st.due != 0 {
-			left := max(time.Duration(st.due-bootNow()), time.Millisecond)
-			pause = min(cmp.Or(pause, left), left)
+			wakeAt(st.due)
 		}
 	}
 	err := s.alarm.wait(fds, s.next(), pause)
@@ -218,6 +223,12 @@ func (s *supervisor) kill(g *group, why Reason) {
 		return
 	}
 	g.killing, g.frozen, g.killed = true, true, why
+	g.killer.onRelay = func(pid int) {
+		if pid == g.pgid {
+			s.report(report{Op: opRelayed, ID: g.id})
+			s.flush() // the parent may kill the guard at any moment, and then reaps the relay itself
+		}
+	}
 	g.signal(syscall.SIGSTOP)
 	s.index = nil
 	s.report(report{Op: opKilling, ID: g.id, Killed: g.verdict()})
@@ -236,14 +247,24 @@ func (s *supervisor) killFrozen() {
 // killTree kills a command with all its descendants, and reports one that refuses that.
 func (s *supervisor) killTree(g *group) {
 	before := len(g.lineage)
-	survivor := g.lineage.kill(func() []int { return s.roots(g) })
-	g.signal(syscall.SIGKILL)
+	g.killer.pass(g.lineage, func() []int {
+		if g.foreign && g.claimed || len(g.killer.relays) > 0 {
+			s.index = nil // a signal may be ending the parent of a relay, and a relay that the walk misses would be killed
+		}
+		return s.roots(g)
+	})
+	if len(g.killer.relays) == 0 {
+		g.signal(syscall.SIGKILL)
+	}
 	if len(g.lineage) > before {
 		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
 	}
-	if survivor != 0 && !g.refused {
-		g.refused = true
-		s.progress(g.id, mayNotKill(survivor))
+	g.nextVisit = 0
+	if g.killer.survivor != 0 {
+		g.nextVisit = addClamped(bootNow(), relayWait)
+	}
+	if news, due := g.killer.news(); due {
+		s.progress(g.id, news)
 	}
 }
 

@@ -68,7 +68,9 @@ func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, 
 		g.limit = addClamped(bootNow(), cmd.Limit)
 	}
 	if !cmd.OwnGroupOnly {
-		g.lineage, g.nextSurvey = lineage{g.pgid: ""}, addClamped(bootNow(), minSurveyGap)
+		g.lineage, g.began = lineage{g.pgid: ""}, bootNow()
+		g.nextSurvey = addClamped(g.began, minSurveyGap)
+		g.nextVisit = g.nextSurvey
 		if g.inherits { // no other command shares the guard's session
 			g.lineage[ownSession()] = ""
 		}

@@ -113,7 +113,7 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 	hooks := guarded.New(child.GuardCommand()) // as above
 	defer hooks.Close()
 	r.executor = job.Executor{
-		Process: r.Process, Runner: foreground, Hooks: hooks, Member: r.id,
+		Process: r.Process, Runner: foreground, Hooks: hooks, Member: r.id, Mailed: r.Log.Quiet,
 		Info: func(event, _, format string, args ...any) { r.Log.Info(event, format, args...) },
 		Warn: func(event, _, format string, args ...any) { r.Log.Warn(event, format, args...) },
 	}

@@ -1,0 +1,88 @@
+package guard
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// pass kills the roots and all below them, except for the relays.
+func (k *killer) pass(l lineage, roots func() []int) {
+	asked := k.relays
+	groups, all := l.freeze(roots, asked)
+	k.survivor, k.relays = firstForeign(all), nil
+	if k.survivor != 0 {
+		k.relays = relaysAmong(all)
+	}
+	// Children first: the kernel continues a suspended group when its parent dies.
+	for _, d := range slices.Backward(all) {
+		switch {
+		case !inGroup(k.relays, d.pgid) && !inGroup(asked, d.pgid):
+		case !slices.Contains(k.relays, d):
+			_ = syscall.Kill(d.pid, syscall.SIGKILL) // the survivors refuse it
+		case !slices.Contains(asked, d):
+			asked = append(asked, d)
+			k.ask(d.pid)
+		}
+	}
+	for _, pgid := range slices.Backward(groups) {
+		if !inGroup(k.relays, pgid) {
+			_ = syscall.Kill(-pgid, syscall.SIGKILL) // as above
+		}
+	}
+}
+
+// ask makes a suspended relay pass SIGTERM on.
+func (k *killer) ask(relay int) {
+	if k.onRelay != nil {
+		k.onRelay(relay)
+	}
+	k.quiet = addClamped(bootNow(), relayWait)
+	_, _ = syscall.Kill(relay, syscall.SIGTERM), syscall.Kill(relay, syscall.SIGCONT) // after an error, it has ended
+}
+
+func inGroup(all []descendant, pgid int) bool {
+	return slices.ContainsFunc(all, func(d descendant) bool { return d.pgid == pgid })
+}
+
+// firstForeign returns the first process that this one may not signal, or 0.
+func firstForeign(all []descendant) int {
+	for _, d := range all {
+		if foreign(d.pid) {
+			return d.pid
+		}
+	}
+	return 0
+}
+
+// foreign reports whether a process lives, and refuses the signals of this one.
+func foreign(pid int) bool {
+	if !errors.Is(syscall.Kill(pid, 0), syscall.EPERM) || statOf(pid, statState) == "Z" {
+		return false
+	}
+	var ended unix.Siginfo // /proc may hide a zombie
+	return unix.Waitid(unix.P_PID, pid, &ended, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) != nil || ended.Signo == 0
+}
+
+// relaysAmong returns the processes that take our signals, have the rights of another user, and have a foreign child.
+func relaysAmong(all []descendant) (relays []descendant) {
+	for _, d := range all {
+		if !slices.Contains(relays, d) && syscall.Kill(d.pid, 0) == nil && setuid(d.pid) && slices.ContainsFunc(childrenOf(d.pid), foreign) {
+			relays = append(relays, d)
+		}
+	}
+	return relays
+}
+
+// setuid reports whether the effective user of a process differs from its real one.
+func setuid(pid int) bool {
+	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status") // after an error, the process is gone
+	_, rest, _ := strings.Cut(string(status), "\nUid:")
+	users := strings.Fields(rest)
+	return len(users) > 1 && users[0] != users[1]
+}
