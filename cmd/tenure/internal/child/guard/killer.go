@@ -5,6 +5,8 @@ package guard
 import (
 	"fmt"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // relayWait is how long work may take to end through a relay before it is reported. It is also the least time between two such reports.
@@ -16,8 +18,15 @@ type killer struct {
 
 	relays   []descendant // they have got SIGTERM, and were still needed in the last pass
 	survivor int          // the first process that has refused the last pass, or 0
-	reported int          // the survivor of the last report
-	quiet    int64        // boot time before which no survivor is reported
+	pauses   retry.Backoff
+	reported int   // the survivor of the last report
+	quiet    int64 // boot time before which no survivor is reported
+}
+
+// pause returns the time until the next pass. The first pauses are short: sudo refuses signals while it starts, and is a relay only later.
+func (k *killer) pause() time.Duration {
+	k.pauses.Min, k.pauses.Max = groupPoll, relayWait/2
+	return k.pauses.Next()
 }
 
 // news returns the report about the survivor, if one is due.

@@ -12,8 +12,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // watch follows the guard until it ends, and then ends the groups that it has left behind.
@@ -195,7 +193,7 @@ func (p *Pool) killInherited(pr *Process, mustStop bool) {
 		defer p.mu.Unlock()
 		pr.relayed = pr.relayed || pid == pr.pgid
 	}}
-	for pauses := (retry.Backoff{Min: groupPoll, Max: relayWait / 4}); ; time.Sleep(pauses.Next()) {
+	for ; ; time.Sleep(k.pause()) {
 		k.pass(pr.lineage, pr.lineage.inherited)
 		if k.survivor == 0 {
 			return

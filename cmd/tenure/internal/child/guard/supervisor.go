@@ -261,7 +261,7 @@ func (s *supervisor) killTree(g *group) {
 	}
 	g.nextVisit = 0
 	if g.killer.survivor != 0 {
-		g.nextVisit = addClamped(bootNow(), relayWait)
+		g.nextVisit = addClamped(bootNow(), g.killer.pause())
 	}
 	if news, due := g.killer.news(); due {
 		s.progress(g.id, news)
