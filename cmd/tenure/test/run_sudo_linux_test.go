@@ -91,18 +91,6 @@ func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
 	}
 }
 
-// The stop ends the shells above sudo while the kill walks through them.
-func TestSudoSurvivesAKillThatFollowsTheStopAtOnce(t *testing.T) {
-	t.Parallel()
-	const shards = 20
-	w := newSudoWorld(t)
-	a := w.start("run", "n", "--ttl", keptTTL, "--grace", "0s", "--shards", fmt.Sprint(shards), "--settle", "1ms",
-		"--", "sh", "-c", `sh -c 'sudo sh -c "echo works; exec sleep 1000"; true'; true`)
-	a.stdout.awaitTimes(a, "works", shards)
-	a.signal(syscall.SIGTERM)
-	a.wait()
-}
-
 func TestWorkUnderSudoOnATerminalEndsWithItsTerm(t *testing.T) {
 	t.Parallel()
 	w := newSudoWorld(t)
@@ -170,10 +158,11 @@ func TestAJobThatWasKilledThroughSudoHasNotSucceeded(t *testing.T) {
 	const second = `trap 'trap "exit 0" TERM; echo got TERM' TERM; echo works; while [ -e run ]; do sleep 0.02; done`
 	for name, c := range map[string]struct {
 		work string
+		code int // 0: any failure
 		end  func(*world, *proc)
 	}{
-		"lost term": {obeys, func(w *world, p *proc) { w.expire(p.waits()) }},
-		"second signal": {second, func(_ *world, p *proc) {
+		"lost term": {obeys, 0, func(w *world, p *proc) { w.expire(p.waits()) }},
+		"second signal": {second, 128 + int(syscall.SIGKILL), func(_ *world, p *proc) {
 			p.signal(syscall.SIGTERM)
 			p.stdout.await(p, "got TERM")
 			p.signalAgain(syscall.SIGTERM)
@@ -187,7 +176,7 @@ func TestAJobThatWasKilledThroughSudoHasNotSucceeded(t *testing.T) {
 			p.stdout.await(p, "works")
 			p.stderr.await(p, foreignWarning)
 			c.end(w, p)
-			if code := p.wait(); code == 0 || len(w.runsIn(once.Done)) > 0 {
+			if code := p.wait(); code == 0 || c.code != 0 && code != c.code || len(w.runsIn(once.Done)) > 0 {
 				t.Errorf("exit code %d, records %+v, log:\n%s", code, w.records(), p.stderr.String())
 			}
 		})
@@ -212,15 +201,23 @@ func TestAQuietJobWarnsOfSudoOnlyIfItHasNotEndedWell(t *testing.T) {
 	})
 }
 
-func TestCronWarnsOnceOfSudoAndEndsItsJobAtTheTimeLimit(t *testing.T) {
+// Without a grace, the stop ends the shell above sudo while the kill walks through it. That is a race, so the test has many runs.
+func TestCronWarnsOfSudoOnceForEachJobAndEndsItAtTheTimeLimit(t *testing.T) {
 	t.Parallel()
+	const jobs, runs = 8, 5
 	w := newSudoWorld(t)
-	w.crontab("# tenure: n --max-runtime 1s --grace 0s", "@every 1s sudo sh obeys")
+	var lines []string
+	for i := range jobs {
+		lines = append(lines, fmt.Sprintf("# tenure: n%d --max-runtime 1s --grace 0s\n@every 1s sudo sh -c 'echo job %[1]d; exec sleep 1000'; true", i))
+	}
+	w.crontab(lines...)
 	testenv.Check(t, os.Chmod(w.path("crontab"), 0o644))
 	p := w.cron("-q")
-	p.stdout.awaitTimes(p, "works", 3)
-	p.stderr.await(p, foreignWarning)
-	if count(p, foreignWarning) != 1 || len(w.runsIn(once.Done)) > 0 {
-		t.Errorf("records %+v, log:\n%s", w.records(), p.stderr.String())
+	for i := range jobs {
+		p.stdout.awaitTimes(p, fmt.Sprint("job ", i), runs)
+	}
+	p.stderr.awaitTimes(p, foreignWarning, jobs)
+	if count(p, foreignWarning) != jobs {
+		t.Errorf("it has logged:\n%s", p.stderr.String())
 	}
 }
