@@ -94,6 +94,7 @@ func ordinaryDays(t *testing.T, a *guest) {
 			a.awaitSaying("second-"+s.unit, "status", s.unit)
 			a.eventually("the first host leads", func() bool { return a.tenure("transfer", s.unit, "--to", "guest-"+s.unit, "--yes").Run() == nil })
 		}
+		a.await("for unit in nginx postgresql postgresql@*; do systemctl is-active $unit; done") // a server answers before its start has ended
 	})
 
 	rows := make([][]measured.Pair, len(events))
