@@ -25,8 +25,7 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [tenure]
           # The TTL outlasts an outage of 24 s. Without --check-cmd, a release is proved when it has led for --check-start.
-          args: [run, worker, "--id=$(POD_NAME)", "--release=$(RELEASE)", --check-start=20s, --ttl=30s, --heartbeat=2s, --grace=20s, "--listen=:9100", --listen-anywhere,
-            --lock-file=/lock/tenure, --, work]
+          args: [run, worker, "--id=$(POD_NAME)", "--release=$(RELEASE)", --check-start=20s, --ttl=30s, --heartbeat=2s, --grace=20s, "--listen=:9100", --listen-anywhere, --lock-file=/lock/tenure, --, work]
           volumeMounts: [{name: lock, mountPath: /lock}] # after a kill, the restarted container ends its old lease at once
           env:
             - {name: TENURE_STORE, value: "kube:///worker?label=app=worker"} # in the namespace of the pod
