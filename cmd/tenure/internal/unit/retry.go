@@ -90,8 +90,8 @@ func (f folder) retry(ctx context.Context, u unit) error {
 
 // endRetries lets a unit start its work again. The unit stays failed.
 func (f folder) endRetries(ctx context.Context, u unit) error {
-	if _, err := os.Stat(f.retryFile(u)); err != nil && !u.hasDropIn(retryDropIn) {
-		return nil //nolint:nilerr // there was no try
+	if _, err := os.Stat(f.retryFile(u)); errors.Is(err, fs.ErrNotExist) && !u.hasDropIn(retryDropIn) {
+		return nil
 	}
 	for _, file := range []string{f.unboundFile(u), f.retryFile(u)} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
