@@ -99,6 +99,7 @@ func TestExamplesCanBeTyped(t *testing.T) {
 				continue
 			}
 			line, _, _ = strings.Cut(line, " -- ") // the rest belongs to another command
+			line = regexp.MustCompile(`'.*'`).ReplaceAllString(line, "VALUE")
 			about, _, err := root.Find(strings.Fields(line))
 			if err != nil || about == root {
 				t.Errorf("%q: the example %q names no command (%v)", cmd.CommandPath(), line, err)
