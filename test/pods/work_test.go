@@ -87,10 +87,10 @@ func (s *space) working() (latest spell) {
 }
 
 // awaitSuccessor waits until the work of a spell has begun again, in any pod.
-func (s *space) awaitSuccessor(of spell) spell {
+func (s *space) awaitSuccessor(of spell) {
 	s.t.Helper()
 	s.await("the work begins again", func() bool { return s.work().since(of).starts > 0 })
-	return s.working()
+	s.working()
 }
 
 func (w work) String() string {

@@ -12,7 +12,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log"
+	"log" //nolint:depguard // this is a user's program
 	"net"
 	"net/http"
 	"os"

@@ -41,7 +41,7 @@ func Of(dir, election string, required bool) (List, error) {
 	}
 	for _, file := range files {
 		name, path := strings.TrimSuffix(strings.ToLower(file.Name()), ".conf"), filepath.Join(dir, file.Name())
-		if !slices.Contains([]string{"address", "adress", "adresses", fileName}, name) {
+		if !slices.Contains([]string{"address", "adress", "adresses", fileName}, name) { //nolint:misspell // the usual typos
 			continue
 		}
 		if _, err := read(path); err == nil { // any other file belongs to the administrator's own units
@@ -110,7 +110,7 @@ func parse(words []string) (entry, error) {
 	switch {
 	case err != nil || a.Is4In6() || prefix.Bits() == 0:
 		return entry{}, fmt.Errorf("invalid address %.60q: want one such as 192.0.2.10, 192.0.2.10/24 or 2001:db8::10/64", words[0])
-	case !a.IsGlobalUnicast() && !a.IsLinkLocalUnicast(), a.Is4() && prefix.Bits() < 31 && !(prefix.Contains(a.Prev()) && prefix.Contains(a.Next())):
+	case !a.IsGlobalUnicast() && !a.IsLinkLocalUnicast(), a.Is4() && prefix.Bits() < 31 && (!prefix.Contains(a.Prev()) || !prefix.Contains(a.Next())):
 		return entry{}, fmt.Errorf("%s is no address for a host; name a free address of your network", words[0])
 	case len(words[1]) > maxDevice || strings.ContainsAny(words[1], ":/"):
 		return entry{}, fmt.Errorf(`invalid device %.60q: want a name that "ip link" lists, without a label`, words[1])
