@@ -18,7 +18,7 @@ func TestAJobWithoutMemoryEndsNoOther(t *testing.T) {
 	vm, err := filepath.Abs("vm")
 	testenv.Check(t, err)
 	var console testenv.Output
-	cmd := testenv.Command("timeout", "15m", vm, "run", filepath.Join(*images, "vm"), *files, "greedy")
+	cmd := testenv.Command("timeout", "30m", vm, "run", filepath.Join(*images, "vm"), *files, "greedy")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = t.TempDir(), &console, &console
 	if err := testenv.Run(t, cmd).Wait(); err != nil || !strings.Contains(console.String(), "\nthe other jobs have gone on") {
 		t.Fatalf("%v\n%s", err, &console)

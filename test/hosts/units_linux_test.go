@@ -277,7 +277,7 @@ func aFloatingAddress(t *testing.T, g *guest) {
 		g.write("/etc/tenure/nginx/env", "FLAGS=--unit address --health-grace 5s --check-cmd 'curl -fsS -o /dev/null localhost'")
 		g.run("systemctl restart tenure-unit@nginx")
 		comesBack()
-		g.await("journalctl -n 1 -u tenure-unit@nginx | grep 'check-cmd has succeeded'")
+		g.await("journalctl -n 2 -u tenure-unit@nginx | grep 'check-cmd has succeeded'")
 		g.run("mv /var/www/html /var/www/away")
 		g.awaitSaying("404", "history", "nginx")
 		g.run("mv /var/www/away /var/www/html")

@@ -45,7 +45,7 @@ func (l *workLog) listen(t *testing.T, path string) {
 		}
 	})
 	t.Cleanup(func() {
-		pipe.Close()
+		_ = pipe.Close()
 		reader.Wait()
 	})
 }
