@@ -45,6 +45,7 @@ type sight struct {
 	held    bool  // the device has the address from us
 	foreign error // the device has the address from somebody else
 	covered bool  // the device has another address in whose subnet this one lies
+	own4    bool  // the device has an address of IPv4 that does not float
 }
 
 func (e entry) look(ctx context.Context) (s sight, err error) {
@@ -64,6 +65,7 @@ func (e entry) look(ctx context.Context) (s sight, err error) {
 			switch {
 			case a.Local != e.Addr():
 				s.covered = s.covered || netip.PrefixFrom(a.Local, a.Prefixlen).Contains(e.Addr())
+				s.own4 = s.own4 || a.Local.Is4() && a.Left > lifetime
 			case a.Left <= lifetime && a.Prefixlen == a.Local.BitLen():
 				s.held = true
 			default:
@@ -127,23 +129,25 @@ func withSocket(family, kind, protocol int, use func(fd int) error) error {
 
 // hold adds or renews the address.
 func (e entry) hold(ctx context.Context, s sight) error {
-	verb, noSource := "add", "scope host preferred_lft 0"
+	verb, noSource := "add", "preferred_lft 0"
 	if s.held {
 		verb = "replace"
 	}
 	if e.Addr().Is6() {
 		noSource = "nodad preferred_lft 0"
+	} else if !s.own4 {
+		noSource = "scope host preferred_lft 0" // it would come before the addresses that the device gets later
 	}
 	_, err := ip(ctx, "address %s %s dev %s noprefixroute valid_lft %d %s", verb, e.Addr(), e.device, lifetime, noSource)
 	return err
 }
 
 // route changes the route by which the address answers its subnet.
-func (e entry) route(ctx context.Context, verb string) error {
+func (e entry) route(ctx context.Context, verb string, options ...string) error {
 	if e.IsSingleIP() {
 		return nil
 	}
-	_, err := ip(ctx, "route %s %s dev %s metric %d", verb, e.Masked(), e.device, uint32(worstMetric))
+	_, err := ip(ctx, "route %s %s dev %s metric %d %s", verb, e.Masked(), e.device, uint32(worstMetric), strings.Join(options, " "))
 	return err
 }
 

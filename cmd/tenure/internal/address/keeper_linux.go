@@ -103,9 +103,12 @@ func (e entry) round(ctx context.Context, k *kept) error {
 		}
 	}
 	k.rounds++
-	if !s.covered {
+	switch {
+	case !s.covered && !s.own4 && e.Addr().Is4(): // the neighbours could not answer the address of another device
+		err = e.route(ctx, "replace", "src", e.Addr().String())
+	case !s.covered:
 		err = e.route(ctx, "replace")
-	} else if k.routed {
+	case k.routed:
 		_ = e.route(ctx, "delete") // a restart of the network may have removed it
 	}
 	k.routed = !s.covered

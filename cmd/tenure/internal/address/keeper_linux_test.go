@@ -169,6 +169,20 @@ func TestAddressesReturnAfterARestartOfTheNetwork(t *testing.T) {
 	}
 }
 
+func TestTheOwnAddressStaysTheFirst(t *testing.T) {
+	l := newLAN(t, both)
+	testenv.Run(t, l.step("keep"))
+	l.awaitAnswer("192.0.2.10")
+	l.run(l.host, "ip -o -4 address show dev eth1 | head -1 | grep ' 192.0.2.2/'")
+}
+
+func TestTheOnlyAddressOfADeviceIsItsSource(t *testing.T) {
+	l := newLAN(t, "192.0.2.10/24 eth1")
+	l.run(l.host, "ip -4 address flush dev eth1")
+	testenv.Run(t, l.step("keep"))
+	l.await(l.host, "ip route get 192.0.2.11 | grep 'src 192.0.2.10 '")
+}
+
 func TestOnlyOurAddressesAndRoutesGo(t *testing.T) {
 	l := newLAN(t, both+"198.51.100.10/24 eth1\n2001:db8:1::10/64 eth1\n192.0.2.11 eth1")
 	l.run(l.host, "ip address add 192.0.2.10/32 dev lo; ip address add 2001:db8::10/128 dev lo")
