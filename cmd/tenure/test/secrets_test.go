@@ -42,6 +42,7 @@ var usualUses = map[string]usualUse{
 	"cron":           {args: args("crontab", "--listen", "ADDRESS"), until: "at work", child: "__guard"},
 	"campaign":       {args: args("n", "--listen", "ADDRESS", "--on-elected", "echo at work"), until: "at work"},
 	"agent":          {args: args("--socket", "agent.sock"), until: "uses the store"},
+	"install":        {args: args(".")},
 	"leader":         {args: args("n")},
 	"status":         {args: args("n")},
 	"watch":          {args: args("n"), until: "\n"},

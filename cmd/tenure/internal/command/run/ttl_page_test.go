@@ -79,7 +79,7 @@ func TestThePackagedUnitTakesEachTTLWithEachRecipe(t *testing.T) {
 	t.Setenv("WATCHDOG_USEC", fmt.Sprint(watchdog.Microseconds()))
 	t.Setenv("TENURE_STORE", "etcd://store")
 	testenv.Recipes(t, unit, `(?m)^ExecStart=\S+ (run %i \$FLAGS --unit=%i)$`)
-	recipes := testenv.Recipes(t, "docs/guide/units-and-containers.md", "(?:\\| `|'FLAGS=)(--[^`\n]+?)(?:`|' \\|)")
+	recipes := testenv.Recipes(t, "docs/guide/units-and-containers.md", "(?m)^`(--unit [^`\n]+)`")
 	for _, row := range testenv.TTLRows(t, testenv.UnitWork) {
 		for _, recipe := range recipes {
 			parseRun(t, []string{"app"}, testenv.Words(recipe), row.Flags, []string{"--unit=app"})
