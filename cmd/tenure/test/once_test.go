@@ -201,7 +201,7 @@ func TestOnceWhenTheCommandFails(t *testing.T) {
 		waits.signal(syscall.SIGTERM)
 		waits.expect(128+15).expectSays("stopped by a signal; ", "Z is not done")
 		first.signal(syscall.SIGTERM)
-		first.expect(128+15).expectSays("stopped by a signal; ", "Z is not done") // with 0, an evicted pod would complete its Job
+		first.expect(0).expectSays("stopped by a signal; ", "Z is not done")
 		w.once("echo >>runs").expect(0)
 		expectRuns(t, w, 1)
 	})
@@ -309,4 +309,13 @@ func TestFlagsOfOnceAreChecked(t *testing.T) {
 			t.Errorf("in %s: %v, %v", zone, at, err)
 		}
 	}
+}
+
+func TestAnEvictedPodDoesNotCompleteItsJob(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := w.command(args("once", "n", "--every", "52w", "--ttl", keptTTL, stopsCleanly)...).setenv("KUBERNETES_SERVICE_HOST=127.0.0.1").begin()
+	p.stdout.await(p, "works")
+	p.signal(syscall.SIGTERM)
+	p.expect(128 + 15).expectSays("is not done")
 }

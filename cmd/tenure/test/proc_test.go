@@ -69,7 +69,7 @@ func newWorldOver(t testing.TB, dir, url string) *world {
 	w := &world{t: t, dir: dir, store: url}
 	w.mark = "TENURE_TEST_WORLD=" + dir
 	for _, v := range os.Environ() {
-		if !strings.HasPrefix(v, "TENURE_") && !strings.HasPrefix(v, "XDG_") && !strings.HasPrefix(v, "KUBERNETES_") {
+		if !strings.HasPrefix(v, "TENURE_") && !strings.HasPrefix(v, "XDG_") && !strings.HasPrefix(v, "KUBERNETES_") && !strings.HasPrefix(v, "KUBERNETES_") {
 			w.env = append(w.env, v)
 		}
 	}

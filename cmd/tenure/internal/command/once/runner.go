@@ -249,8 +249,12 @@ func (r *runner) outcome(ctx context.Context, record once.Record, err error) (in
 	case r.Signals.Stopping():
 		r.Log.Info("ended", "stopped by a signal; %s is not done", at)
 		if r.exit != nil {
-			bySignal, _ := r.Failed(ctx, nil) // for a command that answers the signal with 0, which would mean success
-			return cmp.Or(r.exit.ShellCode(), r.f.elsewhere, bySignal), nil
+			// A pod that ends with 0 completes its Job. Elsewhere 0 is released, and a supervisor takes 128+N for a failed stop.
+			if code := cmp.Or(r.exit.ShellCode(), r.f.elsewhere); code != 0 || !stores.InPod() {
+				return code, nil
+			}
+			bySignal, _ := r.Failed(ctx, nil)
+			return bySignal, nil
 		}
 	}
 	return r.Failed(ctx, err)
