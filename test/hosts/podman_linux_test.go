@@ -72,6 +72,16 @@ func TestTheUsersOwnOverrideStays(t *testing.T) {
 	g.run("podman exec systemd-app env >env; grep OWN=yes env; grep TENURE_TOKEN= env")
 }
 
+func TestAPrunedNetworkIsCreatedAgain(t *testing.T) {
+	g := newGuest(t, debian13)
+	g.run("/mnt/your-image podman; rm " + appFile)
+	g.write("/etc/containers/systemd/app.network", "[Network]\nDisableDNS=true")
+	g.write("/etc/containers/systemd/app.container", "[Container]\nImage=your-image\nVolume=/srv/app:/data\nNetwork=app.network")
+	g.run("systemctl daemon-reload; systemctl start app-network; podman network prune -f")
+	g.follow("unit")
+	g.awaitWork("guest")
+}
+
 func TestAPodFailsAsOne(t *testing.T) {
 	g := newGuest(t, debian13)
 	g.run("/mnt/your-image podman; rm " + appFile)

@@ -30,6 +30,11 @@ func TestBoundUnitsJoinTheSetUnlessTheyWouldBeRefused(t *testing.T) {
 	}
 }
 
+func TestTheNetworkOfAQuadletMayBeAPart(t *testing.T) {
+	s := setOf(t, "app.service", "app.service|ConsistsOf=app-network.service", "app-network.service"+starts("/usr/bin/podman network create --ignore systemd-app"))
+	testenv.Check(t, s.check(""))
+}
+
 func TestABoundUnitEndsTheTermOnlyIfItWasStartedAndFails(t *testing.T) {
 	const pod, failed = "pod.service|ActiveState=active|BoundBy=web.service", "|ActiveState=failed|Result=exit-code"
 	for _, c := range []struct {

@@ -205,6 +205,9 @@ func (u unit) stateless() bool {
 
 // client returns the program, such as docker, through which the unit starts work outside its control group, or "".
 func (u unit) client() string {
+	if u.creates("network") || u.creates("volume") {
+		return ""
+	}
 	return stopcmd.Options{}.Client(strings.Join(u.commandLines("ExecStart"), "\n"))
 }
 

@@ -26,6 +26,7 @@ func (c *client) start(ctx context.Context) (set, error) {
 			return s, err
 		}
 	}
+	s.restoreNetworks(ctx)
 	for group := range c.term.Named {
 		for _, units := range s.startOrder(group) {
 			if s, err = c.startAll(ctx, ids(units)); err != nil {
