@@ -124,11 +124,13 @@ func TestAServerTellsOfACrowdedDatabase(t *testing.T) {
 	log := logOf(t, &conf)
 	start(t, conf)
 	client := clientOf(t, conf)
-	var err error
-	for i := 0; err == nil; i++ { // until the database is full
-		_, err = client.Put(t.Context(), strconv.Itoa(i), strings.Repeat("x", 256<<10))
-	}
-	awaitLine(t, log, "of its 16777216 bytes; delete keys")
+	key := 0
+	testenv.Eventually(t, "the warning", func() bool {
+		// A refusal does not end the writes: it may count free pages, and the server then makes room.
+		_, _ = client.Put(t.Context(), strconv.Itoa(key), strings.Repeat("x", 256<<10))
+		key++
+		return strings.Contains(log.String(), "of its 16777216 bytes; delete keys")
+	})
 }
 
 // The disk of a server has died, and its host returns with the same configuration.
