@@ -157,7 +157,7 @@ func (e entry) drop(ctx context.Context) error {
 	if s.held {
 		_, err = ip(ctx, "address delete %s/%d dev %s", e.Addr(), e.Addr().BitLen(), e.device)
 	}
-	_ = e.route(ctx, "delete") // mostly there is none
+	_ = e.route(ctx, "delete") // the route usually does not exist
 	if errors.Is(e.link(), errNoDevice) {
 		return nil
 	}

@@ -23,5 +23,5 @@
 //   - An address is ours if its lifetime is as short as ours. Any other address is foreign, and is never changed or removed.
 //   - An address has no subnet, so the kernel makes no other address its secondary. A route with the worst metric stands for the subnet.
 //   - The kernel prefers the device's own address as a source. One of IPv6 is deprecated. One of IPv4 comes after the device's own, or
-//     else has the scope "host". That scope is not the rule, because it puts the address first in "hostname -I".
+//     else has the scope "host". Beside an own address, that scope would put it first in "hostname -I".
 package address

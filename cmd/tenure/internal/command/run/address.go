@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
@@ -58,7 +59,7 @@ func (r *runner) anotherWaits(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, linkGrace)
 	defer cancel()
 	s, err := r.view.Status(ctx)
-	return err == nil && s.Paused == nil && slices.ContainsFunc(s.Candidates, func(c tenure.Candidate) bool { return c.State == "waiting" })
+	return err == nil && s.Paused == nil && slices.ContainsFunc(s.Candidates, func(c tenure.Candidate) bool { return c.State == string(keyspace.Waiting) })
 }
 
 // awaitLinks holds a term's work back while a link is down: the store may have elected this member before it heard of that. watchLinks
