@@ -128,7 +128,7 @@ func (q *requester) await(ctx context.Context, check func(context.Context) (done
 func (q *requester) poll(ctx context.Context) error {
 	l, err := listWithin(ctx, q.st, store.Query{
 		Keys:     []string{q.key, keyspace.SeatKey(q.job), keyspace.PauseKey(q.job)},
-		Prefixes: []string{keyspace.DataPrefix + keyspace.NotesOf(q.job), keyspace.ReplicaJobsPrefix, keyspace.DrainPrefix},
+		Prefixes: []string{keyspace.DataPrefix + keyspace.NotesOf(q.job), keyspace.ReplicaJobsPrefix, keyspace.DrainPrefix, keyspace.MembersPrefix},
 	})
 	if err != nil {
 		return err
@@ -138,6 +138,10 @@ func (q *requester) poll(ctx context.Context) error {
 		q.run.State = Lost
 	}
 	if keys != nil {
+		keys.listing = &l
+		for i, r := range keys.runs {
+			keys.runs[i].Record = r.judgeRest(&l)
+		}
 		runs := keys.job(time.Now()).Runs
 		if i := slices.IndexFunc(runs, func(r Record) bool { return r.marks.Request == requestID(q.key) }); i >= 0 {
 			q.run = runs[i]
