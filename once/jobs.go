@@ -133,7 +133,7 @@ type jobKeys struct {
 
 	specRevision  store.Revision
 	refused       map[string]string
-	listing       *store.Listing // only from readJobs
+	listing       *store.Listing // from which the keys come
 	older         []store.Entry  // from keyspace.OlderRunsKey
 	pause         *store.Entry
 	order         string         // the pause, or the drains if all replicas have one, as the cause of a missed time
@@ -178,10 +178,6 @@ func listJobs(ctx context.Context, st store.Store, q store.Query) (map[string]*j
 	found, peers := jobsIn(&l), peersIn(&l)
 	for job, k := range found {
 		k.replicas, k.refused = hostsWith(peers, job), refusals(peers, job)
-		k.listing = &l
-		for i, r := range k.runs {
-			k.runs[i].Record = r.judgeRest(&l)
-		}
 		k.setObstacles(&l, peers)
 	}
 	return found, nil
@@ -201,7 +197,7 @@ func jobsIn(l *store.Listing) map[string]*jobKeys {
 		job := keyspace.Unescape(parts[1])
 		if found[job] == nil {
 			pause := l.Entry(keyspace.PauseKey(job))
-			found[job] = &jobKeys{name: job, output: map[string]string{}, pause: pause, paused: pause != nil, leading: leadingToken(l, job)}
+			found[job] = &jobKeys{name: job, output: map[string]string{}, pause: pause, paused: pause != nil, leading: leadingToken(l, job), listing: l}
 		}
 		e.Key = key
 		found[job].add(e)
@@ -227,11 +223,8 @@ func (k *jobKeys) add(e store.Entry) {
 	switch scheduled := strings.HasPrefix(e.Key, keyspace.JobRuns); {
 	case scheduled, strings.HasPrefix(e.Key, keyspace.HandRunsOf(k.name)):
 		var r Record
-		if r, err = decode(k.name, e); r.State == Running && r.Token != k.leading {
-			r.State = Lost
-		}
-		if err == nil {
-			k.runs = append(k.runs, storedRun{r, scheduled})
+		if r, err = decode(k.name, e); err == nil {
+			k.runs = append(k.runs, storedRun{r.judge(k.name, k.listing), scheduled})
 		} else if scheduled {
 			k.recordErr = cmp.Or(k.recordErr, err)
 		}

@@ -109,13 +109,10 @@ func (k *jobKeys) olderRuns() (runs []Record) {
 		if err != nil || slices.ContainsFunc(k.runs, func(newer storedRun) bool { return newer.At.Equal(r.At) }) {
 			continue
 		}
-		switch r.State {
-		case Running:
-			r.State = Lost
-		case Failed:
+		if r.State == Failed {
 			r.Output = k.output[stamp(r.At)]
 		}
-		runs = append(runs, r.judgeRest(k.listing))
+		runs = append(runs, r.judge(k.name, k.listing))
 	}
 	return runs
 }

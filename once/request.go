@@ -138,10 +138,6 @@ func (q *requester) poll(ctx context.Context) error {
 		q.run.State = Lost
 	}
 	if keys != nil {
-		keys.listing = &l
-		for i, r := range keys.runs {
-			keys.runs[i].Record = r.judgeRest(&l)
-		}
 		runs := keys.job(time.Now()).Runs
 		if i := slices.IndexFunc(runs, func(r Record) bool { return r.marks.Request == requestID(q.key) }); i >= 0 {
 			q.run = runs[i]

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
@@ -18,12 +17,7 @@ import (
 )
 
 // The rest of a run is work that goes on after the run has given up the seat: a command that has made way for the next time, or
-// background processes. Only "tenure cron" has such runs. Their records have Marks.Rest, and readers judge them like this:
-//
-//	the mark     the run's replica is a member      it is gone
-//	-----------  ---------------------------------  --------------------
-//	command      running                            lost
-//	background   the stored result, with a note     the stored result
+// background processes. Only "tenure cron" has such runs. Their records have Marks.Rest; judge.go says how readers show them.
 //
 // When a rest ends, its replica removes the mark, and writes the result of a command. Invariants:
 //
@@ -32,32 +26,19 @@ import (
 //   - The replica stays a member until it has written the ends of its rests, or has given up.
 //   - A record with the mark outlives newer ones as a copy (older.go), and the write then changes the copy.
 
-// judgeRest returns a stored record as readers get it. The listing has the members.
-func (r Record) judgeRest(l *store.Listing) Record {
-	alive := l != nil && l.Entry(keyspace.MemberKey(r.Member)) != nil
-	switch {
-	case r.marks.Rest == "":
-	case r.awaitsCommand() && alive:
-		r.State, r.Ended, r.Note = Running, time.Time{}, jobrecord.GoesOn
-	case r.awaitsCommand():
-		r.State, r.Ended, r.Note, r.Error = Lost, time.Time{}, jobrecord.Overlapped, "its replica has gone without recording the result"
-	case alive:
-		r.Note = strings.TrimPrefix(r.Note+"; "+jobrecord.InBackground, "; ")
-	}
-	return r
-}
-
 func (r Record) awaitsCommand() bool { return r.State == Done && r.marks.Rest == jobrecord.RestCommand }
 
-// restMark returns the mark for a rest, which may be nil.
-func restMark(rest *memberapi.Rest) string {
+// withRest returns the record with the mark for the rest of an end.
+func (r Record) withRest(end memberapi.End) Record {
 	switch {
-	case rest == nil:
-		return ""
-	case rest.Command:
-		return jobrecord.RestCommand
+	case end.Rest == nil:
+		r.marks.Rest = ""
+	case end.Kind == memberapi.GoesOn:
+		r.marks.Rest, r.Note = jobrecord.RestCommand, jobrecord.GoesOn
+	default:
+		r.marks.Rest = jobrecord.RestBackground
 	}
-	return jobrecord.RestBackground
+	return r
 }
 
 // after returns the record after the end of its rest.
@@ -66,8 +47,7 @@ func (r Record) after(end memberapi.Ending, now time.Time) Record {
 		r.State, r.Ended, r.Note = State(end.State), now, jobrecord.Overlapped
 		r.Error, r.ExitCode, r.TimedOut, r.marks.Final = shorten(end.Error), end.ExitCode, end.TimedOut, true
 	}
-	r.marks.Rest = restMark(end.Rest)
-	return r
+	return r.withRest(memberapi.End{Rest: end.Rest})
 }
 
 // followRest waits for the rest of a run, and records its end after the call has closed ended. It gives up a write recordTimeout

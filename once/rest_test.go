@@ -17,13 +17,13 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 				ended, calls := make(chan memberapi.Ending), 0
 				s, err := once.NewScheduler(a, once.SchedulerOptions{})
 				noError(t, err)
-				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: func(ctx context.Context, r once.Run) error {
+				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
 					if r.At.Equal(minute(1)) {
 						calls++
-						memberapi.RunControlIn(ctx).Rest = &memberapi.Rest{Command: true, Wait: func(context.Context) memberapi.Ending { return <-ended }}
+						return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.Ending { return <-ended }}}
 					}
-					return nil
-				}}}))
+					return memberapi.End{}
+				})}}))
 				ctx, stop := context.WithCancel(t.Context())
 				stopped := make(chan error)
 				go func() { stopped <- s.Run(ctx) }()

@@ -1,7 +1,6 @@
 package once
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,67 +38,23 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	t.ran, t.ranInCampaign = true, true
 	t.seen.note(r, begun.Modified)
 	t.env.runBegun()
-	control := &memberapi.RunControl{Before: before.howEnded(), Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
-	if err = context.Cause(ctx); err != nil {
-		err = fmt.Errorf("%w: the term has ended: %w", ErrUnable, err)
-	} else {
-		err = t.callWork(memberapi.WithRunControl(ctx, control), &r)
-	}
+
+	info := memberapi.RunInfo{Before: before.howEnded(), Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
+	r, end := t.callWork(memberapi.WithRunInfo(ctx, info), r)
 	r.Ended = t.now()
-	if control.Rest != nil && t.follow != nil {
-		r.marks.Rest = restMark(control.Rest)
-		t.follow(t.place, r, control.Rest)
+	if end.Rest != nil && t.follow != nil {
+		r = r.withRest(end)
+		t.follow(t.place, r, end.Rest)
 	}
-	var output string
-	cutOff := ctx.Err() != nil && !control.Complete && !control.Abandoned
-	if stopped := stopOf(ctx, err); cutOff && stopped != nil {
-		cutOff, err, r.marks.Final = false, stopped, true
-	}
-	hooked := t.opts.Finished != nil
-	switch {
-	case cutOff && errors.Is(err, ErrUnable):
-		t.pending = &outcome{token: r.Token, record: Record{At: r.At}, err: err, undoes: true}
-		if js.entry != nil {
-			t.pending.record, t.pending.value = js.record, js.entry.Value
-		}
-		return t.recordOutcome(ctx, begun)
-	case cutOff && t.byHand && hooked: // no other call looks at this record
-		r.Error = t.whyCutOff(ctx)
-		r, err = r.lost(), fmt.Errorf("%w: %w", ErrLost, cmp.Or(err, context.Cause(ctx)))
-	case cutOff:
-		r.Error = t.whyCutOff(ctx)
-		t.markCutOff(ctx, r, begun)
-		t.last.State = Lost // the next leader finds a run without an end
-		return cmp.Or(err, context.Cause(ctx))
-	case errors.Is(err, ErrLost) && !hooked && t.opts.Retries == 0:
-		r.Error = lossText(err)
-		t.markCutOff(ctx, r, begun)
-		t.last.State = Lost
-		return err
-	case errors.Is(err, ErrLost):
-		r.Error = lossText(err)
-		r = r.lost()
-	case err != nil:
-		r.State, r.Error, r.marks.Unable = Failed, storedError(err), errors.Is(err, ErrUnable) && !t.byHand
-		if exit, ok := errors.AsType[*ExitError](err); ok && exit != nil {
-			r.ExitCode, output = exit.Code, tail(exit.Output)
-		}
+
+	switch end = judgeEnd(ctx, end); end.Kind {
+	case memberapi.NotBegun:
+		return t.undoRun(ctx, js, r, end, begun)
+	case memberapi.CutOff:
+		return t.endCutOff(ctx, js, r, end, begun)
 	default:
-		r.State = Done
-		t.rememberOrder(js)
+		return t.endWithResult(ctx, js, r, end, begun)
 	}
-	t.conclude(r, err, true, output)
-	if control.Follows != nil && r.isUnsuccessful() {
-		control.Follows(t.whatFollows(t.pending.record))
-	}
-	if output != "" {
-		kept := keptOutputs
-		if !t.pending.record.marks.RetryAt.IsZero() { // the next try deletes this output, so it displaces no other
-			kept++
-		}
-		t.pending.notes = append(trim(js.outputs, t.outputKey(), kept), store.Put(keyspace.DataPrefix+t.outputKey(), []byte(output), store.NoLease))
-	}
-	return t.recordOutcome(ctx, begun)
 }
 
 // begin writes the record of a run that begins. In a full store it leaves out all that only explains the past.
@@ -160,39 +115,40 @@ func (t *turn) beginTx(js jobState) (tx store.Tx) {
 
 func (t *turn) outputKey() string { return keyspace.OutputsOf(t.job) + stamp(t.at) }
 
-// tail returns the part of an output that is kept.
-func tail(text string) string {
-	text = strings.ToValidUTF8(text[max(len(text)-2*MaxOutput, 0):], "\uFFFD")
-	return strings.ToValidUTF8(text[max(len(text)-MaxOutput, 0):], "") // without a part of a character at the start
-}
-
-// callWork calls the user's function. A panic is a failure, and not a lost run. So is the time limit.
-func (t *turn) callWork(ctx context.Context, r *Record) error {
-	note := memberapi.NoteIn(t.term.Context())
-	note.KeepRun()
+// callWork calls the user's function, and adds its note and its time limit to r. A panic is a failure, and not a lost run. So is the
+// time limit.
+func (t *turn) callWork(ctx context.Context, r Record) (Record, memberapi.End) {
+	if cause := context.Cause(ctx); cause != nil {
+		return r, memberapi.End{Kind: memberapi.NotBegun, Err: fmt.Errorf("%w: the term has ended: %w", ErrUnable, cause)}
+	}
+	inHistory := memberapi.NoteIn(t.term.Context())
+	inHistory.KeepRun()
 	if t.opts.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.opts.Timeout, ErrTimeout)
 		defer cancel()
 	}
 	run := Run{At: t.at, Term: t.term, Job: t.job, Try: r.Tries, note: new(atomic.Pointer[string])}
-	err := panics.Catch[tenure.PanicError](func() error { return t.work(ctx, run) })
+	end := memberapi.EndOf(panics.Catch[tenure.PanicError](func() error { return t.work(ctx, run) }))
 	if text := run.note.Load(); text != nil {
 		r.Note = shorten(*text)
 	}
-	control := memberapi.RunControlIn(ctx)
-	r.marks.Final = control.Abandoned
-	reachedLimit := !control.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout)
-	r.TimedOut = control.Abandoned || reachedLimit
-	if r.TimedOut {
-		exit, ok := errors.AsType[*ExitError](err)
-		if err = fmt.Errorf("%w of %v", ErrTimeout, t.opts.Timeout); ok {
-			err = fmt.Errorf("%w: %w", err, exit)
-		}
+	reachedLimit := end.Kind != memberapi.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout)
+	if reachedLimit || end.Kind == memberapi.Abandoned {
+		r.TimedOut, end.Err = true, t.timeoutError(end.Err)
 	}
-	toldToStop := errors.Is(err, context.Canceled) || errors.Is(err, t.term.Context().Err())
-	if err != nil && !toldToStop {
-		note.End(history.RunFailed, shorten(err.Error()))
+	toldToStop := errors.Is(end.Err, context.Canceled) || errors.Is(end.Err, t.term.Context().Err())
+	if end.Err != nil && !toldToStop {
+		inHistory.End(history.RunFailed, shorten(end.Err.Error()))
+	}
+	return r, end
+}
+
+// timeoutError replaces the result of work that has reached its time limit. It keeps an ExitError.
+func (c *call) timeoutError(result error) error {
+	err := fmt.Errorf("%w of %v", ErrTimeout, c.opts.Timeout)
+	if exit, ok := errors.AsType[*ExitError](result); ok {
+		return fmt.Errorf("%w: %w", err, exit)
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package once
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -21,10 +20,9 @@ func (e *stoppedError) Error() string { return strings.TrimPrefix(e.cause.Error(
 
 func (e *stoppedError) Unwrap() error { return errors.Join(e.cause, e.exit) }
 
-// stopOf returns the result of work that has returned err after an order to stop. It returns nil if ctx has ended for another cause,
+// stopOf returns the result of work that has returned err after an order to stop. It returns nil if the term has ended for another cause,
 // or if the work may go on.
-func stopOf(ctx context.Context, err error) error {
-	cause := context.Cause(ctx)
+func stopOf(cause, err error) error {
 	if !errors.Is(cause, protocol.ErrStopped) || errors.Is(err, ErrLost) {
 		return nil
 	}

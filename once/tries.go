@@ -2,7 +2,6 @@ package once
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -213,29 +212,12 @@ func (t *turn) onRecorded(revision store.Revision) error {
 	return o.err
 }
 
-// markCutOff notes in the running record why the run was cut off, and whether that was an orderly stop. If the write fails, the try
-// counts as lost. After the loss of its term the call cannot write, and only remembers the cause.
-func (t *turn) markCutOff(ctx context.Context, r Record, begun *store.Entry) {
-	t.cutOff = r
-	lost := errors.Is(context.Cause(ctx), tenure.ErrLost)
-	r.marks.Stopped = ctx.Err() != nil && !lost && !t.byHand
-	if lost && t.callCtx.Err() == nil || r.Error == "" && !r.marks.Stopped {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.heartbeat, time.Second))
-	defer cancel()
-	marked, err := t.write(ctx, begun, r.encode(), store.Tx{})
-	if errors.Is(err, store.ErrTooLarge) {
-		marked, err = t.write(ctx, begun, r.encodeWithin(len(begun.Value)), store.Tx{})
-	}
-	if err == nil {
-		t.seen.note(r, marked.Modified)
-	}
-}
-
 // finish calls Options.Finished if a commit of this call has closed the record. The call has ended.
 func (p *progress) finish(ctx context.Context) {
 	if closer := p.closed.marks.Closer; closer == 0 || closer != p.last.marks.Closer || p.opts.Finished == nil {
+		return
+	}
+	if p.closed.awaitsCommand() { // its result is still to come
 		return
 	}
 	if err := panics.Catch[tenure.PanicError](func() error {

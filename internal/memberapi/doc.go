@@ -22,17 +22,18 @@
 //	memberapi.aloneKey       "tenure once"             once.Do                   the same
 //	memberapi.pollsKey       "tenure once"             once.Do                   the same
 //	memberapi.dueKey         the agent                 once.Do                   the same
-//	memberapi.runControlKey  once, for a run           the agent; the executor   the same
+//	memberapi.runInfoKey     once, for a run           the agent; the executor   the same
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
 //
-// Packages tenure and kubestore set these variables when they are initialised, because internal packages cannot import them:
+// Packages tenure, once and kubestore set these variables when they are initialised, because internal packages cannot import them:
 //
 //	variable                 called by                           gives
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
 //	memberapi.SessionOf      once; shard                         the session of a term
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member
+//	memberapi.MarksOf        "jobs"; "drain"                     the private part of a run's record
 //	podlabel.Open            "run"                               the parts of LabelPod, for --pod-label
 //
 // Errors carry two marks as methods. They survive wrapping with %w.
@@ -40,4 +41,6 @@
 //	method                   set by                    read by                   if it is dropped
 //	Lasting                  etcdstore; sqlitestore    errclass                  a member never gives up on that error
 //	Ordered                  once                      the log of "tenure cron"  a time that a pause has skipped is a warning
+//
+// The result of a job's function can carry an [End].
 package memberapi

@@ -96,13 +96,12 @@ func (w *world) fillWithOverlapped(st store.Store) {
 	daily, ended := w.schedule("@daily"), w.t.Context().Done()
 	_, err := once.Do(w.t.Context(), st, dataOverlapped, daily, succeeds, hostAt("o1", dataDay(1).Add(time.Minute)))
 	testenv.Check(w.t, err)
-	makesWay := func(ctx context.Context, _ once.Run) error { // as "tenure cron --overlap" does
-		memberapi.RunControlIn(ctx).Rest = &memberapi.Rest{Command: true, Wait: func(context.Context) memberapi.Ending {
+	makesWay := memberapi.Work(func(context.Context, once.Run) memberapi.End { // as "tenure cron --overlap" does
+		return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.Ending {
 			<-ended
 			return memberapi.Ending{State: string(once.Done)}
-		}}
-		return nil
-	}
+		}}}
+	})
 	w.schedules(st, "o2", "", dataDay(2).Add(time.Hour), nil, once.Task{Name: dataOverlapped, Schedule: daily, Work: makesWay, CatchUp: true})
 	w.awaitJob(dataOverlapped, "a run without the seat", func(j once.Job) bool { return j.Last.Note != "" })
 }

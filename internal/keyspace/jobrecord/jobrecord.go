@@ -56,6 +56,8 @@ type Marks struct {
 	Request string         `json:"request,omitempty"` // the ID of the request that has started the run
 	Limit   int64          `json:"limit,omitempty"`   // the time limit in milliseconds; only while the run has no end
 	Rest    string         `json:"rest,omitempty"`    // the work that goes on without the seat; see RestCommand
+
+	RestLives bool `json:"-"` // a reader has found the replica of that work alive
 }
 
 // Retirement is the part of a job's source that marks it as retired. The mark counts only while the job has no schedule.

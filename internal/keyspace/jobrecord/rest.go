@@ -1,7 +1,5 @@
 package jobrecord
 
-import "strings"
-
 // The values of Marks.Rest name the work that goes on after a run has given up the seat. That work has no term, so no order reaches it.
 const (
 	RestCommand    = "command" // the record says Done only to keep other hosts from running it
@@ -22,6 +20,3 @@ const (
 
 // MadeWay reports whether the note of a run says that it has not held later runs back.
 func MadeWay(note string) bool { return note == GoesOn || note == Overlapped }
-
-// HasRest reports whether the note of a run in a once.Job says that work goes on without the seat.
-func HasRest(note string) bool { return note == GoesOn || strings.HasSuffix(note, InBackground) }

@@ -44,8 +44,8 @@ func NewBackground(stop context.Context, r *guarded.Runner) *Background {
 func (b *Background) Wait() { b.all.Wait() }
 
 // rest tells package once of work that goes on until it sends its end.
-func (b *Background) rest(command bool, end <-chan memberapi.Ending) *memberapi.Rest {
-	return &memberapi.Rest{Command: command, Wait: func(stop context.Context) memberapi.Ending {
+func (b *Background) rest(end <-chan memberapi.Ending) *memberapi.Rest {
+	return &memberapi.Rest{Wait: func(stop context.Context) memberapi.Ending {
 		defer context.AfterFunc(stop, func() { b.cancel(context.Cause(stop)) })() // a scheduler also stops after an error
 		return <-end
 	}}
@@ -79,19 +79,18 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 }
 
 // runWithBackground returns when the main process has ended. It closes s when the others have, too.
-func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, error) {
+func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, *memberapi.Rest, error) {
 	j.Command.Background = true
 	exit, rest, err := e.Background.runner.RunMain(ctx, j.term(r), j.Command, s.Streams, j.Grace)
 	if rest == nil {
 		s.close()
-		return exit, err
+		return exit, nil, err
 	}
 	for _, pipe := range s.pipes {
 		pipe.Sync() // the record needs the last lines
 	}
 	at := r.At.Format(time.RFC3339)
 	end := make(chan memberapi.Ending)
-	memberapi.RunControlIn(ctx).Rest = e.Background.rest(false, end)
 	if e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) {
 		defer close(end)
 		killed, cause := rest(ctx).Killed, context.Cause(ctx)
@@ -107,5 +106,5 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 	}) {
 		r.Note("background processes of an earlier run were killed")
 	}
-	return exit, nil
+	return exit, e.Background.rest(end), nil
 }

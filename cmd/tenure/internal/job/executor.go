@@ -80,15 +80,14 @@ func (j Job) term(r once.Run) tenure.Term {
 	return r.Term
 }
 
-// Run runs one try of a job. It returns how the command has ended, or nil if it has not started, and the result for package once.
-func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, error) {
+// Run runs one try of a job. It returns how the command has ended, or nil if it has not started, and the end for package once.
+func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, memberapi.End) {
 	at, try := r.At.Format(time.RFC3339), ""
 	if r.Try > 1 {
 		try = fmt.Sprintf(", try %d", r.Try)
 	}
-	control := memberapi.RunControlIn(ctx)
-	if control.Before != "" {
-		try += "; " + cli.Plain(cli.Message(control.Before))
+	if before := memberapi.RunInfoIn(ctx).Before; before != "" {
+		try += "; " + cli.Plain(cli.Message(before))
 	}
 	e.Info("running", j.Name, "runs the command for %s, token %d%s", at, r.Term.Token(), try)
 	j.Command.Env = e.env(j, r.At, r.Term.Token())
@@ -101,27 +100,32 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, err
 	work.Completed = func(exit guard.Exit) bool { return exit.ShellCode() == 0 && ctx.Err() == nil }
 	work.Mailed = e.Mailed
 	ended := e.Process.Attend(&j.Command, work)
-	exit, err := e.execute(ctx, j, r)
+	exit, background, err := e.execute(ctx, j, r)
 	ended(exit)
 	if exit.Daemon != 0 && j.Stop.Line == "" && !exit.Leftovers { // a run has one note
 		r.Note("it has left a daemon")
 	}
+	end := memberapi.End{Rest: background}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", once.ErrUnable, err)
+		end.Err = fmt.Errorf("%w: %w", once.ErrUnable, err)
+		return nil, end
 	case !j.Overlap && endedUnaided(ctx, exit):
-		control.Complete = true
+		end.Kind = memberapi.Ended
 	case errors.Is(r.Term.Cause(), protocol.ErrStopped): // no try follows, and the record keeps the output
-		return &exit, result(exit, nil, output)
+		end.Err = result(exit, nil, output)
+		return &exit, end
 	case !j.Overlap && member.EndedByOthers(r.Term.Cause()): // the exit code says nothing about the job
-		return &exit, r.Term.Cause()
+		end.Err = r.Term.Cause()
+		return &exit, end
 	}
 	cause := context.Cause(ctx)
-	if err = result(exit, cause, output); err != nil && j.Retries > 0 && j.Retry == jobopt.RetryFailed {
-		why := cmp.Or(cause, err)
-		control.Follows = func(text string) { e.Info("try", j.Name, "try %d for %s has ended: %v; %s", r.Try, at, why, text) }
+	end.Err = result(exit, cause, output)
+	if end.Err != nil && j.Retries > 0 && j.Retry == jobopt.RetryFailed {
+		why := cmp.Or(cause, end.Err)
+		end.LogNext = func(text string) { e.Info("try", j.Name, "try %d for %s has ended: %v; %s", r.Try, at, why, text) }
 	}
-	return &exit, err
+	return &exit, end
 }
 
 // endedUnaided reports whether a command had ended by itself when its term was lost. A loss kills a command that still runs, without TERM.
@@ -136,10 +140,10 @@ func (e *Executor) env(j Job, at time.Time, token tenure.Token) []string {
 }
 
 // execute returns when the command has ended and its output is copied. With an error, the command has not run.
-func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, err error) {
+func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, background *memberapi.Rest, err error) {
 	s, err := e.open(j)
 	if err != nil {
-		return exit, err
+		return exit, nil, err
 	}
 	if j.Background {
 		return e.runWithBackground(ctx, j, r, s)
@@ -154,5 +158,5 @@ func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.E
 		}
 		e.Warn("background", j.Name, "killed the background processes that the command for %s has left; to let them finish, %s", r.At.Format(time.RFC3339), remedy)
 	}
-	return exit, err
+	return exit, nil, err
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/hook"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -25,7 +24,7 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	if r.State == once.Done {
 		flag, line = "--on-success", j.OnSuccess
 	}
-	if line == "" || r.State == once.Done && r.Note == jobrecord.GoesOn { // its hook waits for the end of its command
+	if line == "" {
 		return
 	}
 	switch host := cmp.Or(r.Host, r.Member); {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
-	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
 )
@@ -17,38 +16,34 @@ import (
 // RunUntil is Run for a job with --overlap. If the command still runs shortly before the next time, the run gives up the seat.
 // e.Background owns the command from then on, and package once records its result later.
 // With a zero next, it is Run.
-func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Time) (*guard.Exit, error) {
+func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Time) (*guard.Exit, memberapi.End) {
 	if next.IsZero() {
 		return e.Run(ctx, j, r)
 	}
-	control := memberapi.RunControlIn(ctx)
-	inner := *control // the command may outlast the run
-	own, stop := context.WithCancelCause(memberapi.WithRunControl(context.WithoutCancel(ctx), &inner))
+	own, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // the command may outlast the run
 	detach := context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })
 	var exit *guard.Exit
-	var err, cause error
+	var end memberapi.End
+	var cause error
 	began, ended := time.Now(), make(chan struct{})
 	go func() {
 		defer close(ended)
 		defer stop(nil)
-		exit, err = e.Run(own, j, r)
+		exit, end = e.Run(own, j, r)
 		cause = context.Cause(own)
 	}()
 	select {
 	case <-ended:
 		detach()
-		*control = inner
-		return exit, err
+		return exit, end
 	case <-time.After(time.Until(next) - min(time.Second, next.Sub(r.At)/10)): // so the next run finds the seat free
 	}
 	if !detach() {
 		<-ended
-		*control = inner
-		return exit, err
+		return exit, end
 	}
 	e.Info("background", j.Name, "the command for %s goes on beside later runs", r.At.Format(time.RFC3339))
-	end := make(chan memberapi.Ending, 1)
-	control.Rest, control.Complete = e.Background.rest(true, end), true
+	lateEnd := make(chan memberapi.Ending, 1)
 	e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
@@ -56,14 +51,13 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 			defer limit.Stop()
 		}
 		<-ended
-		late := lateRecord(r, err, cause)
-		end <- memberapi.Ending{
-			State: string(late.State), Error: late.Error, Output: late.Output, ExitCode: late.ExitCode, TimedOut: late.TimedOut, Rest: inner.Rest,
+		late := lateRecord(r, end.Err, cause)
+		lateEnd <- memberapi.Ending{
+			State: string(late.State), Error: late.Error, Output: late.Output, ExitCode: late.ExitCode, TimedOut: late.TimedOut, Rest: end.Rest,
 		}
 		e.finishLate(ctx, j, late, time.Since(began).Round(time.Millisecond))
 	})
-	r.Note(jobrecord.GoesOn)
-	return nil, nil //nolint:nilnil // the command has not ended
+	return nil, memberapi.End{Kind: memberapi.GoesOn, Rest: e.Background.rest(lateEnd)}
 }
 
 // lateRecord returns the result of a command that has outlasted its run. cause says why it was stopped, if it was.

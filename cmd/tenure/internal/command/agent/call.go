@@ -18,7 +18,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/memberapi"
-	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -102,17 +101,6 @@ func (m *callMemory) end(job string, next time.Time, r once.Record) {
 	}
 }
 
-// runTerm is the term of a run. It also ends with the run's time limit, and when the client leaves.
-type runTerm struct {
-	tenure.Term
-	ctx     context.Context
-	at      time.Time
-	attempt int
-}
-
-func (t runTerm) Context() context.Context { return t.ctx }
-func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), context.Cause(t.ctx)) }
-
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // call sees to the present scheduled time of a job. It never returns nil.
@@ -178,7 +166,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, d *de
 	if c.program.known.Load() {
 		j.running.Go(j.releaseAtStop)
 	}
-	record, err := once.Do(memberapi.WithDue(j.doing, d.due.Store), c.st, r.Job, p.schedule, j.work, opts)
+	record, err := once.Do(memberapi.WithDue(j.doing, d.due.Store), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.next, record)
 	return j.conclude(r, record, err, began)
 }
@@ -259,91 +247,4 @@ func (j *jobCall) endUnlessBegun(cause error) {
 	if !j.began {
 		j.end(cause)
 	}
-}
-
-// work is the function of a run. doc.go has the table of its results.
-func (j *jobCall) work(ctx context.Context, run once.Run) (err error) {
-	j.delay.due.Store(false)
-	j.mu.Lock()
-	j.began, j.idleSince = true, time.Time{}
-	j.mu.Unlock()
-	defer func() {
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		if err != nil || ctx.Err() != nil {
-			j.idleSince = time.Now()
-		}
-	}()
-	control := memberapi.RunControlIn(ctx)
-	var v *vigil
-	if j.patient {
-		v = &vigil{control: control}
-		v.limit, _ = ctx.Deadline()
-	}
-	held, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	defer context.AfterFunc(j.present, func() { stop(context.Cause(j.present)) })()
-	in, end := context.WithCancelCause(j.present)
-	defer end(nil)
-	var t *term
-	if j.doing.Err() == nil {
-		j.log.Info("elected", "a client runs the job for %s, token %d", stamp(run.At), run.Term.Token())
-		t = j.hold(campaign{in, end, j.round, j.margin, v}, runTerm{run.Term, held, run.At, run.Try})
-	}
-	if control.Abandoned {
-		run.Note(v.note)
-	}
-	return j.result(ctx, run, t, context.Cause(in))
-}
-
-// result returns the result of a run whose term has ended. gone is not nil if the client has left, or was silent.
-func (j *jobCall) result(ctx context.Context, run once.Run, t *term, gone error) error {
-	control := memberapi.RunControlIn(ctx)
-	// cutOff ends the call. once.Do counts the run as a try only if the cause is a loss.
-	cutOff := func(cause, result error) error {
-		j.end(cause)
-		<-ctx.Done() // at once
-		return result
-	}
-	left := context.Cause(j.present)
-	gone = cmp.Or(gone, left)
-	switch {
-	case t == nil && (left != nil || j.doing.Err() != nil):
-		return cutOff(left, once.ErrUnable)
-	case t == nil:
-		<-ctx.Done() // the term has ended, or the time limit
-		return once.ErrUnable
-	case control.Abandoned: // once.Do records the time limit
-	case j.patient && t.report != nil && t.report.Complete:
-		control.Complete = true
-	case j.patient && !t.promised && gone != nil:
-		control.NotBegun = true
-		return cutOff(cmp.Or(left, errAside), once.ErrUnable)
-	case j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye }):
-		return cutOff(errGaveUp, errGaveUp)
-	case t.report == nil && gone != nil:
-		return cutOff(fmt.Errorf("%w: %w", tenure.ErrLost, gone), fmt.Errorf("%w: %w", once.ErrLost, gone))
-	case t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil:
-		return cutOff(left, left)
-	}
-	wanted := j.present
-	if j.is(func(c *client) bool { return c.records }) {
-		wanted = j.serving
-	}
-	j.running.Go(func() {
-		select {
-		case <-wanted.Done():
-			retry.Sleep(j.doing, afterRun) // A9
-			j.end(context.Cause(j.present))
-		case <-j.doing.Done():
-		}
-	})
-	if t.stopping && run.Term.Cause() != nil {
-		<-ctx.Done() // at once
-	}
-	obeyed := t.report != nil && errors.Is(context.Cause(ctx), protocol.ErrStopped) // once.Do records the order
-	if !control.Complete && !obeyed && (t.report == nil || t.report.Lost || t.stopping || !t.promised) {
-		return fmt.Errorf("%w: the client has not finished the job", once.ErrLost)
-	}
-	return t.failure()
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/memberapi"
 )
 
 // vigilEvery is the time between two looks at a run whose client is silent.
@@ -15,9 +14,10 @@ const vigilEvery = time.Second
 
 // vigil keeps the run of a patient call while its client is silent, or works on after a store outage (A12). It belongs to the goroutine of the run.
 type vigil struct {
-	control *memberapi.RunControl
-	limit   time.Time // of the run; zero: none
-	note    string    // in the record; "" while the client asks
+	show      func(note string) // puts it into the record
+	limit     time.Time         // of the run; zero: none
+	note      string            // in the record; "" while the client asks
+	abandoned bool              // the client was still silent at the limit
 }
 
 // keeps is called when the timer of a term has fired. If the term goes on, it sets the timer again and returns true.
@@ -42,14 +42,14 @@ func (v *vigil) keeps(c *client, t *term) bool {
 	if left <= 0 {
 		note, left = "its program is blocked or frozen: silent since "+stamp(asked.Truncate(time.Second)), vigilEvery
 		if v.isOverLimit() {
-			v.note, v.control.Abandoned = note, true
+			v.note, v.abandoned = note, true
 			return false
 		}
 	}
 	t.timer.Reset(left)
 	if note != v.note {
 		v.note = note
-		v.control.Show(note)
+		v.show(note)
 	}
 	return true
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -28,7 +29,7 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp,
 			Retry: j.Retry.After, Retries: j.Retries, RetryDelay: j.RetryDelay, Grace: max(j.Finish, 1), // 0 would mean the flag
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest, Label: j.Label},
-			Work:   func(ctx context.Context, r once.Run) error { return d.work(ctx, j, r) },
+			Work:   memberapi.Work(func(ctx context.Context, r once.Run) memberapi.End { return d.work(ctx, j, r) }),
 		}
 		if j.OnMissed != "" {
 			tasks[i].Missed = func(ctx context.Context, m once.Missed) { d.executor.Missed(ctx, d.job(m.Job, j), m) }
@@ -54,20 +55,20 @@ func (d *daemon) job(name string, j *crontab.Job) job.Job {
 }
 
 // work runs one try of a job. Without --overlap, it returns when the output of the job is in the log.
-func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) error {
+func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) memberapi.End {
 	if err := d.awaitLeftover(ctx, j); err != nil {
-		return err
+		return memberapi.End{Err: err}
 	}
 	defer d.site.works(r.Job, r.Term)()
 	var next time.Time
 	if j.Overlap {
 		next = j.Schedule.Next(r.At)
 	}
-	exit, err := d.executor.RunUntil(ctx, d.job(r.Job, j), r, next)
+	exit, end := d.executor.RunUntil(ctx, d.job(r.Job, j), r, next)
 	if cause := context.Cause(ctx); exit != nil && cause != nil && !errors.Is(cause, once.ErrTimeout) { // a time limit is logged as a failure
 		d.log.Warn("ended", r.Job, "stopped the command for %s: %v", r.At.Format(time.RFC3339), cause)
 	} else {
 		d.unrecorded.add(r)
 	}
-	return err
+	return end
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/once"
 )
@@ -146,7 +147,7 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		l.Info("missed", job, "%v", err)
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
-	case r.Note == jobrecord.GoesOn && err == nil: // the executor logs the end of its command
+	case memberapi.MarksOf(r).Rest == jobrecord.RestCommand && err == nil: // the executor logs the end of its command
 	case here && r.State == once.Done && err == nil:
 		l.Info("done", job, "%s is done after %v%s", at, took, try)
 	case here && r.State == once.Failed:

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobstop"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -40,19 +41,19 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 		return err
 	}
 	idle := "nothing runs"
-	if last, hosts := runsWith(j, func(note string) bool { return note == jobrecord.WentOn }); hosts != "" {
+	if last, hosts := runsWith(j, func(r once.Record) bool { return r.Note == jobrecord.WentOn }); hosts != "" {
 		idle = "no run holds the job"
 		defer cmd.PrintErrf("tenure: %s: runs up to the one for %s went on beside later ones (--overlap), and this order does not reach them; "+
 			"if they still run, end their processes on %s\n", cli.Plain(job), moment(last.At), hosts)
 	}
-	if _, hosts := runsWith(j, jobrecord.HasRest); hosts != "" {
+	if _, hosts := runsWith(j, hasRest); hosts != "" {
 		idle = "no run holds the job"
 	}
 	runs, err := jobstop.Find(cmd.Context(), st, job)
 	if err != nil {
 		return err
 	}
-	if _, hosts := runsWith(j, jobrecord.HasRest); len(runs) == 0 && hosts != "" {
+	if _, hosts := runsWith(j, hasRest); len(runs) == 0 && hosts != "" {
 		return f.reportRest(cmd, j)
 	}
 	if len(runs) == 0 {
@@ -74,7 +75,7 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 		j = now
 	}
 	errs = append(errs, f.reportRest(cmd, j))
-	if j.Last != nil && j.Last.State == once.Running && !jobrecord.HasRest(j.Last.Note) && !j.Last.At.Equal(last.At) {
+	if j.Last != nil && j.Last.State == once.Running && !hasRest(*j.Last) && !j.Last.At.Equal(last.At) {
 		cmd.PrintErrf("tenure: %s: the run for %s has begun meanwhile; to hold the job, run \"tenure pause %s\", and stop it again\n",
 			cli.Plain(job), moment(j.Last.At), name.ForShell(job))
 	}
@@ -136,7 +137,7 @@ func (f *jobsFlags) printStop(cmd *cobra.Command, line StopJSON, text string) er
 
 // reportRest fails if work of the job goes on that no order reaches.
 func (f *jobsFlags) reportRest(cmd *cobra.Command, j once.Job) error {
-	last, hosts := runsWith(j, jobrecord.HasRest)
+	last, hosts := runsWith(j, hasRest)
 	if hosts == "" {
 		return nil
 	}
@@ -146,11 +147,11 @@ func (f *jobsFlags) reportRest(cmd *cobra.Command, j once.Job) error {
 		moment(last.At), hosts)))
 }
 
-// runsWith returns the last run with a matching note, and the hosts of all such runs. Without one, hosts is "".
-func runsWith(j once.Job, matches func(note string) bool) (last once.Record, hosts string) {
+// runsWith returns the last matching run, and the hosts of all such runs. Without one, hosts is "".
+func runsWith(j once.Job, matches func(once.Record) bool) (last once.Record, hosts string) {
 	var all []string
 	for _, r := range j.Runs {
-		if matches(r.Note) {
+		if matches(r) {
 			all, last = append(all, hostOf(r)), r
 		}
 	}
@@ -161,3 +162,6 @@ func runsWith(j once.Job, matches func(note string) bool) (last once.Record, hos
 func runText(r jobstop.Run) string {
 	return fmt.Sprintf("the run for %s on %s", moment(r.At), orDash(cmp.Or(r.Host, r.Member)))
 }
+
+// hasRest reports whether work of a run goes on without the seat.
+func hasRest(r once.Record) bool { return memberapi.MarksOf(r).RestLives }

@@ -170,17 +170,18 @@ func (r *runner) followUp(ctx context.Context, st store.Store, record once.Recor
 
 // call runs the job for the time that the flags name.
 func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (once.Record, error) {
+	work := memberapi.Work(r.work)
 	switch {
 	case r.f.now:
-		return once.Now(ctx, st, r.name, r.work, opts)
+		return once.Now(ctx, st, r.name, work, opts)
 	case r.f.again != "":
 		at, err := r.f.againTime(ctx, st, r.name, r.plan)
 		if err != nil {
 			return once.Record{}, err
 		}
-		return once.Again(ctx, st, r.name, at, r.work, opts)
+		return once.Again(ctx, st, r.name, at, work, opts)
 	}
-	return once.Do(memberapi.Alone(ctx), st, r.name, r.plan.schedule, r.work, opts)
+	return once.Do(memberapi.Alone(ctx), st, r.name, r.plan.schedule, work, opts)
 }
 
 // reportWaiting tells the service manager that this process is ready, and that it is alive while CMD
@@ -210,16 +211,16 @@ func (r *runner) job() job.Job {
 }
 
 // work runs CMD for one scheduled time.
-func (r *runner) work(ctx context.Context, run once.Run) (err error) {
+func (r *runner) work(ctx context.Context, run once.Run) (end memberapi.End) {
 	r.running.Store(true)
 	defer r.running.Store(false)
-	r.exit, err = r.executor.Run(ctx, r.job(), run)
-	if r.exit != nil && member.EndedByOthers(err) && !r.Signals.Stopping() {
+	r.exit, end = r.executor.Run(ctx, r.job(), run)
+	if r.exit != nil && member.EndedByOthers(end.Err) && !r.Signals.Stopping() {
 		r.Log.Info("waiting", "command %s; waiting to lead again", child.Describe(*r.exit))
 		r.Status.Set("waits to lead %s", r.name)
 		r.exit = nil
 	}
-	return err
+	return end
 }
 
 // outcome returns the exit code, and the error to report.

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/shard"
@@ -69,7 +70,7 @@ func (c *census) workOf(t target) (all []WorkJSON) {
 	for _, j := range c.jobs {
 		for _, r := range j.Runs {
 			w := WorkJSON{Kind: "job", Name: j.Name, Member: cmp.Or(r.Host, r.Member)}
-			works := r.State == once.Running || jobrecord.HasRest(r.Note)
+			works := r.State == once.Running || memberapi.MarksOf(r).RestLives
 			if works && c.ranOn(r, t) && !slices.Contains(all, w) {
 				all = append(all, w)
 			}

@@ -1,0 +1,140 @@
+//go:build unix
+
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/once"
+)
+
+// runTerm is the term of a run. It also ends with the run's time limit, and when the client leaves.
+type runTerm struct {
+	tenure.Term
+	ctx     context.Context
+	at      time.Time
+	attempt int
+}
+
+func (t runTerm) Context() context.Context { return t.ctx }
+func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), context.Cause(t.ctx)) }
+
+// work is the function of a run. doc.go has the table of its results.
+func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
+	j.delay.due.Store(false)
+	j.mu.Lock()
+	j.began, j.idleSince = true, time.Time{}
+	j.mu.Unlock()
+	defer func() {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		if end.Err != nil || ctx.Err() != nil {
+			j.idleSince = time.Now()
+		}
+	}()
+	var v *vigil
+	if j.patient {
+		v = &vigil{show: memberapi.RunInfoIn(ctx).Show}
+		v.limit, _ = ctx.Deadline()
+	}
+	t, gone := j.offerRun(ctx, run, v)
+
+	switch {
+	case t == nil:
+		return j.endUnoffered(ctx)
+	case v != nil && v.abandoned:
+		run.Note(v.note)
+		return j.endReported(ctx, run, t, memberapi.Abandoned)
+	case j.patient && t.report != nil && t.report.Complete:
+		return j.endReported(ctx, run, t, memberapi.Ended)
+	}
+	if interrupted, cause := j.interruption(ctx, t, gone); cause != nil {
+		j.end(cause)
+		<-ctx.Done() // at once
+		return interrupted
+	}
+	return j.endReported(ctx, run, t, memberapi.Returned)
+}
+
+// offerRun lets the client do a run, and returns when its term has ended. t is nil if the client was not told of the run.
+// gone is not nil if the client has left, or was silent.
+func (j *jobCall) offerRun(ctx context.Context, run once.Run, v *vigil) (t *term, gone error) {
+	held, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	defer context.AfterFunc(j.present, func() { stop(context.Cause(j.present)) })()
+	in, end := context.WithCancelCause(j.present)
+	defer end(nil)
+	if j.doing.Err() == nil {
+		j.log.Info("elected", "a client runs the job for %s, token %d", stamp(run.At), run.Term.Token())
+		t = j.hold(campaign{in, end, j.round, j.margin, v}, runTerm{run.Term, held, run.At, run.Try})
+	}
+	return t, cmp.Or(context.Cause(in), context.Cause(j.present))
+}
+
+// endUnoffered ends a run of which the client was not told.
+func (j *jobCall) endUnoffered(ctx context.Context) memberapi.End {
+	if left := context.Cause(j.present); left != nil {
+		j.end(left)
+	}
+	<-ctx.Done() // the call has ended, or the term, or the time limit
+	return memberapi.End{Err: once.ErrUnable}
+}
+
+// interruption returns the end of a run that also ends the call, and the cause for the call. For any other run, the cause is nil.
+// once.Do counts the run as a try only if the cause is a loss.
+func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end memberapi.End, cause error) {
+	left := context.Cause(j.present)
+	neverAsked := j.patient && !t.promised && gone != nil
+	gaveUp := j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
+	vanished := t.report == nil && gone != nil
+	agentStops := t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil
+	switch {
+	case neverAsked:
+		return memberapi.End{Kind: memberapi.NotBegun, Err: once.ErrUnable}, cmp.Or(left, errAside)
+	case gaveUp:
+		return memberapi.End{Err: errGaveUp}, errGaveUp
+	case vanished:
+		return memberapi.End{Err: fmt.Errorf("%w: %w", once.ErrLost, gone)}, fmt.Errorf("%w: %w", tenure.ErrLost, gone)
+	case agentStops:
+		return memberapi.End{Err: left}, left
+	}
+	return memberapi.End{}, nil
+}
+
+// endReported ends a run with the client's report. The call goes on, to record the result.
+func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind memberapi.EndKind) memberapi.End {
+	j.endAfterClient()
+	if t.stopping && run.Term.Cause() != nil {
+		<-ctx.Done() // at once
+	}
+	finished := t.report != nil && !t.report.Lost && !t.stopping && t.promised
+	obeyed := t.report != nil && errors.Is(context.Cause(ctx), protocol.ErrStopped) // once.Do records the order
+	if kind == memberapi.Ended || finished || obeyed {
+		return memberapi.End{Kind: kind, Err: t.failure()}
+	}
+	return memberapi.End{Kind: kind, Err: fmt.Errorf("%w: the client has not finished the job", once.ErrLost)}
+}
+
+// endAfterClient ends the call a moment after nobody waits for its record any more (A9).
+func (j *jobCall) endAfterClient() {
+	wanted := j.present
+	if j.is(func(c *client) bool { return c.records }) {
+		wanted = j.serving
+	}
+	j.running.Go(func() {
+		select {
+		case <-wanted.Done():
+			retry.Sleep(j.doing, afterRun)
+			j.end(context.Cause(j.present))
+		case <-j.doing.Done():
+		}
+	})
+}

@@ -1,0 +1,45 @@
+package once
+
+import (
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/store"
+)
+
+func init() {
+	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
+}
+
+// judge returns a stored record as all readers get it. The listing must have the job's seat and the members. Retries go by the
+// stored state instead, as they do in earlier releases.
+//
+//	the stored record                   its term, or the replica of its rest, lives   it is gone
+//	----------------------------------  --------------------------------------------  ----------
+//	running                             running                                       lost
+//	done, and its command goes on       running                                       lost
+//	ended, with background processes    as stored, with a note                        as stored
+func (r Record) judge(job string, l *store.Listing) Record {
+	if r.State == Running && r.Token != leadingToken(l, job) {
+		r.State = Lost
+	}
+	r.marks.RestLives = r.marks.Rest != "" && l.Entry(keyspace.MemberKey(r.Member)) != nil
+	switch {
+	case r.awaitsCommand() && r.marks.RestLives:
+		r.State, r.Ended, r.Note = Running, time.Time{}, jobrecord.GoesOn
+	case r.awaitsCommand():
+		r.State, r.Ended, r.Note, r.Error = Lost, time.Time{}, jobrecord.Overlapped, "its replica has gone without recording the result"
+	case r.marks.RestLives:
+		r = r.withNote(jobrecord.InBackground)
+	}
+	return r
+}
+
+// withNote returns the record with a further note.
+func (r Record) withNote(text string) Record {
+	r.Note = strings.TrimPrefix(r.Note+"; "+text, "; ")
+	return r
+}
