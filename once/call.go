@@ -121,6 +121,8 @@ type call struct {
 type environment interface {
 	// admit gets the first poll, and reports whether the call goes on.
 	admit(js jobState, final bool, spec *store.Entry) bool
+	// polled gets each poll that the call acts on.
+	polled(p *poll, js jobState)
 	// delay returns how much longer the call leaves the seat to other hosts, given how long the seat has been free.
 	delay(p *poll, free time.Duration) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.

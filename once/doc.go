@@ -27,7 +27,8 @@
 //   - The store loses the record, for example in a restore from a backup, and a host has not seen the run.
 //   - The clock of a host is so far behind that the store no longer has the record of its time.
 //
-// By default, a job that returns an error is not tried again; see [Options.Retries].
+// By default, a job that returns an error is not tried again; see [Options.Retries]. Retries and later times prefer a host
+// on which the job has not just failed.
 //
 // # Draining a host
 //

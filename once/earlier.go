@@ -12,8 +12,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// A run replaces the record of the run before it for the same time, and takes over a summary of that run. The summaries never
-// decide anything, so earlier releases and full stores may drop them.
+// A run replaces the record of the run before it for the same time, and takes over a summary of that run. The summaries decide
+// only which host tries first, so earlier releases and full stores may drop them.
 
 // Earlier returns the runs for the same time that this one has followed, the oldest first: the first one and the last four, or fewer in
 // a small store. Each has failed or was lost. It has its host, its times, the number of its try, the beginning of its error, and the
@@ -66,7 +66,7 @@ func (t *turn) startsAfter(r Record, js jobState) string {
 	}
 	limit := detailOf(t.st)
 	s := jobrecord.Start{
-		State: jobrecord.Lost, Host: r.hostName(), Began: r.Began, Ended: r.Ended, Error: head(r.Error, limit.text),
+		State: jobrecord.Lost, Host: r.hostName(), Member: r.Member, Began: r.Began, Ended: r.Ended, Error: head(r.Error, limit.text),
 		ExitCode: r.ExitCode, ByHand: r.ByHand, TimedOut: r.TimedOut, Tries: r.Tries,
 	}
 	if r.State == Failed {

@@ -193,6 +193,7 @@ func (l *loop) onPoll(p poll) {
 		}
 		l.enter(waiting)
 	}
+	l.env.polled(&p, js)
 	heldBack := js.pause != nil || js.drain != nil || js.taken() && !js.takenBy(l.opts.Member.ID)
 	memberapi.ReportDue(l.ctx, js.entry == nil && !heldBack)
 	l.noteOrder(js)

@@ -61,14 +61,8 @@ const (
 	triggerFollowing                      // the trigger only closes the requested run that began at its time, if that is lost
 )
 
-const (
-	// takeoverDelay is how long a replica leaves a free seat to each replica that comes before it, and maxRank is
-	// the most replicas for which it waits.
-	takeoverDelay, maxRank = 2 * time.Second, 3
-	// longestStart is how long a campaign counts against batchSizes.starts. One that is stuck must not keep other
-	// jobs from beginning.
-	longestStart = time.Second
-)
+// longestStart is how long a campaign counts against batchSizes.starts. One that is stuck must not keep other jobs from beginning.
+const longestStart = time.Second
 
 // trigger is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each roster.
 type trigger struct {
@@ -317,12 +311,12 @@ func (tc *taskCall) scheduledThen(e *store.Entry) bool {
 	return err == nil && p.Since.Before(tc.c.planned.at) && p.agrees(tc.c.schedule, tc.c.opts.Clock())
 }
 
+func (tc *taskCall) polled(_ *poll, js jobState) {
+	tc.r.failures.add(tc.job, tc.c.planned.key(), js.record) // the watch may show it later
+}
+
 func (tc *taskCall) delay(p *poll, free time.Duration) time.Duration {
-	step := takeoverDelay
-	if tc.c.limit != 0 {
-		step = min(step, tc.c.limit/(2*maxRank))
-	}
-	return time.Duration(min(tc.r.rank(tc.c.job, &p.Listing), maxRank))*step - free
+	return tc.c.delayOfRank(tc.r.rank(tc.c.job, &p.Listing), takeoverDelay) - free
 }
 
 func (tc *taskCall) handOver() time.Duration {

@@ -2,6 +2,7 @@ package once
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -21,9 +22,9 @@ import (
 // requests. At most 64 campaign at a time (fewer in a store below 512 KiB), unless a campaign takes more than a second.
 // In a small store they take each step together, so that their commits share a write.
 //
-// Each scheduler announces itself with a key on its lease, until it stops. A hash of the job and the member
-// puts the schedulers that are not drained in an order. The first one campaigns at once, and each further one
-// when the seat has been free for 2 s more. So the others step in for a scheduler that is slow or cut
+// Each scheduler announces itself with a key on its lease, until it stops. The job's failures (failures.go), and then a hash of
+// the job and the member, put the schedulers that are not drained in an order. The first one campaigns at once, and each
+// further one when the seat has been free for 2 s more. So the others step in for a scheduler that is slow or cut
 // off. They watch the keys, and step in at once when a lease is revoked. The order only saves
 // requests: the election decides who runs.
 //
@@ -53,6 +54,7 @@ type replica struct {
 	fleet      fleetView
 	restored   atomic.Pointer[restorePoint]
 	memory     memory
+	failures   jobFailures
 	audits     audits
 	auditReads chan struct{} // the semaphore of audits
 }
@@ -115,6 +117,8 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		return sum[:]
 	}
 	own, peers := weight(r.opts.Member.ID), *r.peers.Load()
+	failed := r.failures.of(job, r.opts.Clock())
+	ownHost, ownMember := failed.recency(r.opts.Host, r.opts.Member.ID)
 	for _, e := range l.Entries {
 		var p replicaInfo
 		if !strings.HasPrefix(e.Key, keyspace.ReplicasPrefix) || json.Unmarshal(e.Value, &p) != nil {
@@ -123,7 +127,8 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		if known, ok := peers[p.Member]; ok && !known.has(job) {
 			continue
 		}
-		if !p.isDrained(l) && bytes.Compare(weight(p.Member), own) > 0 {
+		host, member := failed.recency(p.Host, p.Member)
+		if !p.isDrained(l) && cmp.Or(ownHost-host, ownMember-member, bytes.Compare(weight(p.Member), own)) > 0 {
 			before++
 		}
 	}

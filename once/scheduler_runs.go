@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// A replica follows the records of its own jobs, for its memory and for requested runs. It lists them together with the header, and
+// A replica follows the records of its own jobs, for its memory, for failures and for requested runs. It lists them together with the header, and
 // then watches each prefix from that revision. Watches have no order among each other, and so cannot tell a deletion from the loss of
 // all data. Only a listing can. So the replica lists again after these events:
 //
@@ -83,9 +83,15 @@ func (g *reconciler) selectRuns(tasks map[string]Task, epoch string) {
 // followRuns follows a selection until ctx ends.
 func (r *replica) followRuns(ctx context.Context, s runSelection) {
 	listed, watched := s.prefixes()
+	keys := []string{headerKey}
+	if len(s.jobs) <= maxNamed { // otherwise the prefixes cover these keys
+		for _, job := range s.jobs {
+			keys = append(keys, keyspace.DataPrefix+keyspace.OlderRunsKey(job))
+		}
+	}
 	pauses := retry.Backoff{Min: shortestPause, Max: time.Second, Jitter: retry.Around}
 	for {
-		l, err := listWithin(ctx, r.st, store.Query{Keys: []string{headerKey}, Prefixes: listed})
+		l, err := listWithin(ctx, r.st, store.Query{Keys: keys, Prefixes: listed})
 		if err == nil {
 			pauses.Reset()
 			r.noteListing(s, &l)
@@ -143,6 +149,7 @@ func (r *replica) noteListing(s runSelection, l *store.Listing) {
 		}
 	}
 	r.memory.replace(headerOf(l.Entry(headerKey)).Epoch, r.restored.Load().epoch, records)
+	r.failures.replace(records, l)
 	signal(r.requested)
 }
 
@@ -155,6 +162,10 @@ func (r *replica) noteEvents(s runSelection, events []store.Event) bool {
 		}
 		if ev.Deleted && r.memory.has(record) {
 			return false
+		}
+		r.failures.note(record)
+		if record.run.isUnsuccessful() { // the next try may be for this replica
+			r.poller.pollSoon()
 		}
 		if requestsChanged := r.memory.note(record); requestsChanged {
 			signal(r.requested)

@@ -25,6 +25,12 @@ type standalone struct {
 	triedLane bool
 	hasLane   atomic.Bool   // the call skips its stagger
 	begun     chan struct{} // signals the beginning of a run
+
+	// As of the last poll; see standby.go.
+	standby   *store.Entry
+	preferred []string // the hosts that come before this one
+	drained   bool
+	announced Record // for which the call has last announced its host
 }
 
 // doStandalone does the call without a Scheduler.
@@ -33,9 +39,10 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	defer live.Wait()
 	active, stop := context.WithCancel(ctx)
 	defer stop()
-	c.env = &standalone{c: c, active: active, begun: make(chan struct{}, 1), spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
+	s := &standalone{c: c, active: active, begun: make(chan struct{}, 1), spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
+	c.env = s
 	reads, orders := troubleOf(c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
-	c.poller = newPoller(c.st, c.opts.Member, store.Keys(c.controlKeys()...), reads.failed)
+	c.poller = newPoller(c.st, c.opts.Member, store.Keys(append(c.controlKeys(), c.standbyKey())...), reads.failed)
 	if c.mayStagger(ctx) {
 		c.poller.shared.Keys = append(c.poller.shared.Keys, laneKey)
 	}
@@ -50,6 +57,7 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	live.Go(func() { c.poller.run(active) })
 	p := newProgress(c)
 	err := p.do(ctx)
+	s.announceFor(p.last) // a turn may have read it
 	p.noteMiss(ctx, err)
 	p.finish(ctx)
 	return p.last, err
@@ -102,7 +110,34 @@ func (s *standalone) register(ctx context.Context, spec *store.Entry) {
 	}
 }
 
-func (s *standalone) delay(p *poll, _ time.Duration) time.Duration {
+func (s *standalone) polled(p *poll, js jobState) {
+	if s.c.byHand {
+		return
+	}
+	s.standby, s.drained = p.Entry(s.c.standbyKey()), js.drain != nil
+	s.preferred = standbyIn(s.standby).withFailures(js.record).before(s.c.opts.Host)
+	s.announceFor(js.record)
+}
+
+// announceFor announces this host, if it may have to take over after r.
+func (s *standalone) announceFor(r Record) {
+	if s.drained || r == s.announced || !s.c.mayTakeOver(r) {
+		return
+	}
+	s.announced = r
+	known := s.standby
+	s.spawn(func(ctx context.Context) { s.c.announce(ctx, known, r) })
+}
+
+func (s *standalone) delay(p *poll, free time.Duration) time.Duration {
+	each := takeoverDelay
+	if p.Entry(s.c.planned.key()) != nil { // the others have waited for a while, and poll rarely
+		each = s.handOver()
+	}
+	return max(s.c.delayOfRank(len(s.preferred), each)-free, s.staggerLeft(p))
+}
+
+func (s *standalone) staggerLeft(p *poll) time.Duration {
 	if s.stagger == nil || s.hasLane.Load() || p.Entry(s.c.planned.key()) != nil { // a further try does not wait
 		return 0
 	}
@@ -123,7 +158,12 @@ func (s *standalone) handOver() time.Duration { return s.c.poller.heartbeat + ti
 
 func (s *standalone) settle() time.Duration { return retryTime(s.c.opts.Member.TTL) }
 
-func (s *standalone) runBegun() { signal(s.begun) }
+func (s *standalone) runBegun() {
+	signal(s.begun)
+	if known, absent := s.standby, s.preferred; len(absent) > 0 {
+		s.spawn(func(ctx context.Context) { s.c.dropAbsent(ctx, known, absent) })
+	}
+}
 
 func (*standalone) slots() chan<- struct{} { return nil }
 

@@ -49,6 +49,9 @@ func (o Owner) SpecKey() string { return o.notes() + jobSpec }
 // SourceKey returns the key of a job's origin.
 func (o Owner) SourceKey() string { return o.notes() + jobSource }
 
+// StandbyKey returns the key of a job's standby hosts.
+func (o Owner) StandbyKey() string { return o.notes() + jobStandby }
+
 // OutputKey returns the key of the output of a job's run.
 func (o Owner) OutputKey(stamp string) string { return o.notes() + jobOutputs + stamp }
 

@@ -12,6 +12,7 @@ const (
 const (
 	jobSpec      = "spec"
 	jobSource    = "source"
+	jobStandby   = "standby"
 	jobHandRuns  = "hand/"
 	jobOutputs   = "output/"
 	jobOlderRuns = jobOutputs + "older"
@@ -31,6 +32,9 @@ func JobSpecKey(job string) string { return NotesOf(job) + jobSpec }
 
 // JobSourceKey has the origin of a job.
 func JobSourceKey(job string) string { return NotesOf(job) + jobSource }
+
+// JobStandbyKey has the hosts that call a job without a scheduler, and their last failures.
+func JobStandbyKey(job string) string { return NotesOf(job) + jobStandby }
 
 // HandRunsOf is the prefix of the records of a job's runs by hand. The time follows.
 func HandRunsOf(job string) string { return NotesOf(job) + jobHandRuns }

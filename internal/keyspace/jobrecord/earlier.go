@@ -6,6 +6,7 @@ import "time"
 type Start struct {
 	State    string    `json:"state"` // Failed or Lost
 	Host     string    `json:"host,omitempty"`
+	Member   string    `json:"member,omitempty"`
 	Began    time.Time `json:"began,omitzero"`
 	Ended    time.Time `json:"ended,omitzero"`
 	Error    string    `json:"error,omitempty"`
