@@ -76,7 +76,8 @@ import (
 //	the record
 //	store is away during the job     the run goes on for tenure.Bounds.Outage, and is then lost
 //	store is away after the job      the call waits to record the end, and the other hosts wait for
-//	                                 that. If only this host is cut off, another one runs the job
+//	                                 that. If only this host is cut off, the run counts as lost. Its
+//	                                 result replaces that, unless another try has begun
 //	store is away when the job       the call waits, until the next scheduled time at most
 //	should begin
 //	job takes longer than the        the next run begins when the job has ended. Times that have

@@ -104,6 +104,9 @@ func (p *progress) do(ctx context.Context) error {
 	cancel()
 	l.wg.Wait()
 	*p = l.progress
+	if p.pending != nil && !p.pending.matches(p.last) {
+		p.logResult()
+	}
 	if l.err == nil && p.last.Token == p.own.Token {
 		l.err = p.failure
 	}

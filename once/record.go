@@ -144,11 +144,14 @@ func (r Record) hangs(now time.Time) bool {
 }
 
 // encodeWithin drops the note, and shortens the error until the record has at most size bytes. JSON needs up to six
-// bytes for one of the error.
+// bytes for one of the error. The earlier tries go last.
 func (r Record) encodeWithin(size int) []byte {
 	r.Note = ""
 	for r.Error != "" && len(r.encode()) > size {
 		r.Error = strings.ToValidUTF8(r.Error[:len(r.Error)-1], "")
+	}
+	if len(r.encode()) > size {
+		r.earlier = ""
 	}
 	return r.encode()
 }

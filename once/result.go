@@ -1,8 +1,10 @@
 package once
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/errclass"
@@ -20,10 +22,12 @@ import (
 //	the read shows                            the attempt
 //	----------------------------------------  ---------------------------------------------------------------------
 //	the result                                is over. With VisibleEarly it goes on, until a write is acknowledged
-//	another record than that of the run       gives up: only a turn with the seat may write
+//	the record of another run, or none        gives up: only a turn with the seat may write
 //	no pause, or the pause of an operator     requires the record and the pause as read; it passes a failover's wait
 //	the mark of a move, and the call's seat   requires the record as read, and the seat
 //	the mark of a move                        gives up: the new store may have its copy of the record already
+//
+// The result also replaces "lost" in the record of its own run, because no other try has begun then; see supersedeLoss.
 //
 // The read cannot be left out, because the revision of the running record may repeat after a restore.
 
@@ -33,6 +37,49 @@ var errNotWritten = errors.New("the store has changed since the read")
 // isResult reports whether the outcome needs no seat.
 func (o *outcome) isResult() bool {
 	return o.own && (o.record.State == Done || o.record.State == Failed)
+}
+
+// replaces reports whether the outcome may replace a stored record.
+func (o *outcome) replaces(stored Record) bool {
+	takenForLost := stored.State == Lost && o.isResult() && stored.Member == o.record.Member
+	return stored.Token == o.token && (stored.State == Running || takenForLost)
+}
+
+// mergeStored adds to the pending outcome all that others have written into the record of its run.
+func (t *turn) mergeStored(stored Record) {
+	t.obeyStop(stored)
+	if stored.State == Lost {
+		t.supersedeLoss(stored)
+	}
+}
+
+// supersedeLoss prepares the pending result for a record that another host has marked as lost. The loss stays among the earlier
+// tries, because it may have raised an alert. If that host has closed the time, no try and no second hook follows.
+func (t *turn) supersedeLoss(lost Record) {
+	o := t.pending
+	lost.Ended, lost.Error = time.Time{}, "its host was out of reach, and has recorded the result later"
+	o.record.earlier, o.record.Note = t.startsAfter(lost, jobState{}), cmp.Or(o.record.Note, lost.Note)
+	if lost.marks.RetryAt.IsZero() {
+		o.record.marks.Final, o.record.marks.RetryAt = true, time.Time{}
+	}
+	if lost.marks.Closer > o.token {
+		o.record.marks.Closer = lost.marks.Closer
+	}
+	o.value = o.record.encode()
+}
+
+// logResult puts a pending result into the log, once. The store may never get it.
+func (p *progress) logResult() {
+	o := p.pending
+	if o == nil || !o.isResult() || o.record.awaitsCommand() || p.logged == o.token {
+		return
+	}
+	p.logged = o.token
+	result := "has succeeded"
+	if o.record.State == Failed {
+		result = "has failed (" + o.record.Error + ")"
+	}
+	p.warn(fmt.Errorf("the run for %s %s on this host, but the store has not confirmed its record, so other hosts may take it for lost", stamp(p.at), result))
 }
 
 // writeResult replaces the running record with the pending result. It gives up recordTimeout after the end of the call's context.
@@ -46,6 +93,9 @@ func (t *turn) writeResult(run *store.Entry) (*store.Entry, error) {
 	for mayPass(err) {
 		if class := errclass.Of(err); class.NeedsPerson || class.Rejected { // the member reports outages
 			writes.failed(err)
+		}
+		if t.term.Cause() != nil {
+			t.logResult()
 		}
 		if refused := refusals.Add(warn.RequestRecordRun, err); refused != nil && member.RefusalLimit > 0 {
 			return nil, refused
@@ -78,13 +128,14 @@ func (t *turn) retryResult(ctx context.Context) (*store.Entry, error) {
 	own := js.record.Member == t.opts.Member.ID && js.record.Token == t.pending.token
 	recorded := own && t.pending.matches(js.record)
 	seated := modified(js.seat) == t.term.Token()
-	if own && js.record.State == Running {
-		t.obeyStop(js.record)
+	replaces := own && t.pending.replaces(js.record)
+	if replaces {
+		t.mergeStored(js.record)
 	}
 	switch {
 	case recorded && !t.st.Capabilities().VisibleEarly:
 		return js.entry, nil
-	case !recorded && (!own || js.record.State != Running):
+	case !recorded && !replaces:
 		return nil, whyRefused(seated)
 	case js.pause == nil:
 		return t.commitResult(ctx, js.entry, store.Absent(pauseKey))

@@ -156,3 +156,70 @@ func TestANewSchedulerFindsALostRunBehindALateResult(t *testing.T) {
 		}
 	})
 }
+
+func TestALateResultReplacesALoss(t *testing.T) {
+	t.Parallel()
+	for state, result := range map[once.State]error{once.Done: nil, once.Failed: &once.ExitError{Code: 3}} {
+		t.Run(string(state), func(t *testing.T) {
+			bubble(t, func(t *testing.T, a, b, c *host) {
+				var j journal
+				hooks := make(chan once.State, 9)
+				for _, h := range []*host{a, b, c} {
+					h.opts.Retries, h.opts.Retry = 2, func(r once.Record) bool { return r.State == once.Failed }
+					h.opts.Finished = func(_ context.Context, r once.Record) { hooks <- r.State }
+				}
+				heal, ended := finishesCutOff(t, a, result)
+				if _, err := b.do(t.Context(), j.work("b", 0, nil)); !errors.Is(err, once.ErrLost) {
+					t.Errorf("the other host: %v", err)
+				}
+				heal()
+				if err := <-ended; !errors.Is(err, result) {
+					t.Errorf("the call returns %v, want %v", err, result)
+				}
+				r, _ := c.do(t.Context(), j.work("c", 0, nil))
+				if earlier := r.Earlier(); r.State != state || len(earlier) != 1 || earlier[0].State != once.Lost {
+					t.Errorf("record %+v, want one that is %s after a loss", r, state)
+				}
+				j.expect(t, "")
+				if len(hooks) != 1 || <-hooks != once.Lost {
+					t.Error("want only the hook for the loss")
+				}
+			})
+		})
+	}
+}
+
+func TestALateSuccessCancelsTheRetryOfALoss(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var j journal
+		hooks := make(chan once.State, 9)
+		for _, h := range []*host{a, b} {
+			h.opts.Retries, h.opts.RetryDelay = 1, 5*time.Minute
+			h.opts.Finished = func(_ context.Context, r once.Record) { hooks <- r.State }
+		}
+		heal, ended := finishesCutOff(t, a, nil)
+		time.AfterFunc(time.Minute, heal)
+		_, err := b.do(t.Context(), j.work("b", 0, nil))
+		noError(t, errors.Join(err, <-ended))
+		j.expect(t, "")
+		if len(hooks) != 1 || <-hooks != once.Done {
+			t.Error("want only the hook for the success")
+		}
+	})
+}
+
+func TestAResultThatAnotherTryHasOvertakenIsLogged(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		warnings := make(chan error, 9)
+		a.opts.Warn = func(err error) { warnings <- err }
+		heal, ended := finishesCutOff(t, a, &once.ExitError{Code: 3})
+		if len(warnings) != 1 || !strings.Contains((<-warnings).Error(), "exit code 3") {
+			t.Error("want one warning with the result, while the host is cut off")
+		}
+		_, err := b.do(t.Context(), nothing)
+		noError(t, err)
+		heal()
+		<-ended
+		expectRecord(t, b, once.Done, "b")
+	})
+}

@@ -85,12 +85,13 @@ func (t *turn) isLate() bool {
 func (t *turn) step(ctx context.Context, js jobState) error {
 	switch o := t.pending; {
 	case o == nil:
-	case js.entry == nil, js.record.State == Running && js.record.Token == o.token:
-		t.obeyStop(js.record)
+	case js.entry == nil, o.replaces(js.record):
+		t.mergeStored(js.record)
 		return t.recordOutcome(ctx, js.entry)
 	case o.own && o.matches(js.record):
 		return t.onRecorded(js.revision) // the reply to its write was lost
 	default:
+		t.logResult()
 		t.pending = nil // another host has written since
 	}
 	if t.isTakenOver(js) {

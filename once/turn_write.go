@@ -75,7 +75,7 @@ func (t *turn) writeFitting(run *store.Entry, write func(value []byte, notes []s
 		o.notes = nil
 		written, err = write(o.value, nil)
 	}
-	if errors.Is(err, store.ErrTooLarge) && run != nil && o.record.Error+o.record.Note != "" {
+	if errors.Is(err, store.ErrTooLarge) && run != nil && o.record.Error+o.record.Note+o.record.earlier != "" {
 		written, err = write(o.record.encodeWithin(len(run.Value)), nil)
 	}
 	return written, err

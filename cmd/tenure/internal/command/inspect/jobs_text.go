@@ -264,7 +264,7 @@ func outcomeText(r once.Record) string {
 	}
 	if r.Tries > 1 {
 		text += fmt.Sprintf(" (try %d)", r.Tries)
-	} else if len(r.Earlier()) > 0 {
+	} else if earlier := r.Earlier(); len(earlier) > 0 && !earlier[0].Began.Equal(r.Began) { // a late result has the start of its loss
 		text += " (repeated)"
 	}
 	if why := snapshot.Why(r); why != "" {
