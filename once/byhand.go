@@ -1,6 +1,7 @@
 package once
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -64,12 +65,21 @@ func (t *turn) runByHand(ctx context.Context, js jobState) (err error) {
 		return t.missedError(js)
 	}
 	at, prefix, entries := t.at, keyspace.HandRunsOf(t.job), js.byHand
+	var before Record // as readers see it
 	if t.again {
 		r, err := t.recordOf(entryOf(js.scheduled, keyOf(t.job, at)))
 		if err != nil {
 			return err
 		}
-		if r.State != Done {
+		if r.awaitsCommand() {
+			l, err := t.awaitList(ctx, store.Keys(keyspace.MemberKey(r.Member)), nil)
+			if err != nil {
+				return err
+			}
+			r = r.judge(t.job, &l)
+		}
+		if r.State != Done && !r.marks.RestLives {
+			before = r
 			prefix, entries = keyspace.RunsOf(t.job), js.scheduled
 		}
 	} else {
@@ -84,7 +94,7 @@ func (t *turn) runByHand(ctx context.Context, js jobState) (err error) {
 	if err != nil {
 		return err
 	}
-	return t.run(ctx, js, js.record)
+	return t.run(ctx, js, cmp.Or(before, js.record))
 }
 
 // recordOf decodes an entry, which may be nil.

@@ -40,7 +40,8 @@ import (
 //   - Each write requires that the record is as it was read. So a request that comes late has no effect,
 //     and a host that was paused cannot record a run that another has done.
 //   - Only the leader writes records: each write requires the seat at the token of the term. The exceptions are
-//     restored records, an order to stop (stop.go), and the result of a run, which only its own host writes (result.go).
+//     restored records, an order to stop (stop.go), additions to an ended run (amend.go),
+//     and the result of a run, which only its own host writes (result.go).
 //   - A run without a seat counts as lost only after its host has had time to write a result (contact.go).
 //   - The function is called only after "running" was written, and in the same term. So no two runs
 //     overlap, whatever their scheduled times, if the guarantees of package tenure hold.

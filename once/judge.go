@@ -38,8 +38,10 @@ func (r Record) judge(job string, l *store.Listing) Record {
 	return r
 }
 
-// withNote returns the record with a further note.
+// withNote returns the record with a further note, unless it ends with that one.
 func (r Record) withNote(text string) Record {
-	r.Note = strings.TrimPrefix(r.Note+"; "+text, "; ")
+	if !strings.HasSuffix(r.Note, text) {
+		r.Note = strings.TrimPrefix(r.Note+"; "+text, "; ")
+	}
 	return r
 }

@@ -48,7 +48,7 @@ type Record struct {
 	// Tries counts the runs for this time, with this one. It leaves out earlier runs that an orderly stop has cut off, or
 	// that could not start. Records of earlier releases have 0.
 	Tries int
-	Note  string // from [Run.Note]; only the beginning, if it is long
+	Note  string // from [Run.Note], or of a hook that has failed; only the beginning, if it is long
 
 	Job string // as Run.Job; only Options.Finished gets it
 

@@ -1,19 +1,16 @@
 package once
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/memberapi"
-	"github.com/tenure-go/tenure/internal/retry"
-	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/internal/protocol"
 )
 
 // The rest of a run is work that goes on after the run has given up the seat: a command that has made way for the next time, or
@@ -22,7 +19,8 @@ import (
 // When a rest ends, its replica removes the mark, and writes the result of a command. Invariants:
 //
 //   - That write requires the record as read, with the run's token and the mark. So it replaces no later run.
-//   - A late result is final. No try follows it, and it calls no Options.Finished.
+//   - A late result is final. No try follows it, and Options.Finished waits for it.
+//   - While a rest lasts, its replica polls for an order to stop it, also during a shutdown.
 //   - The replica stays a member until it has written the ends of its rests, or has given up.
 //   - A record with the mark outlives newer ones as a copy (older.go), and the write then changes the copy.
 
@@ -38,96 +36,71 @@ func (r Record) withRest(end memberapi.End) Record {
 	default:
 		r.marks.Rest = jobrecord.RestBackground
 	}
+	r.marks.Obeys = end.Rest != nil
 	return r
 }
 
 // after returns the record after the end of its rest.
-func (r Record) after(end memberapi.Ending, now time.Time) Record {
-	if r.awaitsCommand() {
-		r.State, r.Ended, r.Note = State(end.State), now, jobrecord.Overlapped
-		r.Error, r.ExitCode, r.TimedOut, r.marks.Final = shorten(end.Error), end.ExitCode, end.TimedOut, true
+func (r Record) after(end memberapi.End, now time.Time) Record {
+	if !r.awaitsCommand() {
+		return r.withRest(end)
 	}
-	return r.withRest(memberapi.End{Rest: end.Rest})
+	r.Ended, r.Note, r.marks.Final = now, jobrecord.Overlapped, true
+	switch {
+	case end.Kind == memberapi.CutOff, errors.Is(end.Err, ErrLost):
+		r.State, r.Error = Lost, lossText(end.Err)
+	case end.Err != nil:
+		r = r.failed(end.Err)
+		r.TimedOut = errors.Is(end.Err, ErrTimeout)
+	}
+	return r.withRest(end)
 }
 
-// followRest waits for the rest of a run, and records its end after the call has closed ended. It gives up a write recordTimeout
-// after the end of both the rest and stop.
-func (c *call) followRest(stop context.Context, at place, run Record, rest *memberapi.Rest, ended <-chan struct{}) {
+// followRest waits for the rest of a run, and records its end. callEnd waits for the end of the call, and returns its progress.
+// followRest gives up a write recordTimeout after the end of the rest and the stop of the replica.
+func (r *replica) followRest(c *call, at place, run Record, rest *memberapi.Rest, callEnd func() *progress) {
+	run.State = Done // as the store has a command that goes on
 	for rest != nil {
-		end := rest.Wait(stop)
-		now := c.now()
-		<-ended
-		ctx, cancel := linger(stop)
-		pauses := retry.Backoff{Min: shortestPause, Max: resultPause(c.opts.Member.TTL), Jitter: retry.Below}
-		err := c.recordRest(ctx, at, run, end, now)
-		for mayPass(err) && retry.Sleep(ctx, pauses.Next()) {
-			err = c.recordRest(ctx, at, run, end, now)
+		end, now := c.awaitRest(r.stop, run.Token, rest), c.now()
+		hasResult := run.awaitsCommand()
+		run = run.after(end, now)
+		if hasResult {
+			r.reportEnd(c.job, run, end.Err)
 		}
+		p := callEnd()
+		ctx, cancel := linger(r.stop)
+		err := c.amend(ctx, at, run, func(stored Record) Record { return stored.after(end, now) })
 		cancel()
 		if err != nil {
 			c.warn(fmt.Errorf("the end of the work for %s is not recorded: %w", stamp(at.at), err))
+		}
+		if hasResult && p.hasClosed() {
+			c.callFinished(r.stop, at, run)
 		}
 		rest = end.Rest
 	}
 }
 
-// recordRest makes one attempt to record the end of a rest. A record that is gone or replaced needs no write.
-func (c *call) recordRest(ctx context.Context, at place, run Record, end memberapi.Ending, now time.Time) error {
-	olderKey, outputKey := keyspace.OlderRunsKey(c.job), keyspace.OutputsOf(c.job)+stamp(at.at)
-	l, err := listWithin(ctx, c.st, store.Query{Keys: []string{at.key()}, Prefixes: []string{keyspace.DataPrefix + keyspace.OutputsOf(c.job)}})
-	if err != nil {
-		return err
-	}
-	holder := cmp.Or(l.Entry(at.key()), l.Entry(keyspace.DataPrefix+olderKey))
-	if holder == nil {
-		return nil
-	}
-	entries := []store.Entry{asData(*holder)}
-	if holder.Key != at.key() {
-		entries = decodeOlder(holder.Value)
-	}
-	i := slices.IndexFunc(entries, func(e store.Entry) bool { return e.Key == at.dataKey })
-	if i < 0 {
-		return nil
-	}
-	r, unreadable := decode(c.job, entries[i])
-	awaited := unreadable == nil && r.Token == run.Token && r.Member == run.Member && r.marks.Rest != ""
-	if !awaited {
-		return nil
-	}
-	r = r.after(end, now)
-	commit := func(value []byte, more []store.Op) error {
-		if holder.Key != at.key() {
-			value = encodeOlder(entries, at.dataKey, value)
-		}
-		res, err := commitWithin(ctx, c.st, store.Tx{
-			If: []store.Cond{store.ModifiedAt(holder.Key, holder.Modified)}, Then: append(more, store.Put(holder.Key, value, store.NoLease)),
-		})
-		if err == nil && !res.Committed {
-			return errNotWritten
-		}
-		return err
-	}
-	var notes []store.Op
-	if output := tail(end.Output); output != "" && r.State == Failed {
-		outputs := slices.DeleteFunc(dataUnder(&l, keyspace.OutputsOf(c.job)), func(e store.Entry) bool { return e.Key == olderKey })
-		notes = append(trim(outputs, outputKey, keptOutputs), store.Put(keyspace.DataPrefix+outputKey, []byte(output), store.NoLease))
-	}
-	if err = commit(r.encode(), notes); errors.Is(err, store.ErrTooLarge) {
-		err = commit(r.encodeWithin(len(entries[i].Value)), nil)
-	}
-	return err
-}
-
-// encodeOlder returns the value of keyspace.OlderRunsKey for entries, with a new value under one key.
-func encodeOlder(entries []store.Entry, key string, value []byte) []byte {
-	runs := make([]olderRun, len(entries))
-	for i, e := range entries {
-		runs[i] = olderRun{e.Key, e.Value}
-		if e.Key == key {
-			runs[i].Value = value
+// awaitRest returns the end of a rest. It passes on an operator's order to stop the run with the token.
+func (c *call) awaitRest(shutdown context.Context, token tenure.Token, rest *memberapi.Rest) memberapi.End {
+	key := keyspace.DataPrefix + keyspace.JobStopKey(c.job)
+	polls := c.poller.subscribe(c.job, interest{record: key})
+	defer c.poller.unsubscribe(polls)
+	ended := make(chan memberapi.End)
+	go func() { ended <- rest.Wait(shutdown) }()
+	var order error
+	for {
+		select {
+		case p := <-polls.results:
+			if e := p.Entry(key); e != nil && order == nil && controlIn(e).Token >= token {
+				order = fmt.Errorf("%w%v", protocol.ErrStopped, controlIn(e).Order)
+				rest.Stop(order)
+			}
+		case end := <-ended:
+			if stopped := stopOf(order, end.Err); end.Kind == memberapi.Stopped && stopped != nil {
+				end.Err = stopped
+			}
+			return end
 		}
 	}
-	b, _ := json.Marshal(runs) // each value is JSON
-	return b
 }

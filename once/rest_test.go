@@ -14,13 +14,13 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 	for _, end := range []string{"1m30s", "70m30s"} { // by the second one, later records have displaced that of the run
 		t.Run(end, func(t *testing.T) {
 			bubble(t, func(t *testing.T, a, _, _ *host) {
-				ended, calls := make(chan memberapi.Ending), 0
+				ended, calls := make(chan memberapi.End), 0
 				s, err := once.NewScheduler(a, once.SchedulerOptions{})
 				noError(t, err)
 				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
 					if r.At.Equal(minute(1)) {
 						calls++
-						return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.Ending { return <-ended }}}
+						return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.End { return <-ended }}}
 					}
 					return memberapi.End{}
 				})}}))
@@ -40,7 +40,7 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 					t.Errorf("at %s: %+v", end, r)
 				}
 				want := time.Now()
-				ended <- memberapi.Ending{State: string(once.Failed), Error: "exit code 3", ExitCode: 3, Output: "broken"}
+				ended <- memberapi.End{Kind: memberapi.Ended, Err: &once.ExitError{Code: 3, Output: "broken"}}
 				time.Sleep(2 * time.Minute) // virtual time
 				if r := long(); r.State != once.Failed || r.ExitCode != 3 || r.Output != "broken" || !r.Ended.Equal(want) || calls != 1 {
 					t.Errorf("after %s and %d calls: %+v", end, calls, r)

@@ -139,6 +139,10 @@ func (r *replica) reportEnd(job string, last Record, err error) {
 func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *progress, called time.Time) error {
 	ended := make(chan struct{})
 	defer close(ended)
+	callEnd := func() *progress {
+		<-ended
+		return p
+	}
 	for again := false; ; again = true {
 		t, ok := ro.tasks[d.job]
 		if !ok {
@@ -161,7 +165,7 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		c.env, c.poller, c.reads, c.stop, c.called, c.mayBegin = tc, r.poller, &r.reads, ro.valid, called, r.mayBegin
 		c.recordOrders = &ro.recordOrders
 		c.follow = func(at place, run Record, rest *memberapi.Rest) {
-			r.calls.Go(func() { c.followRest(r.stop, at, run, rest, ended) })
+			r.calls.Go(func() { r.followRest(c, at, run, rest, callEnd) })
 		}
 		if d.isScheduled() {
 			c.planAt(t.Schedule, d.at, t.Schedule.Next(d.at.In(d.now.Location())), d.now)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/store"
 )
@@ -189,7 +190,7 @@ func (t *turn) conclude(r Record, err error, own bool, output string) {
 	default:
 		r.marks.Closer = t.term.Token()
 		t.closed = r
-		t.closed.Job, t.closed.Output = t.job, output
+		t.closed.Output = output
 	}
 	t.pending = &outcome{token: r.Token, record: r, value: r.encode(), err: err, own: own}
 }
@@ -212,18 +213,31 @@ func (t *turn) onRecorded(revision store.Revision) error {
 	return o.err
 }
 
-// finish calls Options.Finished if a commit of this call has closed the record. The call has ended.
+// hasClosed reports whether a commit of this call has closed the record, so that the call owes Options.Finished.
+func (p *progress) hasClosed() bool {
+	return p.closed.marks.Closer != 0 && p.closed.marks.Closer == p.last.marks.Closer && p.opts.Finished != nil
+}
+
+// finish calls Options.Finished if the call owes that, and has the result. The call has ended.
 func (p *progress) finish(ctx context.Context) {
-	if closer := p.closed.marks.Closer; closer == 0 || closer != p.last.marks.Closer || p.opts.Finished == nil {
-		return
+	if p.hasClosed() && !p.closed.awaitsCommand() {
+		p.callFinished(ctx, p.place, p.closed)
 	}
-	if p.closed.awaitsCommand() { // its result is still to come
-		return
+}
+
+// callFinished calls Options.Finished. A failure of that function becomes a note in the record.
+func (c *call) callFinished(ctx context.Context, at place, r Record) {
+	ctx, r.Job = context.WithoutCancel(ctx), c.job
+	show := func(note string) {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		_ = c.amend(ctx, at, r, func(stored Record) Record { return stored.withNote(shorten(note)) }) // the log has the failure too
 	}
 	if err := panics.Catch[tenure.PanicError](func() error {
-		p.opts.Finished(context.WithoutCancel(ctx), p.closed)
+		c.opts.Finished(memberapi.WithRunInfo(ctx, memberapi.RunInfo{Show: show}), r)
 		return nil
 	}); err != nil {
-		p.warn(fmt.Errorf("the function Finished has failed for %s: %w", stamp(p.at), err))
+		c.warn(fmt.Errorf("the function Finished has failed for %s: %w", stamp(at.at), err))
+		show("the function Finished has panicked")
 	}
 }

@@ -52,6 +52,9 @@ func (o Owner) SourceKey() string { return o.notes() + jobSource }
 // StandbyKey returns the key of a job's standby hosts.
 func (o Owner) StandbyKey() string { return o.notes() + jobStandby }
 
+// StopKey returns the key of a job's order to stop.
+func (o Owner) StopKey() string { return o.notes() + jobStop }
+
 // OutputKey returns the key of the output of a job's run.
 func (o Owner) OutputKey(stamp string) string { return o.notes() + jobOutputs + stamp }
 

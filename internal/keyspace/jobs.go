@@ -13,6 +13,7 @@ const (
 	jobSpec      = "spec"
 	jobSource    = "source"
 	jobStandby   = "standby"
+	jobStop      = "stop"
 	jobHandRuns  = "hand/"
 	jobOutputs   = "output/"
 	jobOlderRuns = jobOutputs + "older"
@@ -35,6 +36,9 @@ func JobSourceKey(job string) string { return NotesOf(job) + jobSource }
 
 // JobStandbyKey has the hosts that call a job without a scheduler, and their last failures.
 func JobStandbyKey(job string) string { return NotesOf(job) + jobStandby }
+
+// JobStopKey has a Control that stops the work of all runs up to its token, if that work goes on without the seat.
+func JobStopKey(job string) string { return NotesOf(job) + jobStop }
 
 // HandRunsOf is the prefix of the records of a job's runs by hand. The time follows.
 func HandRunsOf(job string) string { return NotesOf(job) + jobHandRuns }

@@ -52,21 +52,15 @@ func EndOf(result error) End {
 
 // Rest is work that outlasts the function of its run.
 type Rest struct {
-	// Wait returns when the work has ended. The end of stop tells the work to end within its grace.
-	Wait func(stop context.Context) Ending
+	// Wait returns when the work has ended. The end of shutdown tells the work to end within its grace.
+	Wait func(shutdown context.Context) End
+	// Stop tells the work to end now. It does not wait.
+	Stop func(cause error)
 }
 
-// Ending is the end of a Rest. Only that of a command has a result, with the fields of a once.Record.
-type Ending struct {
-	State, Error, Output string
-	ExitCode             int
-	TimedOut             bool
-	Rest                 *Rest // background processes that go on even now, or nil
-}
-
-// RunInfo has the private inputs of a run. Only the goroutine of the run's function may use it, until that function returns.
+// RunInfo has the private inputs of a job's function, and of its function Finished. They hold until that function returns.
 type RunInfo struct {
-	// Show puts a note into the record while the run goes on, if the store takes it within a heartbeat. "" removes it.
+	// Show puts a note into the record, if the store takes it soon. During the run, "" removes it.
 	Show func(note string)
 	// Before says how and where the last run for this time has ended. It is empty for the first run.
 	Before string

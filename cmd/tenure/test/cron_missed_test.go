@@ -7,9 +7,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/once"
@@ -38,7 +40,6 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		p.stderr.await(p, "goes on beside later runs")
 		w.awaitJob("n", "a run without the seat", hasRest)
 		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed).expectSays("job n on a")
-		w.do("jobs", "n", "--stop", "--yes").expect(cli.ExitTrouble)
 		w.letGo()
 		w.do("drain", "--host", "a", "--wait", "10m", "--yes").expect(0)
 		w.awaitJob("n", "a late failure", func(j once.Job) bool {
@@ -48,6 +49,30 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		})
 		if count(p, "is done") > 0 {
 			t.Errorf("the log claims a success: %s", p.stderr.String())
+		}
+	})
+	t.Run("until an operator stops it", func(t *testing.T) {
+		w, p := begin(t, "--host", "a")
+		p.stderr.awaitTimes(p, "goes on beside later runs", 2)
+		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed)
+		w.do("jobs", "n", "--stop", "--yes", "--reason", "wrong text").expect(0)
+		w.awaitJob("n", "only stopped runs", func(j once.Job) bool {
+			return !slices.ContainsFunc(j.Runs, func(r once.Record) bool { return r.State != once.Failed || !strings.Contains(r.Error, "wrong text") })
+		})
+		p.stdout.awaitTimes(p, "wrong text", 2) // the hooks
+	})
+	t.Run("and --again mends its loss", func(t *testing.T) {
+		w, p := begin(t)
+		w.awaitJob("n", "a run without the seat", hasRest)
+		p.signal(syscall.SIGKILL)
+		var at time.Time
+		w.awaitJob("n", "a lost run", func(j once.Job) bool {
+			at = j.Runs[0].At
+			return j.Runs[0].State == once.Lost
+		})
+		w.do("once", "n", "--again", at.Format(time.RFC3339), "--on-success", "exit 7", "--", "true").expect(0)
+		if r := w.records()[0]; r.State != once.Done || len(r.Earlier()) != 1 || !strings.Contains(r.Note, "--on-success") || !strings.Contains(r.Note, "7") {
+			t.Errorf("want a success after a loss, with the failure of its hook: %+v", r)
 		}
 	})
 	t.Run("up to its time limit", func(t *testing.T) {
@@ -70,7 +95,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 }
 
 func hasRest(j once.Job) bool {
-	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return jobrecord.HasRest(r.Note) })
+	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return memberapi.MarksOf(r).RestLives })
 }
 
 func TestDrainWaitsForBackgroundProcesses(t *testing.T) {

@@ -97,9 +97,9 @@ func (w *world) fillWithOverlapped(st store.Store) {
 	_, err := once.Do(w.t.Context(), st, dataOverlapped, daily, succeeds, hostAt("o1", dataDay(1).Add(time.Minute)))
 	testenv.Check(w.t, err)
 	makesWay := memberapi.Work(func(context.Context, once.Run) memberapi.End { // as "tenure cron --overlap" does
-		return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.Ending {
+		return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.End {
 			<-ended
-			return memberapi.Ending{State: string(once.Done)}
+			return memberapi.End{Kind: memberapi.Ended}
 		}}}
 	})
 	w.schedules(st, "o2", "", dataDay(2).Add(time.Hour), nil, once.Task{Name: dataOverlapped, Schedule: daily, Work: makesWay, CatchUp: true})

@@ -56,6 +56,7 @@ type Marks struct {
 	Request string         `json:"request,omitempty"` // the ID of the request that has started the run
 	Limit   int64          `json:"limit,omitempty"`   // the time limit in milliseconds; only while the run has no end
 	Rest    string         `json:"rest,omitempty"`    // the work that goes on without the seat; see RestCommand
+	Obeys   bool           `json:"obeys,omitempty"`   // that work obeys keyspace.JobStopKey
 
 	RestLives bool `json:"-"` // a reader has found the replica of that work alive
 }

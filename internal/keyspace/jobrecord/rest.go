@@ -1,6 +1,8 @@
 package jobrecord
 
-// The values of Marks.Rest name the work that goes on after a run has given up the seat. That work has no term, so no order reaches it.
+import "strings"
+
+// The values of Marks.Rest name the work that goes on after a run has given up the seat. That work has no term.
 const (
 	RestCommand    = "command" // the record says Done only to keep other hosts from running it
 	RestBackground = "background"
@@ -19,4 +21,4 @@ const (
 )
 
 // MadeWay reports whether the note of a run says that it has not held later runs back.
-func MadeWay(note string) bool { return note == GoesOn || note == Overlapped }
+func MadeWay(note string) bool { return note == GoesOn || strings.HasPrefix(note, Overlapped) }

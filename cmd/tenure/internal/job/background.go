@@ -43,16 +43,10 @@ func NewBackground(stop context.Context, r *guarded.Runner) *Background {
 // Wait returns when all processes are gone. Call it after the last run.
 func (b *Background) Wait() { b.all.Wait() }
 
-// rest tells package once of work that goes on until it sends its end.
-func (b *Background) rest(end <-chan memberapi.Ending) *memberapi.Rest {
-	return &memberapi.Rest{Wait: func(stop context.Context) memberapi.Ending {
-		defer context.AfterFunc(stop, func() { b.cancel(context.Cause(stop)) })() // a scheduler also stops after an error
-		return <-end
-	}}
-}
-
-// adopt calls wait in a goroutine, and reports whether it has ended the context of an earlier call to make room.
-func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context)) (full bool) {
+// adopt calls wait in a goroutine, and returns that work for package once. full says that it has ended the context of an earlier
+// call to make room.
+func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) memberapi.End) (_ *memberapi.Rest, full bool) {
+	end := make(chan memberapi.End, 1)
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(b.stop))
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -67,7 +61,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 		defer context.AfterFunc(b.stop, func() {
 			time.AfterFunc(grace-time.Since(b.stopped()), func() { stop(context.Cause(b.stop)) })
 		})()
-		wait(ctx)
+		end <- wait(ctx)
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.jobs[job] = slices.DeleteFunc(b.jobs[job], func(f *context.CancelCauseFunc) bool { return f == &stop })
@@ -75,7 +69,10 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 			delete(b.jobs, job)
 		}
 	})
-	return full
+	return &memberapi.Rest{Stop: stop, Wait: func(shutdown context.Context) memberapi.End {
+		defer context.AfterFunc(shutdown, func() { b.cancel(context.Cause(shutdown)) })() // a scheduler also stops after an error
+		return <-end
+	}}, full
 }
 
 // runWithBackground returns when the main process has ended. It closes s when the others have, too.
@@ -90,9 +87,7 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 		pipe.Sync() // the record needs the last lines
 	}
 	at := r.At.Format(time.RFC3339)
-	end := make(chan memberapi.Ending)
-	if e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) {
-		defer close(end)
+	background, full := e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) memberapi.End {
 		killed, cause := rest(ctx).Killed, context.Cause(ctx)
 		s.close()
 		switch {
@@ -103,8 +98,10 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 		default:
 			e.Info("background", j.Name, "the background processes of %s have ended", at)
 		}
-	}) {
+		return memberapi.End{Kind: memberapi.Ended}
+	})
+	if full {
 		r.Note("background processes of an earlier run were killed")
 	}
-	return exit, e.Background.rest(end), nil
+	return exit, background, nil
 }

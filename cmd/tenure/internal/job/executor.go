@@ -39,7 +39,6 @@ type Executor struct {
 	Mailed     bool        // see member.Work
 	Member     string      // the ID of the member
 	Info, Warn func(event, job, format string, args ...any)
-	Error      func(event, job, format string, args ...any) // only for jobs with Overlap
 	// Throttle, if not nil, holds up the output of a running command; see child.NewOutput.
 	Throttle func(ended <-chan struct{})
 }

@@ -14,10 +14,11 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/hook"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
 )
 
-// Finish runs the hook for a final record, if the job has one. The hook changes nothing in the record. No other host would run it, so
+// Finish runs the hook for a final record, if the job has one. A failure of the hook becomes a note in the record. No other host would run it, so
 // the end of ctx does not stop it.
 func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	flag, line := "--on-failure", j.OnFailure
@@ -28,7 +29,7 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 		return
 	}
 	switch host := cmp.Or(r.Host, r.Member); {
-	case r.State == once.Lost && r.Member != "": // a command that has outlasted its run has no record, and a whole sentence
+	case r.State == once.Lost:
 		why := cmp.Or(r.Error, "a stop, a crash or a lost connection has cut it off")
 		r.Error = "the run was lost on " + host + ": " + why + ", and it may have done part of its work"
 	case r.Error != "":
@@ -36,7 +37,9 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 		r.Error = "the run has failed on " + host
 	}
 	r.Tries = max(r.Tries, 1)
-	e.hook(ctx, j, flag, line, r)
+	if trouble := e.hook(ctx, j, flag, line, r); trouble != "" {
+		memberapi.RunInfoIn(ctx).Show(flag + " " + trouble)
+	}
 }
 
 // Missed runs --on-missed for a report with at least one time. The end of ctx does not stop it.
@@ -49,8 +52,8 @@ func (e *Executor) Missed(ctx context.Context, j Job, m once.Missed) {
 	e.hook(ctx, j, "--on-missed", j.OnMissed, once.Record{At: m.Times[len(m.Times)-1], State: "missed", Error: m.Reason})
 }
 
-// hook runs the line of a flag with the variables of r.
-func (e *Executor) hook(ctx context.Context, j Job, flag, line string, r once.Record) {
+// hook runs the line of a flag with the variables of r. It returns how the hook has failed, or "".
+func (e *Executor) hook(ctx context.Context, j Job, flag, line string, r once.Record) (trouble string) {
 	if r.Error != "" && j.Label != "" { // the job's name does not tell the lines of one program apart
 		r.Error += " (" + j.Label + ")"
 	}
@@ -66,9 +69,11 @@ func (e *Executor) hook(ctx context.Context, j Job, flag, line string, r once.Re
 	}
 	at := r.At.Format(time.RFC3339)
 	e.Info("hook", j.Name, "runs %s for %s", flag, at)
-	if trouble := e.runHook(context.WithoutCancel(ctx), j); trouble != "" {
+	trouble = e.runHook(context.WithoutCancel(ctx), j)
+	if trouble != "" {
 		e.Warn("hook", j.Name, "%s for %s %s", flag, at, cli.Plain(trouble))
 	}
+	return trouble
 }
 
 // runHook returns what has gone wrong, or "".

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -43,53 +44,28 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		return exit, end
 	}
 	e.Info("background", j.Name, "the command for %s goes on beside later runs", r.At.Format(time.RFC3339))
-	lateEnd := make(chan memberapi.Ending, 1)
-	e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) {
+	rest, _ := e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) memberapi.End {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
 			limit := time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) })
 			defer limit.Stop()
 		}
 		<-ended
-		late := lateRecord(r, end.Err, cause)
-		lateEnd <- memberapi.Ending{
-			State: string(late.State), Error: late.Error, Output: late.Output, ExitCode: late.ExitCode, TimedOut: late.TimedOut, Rest: end.Rest,
-		}
-		e.finishLate(ctx, j, late, time.Since(began).Round(time.Millisecond))
+		return lateEnd(end, cause)
 	})
-	return nil, memberapi.End{Kind: memberapi.GoesOn, Rest: e.Background.rest(lateEnd)}
+	return nil, memberapi.End{Kind: memberapi.GoesOn, Rest: rest}
 }
 
-// lateRecord returns the result of a command that has outlasted its run. cause says why it was stopped, if it was.
-func lateRecord(run once.Run, err, cause error) once.Record {
-	r := once.Record{At: run.At, State: once.Failed, Token: run.Term.Token(), Tries: run.Try}
-	if exit, ok := errors.AsType[*once.ExitError](err); ok {
-		r.ExitCode, r.Output = exit.Code, exit.Output
-	}
+// lateEnd returns the end of a command that has made way. cause says why it was stopped, if it was.
+func lateEnd(end memberapi.End, cause error) memberapi.End {
+	end.Kind = memberapi.Ended
 	switch {
-	case errors.Is(cause, once.ErrTimeout):
-		r.Error, r.TimedOut = cause.Error(), true
-	case cause != nil:
-		r.State, r.ExitCode, r.Error = once.Lost, 0, "the command was cut off: "+cause.Error()
-	case errors.Is(err, once.ErrLost):
-		r.State, r.Error = once.Lost, err.Error()
-	case err != nil:
-		r.Error = err.Error()
-	default:
-		r.State = once.Done
+	case errors.Is(cause, protocol.ErrStopped):
+		end.Kind = memberapi.Stopped
+	case errors.Is(cause, once.ErrTimeout) && end.Err != nil:
+		end.Err = fmt.Errorf("%w: %w", cause, end.Err)
+	case cause != nil && !errors.Is(cause, once.ErrTimeout):
+		end.Kind, end.Err = memberapi.CutOff, fmt.Errorf("the command was cut off: %w", cause)
 	}
-	return r
-}
-
-// finishLate logs the result of a command that has outlasted its run, and runs its hook.
-func (e *Executor) finishLate(ctx context.Context, j Job, r once.Record, took time.Duration) {
-	switch at := r.At.Format(time.RFC3339); r.State {
-	case once.Done:
-		e.Info("done", j.Name, "%s is done after %v", at, took)
-	case once.Failed:
-		e.Error("failed", j.Name, "%s has failed after %v: %s", at, took, r.Error)
-	default:
-		e.Warn("lost", j.Name, "%s was lost after %v: %s", at, took, r.Error)
-	}
-	e.Finish(ctx, j, r)
+	return end
 }

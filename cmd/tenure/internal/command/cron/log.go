@@ -147,13 +147,13 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		l.Info("missed", job, "%v", err)
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
-	case memberapi.MarksOf(r).Rest == jobrecord.RestCommand && err == nil: // the executor logs the end of its command
+	case memberapi.MarksOf(r).Rest == jobrecord.RestCommand && err == nil: // the end of its command comes later
 	case here && r.State == once.Done && err == nil:
 		l.Info("done", job, "%s is done after %v%s", at, took, try)
 	case here && r.State == once.Failed:
 		l.Error("failed", job, "%s has failed after %v%s: %s", at, took, try, cli.Plain(cli.Message(r.Error)))
 	case here && r.State == once.Lost, errors.Is(err, once.ErrLost):
-		l.Warn("lost", job, "%s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member)), try)
+		l.Warn("lost", job, "%s was lost on %s%s%s", at, cli.Plain(cmp.Or(r.Host, r.Member)), try, strings.TrimSuffix(": "+cli.Plain(r.Error), ": "))
 	case err != nil:
 		l.Warn("trouble", job, "%v", err)
 	}

@@ -92,7 +92,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	defer cancel()
 	d.url, d.executor = url, job.Executor{
 		Process: p, Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, runner),
-		Member: d.member, Info: d.log.Info, Warn: d.log.Warn, Error: d.log.Error, Throttle: d.log.awaitRoom,
+		Member: d.member, Info: d.log.Info, Warn: d.log.Warn, Throttle: d.log.awaitRoom,
 	}
 	d.scheduler, err = once.NewScheduler(st, once.SchedulerOptions{
 		Member: p.Options(d.member, runner.Trace(url), d.site.trace(), d.log.trace(d.member)),

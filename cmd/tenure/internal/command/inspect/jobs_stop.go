@@ -16,7 +16,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobstop"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
-	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -46,36 +45,35 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 		defer cmd.PrintErrf("tenure: %s: runs up to the one for %s went on beside later ones (--overlap), and this order does not reach them; "+
 			"if they still run, end their processes on %s\n", cli.Plain(job), moment(last.At), hosts)
 	}
-	if _, hosts := runsWith(j, hasRest); hosts != "" {
-		idle = "no run holds the job"
-	}
 	runs, err := jobstop.Find(cmd.Context(), st, job)
 	if err != nil {
 		return err
 	}
-	if _, hosts := runsWith(j, hasRest); len(runs) == 0 && hosts != "" {
-		return f.reportRest(cmd, j)
+	lastRest, hosts := runsWith(j, hasRest)
+	var last jobstop.Run
+	if len(runs) > 0 {
+		last = runs[len(runs)-1]
 	}
-	if len(runs) == 0 {
+	switch {
+	case hosts != "":
+		err = f.Confirm("%s: stop all its runs for good, with the work that goes on in the background on %s?", cli.Plain(job), hosts)
+	case len(runs) == 0:
 		return f.printStop(cmd, StopJSON{Event: "idle", Job: job}, idle+", and no retry is pending; nothing was changed")
+	case last.Seated:
+		err = f.Confirm("%s: stop %s for good?", cli.Plain(job), runText(last))
+	default:
+		err = f.Confirm("%s: %s. Cancel all further tries of %s?", cli.Plain(job), idle, runText(last))
 	}
-	last := runs[len(runs)-1]
-	question := "%s: " + idle + ". Cancel all further tries of %s?"
-	if last.Seated {
-		question = "%s: stop %s for good?"
-	}
-	if err := f.Confirm(question, cli.Plain(job), runText(last)); err != nil {
+	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, r := range runs {
 		errs = append(errs, f.stopRun(cmd, st, job, r))
 	}
-	if now, err := once.ReadJob(cmd.Context(), st, job); err == nil {
-		j = now
-	}
-	errs = append(errs, f.reportRest(cmd, j))
-	if j.Last != nil && j.Last.State == once.Running && !hasRest(*j.Last) && !j.Last.At.Equal(last.At) {
+	j, err = f.stopRests(cmd, st, job)
+	errs = append(errs, err)
+	if j.Last != nil && j.Last.State == once.Running && j.Last.Token > max(last.Token, lastRest.Token) {
 		cmd.PrintErrf("tenure: %s: the run for %s has begun meanwhile; to hold the job, run \"tenure pause %s\", and stop it again\n",
 			cli.Plain(job), moment(j.Last.At), name.ForShell(job))
 	}
@@ -92,18 +90,24 @@ func (f *jobsFlags) stopRun(cmd *cobra.Command, st store.Store, job string, foun
 	})
 	switch {
 	case err != nil && ordered && ctx.Err() != nil:
-		return cli.ExitWith(cli.ExitTimeout, fmt.Errorf("%s: %s has not been seen to end within %v; the order stays, so repeat this command to wait, or end its process on that host",
-			cli.Plain(job), runText(r), stopPatience))
+		return notSeenToEnd(job, r)
 	case err != nil:
 		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
 	}
+	if r.Rest == jobrecord.RestCommand { // it has just made way, so stopRests reports it
+		return nil
+	}
+	return f.printOutcome(cmd, st, job, r, outcome)
+}
+
+func (f *jobsFlags) printOutcome(cmd *cobra.Command, st store.Store, job string, r jobstop.Run, outcome jobstop.Outcome) error {
 	line := StopJSON{Job: job, Scheduled: r.At, Host: cmp.Or(r.Host, r.Member)}
 	doubt := "its host has not confirmed the end of the work; if that host still runs, check it"
-	if r.Note == jobrecord.WentOn || r.Rest == jobrecord.RestCommand {
+	if r.Note == jobrecord.WentOn {
 		outcome, doubt = jobstop.Unconfirmed, "it has just made way for the next run, and goes on; end its processes on that host"
 	}
 	if outcome == jobstop.Stopped {
-		left, err := readUnstopped(ctx, st)
+		left, err := readUnstopped(cmd.Context(), st)
 		if i := slices.IndexFunc(left, func(w unstopped.Work) bool { return w.Election == job }); i >= 0 {
 			outcome, doubt = jobstop.Unconfirmed, unstoppedNotes(left[i:i+1], 1)[0]
 		} else if err != nil {
@@ -135,18 +139,6 @@ func (f *jobsFlags) printStop(cmd *cobra.Command, line StopJSON, text string) er
 	return err
 }
 
-// reportRest fails if work of the job goes on that no order reaches.
-func (f *jobsFlags) reportRest(cmd *cobra.Command, j once.Job) error {
-	last, hosts := runsWith(j, hasRest)
-	if hosts == "" {
-		return nil
-	}
-	line := StopJSON{Event: "unconfirmed", Job: j.Name, Scheduled: last.At, Host: cmp.Or(last.Host, last.Member)}
-	return cli.ExitWith(cli.ExitTrouble, f.printStop(cmd, line, fmt.Sprintf(
-		"the work of runs up to the one for %s goes on (--overlap or --background), and this order does not reach it; end its processes on %s",
-		moment(last.At), hosts)))
-}
-
 // runsWith returns the last matching run, and the hosts of all such runs. Without one, hosts is "".
 func runsWith(j once.Job, matches func(once.Record) bool) (last once.Record, hosts string) {
 	var all []string
@@ -163,5 +155,7 @@ func runText(r jobstop.Run) string {
 	return fmt.Sprintf("the run for %s on %s", moment(r.At), orDash(cmp.Or(r.Host, r.Member)))
 }
 
-// hasRest reports whether work of a run goes on without the seat.
-func hasRest(r once.Record) bool { return memberapi.MarksOf(r).RestLives }
+func notSeenToEnd(job string, r jobstop.Run) error {
+	return cli.ExitWith(cli.ExitTimeout, fmt.Errorf("%s: %s has not been seen to end within %v; the order stays, so repeat this command to wait, or end its process on that host",
+		cli.Plain(job), runText(r), stopPatience))
+}

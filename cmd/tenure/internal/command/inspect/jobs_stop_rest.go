@@ -1,0 +1,104 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobstop"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
+)
+
+// hasRest reports whether work of a run goes on without the seat.
+func hasRest(r once.Record) bool { return memberapi.MarksOf(r).RestLives }
+
+// stopRests stops the overlapping commands and the background processes of a job, and prints a line for each run. It returns
+// the job as last read.
+func (f *jobsFlags) stopRests(cmd *cobra.Command, st store.Store, job string) (j once.Job, err error) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
+	defer cancel()
+	read := func(ctx context.Context) (err error) {
+		if j, err = once.ReadJob(ctx, st, job); errors.Is(err, tenure.ErrCorrupt) {
+			return nil
+		}
+		return err
+	}
+	if err := store.Await(ctx, read, nil); err != nil {
+		return j, err
+	}
+	errs := []error{f.reportUnreached(cmd, j)}
+	awaited := slices.DeleteFunc(slices.Clone(j.Runs), func(r once.Record) bool {
+		return !memberapi.MarksOf(r).Obeys || !hasRest(r)
+	})
+	if len(awaited) == 0 {
+		return j, errs[0]
+	}
+	newest := slices.MaxFunc(awaited, func(a, b once.Record) int { return cmp.Compare(a.Token, b.Token) })
+	if err := jobstop.StopRests(ctx, st, job, newest.Token, keyspace.Order(f.Order())); err != nil {
+		return j, fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
+	}
+	for len(awaited) > 0 {
+		if !retry.Sleep(ctx, time.Second/4) || store.Await(ctx, read, nil) != nil {
+			return j, notSeenToEnd(job, asRun(awaited[0]))
+		}
+		var left []once.Record
+		for _, before := range awaited {
+			if r, outcome := restOutcome(st, j, before); outcome == 0 {
+				left = append(left, before)
+			} else {
+				errs = append(errs, f.printOutcome(cmd, st, job, asRun(r), outcome))
+			}
+		}
+		awaited = left
+	}
+	return j, errors.Join(errs...)
+}
+
+// restOutcome returns the present record of a run that had a rest, and the outcome of the order. That is 0 while the work goes on.
+func restOutcome(st store.Store, j once.Job, before once.Record) (once.Record, jobstop.Outcome) {
+	i := slices.IndexFunc(j.Runs, func(r once.Record) bool { return r.Token == before.Token })
+	if i < 0 && st.Capabilities().MaxTotal == 0 { // only a small store drops the record of work that goes on
+		return before, jobstop.Stopped
+	}
+	if i < 0 {
+		return before, jobstop.Unconfirmed
+	}
+	r := j.Runs[i]
+	switch marks := memberapi.MarksOf(r); {
+	case marks.RestLives:
+		return r, 0
+	case marks.Rest != "": // its replica has gone
+		return r, jobstop.Unconfirmed
+	case before.State == once.Running && !marks.IsStopped(r.Error):
+		return r, jobstop.Finished
+	}
+	return r, jobstop.Stopped
+}
+
+func asRun(r once.Record) jobstop.Run {
+	return jobstop.Run{At: r.At, Value: jobrecord.Value{State: string(r.State), Host: r.Host, Member: r.Member}}
+}
+
+// reportUnreached fails if work of the job goes on on a replica of an earlier release.
+func (f *jobsFlags) reportUnreached(cmd *cobra.Command, j once.Job) error {
+	last, hosts := runsWith(j, func(r once.Record) bool { return hasRest(r) && !memberapi.MarksOf(r).Obeys })
+	if hosts == "" {
+		return nil
+	}
+	line := StopJSON{Event: "unconfirmed", Job: j.Name, Scheduled: last.At, Host: cmp.Or(last.Host, last.Member)}
+	return cli.ExitWith(cli.ExitTrouble, f.printStop(cmd, line, fmt.Sprintf(
+		"the work of runs up to the one for %s goes on (--overlap or --background), and its replica is too old for this order; end its processes on %s",
+		moment(last.At), hosts)))
+}
