@@ -53,6 +53,17 @@ type Job struct {
 	RetryAt  time.Time // when the last scheduled run is tried again, also after a run by hand; zero unless a retry is awaited
 	// Refused has the reason of each host in Replicas that keeps outdated tasks; see [Scheduler.Refuse].
 	Refused map[string]string
+	// Stopping has the sorted hosts of the schedulers that have the job, but only wait for their last runs. They are not in Replicas.
+	Stopping []string
+	// Unattended means that the job's last scheduler has been gone for longer than a restart takes: 3 to 5 minutes.
+	// A paused or retired job is never unattended.
+	Unattended bool
+	// Difference tells people which schedulers have different schedules or digests for the job, or lack it. It is empty if
+	// all agree. Drained hosts do not count.
+	Difference string
+	// Diverged means that Difference has outlasted a rollout: it is more than an hour old. A scheduler that lacks the job
+	// counts only if it has a scope. A paused job is never diverged.
+	Diverged bool
 
 	// Err is not nil if a key of the job cannot be read. The other fields have the rest.
 	Err error
@@ -138,6 +149,10 @@ type jobKeys struct {
 	pause         *store.Entry
 	order         string         // the pause, or the drains if all replicas have one, as the cause of a missed time
 	oldestReplica store.Revision // at which it has announced its jobs; 0: the job has none
+
+	stopping   []string
+	lastSeen   time.Time // with a replica; zero if it is unknown
+	difference difference
 }
 
 func (k *jobKeys) isRetired() bool { return !k.hasSpec && !k.origin.Retired.IsZero() }
@@ -165,7 +180,7 @@ func readJobs(ctx context.Context, st store.Store, job string) (map[string]*jobK
 	if job != "" {
 		q = keysOfJob(job)
 	}
-	q.Prefixes = append(q.Prefixes, keyspace.ReplicaJobsPrefix, keyspace.DrainPrefix, keyspace.MembersPrefix)
+	q.Prefixes = append(q.Prefixes, keyspace.ReplicaJobsPrefix, keyspace.StoppingPrefix, keyspace.LastSeenPrefix, keyspace.DrainPrefix, keyspace.MembersPrefix)
 	return listJobs(ctx, st, q)
 }
 
@@ -176,7 +191,9 @@ func listJobs(ctx context.Context, st store.Store, q store.Query) (map[string]*j
 		return nil, err
 	}
 	found, peers := jobsIn(&l), peersIn(&l)
+	stopping, seen, differences := peersUnder(&l, keyspace.StoppingPrefix), lastSeenIn(&l), newComparison(&l, peers)
 	for job, k := range found {
+		k.stopping, k.lastSeen, k.difference = hostsWith(stopping, job), seen[hashJob(job)], differences.of(job)
 		k.replicas, k.refused = hostsWith(peers, job), refusals(peers, job)
 		k.setObstacles(&l, peers)
 	}
@@ -294,6 +311,8 @@ func (k *jobKeys) job(now time.Time) Job {
 		k.setLateness(&j, s, now)
 		k.setCauses(&j, s)
 	}
+	j.Stopping, j.Difference = k.stopping, k.difference.text
+	j.Unattended, j.Diverged = k.isUnattended(j, now), !j.Paused && k.difference.outlastsRollout(now)
 	if err != nil {
 		j.Err = &tenure.Error{Op: "read runs of", Election: k.name, Err: err}
 	}

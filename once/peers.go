@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/store"
@@ -27,11 +29,14 @@ type peer struct {
 	replicaInfo
 	Scope string `json:"scope,omitempty"`
 	Jobs  []byte `json:"jobs"` // for each job a jobHash and a digestHash, sorted
+	// Schedules has a digestHash for each item of Jobs. Earlier releases leave out this field and the next.
+	Schedules []byte    `json:"schedules,omitempty"`
+	Since     time.Time `json:"since,omitzero"` // when Jobs or Schedules last changed
 	// Refused is the reason of Scheduler.Refuse.
 	Refused string `json:"refused,omitempty"`
 
-	digests map[jobHash]digestHash
-	created store.Revision // only from peersIn
+	digests, schedules map[jobHash]digestHash // schedules only from decodePeer
+	created, modified  store.Revision         // only from peersIn
 }
 
 type (
@@ -54,16 +59,33 @@ func hashDigest(digest string) digestHash {
 	return digestHash(sum[:])
 }
 
+// hashSchedule is the same for all spellings of a schedule, and zero for one from outside this package.
+// Replicas of different releases compare it, so it must not change.
+func hashSchedule(s Schedule) digestHash {
+	c := asCrontab(s)
+	if c == nil {
+		text, _ := Describe(s)
+		return hashDigest(text)
+	}
+	var offsets [12]int // a zone has several names; the year is fixed, because replicas start at different times
+	for i := range offsets {
+		_, offsets[i] = time.Date(2025, time.Month(i+1), 15, 0, 0, 0, 0, time.UTC).In(c.zone).Zone()
+	}
+	return hashDigest(fmt.Sprint(c.seconds, c.minutes, c.hours, c.dates(), c.months, c.years, offsets))
+}
+
 // newPeer returns the announcement of tasks, which are by job.
 func newPeer(info replicaInfo, scope string, tasks map[string]Task) peer {
 	p := peer{replicaInfo: info, Scope: scope, digests: map[jobHash]digestHash{}}
 	var items [][]byte
 	for job, t := range tasks {
-		h, digest := hashJob(job), hashDigest(t.Source.Digest)
-		p.digests[h], items = digest, append(items, slices.Concat(h[:], digest[:]))
+		h, digest, schedule := hashJob(job), hashDigest(t.Source.Digest), hashSchedule(t.Schedule)
+		p.digests[h], items = digest, append(items, slices.Concat(h[:], digest[:], schedule[:]))
 	}
 	slices.SortFunc(items, bytes.Compare)
-	p.Jobs = slices.Concat(items...)
+	for _, item := range items {
+		p.Jobs, p.Schedules = append(p.Jobs, item[:announcedSize]...), append(p.Schedules, item[announcedSize:]...)
+	}
 	return p
 }
 
@@ -71,9 +93,13 @@ func decodePeer(value []byte) (p peer, ok bool) {
 	if json.Unmarshal(value, &p) != nil || p.Format != format || len(p.Jobs)%announcedSize != 0 {
 		return peer{}, false
 	}
-	p.digests = map[jobHash]digestHash{}
+	p.digests, p.schedules = map[jobHash]digestHash{}, map[jobHash]digestHash{}
+	rest := p.Schedules
 	for item := range slices.Chunk(p.Jobs, announcedSize) {
 		p.digests[jobHash(item)] = digestHash(item[len(jobHash{}):])
+		if len(rest) >= len(digestHash{}) {
+			p.schedules[jobHash(item)], rest = digestHash(rest), rest[len(digestHash{}):]
+		}
 	}
 	return p, true
 }
@@ -81,6 +107,15 @@ func decodePeer(value []byte) (p peer, ok bool) {
 func (p peer) has(job string) bool {
 	_, ok := p.digests[hashJob(job)]
 	return ok
+}
+
+func (p peer) sharesJob(other peer) bool {
+	for job := range p.digests {
+		if _, has := other.digests[job]; has {
+			return true
+		}
+	}
+	return false
 }
 
 // mayDuplicate reports whether p has no scope, and a replica with a scope has a task with one of p's digests.
@@ -101,14 +136,16 @@ func (p peer) mayDuplicate(other peer) bool {
 }
 
 // peersIn returns the announcements that can be read, by member.
-func peersIn(l *store.Listing) map[string]peer {
+func peersIn(l *store.Listing) map[string]peer { return peersUnder(l, keyspace.ReplicaJobsPrefix) }
+
+func peersUnder(l *store.Listing, prefix string) map[string]peer {
 	peers := map[string]peer{}
 	for _, e := range l.Entries {
-		if !strings.HasPrefix(e.Key, keyspace.ReplicaJobsPrefix) {
+		if !strings.HasPrefix(e.Key, prefix) {
 			continue
 		}
 		if p, ok := decodePeer(e.Value); ok {
-			p.created = e.Created
+			p.created, p.modified = e.Created, e.Modified
 			peers[p.Member] = p
 		}
 	}

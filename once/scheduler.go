@@ -211,8 +211,10 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	var fatal error
 	helpers.Go(func() { r.poller.run(helping) })
 	helpers.Go(func() { r.watchOrders(stop) })
+	announced := make(chan struct{}, 1)
+	helpers.Go(func() { r.keepSeen(helping, announced) })
 	helpers.Go(func() {
-		if err := r.reconcileLoop(stop); stop.Err() == nil {
+		if err := r.reconcileLoop(stop, announced); stop.Err() == nil {
 			fatal = err
 			fail(err)
 		}

@@ -183,8 +183,7 @@ func (g *reconciler) read(ctx context.Context, q store.Query) (*survey, error) {
 	}
 	s := &survey{Listing: l, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
 	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.roster.tasks)
-	s.own = newPeer(replicaInfo{format, g.opts.Host, g.opts.Member.ID}, g.opts.Scope, s.tasks)
-	s.own.Refused = g.refusal()
+	s.own = g.announcement(s.tasks)
 	s.peers[s.own.Member] = s.own
 	return s, nil
 }

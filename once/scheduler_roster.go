@@ -76,6 +76,9 @@ type reconciler struct {
 	before     store.Listing // the last one before the store was emptied; it has the pauses to restore
 	strays     []string      // those of its scope, as of the last survey
 
+	own      peer          // the last announcement
+	ownLease store.LeaseID // its lease
+
 	watchesFleet bool
 	selection    runSelection
 	unselect     func() // ends the watch of selection; nil before the first one
@@ -90,7 +93,7 @@ func (r *replica) infoKey() string {
 }
 
 // reconcileLoop joins, and reconciles after each change, until ctx ends or the member fails for good.
-func (r *replica) reconcileLoop(ctx context.Context) (err error) {
+func (r *replica) reconcileLoop(ctx context.Context, announced chan<- struct{}) (err error) {
 	g := &reconciler{
 		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, invalidate: func() {},
 		dropped: map[string]bool{},
@@ -121,6 +124,7 @@ func (r *replica) reconcileLoop(ctx context.Context) (err error) {
 		changed := r.changed
 		if err := g.reconcile(during, session.Lease()); err == nil {
 			pauses.Reset()
+			signal(announced)
 		} else {
 			again, changed = time.After(pauses.Next()), nil
 			if during.Err() == nil && !errors.Is(err, store.ErrConflict) {
@@ -140,12 +144,32 @@ func (r *replica) reconcileLoop(ctx context.Context) (err error) {
 	return ctx.Err()
 }
 
-// leave withdraws the announcement.
+// announcement returns the announcement of tasks.
+func (g *reconciler) announcement(tasks map[string]Task) peer {
+	p := newPeer(replicaInfo{format, g.opts.Host, g.opts.Member.ID}, g.opts.Scope, tasks)
+	p.Refused, p.Since = g.refusal(), g.opts.Clock().UTC().Truncate(time.Second)
+	if limit := g.st.Capabilities().MaxValue; limit != 0 && len(keyspace.Encode(p)) > limit {
+		p.Schedules = nil // the jobs matter more
+	}
+	if bytes.Equal(p.Jobs, g.own.Jobs) && bytes.Equal(p.Schedules, g.own.Schedules) {
+		p.Since = cmp.Or(g.own.Since, p.Since)
+	}
+	return p
+}
+
+// leave withdraws the announcement. A copy tells readers that the replica is stopping, until its lease ends.
 func (g *reconciler) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.poller.heartbeat)
 	defer cancel()
+	ops := []store.Op{store.Delete(g.infoKey()), store.Delete(g.jobsKey())}
+	if len(g.own.Jobs) > 0 {
+		stopping := keyspace.Encode(peer{replicaInfo: g.own.replicaInfo, Jobs: g.own.Jobs})
+		ops = append(ops, store.Put(keyspace.StoppingPrefix+keyspace.Escape(g.opts.Member.ID), stopping, g.ownLease))
+	}
 	memberapi.MemberOf(g.member).Absence.Do(ctx, func(ctx context.Context) {
-		_, _ = g.st.Commit(ctx, store.Tx{Then: []store.Op{store.Delete(g.infoKey()), store.Delete(g.jobsKey())}}) // otherwise the lease ends them
+		if _, err := g.st.Commit(ctx, store.Tx{Then: ops}); err != nil && ctx.Err() == nil { // a full store may refuse the copy
+			_, _ = g.st.Commit(ctx, store.Tx{Then: ops[:2]}) // otherwise the lease ends them
+		}
 	})
 }
 
@@ -174,6 +198,7 @@ func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 	}
 	g.strays = s.straysOf(g.opts.Scope)
 	g.peers.Store(&peers)
+	g.own, g.ownLease = own, lease
 
 	var changes []change
 	put := func(job, key string, value any, lease store.LeaseID, loss string) {
@@ -328,6 +353,7 @@ func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease s
 		}
 		old.next = g.roster
 		close(old.replaced)
+		memberapi.ReportJobNames(g.stop, slices.Sorted(maps.Keys(tasks)))
 	}
 	if g.lease == lease {
 		return

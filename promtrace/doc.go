@@ -67,7 +67,10 @@
 //	tenure_job_info                            gauge  1, with the labels schedule and zone
 //	tenure_job_source_info                     gauge  1, with the labels crontab, file and line
 //	tenure_job_label_info                      gauge  1, with once.Source.Label as label; absent without one
-//	tenure_job_replicas                        gauge  live replicas; only for the jobs of a scheduler
+//	tenure_job_replicas                        gauge  live replicas; only for the jobs of a scheduler, like the next three
+//	tenure_job_unattended                      gauge  1 if the job has had no replica for longer than a restart takes
+//	tenure_job_replicas_differ                 gauge  1 while the replicas have different versions of the job
+//	tenure_job_diverged                        gauge  1 if they have differed for more than an hour
 //	tenure_job_failed                          gauge  1 if the last run that has ended failed or was lost
 //	tenure_job_late                            gauge  1 if a scheduled time has passed without a run
 //	tenure_job_running                         gauge  1 while the job runs

@@ -29,6 +29,10 @@ var (
 	jobRetrying = jobDesc("tenure_job_retrying", "1 while another try for one time waits or runs.")
 	jobTries    = jobDesc("tenure_job_last_run_tries", "Tries for the time of the last run.")
 
+	jobUnattended = jobDesc("tenure_job_unattended", "1 if the job has had no replica for longer than a restart takes.")
+	jobDiffers    = jobDesc("tenure_job_replicas_differ", "1 while the replicas have different versions of the job, also in a rollout.")
+	jobDiverged   = jobDesc("tenure_job_diverged", "1 if the replicas have differed for more than an hour.")
+
 	jobNext     = jobDesc("tenure_job_next_run_timestamp_seconds", "The next scheduled time.")
 	jobSuccess  = jobDesc("tenure_job_last_success_timestamp_seconds", "When the last successful run ended.")
 	jobMissed   = jobDesc("tenure_job_last_missed_timestamp_seconds", "The latest scheduled time without a run; absent in a pause.")
@@ -39,7 +43,7 @@ var (
 
 	jobDescs = []*prometheus.Desc{
 		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobLabel, jobReplicas, jobRetrying, jobTries,
-		jobNext, jobSuccess, jobMissed, jobBegan, jobState, jobDuration, jobExitCode, jobWait,
+		jobNext, jobSuccess, jobMissed, jobBegan, jobState, jobDuration, jobExitCode, jobWait, jobUnattended, jobDiffers, jobDiverged,
 	}
 )
 
@@ -78,6 +82,9 @@ func jobMetrics(e snapshot.Entry) []prometheus.Metric {
 	}
 	if snapshot.NeedsReplicas(*j) {
 		add(jobReplicas, float64(len(j.Replicas)))
+		add(jobUnattended, number(j.Unattended))
+		add(jobDiffers, number(j.Difference != ""))
+		add(jobDiverged, number(j.Diverged))
 	}
 	addTime(jobNext, j.Next)
 	addTime(jobSuccess, j.LastSuccess)

@@ -75,8 +75,22 @@ groups:
           summary: >-
             {{ $labels.job_name }} has missed a scheduled time
             {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
+      - alert: JobHasNoReplica
+        expr: max by (job_name) (tenure_job_unattended) == 1
+        for: 1m
+        annotations:
+          summary: >-
+            {{ $labels.job_name }} has no live replica
+            {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
+      - alert: JobReplicasDiverged
+        expr: max by (job_name) (tenure_job_diverged) == 1
+        for: 1m
+        annotations:
+          summary: >-
+            {{ $labels.job_name }} differs between its replicas
+            {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
       - alert: JobsUnknown
-        # No process reads the jobs, so the three alerts above cannot fire. Leave it out if you have no jobs.
+        # No process reads the jobs, so the five alerts above cannot fire. Leave it out if you have no jobs.
         expr: absent(tenure_store_readable{records="jobs"})
         for: 5m
         annotations:

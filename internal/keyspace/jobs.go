@@ -55,12 +55,16 @@ func OlderRunsKey(job string) string { return NotesOf(job) + jobOlderRuns }
 const (
 	// OncePrefix covers all keys of package once.
 	OncePrefix = DataPrefix + "once"
-	// FleetPrefix covers the next three. Their keys are on leases.
+	// LastSeenPrefix has a key for each set of jobs, with the time at which a scheduler last had it.
+	LastSeenPrefix = OncePrefix + "-seen/"
+	// FleetPrefix covers the next four. Their keys are on leases.
 	FleetPrefix = OncePrefix + "-replicas"
 	// ReplicasPrefix has a key for each scheduler that takes jobs. Each poll reads these keys, so they stay small.
 	ReplicasPrefix = FleetPrefix + "/"
 	// ReplicaJobsPrefix has the jobs of each scheduler, except those of earlier releases.
 	ReplicaJobsPrefix = FleetPrefix + "-jobs/"
+	// StoppingPrefix has the jobs of each scheduler that only waits for its last runs.
+	StoppingPrefix = FleetPrefix + "-stopping/"
 	// RunRequestsPrefix has the requests to run a job now, as ID/JOB. Their values say nothing.
 	RunRequestsPrefix = FleetPrefix + "-requests/"
 )

@@ -44,7 +44,7 @@ func MissedWithin(j once.Job, age time.Duration) bool {
 // NeedsReplicas reports whether a job belongs to schedulers. Other jobs have no process between their runs, so it means
 // nothing that they have no replica.
 func NeedsReplicas(j once.Job) bool {
-	return len(j.Replicas) > 0 || j.Source != (once.Source{}) && !j.Retired
+	return len(j.Replicas) > 0 || j.Unattended || (j.Source != (once.Source{}) || len(j.Stopping) > 0) && !j.Retired
 }
 
 // Unable returns why a run could not start, if that was its failure.
@@ -84,6 +84,11 @@ type JobJSON struct {
 	Refused   map[string]string `json:"refused,omitempty"` // why a host has not reloaded its crontab
 	Unstopped []unstopped.Work  `json:"unstopped,omitempty"`
 	Wait      *failover.Delay   `json:"wait,omitempty"`
+
+	Stopping   []string `json:"stopping,omitempty"`
+	Unattended bool     `json:"unattended,omitempty"`
+	Difference string   `json:"difference,omitempty"`
+	Diverged   bool     `json:"diverged,omitempty"`
 }
 
 // RunJSON is the JSON form of a run.
@@ -164,7 +169,7 @@ func (e *Entry) JobJSON() *JobJSON {
 		Job: j.Name, Schedule: j.Schedule, Zone: j.Zone, Failed: j.Failed(), Late: j.Late, Paused: j.Paused, Retired: j.Retired,
 		LastSuccess: j.LastSuccess, Due: j.Due, Next: j.Next, RetryAt: j.RetryAt, LastMissed: j.LastMissed, Refused: j.Refused,
 		Crontab: j.Source.Scope, File: j.Source.File, Line: j.Source.Line, Command: j.Source.Command, Label: j.Source.Label,
-		Unstopped: e.Unstopped, Wait: e.Wait,
+		Unstopped: e.Unstopped, Wait: e.Wait, Stopping: j.Stopping, Unattended: j.Unattended, Difference: j.Difference, Diverged: j.Diverged,
 	}
 	if NeedsReplicas(j) {
 		out.Replicas = append([]string{}, j.Replicas...)

@@ -86,6 +86,26 @@ tests:
         exp_alerts:
           - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup has not run at its scheduled time}}
       - {alertname: JobHasNotRun, eval_time: 4m}
+  - name: a job that stays unattended fires
+    interval: 1m
+    input_series:
+      - {series: 'tenure_job_unattended{job_name="backup"}', values: 0 1 1 0}
+    alert_rule_test:
+      - {alertname: JobHasNoReplica, eval_time: 1m}
+      - alertname: JobHasNoReplica
+        eval_time: 2m
+        exp_alerts:
+          - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup has no live replica}}
+  - name: a job that stays diverged fires
+    interval: 1m
+    input_series:
+      - {series: 'tenure_job_diverged{job_name="backup"}', values: 0 1 1 0}
+    alert_rule_test:
+      - {alertname: JobReplicasDiverged, eval_time: 1m}
+      - alertname: JobReplicasDiverged
+        eval_time: 2m
+        exp_alerts:
+          - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup differs between its replicas}}
   - name: a missed time fires for an hour
     interval: 1m
     input_series:

@@ -42,10 +42,17 @@ type Job struct {
 	MissedCause string            `json:"missedCause,omitempty"` // of Missed, or of Due
 	LastFailure time.Time         `json:"lastFailure,omitzero"`  // only a recent one that the last run hides
 	Refused     map[string]string `json:"refused,omitempty"`     // why a host has not reloaded its crontab
+
+	Stopping   []string `json:"stopping,omitempty"`
+	Unattended bool     `json:"unattended,omitempty"`
+	Difference string   `json:"difference,omitempty"`
+	Diverged   bool     `json:"diverged,omitempty"`
+
+	Lost bool `json:"lost,omitempty"` // the last run that has ended was lost
 }
 
-// renderJobs returns the jobs as the page shows them: the failed ones, the late ones, those with lesser problems, the others, and
-// the retired ones. Within each group it keeps their order.
+// renderJobs returns the jobs as the page shows them: the failed ones, the others that fail a check, those with lesser problems,
+// the rest, and the retired ones. Within each group it keeps their order.
 func renderJobs(jobs []snapshot.Entry) []Job {
 	all := make([]Job, 0, len(jobs))
 	for _, e := range jobs {
@@ -53,7 +60,7 @@ func renderJobs(jobs []snapshot.Entry) []Job {
 	}
 	rank := func(j Job) int {
 		deserted := j.Replicas != nil && len(j.Replicas) == 0
-		return slices.Index([]bool{j.Failed, j.Late, j.Retrying || deserted || len(j.Refused) > 0, !j.Retired, true}, true)
+		return slices.Index([]bool{j.Failed, j.Late || j.Unattended || j.Diverged, j.Retrying || deserted || len(j.Refused) > 0, !j.Retired, true}, true)
 	}
 	slices.SortStableFunc(all, func(a, b Job) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
@@ -66,7 +73,8 @@ func renderJob(j once.Job, s tenure.Status, runs int) Job {
 	if snapshot.NeedsReplicas(j) {
 		out.Replicas = append([]string{}, j.Replicas...)
 	}
-	out.Refused = j.Refused
+	out.Refused, out.Stopping, out.Unattended, out.Difference, out.Diverged = j.Refused, j.Stopping, j.Unattended, j.Difference, j.Diverged
+	out.Lost = j.LastEnded != nil && j.LastEnded.State == once.Lost
 	if snapshot.MissedWithin(j, snapshot.RecentMiss) && !j.Late {
 		out.Missed, out.MissedCause = j.LastMissed, j.WhyMissed(j.LastMissed)
 	}

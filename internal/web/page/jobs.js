@@ -19,7 +19,8 @@ function states(j) {
     j.failed && node("strong", "bad", "failed"), j.late && node("strong", "warn", "late"),
     j.retrying ? node("strong", "warn", "retrying") : j.last?.state === "running" && node("span", "good", "running"),
     j.paused && node("span", "warn", "paused"), deserted(j) && node("strong", "warn whole", "no replica"), j.retired && node("span", "dim", "retired"),
-    j.refused && node("strong", "warn", "outdated"),
+    j.refused && node("strong", "warn", "outdated"), j.unattended && node("strong", "warn", "unattended"),
+    j.diverged ? node("strong", "warn", "diverged") : j.difference && node("span", "warn", "differs"),
   ].filter(Boolean);
   if (!all.length) return [j.last ? node("span", "good", "ok") : node("span", "dim", "no run yet")];
   return all.flatMap((e, i) => i ? [", ", e] : [e]);
@@ -32,7 +33,9 @@ function jobCells(j) {
     ...r ? remarks(r) : [],
     r?.starts && !(r.tries > 1) && node("p", "warn", `${r.starts} starts for this time`),
     j.lastFailure && node("p", "warn", "last failure: ", clock(j.lastFailure, true)),
-    deserted(j) && node("p", "warn", "No live replica has this job. Start one, or it will not run."),
+    deserted(j) && node("p", "warn", `No live replica has ${j.unattended ? "had this job for more than 3 minutes" : "this job"}. Start one, or it will not run.`),
+    j.stopping && node("p", "dim", "stopping: ", ...j.stopping.flatMap((host, i) => [i && ", ", named(host)])),
+    j.difference && node("p", "warn", j.diverged && "for more than an hour, ", said(j.difference)),
     j.late && j.due && node("p", "warn", "due since ", clock(j.due, true), j.heldBy && node("span", "", "; ", named(j.heldBy), " holds its seat")),
     j.lastMissed && node("p", "warn", "last missed time: ", clock(j.lastMissed, true)),
     j.missedCause && node("p", "dim", said(j.missedCause)),
@@ -62,7 +65,9 @@ function jobDetails(j) {
       j.last?.state === "running" && node("h3", "", "Stop this run"), j.last?.state === "running" && node("p", "", command("jobs", j.name, "--stop")),
       j.crontab && node("h3", "", "Crontab"), j.crontab && node("p", "", named(j.crontab)),
       j.replicas && node("h3", "", "Live replicas"), j.replicas && node("p", "", ...hosts(j)),
-      j.replicas?.length && node("h3", "", "Run it now"), j.replicas?.length && node("p", "", command("jobs", j.name, "--run")),
+      j.replicas?.length && node("h3", "", "Run it now"),
+      j.replicas?.length && j.lost && node("p", "warn", "The lost run may have done some or all of its work. Read the log of its host first."),
+      j.replicas?.length && node("p", "", command("jobs", j.name, "--run")),
       node("h3", "", "All runs"), node("p", "", command("jobs", j.name))),
   ];
 }
@@ -73,7 +78,8 @@ const jobKind = {
   source,
   cells: jobCells,
   details: jobDetails,
-  troubled: (j) => j.failed || j.late || j.retrying || deserted(j) || Boolean(j.refused),
+  troubled: (j) => j.failed || j.late || j.retrying || deserted(j) || j.diverged || Boolean(j.refused),
   words: (j) => [j.name, j.crontab, j.file, j.command, ...j.replicas ?? [], ...(j.runs ?? []).map((r) => r.host)],
-  news: (j) => j.failed ? "failed" : j.late ? "late" : j.retrying ? "retrying" : deserted(j) ? "no replica" : j.retired ? "retired" : j.refused ? "outdated" : "ok",
+  news: (j) => j.failed ? "failed" : j.late ? "late" : j.unattended ? "unattended" : j.diverged ? "diverged" :
+    j.retrying ? "retrying" : deserted(j) ? "no replica" : j.retired ? "retired" : j.refused ? "outdated" : "ok",
 };

@@ -424,7 +424,8 @@ function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) 
   if (jobs.length) summary.append(many(jobs.length, "job"));
   if (failed) summary.append(", ", node("span", "bad", `${failed} failed`));
   if (late) summary.append(", ", node("strong", "warn", `${late} late`));
-  for (const [n, words] of [[count(jobs, (j) => j.retrying), "retrying"], [count(jobs, deserted), "without a replica"], [count(jobs, (j) => j.refused), "outdated"]]) {
+  for (const [n, words] of [[count(jobs, (j) => j.retrying), "retrying"], [count(jobs, deserted), "without a replica"], [count(jobs, (j) => j.refused), "outdated"],
+    [count(jobs, (j) => j.diverged), "diverged"]]) {
     if (n) summary.append(", ", node("strong", "warn", `${n} ${words}`));
   }
   const left = countUnstopped(unstopped);

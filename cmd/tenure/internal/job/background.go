@@ -5,6 +5,7 @@ package job
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -38,6 +39,13 @@ func NewBackground(stop context.Context, r *guarded.Runner) *Background {
 	b := &Background{runner: r, stop: stop, cancel: cancel, stopped: sync.OnceValue(time.Now), jobs: map[string][]*context.CancelCauseFunc{}}
 	context.AfterFunc(stop, func() { b.stopped() })
 	return b
+}
+
+// Jobs returns the sorted names of the jobs that have processes.
+func (b *Background) Jobs() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Sorted(maps.Keys(b.jobs))
 }
 
 // Wait returns when all processes are gone. Call it after the last run.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"sync"
-	"sync/atomic"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
@@ -19,7 +18,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/footprint"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
-	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -35,8 +34,7 @@ type daemon struct {
 	cleared map[string]chan struct{} // by local name; see stopLeftovers
 
 	unrecorded unrecorded
-	orders     atomic.Pointer[[]warn.Order] // that apply to this replica and its present jobs
-	refused    bool                         // the last reload; only follow uses it
+	refused    bool // the last reload; only follow uses it
 
 	// These are set when the store is open, before the first job begins.
 	url       string
@@ -113,15 +111,17 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	}
 	var helpers sync.WaitGroup
 	helpers.Go(func() { d.follow(ctx, hangUp) })
+	reasons := &memberlog.Reasons{Log: d.log.own, Member: d.member}
+	obey := func(jobs []string) { reasons.SetOrders(memberlog.JobOrders(d.member, d.ID, jobs...)) }
+	obey(nil)
 	helpers.Go(func() {
-		reasons := &memberlog.Reasons{Log: d.log.own, Member: d.member, Orders: func() []warn.Order { return *d.orders.Load() }}
 		defer reasons.Follow(ctx, st, "")()
 		<-ctx.Done()
 	})
 	helpers.Go(func() { footprint.Keep(ctx) })
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
-	helpers.Go(func() { d.unrecorded.explain(running, ctx, d.log) })
-	err = d.scheduler.Run(ctx)
+	helpers.Go(func() { d.explainStop(running, ctx) })
+	err = d.scheduler.Run(memberapi.WithJobNames(ctx, obey))
 	ended()
 	cancel()
 	helpers.Wait()
@@ -134,11 +134,6 @@ func (d *daemon) set(t *crontab.Table) error {
 		return err
 	}
 	d.site.keep(d.name, t.Jobs)
-	var jobs []string
-	for i := range t.Jobs {
-		jobs = append(jobs, d.localName(&t.Jobs[i]))
-	}
-	d.orders.Store(new(memberlog.JobOrders(d.member, d.ID, jobs...)))
 	return nil
 }
 

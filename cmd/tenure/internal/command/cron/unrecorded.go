@@ -3,14 +3,12 @@
 package cron
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -45,19 +43,16 @@ func (u *unrecorded) remove(job string, at time.Time) {
 	}
 }
 
-// explain logs each run that holds up the exit, from the end of stop to that of ctx.
-func (u *unrecorded) explain(ctx, stop context.Context, l *log) {
-	<-stop.Done()
-	for retry.Sleep(ctx, recordPatience) {
-		u.mu.Lock()
-		runs := maps.Clone(u.runs)
-		u.mu.Unlock()
-		for job, r := range runs {
-			if time.Since(r.ended) > recordPatience && !errors.Is(r.Term.Cause(), tenure.ErrResigned) { // it resigns after the record
-				u.remove(job, r.At)
-				l.Warn("stopping", job, "waits for the store to record the end of the run for %s; "+
-					"if this process is killed first, the run counts as lost and may be repeated", r.At.Format(time.RFC3339))
-			}
+// explain logs each run that holds up the exit.
+func (u *unrecorded) explain(l *log) {
+	u.mu.Lock()
+	runs := maps.Clone(u.runs)
+	u.mu.Unlock()
+	for job, r := range runs {
+		if time.Since(r.ended) > recordPatience && !errors.Is(r.Term.Cause(), tenure.ErrResigned) { // it resigns after the record
+			u.remove(job, r.At)
+			l.Warn("stopping", job, "waits for the store to record the end of the run for %s; "+
+				"if this process is killed first, the run counts as lost and may be repeated", r.At.Format(time.RFC3339))
 		}
 	}
 }

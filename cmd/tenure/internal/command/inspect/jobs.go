@@ -35,9 +35,14 @@ Times are in UTC. States of a job:
     unstopped     a host fails to stop its work; a line below the table says why
     paused        see "tenure pause"
     no-replica    no live "tenure cron" has the job
+    unattended    it has had no replica for longer than a restart takes: 3 to 5 minutes
+    differs       its replicas have different crontabs; a line below the table names them
+    diverged      they have differed for more than an hour, which is longer than a rollout
     outdated      a replica has refused to reload its crontab; a line below the table says why
     retired       it was edited or removed in its crontab; these jobs come last
-    unreadable    a record is corrupt; the error message names its key`
+    unreadable    a record is corrupt; the error message names its key
+
+--check fails for the states failed, late, unstopped, unattended and diverged.`
 
 type jobsFlags struct {
 	*cli.Flags
@@ -85,7 +90,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&f.check, "check", false, "print only failed, late and unstopped jobs; exit code 6 if any, 4 without jobs")
+	cmd.Flags().BoolVar(&f.check, "check", false, "print only the jobs that need an operator; exit code 6 if any, 4 without jobs")
 	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail for a missed time that is at most this old")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
@@ -195,7 +200,7 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	})
 	if f.check {
 		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool {
-			return !failedOrLate(j) && !snapshot.MissedWithin(j, f.missed) && len(unstopped.Of(left, j.Name)) == 0
+			return !needsOperator(j) && !snapshot.MissedWithin(j, f.missed) && len(unstopped.Of(left, j.Name)) == 0
 		})
 	}
 	switch out := cmd.OutOrStdout(); {
@@ -219,5 +224,4 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 	return corrupt
 }
 
-// failedOrLate reports whether a job needs an operator.
-func failedOrLate(j once.Job) bool { return j.Failed() || j.Late }
+func needsOperator(j once.Job) bool { return j.Failed() || j.Late || j.Unattended || j.Diverged }

@@ -11,19 +11,27 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-// printJobNotes prints a line for each job that has missed a time within a period, and for each refused reload.
+// printJobNotes prints a line for each job that has missed a time within a period, for each refused reload, and for
+// each difference between replicas.
 func printJobNotes(w io.Writer, jobs []once.Job, period time.Duration) error {
-	var missed, refusals []string
+	var missed, ofReplicas []string
+	differing := map[string][]string{} // one changed variable concerns all jobs of a crontab
 	for _, j := range jobs {
 		if snapshot.MissedWithin(j, period) && !j.Late {
 			missed = append(missed, fmt.Sprintf("%s: the last missed time is %s: %s", cli.Plain(j.Name), moment(j.LastMissed), cli.Plain(j.WhyMissed(j.LastMissed))))
 		}
+		if j.Difference != "" {
+			differing[j.Difference] = append(differing[j.Difference], j.Name)
+		}
 		for host, reason := range j.Refused {
-			refusals = append(refusals, fmt.Sprintf("%s has refused a reload, and keeps its previous jobs: %s", cli.Plain(host), cli.Plain(reason)))
+			ofReplicas = append(ofReplicas, fmt.Sprintf("%s has refused a reload, and keeps its previous jobs: %s", cli.Plain(host), cli.Plain(reason)))
 		}
 	}
-	slices.Sort(refusals)
-	for _, line := range append(missed, slices.Compact(refusals)...) {
+	for difference, names := range differing {
+		ofReplicas = append(ofReplicas, fmt.Sprintf("%s: %s; unless this is a rollout, give them the same crontab", cli.NamesText(names, 3), cli.Plain(difference)))
+	}
+	slices.Sort(ofReplicas)
+	for _, line := range append(missed, slices.Compact(ofReplicas)...) {
 		if _, err := fmt.Fprintln(w, line); err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ import (
 // printJobs prints one line for each job, the retired ones last. Only a store with schedulers gets the last two columns.
 func printJobs(w io.Writer, jobs []once.Job, left []unstopped.Work, drains *store.Listing) error {
 	t := table{{"JOB", "STATE", "SCHEDULE", "NEXT", "LAST RUN", "HOST", "TOOK", "RESULT"}}
-	wide := slices.ContainsFunc(jobs, func(j once.Job) bool { return len(j.Replicas) > 0 || j.Source != once.Source{} })
+	wide := slices.ContainsFunc(jobs, func(j once.Job) bool { return snapshot.NeedsReplicas(j) || j.Source != once.Source{} })
 	if wide {
 		t[0] = append(t[0], "REPLICAS", "SOURCE")
 	}
@@ -35,7 +35,7 @@ func printJobs(w io.Writer, jobs []once.Job, left []unstopped.Work, drains *stor
 		if wide {
 			replicas, source := "-", cmp.Or(sourceText(j.Source), "-")
 			if snapshot.NeedsReplicas(j) {
-				replicas = strconv.Itoa(len(j.Replicas)) + drainedText(j, drains)
+				replicas = strconv.Itoa(len(j.Replicas)) + drainedText(j, drains) + stoppingText(j)
 			}
 			if command := cmp.Or(j.Source.Command, j.Source.Label); command != "" {
 				source += ": " + cli.Plain(command)
@@ -116,7 +116,11 @@ func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.List
 		for i, host := range j.Replicas {
 			hosts[i] = cli.Plain(host)
 		}
-		t.add("replicas:  " + cmp.Or(strings.Join(hosts, ", "), "none; start one, or remove the job with --delete") + drainedText(j, drains))
+		none := "none; start one, or remove the job with --delete"
+		if len(j.Stopping) > 0 {
+			none = "none"
+		}
+		t.add("replicas:  " + cmp.Or(strings.Join(hosts, ", "), none) + drainedText(j, drains) + stoppingText(j))
 	}
 	return cmp.Or(t.print(w), printUnstopped(w, left))
 }
@@ -171,6 +175,14 @@ func drainedText(j once.Job, drains *store.Listing) string {
 	return " (drained: " + strings.Join(slices.Compact(hosts), ", ") + ")"
 }
 
+// stoppingText lists the hosts whose replicas of a job are stopping, or returns "".
+func stoppingText(j once.Job) string {
+	if len(j.Stopping) == 0 {
+		return ""
+	}
+	return " (stopping: " + cli.NamesText(j.Stopping, 3) + ")"
+}
+
 // sourceText returns "FILE:LINE (CRONTAB)", without the parts that are unknown.
 func sourceText(s once.Source) (text string) {
 	if s.File != "" {
@@ -207,6 +219,7 @@ func stateText(j once.Job, left []unstopped.Work) string {
 		{"failed", j.Failed()}, {"late", j.Late}, {"retrying", snapshot.Retrying(j)}, {"running", j.Last != nil && j.Last.State == once.Running},
 		{"paused", j.Paused}, {"no-replica", snapshot.NeedsReplicas(j) && len(j.Replicas) == 0}, {"retired", j.Retired}, {"unreadable", j.Err != nil},
 		{"unstopped", len(unstopped.Of(left, j.Name)) > 0}, {"outdated", len(j.Refused) > 0},
+		{"unattended", j.Unattended}, {"differs", j.Difference != "" && !j.Diverged}, {"diverged", j.Diverged},
 	} {
 		if state.holds {
 			words = append(words, state.word)

@@ -18,7 +18,7 @@ import (
 // work and troubled groups come first.
 func statusRows(s snapshot.Snapshot) []snapshot.Entry {
 	rows := slices.DeleteFunc(s.Entries, func(e snapshot.Entry) bool {
-		return e.Job != nil && !failedOrLate(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil
+		return e.Job != nil && !needsOperator(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil
 	})
 	rank := func(e snapshot.Entry) int {
 		if e.Outage != nil || len(e.Unstopped) > 0 || e.Group != nil && e.Group.Troubled() {

@@ -3,6 +3,7 @@ package memberlog
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -39,6 +40,8 @@ type Reasons struct {
 	lines        int
 	late         *time.Timer // at the end of a window that has held a line back
 	stopped      bool
+
+	entry func(key string) *store.Entry // finds an order as of the last read; nil before the first one
 }
 
 // Follow logs the first line of a wait, and then each change of the reasons until stop is called. first may be empty. If the store
@@ -96,7 +99,8 @@ func (r *Reasons) follow(ctx context.Context, st store.Store, prefix string) {
 		switch {
 		case len(batch.Events) == 0 && !batch.Listed:
 		case prefix == keyspace.ControlPrefix:
-			r.seeOrders(func(key string) *store.Entry { return entries[key] })
+			orders := maps.Clone(entries) // SetOrders reads them later
+			r.seeOrders(func(key string) *store.Entry { return orders[key] })
 		default:
 			r.seeSeat(entries[prefix])
 		}
@@ -122,13 +126,29 @@ func (r *Reasons) Stop() {
 func (r *Reasons) seeOrders(entry func(key string) *store.Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.entry = entry
+	r.tellOrders()
+}
+
+// SetOrders replaces Orders, and logs those that are in force already.
+func (r *Reasons) SetOrders(orders []warn.Order) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.Orders = func() []warn.Order { return orders }
+	if r.entry != nil {
+		r.tellOrders()
+	}
+}
+
+// tellOrders needs r.mu.
+func (r *Reasons) tellOrders() {
 	level := asInfo
 	if r.WarnOfOrders {
 		level = asWarning
 	}
 	now := map[string]string{}
 	for _, o := range r.Orders() {
-		if e := entry(o.Key); e != nil {
+		if e := r.entry(o.Key); e != nil {
 			now[o.Key] = o.Text(e)
 		}
 		switch text := now[o.Key]; text {

@@ -1,0 +1,34 @@
+//go:build unix
+
+package cron
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
+)
+
+// remindEvery is how often a replica that stops names a job again.
+const remindEvery = time.Minute
+
+// explainStop logs the work that holds up the exit, from the end of stop to that of ctx.
+func (d *daemon) explainStop(ctx, stop context.Context) {
+	<-stop.Done()
+	var logged warn.Repeats
+	name := func(jobs []string, work string) {
+		for _, job := range jobs {
+			if logged.Due(job+"\x00"+work, remindEvery) {
+				d.log.Info("stopping", job, "the stop waits for %s; no job begins on this replica meanwhile", work)
+			}
+		}
+	}
+	for retry.Sleep(ctx, recordPatience) {
+		name(slices.Sorted(maps.Keys(d.site.running())), "the run of this job")
+		name(d.executor.Background.Jobs(), "the overlapping runs or background processes of this job")
+		d.unrecorded.explain(d.log)
+	}
+}

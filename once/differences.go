@@ -1,0 +1,121 @@
+package once
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// longestRollout is how long replicas may differ before their job has diverged. Configuration management often visits
+// a host only every half hour.
+const longestRollout = time.Hour
+
+// difference says how the replicas of a job differ. The zero value means that they agree.
+type difference struct {
+	text  string
+	since time.Time // zero if it is unknown, or if the difference may be intended
+}
+
+// comparison has the replicas that take jobs, sorted by host.
+type comparison struct {
+	peers    []peer
+	siblings [][]int // for each peer, those that probably belong to its application
+}
+
+func newComparison(l *store.Listing, peers map[string]peer) (c comparison) {
+	c.peers = slices.SortedFunc(maps.Values(peers), func(a, b peer) int { return strings.Compare(a.Host+" "+a.Member, b.Host+" "+b.Member) })
+	c.peers = slices.DeleteFunc(c.peers, func(p peer) bool { return p.isDrained(l) })
+	c.siblings = make([][]int, len(c.peers))
+	for i, p := range c.peers {
+		for j, other := range c.peers {
+			if p.Scope == other.Scope && (p.Scope != "" || p.sharesJob(other)) {
+				c.siblings[i] = append(c.siblings[i], j)
+			}
+		}
+	}
+	return c
+}
+
+// of compares the replicas of one job.
+func (c comparison) of(job string) (d difference) {
+	h := hashJob(job)
+	var holders, lacking []peer
+	for i, p := range c.peers {
+		if _, has := p.digests[h]; !has {
+			continue
+		}
+		holders = append(holders, p)
+		for _, j := range c.siblings[i] {
+			if _, has := c.peers[j].digests[h]; has {
+				continue
+			}
+			lacking = append(lacking, c.peers[j])
+			if p.Scope != "" { // without a scope, two applications may merely have a line in common
+				d.notePair(p, c.peers[j])
+			}
+		}
+	}
+	d.compare(holders, "schedules", func(p peer) digestHash { return p.schedules[h] })
+	d.compare(holders, "commands, users or variables", func(p peer) digestHash { return p.digests[h] })
+	if lacking != nil {
+		d.add("different jobs (this one is on " + hostList(holders) + ", but not on " + hostList(lacking) + ")")
+	}
+	return d
+}
+
+// compare adds a difference if the peers have several versions of one property. A zero version is unknown.
+func (d *difference) compare(peers []peer, property string, version func(peer) digestHash) {
+	var groups []string
+	rest := slices.DeleteFunc(slices.Clone(peers), func(p peer) bool { return version(p) == digestHash{} })
+	for len(rest) > 0 {
+		first := version(rest[0])
+		same := slices.DeleteFunc(slices.Clone(rest), func(p peer) bool { return version(p) != first })
+		rest = slices.DeleteFunc(rest, func(p peer) bool { return version(p) == first })
+		groups = append(groups, hostList(same))
+		for _, a := range same {
+			for _, b := range rest {
+				d.notePair(a, b)
+			}
+		}
+	}
+	if len(groups) > 1 {
+		d.add("different " + property + " (one version on " + strings.Join(groups, "; another on ") + ")")
+	}
+}
+
+func (d *difference) add(text string) {
+	if d.text == "" {
+		d.text = "the replicas have " + text
+	} else {
+		d.text += " and " + text
+	}
+}
+
+// notePair takes two peers that differ. They have done so since the later of their announcements.
+func (d *difference) notePair(a, b peer) {
+	if a.modified > b.modified {
+		a, b = b, a
+	}
+	if b.Since.IsZero() { // an earlier release has come last, as in a rollback
+		return
+	}
+	if since := later(a.Since, b.Since); d.since.IsZero() || since.Before(d.since) {
+		d.since = since
+	}
+}
+
+func (d *difference) outlastsRollout(now time.Time) bool {
+	return !d.since.IsZero() && now.Sub(d.since) > longestRollout
+}
+
+func hostList(peers []peer) string {
+	var hosts []string
+	for _, p := range peers {
+		hosts = append(hosts, p.Host)
+	}
+	slices.Sort(hosts)
+	return strings.Join(slices.Compact(hosts), ", ")
+}
