@@ -117,13 +117,19 @@ func TestAReplicaShowsAsStoppingUntilItsRunEnds(t *testing.T) {
 }
 
 func TestANoteShowsBesideEachResult(t *testing.T) {
-	for state, err := range map[string]error{"done": nil, "failed": errors.New("bad"), "lost": once.ErrLost} {
+	for state, err := range map[string]error{"done": nil, "failed": errors.New("bad"), "lost": context.Canceled} {
 		t.Run(state, func(t *testing.T) {
 			inShop(t, func(s shop) {
-				task := s.hourly(func(_ context.Context, r once.Run) error { r.Note("remark"); return err })
-				task.Retry = func(once.Record) bool { return false }
-				s.replica("a", task)
+				task := s.hourly(func(ctx context.Context, r once.Run) error {
+					r.Note("remark")
+					if state == "lost" {
+						<-ctx.Done()
+					}
+					return err
+				})
+				_, stop := s.replica("a", task)
 				pass(40 * time.Minute)
+				stop()
 				for _, where := range []string{"jobs", "jobs shop/n", "json", "json shop/n", "/overview.json"} {
 					s.shows(where, state+`.*\n?.*remark`)
 				}
