@@ -34,14 +34,21 @@ func Now(ctx context.Context, st store.Store, job string, work func(context.Cont
 // fails, no host that waits runs the job once more.
 func Again(ctx context.Context, st store.Store, job string, at time.Time, work func(context.Context, Run) error, opts Options) (Record, error) {
 	c, err := newHandCall(st, job, work, opts)
-	if err == nil && (at.Year() < 1970 || at.After(c.opts.Clock())) {
-		err = invalid("time %s to run again; give a scheduled time that has passed", stamp(at))
+	if err == nil {
+		err = checkPast(at, c.opts.Clock())
 	}
 	if err != nil {
 		return Record{}, withJob(job, err)
 	}
 	c.again, c.planned = true, placeAt(keyspace.RunsOf(job), at)
 	return c.doStandalone(ctx)
+}
+
+func checkPast(at, now time.Time) error {
+	if at.Year() < 1970 || at.After(now) {
+		return invalid("time %s to run again; give a scheduled time that has passed", stamp(at))
+	}
+	return nil
 }
 
 func newHandCall(st store.Store, job string, work func(context.Context, Run) error, opts Options) (*call, error) {

@@ -109,3 +109,32 @@ func TestARunByHandGivesUpAfterItsWaitTimeout(t *testing.T) {
 		j.expect(t, "a")
 	})
 }
+
+func TestARequestMakesUpAMissedTime(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.start("a", false, "job")
+		pass(time.Hour)
+		a.stop()
+		pass(time.Hour)
+		f.start("b", false, "job")
+		f.start("c", false, "job")
+		pass(time.Hour)
+		missed := jobIn(t, f.st, "job").Missed[0]
+		r, err := once.RequestAgain(t.Context(), f.st, "job", missed, true)
+		if err != nil || r.State != once.Done || !r.At.Equal(missed) {
+			t.Errorf("%+v, %v", r, err)
+		}
+		pass(time.Minute)
+		if j := jobIn(t, f.st, "job"); len(j.Missed) != 0 || !j.LastMissed.IsZero() {
+			t.Errorf("still missed: %v, %v", j.Missed, j.LastMissed)
+		}
+		if _, err := once.RequestAgain(t.Context(), f.st, "job", time.Now().Add(time.Hour), true); !errors.Is(err, tenure.ErrInvalid) {
+			t.Errorf("a time in the future: %v", err)
+		}
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if len(f.runs) != 3 || !f.runs[2].at.Equal(missed) {
+			t.Errorf("runs: %+v", f.runs)
+		}
+	})
+}

@@ -23,7 +23,7 @@ func (r Record) Earlier() []Record {
 	for _, s := range r.starts() {
 		runs = append(runs, Record{
 			At: r.At, State: State(s.State), Host: s.Host, Began: s.Began.UTC(), Ended: s.Ended.UTC(), Error: s.Error,
-			ExitCode: s.ExitCode, Output: s.Output, ByHand: s.ByHand, TimedOut: s.TimedOut, Tries: s.Tries,
+			ExitCode: s.ExitCode, Output: s.Output, ByHand: s.ByHand, TimedOut: s.TimedOut, Tries: s.Tries, marks: jobrecord.Marks{Request: s.Request},
 		})
 	}
 	return runs
@@ -67,7 +67,7 @@ func (t *turn) startsAfter(r Record, js jobState) string {
 	limit := detailOf(t.st)
 	s := jobrecord.Start{
 		State: jobrecord.Lost, Host: r.hostName(), Member: r.Member, Began: r.Began, Ended: r.Ended, Error: head(r.Error, limit.text),
-		ExitCode: r.ExitCode, ByHand: r.ByHand, TimedOut: r.TimedOut, Tries: r.Tries,
+		ExitCode: r.ExitCode, ByHand: r.ByHand, TimedOut: r.TimedOut, Tries: r.Tries, Request: r.marks.Request,
 	}
 	if r.State == Failed {
 		s.State = jobrecord.Failed

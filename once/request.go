@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +30,22 @@ const requestTTL = 5 * time.Second
 // Errors: [ErrNoJob], [ErrNoReplica], tenure.ErrPaused, [ErrMissed] if the store has dropped the request,
 // tenure.ErrInvalid, and those of the store and of ctx. The record is not zero if the run is known to have begun.
 func Request(ctx context.Context, st store.Store, job string, wait bool) (Record, error) {
-	q := &requester{st: st, job: job, key: keyspace.RunRequestsPrefix + rand.Text()[:16] + "/" + keyspace.Escape(job)}
+	return request(ctx, st, job, time.Time{}, wait)
+}
+
+// RequestAgain is like [Request], but the scheduler runs the job for a past scheduled time, as [Again] does.
+func RequestAgain(ctx context.Context, st store.Store, job string, at time.Time, wait bool) (Record, error) {
+	if err := checkPast(at, time.Now()); err != nil {
+		return Record{}, withJob(job, err)
+	}
+	return request(ctx, st, job, at, wait)
+}
+
+func request(ctx context.Context, st store.Store, job string, at time.Time, wait bool) (Record, error) {
+	q := &requester{st: st, job: job, at: at, key: keyspace.RunRequestsPrefix + rand.Text()[:16] + "/" + keyspace.Escape(job)}
+	if !at.IsZero() {
+		q.key += "/" + stamp(at) // earlier releases take the last part for the job, and so ignore the request
+	}
 	err := checkJob(job)
 	if st == nil {
 		err = invalid("nil store; open one first")
@@ -51,14 +65,22 @@ func requestID(key string) string {
 	return id
 }
 
-func requestedJob(key string) string {
-	return keyspace.Unescape(key[strings.LastIndexByte(key, '/')+1:])
+// parseRequest returns the job in the key of a request, and the time to run again or zero. An unknown form has no job.
+func parseRequest(key string) (job string, at time.Time) {
+	_, rest, _ := strings.Cut(strings.TrimPrefix(key, keyspace.RunRequestsPrefix), "/")
+	job, text, hasTime := strings.Cut(rest, "/")
+	at, err := time.Parse(time.RFC3339Nano, text)
+	if hasTime && err != nil {
+		return "", at
+	}
+	return keyspace.Unescape(job), at
 }
 
 // requester is the state of one Request. poll sets run, placed and obstacle.
 type requester struct {
 	st       store.Store
 	job, key string
+	at       time.Time // to run again; zero: none
 
 	run      Record // zero until it has begun
 	placed   bool   // the store has the request
@@ -127,7 +149,7 @@ func (q *requester) await(ctx context.Context, check func(context.Context) (done
 // poll reads the request, its run, and the replicas.
 func (q *requester) poll(ctx context.Context) error {
 	l, err := listWithin(ctx, q.st, store.Query{
-		Keys:     []string{q.key, keyspace.SeatKey(q.job), keyspace.PauseKey(q.job)},
+		Keys:     []string{q.key, keyspace.DataPrefix + keyOf(q.job, q.at), keyspace.SeatKey(q.job), keyspace.PauseKey(q.job)},
 		Prefixes: []string{keyspace.DataPrefix + keyspace.NotesOf(q.job), keyspace.ReplicaJobsPrefix, keyspace.DrainPrefix, keyspace.MembersPrefix},
 	})
 	if err != nil {
@@ -138,9 +160,12 @@ func (q *requester) poll(ctx context.Context) error {
 		q.run.State = Lost
 	}
 	if keys != nil {
-		runs := keys.job(time.Now()).Runs
-		if i := slices.IndexFunc(runs, func(r Record) bool { return r.marks.Request == requestID(q.key) }); i >= 0 {
-			q.run = runs[i]
+		for _, run := range keys.job(time.Now()).Runs {
+			for _, r := range append(run.Earlier(), run) { // a retry may have followed a run for a scheduled time
+				if r.marks.Request == requestID(q.key) {
+					q.run = r
+				}
+			}
 		}
 	}
 	q.placed, q.obstacle = l.Entry(q.key) != nil, ErrNoJob
@@ -148,7 +173,11 @@ func (q *requester) poll(ctx context.Context) error {
 		q.obstacle = fmt.Errorf("%w: each replica with this job is stopped or drained; start or undrain one, or run the job on its host", ErrNoReplica)
 	}
 	for _, p := range peersIn(&l) {
-		if p.has(q.job) && !p.isDrained(&l) {
+		switch tooOld := !q.at.IsZero() && p.Schedules == nil; {
+		case !p.has(q.job), p.isDrained(&l), q.obstacle == nil:
+		case tooOld:
+			q.obstacle = fmt.Errorf("%w: the replica on %s is too old to run a given time; upgrade it, or run the job on its host", ErrNoReplica, p.Host)
+		default:
 			q.obstacle = nil
 		}
 	}

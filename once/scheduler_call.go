@@ -69,6 +69,7 @@ type trigger struct {
 	job     string
 	at, now time.Time // now is when the trigger began
 	request string    // the key; empty for a scheduled time
+	again   bool      // the request is for a past scheduled time
 	state   triggerState
 
 	// These facts are independent of the state.
@@ -143,14 +144,14 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		<-ended
 		return p
 	}
-	for again := false; ; again = true {
+	for resumed := false; ; resumed = true {
 		t, ok := ro.tasks[d.job]
 		if !ok {
 			return errStopped
 		}
 		// After a Set, a time whose run has not begun stays only if the new schedule has it.
 		begun := p.seen.revision != 0
-		mustFitSchedule := again && !begun && d.isScheduled()
+		mustFitSchedule := resumed && !begun && d.isScheduled()
 		if mustFitSchedule && !hasTime(t.Schedule, d.at.In(d.now.Location())) {
 			return errStopped
 		}
@@ -172,8 +173,11 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		} else {
 			c.byHand, c.request, c.limit, c.planned = true, d.request, 0, placeAt(keyspace.HandRunsOf(d.job), d.at)
 		}
+		if d.again {
+			c.again, c.planned = true, placeAt(keyspace.RunsOf(d.job), d.at)
+		}
 		p.call = c
-		if !again {
+		if !resumed {
 			*p = newProgress(c)
 			p.ran = d.state == triggerFollowing // a call by hand begins no second run
 		}

@@ -1,9 +1,13 @@
 package once
 
 import (
+	"cmp"
 	"context"
 	"path"
+	"strings"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/keyspace"
 )
 
 // When a scheduler starts, gets a task, or wakes up after a time has passed, it looks at the latest time alone:
@@ -163,9 +167,10 @@ func hasPastTime(s Schedule, now time.Time) bool {
 func (k *timekeeper) serveRequests(now time.Time) {
 	served := map[string]bool{}
 	for _, key := range append(k.fleet.requestKeys(), k.memory.requestedRuns()...) {
-		d := trigger{job: requestedJob(key), at: now, now: now, request: key, state: triggerWanted}
+		job, at := parseRequest(key)
+		d := trigger{job: job, at: cmp.Or(at, now), again: !at.IsZero(), now: now, request: key, state: triggerWanted}
 		if job, isRecord := recordIn(key); isRecord {
-			d = trigger{job: job, now: now, state: triggerFollowing}
+			d = trigger{job: job, now: now, state: triggerFollowing, again: strings.HasPrefix(key, keyspace.DataPrefix+keyspace.JobRuns)}
 			d.at, _ = time.Parse(time.RFC3339Nano, path.Base(key)) // the watch has decoded the record
 		}
 		if k.entries[d.job] != nil {

@@ -65,6 +65,6 @@ const (
 	ReplicaJobsPrefix = FleetPrefix + "-jobs/"
 	// StoppingPrefix has the jobs of each scheduler that only waits for its last runs.
 	StoppingPrefix = FleetPrefix + "-stopping/"
-	// RunRequestsPrefix has the requests to run a job now, as ID/JOB. Their values say nothing.
+	// RunRequestsPrefix has the requests to run a job now, as ID/JOB or ID/JOB/TIME. Their values say nothing.
 	RunRequestsPrefix = FleetPrefix + "-requests/"
 )

@@ -75,6 +75,14 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 			t.Errorf("want a success after a loss, with the failure of its hook: %+v", r)
 		}
 	})
+	t.Run("and --run waits for its result", func(t *testing.T) {
+		w, p := begin(t)
+		p.stderr.await(p, "goes on beside later runs")
+		w.letGo()
+		w.do("jobs", "n", "--run", "--again", "2020-01-01 03:00", "--wait").expect(cli.ExitTrouble)
+		p.stderr.await(p, "2020-01-01T03:00:00Z has failed")
+		w.do("jobs", "n", "--run", "--again", "yesterday").expect(cli.ExitFailed).expectSays("--again")
+	})
 	t.Run("up to its time limit", func(t *testing.T) {
 		_, p := begin(t, "--max-runtime", "1500ms")
 		p.stdout.await(p, "n failed [143] 1 [once: the run has reached its time limit of 1.5s")
@@ -83,7 +91,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		w, p := begin(t, "--grace", "10ms")
 		p.stderr.await(p, "goes on beside later runs")
 		p.signal(syscall.SIGTERM)
-		p.expect(0).printed(&p.stdout, "n lost [] 1 [the command was cut off: ")
+		p.expect(0).printed(&p.stdout, "n lost [] 1 [the run was lost")
 		w.expectNoProcess()
 	})
 	t.Run("up to the death of the replica", func(t *testing.T) {

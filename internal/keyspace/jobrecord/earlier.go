@@ -15,6 +15,7 @@ type Start struct {
 	ByHand   bool      `json:"hand,omitempty"`
 	TimedOut bool      `json:"timeout,omitempty"`
 	Tries    int       `json:"tries,omitempty"`
+	Request  string    `json:"request,omitempty"`
 }
 
 // Kind says why a record is notable. The kinds do not displace each other.

@@ -49,6 +49,7 @@ type jobsFlags struct {
 	cli.OrderFlags
 	check, delete, run, stop, wait bool
 	missed                         time.Duration
+	again                          string
 }
 
 // NewJobs returns the command "tenure jobs".
@@ -62,6 +63,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
   tenure jobs backup
   tenure jobs --check --missed 1h
   tenure jobs backup --run --wait
+  tenure jobs backup --run --again 2026-12-21
   tenure jobs mailing --stop --reason "wrong text"
   tenure jobs old-report --delete --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -94,6 +96,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail for a missed time that is at most this old")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
+	cmd.Flags().StringVar(&f.again, "again", "", "with --run: run for this past scheduled `time`, such as a missed one")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "with --run: wait for the result, and end with exit code 6 unless it is a success")
 	cmd.Flags().BoolVar(&f.stop, "stop", false, "stop the run of the job NAME for good, and cancel its retries")
 	cmd.Flags().StringVar(&f.Reason, "reason", "", "with --stop: reason to keep in the record of the run")
@@ -125,6 +128,8 @@ func (f *jobsFlags) checkLine(args []string) error {
 		return fmt.Errorf("invalid --missed %v: want a duration such as 1h", f.missed)
 	case f.missed > 0 && !f.check:
 		return errors.New("--missed needs --check")
+	case f.again != "" && !f.run:
+		return errors.New("--again needs --run")
 	case f.wait && !f.run:
 		return errors.New("--wait needs --run")
 	case f.delete && f.check:

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -20,8 +22,7 @@ import (
 func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM) // withdraws the request at once
 	defer stop()
-	sayIfRunning(ctx, cmd, st, job)
-	r, err := once.Request(ctx, st, job, f.wait)
+	r, err := f.sendRequest(ctx, cmd, st, job)
 	switch {
 	case errors.Is(err, once.ErrNoReplica):
 		return cli.ExitWith(cli.ExitNobody, err)
@@ -51,9 +52,26 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 	return nil // without --wait, the exit code must not depend on how soon the run ends
 }
 
+func (f *jobsFlags) sendRequest(ctx context.Context, cmd *cobra.Command, st store.Store, job string) (once.Record, error) {
+	j, unread := once.ReadJob(ctx, st, job)
+	if !cmd.Flags().Changed("again") {
+		sayIfRunning(cmd, j)
+		return once.Request(ctx, st, job, f.wait)
+	}
+	if errors.Is(unread, once.ErrNoJob) { // the request reports other errors
+		return once.Record{}, unread
+	}
+	at, err := jobopt.Again{Text: f.again, Zone: time.UTC}.Time(ctx, st, job)
+	if err != nil {
+		return once.Record{}, err
+	}
+	sayIfRunning(cmd, j)
+	return once.RequestAgain(ctx, st, job, at, f.wait)
+}
+
 // sayIfRunning tells the user if a request will wait for another run.
-func sayIfRunning(ctx context.Context, cmd *cobra.Command, st store.Store, job string) {
-	if j, _ := once.ReadJob(ctx, st, job); j.Last != nil && j.Last.State == once.Running && !j.Paused && len(j.Replicas) > 0 { // Request reports errors
-		cmd.PrintErrf("tenure: %s runs on %s since %s; waiting for the end of that run\n", cli.Plain(job), hostOf(*j.Last), moment(j.Last.Began))
+func sayIfRunning(cmd *cobra.Command, j once.Job) {
+	if j.Last != nil && j.Last.State == once.Running && !hasRest(*j.Last) && !j.Paused && len(j.Replicas) > 0 {
+		cmd.PrintErrf("tenure: %s runs on %s since %s; waiting for the end of that run\n", cli.Plain(j.Name), hostOf(*j.Last), moment(j.Last.Began))
 	}
 }

@@ -68,7 +68,7 @@ func (f *onceFlags) plan(given func(flag string) bool, now time.Time) (p plan, e
 		}
 	}
 	if given("again") {
-		if _, _, err := parseTime(f.again, p.zone); err != nil {
+		if _, _, err := jobopt.ParseTime(f.again, p.zone); err != nil {
 			return p, err
 		}
 	}
@@ -128,4 +128,9 @@ func warnOtherZone(line string, p plan, system *time.Location, now time.Time) st
 	}
 	return fmt.Sprintf("this start fits the schedule in the zone of the system (%s), but TZ or CRON_TZ says %s, so the run counts for an earlier time "+
 		"and may be skipped; Debian's cron ignores both variables: add --time-zone with the zone that cron uses", meant.In(system).Format("15:04 MST"), cli.Plain(p.zone.String()))
+}
+
+// again returns the flag --again with this plan.
+func (p plan) again(text string) jobopt.Again {
+	return jobopt.Again{Text: text, Schedule: p.schedule, Zone: p.zone}
 }

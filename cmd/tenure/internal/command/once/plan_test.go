@@ -66,7 +66,7 @@ func TestTimesOfAgain(t *testing.T) {
 		{"", "2026-12-21", "no single scheduled time"},
 		{nightly, "yesterday", "want a time such as"},
 	} {
-		at, err := planOf(t, c.line, "Europe/Berlin").past(c.text, known, now)
+		at, err := planOf(t, c.line, "Europe/Berlin").again(c.text).Past(known, now)
 		got := at.UTC().Format(time.RFC3339)
 		if err != nil {
 			got = err.Error()
@@ -84,7 +84,7 @@ func FuzzAgain(f *testing.F) {
 	}
 	p, now := planOf(f, "0 3 * * *", "Europe/Berlin"), time.Date(2026, time.December, 22, 0, 0, 0, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, text string) {
-		if at, err := p.past(text, nil, now); err == nil && (at.After(now) || at.In(p.zone).Format("15:04:05.999") != "03:00:00") {
+		if at, err := p.again(text).Past(nil, now); err == nil && (at.After(now) || at.In(p.zone).Format("15:04:05.999") != "03:00:00") {
 			t.Errorf("%q is read as %v", text, at)
 		}
 	})

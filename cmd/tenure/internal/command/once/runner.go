@@ -175,7 +175,9 @@ func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (o
 	case r.f.now:
 		return once.Now(ctx, st, r.name, work, opts)
 	case r.f.again != "":
-		at, err := r.f.againTime(ctx, st, r.name, r.plan)
+		again := r.plan.again(r.f.again)
+		again.OwnZone = r.f.job.Zone != ""
+		at, err := again.Time(ctx, st, r.name)
 		if err != nil {
 			return once.Record{}, err
 		}
