@@ -173,7 +173,7 @@ func (q *requester) poll(ctx context.Context) error {
 		q.obstacle = fmt.Errorf("%w: each replica with this job is stopped or drained; start or undrain one, or run the job on its host", ErrNoReplica)
 	}
 	for _, p := range peersIn(&l) {
-		switch tooOld := !q.at.IsZero() && p.Schedules == nil; {
+		switch tooOld := !q.at.IsZero() && p.Since.IsZero(); {
 		case !p.has(q.job), p.isDrained(&l), q.obstacle == nil:
 		case tooOld:
 			q.obstacle = fmt.Errorf("%w: the replica on %s is too old to run a given time; upgrade it, or run the job on its host", ErrNoReplica, p.Host)
