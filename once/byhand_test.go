@@ -120,6 +120,10 @@ func TestARequestMakesUpAMissedTime(t *testing.T) {
 		f.start("c", false, "job")
 		pass(time.Hour)
 		missed := jobIn(t, f.st, "job").Missed[0]
+		_, _ = once.Again(t.Context(), f.st, "job", missed, func(context.Context, once.Run) error { return errors.New("broken") }, once.Options{})
+		if j := jobIn(t, f.st, "job"); !j.LastMissed.Equal(missed) {
+			t.Errorf("after a failure, the last missed time is %v", j.LastMissed)
+		}
 		r, err := once.RequestAgain(t.Context(), f.st, "job", missed, true)
 		if err != nil || r.State != once.Done || !r.At.Equal(missed) {
 			t.Errorf("%+v, %v", r, err)

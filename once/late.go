@@ -46,7 +46,10 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	missed := slices.Concat(k.spec.Missed, timesBetween(s, later(since, k.horizon(runs)), until, 2*keptRuns))
 	trimmed := func(t time.Time) bool { return !t.After(k.spec.Trimmed) && !future(k.spec.Trimmed) }
 	j.Missed = last(slices.DeleteFunc(missed, func(t time.Time) bool { return ran[t.UnixNano()] || trimmed(t) }), keptRuns)
-	if t := k.spec.LastMissed; !ran[t.UnixNano()] && !future(t) {
+	notMadeUp := slices.ContainsFunc(runs, func(r storedRun) bool {
+		return r.scheduled && r.At.Equal(k.spec.LastMissed) && r.ByHand && r.isUnsuccessful()
+	})
+	if t := k.spec.LastMissed; (!ran[t.UnixNano()] || notMadeUp) && !future(t) {
 		j.LastMissed = t
 	}
 	for _, t := range j.Missed {

@@ -270,7 +270,7 @@ func (s *simulation) check() {
 		switch {
 		case s.again && ends[once.Done] != 1:
 			s.t.Errorf("%v has %d recorded successes, and %d runs", at, ends[once.Done], s.begun[at])
-		case !s.again && (s.begun[at] > 1 || ends[once.Done]+ends[once.Lost] != 1):
+		case !s.again && (s.begun[at] > 1 || max(ends[once.Done], ends[once.Lost]) != 1): // a late result may follow a loss
 			s.t.Errorf("%v has %d runs, and the records %v", at, s.begun[at], ends)
 		}
 		lost += ends[once.Lost]

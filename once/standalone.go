@@ -130,11 +130,7 @@ func (s *standalone) announceFor(r Record) {
 }
 
 func (s *standalone) delay(p *poll, free time.Duration) time.Duration {
-	each := takeoverDelay
-	if p.Entry(s.c.planned.key()) != nil { // the others have waited for a while, and poll rarely
-		each = s.handOver()
-	}
-	return max(s.c.delayOfRank(len(s.preferred), each)-free, s.staggerLeft(p))
+	return max(s.c.delayOfRank(len(s.preferred), s.handOver())-free, s.staggerLeft(p))
 }
 
 func (s *standalone) staggerLeft(p *poll) time.Duration {

@@ -70,6 +70,8 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 			at = j.Runs[0].At
 			return j.Runs[0].State == once.Lost
 		})
+		w.do("jobs", "n", "--stop", "--yes").expect(cli.ExitTrouble) // its replica may only be cut off
+		w.do("jobs", "n", "--stop", "--yes").expect(0)
 		w.do("once", "n", "--again", at.Format(time.RFC3339), "--on-success", "exit 7", "--", "true").expect(0)
 		if r := w.records()[0]; r.State != once.Done || len(r.Earlier()) != 1 || !strings.Contains(r.Note, "--on-success") || !strings.Contains(r.Note, "7") {
 			t.Errorf("want a success after a loss, with the failure of its hook: %+v", r)

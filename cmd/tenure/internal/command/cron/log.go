@@ -153,7 +153,10 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 	case here && r.State == once.Failed:
 		l.Error("failed", job, "%s has failed after %v%s: %s", at, took, try, cli.Plain(cli.Message(r.Error)))
 	case here && r.State == once.Lost, errors.Is(err, once.ErrLost):
-		l.Warn("lost", job, "%s was lost on %s%s%s", at, cli.Plain(cmp.Or(r.Host, r.Member)), try, strings.TrimSuffix(": "+cli.Plain(r.Error), ": "))
+		if r.Error != "" {
+			try += ": " + cli.Plain(r.Error)
+		}
+		l.Warn("lost", job, "%s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member)), try)
 	case err != nil:
 		l.Warn("trouble", job, "%v", err)
 	}

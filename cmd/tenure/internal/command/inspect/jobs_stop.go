@@ -49,14 +49,18 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 	if err != nil {
 		return err
 	}
-	lastRest, hosts := runsWith(j, hasRest)
+	rests, err := restsToStop(cmd.Context(), st, j)
+	if err != nil {
+		return err
+	}
+	_, hosts := runsWith(j, func(r once.Record) bool { return hasRest(r) || slices.Contains(rests, r) })
 	var last jobstop.Run
 	if len(runs) > 0 {
 		last = runs[len(runs)-1]
 	}
 	switch {
 	case hosts != "":
-		err = f.Confirm("%s: stop all its runs for good, with the work that goes on in the background on %s?", cli.Plain(job), hosts)
+		err = f.Confirm("%s: stop all its runs for good, with the work that may go on in the background on %s?", cli.Plain(job), hosts)
 	case len(runs) == 0:
 		return f.printStop(cmd, StopJSON{Event: "idle", Job: job}, idle+", and no retry is pending; nothing was changed")
 	case last.Seated:
@@ -67,13 +71,20 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 	if err != nil {
 		return err
 	}
+	upTo := last.Token
+	for _, r := range j.Runs {
+		upTo = max(upTo, r.Token)
+	}
 	var errs []error
+	if j.Source.File != "" { // only a crontab has rests; its run with the seat may become one while its host is cut off
+		errs = append(errs, f.orderRests(cmd, st, job, upTo, len(rests) > 0))
+	}
 	for _, r := range runs {
 		errs = append(errs, f.stopRun(cmd, st, job, r))
 	}
-	j, err = f.stopRests(cmd, st, job)
+	j, err = f.awaitRests(cmd, st, job, rests, upTo)
 	errs = append(errs, err)
-	if j.Last != nil && j.Last.State == once.Running && j.Last.Token > max(last.Token, lastRest.Token) {
+	if j.Last != nil && j.Last.State == once.Running && j.Last.Token > upTo {
 		cmd.PrintErrf("tenure: %s: the run for %s has begun meanwhile; to hold the job, run \"tenure pause %s\", and stop it again\n",
 			cli.Plain(job), moment(j.Last.At), name.ForShell(job))
 	}
@@ -94,7 +105,7 @@ func (f *jobsFlags) stopRun(cmd *cobra.Command, st store.Store, job string, foun
 	case err != nil:
 		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
 	}
-	if r.Rest == jobrecord.RestCommand { // it has just made way, so stopRests reports it
+	if r.Rest == jobrecord.RestCommand { // it has just made way, so awaitRests reports it
 		return nil
 	}
 	return f.printOutcome(cmd, st, job, r, outcome)

@@ -24,9 +24,30 @@ import (
 // hasRest reports whether work of a run goes on without the seat.
 func hasRest(r once.Record) bool { return memberapi.MarksOf(r).RestLives }
 
-// stopRests stops the overlapping commands and the background processes of a job, and prints a line for each run. It returns
-// the job as last read.
-func (f *jobsFlags) stopRests(cmd *cobra.Command, st store.Store, job string) (j once.Job, err error) {
+// restsToStop returns the runs whose overlapping commands or background processes obey an order. A lost command counts until it
+// has one, because its replica may only be frozen or cut off.
+func restsToStop(ctx context.Context, st store.Store, j once.Job) (rests []once.Record, err error) {
+	ordered, err := jobstop.StoppedUpTo(ctx, st, j.Name)
+	for _, r := range j.Runs {
+		if memberapi.MarksOf(r).Obeys && (hasRest(r) || r.State == once.Lost && r.Token > ordered) {
+			rests = append(rests, r)
+		}
+	}
+	return rests, err
+}
+
+// orderRests writes the order for the rests up to a token. A full store may refuse it, which matters only if a rest is known.
+func (f *jobsFlags) orderRests(cmd *cobra.Command, st store.Store, job string, upTo tenure.Token, known bool) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
+	defer cancel()
+	if err := jobstop.StopRests(ctx, st, job, upTo, keyspace.Order(f.Order())); err != nil && known {
+		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
+	}
+	return nil
+}
+
+// awaitRests waits for the end of the ordered rests, and prints a line for each. It returns the job as last read.
+func (f *jobsFlags) awaitRests(cmd *cobra.Command, st store.Store, job string, awaited []once.Record, upTo tenure.Token) (j once.Job, err error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
 	defer cancel()
 	read := func(ctx context.Context) (err error) {
@@ -39,15 +60,11 @@ func (f *jobsFlags) stopRests(cmd *cobra.Command, st store.Store, job string) (j
 		return j, err
 	}
 	errs := []error{f.reportUnreached(cmd, j)}
-	awaited := slices.DeleteFunc(slices.Clone(j.Runs), func(r once.Record) bool {
-		return !memberapi.MarksOf(r).Obeys || !hasRest(r)
-	})
-	if len(awaited) == 0 {
-		return j, errs[0]
-	}
-	newest := slices.MaxFunc(awaited, func(a, b once.Record) int { return cmp.Compare(a.Token, b.Token) })
-	if err := jobstop.StopRests(ctx, st, job, newest.Token, keyspace.Order(f.Order())); err != nil {
-		return j, fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
+	for _, r := range j.Runs { // a run may have made way meanwhile
+		known := slices.ContainsFunc(awaited, func(a once.Record) bool { return a.Token == r.Token })
+		if !known && r.Token <= upTo && hasRest(r) && memberapi.MarksOf(r).Obeys {
+			awaited = append(awaited, r)
+		}
 	}
 	for len(awaited) > 0 {
 		if !retry.Sleep(ctx, time.Second/4) || store.Await(ctx, read, nil) != nil {
@@ -81,7 +98,7 @@ func restOutcome(st store.Store, j once.Job, before once.Record) (once.Record, j
 		return r, 0
 	case marks.Rest != "": // its replica has gone
 		return r, jobstop.Unconfirmed
-	case before.State == once.Running && !marks.IsStopped(r.Error):
+	case memberapi.MarksOf(before).Rest == jobrecord.RestCommand && !marks.IsStopped(r.Error):
 		return r, jobstop.Finished
 	}
 	return r, jobstop.Stopped

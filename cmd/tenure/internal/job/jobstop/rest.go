@@ -20,3 +20,13 @@ func StopRests(ctx context.Context, st store.Store, job string, token store.Revi
 		return err
 	}, nil)
 }
+
+// StoppedUpTo returns the token of the last order of StopRests, or 0.
+func StoppedUpTo(ctx context.Context, st store.Store, job string) (store.Revision, error) {
+	l, err := list(ctx, st, store.Keys(keyspace.DataPrefix+keyspace.JobStopKey(job)))
+	if err != nil || len(l.Entries) == 0 {
+		return 0, err
+	}
+	order, _ := keyspace.DecodeControl(l.Entries[0].Value) // the next order replaces an unreadable one
+	return order.Token, nil
+}
