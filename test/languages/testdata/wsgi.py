@@ -4,7 +4,7 @@ from job import report
 
 
 def start_scheduler():
-    scheduler = BackgroundScheduler()
+    scheduler = BackgroundScheduler(job_defaults={"misfire_grace_time": None})
     scheduler.add_job(tenure.once, "cron", second="*", args=["report", 1, report], max_instances=2)
     scheduler.start()
     return scheduler

@@ -110,6 +110,22 @@ def _check_uwsgi() -> None:
         )
 
 
+_apscheduler_warning = threading.Lock()  # The call that warns keeps it.
+
+
+def _check_apscheduler() -> None:
+    """Warn if APScheduler has made this call, with its default limit for a late start."""
+    frame = inspect.currentframe()
+    while frame and frame.f_globals.get("__name__") != "apscheduler.executors.base":
+        frame = frame.f_back
+    limit = frame and getattr(frame.f_locals.get("job"), "misfire_grace_time", None)
+    if limit == 1 and _apscheduler_warning.acquire(blocking=False):
+        log.warning(
+            "tenure: calls that wait for the store can fill APScheduler's threads, and it then"
+            ' drops other jobs after 1 s: give it job_defaults={"misfire_grace_time": None}'
+        )
+
+
 def _await_input(fd: int, seconds: float) -> None:
     if hasattr(select, "poll"):
         poll = select.poll()
@@ -273,6 +289,7 @@ def once(
     wait with the state "pending", and let a run go on.
     """
     _check(work)
+    _check_apscheduler()
     driver = Driver(Link(Term, _request.job(job, schedule, options)), stop)
     error: BaseException | None = None
     value: object = None
