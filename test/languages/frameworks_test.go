@@ -50,13 +50,19 @@ func newApplication(t *testing.T, line string) *world {
 	}
 	w.installNode()
 	if name, compiled := strings.CutSuffix(strings.TrimPrefix(line, "node "), ".js"); compiled {
-		w.run("node_modules/.bin/tsc", "--noCheck", "--experimentalDecorators", "--target", "es2022", "--module", "node16", name+".ts")
+		w.compile(name + ".ts")
 	}
 	return w
 }
 
+func (w *world) compile(file string) {
+	w.t.Helper()
+	w.run("node_modules/.bin/tsc", "--noCheck", "--experimentalDecorators", "--target", "es2022", "--module", "node16", file)
+}
+
 // A run is a call of the job, which logs its start and its end.
 type run struct {
+	job   string
 	at    string
 	pid   int
 	ended bool
@@ -66,20 +72,21 @@ type run struct {
 func (w *world) runs() (runs []*run) {
 	w.t.Helper()
 	text, _ := os.ReadFile(filepath.Join(w.dir, "runs.log")) // the first run creates it
-	latest := map[int]*run{}
+	latest := map[string]*run{}
 	for line := range strings.Lines(string(text)) {
 		var event string
 		r := &run{}
 		if !strings.HasSuffix(line, "\n") {
 			break
 		}
-		if _, err := fmt.Sscan(line, &event, &r.at, &r.pid); err != nil {
+		if _, err := fmt.Sscan(line, &event, &r.at, &r.pid, &r.job); err != nil {
 			w.t.Fatalf("runs.log has %q: %v", line, err)
 		}
+		key := fmt.Sprintln(r.pid, r.job)
 		if event == "start" {
-			runs, latest[r.pid] = append(runs, r), r
+			runs, latest[key] = append(runs, r), r
 		} else {
-			latest[r.pid].ended, latest[r.pid].lost = true, event == "lost"
+			latest[key].ended, latest[key].lost = true, event == "lost"
 		}
 	}
 	return runs
@@ -176,6 +183,24 @@ func checkRuns(t *testing.T, runs []*run, struck map[int]bool) {
 	times := slices.Sorted(maps.Keys(ofTime))
 	t.Logf("%d times from %s to %s in %d processes; %d runs cut off, %d repeats",
 		len(times), times[0], times[len(times)-1], len(ofProcess), cutOff, len(runs)-len(times))
+}
+
+func TestTheClientWarnsIfAPSchedulerCanDropJobs(t *testing.T) {
+	t.Parallel()
+	w := newApplication(t, "python3")
+	w.env = append(w.env, "TENURE_STORE=sqlite:tenure.db")
+	expectWarnings := func(want int) {
+		p := w.start("python3", "-B", "scheduler.py")
+		w.freshRun()
+		w.freshRun()
+		p.stop()
+		if got := strings.Count(p.out.String(), "misfire_grace_time"); got != want {
+			t.Errorf("got %d warnings, want %d", got, want)
+		}
+	}
+	expectWarnings(0)
+	w.run("sed", "-i.old", "s/job_defaults={.*}//", "wsgi.py")
+	expectWarnings(1)
 }
 
 func TestEveryServerWithAHandleKnowsTheLeader(t *testing.T) {

@@ -5,11 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/test/internal/recipe"
 )
 
 // A release is a command, with the clients and the manual of its source tree.
@@ -53,36 +52,8 @@ func (r *release) recipe(t *testing.T, page, after, language string) string {
 
 // forEachJob repeats the statement of a recipe that schedules the job "report" with a call. Each copy gets the name and the function of a
 // job. The function replacements returns further pairs of the recipe's text and the job's.
-func forEachJob(t *testing.T, recipe, call string, jobs []job, replacements func(job) []string) string {
-	var text strings.Builder
-	var statement string
-	for line := range strings.Lines(recipe) {
-		if statement == "" && !strings.Contains(line, call) {
-			text.WriteString(line)
-			continue
-		}
-		statement += line
-		if strings.Count(statement, "(") > strings.Count(statement, ")") {
-			continue
-		}
-		for _, j := range jobs {
-			text.WriteString(replace(t, statement, append(replacements(j), "report", j.name)))
-		}
-		statement = ""
-	}
-	if !strings.Contains(text.String(), call) {
-		t.Fatalf("the recipe has changed, and lacks %q:\n%s", call, recipe)
-	}
-	return text.String()
-}
-
-func replace(t *testing.T, text string, pairs []string) string {
-	for pair := range slices.Chunk(pairs, 2) {
-		if !strings.Contains(text, pair[0]) {
-			t.Fatalf("the recipe has changed, and lacks %q:\n%s", pair[0], text)
-		}
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
+func forEachJob(t *testing.T, program, call string, jobs []job, replacements func(job) []string) string {
+	return recipe.ForEach(t, program, call, jobs, func(j job) []string { return append(replacements(j), "report", j.name) })
 }
 
 func readFile(t *testing.T, path ...string) string {

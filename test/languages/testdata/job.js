@@ -4,8 +4,8 @@ const { appendFileSync, existsSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { promisify } = require("node:util");
 
-exports.report = async (term) => {
-  const log = (event) => appendFileSync("runs.log", `${event} ${term.at.toISOString()} ${process.pid}\n`);
+exports.report = async (term, job = "report") => {
+  const log = (event) => appendFileSync("runs.log", `${event} ${term.at.toISOString()} ${process.pid} ${job}\n`);
   log("start");
   await sleep(300);
   if (existsSync("hold")) await promisify(execFile)("sh", ["hold"]);

@@ -5,14 +5,14 @@ import subprocess
 import time
 
 
-def log(event, term):
+def log(event, term, job):
     with open("runs.log", "a") as file:
-        file.write(f"{event} {term.at:%FT%TZ} {os.getpid()}\n")
+        file.write(f"{event} {term.at:%FT%TZ} {os.getpid()} {job}\n")
 
 
-def report(term):
-    log("start", term)
+def report(term, job="report"):
+    log("start", term, job)
     time.sleep(0.3)
     if os.path.exists("hold"):
         subprocess.run(["sh", "hold"], check=True)
-    log("end" if term.held() else "lost", term)
+    log("end" if term.held() else "lost", term, job)

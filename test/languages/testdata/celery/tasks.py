@@ -32,5 +32,11 @@ def bill(_):
 
 
 @app.task
+def log(job: str) -> None:
+    with open("runs.log", "a") as file:
+        file.writelines(f"{event} - {os.getpid()} {job}\n" for event in ("start", "end"))
+
+
+@app.task
 def mark():
     print("marked")

@@ -5,6 +5,7 @@ from urllib.parse import urlsplit
 
 url = urlsplit(os.environ["TENURE_STORE"])
 SECRET_KEY = "test"
+TIME_ZONE = "UTC"
 INSTALLED_APPS = ["reports"]
 DATABASES = {
     "default": {

@@ -16,4 +16,4 @@ class Command(BaseCommand):
 
     def log(self, event):
         with open("runs.log", "a") as file:
-            file.write(f"{event} {time.time()} {os.getpid()}\n")
+            file.write(f"{event} {time.time()} {os.getpid()} {__name__.rpartition('.')[2]}\n")
