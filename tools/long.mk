@@ -170,7 +170,7 @@ switchovers: #: the cost of a promotion at a TTL of 120 s; prints the table "Pro
 
 .PHONY: upgrades
 upgrades: servers $(call commands,$(releases)) #: the data of every release and the rolling upgrade from it, on each of its stores; its clients and its agent
-	$(gotest) -count=1 -v -timeout 60m -run '^Test(ARollingUpgrade|DataOfEveryReleaseOpens)$$' ./cmd/tenure/test
+	$(gotest) -count=1 -v -timeout 60m -run '^Test(ARollingUpgrade.*|DataOfEveryReleaseOpens)$$' ./cmd/tenure/test
 	tools/clients releases
 
 # As many as there is time for: make simulate SCHEDULES=50000
