@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -43,6 +44,8 @@ type day struct {
 	cast   chan struct{} // closed when roles is set
 	roles  map[string]work
 	spares []string // the first jobs without a role, which end before the event
+
+	filling sync.Once // of one disk
 }
 
 // newDay starts a fleet: Tenure's three replicas with their database, or the rival's only host.
@@ -61,12 +64,19 @@ func newDay(t *testing.T, r *release, e event, s subject, withTenure bool, scale
 	}
 	d.ledger = newLedger(t, d.work)
 
-	service := set(t, r, d.ledger, d.jobs())
+	service := set(t, r, d.ledger, d.jobs(d.due))
 	service.env = append(service.env, ledgerEnv+"="+d.ledger.address)
 	if withTenure {
 		service.env = slices.Concat(service.env, r.env(), []string{"TENURE_STORE=" + d.db.url})
 	}
-	for i := range count {
+	service.smallDisk = e.fillsDisk
+	if e.oldDelay > 0 {
+		old := service
+		old.files = set(t, r, d.ledger, d.jobs(d.due.Add(e.oldDelay))).files
+		d.hosts = append(d.hosts, startHost(t, "host0", old))
+		d.hosts[0].awaitReady() // it has been up for longest, so it leads
+	}
+	for i := len(d.hosts); i < count; i++ {
 		d.hosts = append(d.hosts, startHost(t, fmt.Sprint("host", i), service))
 	}
 	for _, h := range d.hosts {
@@ -75,11 +85,11 @@ func newDay(t *testing.T, r *release, e event, s subject, withTenure bool, scale
 	return d
 }
 
-func (d *day) jobs() []job {
+func (d *day) jobs(due time.Time) []job {
 	daily := func(name string, at time.Time) job {
 		return job{name, strconv.Itoa(at.Second()), strconv.Itoa(at.Minute()), strconv.Itoa(at.Hour())}
 	}
-	jobs := []job{daily("daily", d.due), {"minutely", strconv.Itoa(d.first.Second()), "*", "*"}}
+	jobs := []job{daily("daily", due), {"minutely", strconv.Itoa(d.first.Second()), "*", "*"}}
 	for i := range firstJobs {
 		jobs = append(jobs, daily(fmt.Sprint("first", i), d.first))
 	}
@@ -90,13 +100,18 @@ func (r run) isFirst() bool { return r.job != "daily" && r.job != "minutely" }
 
 // work keeps the first jobs running until they have their roles. The other jobs end at once.
 func (d *day) work(ctx context.Context, r run) {
-	if !r.isFirst() {
+	if !r.isFirst() && time.Now().Before(d.begins) {
 		return
 	}
 	select {
 	case <-d.cast:
 	case <-ctx.Done():
 		return
+	}
+	for _, h := range d.hosts {
+		if h.smallDisk && h.name == r.host && r.job == "minutely" {
+			d.filling.Do(h.fillDisk)
+		}
 	}
 	for _, u := range underWay {
 		if d.roles[r.job] == u.work {
@@ -152,7 +167,7 @@ func (d *day) pass(e event) (outcomes, error) {
 	}
 	if e.hosts != nil {
 		e.hosts(d.hosts)
-	} else if d.db != nil {
+	} else if e.database != nil && d.db != nil {
 		e.database(d.db, e.outage)
 		if lasted := time.Since(d.begins); lasted > e.outage+slack {
 			return nil, testenv.Latef("the outage lasted %v instead of %v", lasted, e.outage)
@@ -162,7 +177,16 @@ func (d *day) pass(e event) (outcomes, error) {
 	for _, h := range d.hosts {
 		h.checkAlive()
 	}
-	return d.outcomes(), nil
+	if e.fillsDisk {
+		d.filling.Do(func() { d.t.Error("no disk was filled") })
+	}
+	all := d.outcomes()
+	for _, w := range e.spared {
+		if d.db != nil && all[w].harm != late {
+			d.t.Errorf("%s: %v; want one complete run", w, all[w])
+		}
+	}
+	return all, nil
 }
 
 func (d *day) outcomes() outcomes {

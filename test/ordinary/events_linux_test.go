@@ -9,6 +9,10 @@ type event struct {
 	database func(*database, time.Duration) // a rival has no database, so nothing happens to it
 	outage   time.Duration                  // of the database
 	hosts    func([]*host)                  // the first host has the runs; a rival has only that one
+
+	fillsDisk bool          // of the host that has begun the run of this minute
+	oldDelay  time.Duration // one host has missed a deployment, and its daily job is due so much later
+	spared    []work        // Tenure must run it once, even if the rival does not
 }
 
 const rebootTime = 30 * time.Second
@@ -35,4 +39,6 @@ var events = []event{
 		sleepUntil(h.t.Context(), time.Now().Add(rebootTime))
 		h.start()
 	}},
+	{name: fullDisk, fillsDisk: true, spared: []work{nextMinute}},
+	{name: oldCrontab, oldDelay: time.Minute},
 }

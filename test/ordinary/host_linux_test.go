@@ -1,6 +1,7 @@
 package ordinary
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 // stopTimeout is the time from TERM to KILL. It is the default of Kubernetes, between those of Docker and systemd.
 const stopTimeout = 30 * time.Second
 
+const diskSize = 4 << 20
+
 // A service is what each host of a fleet runs.
 type service struct {
 	files map[string]string // for the host's folder
@@ -23,6 +26,8 @@ type service struct {
 	env   []string
 	line  string // for the shell
 	ready string // a pattern for its output
+
+	smallDisk bool // the folder is a file system of diskSize, which also has the temporary files and survives no restart
 }
 
 // A host is a container with its own name, processes and folder. The folder survives a restart.
@@ -57,8 +62,12 @@ func startHost(t *testing.T, name string, s service) *host {
 func (h *host) start() {
 	h.note("starts")
 	h.seen = len(h.out.String())
+	boot := `mount -t proc proc /proc; hostname "$0"; `
+	if h.smallDisk {
+		boot += fmt.Sprintf(`mount -t tmpfs -o size=%d,mode=700 disk "$HOME"; cp -a . "$HOME"; cd "$HOME"; export TMPDIR="$HOME"; `, diskSize)
+	}
 	// The shell stays as process 1, because the kernel gives that process no signal for which it has no handler.
-	cmd := testenv.Command("sh", "-ec", `mount -t proc proc /proc; hostname "$0"; sh -c "exec $1"; exit`, h.name, h.line)
+	cmd := testenv.Command("sh", "-ec", boot+`sh -c "exec $1"; exit`, h.name, h.line)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS, Unshareflags: syscall.CLONE_NEWNS, Setsid: true}
 	cmd.Dir, cmd.Stdout, cmd.Stderr = h.dir, h, h
 	cmd.Env = slices.Concat([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + h.dir, "TZ=UTC"}, h.env)
@@ -102,6 +111,14 @@ func (h *host) stop() {
 func (h *host) kill() {
 	h.note("is killed")
 	h.init.Kill()
+}
+
+func (h *host) fillDisk() {
+	h.note("has a full disk")
+	file := fmt.Sprintf("/proc/%d/cwd/filler", h.init.Cmd.Process.Pid)
+	if err := os.WriteFile(file, make([]byte, diskSize), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		h.t.Errorf("the disk of %s is not full: %v", h.name, err)
+	}
 }
 
 func (h *host) note(what string) { _, _ = fmt.Fprintln(h, "--- the host", what) } // Write never fails

@@ -150,6 +150,11 @@ func runJob(name string) error {
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		return err
 	}
+	if name == "minutely" { // only this job needs the disk
+		if err := os.WriteFile(fmt.Sprint("result", time.Now().UnixNano()), []byte(name), 0o600); err != nil {
+			return err
+		}
+	}
 	_, err = fmt.Fprintln(conn, "done")
 	return err
 }

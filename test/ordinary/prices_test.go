@@ -11,6 +11,8 @@ const (
 	deployment = "a rolling deployment"
 	kill       = "a replica is killed"
 	reboot     = "a host reboots"
+	fullDisk   = "one replica has a full disk"
+	oldCrontab = "one replica has an old crontab"
 )
 
 // The names of Tenure's columns.
@@ -30,6 +32,8 @@ const (
 		"outlast an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
 	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
 	oneBeat  = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
+	ownTimes = "Each time of a replica's schedule runs, also in a rollout or a rollback. Tenure cannot tell which of two schedules is right, " +
+		"so the job runs at the times of both, and the replicas warn of that."
 )
 
 var (
@@ -50,4 +54,5 @@ var prices = []price{
 	{restart60, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
 	{kill, []string{celeryRecipe}, dueWork, late, 55 * time.Second, oneBeat},
+	{oldCrontab, jobSubjects, []work{dailyJob}, twice, 0, ownTimes},
 }

@@ -21,19 +21,20 @@ var (
 // startsAtOnce limits the fleets that start at the same time. That also spreads their events over time.
 const startsAtOnce = 4
 
-// With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some fleets, and judges nothing. With -artifacts, it keeps their logs.
+// With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some fleets, judges only complete rows, and writes no page.
+// With -artifacts, it keeps their logs.
 func TestOrdinaryDays(t *testing.T) {
 	needHosts(t, "ordinary")
 	source, err := filepath.Abs(*tree)
 	testenv.Check(t, err)
-	rows, complete := observe(t, newRelease(t, *command, source))
-	if !complete {
+	rows := observe(t, newRelease(t, *command, source))
+	if len(rows) == 0 {
 		return
 	}
 	v := judge(rows, prices)
 	text := fmt.Sprintf("%s\n*Each cell once.\n%s.*\n", v.Markdown(), measured.Origin(t))
 	t.Log("\n" + text)
-	if *page != "" {
+	if *page != "" && len(rows) == len(events) {
 		testenv.Check(t, measured.Rewrite(*page, "ordinary", text))
 	}
 	if len(v.Faults) > 0 {
@@ -41,8 +42,8 @@ func TestOrdinaryDays(t *testing.T) {
 	}
 }
 
-// observe runs all days side by side.
-func observe(t *testing.T, r *release) (rows [][]cell, complete bool) {
+// observe runs all days side by side, and returns the complete rows.
+func observe(t *testing.T, r *release) [][]cell {
 	var running sync.WaitGroup
 	starting := make(chan struct{}, startsAtOnce)
 	launch := func(e event, s subject, column string, result *outcomes) {
@@ -66,7 +67,7 @@ func observe(t *testing.T, r *release) (rows [][]cell, complete bool) {
 		})
 	}
 
-	rows = make([][]cell, len(events))
+	rows := make([][]cell, len(events))
 	for i, e := range events {
 		for _, s := range subjects {
 			rows[i] = append(rows[i], cell{event: e.name, subject: s.name, rivalName: s.rivalName})
@@ -80,12 +81,7 @@ func observe(t *testing.T, r *release) (rows [][]cell, complete bool) {
 	}
 	running.Wait()
 
-	for _, row := range rows {
-		for _, c := range row {
-			if c.tenure == nil || c.rival == nil {
-				return nil, false
-			}
-		}
-	}
-	return rows, true
+	return slices.DeleteFunc(rows, func(row []cell) bool {
+		return slices.ContainsFunc(row, func(c cell) bool { return c.tenure == nil || c.rival == nil })
+	})
 }

@@ -2,6 +2,8 @@
 
 import os
 import socket
+import time
+from pathlib import Path
 from typing import Any, Optional
 
 
@@ -11,4 +13,6 @@ def work(name: str, term: Optional[Any] = None, host: str = socket.gethostname()
     with socket.create_connection((address, int(port))) as ledger:
         ledger.sendall(f"{name} {host} {due}\n".encode())
         ledger.recv(1)
+        if name == "minutely":
+            Path(f"result{time.time_ns()}").write_text(name)
         ledger.sendall(b"done\n")
