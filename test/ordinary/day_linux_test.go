@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -187,6 +188,20 @@ func (d *day) pass(e event) (outcomes, error) {
 		}
 	}
 	return all, nil
+}
+
+// expectDifferenceShown checks that an operator can learn of an old crontab.
+func (d *day) expectDifferenceShown(r *release, s subject) {
+	if !slices.ContainsFunc(d.hosts, func(h *host) bool { return strings.Contains(h.out.String(), "can run twice") }) {
+		d.t.Error("no replica has logged that the schedules differ")
+	}
+	if s.name != tenureCron {
+		return
+	}
+	out, err := testenv.Command(r.command, "jobs", "--store", d.db.url).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "differs") {
+		d.t.Errorf("tenure jobs does not show that the crontabs differ: %v\n%s", err, out)
+	}
 }
 
 func (d *day) outcomes() outcomes {

@@ -33,7 +33,7 @@ const (
 	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
 	oneBeat  = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
 	ownTimes = "Each time of a replica's schedule runs, also in a rollout or a rollback. Tenure cannot tell which of two schedules is right, " +
-		"so the job runs at the times of both, and the replicas warn of that."
+		"so the job runs at the times of both. The replicas log that, and `tenure jobs` shows it for `tenure cron`."
 )
 
 var (

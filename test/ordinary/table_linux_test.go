@@ -57,6 +57,9 @@ func observe(t *testing.T, r *release) [][]cell {
 						d := newDay(t, r, e, s, column == s.name, scale)
 						started()
 						*result, err = d.pass(e)
+						if err == nil && e.oldDelay > 0 && column == s.name && !s.leads {
+							d.expectDifferenceShown(r, s)
+						}
 					})
 					return err
 				}))
