@@ -1,6 +1,7 @@
 package pgstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -25,6 +26,9 @@ import (
 // process, too. The error is then a [store.ErrConflict] and the cause of the term. Return it from the function of
 // [tenure.Lead], which campaigns again.
 //
+// If the database is away, Tx waits with a pool until it is back, or until the term or ctx ends. It calls fn at most once. So an
+// outage that begins during fn or the commit is an error, and that commit may have happened: see tenure.LeadOptions.Retry.
+//
 // No other member can be elected while the transaction is open. So Tx limits the time of each statement, and of each pause
 // between two, to the time that the term has left: between a half and nine tenths of the TTL. From PostgreSQL 17 on, the limit
 // applies to the whole transaction. Split longer work, or choose a longer TTL. If the server does not end the transaction of a
@@ -40,7 +44,7 @@ func (s *Store) Tx(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	return s.transact(ctx, t, func(call bool) (refusal, err error) {
+	return transact(ctx, s, t, db, fn, func(call bool, fn func(pgx.Tx) error) (refusal, err error) {
 		if pool, ok := db.(*pgxpool.Pool); ok && call { // a type that wraps a pool may do more in its Begin
 			return s.txInPool(ctx, pool, t, guard, fn)
 		}
@@ -89,7 +93,7 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	return s.transact(ctx, t, func(call bool) (refusal, err error) {
+	return transact(ctx, s, t, db, fn, func(call bool, fn func(*sql.Tx) error) (refusal, err error) {
 		tx, err := db.BeginTx(ctx, nil)
 		if err != nil {
 			return nil, err
@@ -113,25 +117,42 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 	})
 }
 
-// transact chooses the form of the fence; see fencecall.go. run returns the error of the fence as refusal, and has then not called the
-// user's function.
-func (s *Store) transact(ctx context.Context, t tenure.Term, run func(call bool) (refusal, err error)) error {
-	refusal, err := run(s.callsFence())
-	if errors.Is(refusal, errNoFenceFunction) {
-		refusal, err = run(false)
+// transact chooses the form of the fence (see fencecall.go), and begins again after an outage until it has called fn. run returns the
+// error of the fence as refusal, and has then not called fn.
+func transact[T any](ctx context.Context, s *Store, t tenure.Term, db any, fn func(T) error, run func(call bool, fn func(T) error) (refusal, err error)) error {
+	called := false
+	noted := func(tx T) error {
+		called = true
+		return fn(tx)
 	}
-	if refusal != nil {
-		return fenceFailed(ctx, t, refusal)
+	outage := newOutageWait(t)
+	for {
+		refusal, err := run(s.callsFence(), noted)
+		if errors.Is(refusal, errNoFenceFunction) {
+			refusal, err = run(false, noted)
+		}
+		failure := cmp.Or(refusal, err)
+		switch away := !called && reconnects(db) && isOutage(failure); {
+		case away && outage.wait(ctx):
+		case away && ctx.Err() != nil:
+			return fmt.Errorf("%w: %w", ctx.Err(), fenceFailed(ctx, t, failure))
+		case away, refusal != nil:
+			return fenceFailed(ctx, t, failure)
+		default:
+			return err
+		}
 	}
-	return err
 }
+
+// verifier is a term that can ask the store. Those of elections and of shards can.
+type verifier interface{ Verify(context.Context) error }
 
 // fenceFailed makes a term learn that its fence has failed, and returns the error for the caller. Any failure may mean the end of the
 // term: with a strict isolation level, PostgreSQL reports a seat that has just changed as a serialization failure.
 func fenceFailed(ctx context.Context, t tenure.Term, fenced error) error {
-	l, ok := t.(interface{ Verify(context.Context) error })
+	l, ok := t.(verifier)
 	if !ok {
-		return fenced // the terms of elections and of shards have the method
+		return fenced
 	}
 	err := l.Verify(ctx)
 	over := errors.Is(fenced, errOver)

@@ -1,0 +1,66 @@
+package pgstore
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// poolLag is how long the program's pool may fail while the store answers. After that the pool is at fault, and a leader that
+// waited on would keep its term without doing any work.
+const poolLag = 3 * time.Second
+
+// outageWait paces the attempts of one fenced transaction.
+type outageWait struct {
+	term      tenure.Term
+	pauses    retry.Backoff
+	storeAway time.Time // when the store last failed to answer; zero before the first wait
+}
+
+func newOutageWait(t tenure.Term) outageWait {
+	return outageWait{term: t, pauses: retry.Backoff{Min: 20 * time.Millisecond, Max: 500 * time.Millisecond, Jitter: retry.Below}}
+}
+
+// wait pauses after a failed attempt, and reports whether another one follows.
+func (o *outageWait) wait(ctx context.Context) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(o.term.Context(), cancel)()
+	lag := time.Since(o.storeAway)
+	if v, ok := o.term.(verifier); o.storeAway.IsZero() || ok && v.Verify(ctx) != nil {
+		o.storeAway, lag = time.Now(), 0
+	}
+	return lag < poolLag && retry.Sleep(ctx, o.pauses.Next())
+}
+
+// reconnects reports whether a handle of the program may replace a dead connection.
+func reconnects(db any) bool {
+	switch db.(type) {
+	case *pgx.Conn, *pgxpool.Conn, pgx.Tx, *sql.Conn:
+		return false
+	}
+	return true
+}
+
+// isOutage reports whether an error of any driver says that the server is out of reach, stops, starts, is full or is a standby.
+func isOutage(err error) bool {
+	var answer interface{ SQLState() string }
+	if errors.As(err, &answer) {
+		code := answer.SQLState()
+		return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57P") || code == readOnlyServer || code == noConnection
+	}
+	broken := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, driver.ErrBadConn) || connClosed(err)
+	return broken || has[*net.OpError](err) || has[*pgconn.ConnectError](err)
+}
