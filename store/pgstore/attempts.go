@@ -10,7 +10,7 @@ import (
 var (
 	loginHead = regexp.MustCompile("failed to connect to `user=[^`]*`:")
 	loginLine = regexp.MustCompile(`^(\S+) \((\S+)\): (.*)$`) // address, host and cause
-	steps     = regexp.MustCompile(`^(hostname resolving error: |server error: (FATAL: )?|dial error: (dial \w+ \S+: )?(connect: )?)`)
+	steps     = regexp.MustCompile(`^(hostname resolving error: |ValidateConnect failed: |server error: (FATAL: )?|dial error: (dial \w+ \S+: )?(connect: )?)`)
 )
 
 const noTLS = "tls error: server refused TLS connection"

@@ -35,13 +35,14 @@ const (
 
 // pools has the connections for the calls of a store.
 type pools struct {
-	own    *pgxpool.Pool
-	hosts  hosts
-	spares spares
-	lender *lender            // nil without a DB of the program
-	single bool               // calls share one connection, unless one is overdue
-	polls  bool               // watches use it, too
-	cut    context.CancelFunc // closes all sockets of the own pool
+	own      *pgxpool.Pool
+	hosts    hosts
+	readOnly readOnlyServers
+	spares   spares
+	lender   *lender            // nil without a DB of the program
+	single   bool               // calls share one connection, unless one is overdue
+	polls    bool               // watches use it, too
+	cut      context.CancelFunc // closes all sockets of the own pool
 
 	mu    sync.Mutex
 	slots chan struct{} // holds a token for each call with a connection that is not retired
@@ -79,6 +80,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 		if opts.Synchronous {
 			noteCancelledWaits(&c.Config)
 		}
+		p.readOnly.apply(open, &c.Config)
 		return p.hosts.order(ctx, &c.Config)
 	}
 	own, err := pgxpool.NewWithConfig(context.WithValue(ctx, atStart{}, true), conf)
