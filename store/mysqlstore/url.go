@@ -23,9 +23,9 @@ import (
 )
 
 // Driver returns the driver for URLs such as mysql://USER@HOST/DATABASE; see package [storeurl]. It also takes the schemes of Rails,
-// Symfony and SQLAlchemy, such as mysql2 and mysql+pymysql.
+// Symfony, Django, JDBC and SQLAlchemy, such as mysql2 and mysql+pymysql.
 func Driver() storeurl.Driver {
-	schemes := []string{"mysql", "mariadb", "mysql2", "trilogy", "pdo-mysql", "mysqli"}
+	schemes := []string{"mysql", "mariadb", "mysql2", "trilogy", "pdo-mysql", "mysqli", "mysqlgis", "mysql-connector", "jdbc:mysql", "jdbc:mariadb"}
 	for _, client := range []string{"pymysql", "mysqldb", "mysqlconnector", "mariadbconnector", "aiomysql", "asyncmy", "cymysql"} {
 		schemes = append(schemes, "mysql+"+client, "mariadb+"+client)
 	}
@@ -42,6 +42,7 @@ func OpenURL(ctx context.Context, url string) (*Store, error) {
 
 // spellURL writes the scheme as mysql, and makes the names of files absolute.
 func spellURL(text string) (string, error) {
+	text = strings.TrimPrefix(text, "jdbc:")
 	u, err := parseURL(text)
 	if err != nil {
 		return "", err
@@ -102,7 +103,8 @@ var (
 		preparedstatements statementcachesize interpolateparams multistatements autocommit sqlmode strict localinfile allowpublickeyretrieval
 		serverversion persistent prefersocket acquiretimeout maxidle minimumidle queuelimit waitforconnections enablekeepalive keepaliveinitialdelay
 		supportbignumbers bignumberstrings decimalnumbers datestrings jsonstrings typecast stringifyobjects rowsasarray nesttables charsetnumber
-		multiplestatements namedplaceholders maxpreparedstatements connectattributes compress debug trace`)
+		multiplestatements namedplaceholders maxpreparedstatements connectattributes compress debug trace connmaxage atomicrequests
+		rewritebatchedstatements cacheprepstmts useserverprepstmts zerodatetimebehavior allowmultiqueries uselegacydatetimecode`)
 )
 
 var dropSeparators = strings.NewReplacer("-", "", "_", "")

@@ -50,7 +50,7 @@ func forLibpq(address string) (string, error) {
 	case secured && (mode == "disable" || mode == "allow" || mode == "prefer"):
 		return "", fmt.Errorf("cacert, cert and certkey need TLS, but sslmode=%s does not require it: remove sslmode", mode)
 	}
-	return address, nil
+	return withSSLMode(address)
 }
 
 // paramsOf returns the named parameters of an address. It leaves syntax errors to pgx.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/jackc/pgpassfile"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -33,6 +34,9 @@ func parseConfig(address string) (*pgxpool.Config, error) {
 	conf, err := parsePool(c.address)
 	if err != nil {
 		err = withoutAddress(err)
+		if strings.Contains(err.Error(), "sslmode is invalid") { // pgx has no value for this error
+			bad = errors.New(sslModeAdvice)
+		}
 		if bad != nil {
 			err = fmt.Errorf("%w; %w", err, bad)
 		}

@@ -24,13 +24,18 @@ var harmless = []string{
 	// libpq. The store has its own ways to notice a silent connection and to choose a host.
 	"tcp_user_timeout", "load_balance_hosts", "sslcompression", "sslkeylogfile", "gsslib", "gssdelegation",
 	// forLibpq has handled these.
-	urlparams.CACert, urlparams.Cert, urlparams.CertKey,
+	urlparams.CACert, urlparams.Cert, urlparams.CertKey, "ssl",
 	// Prisma
 	"connection_limit", "pool_timeout", "socket_timeout", "statement_cache_size", "max_connection_lifetime", "max_idle_connection_lifetime",
 	// Rails, Ecto and Doctrine
 	"pool", "pool_size", "encoding", "prepared_statements", "advisory_locks", "checkout_timeout", "reaping_frequency", "serverVersion", "charset",
+	"timeout", "reconnect", "max_connections", "min_connections", "idle_timeout", "schema_search_path", "statement_limit", "min_messages",
+	// Django and SQLAlchemy
+	"conn_max_age", "conn_health_checks", "atomic_requests", "autocommit", "disable_server_side_cursors", "prepared_statement_cache_size", "async_fallback",
+	"CONN_MAX_AGE", "ATOMIC_REQUESTS",
 	// JDBC, node-postgres and lib/pq
 	"currentSchema", "ApplicationName", "prepareThreshold", "reWriteBatchedInserts", "uselibpqcompat", "binary_parameters",
+	"connectTimeout", "loginTimeout", "socketTimeout", "tcpKeepAlive", "targetServerType", "loadBalanceHosts", "stringtype", "defaultRowFetchSize",
 	// Supabase and Vercel
 	"supa", "workaround",
 }
@@ -118,6 +123,8 @@ func (l leftovers) security() error {
 	switch {
 	case !slices.Contains([]string{"", "disable", "prefer"}, l.take("gssencmode")):
 		return refuse("gssencmode", "Tenure cannot encrypt with GSSAPI; use gssencmode=disable and sslmode=verify-full")
+	case !slices.Contains([]string{"", nonValidatingFactory}, l.take("sslfactory")):
+		return refuse("sslfactory", "remove it, and name the server's authority with cacert=FILE")
 	case l.take("requirepeer") != "" && socket: // libpq ignores it for TCP
 		return refuse("requirepeer", "Tenure does not check the owner of a Unix socket; remove it if only the server can write to the socket's folder")
 	case isOn(l.take("requiressl")) && allowsPlainText(&l.Config):

@@ -55,7 +55,7 @@ func TestParametersOfLibpqAndOfORMs(t *testing.T) {
 		"oauth_client_secret=Sesame": "oauth_client_secret", "replication=database": "replication", "host=/none&requirepeer=a": "requirepeer",
 		"keepalives_idle=soon": "whole number", "ssl_max_protocol_version=TLSv1.1": "TLSv1.2", "cacert=a.pem": "need TLS",
 		"hostaddr=db": "IP addresses", "hostaddr=127.0.0.1,::1": "2 addresses for 1", "cert=a&sslcert=b": "only one",
-		"sslmod=require": `"sslmod"`, "work_mem=much": "work_mem", "ssl=false": "remove it", "options=nonsense": "remove it",
+		"sslmod=require": `"sslmod"`, "work_mem=much": "work_mem", "ssl=verify-full": "only sslmode", "options=nonsense": "remove it",
 	} {
 		failsForGood(t, url+"&"+param, store.ErrInvalid, says)
 	}

@@ -20,9 +20,10 @@ const (
 	oneConnectionParam = "one_connection"
 )
 
-// Driver returns the driver for URLs such as postgres://USER@HOST/DATABASE?schema=NAME; see package [storeurl].
+// Driver returns the driver for URLs such as postgres://USER@HOST/DATABASE?schema=NAME; see package [storeurl]. It also takes
+// the URLs of SQLAlchemy, Django, Rails and JDBC.
 func Driver() storeurl.Driver {
-	return storeurl.Driver{Schemes: []string{"postgres", "postgresql"}, Form: "postgres://USER@HOST/DATABASE", Spell: spellURL, Open: openURL}
+	return storeurl.Driver{Schemes: schemes(), Form: "postgres://USER@HOST/DATABASE", Spell: spellURL, Open: openURL}
 }
 
 // OpenURL opens a store by the URL that the command tenure takes, with the same environment variables. It returns the errors of
@@ -33,8 +34,16 @@ func OpenURL(ctx context.Context, url string) (*Store, error) {
 	return opened, err
 }
 
-func spellURL(url string) (string, error) {
+func spellURL(url string) (_ string, err error) {
 	_, rest, _ := strings.Cut(url, ":")
+	if strings.HasPrefix(url, "prisma") {
+		return "", errPrismaProxy
+	}
+	if after, ok := strings.CutPrefix(url, jdbcScheme+":"); ok {
+		if rest, err = fromJDBC(after); err != nil {
+			return "", err
+		}
+	}
 	head, query := cutQuery(rest)
 	return "postgres:" + head + absolutePostgres(query), nil
 }

@@ -34,6 +34,8 @@ const (
 	masterParam   = "master_name"
 	userParam     = "username"
 	passwordParam = "password"
+	// pythonCheckParam tells redis-py and Celery whether to verify the server.
+	pythonCheckParam = "ssl_cert_reqs"
 )
 
 var (
@@ -141,6 +143,12 @@ func parseURL(text string) (t target, opts Options, err error) {
 	}
 	for _, name := range ownParams {
 		params.Del(name)
+	}
+	if u.Scheme == tlsScheme {
+		if check := strings.ToLower(params.Get(pythonCheckParam)); check == "none" || check == "cert_none" {
+			params.Set("skip_verify", "true")
+		}
+		params.Del(pythonCheckParam)
 	}
 	addLogin(u, params)
 	u.RawQuery = params.Encode()

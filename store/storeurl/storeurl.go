@@ -26,7 +26,7 @@ const Env = "TENURE_STORE"
 
 // Driver opens the URLs of one kind of store. Each driver's package has a function Driver that returns one.
 type Driver struct {
-	// Schemes are the schemes of its URLs, in lower case and without the colon.
+	// Schemes are the schemes of its URLs, in lower case and without the colon. Those of JDBC have two parts, as in "jdbc:mysql".
 	Schemes []string
 	// Form shows a URL in error messages, such as "redis://HOST/?name=NAME". A driver without a form is left out there.
 	Form string
@@ -125,6 +125,9 @@ var errUnknownScheme = errors.New("unknown scheme")
 func spell(text string, drivers []Driver) (d Driver, spelled string, err error) {
 	scheme, rest, _ := strings.Cut(Clean(text), ":")
 	scheme = strings.ToLower(scheme)
+	if inner, after, _ := strings.Cut(rest, ":"); scheme == "jdbc" {
+		scheme, rest = "jdbc:"+strings.ToLower(inner), after
+	}
 	i := slices.IndexFunc(drivers, func(d Driver) bool { return slices.Contains(d.Schemes, scheme) })
 	if i < 0 {
 		return Driver{}, "", fmt.Errorf("%w: want %s", errUnknownScheme, forms(drivers))

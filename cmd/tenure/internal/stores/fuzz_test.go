@@ -16,6 +16,7 @@ func FuzzStoreURLs(f *testing.F) {
 		"sqlite:tenure.db", "sqlite:///var/lib/tenure.db", "sqlite:", "mem:", "zk://x", "",
 		"redis://u:p@x:1/2?key=a&replicas=1", "rediss://%zz", "nats://u:p@a,b:1/n?creds=f&replicas=3", "postgres://u@h/d?schema=s", "kube://n/m?context=c", "consul://h/a/b?dc=d", ":", "etcd:",
 		"mysql://u:p@h:1/d?name=n&cacert=f", "mysql://%zz", "s3://b/a/b?endpoint=http://127.0.0.1:1&region=r", "s3:",
+		"jdbc:postgresql://h/d?ssl=true&password=a+b", "jdbc:mysql://h/d?useSSL=false", "postgresql+asyncpg://h/d?ssl=require",
 	} {
 		f.Add(url)
 	}
