@@ -141,7 +141,7 @@ restarts-mixed: build $(last-release) #: the same, with members of the last rele
 recipes: build #: the guide's installs, and its recipes for frameworks, pytest and vitest; needs Celery with Redis, Django with psycopg2, and pytest
 	packages=$$(mktemp -d) && trap 'rm -rf "$$packages"' EXIT && \
 	for kind in wheel npm; do tools/packages/clients $$kind $$(tools/packages/version) "$$packages" tenure || exit; done && \
-	TENURE_BIN=$(CURDIR)/tenure $(gotest) -count=1 -v -timeout 60m -run '^TestRecipe' ./test/languages -packages "$$packages" -recipes
+	TENURE_BREADTH=full TENURE_BIN=$(CURDIR)/tenure $(gotest) -count=1 -v -timeout 60m -run '^TestRecipe' ./test/languages -packages "$$packages" -recipes
 
 .PHONY: capacity
 capacity: servers #: a month of jobs in Redis and in a small store; Redis with Sentinel and as a cluster

@@ -25,21 +25,28 @@ type example struct {
 func newExample(t *testing.T, name string) example {
 	t.Helper()
 	e := example{newWorld(t), pgtest.New(t)}
+	e.sql(e.copyExample(name))
+	e.env = append(e.env, "TENURE_STORE="+e.db.URL("postgres"), "DATABASE_URL="+e.db.URL("postgres"), "PERIOD=0.05")
+	return e
+}
+
+// copyExample copies the files of an example, and returns its schema.sql.
+func (w *world) copyExample(name string) (schema string) {
+	w.t.Helper()
 	files, err := os.ReadDir("../../examples/" + name)
-	testenv.Check(t, err)
+	testenv.Check(w.t, err)
 	for _, f := range files {
 		if f.IsDir() { // what a reader has installed there
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join("../../examples", name, f.Name()))
-		testenv.Check(t, err)
-		testenv.Check(t, os.WriteFile(filepath.Join(e.dir, f.Name()), text, 0o600))
+		testenv.Check(w.t, err)
+		testenv.Check(w.t, os.WriteFile(filepath.Join(w.dir, f.Name()), text, 0o600))
 		if f.Name() == "schema.sql" {
-			e.sql(string(text))
+			schema = string(text)
 		}
 	}
-	e.env = append(e.env, "TENURE_STORE="+e.db.URL("postgres"), "DATABASE_URL="+e.db.URL("postgres"), "PERIOD=0.05")
-	return e
+	return schema
 }
 
 func (e example) sql(statement string) string {
