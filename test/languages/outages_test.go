@@ -80,7 +80,8 @@ func TestRecipesOutlastRestartsOfTheDatabase(t *testing.T) {
 	expectWork(t, services, "TERM to the leader")
 	stopLeaders(t, services)
 	for _, s := range services {
-		if status := s.status(); strings.Contains(status, "outage") {
+		// A group of shards without members always has an outage.
+		if status := s.status(); strings.Contains(status, "outage") && !strings.Contains(status, "shards") {
 			t.Errorf("%s: the last replica has not left in order:\n%s", s.name, status)
 		}
 	}
