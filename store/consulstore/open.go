@@ -38,11 +38,13 @@ type Options struct {
 // Store is a store in Consul. It implements store.Store.
 type Store struct {
 	*regstore.Store
-	settings *recheck.Settings
+	registers *registers
 }
 
 // Warning says what in the configuration of the server can cost a leadership; see [store.Warning].
-func (s *Store) Warning() string { return recheck.Join(s.settings.Warning(), s.Store.Warning()) }
+func (s *Store) Warning() string {
+	return recheck.Join(s.registers.settings.Warning(), s.Store.Warning())
+}
 
 // Open opens a store through an agent of Consul, which is a client or a server. The address is HOST:PORT, http://HOST:PORT,
 // https://HOST:PORT or unix://PATH; by default it comes from CONSUL_HTTP_ADDR, or is localhost:8500. Open fails if the agent does not
@@ -52,7 +54,7 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{settings: &r.settings, Store: regstore.New(r, regstore.Options{
+	s := &Store{registers: r, Store: regstore.New(r, regstore.Options{
 		Name: "consul", Format: opts.format, PowerLoss: "nothing that was acknowledged, while a majority of the servers keep their disks",
 	})}
 	if err := s.Reach(ctx); err != nil {
@@ -127,32 +129,4 @@ func checkAddress(address string) error {
 		}
 	}
 	return errors.New("invalid address of the agent: want HOST:PORT, with a port of at most 65535")
-}
-
-// judge reads the settings of the agent.
-func (r *registers) judge(ctx context.Context) (v recheck.Verdict, err error) {
-	var agent struct {
-		DebugConfig struct {
-			DevMode                   bool
-			ConsulRaftElectionTimeout string
-		}
-		Stats struct {
-			Raft struct { // missing if the agent is no server
-				Others int `json:"num_peers,string"`
-			}
-		}
-	}
-	ctx, cancel := bound(ctx, requestTime)
-	defer cancel()
-	_, err = r.client.Raw().Query("/v1/agent/self", &agent, (&api.QueryOptions{Token: r.token()}).WithContext(ctx))
-	election, _ := time.ParseDuration(agent.DebugConfig.ConsulRaftElectionTimeout) // 0: it is missing
-	switch {
-	case err != nil:
-	case agent.DebugConfig.DevMode:
-		v.Warning = "consul: the server runs with -dev, so it forgets all elections when it ends: start it with -server and -data-dir instead"
-	case agent.Stats.Raft.Others > 0 && election > time.Second:
-		v.Warning = "consul: raft_multiplier is above 1, so a failover of the servers takes many seconds, and leaders with a shorter TTL lose their seats: " +
-			"set performance { raft_multiplier = 1 } on all servers"
-	}
-	return v, err
 }

@@ -6,15 +6,21 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 )
 
 // publicVersion asks a server for its version over HTTP, which needs no rights. It returns ""
 // if the server does not report it: HTTP may be served at another address, or not at all.
 func publicVersion(ctx context.Context, endpoint string, conf Config) string {
+	return versionIn(strings.NewReader(publicPage(ctx, endpoint+"/version", conf, 1<<10)))
+}
+
+// publicPage returns up to limit bytes of a server's answer over HTTP, or "".
+func publicPage(ctx context.Context, url string, conf Config, limit int64) string {
 	if conf.Endpoints == nil {
 		return "" // of New: only the caller knows how its client reaches the servers
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint+"/version", http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return ""
 	}
@@ -32,7 +38,11 @@ func publicVersion(ctx context.Context, endpoint string, conf Config) string {
 		return ""
 	}
 	defer func() { _ = res.Body.Close() }() // nothing was written
-	return versionIn(io.LimitReader(res.Body, 1<<10))
+	page, err := io.ReadAll(io.LimitReader(res.Body, limit))
+	if err != nil {
+		return ""
+	}
+	return string(page)
 }
 
 // versionIn returns the version in etcd's answer.

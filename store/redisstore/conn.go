@@ -47,6 +47,7 @@ type connection interface {
 	// examine refuses a master that may evict keys; see quorum.examine.
 	examine(ctx context.Context) error
 	quorum() *quorum
+	current() *master
 	// close ends all calls, and waits for all goroutines.
 	close()
 }
@@ -101,6 +102,11 @@ func (s *standalone) listen(ctx context.Context, follow func(context.Context, se
 func (s *standalone) examine(ctx context.Context) error { return s.replicas.examine(ctx, s.link) }
 
 func (s *standalone) quorum() *quorum { return s.replicas }
+
+func (s *standalone) current() *master {
+	m, _ := s.link.Current()
+	return m
+}
 
 func (s *standalone) close() {
 	if s.sentinels != nil {

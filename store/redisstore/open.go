@@ -138,7 +138,7 @@ const powerLoss = `up to a second with "appendonly yes", nothing with "appendfsy
 // open opens a store of the old form.
 func open(ctx context.Context, r *registers, how access) (*Store, error) {
 	err := r.replicas.examine(ctx, r.link)
-	s := &Store{settings: &r.replicas.settings, Store: regstore.New(r, regstore.Options{
+	s := &Store{registers: r, settings: &r.replicas.settings, Store: regstore.New(r, regstore.Options{
 		WhenFull: `move to a store without this limit: "tenure move --from redis://HOST/DB --to redis://HOST/DB?name=NAME"; PostgreSQL and etcd have no limit either`,
 		Name:     "redis", Format: r.format, PowerLoss: powerLoss, VisibleEarly: r.replicas.mayWait(),
 	})}

@@ -14,9 +14,10 @@ import (
 type Store struct {
 	// Store is nil for a full store. Call the methods of the outer type, which serve both forms.
 	*regstore.Store
-	full     *fullStore // nil for the old form
-	warning  string     // about the URL or the client
-	settings *recheck.Settings
+	full      *fullStore // nil for the old form
+	registers *registers // nil for a full store
+	warning   string     // about the URL or the client
+	settings  *recheck.Settings
 }
 
 // form is a full store, or one of the old form.

@@ -1,0 +1,68 @@
+package consulstore
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"github.com/tenure-go/tenure/store/internal/recheck"
+)
+
+// agentSettings is a part of the agent's description of itself.
+type agentSettings struct {
+	DebugConfig struct {
+		DevMode, ServerMode       bool
+		Datacenter                string
+		ConsulRaftElectionTimeout string
+	}
+	Stats struct {
+		Raft struct { // missing if the agent is no server
+			Others int `json:"num_peers,string"`
+		}
+	}
+}
+
+func (r *registers) readAgent(ctx context.Context) (agent agentSettings, err error) {
+	ctx, cancel := bound(ctx, requestTime)
+	defer cancel()
+	_, err = r.client.Raw().Query("/v1/agent/self", &agent, (&api.QueryOptions{Token: r.token()}).WithContext(ctx))
+	return agent, err
+}
+
+// judge reads the settings of the agent.
+func (r *registers) judge(ctx context.Context) (v recheck.Verdict, err error) {
+	agent, err := r.readAgent(ctx)
+	election, _ := time.ParseDuration(agent.DebugConfig.ConsulRaftElectionTimeout) // 0: it is missing
+	switch {
+	case err != nil:
+	case agent.DebugConfig.DevMode:
+		v.Warning = "consul: the server runs with -dev, so it forgets all elections when it ends: start it with -server and -data-dir instead"
+	case agent.Stats.Raft.Others > 0 && election > time.Second:
+		v.Warning = "consul: raft_multiplier is above 1, so a failover of the servers takes many seconds, and leaders with a shorter TTL lose their seats: " +
+			"set performance { raft_multiplier = 1 } on all servers"
+	}
+	return v, err
+}
+
+// CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
+// remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
+func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	agent, err := s.registers.readAgent(ctx)
+	var status api.StatusError
+	switch {
+	case errors.As(err, &status) && status.Code == http.StatusForbidden:
+		return "", "", errors.New("consul: the token lacks agent:read")
+	case err != nil:
+		return "", "", s.registers.fail(err)
+	case !agent.DebugConfig.ServerMode:
+		return "", "", errors.New("consul: a client agent does not show the settings of the servers")
+	case s.registers.conf.Datacenter != "" && s.registers.conf.Datacenter != agent.DebugConfig.Datacenter:
+		return "", "", errors.New("consul: the agent does not show the settings of another datacenter")
+	case agent.DebugConfig.DevMode:
+		return "the server keeps its data in memory", "start it without -dev", nil
+	}
+	return "", "", nil
+}

@@ -1,0 +1,90 @@
+package etcdstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"time"
+)
+
+// probeLeases is the number of leases that CheckDurability grants and revokes for each endpoint.
+const probeLeases = 5
+
+// CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
+// remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
+//
+// etcd does not show its flags. So this method makes a few writes, and sees in the metrics of each endpoint whether it has synced its log.
+func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	if len(s.servers.conf.Endpoints) == 0 {
+		return "", "", errors.New("etcd: a store from New cannot read the metrics of the servers")
+	}
+	var unknown error
+	for _, endpoint := range s.servers.conf.Endpoints {
+		synced, err := s.syncs(ctx, endpoint)
+		if err == nil && !synced {
+			return endpoint + " does not sync its log", "start etcd without --unsafe-no-fsync", nil
+		}
+		unknown = cmp.Or(unknown, err)
+	}
+	return "", "", unknown
+}
+
+func (s *Store) syncs(ctx context.Context, endpoint string) (bool, error) {
+	before, err := s.readCounters(ctx, endpoint)
+	if err != nil {
+		return false, err
+	}
+	for range probeLeases {
+		lease, err := etcd{s}.Grant(ctx, time.Minute)
+		if err == nil {
+			err = etcd{s}.Revoke(ctx, lease.ID)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	after, err := s.readCounters(ctx, endpoint)
+	switch {
+	case err != nil:
+		return false, err
+	case after.id != before.id:
+		return false, fmt.Errorf("etcd: different servers answer at %s", endpoint)
+	case after.syncs > before.syncs:
+		return true, nil
+	case after.applied < before.applied+probeLeases:
+		return false, fmt.Errorf("etcd: %s lags behind the cluster", endpoint)
+	}
+	return false, nil
+}
+
+// counters are metrics of one server.
+type counters struct {
+	id             string
+	syncs, applied float64
+}
+
+var (
+	idMetric      = regexp.MustCompile(`(?m)^etcd_server_id\{.*`)
+	syncsMetric   = regexp.MustCompile(`(?m)^etcd_disk_wal_fsync_duration_seconds_count (\S+)\n`)
+	appliedMetric = regexp.MustCompile(`(?m)^etcd_server_proposals_applied_total (\S+)\n`)
+)
+
+func (s *Store) readCounters(ctx context.Context, endpoint string) (c counters, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	page := publicPage(ctx, endpoint+"/metrics", s.servers.conf, 4<<20)
+	c.id = idMetric.FindString(page)
+	for metric, into := range map[*regexp.Regexp]*float64{syncsMetric: &c.syncs, appliedMetric: &c.applied} {
+		found := metric.FindStringSubmatch(page)
+		if found != nil {
+			*into, err = strconv.ParseFloat(found[1], 64)
+		}
+		if found == nil || err != nil {
+			return c, fmt.Errorf("etcd: %s does not show its metrics", endpoint)
+		}
+	}
+	return c, nil
+}

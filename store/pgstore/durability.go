@@ -1,0 +1,26 @@
+package pgstore
+
+import (
+	"context"
+	"strings"
+)
+
+// CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
+// remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
+func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	var off []string
+	for _, name := range []string{"fsync", "synchronous_commit", "full_page_writes"} {
+		var value string // of the session, so it includes the settings of the role, the database and the URL
+		if err := s.call(ctx, firstRow(&value), "SHOW "+name); err != nil {
+			return "", "", err
+		}
+		if value == "off" {
+			off = append(off, name)
+		}
+	}
+	if len(off) == 0 {
+		return "", "", nil
+	}
+	names := strings.Join(off, " and ")
+	return "PostgreSQL commits with " + names + " off", "turn " + names + " on", nil
+}

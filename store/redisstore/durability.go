@@ -1,0 +1,48 @@
+package redisstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
+// remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
+func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	if s.full != nil {
+		return s.full.CheckDurability(ctx)
+	}
+	m, _ := s.registers.link.Current()
+	return m.checkDurability(ctx)
+}
+
+// CheckDurability is that of Store. The driver returns a full store without the outer type.
+func (s *fullStore) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	return s.raw.conn.current().checkDurability(ctx)
+}
+
+func (m *master) checkDurability(ctx context.Context) (cause, remedy string, err error) {
+	const syncAll = `set "appendonly yes", "appendfsync always" and "no-appendfsync-on-rewrite no"`
+	settings, err := m.ConfigGet(ctx, "*append*").Result()
+	if err != nil && answerIn(err) == "" {
+		return "", "", fail(err)
+	}
+	if settings["appendonly"] == "" {
+		// Ordinary users and hosted servers lack CONFIG. INFO shows whether there is a log, but not when it is synced.
+		if strings.Contains(m.Info(ctx, "persistence").Val(), "aof_enabled:0") {
+			return "appendonly is no", syncAll, nil
+		}
+		return "", "", errors.New("redis: the server does not let this user read its settings with CONFIG GET")
+	}
+	for _, want := range []struct{ name, value string }{{"appendonly", "yes"}, {"appendfsync", "always"}, {"no-appendfsync-on-rewrite", "no"}} {
+		switch value := settings[want.name]; value {
+		case want.value:
+		case "":
+			return "", "", fmt.Errorf("redis: the server does not show %s", want.name)
+		default:
+			return want.name + " is " + value, syncAll, nil
+		}
+	}
+	return "", "", nil
+}
