@@ -47,6 +47,12 @@ func recommend(caps store.Capabilities, slowest, outage time.Duration) (recommen
 	return recommendation{advice.Options(), outage == 0}, err
 }
 
+// peersHelp reports whether members with these options should consider peers. A heartbeat of its own marks a long TTL. SQLite has only
+// one host, and members switch their peers off over a forgetful store.
+func (r recommendation) peersHelp(caps store.Capabilities) bool {
+	return r.Heartbeat != 0 && r.TTL >= tenure.DefaultTTL && !r.slow && caps.Name != "sqlite" && caps.ForeignRevoke && !caps.Forgetful
+}
+
 // flags returns the options as flags, or "" for the defaults.
 func (r recommendation) flags() string {
 	ttl := fmt.Sprintf("--ttl %ds", r.TTL/time.Second)

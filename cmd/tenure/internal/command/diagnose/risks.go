@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/store/storeurl"
@@ -14,10 +15,23 @@ type risk struct {
 	Remedy string `json:"remedy"`
 }
 
-// oldPrimary names the risk that a server has only with standbys. The store does not tell whether there are any, so it changes no verdict.
+// oldPrimary names the risk that a server has only with standbys. The store does not tell whether there are any.
 const oldPrimary = "old-primary"
 
-// risks returns the risks that follow from the URL and the store's capabilities. The driver's warning is free text, so it is
+// The risks that readDurability finds.
+const (
+	unsyncedWrites    = "unsynced-writes"
+	unknownDurability = "unknown-durability"
+)
+
+// isNote reports whether verify cannot tell if the risk applies. No setting would remove a note, so it changes no verdict.
+func (r risk) isNote() bool { return r.Name == oldPrimary || r.Name == unknownDurability }
+
+func (v *verification) hasRisk(name string) bool {
+	return slices.ContainsFunc(v.risks, func(r risk) bool { return r.Name == name })
+}
+
+// risks returns the risks that follow from the URL, the capabilities and the durability. The driver's warning is free text, so it is
 // reported beside them, and not interpreted.
 func (t *trial) risks() []risk {
 	found := []risk{} // in JSON a list, and never null
@@ -42,6 +56,9 @@ func (t *trial) risks() []risk {
 			Remedy: "change the setting that the warning names",
 		})
 	}
+	if t.durability.risk.Name != "" {
+		found = append(found, t.durability.risk)
+	}
 	if t.caps.FailoverWait {
 		found = append(found, risk{
 			Name:   oldPrimary,
@@ -59,7 +76,7 @@ func (v *verification) riskLines() (lines []string) {
 	}
 	for _, r := range v.risks {
 		head := "Risk: "
-		if r.Name == oldPrimary {
+		if r.isNote() {
 			head = "Note: "
 		}
 		lines = append(lines, cli.Wrap(head, fmt.Sprintf("%s (%s). Remedy: %s.", r.Why, r.Name, r.Remedy))...)

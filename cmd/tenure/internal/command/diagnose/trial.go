@@ -45,6 +45,8 @@ type trialFlags struct {
 	ttl     time.Duration
 	timeout time.Duration
 	quiet   bool
+
+	readsDurability bool // set by the command
 }
 
 func (f *trialFlags) add(cmd *cobra.Command, timeout time.Duration) {
@@ -74,6 +76,8 @@ type trial struct {
 	ttl     time.Duration // as the store has granted it
 	space   *scratch.Space
 	*progress
+
+	durability durability
 }
 
 // run calls do with an empty part of the store, and clears this part afterwards. It returns an
@@ -99,7 +103,7 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 	open := func(ctx context.Context) (store.Store, error) { return stores.OpenToWrite(ctx, url) }
 	t.space = scratch.New(name, open, requests)
 	defer t.space.CutAfter(ctx, graceTime)()
-	if err := t.look(ctx, url, f.ttl); err != nil {
+	if err := t.look(ctx, url, f.ttl, f.readsDurability); err != nil {
 		return interrupted(ctx, err)
 	}
 	defer t.end()
@@ -122,8 +126,8 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 }
 
 // look opens the store, and reads its capabilities and the TTL that it grants.
-func (t *trial) look(ctx context.Context, url string, ttl time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, scratch.OpenTimeout, fmt.Errorf("store %q: no answer within %v", storeurl.Redacted(t.url), scratch.OpenTimeout))
+func (t *trial) look(whole context.Context, url string, ttl time.Duration, withDurability bool) error {
+	ctx, cancel := context.WithTimeoutCause(whole, scratch.OpenTimeout, fmt.Errorf("store %q: no answer within %v", storeurl.Redacted(t.url), scratch.OpenTimeout))
 	defer cancel()
 	st, opened, err := stores.Open(ctx, url, stores.ToWrite)
 	if err != nil {
@@ -139,8 +143,11 @@ func (t *trial) look(ctx context.Context, url string, ttl time.Duration) error {
 		return interrupted(ctx, err)
 	}
 	t.ttl = lease.TTL
-	if err := st.Revoke(context.WithoutCancel(ctx), lease.ID); !errors.Is(err, store.ErrLeaseNotFound) { // on a busy host it may have expired
+	if err := st.Revoke(context.WithoutCancel(ctx), lease.ID); err != nil && !errors.Is(err, store.ErrLeaseNotFound) { // on a busy host it may have expired
 		return err
+	}
+	if withDurability {
+		t.durability = readDurability(whole, st)
 	}
 	return nil
 }

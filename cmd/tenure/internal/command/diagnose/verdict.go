@@ -36,7 +36,7 @@ func (v *verification) verdict() verdict {
 		return notSafe
 	case len(v.untested()) > 0:
 		return unknown
-	case v.warning != "" || slices.ContainsFunc(v.risks, func(r risk) bool { return r.Name != oldPrimary }):
+	case v.warning != "" || slices.ContainsFunc(v.risks, func(r risk) bool { return !r.isNote() }):
 		return atRisk
 	}
 	return safe
@@ -89,6 +89,9 @@ func (v *verification) reason() string {
 	case atRisk:
 		return kept + ", but read the risks below."
 	case safe:
+		if v.hasRisk(unknownDurability) {
+			return kept + ", but its durability is unknown."
+		}
 	}
 	return kept + "."
 }
@@ -120,6 +123,9 @@ func (v *verification) flagLines() []string {
 		measure.Away(b, v.rounds.Max()).Seconds(), b.Crash.Round(time.Second).Seconds())
 	if r.slow {
 		effect += fmt.Sprintf(" A renewal took up to %s, which is too slow for the usual flags.", brief(v.rounds.Max()))
+	}
+	if v.peersHelp {
+		effect += " With --peer-listen IP, that takes a few seconds; leave it out on the store's own hosts."
 	}
 	lines := append([]string{"", "Flags for members: " + cmp.Or(r.flags(), "none, the defaults suit this store")}, cli.Wrap("  ", effect)...)
 	if page, ok := storePages[v.kind]; ok {

@@ -89,3 +89,24 @@ func TestOtherFlagsForASlowStoreOrAGivenOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestPeersAreMentionedWhereTheyHelp(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		caps            store.Capabilities
+		slowest, outage time.Duration
+		want            bool
+	}{
+		{store.Capabilities{Name: "postgres", ForeignRevoke: true}, time.Millisecond, 0, true},
+		{store.Capabilities{Name: "postgres", ForeignRevoke: true, Forgetful: true}, time.Millisecond, 0, false},
+		{store.Capabilities{Name: "etcd", ForeignRevoke: true}, time.Second, 0, false},
+		{store.Capabilities{Name: "sqlite", ForeignRevoke: true}, time.Millisecond, time.Minute, false},
+	} {
+		r, err := recommend(c.caps, c.slowest, c.outage)
+		testenv.Check(t, err)
+		v := verification{recommended: &r, peersHelp: r.peersHelp(c.caps), rounds: measure.Sample{c.slowest}}
+		if text := v.summary(false); strings.Contains(text, "--peer-listen") != c.want {
+			t.Errorf("%+v:\n%s", c, text)
+		}
+	}
+}

@@ -47,7 +47,7 @@ type verifyFlags struct {
 
 // NewVerify returns the command "tenure verify".
 func NewVerify(c *cli.Flags) *cobra.Command {
-	f := verifyFlags{trialFlags: trialFlags{Flags: c}}
+	f := verifyFlags{trialFlags: trialFlags{Flags: c, readsDurability: true}}
 	cmd := &cobra.Command{
 		Use:     "verify",
 		Short:   "Test whether a store is fit for elections, and recommend a TTL",
@@ -88,6 +88,7 @@ type verification struct {
 	handOvers           measure.Sample
 	advice              *measure.Advice
 	recommended         *recommendation
+	peersHelp           bool
 }
 
 func (v *verification) named(o rules.Outcome) []rules.Result {
@@ -99,7 +100,7 @@ func (f *verifyFlags) verify(cmd *cobra.Command) error {
 	began := time.Now()
 	err := f.run(cmd, "verify", VerifyRequests, func(ctx context.Context, t *trial) error {
 		v.store, v.kind, v.prefix, v.ttl = storeurl.Redacted(t.url), t.caps.Name, t.space.Prefix(), t.ttl
-		v.warning, v.powerLoss, v.risks = t.warning, t.caps.PowerLoss, t.risks()
+		v.warning, v.powerLoss, v.risks = t.warning, t.durability.powerLoss, t.risks()
 		err := f.try(ctx, t, &v)
 		v.requests, v.handles = t.space.Requests()
 		if errors.Is(ctx.Err(), context.Canceled) {
@@ -165,6 +166,7 @@ func (f *verifyFlags) measure(ctx context.Context, t *trial, v *verification) (e
 		return err
 	}
 	v.advice, v.recommended = &advice, &recommended
+	v.peersHelp = recommended.peersHelp(t.caps) && !v.hasRisk(unsyncedWrites)
 	v.handOvers, err = measure.HandOvers(ctx, measure.Plan{
 		Open: t.space.Open, Members: verifyMembers, TTL: t.ttl, Count: verifyHands, Tell: t.of("hand-overs"),
 	})

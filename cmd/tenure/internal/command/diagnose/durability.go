@@ -1,0 +1,62 @@
+package diagnose
+
+import (
+	"context"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/store"
+)
+
+// durabilityTime limits the reading of a server's settings.
+const durabilityTime = 15 * time.Second
+
+// durabilityChecker is a store whose server can show whether it syncs its writes.
+type durabilityChecker interface {
+	CheckDurability(ctx context.Context) (cause, remedy string, err error)
+}
+
+// checksByHand says, by Capabilities.Name, what users must check if verify cannot. SQLite has no server: its driver chooses the settings.
+var checksByHand = map[string]string{
+	"postgres":   "fsync, synchronous_commit and full_page_writes are on",
+	"mysql":      "innodb_flush_log_at_trx_commit and sync_binlog are 1",
+	"redis":      `the server has "appendonly yes" and "appendfsync always"`,
+	"consul":     "no server runs with -dev",
+	"etcd":       "no server runs with --unsafe-no-fsync",
+	"kubernetes": "the cluster's etcd runs without --unsafe-no-fsync",
+	"nats":       `each server has "sync_interval: always"; by default, NATS syncs only every two minutes`,
+	"s3":         "the server stores each write durably before it answers, as Amazon S3 does",
+}
+
+// durability says whether a store keeps acknowledged writes.
+type durability struct {
+	powerLoss string
+	risk      risk // zero if there is none
+}
+
+// readDurability asks the server. Capabilities.PowerLoss describes only the kind of store, and not this installation.
+func readDurability(ctx context.Context, st store.Store) durability {
+	caps := st.Capabilities()
+	check, hasServer := checksByHand[caps.Name]
+	if !hasServer {
+		return durability{powerLoss: caps.PowerLoss}
+	}
+	unread := func(why string) durability {
+		return durability{"unknown", risk{Name: unknownDurability, Why: why, Remedy: "check that " + check}}
+	}
+	checker, ok := st.(durabilityChecker)
+	if !ok {
+		return unread("this store does not show its clients whether it syncs each write")
+	}
+	ctx, cancel := context.WithTimeout(ctx, durabilityTime)
+	defer cancel()
+	cause, remedy, err := checker.CheckDurability(ctx)
+	switch {
+	case err != nil:
+		return unread("could not read whether each write is synced: " + cli.Plain(cli.Message(cli.OneLine(err.Error()))))
+	case cause != "":
+		why := cli.Plain(cause) + ", so after a power failure two members may lead, or a job may run twice"
+		return durability{"writes that were acknowledged", risk{Name: unsyncedWrites, Why: why, Remedy: remedy}}
+	}
+	return durability{powerLoss: "nothing that was acknowledged, as the server is set up"}
+}
