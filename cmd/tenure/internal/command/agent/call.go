@@ -194,7 +194,7 @@ func (j *jobCall) conclude(r Request, record once.Record, err error, began time.
 	case (released || missed) && !j.read.Load() && time.Since(began) >= blameAfter:
 		return unanswered(time.Since(began), nil)
 	case released:
-		e.State, e.Message = "pending", fmt.Sprintf("the job has not ended elsewhere before its next time; see \"tenure jobs %s\"", cli.Plain(r.Job))
+		e.State, e.Message = "pending", fmt.Sprintf("no run of the job has ended before its next time: it runs elsewhere, or cannot begin; see \"tenure jobs %s\"", cli.Plain(r.Job))
 	case missed:
 		e.State = "missed"
 	case err == nil:

@@ -311,9 +311,11 @@ func TestACallThatDoesNotFitItsScheduleGetsAWarning(t *testing.T) {
 		want string
 	}
 	for line, calls := range map[string][]call{
-		hourly:                           {{time.Minute, ""}, {time.Hour - time.Second, ""}, {70 * time.Minute, "Monday as 0"}, {80 * time.Minute, ""}},
-		onceLine + `,"every_ms":3600000`: {{10 * time.Minute, ""}, {40 * time.Minute, ""}},
-		onceLine + `,"every_ms":2000`:    {{1801 * time.Millisecond, ""}, {3799 * time.Millisecond, "twice"}},
+		hourly: {{time.Minute, ""}, {time.Hour - time.Second, ""}, {70 * time.Minute, "catches up"}, {80 * time.Minute, ""}},
+		onceLine + `,"schedule":"0 3 * * *","time_zone":"UTC"`:   {{7 * time.Minute, "catches up"}, {510*time.Minute + time.Second, "time zone"}},
+		onceLine + `,"schedule":"0 3 * * SAT","time_zone":"UTC"`: {{27 * time.Hour, "Monday as 0"}},
+		onceLine + `,"every_ms":3600000`:                         {{10 * time.Minute, ""}, {40 * time.Minute, ""}},
+		onceLine + `,"every_ms":2000`:                            {{1801 * time.Millisecond, ""}, {3799 * time.Millisecond, "twice"}},
 	} {
 		t.Run(line, func(t *testing.T) {
 			inWorld(t, func(w *world) {

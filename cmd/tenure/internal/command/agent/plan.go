@@ -23,6 +23,9 @@ const (
 // longAfter is how late a call for a cron schedule may come without a warning.
 const longAfter = 2 * time.Minute
 
+// Time zones differ by multiples of zoneStep, and by widestShift at most. A scheduler calls within punctual of its own time.
+const zoneStep, widestShift, punctual = 15 * time.Minute, 26 * time.Hour, 10 * time.Second
+
 // plan is a once that has been checked.
 type plan struct {
 	schedule once.Schedule
@@ -133,20 +136,37 @@ func (p plan) patience(now time.Time) time.Duration {
 	return left - min(left/10, time.Second)
 }
 
+// fitsShifted reports whether now would be a scheduled time in another zone, or a day earlier or later. The age of the agent cannot
+// tell such a call from one at a program's start: a sidecar outlives its programs, and a client can start an agent for each call.
+func (p plan) fitsShifted(now time.Time) bool {
+	for shift := -widestShift; shift <= widestShift; shift += zoneStep {
+		there := now.Add(shift)
+		if at := p.schedule.Next(there.Add(-punctual)); !at.IsZero() && at.Sub(there) <= time.Second {
+			return true
+		}
+	}
+	return false
+}
+
 // mismatch returns a warning if a call at now shows that the client's scheduler has other times, or "". first is the first call
 // for the same scheduled time. The text names no time, so that it is rationed.
 func (p plan) mismatch(job string, first, now time.Time) string {
 	text, zone := once.Describe(p.schedule)
 	next := p.next(now)
+	late := !strings.HasPrefix(text, "@every") && p.schedule.Next(now.Add(-longAfter)).Equal(next)
 	switch interval := p.schedule.Next(next).Sub(next); {
-	case !strings.HasPrefix(text, "@every") && p.schedule.Next(now.Add(-longAfter)).Equal(next):
+	case late && !p.fitsShifted(now):
+		return fmt.Sprintf("once for %s was called more than %v after its scheduled time, so it catches up on that time unless it has run; "+
+			"that is fine at the start of a program, but a scheduler must call at the times of %q in %s", cli.Plain(job), longAfter, text, zone)
+	case late:
 		return fmt.Sprintf("once for %s was called more than %v after its scheduled time, so runs can be skipped; the scheduler may have "+
 			"another time zone, or other weekdays (APScheduler counts Monday as 0): use day names, and give both the same zone; once has %q in %s",
 			cli.Plain(job), longAfter, text, zone)
 	case !next.IsZero() && interval > 0 && now.Sub(first) > interval-interval/10:
 		// Calls that are closer can come from several processes that share the agent.
-		return fmt.Sprintf("once for %s was called twice for one scheduled time, almost an interval apart, so a run was skipped; "+
-			"give the scheduler a cron trigger with the times of %q in place of an interval", cli.Plain(job), text)
+		return fmt.Sprintf("once for %s was called twice for one scheduled time, almost an interval apart, so the second call adds no run; "+
+			"that is fine at the start of a program, but a scheduler skips runs in this way: "+
+			"give it a cron trigger with the times of %q in place of an interval", cli.Plain(job), text)
 	}
 	return ""
 }
