@@ -40,8 +40,9 @@ type agent struct {
 
 	program   program
 	clients   sync.Map                     // has each *client as a key
-	toldCalls told                         // for all connections with try or once
+	toldCalls told                         // for all connections with try, once or leader
 	lastCalls callMemory                   // each call has a connection of its own
+	lookups   lookups                      // for requests for a leader
 	folder    atomic.Pointer[string]       // of the socket of share
 	away      atomic.Pointer[error]        // why the store is not open yet
 	reopen    func(opened chan<- struct{}) // nil without --stdio

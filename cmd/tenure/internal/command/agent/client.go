@@ -114,6 +114,8 @@ func (c *client) attend(ctx context.Context) error {
 			return c.share(ctx)
 		case r.Op == "once":
 			return c.call(ctx, r.Request, r.plan)
+		case r.Op == "leader":
+			return c.tellLeader(ctx, r.Election)
 		case r.Try:
 			return c.try(ctx, r.Request)
 		}
@@ -168,7 +170,7 @@ func (c *client) handle(r checked) *failure {
 		return invalid("share over a socket; connect to this socket for each call instead")
 	case r.opens():
 		c.first, c.told, c.owesBye = &r.Request, new(told), r.Bye && r.Op == "lead"
-		if r.Op == "once" || r.Try { // these come again and again
+		if r.Op == "once" || r.Op == "leader" || r.Try { // these come again and again
 			c.told = &c.toldCalls
 		}
 		c.lead <- r

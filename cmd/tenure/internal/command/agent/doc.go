@@ -17,6 +17,7 @@
 //	new       trying   a lead with try
 //	trying    joining  the election is free; the agent goes on reading it until Member.TryLead takes over
 //	new       calling  a once
+//	new       reading  a leader: the connection is over after the answer
 //	new       sharing  a share over stdio: the agent accepts connections until this one ends
 //	any       over     taken, finished, or the end of a try's term: like failed, without an error
 //	any       leaving  a signal, or a store that refuses the member: terms stop cleanly, asks are answered
@@ -75,4 +76,6 @@
 //     loss that is not due to a store outage. After one, the call waits for the client's done, but other hosts may repeat the run.
 //   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT release the calls that only
 //     wait, unless the store delays their run. They also stand for the bye of a client that dies.
+//   - A14. A request for the leader joins nothing. Its answer comes from a read that was under way, or had ended within lookupLasts.
+//     That read began after the last client of this agent was elected there.
 package agent

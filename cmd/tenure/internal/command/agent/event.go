@@ -37,7 +37,7 @@ type Event struct {
 }
 
 // ops are the requests and features that hello announces.
-var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient"}
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient", "leader"}
 
 // failure is the content of an error line.
 type failure struct{ code, message string }

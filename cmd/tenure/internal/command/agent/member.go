@@ -89,6 +89,7 @@ func (c *client) participate(ctx context.Context, r Request) (err error) {
 	if err != nil {
 		return err
 	}
+	defer c.lookups.forget(r.Election)
 	defer m.Close() //nolint:errcheck // it fails only while a function runs
 	if err := m.refuseGroup(ctx); err != nil {
 		return err
@@ -138,8 +139,8 @@ func (m *clientMember) refuseGroup(ctx context.Context) error {
 // observe tells the client of each change of leader. The campaign reports errors of the store.
 func (m *clientMember) observe(ctx context.Context) {
 	for e, err := range tenure.NewView(m.st, m.req.Election).Observe(ctx) {
-		if l := e.Leader; err == nil && e.Kind != tenure.Gap {
-			m.send(Event{Ev: "leader", Member: &l.Member, Endpoint: l.Endpoint, Token: new(int64(l.Token))})
+		if err == nil && e.Kind != tenure.Gap {
+			m.send(leaderLine(e.Leader))
 		}
 	}
 }
@@ -202,6 +203,7 @@ func (m *clientMember) campaign(ctx context.Context) error {
 func (m *clientMember) work(in campaign, t tenure.Term, seat string) error {
 	id := cli.Plain(m.ID())
 	m.log.Info("elected", "member %s leads %s, token %d", id, seat, t.Token())
+	m.lookups.forget(m.req.Election) // A14
 	began := time.Now()
 	held := m.hold(in, t)
 	if in.ctx.Err() != nil {

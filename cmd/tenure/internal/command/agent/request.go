@@ -61,7 +61,9 @@ type Request struct {
 }
 
 // opens reports whether r is the first line of a connection.
-func (r Request) opens() bool { return r.Op == "lead" || r.Op == "once" || r.Op == "share" }
+func (r Request) opens() bool {
+	return r.Op == "lead" || r.Op == "once" || r.Op == "leader" || r.Op == "share"
+}
 
 func millis(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
@@ -120,13 +122,15 @@ func parse(line []byte) (checked, *failure) {
 		err = r.checkLead()
 	case "once":
 		r.plan, err = r.checkOnce()
+	case "leader":
+		err = cli.CheckName("election name", r.Election)
 	case "ask", "share", "bye":
 	case "done":
 		if r.Token == nil {
 			return r, invalid("done has no token; give that of the term")
 		}
 	default:
-		return r, invalid("unknown op %.40q: want lead, once, share, ask, done or bye", r.Op)
+		return r, invalid("unknown op %.40q: want lead, once, leader, share, ask, done or bye", r.Op)
 	}
 	if err != nil {
 		return r, invalid("%v", err)

@@ -134,7 +134,7 @@ func (c *client) trace() *tenure.Trace {
 
 func isAway(err error) bool { return stores.Away(err) || errors.Is(err, context.DeadlineExceeded) }
 
-// unanswered returns the error of a try or a once whose store has not answered. why may be nil.
+// unanswered returns the error of a try, a once or a lookup whose store has not answered. why may be nil.
 func unanswered(within time.Duration, why error) *failure {
 	if d := failover.DelayOf(why); d != nil {
 		return &failure{"unreachable", d.Text("new work waits")}
