@@ -26,6 +26,8 @@ export interface ShardTerm extends Term {
 export interface JobTerm extends Term {
   /** The scheduled time. */
   readonly at: Date;
+  /** The number of this try, from 1. */
+  readonly attempt: number;
   /** Ends the term. Call it before the job returns unfinished, and another process runs it. */
   giveUp(): void;
 }
@@ -55,7 +57,7 @@ export interface Options {
   store?: string;
   /**
    * Gets the errors after which the call goes on. Default: process.emitWarning. If it throws, the call ends with that error.
-   * Warnings have the name "TenureWarning", and a code such as "private", "unreachable", "back", "overdue" or "option".
+   * Warnings have the name "TenureWarning", and a code such as "private", "unreachable", "back", "overdue", "nested" or "option".
    */
   onError?: (error: unknown) => void;
 }
@@ -120,6 +122,8 @@ export interface Leader {
 export interface Election {
   /** Reports whether this process leads now. It reads the clocks and sends nothing. */
   held(): boolean;
+  /** The term that this process holds now, or undefined. Use it for the fencing token. */
+  term(): Term | undefined;
   /** The last known leader, or undefined. It is news, and no right to work. */
   leader(): Leader | undefined;
   /** Ends the term, waits for the work, and leaves. So the work itself must not await it. */
@@ -138,6 +142,8 @@ export class TenureError extends Error {
   constructor(code: string, message: string, options?: { cause?: unknown });
   /** The agent's code, such as "invalid", or one of the client's: "install", "unreachable", "protocol", "taken". */
   readonly code: string;
+  /** With the code "taken": the leader. Undefined if nobody may lead, for example during a pause. */
+  readonly leader?: Leader;
 }
 
 /**
@@ -148,6 +154,14 @@ export class TenureError extends Error {
  * waits for work and settles as work did; if no work is leading, it rejects with the signal's reason.
  */
 export function lead<T>(election: string, work: (term: Term) => T | PromiseLike<T>, options?: LeadOptions): Promise<T>;
+
+/**
+ * Returns the leader of an election, or undefined if it has none. This process does not join it. The answer can be half a
+ * second old, and is no right to work. The call rejects with the code "unreachable" if the store does not answer within 2 s.
+ *
+ * Concurrent calls without a signal share one connection to the agent.
+ */
+export function leader(election: string, options?: Pick<Options, "signal" | "socket" | "program" | "store" | "onError">): Promise<Leader | undefined>;
 
 /**
  * Joins a group of count shards, and calls work for each shard that this process gets. When work returns, its shard is

@@ -75,6 +75,10 @@ class Call {
     this.work = work;
     this.options = options;
     if (kind === "start") this.#reported = new Map();
+    if (kind === "lead") {
+      const waits = `a call waits to lead "${name}" until another call in this process ends its term`;
+      this.nested = () => this.warnOnce(`${waits}; if they are nested, pass the outer term on instead`, "nested");
+    }
     const known = [...names, ...COMMON];
     for (const option of Object.keys(options).filter((option) => !known.includes(option))) {
       if (kind === "once" && /^(time_?zone|tz|utcOffset)$/i.test(option)) {
@@ -84,11 +88,11 @@ class Call {
     }
   }
 
-  /** @param {string} message about an argument */
-  warnOnce(message) {
+  /** @param {string} message about the way in which the program calls @param {string} code */
+  warnOnce(message, code = "option") {
     if (warned.has(message)) return;
     warned.add(message);
-    this.report(warning("option", message));
+    this.report(warning(code, message));
   }
 
   /** @param {import("./api.js").TenureError} error after which the call connects again */
@@ -142,10 +146,10 @@ class Call {
    * @param {import("./session.js").Call["news"]} [news]
    */
   connect(fields, settled, news) {
-    const { options, signal, work, report } = this;
+    const { options, signal, work, report, nested } = this;
     const peers = { peer_listen: options.peerListen, peer_advertise: options.peerAdvertise, peer_timeout_ms: options.peerTimeoutMs };
     const request = { op: "lead", v: VERSION, ...fields, ...peers, ttl_ms: options.ttlMs, heartbeat_ms: options.heartbeatMs };
-    return session({ request, options, signal, work, report, warnOnce: (message) => this.warnOnce(message), news, settled });
+    return session({ request, options, signal, work, report, warnOnce: (message) => this.warnOnce(message), nested, news, settled });
   }
 
   /**

@@ -20,6 +20,13 @@ const shared = new Map();
 const aborts = new Set();
 let watchesExit = false;
 
+/** @param {import("./api.js").Options} options */
+const socketOf = (options) => options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
+/** @param {import("./api.js").Options} options */
+const storeOf = (options) => options.store || process.env.TENURE_STORE;
+/** The key is equal for calls that mean the same election. @param {unknown} name @param {import("./api.js").Options} options */
+const electionKey = (name, options) => JSON.stringify([socketOf(options) || storeOf(options), name]);
+
 class SharedAgent {
   users = 0;
   /** @type {NodeJS.Timeout | undefined} */
@@ -96,7 +103,7 @@ function exit(code) {
 function connect(options, onEvent, onGone, onExit) {
   if (!watchesExit) process.on("exit", exit);
   watchesExit = true;
-  const socket = options.socket ?? (options.program || options.store ? "" : process.env.TENURE_AGENT);
+  const socket = socketOf(options);
   const link = socket ? open(dial(socket), onEvent, onGone) : connectToOwn(options, onEvent, onGone);
 
   /** @param {number} code @param {boolean} crashed */
@@ -120,7 +127,7 @@ function connect(options, onEvent, onGone, onExit) {
  */
 function connectToOwn(options, onEvent, onGone) {
   const program = options.program || process.env.TENURE_BIN || packaged() || "tenure";
-  const store = options.store || process.env.TENURE_STORE;
+  const store = storeOf(options);
   const key = JSON.stringify([program, store]);
   const agent = (shared.get(key) ?? new SharedAgent(key, launch(program, store))).use();
   shared.set(key, agent);
@@ -169,4 +176,4 @@ function connectToOwn(options, onEvent, onGone) {
   };
 }
 
-module.exports = { connect };
+module.exports = { connect, electionKey };

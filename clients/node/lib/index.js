@@ -7,11 +7,23 @@
 const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
 const { Call } = require("./call.js");
+const { electionKey } = require("./connect.js");
 const { isAbort, TenureError, warning } = require("./error.js");
 const { MAX_TIMER_MS } = require("./seat.js");
 
 /** The pauses of a background campaign after errors that would end lead. */
 const RESTART_MS = { first: 100, last: 10_000 };
+/** The agent names a leader sooner, unless it is frozen. */
+const LOOKUP_MS = 10_000;
+
+/** @type {Map<string, ReturnType<typeof leader>>} A burst of requests shares one connection, or it could use up those of the agent. */
+const lookups = new Map();
+
+/** @param {Record<string, any>} event @returns {import("./api.js").Leader | undefined} */
+const leaderOf = ({ member, endpoint, token }) => (member ? Object.freeze({ member, endpoint, token }) : undefined);
+
+/** @param {string} message @param {Record<string, any>} event */
+const taken = (message, event) => Object.assign(new TenureError("taken", message), { leader: leaderOf(event) });
 
 /** @type {typeof import("./api.js").lead} */
 async function lead(election, work, options = {}) {
@@ -46,7 +58,7 @@ async function leadOneTerm(call, fields, timeoutMs) {
   const { greeted, error, verdict } = await call.connect({ ...fields, try: true }, (...args) => !settled(...args));
   if (call.result || call.signal.aborted) return;
   const unknown = new TenureError("unreachable", `cannot tell whether "${fields.election}" is free; try again`);
-  let refusal = verdict ? new TenureError("taken", String(verdict.message)) : (error ?? unknown);
+  let refusal = verdict ? taken(String(verdict.message), verdict) : (error ?? unknown);
   const left = deadline - performance.now();
   if (left <= 0 || !greeted || !["taken", "unreachable"].includes(refusal.code)) throw refusal;
 
@@ -54,12 +66,32 @@ async function leadOneTerm(call, fields, timeoutMs) {
   const { work } = call;
   call.work = (term) => (clearTimeout(timer), work(term));
   try {
-    await call.campaign(fields, settled, ({ ev, member }) => {
-      if (ev === "leader" && member) refusal = new TenureError("taken", `"${fields.election}" is still taken by ${member} after ${timeoutMs} ms`);
+    await call.campaign(fields, settled, (event) => {
+      if (event.ev === "leader" && event.member) refusal = taken(`"${fields.election}" is still taken by ${event.member} after ${timeoutMs} ms`, event);
     });
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** @type {typeof import("./api.js").leader} */
+async function leader(election, options = {}) {
+  const call = new Call("leader", election, () => {}, options, []);
+  const ask = () => call.run(() => lookUp(call, election));
+  if (options.signal) return ask(); // Its abort must not reach other callers.
+  const key = electionKey(election, options);
+  const lookup = lookups.get(key) ?? ask().finally(() => lookups.delete(key));
+  lookups.set(key, lookup);
+  return lookup;
+}
+
+/** @param {Call} call @param {string} election */
+async function lookUp(call, election) {
+  const late = `the agent has not named the leader of "${election}" within ${LOOKUP_MS} ms; check whether it is frozen`;
+  const timer = setTimeout(() => call.end({ error: new TenureError("unreachable", late) }), LOOKUP_MS);
+  const { error, verdict } = await call.connect({ op: "leader", election }, () => true).finally(() => clearTimeout(timer));
+  if (verdict) call.end({ value: leaderOf(verdict) });
+  else if (error) call.end({ error });
 }
 
 /** @type {typeof import("./api.js").shards} */
@@ -151,7 +183,7 @@ function start(election, work = hold, options = {}) {
   /** @param {Record<string, any>} event */
   function news(event) {
     if (event.ev === "joined") member = event.member;
-    else leader = event.member ? Object.freeze({ member: event.member, endpoint: event.endpoint, token: event.token }) : undefined;
+    else leader = leaderOf(event);
   }
 
   /** @type {import("./session.js").Call["settled"]} */
@@ -174,10 +206,11 @@ function start(election, work = hold, options = {}) {
 
   return {
     held: () => term?.held() ?? false,
+    term: () => (term?.held() ? term : undefined),
     // The news of this process's own term can come after its beginning, and after its end.
     leader: () => (term?.held() ? { member, endpoint, token: term.token } : leader?.member === member ? undefined : leader),
     stop: () => (call.leave(), ended),
   };
 }
 
-module.exports = { lead, once, shards, start, TenureError };
+module.exports = { lead, leader, once, shards, start, TenureError };

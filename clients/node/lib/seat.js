@@ -38,7 +38,7 @@ class Seat {
    * @param {Record<string, any>} elected
    * @param {(seat: Seat) => void} [confirm] for the run of a patient job: asks the agent after a deadline has passed
    */
-  constructor({ token, shard, index, count, epoch = 0, at }, confirm) {
+  constructor({ token, shard, index, count, epoch = 0, at, attempt = 1 }, confirm) {
     this.confirm = confirm;
     const { signal } = this.controller;
     const subscribe = () => ((this.observes = true), signal);
@@ -56,7 +56,7 @@ class Seat {
       Object.freeze({
         token,
         ...(shard === undefined ? {} : { shard, index, count, epoch }),
-        ...(at === undefined ? {} : { at: new Date(at), giveUp }),
+        ...(at === undefined ? {} : { at: new Date(at), attempt, giveUp }),
         get signal() {
           return subscribe();
         },

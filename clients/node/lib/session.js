@@ -14,9 +14,10 @@
 const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
 const { inspect } = require("node:util");
-const { connect } = require("./connect.js");
+const { connect, electionKey } = require("./connect.js");
 const { asJob, isOwnExit, stateOf, watchStop } = require("./ends.js");
 const { installError, isAbort, isError, TenureError, warning } = require("./error.js");
+const { watchNesting } = require("./nested.js");
 const { block, RELEASE_MS } = require("./peer.js");
 const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
 
@@ -40,6 +41,7 @@ const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` 
  * @property {(term: import("./seat.js").AnyTerm) => unknown} work
  * @property {(error: unknown) => void} report
  * @property {(message: string) => void} warnOnce
+ * @property {() => void} [nested] reports that the call waits for a term of its own thread
  * @property {(event: Record<string, any>) => void} [news] gets "joined" and "leader", and "gone" at the end
  * @property {(outcome: Outcome, interrupted: boolean) => boolean} settled returns true to leave the election;
  *   interrupted means that something other than the caller ended the term first
@@ -49,10 +51,11 @@ const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` 
  * Serves one connection until the caller leaves or the agent goes away. It returns after all work has settled.
  *
  * @param {Call} call
- * @returns {Promise<{greeted: boolean, error?: TenureError, verdict?: Record<string, any>}>} verdict is "taken" or "finished"
+ * @returns {Promise<{greeted: boolean, error?: TenureError, verdict?: Record<string, any>}>} verdict is "taken", "finished" or "leader"
  */
-async function session({ request, options, signal, work, report, warnOnce, news, settled }) {
+async function session({ request, options, signal, work, report, warnOnce, nested, news, settled }) {
   const isJob = request.op === "once";
+  const joins = request.op === "lead";
   /** @type {Map<string | undefined, Seat>} by shard */
   const seats = new Map();
   /** @type {Map<string | undefined, Record<string, any>>} offers that wait for the work of a lost term, by shard */
@@ -234,7 +237,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
       case "hello": {
         greeted = true;
         // An older agent would ignore "try", and put the client in line.
-        const [op, feature] = isJob ? ["once", "once()"] : request.try ? ["try", "the option timeoutMs"] : [];
+        const [op, feature] = !joins ? [request.op, `${request.op}()`] : request.try ? ["try", "the option timeoutMs"] : [];
         if (op && !event.ops?.includes(op)) return gone(installError(`tenure ${event.agent} is too old for ${feature}`));
         for (const [op, fields] of Object.entries(OPTIONAL)) {
           if (event.ops?.includes(op) || fields.every((field) => request[field] === undefined)) continue;
@@ -242,11 +245,14 @@ async function session({ request, options, signal, work, report, warnOnce, news,
         }
         patient = isJob && event.ops.includes("patient");
         if (patient) return link.send({ ...request, patient });
-        return link.send(!isJob && event.ops?.includes("bye") ? { ...request, bye: true } : request);
+        return link.send(joins && event.ops?.includes("bye") ? { ...request, bye: true } : request);
       }
       case "joined":
-      case "leader":
         return news?.(event);
+      case "leader":
+        if (request.op !== "leader") return news?.(event);
+        verdict = event;
+        return leave();
       case "trouble":
         return report(warning(String(event.code), String(event.message)));
       case "delayed":
@@ -283,6 +289,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
 
   const link = connect(options, receive, gone, exits);
   const unwatch = isJob ? watchStop(dismiss) : undefined;
+  const unwatchNesting = watchNesting(electionKey(request.election ?? request.job, options), seats, request.try ? undefined : nested);
   signal.addEventListener("abort", leave);
   await new Promise((resolve) => (idle = () => resolve(undefined)));
   signal.removeEventListener("abort", leave);
@@ -290,6 +297,7 @@ async function session({ request, options, signal, work, report, warnOnce, news,
   clearTimeout(release);
   clearTimeout(dismissal);
   unwatch?.();
+  unwatchNesting();
   news?.({ ev: "gone" });
   await link.close();
   return { greeted, error, verdict };

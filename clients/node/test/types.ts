@@ -1,8 +1,9 @@
 // A user of the package's types. It is compiled, and never run.
 
-import { lead, shards, TenureError } from "tenure-client";
+import { lead, leader, shards, TenureError } from "tenure-client";
 
 export const token: number = await lead("nightly", async (term) => term.token, { signal: AbortSignal.timeout(1000) });
+export const endpoint: string | undefined = (await leader("nightly"))?.endpoint;
 export const code = (error: unknown): string => (error instanceof TenureError ? error.code : "");
 
 // @ts-expect-error An election's term has no shard.

@@ -2,8 +2,9 @@
 
 from ._asyncio import AsyncTerm, TermEnded, campaign_async, lead_async, once_async, shards_async
 from ._election import Election
+from ._leader import leader, leader_async
 from ._protocol import Error, Leader, Outcome, Taken
-from ._request import OnceOptions, Options, ShardOptions
+from ._request import LeaderOptions, OnceOptions, Options, ShardOptions
 from ._threads import Term, campaign, lead, once, shards
 
 __all__ = [
@@ -11,6 +12,7 @@ __all__ = [
     "Election",
     "Error",
     "Leader",
+    "LeaderOptions",
     "OnceOptions",
     "Options",
     "Outcome",
@@ -22,6 +24,8 @@ __all__ = [
     "campaign_async",
     "lead",
     "lead_async",
+    "leader",
+    "leader_async",
     "once",
     "once_async",
     "shards",

@@ -1,7 +1,7 @@
 """The agents that this process has started, and what a fork and an exit do to them.
 
-All calls for one store share an agent. It stops with its last call, unless a short call (a try
-or a job) has used it: those come again, so their agent stays until the program exits.
+All calls for one store share an agent. It stops with its last call, unless a short call (a try,
+a job or leader()) has used it: those come again, so their agent stays until the program exits.
 """
 
 from __future__ import annotations

@@ -74,7 +74,13 @@ class Election:
     def leader(self) -> Leader | None:
         """Return the last known leader, or None. It is news, and never a right to work."""
         run = self._current()
-        return run.link.session.leader if run and not run.link.leaving else None
+        if not run or run.link.leaving:
+            return None
+        # The news of this member's own term can come after its beginning, and after its end.
+        member, news = run.link.session.member, run.link.session.leader
+        if term := self.term():
+            return Leader(member, self._options.get("endpoint") or None, term.token)
+        return None if news and news.member == member else news
 
     def __enter__(self) -> Election:
         return self.start()

@@ -31,9 +31,11 @@ _HAND_OVER_WAIT = 10  # Work may take this long to end in a clean stop before it
 OVERDUE = 1  # The same after a loss.
 _CONFIRM_PROBES = 400  # Counted, so that a stall of this program does not use up the time.
 _LAST_CHANCE = 2  # A program that exits waits so long for a run, or a time could run nowhere.
+_NESTED_WAIT = 1  # A call may wait this long for a term of its own process before it is reported.
 log = logging.getLogger("tenure")
 # Each call gets its own trouble lines. An equal line is no news for so many seconds.
-_QUIET_FOR, _QUIET_BY_DEFAULT = {"option": math.inf, "private": 3600, "warning": 60}, 5
+_QUIET_FOR = {"option": math.inf, "nested": math.inf, "private": 3600, "warning": 60}
+_QUIET_BY_DEFAULT = 5
 _quiet_until: dict[str, float] = {}
 
 
@@ -46,6 +48,11 @@ def _is_news(code: str, message: str) -> bool:
             return False
         _quiet_until[message] = now + _QUIET_FOR.get(code, _QUIET_BY_DEFAULT)
         return True
+
+
+def _warn(code: str, message: str) -> None:
+    if _is_news(code, message):
+        log.warning("tenure: %s", message, extra={"trouble": code})
 
 
 class Link(Generic[T]):
@@ -73,6 +80,7 @@ class Link(Generic[T]):
         self._report_at: dict[T, float] = {}
         self._lost_at: dict[T, float] = {}
         self._logged_at: dict[str, float] = {}
+        self._outer = self._find_outer()
 
     @property
     def forked(self) -> bool:
@@ -193,6 +201,7 @@ class Link(Generic[T]):
                 return wait
             if not self._open():
                 return 0.005
+        self._report_nesting()
         self._read()
         self.confirm()
         wait = self.session.tick()
@@ -215,7 +224,30 @@ class Link(Generic[T]):
         if not self.leaving:
             name, timeout = self._request.name, self._request.timeout
             self.error = TimeoutError(f"not elected in {name!r} within {timeout} s")
+            if self.session.short == "leader":
+                problem = f"the agent has not named the leader of {name!r} within {timeout} s"
+                self.error = Error(f"{problem}: check whether it is frozen", "unreachable")
             self.leave()
+
+    def _find_outer(self) -> Session[T] | None:
+        """Return the session of this process whose term keeps the caller waiting."""
+        request = self._request
+        if self.session.short or request.persistent or "shards" in request.first:
+            return None
+        with _agent.lock:
+            links = [link for link in _agent.links if isinstance(link, Link)]
+        rivals = [link.session for link in links if link._request.election == request.election]
+        return next((session for session in rivals if session.running), None)
+
+    def _report_nesting(self) -> None:
+        if self._outer and time.monotonic() >= self._opened + _NESTED_WAIT:
+            if self._outer.running and not self.session.terms:
+                message = (
+                    f"a call waits to lead {self._request.name!r} until another call in this"
+                    " process ends its term; if they are nested, pass the outer term on instead"
+                )
+                _warn("nested", message)
+            self._outer = None
 
     def _notice_loss(self, term: T) -> None:
         if term._why() is None or not term._over or term in self._lost_at:
@@ -321,11 +353,8 @@ class Link(Generic[T]):
             if "trouble" not in session.ops and not (self._request.path or self._request.store):
                 log.warning("tenure: no store is named, so each host leads: set TENURE_STORE")
         while session.troubles:
-            code, message = session.troubles.pop(0)
-            if not _is_news(code, message):
-                continue
             # Also the news of a recovery, or a log of warnings would show only the outage.
-            log.warning("tenure: %s", message, extra={"trouble": code})
+            _warn(*session.troubles.pop(0))
 
     def _flush(self) -> bool:
         """Send the output, and hang up if it is time. Report whether it was."""

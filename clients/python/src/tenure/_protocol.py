@@ -24,7 +24,7 @@ import traceback
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Literal, TypeVar
 
 from ._ends import is_interruption
 
@@ -196,14 +196,17 @@ class Session(Generic[T]):
         """For the terms of a job, if the agent is patient."""
         self.greeted = False
         self.failure: Error | None = None
-        self.answer: Taken | Outcome | None = None
-        """The last line of a try or a job. `failure` is then set too."""
+        self.answer: Taken | Outcome | Literal["leader"] | None = None
+        """The last line of a short call. `failure` is then set too."""
         self.ops: list[object] = []
+        self.member = ""
         self.leader: Leader | None = None
         self.troubles: list[tuple[str, str]] = []
         self.delayed_at = -math.inf  # When the agent last said that the store holds the run back.
         """Codes and messages that the caller has yet to log."""
-        self.short = "once" if first["op"] == "once" else "try" if "try" in first else None
+        self.short = (
+            str(first["op"]) if first["op"] != "lead" else "try" if "try" in first else None
+        )
         """The feature that a call needs if it has one connection only."""
         self.terms: dict[tuple[str | None, int], T] = {}
         self.running: set[T] = set()
@@ -320,7 +323,7 @@ class Session(Generic[T]):
             else:
                 self.confirm = None
             if self.short and self.short not in self.ops:
-                call = "once()" if self.short == "once" else "timeout=0"
+                call = "timeout=0" if self.short == "try" else f"{self.short}()"
                 message = f"{call} needs a newer tenure than {line.get('agent')}: upgrade the agent"
                 self.fail(Error(message, "version"))
             for op in self._wanted:
@@ -332,8 +335,13 @@ class Session(Generic[T]):
             self.troubles.append((str(line.get("code")), str(line.get("message"))))
         elif event == "delayed":
             self.delayed_at = time.monotonic()
+        elif event == "joined":
+            self.member = str(line.get("member"))
         elif event == "leader":
-            self.leader = _leader(line)
+            leader = _leader(line)
+            if self.short == "leader":
+                self._conclude("leader")
+            self.leader = leader
         elif event == "taken" and self.short == "try":
             self._conclude(Taken(str(line.get("message")), _leader(line)))
         elif event == "finished" and self.short == "once":
@@ -353,7 +361,7 @@ class Session(Generic[T]):
         elif event == "stop" and (term := self.terms.get(self._key(line))):
             term._end(str(line.get("cause") or "lost"), lost=line.get("lost") is not False)
 
-    def _conclude(self, answer: Taken | Outcome) -> None:
+    def _conclude(self, answer: Taken | Outcome | Literal["leader"]) -> None:
         self.answer = answer
         self.fail(Error("the agent has answered", "disconnected"))
 

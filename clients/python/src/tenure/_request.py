@@ -11,8 +11,21 @@ from typing import Any, Literal, TypedDict
 
 from ._binary import packaged
 
+_LOOKUP_WAIT = 10  # The agent answers sooner, unless it is frozen.
 
-class _AgentOptions(TypedDict, total=False):
+
+class LeaderOptions(TypedDict, total=False):
+    """The keyword arguments that choose the agent. leader() has no others."""
+
+    agent: str | os.PathLike[str]
+    """The socket of a running agent. The default is TENURE_AGENT."""
+    program: str | os.PathLike[str]
+    """The command to start without a socket. Default: TENURE_BIN, the packaged one, PATH."""
+    store: str
+    """The store's URL for that command. The default is TENURE_STORE."""
+
+
+class _AgentOptions(LeaderOptions, total=False):
     ttl: float
     """The lease's time to live, in seconds. Default: the agent's --ttl, or 10; for a job, 30."""
     heartbeat: float
@@ -23,12 +36,6 @@ class _AgentOptions(TypedDict, total=False):
     """The address at which other members reach peer_listen, if it differs."""
     peer_timeout: float
     """The seconds after which a silent member with peers is replaced. The default is 3."""
-    agent: str | os.PathLike[str]
-    """The socket of a running agent. The default is TENURE_AGENT."""
-    program: str | os.PathLike[str]
-    """The command to start without a socket. Default: TENURE_BIN, the packaged one, PATH."""
-    store: str
-    """The store's URL for that command. The default is TENURE_STORE."""
 
 
 class _MemberOptions(_AgentOptions, total=False):
@@ -94,6 +101,8 @@ class Request:
         self.program: str = os.fspath(program)
         self.path: str = os.fspath(given.pop("agent", "" if own else os.getenv("TENURE_AGENT", "")))
         self.store: str | None = given.pop("store", os.getenv("TENURE_STORE"))
+        self.election = self.path or self.store, name
+        """Equal for calls that mean the same election."""
         self.first = {**first, "v": 1, **given}
         if not self.path:
             self.first["stay"] = True
@@ -124,6 +133,12 @@ def background(name: str, options: Options) -> Request:
         if not isinstance(value := request.first.get(key, kind()), kind):
             raise TypeError(f"{key} is {value!r}; it must be of type {kind.__name__}")
     request.persistent = True
+    return request
+
+
+def lookup(name: str, options: LeaderOptions) -> Request:
+    request = Request(name, {"op": "leader", "election": name}, options, LeaderOptions)
+    request.timeout = _LOOKUP_WAIT
     return request
 
 
