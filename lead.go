@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/panics"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/warn"
@@ -18,6 +19,9 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 	m, err := Join(ctx, st, Options{})
 	if err != nil {
 		return err
+	}
+	if outer, held := NewView(st, election).localLeader(); held && leasetime.Within(ctx, outer.Token) {
+		m.logWarning("a nested Lead waits until this process ends its own term; pass that term on instead", "election", election, "token", outer.Token)
 	}
 	err = m.Lead(ctx, election, work, LeadOptions{})
 	if closeErr := m.Close(); closeErr != nil {

@@ -24,6 +24,9 @@ func With(ctx context.Context, token store.Revision, until func() time.Time) con
 	return context.WithValue(ctx, key{token}, until)
 }
 
+// Within reports whether ctx derives from the context of the term with this token.
+func Within(ctx context.Context, token store.Revision) bool { return ctx.Value(key{token}) != nil }
+
 // Until returns the deadline of t by its lease, or t.Until if its context has none.
 func Until(t Term) time.Time {
 	if until, ok := t.Context().Value(key{t.Token()}).(func() time.Time); ok {
