@@ -60,7 +60,8 @@ func TestAFencedTransactionWaitsOutARestart(t *testing.T) {
 			calls.Add(1)
 			return nil
 		}
-		if err := st.Tx(ctx, pool, term, func(tx pgx.Tx) error { return errors.Join(count(tx), server.Shutdown(ctx)) }); err == nil || calls.Load() != 1 {
+		err := st.Tx(ctx, pool, term, func(tx pgx.Tx) error { return errors.Join(count(tx), server.Shutdown(ctx)) })
+		if !errors.Is(err, store.ErrUnavailable) || calls.Load() != 1 {
 			t.Errorf("a failed commit: %v after %d calls", err, calls.Load())
 		}
 		if err := st.Tx(ctx, single, term, count); err == nil || ctx.Err() != nil {

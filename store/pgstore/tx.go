@@ -27,7 +27,7 @@ import (
 // [tenure.Lead], which campaigns again.
 //
 // If the database is away, Tx waits with a pool until it is back, or until the term or ctx ends. It calls fn at most once. So an
-// outage that begins during fn or the commit is an error, and that commit may have happened: see tenure.LeadOptions.Retry.
+// outage that begins during fn or the commit is a [store.ErrUnavailable], and that commit may have happened.
 //
 // No other member can be elected while the transaction is open. So Tx limits the time of each statement, and of each pause
 // between two, to the time that the term has left: between a half and nine tenths of the TTL. From PostgreSQL 17 on, the limit
@@ -138,6 +138,8 @@ func transact[T any](ctx context.Context, s *Store, t tenure.Term, db any, fn fu
 			return fmt.Errorf("%w: %w", ctx.Err(), fenceFailed(ctx, t, failure))
 		case away, refusal != nil:
 			return fenceFailed(ctx, t, failure)
+		case called && outage.explains(ctx, err):
+			return fmt.Errorf("%w: postgres: the transaction may or may not have committed: %w", store.ErrUnavailable, err)
 		default:
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
 )
 
 // poolLag is how long the program's pool may fail while the store answers. After that the pool is at fault, and a leader that
@@ -43,6 +44,13 @@ func (o *outageWait) wait(ctx context.Context) bool {
 		o.storeAway, lag = time.Now(), 0
 	}
 	return lag < poolLag && retry.Sleep(ctx, o.pauses.Next())
+}
+
+// explains reports whether an outage of the database has caused an error of the user's function or of the commit. That function may
+// also have talked to other servers.
+func (o *outageWait) explains(ctx context.Context, err error) bool {
+	v, ok := o.term.(verifier)
+	return ended(err) || isOutage(err) && ok && errors.Is(v.Verify(ctx), store.ErrUnavailable)
 }
 
 // reconnects reports whether a handle of the program may replace a dead connection.
