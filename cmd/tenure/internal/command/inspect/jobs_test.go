@@ -227,7 +227,9 @@ func TestARequestSaysThatItWaitsForARun(t *testing.T) {
 			var out strings.Builder
 			cmd := &cobra.Command{}
 			cmd.SetErr(&out)
-			sayIfRunning(s.Context(), cmd, s.st, "shop/n")
+			j, err := once.ReadJob(s.Context(), s.st, "shop/n")
+			testenv.Check(s, err)
+			sayIfRunning(cmd, j)
 			if strings.Contains(out.String(), "shop/n runs on a since") != waits {
 				s.Errorf("waits: %v; standard error: %q", waits, &out)
 			}
