@@ -186,7 +186,7 @@ func TestAServerIsReplaced(t *testing.T) {
 		t.Errorf("members: %v", names)
 	}
 	// The replaced server cannot come back.
-	refused(t, confs[2], embedded.ErrRemoved, "remove its data directory", confs[2].Dir)
+	refused(t, confs[2], embedded.ErrRemoved, "--replaces c", confs[2].Dir)
 	// The list of the first start may stay, even if another server has the address of c now.
 	// The cluster again survives the loss of any one server.
 	stranger := config(t, "x")

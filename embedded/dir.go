@@ -28,6 +28,8 @@ type marker struct {
 	Name    string `json:"name"`
 	// Backup is set until a restore is finished; see restored.go.
 	Backup string `json:"backup,omitempty"`
+	// Lost is set while a server that its cluster knows has no data; see bootstrap.go.
+	Lost bool `json:"lost,omitempty"`
 }
 
 const markerVersion = 1
@@ -128,6 +130,8 @@ func (d *dir) claim(name string, adopt bool) error {
 	case d.fresh && unmarked && noDatabase == nil:
 		return fmt.Errorf("%w: data directory %s: it has the database of an etcd server without its log; if that is elsewhere (etcd's --wal-dir), move it to %s, or choose another directory", ErrOtherCluster, d.path, d.wal())
 	case d.fresh && (err == nil || unmarked): // also if an earlier start failed early
+		var old marker
+		d.marker.Lost = json.Unmarshal(text, &old) == nil && old.Lost && old.Name == name
 		return d.mark(name)
 	case unmarked && adopt:
 		d.adopted = true

@@ -29,6 +29,7 @@
 //
 // A server whose disk has lost or damaged its data may have acknowledged writes that it has lost. So
 // it must join as a new server: start it on an empty directory, with its own name in Config.Replaces.
+// Without that, it does not vote, and Start fails as soon as a peer remembers it. Never start a server on an old copy of its data.
 //
 // # Health and backups
 //

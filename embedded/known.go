@@ -29,16 +29,39 @@ func (s *Server) checkKnown(ctx context.Context) error {
 		return err
 	}
 	s.served = slices.ContainsFunc(known, func(m *membership.Member) bool { return m.Name == s.conf.Name && hasServed(m) })
-	if !s.served {
-		return nil
-	}
 	urls := map[string]string{}
 	for _, m := range known {
 		if m.Name != s.conf.Name {
 			urls[m.Name] = first(m.PeerURLs)
 		}
 	}
-	return s.checkRemembered(s.conf.askPeers(ctx, urls))
+	return s.awaitPeers(ctx, urls, func(answers []peerAnswer) (string, error) {
+		if err := s.checkRemembered(answers); err != nil {
+			return "", err
+		}
+		return s.judgeLosses(known, answers)
+	})
+}
+
+// judgeLosses compares who has served, by the data and by each running peer. A server that has forgotten its own start has lost
+// data, and must not count towards a majority. Etcd cannot leave it out, so this server waits until it has stopped.
+func (s *Server) judgeLosses(known []*membership.Member, answers []peerAnswer) (waits string, err error) {
+	for _, a := range answers {
+		switch {
+		case a.err != nil:
+		case hasForgotten(named(known, s.conf.Name), a.member(s.conf.Name)):
+			return "", fmt.Errorf("%w: peer %s has seen server %q serve, and its data are older than that: %s", ErrOtherCluster, a.name, s.conf.Name, s.rebuildAdvice())
+		case hasForgotten(a.member(a.name), named(known, a.name)):
+			waits = fmt.Sprintf("until %s stops: it has lost its data, so a majority with it may lack writes; stop %[1]s, start all other servers, "+
+				"and then start %[1]s on an empty directory with --replaces %[1]s", a.name)
+		}
+	}
+	return waits, nil
+}
+
+// hasForgotten compares a server's own entry with that in the data of another one. Either may be nil. A learner has no vote.
+func hasForgotten(own, other *membership.Member) bool {
+	return own != nil && other != nil && own.ID == other.ID && !own.IsLearner && !hasServed(own) && hasServed(other)
 }
 
 // hasServed reports whether a majority has stored the start of a server.

@@ -19,9 +19,7 @@ import (
 	"syscall"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
-	"go.uber.org/zap"
 )
 
 // peerTimeout bounds one request to a peer.
@@ -60,39 +58,6 @@ func (c Config) otherPeers() map[string]string {
 	return urls
 }
 
-// checkNew refuses to make the data of a new cluster while a peer runs with others. backup is empty, except for a restore.
-func (c Config) checkNew(ctx context.Context, backup string) error {
-	urls, err := types.NewURLsMap(c.initialCluster())
-	if err != nil {
-		return invalid("the peers: %w", err)
-	}
-	own, err := membership.NewClusterFromURLsMap(zap.NewNop(), clusterToken+backup, urls)
-	if err != nil {
-		return invalid("the peers: %w", err)
-	}
-	for _, a := range c.askPeers(ctx, c.otherPeers()) {
-		i := slices.IndexFunc(a.members, func(m *membership.Member) bool { return m.Name == c.Name })
-		switch {
-		case a.err != nil:
-		case a.cluster == own.ID().String() && i >= 0 && !hasServed(a.members[i]): // it waits for this server
-		case backup != "":
-			return fmt.Errorf("%w: server %s runs with other data than this backup; stop all servers, and restore one backup with one list of peers on each host; if the others have a majority, start this one with --replaces %s instead",
-				ErrOtherCluster, a.name, c.Name)
-		case list(a.members) == list(own.Members()), i >= 0 && slices.ContainsFunc(a.members, hasServed):
-			return c.lostData()
-		default:
-			return c.otherList(a, own.Members())
-		}
-	}
-	return nil
-}
-
-// lostData returns the error for a server without data that its cluster knows.
-func (c Config) lostData() error {
-	return fmt.Errorf("%w: a running cluster knows server %q, and data directory %s has no data: start it with its data, or, if they are lost, with --replaces %[2]s, to join in place of it",
-		ErrOtherCluster, c.Name, c.Dir)
-}
-
 func (c Config) otherList(a peerAnswer, own []*membership.Member) error {
 	return fmt.Errorf("%w: peer %s at %s has other peers: it has %s, and server %q has %s; give all the same list, or have this server join",
 		ErrOtherCluster, a.name, a.url, list(a.members), c.Name, list(own))
@@ -107,6 +72,7 @@ func (s *Server) checkPeers(ctx context.Context) (waits string, err error) {
 		return "", err
 	}
 	var away, others []string
+	unknown := 0
 	for _, a := range answers {
 		if a.err != nil {
 			away = append(away, fmt.Sprintf("%s (%v)", a.name, a.err))
@@ -115,9 +81,15 @@ func (s *Server) checkPeers(ctx context.Context) (waits string, err error) {
 		switch err := s.compare(a); {
 		case errors.Is(err, errOtherData): // it may be the wrong one
 			away, others = append(away, fmt.Sprintf("%s (%v)", a.name, err)), append(others, a.name)
+		case errors.Is(err, errUnknown):
+			unknown++
+			away = append(away, fmt.Sprintf("%s (%v)", a.name, err))
 		case err != nil:
 			return "", err
 		}
+	}
+	if 2*unknown > len(answers) {
+		return "", s.removed()
 	}
 	if 2*len(others) > len(answers) { // the rest is no majority
 		return "", s.outdated(others)
@@ -169,6 +141,16 @@ type peerAnswer struct {
 	err       error
 }
 
+// member returns the peer's view of a server, or nil.
+func (a peerAnswer) member(name string) *membership.Member { return named(a.members, name) }
+
+func named(members []*membership.Member, name string) *membership.Member {
+	if i := slices.IndexFunc(members, func(m *membership.Member) bool { return m.Name == name }); i >= 0 {
+		return members[i]
+	}
+	return nil
+}
+
 // errHungUp explains the EOF with which etcd rejects a peer. Only the other side knows the
 // reason.
 var errHungUp = errors.New("it hung up (EOF): most likely this server's certificate for peers does not have the address that it connects from")
@@ -201,6 +183,10 @@ func (a *peerAnswer) ask(ctx context.Context, client *http.Client) error {
 	if err := errors.Join(err, res.Body.Close()); err != nil {
 		return err
 	}
+	if id := res.Header.Get(emptyHeader); id != "" {
+		a.cluster = id
+		return cmp.Or(json.Unmarshal(body, &a.members), errEmpty)
+	}
 	a.cluster = res.Header.Get("X-Etcd-Cluster-ID")
 	if res.StatusCode != http.StatusOK || a.cluster == "" {
 		return fmt.Errorf("%s is not the peer address of a server", a.url)
@@ -208,7 +194,10 @@ func (a *peerAnswer) ask(ctx context.Context, client *http.Client) error {
 	return json.Unmarshal(body, &a.members)
 }
 
-var errOtherData = errors.New("it has other data, so only one of the two has the right backup")
+var (
+	errOtherData = errors.New("it has other data, so only one of the two has the right backup")
+	errUnknown   = errors.New("it does not know this server: it is outdated, or has removed it")
+)
 
 // compare returns an error if a peer does not belong to this cluster.
 func (s *Server) compare(a peerAnswer) error {
@@ -216,7 +205,7 @@ func (s *Server) compare(a peerAnswer) error {
 	switch theirs := list(a.members); {
 	case a.cluster == own.ID().String():
 		if !s.dir.fresh && !slices.ContainsFunc(a.members, func(m *membership.Member) bool { return m.ID == s.raft().MemberID() }) {
-			return fmt.Errorf("%w: peer %s does not know server %q any more: remove its data directory %s, and have it join", ErrRemoved, a.name, s.conf.Name, s.conf.Dir)
+			return errUnknown
 		}
 		return nil
 	case theirs == list(own.Members()):

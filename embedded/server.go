@@ -109,8 +109,6 @@ func (s *Server) start(ctx context.Context) error {
 	case s.dir.fresh && (len(s.conf.Join) > 0 || s.conf.Replaces != ""):
 		initial, err = s.join(ctx)
 		state = embed.ClusterStateFlagExisting
-	case s.dir.fresh:
-		err = s.conf.checkNew(ctx, "")
 	case s.dir.adopted:
 		err = s.dir.checkForeign(s.conf)
 	}
@@ -132,6 +130,11 @@ func (s *Server) start(ctx context.Context) error {
 		}
 		*side.info = files.info()
 	}
+	if s.dir.fresh && state == embed.ClusterStateFlagNew {
+		if err := s.awaitBootstrap(ctx, conf.PeerTLSInfo); err != nil {
+			return err
+		}
+	}
 	bypassProxies(initial)
 	if err := s.awaitVersion(ctx, func() error { return s.launch(conf) }); err != nil {
 		return err
@@ -147,7 +150,9 @@ func (s *Server) start(ctx context.Context) error {
 	if err := s.await(ctx); err != nil {
 		return err
 	}
-	if s.dir.adopted { // not earlier: until now, the old server could start again and change the data
+	s.raft().Backend().ForceCommit()        // the next start must find that this server has served
+	if s.dir.adopted || s.dir.marker.Lost { // not earlier: until now, an adopted server could start again and change the data
+		s.dir.marker.Lost = false
 		if err := s.dir.mark(s.conf.Name); err != nil {
 			return err
 		}
@@ -208,7 +213,7 @@ func (s *Server) launch(conf *embed.Config) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%w: %w; end the other program, or choose another address", ErrInUse, err)
+		return addressInUse(err)
 	case s.dir.fresh && strings.Contains(err.Error(), "already been bootstrapped"): // etcd has no error value for it
 		return s.conf.lostData()
 	case slices.ContainsFunc(damages, func(damage error) bool { return errors.Is(err, damage) }):
@@ -216,6 +221,10 @@ func (s *Server) launch(conf *embed.Config) error {
 	default:
 		return fmt.Errorf("etcd: %w", err)
 	}
+}
+
+func addressInUse(err error) error {
+	return fmt.Errorf("%w: %w; end the other program, or choose another address", ErrInUse, err)
 }
 
 // damages are etcd's errors for files that it cannot read.
@@ -250,13 +259,25 @@ func (s *Server) failure() error {
 		if errors.Is(err, syscall.ENOSPC) {
 			err = fmt.Errorf("%w: make room on the disk of %s, and start it again", err, s.conf.Dir)
 		}
+		if strings.Contains(err.Error(), "corrupted, truncated, or lost") { // raft has no error value for it
+			err = fmt.Errorf("%w; the data lack writes that this server has acknowledged: %s", err, s.rebuildAdvice())
+		}
 		return err
 	default:
 	}
 	if s.raft().IsIDRemoved(uint64(s.raft().MemberID())) {
-		return fmt.Errorf("%w: server %q: remove its data directory %s", ErrRemoved, s.conf.Name, s.conf.Dir)
+		return s.removed()
 	}
-	return fmt.Errorf("%w: etcd has ended", ErrStopped)
+	return fmt.Errorf("%w: etcd has ended; it does so if a peer has removed or replaced this server: in that case, %s", ErrStopped, s.rebuildAdvice())
+}
+
+func (s *Server) removed() error {
+	return fmt.Errorf("%w: server %q: to add it again, %s", ErrRemoved, s.conf.Name, s.rebuildAdvice())
+}
+
+// rebuildAdvice keeps the data, because they may be the last good copy.
+func (s *Server) rebuildAdvice() string {
+	return fmt.Sprintf("wait until the other servers serve, move %s away, and start this one with --replaces %s", s.dir.data(), s.conf.Name)
 }
 
 // await waits until etcd serves.
