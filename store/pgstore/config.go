@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 
 	"github.com/jackc/pgpassfile"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -34,9 +33,7 @@ func parseConfig(address string) (*pgxpool.Config, error) {
 	conf, err := parsePool(c.address)
 	if err != nil {
 		err = withoutAddress(err)
-		if strings.Contains(err.Error(), "sslmode is invalid") { // pgx has no value for this error
-			bad = errors.New(sslModeAdvice)
-		}
+		bad = cmp.Or(adviceFor(err), bad)
 		if bad != nil {
 			err = fmt.Errorf("%w; %w", err, bad)
 		}

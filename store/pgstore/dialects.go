@@ -42,13 +42,23 @@ func fromJDBC(rest string) (string, error) {
 // nonValidatingFactory makes JDBC encrypt without a check of the server.
 const nonValidatingFactory = "org.postgresql.ssl.NonValidatingFactory"
 
-const sslModeAdvice = "set sslmode or PGSSLMODE to disable, allow, prefer, require, verify-ca or verify-full"
+// adviceFor returns the remedy for an error of pgx's parser, or nil. pgx has no values for these errors.
+func adviceFor(err error) error {
+	switch text := err.Error(); {
+	case strings.Contains(text, "sslmode is invalid"):
+		return errors.New("set sslmode or PGSSLMODE to disable, allow, prefer, require, verify-ca or verify-full")
+	case strings.Contains(text, `"sslkey" are required`):
+		return errors.New("if sslcert names the server's authority, as it does for Prisma, write sslrootcert instead")
+	}
+	return nil
+}
 
 // withSSLMode translates the modes of node-postgres and asyncpg. The parameter ssl never turns TLS off.
 func withSSLMode(address string) (string, error) {
 	params := paramsOf(address)
 	mode := params["sslmode"]
 	switch ssl := strings.ToLower(params["ssl"]); {
+	case ssl == "1" && asksForTLS(mode):
 	case mode != "" && ssl != "true" && asksForTLS(ssl) && ssl != mode:
 		return "", errors.New("ssl and sslmode differ: give only sslmode")
 	case mode != "":

@@ -24,6 +24,9 @@ func TestURLsOfApplications(t *testing.T) {
 		{url: "jdbc:postgresql://h/d?user=u&password=a+b&ssl=true&sslmode=require", want: encrypted},
 		{url: "jdbc:postgresql://h/d?user=u&password=a+b&ssl=true&sslfactory=org.postgresql.ssl.NonValidatingFactory", want: encrypted},
 		{url: "jdbc:postgresql://h/d?sslfactory=com.example.Own", want: "cacert=FILE"},
+		{url: "postgresql+psycopg://u@h/d?password=a+b&sslmode=require&ssl=1", want: encrypted},
+		{url: "postgresql+psycopg://u@/d?host=a:5432&host=b:5432", want: "HOST:PORT,HOST:PORT"},
+		{url: "postgres://h/d?sslmode=require&sslcert=ca.pem", want: "sslrootcert"},
 		{url: "prisma+postgres://h/?api_key=k", want: "DIRECT_URL"},
 		{url: "postgres://h/d", variable: "on", want: "PGSSLMODE"},
 	} {

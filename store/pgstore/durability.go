@@ -8,6 +8,15 @@ import (
 // CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
 // remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
 func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
+	var unlogged string
+	err = s.call(ctx, firstRow(&unlogged), `SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+		WHERE nspname = $1 AND relpersistence = 'u' AND relname IN ('state', 'entries', 'leases', 'log')`, s.schema)
+	if err != nil {
+		return "", "", err
+	}
+	if unlogged != "" {
+		return "the table " + unlogged + " is unlogged", "run ALTER TABLE " + unlogged + " SET LOGGED", nil
+	}
 	var off []string
 	for _, name := range []string{"fsync", "synchronous_commit", "full_page_writes"} {
 		var value string // of the session, so it includes the settings of the role, the database and the URL

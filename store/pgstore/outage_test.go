@@ -67,14 +67,19 @@ func TestAFencedTransactionWaitsOutARestart(t *testing.T) {
 		if err := st.Tx(ctx, single, term, count); err == nil || ctx.Err() != nil {
 			t.Errorf("a single connection never recovers, but: %v", err)
 		}
-		var errs [3]error
+		var errs [4]error
 		var all sync.WaitGroup
 		all.Go(func() { errs[0] = st.Tx(ctx, pool, term, count) })
 		all.Go(func() { errs[1] = st.TxSQL(ctx, db, term, func(*sql.Tx) error { return count(nil) }) })
 		errs[2] = server.Run(ctx)
 		all.Wait()
+		const demote = "SET default_transaction_read_only = on" // as a connection to a former primary
+		errs[3] = errors.Join(
+			st.Tx(ctx, pool, term, func(tx pgx.Tx) error { _, err := tx.Exec(ctx, demote); return err }),
+			st.TxSQL(ctx, db, term, func(tx *sql.Tx) error { _, err := tx.ExecContext(ctx, demote); return err }),
+			st.Tx(ctx, pool, term, count), st.TxSQL(ctx, db, term, func(*sql.Tx) error { return count(nil) }))
 		misled, _ := countingPool(t, "host="+t.TempDir())
-		if err := st.Tx(ctx, misled, term, count); err == nil || ctx.Err() != nil || calls.Load() != 3 {
+		if err := st.Tx(ctx, misled, term, count); err == nil || ctx.Err() != nil || calls.Load() != 5 {
 			t.Errorf("a pool with a wrong address: %v; %d calls in all", err, calls.Load())
 		}
 		return errors.Join(errs[:]...)

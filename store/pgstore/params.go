@@ -36,6 +36,7 @@ var harmless = []string{
 	// JDBC, node-postgres and lib/pq
 	"currentSchema", "ApplicationName", "prepareThreshold", "reWriteBatchedInserts", "uselibpqcompat", "binary_parameters",
 	"connectTimeout", "loginTimeout", "socketTimeout", "tcpKeepAlive", "targetServerType", "loadBalanceHosts", "stringtype", "defaultRowFetchSize",
+	"useUnicode", "characterEncoding",
 	// Supabase and Vercel
 	"supa", "workaround",
 }

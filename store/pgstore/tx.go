@@ -74,6 +74,9 @@ func (s *Store) txInPool(ctx context.Context, pool *pgxpool.Pool, t tenure.Term,
 	}
 	defer conn.Release()
 	tx, refusal := s.beginWithFence(ctx, conn.Conn(), guard.Cond(), s.limit(t, guard))
+	if isReadOnly(refusal) {
+		hangUp(ctx, conn.Conn()) // the pool drops it; a new connection may find a primary
+	}
 	if refusal != nil {
 		return refusal, nil
 	}
@@ -94,7 +97,16 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 		return err
 	}
 	return transact(ctx, s, t, db, fn, func(call bool, fn func(*sql.Tx) error) (refusal, err error) {
-		tx, err := db.BeginTx(ctx, nil)
+		handle := db
+		if pool, ok := db.(*sql.DB); ok {
+			conn, err := pool.Conn(ctx)
+			if err != nil {
+				return nil, err
+			}
+			defer func() { giveBack(conn, refusal) }()
+			handle = conn
+		}
+		tx, err := handle.BeginTx(ctx, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -136,6 +148,8 @@ func transact[T any](ctx context.Context, s *Store, t tenure.Term, db any, fn fu
 		case away && outage.wait(ctx):
 		case away && ctx.Err() != nil:
 			return fmt.Errorf("%w: %w", ctx.Err(), fenceFailed(ctx, t, failure))
+		case isReadOnly(refusal):
+			return fenceFailed(ctx, t, fmt.Errorf("%w; connect to the primary: with several hosts, add target_session_attrs=read-write to the pool's URL", refusal))
 		case away, refusal != nil:
 			return fenceFailed(ctx, t, failure)
 		case called && outage.explains(ctx, err):

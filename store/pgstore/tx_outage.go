@@ -64,11 +64,28 @@ func reconnects(db any) bool {
 
 // isOutage reports whether an error of any driver says that the server is out of reach, stops, starts, is full or is a standby.
 func isOutage(err error) bool {
-	var answer interface{ SQLState() string }
-	if errors.As(err, &answer) {
-		code := answer.SQLState()
+	if code := sqlState(err); code != "" {
 		return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57P") || code == readOnlyServer || code == noConnection
 	}
 	broken := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, driver.ErrBadConn) || connClosed(err)
 	return broken || has[*net.OpError](err) || has[*pgconn.ConnectError](err)
+}
+
+func isReadOnly(err error) bool { return sqlState(err) == readOnlyServer }
+
+// sqlState returns the server's code in an error of any driver, or "".
+func sqlState(err error) string {
+	var answer interface{ SQLState() string }
+	if errors.As(err, &answer) {
+		return answer.SQLState()
+	}
+	return ""
+}
+
+// giveBack returns a connection to its pool. After a refusal of a read-only server, it makes the pool drop the connection.
+func giveBack(conn *sql.Conn, refusal error) {
+	if isReadOnly(refusal) {
+		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // it returns that error
+	}
+	_ = conn.Close() // it fails only if the connection is gone
 }

@@ -35,7 +35,7 @@ func OpenURL(ctx context.Context, url string) (*Store, error) {
 }
 
 func spellURL(url string) (_ string, err error) {
-	_, rest, _ := strings.Cut(url, ":")
+	scheme, rest, _ := strings.Cut(url, ":")
 	if strings.HasPrefix(url, "prisma") {
 		return "", errPrismaProxy
 	}
@@ -45,6 +45,9 @@ func spellURL(url string) (_ string, err error) {
 		}
 	}
 	head, query := cutQuery(rest)
+	if strings.Contains(scheme, "+") { // SQLAlchemy writes a space as "+"
+		query = strings.ReplaceAll(query, "+", "%20")
+	}
 	return "postgres:" + head + absolutePostgres(query), nil
 }
 

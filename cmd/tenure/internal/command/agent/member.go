@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -99,6 +101,10 @@ func (c *client) participate(ctx context.Context, r Request) (err error) {
 	c.sendLocked(Event{Ev: "joined", Member: new(m.ID()), TTL: m.opts.TTL.Milliseconds()})
 	c.mu.Unlock()
 	defer m.logWait(ctx)()
+	if r.Election == os.Getenv("TENURE_ELECTION") && os.Getenv("TENURE_TOKEN") != "" && !r.Try {
+		c.trouble("warning", fmt.Sprintf(`this program runs inside "tenure run %s", so its own campaign in that store waits for ever; `+
+			"use only one of the two", cli.Plain(r.Election)))
+	}
 
 	var observing sync.WaitGroup
 	defer observing.Wait()

@@ -38,6 +38,9 @@ type durability struct {
 func readDurability(ctx context.Context, st store.Store) durability {
 	caps := st.Capabilities()
 	check, hasServer := checksByHand[caps.Name]
+	if caps.Name == "sqlite" {
+		caps.PowerLoss += ", unless the file is in memory (tmpfs), which verify does not check"
+	}
 	if !hasServer {
 		return durability{powerLoss: caps.PowerLoss}
 	}

@@ -32,10 +32,14 @@ func expectDurability(t *testing.T, url, name, fact string) {
 func TestDurabilityOfPostgres(t *testing.T) {
 	t.Parallel()
 	expectDurability(t, pgtest.New(t, "-c", "fsync=off").URL("postgres"), unsyncedWrites, "fsync")
-	url := pgtest.New(t, "-c", "fsync=on").URL("postgres")
+	server := pgtest.New(t, "-c", "fsync=on")
+	url := server.URL("postgres")
 	expectDurability(t, url, "", "")
 	expectDurability(t, url+"&synchronous_commit=local", "", "")
 	expectDurability(t, url+"&synchronous_commit=off", unsyncedWrites, "synchronous_commit")
+	_, err := server.SQL(t.Context(), "ALTER TABLE tenure.state SET UNLOGGED")
+	testenv.Check(t, err)
+	expectDurability(t, url, unsyncedWrites, "tenure.state SET LOGGED")
 }
 
 func TestDurabilityOfMySQL(t *testing.T) {
