@@ -65,7 +65,7 @@ func (d *dir) checkForeign(c Config) error {
 	}
 	file, err := os.Stat(d.database())
 	if err == nil && file.Size() >= c.Quota {
-		err = invalid("a quota of %d bytes; the database in data directory %s has %d already", c.Quota, d.path, file.Size())
+		err = invalid("a quota of %d bytes; the database in data directory %s has %d already; give a larger quota", c.Quota, d.path, file.Size())
 	}
 	return err
 }
@@ -78,7 +78,7 @@ func (c Config) checkSelf(m *membership.Member, alone bool) error {
 	if alone && c.Peer == "" || slices.Contains(m.PeerURLs, c.peerURL().String()) {
 		return nil
 	}
-	return fmt.Errorf("%w: data directory %s: its cluster reaches server %q at %v, and this server's peer address is %s; give that address, with TLS for https, or have the cluster change it with \"etcdctl member update\" first",
+	return fmt.Errorf("%w: data directory %s: its cluster reaches server %q at %v, and this server's peer address is %s; give that address, with TLS for https",
 		ErrOtherCluster, c.Dir, c.Name, m.PeerURLs, c.peerURL())
 }
 

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/tenure-go/tenure/embedded"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
@@ -188,7 +189,23 @@ func TestServersOfEtcdThatCannotBeAdopted(t *testing.T) {
 				return
 			}
 			if err := errors.Join(c.Members[0].Start(), c.Await(t.Context(), c.Members[0])); err != nil {
-				t.Error(err)
+				t.Fatal(err)
+			}
+			if errors.Is(tt.want, embedded.ErrOldData) { // the remedy needs etcd 3.6
+				return
+			}
+			if tt.opts.Password != "" {
+				client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.Members[0].Endpoint}, Username: "root", Password: tt.opts.Password, Logger: zap.NewNop()})
+				testenv.Check(t, err)
+				_, err = client.AuthDisable(t.Context())
+				testenv.Check(t, errors.Join(err, client.Close()))
+			}
+			_, members, keys := content(t, c.Members[0].Endpoint, write)
+			c.Members[0].Kill()
+			conf = confs[0] // with the right name, and a larger quota
+			conf.Peer = strings.TrimPrefix(members[0].PeerURLs[0], "http://")
+			if _, _, got := content(t, start(t, conf).Endpoint(), nothing); !slices.Equal(got, keys) {
+				t.Errorf("after the remedy the keys are %v, want %v", got, keys)
 			}
 		})
 	}

@@ -43,18 +43,21 @@ type Config struct {
 	Client string
 	// Peer is the address at which the other servers reach this one. The default is its address
 	// in Peers. It is required for a server that joins a cluster, and for a server without
-	// Peers that others will join.
+	// Peers that others will join. A cluster of one may get or change it at any start.
 	Peer string
 	// ListenClient and ListenPeer are the addresses to listen on. They default to Client and
 	// Peer. If the host there is a name other than localhost, the server listens on all
 	// interfaces.
 	ListenClient, ListenPeer string
+	// ListenPlain is a second address to listen on for clients, on the loopback interface and
+	// without TLS. It keeps the clients of this host working when a server gets ClientTLS.
+	ListenPlain string
 
 	// ClientTLS and PeerTLS enable TLS for clients and for peers, if they name files.
 	ClientTLS, PeerTLS TLS
 	// Insecure allows the server to listen on other interfaces than loopback without requiring
 	// certificates from clients and peers. Anyone who can reach such a server can read and
-	// write everything.
+	// write everything. The server logs a warning with each such address.
 	Insecure bool
 
 	// ElectionTimeout is how long the servers wait for a heartbeat of etcd's leader before they
@@ -124,6 +127,8 @@ func (c Config) complete() (Config, error) {
 		return c, invalid("a retention of %v; the shortest is %v", c.Retention, minRetention)
 	case c.Quota < minQuota:
 		return c, invalid("a quota of %d bytes; the least is %d", c.Quota, minQuota)
+	case c.ListenPlain != "" && !loopback(c.ListenPlain):
+		return c, invalid("the plain listening address %q; want one of the loopback interface, such as %s", c.ListenPlain, defaultClient)
 	case len(c.Peers) > 0 && len(c.Join) > 0:
 		return c, invalid("both the peers of a new cluster and a running one to join; give one of them")
 	case c.Replaces != "" && len(c.Join) == 0 && len(c.Peers) < 2:
@@ -143,8 +148,9 @@ func (c Config) complete() (Config, error) {
 	}{
 		{"client address", c.Client, true}, {"client listening address", c.ListenClient, false},
 		{"peer address", c.Peer, true}, {"peer listening address", c.ListenPeer, false},
+		{"plain listening address", c.ListenPlain, false},
 	} {
-		if a.address == "" { // the server has no peers
+		if a.address == "" { // it is optional
 			continue
 		}
 		if err := checkAddress(a.what, a.address, a.advertised); err != nil {
@@ -201,18 +207,39 @@ func (c Config) checkPeers() error {
 	return nil
 }
 
-// checkExposure refuses to serve other hosts without certificates, unless Insecure allows it.
-func (c Config) checkExposure() error {
-	if c.Insecure {
-		return nil
-	}
+// exposure is an address at which other hosts need no certificate. Its side is "client" or "peer".
+type exposure struct{ side, address string }
+
+func (c Config) exposures() (all []exposure) {
 	if !loopback(c.ListenClient) && c.ClientTLS.CA == "" {
-		return invalid("listens for clients at %s, where anybody could write; give TLS files with a CA that has signed their certificates, or allow it as insecure", c.ListenClient)
+		all = append(all, exposure{"client", c.ListenClient})
 	}
 	if c.ListenPeer != "" && !loopback(c.ListenPeer) && c.PeerTLS.CA == "" {
-		return invalid("listens for peers at %s, where anybody could write; give TLS files for peers, or allow it as insecure", c.ListenPeer)
+		all = append(all, exposure{"peer", c.ListenPeer})
+	}
+	return all
+}
+
+func (e exposure) String() string {
+	text := fmt.Sprintf("listens for %ss at %s", e.side, e.address)
+	if host, _, _ := net.SplitHostPort(e.address); host == "" || net.ParseIP(host).IsUnspecified() {
+		text += fmt.Sprintf(" (all interfaces; --listen-%s chooses one)", e.side)
+	}
+	return text + ", where anybody could write"
+}
+
+// checkExposure refuses to serve other hosts without certificates, unless Insecure allows it.
+func (c Config) checkExposure() error {
+	if all := c.exposures(); len(all) > 0 && !c.Insecure {
+		return invalid("%v; give TLS files with a CA that has signed their certificates, or allow it as insecure", all[0])
 	}
 	return nil
+}
+
+func (c Config) warnOfExposure() {
+	for _, e := range c.exposures() {
+		c.Logger.Warn(e.String(), "server", c.Name)
+	}
 }
 
 func loopback(address string) bool {

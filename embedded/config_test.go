@@ -48,6 +48,7 @@ func TestConfigurationsThatCannotBeUsed(t *testing.T) {
 		"small quota":               {func(c *embedded.Config) { c.Quota = 1 }, "the least is"},
 		"serves strangers":          {func(c *embedded.Config) { c.Client = "192.0.2.1:2379" }, "anybody could write"},
 		"serves strangers over TLS": {func(c *embedded.Config) { c.Client = "192.0.2.1:2379"; c.ClientTLS = good; c.ClientTLS.CA = "" }, "anybody could write"},
+		"plain for strangers":       {func(c *embedded.Config) { c.ListenPlain = "192.0.2.1:2379" }, "loopback"},
 		"strange peers":             {func(c *embedded.Config) { c.Peer = "192.0.2.1:2380" }, "listens for peers at 192.0.2.1:2380"},
 		"peers by name, everywhere": {func(c *embedded.Config) { c.Peer = "host-a:2380" }, "listens for peers at 0.0.0.0:2380"},
 		"handler without a slash":   {handles("app"), `"app"; begin the path with a slash`},

@@ -85,7 +85,7 @@ func (s *Server) findCluster(ctx context.Context) (endpoints []string, err error
 			}
 		}
 		if len(endpoints) == 0 && !retry.Sleep(ctx, versionRetry) {
-			return nil, fmt.Errorf("no running cluster to join: %s: %w; start the other servers, or restore a backup on all hosts", strings.Join(away, ", "), ctx.Err())
+			return nil, fmt.Errorf("no running cluster to join: %s: %w; start the other servers, and check --peers and the certificates for peers", strings.Join(away, ", "), ctx.Err())
 		}
 	}
 	return endpoints, nil
@@ -94,7 +94,7 @@ func (s *Server) findCluster(ctx context.Context) (endpoints []string, err error
 func (s *Server) enter(ctx context.Context, client *clientv3.Client) ([]*pb.Member, error) {
 	now, err := client.MemberList(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("%w; a majority of the servers must answer: start them, or restore a backup on all hosts", err)
+		return nil, fmt.Errorf("%w; a majority of the servers must answer: start them, and check their client addresses and the certificates for clients", err)
 	}
 	own := s.conf.peerURL().String()
 	for _, m := range now.Members {
@@ -102,11 +102,20 @@ func (s *Server) enter(ctx context.Context, client *clientv3.Client) ([]*pb.Memb
 		case mine && m.Name == "": // added by an earlier start that was interrupted
 			return now.Members, nil
 		case m.Name != "" && m.Name == s.conf.Replaces:
+			if (mine || m.Name == s.conf.Name) && s.conf.answers(ctx, m) {
+				return nil, fmt.Errorf("%w: server %q still runs at %s; choose another name and address, or stop it if the others are a majority", ErrInUse, m.Name, first(m.PeerURLs))
+			}
 		case mine:
-			return nil, fmt.Errorf("%w: server %q has the peer address %s already; start it with its data, or, if they are lost, add --replaces %[2]s", ErrInUse, m.Name, s.conf.Peer)
+			return nil, fmt.Errorf("%w: server %q has the peer address %s already; choose another, or start that server with its data, or, if they are lost, add --replaces %[2]s", ErrInUse, m.Name, s.conf.Peer)
 		case m.Name == s.conf.Name:
 			return nil, fmt.Errorf("%w: there is a server %q already, at %s; choose another name, or, if that one is gone, add --replaces %[2]s", ErrInUse, m.Name, strings.Join(m.PeerURLs, ","))
 		}
+	}
+	if err := s.conf.checkOwnAddresses(); err != nil {
+		return nil, err
+	}
+	if err := s.conf.checkReach(ctx, now); err != nil {
+		return nil, err
 	}
 	if s.conf.Replaces != "" {
 		if err := s.removeReplaced(ctx, client, now.Members); err != nil {
@@ -116,6 +125,9 @@ func (s *Server) enter(ctx context.Context, client *clientv3.Client) ([]*pb.Memb
 	var added *clientv3.MemberAddResponse
 	err = s.retryChange(ctx, func() (err error) {
 		added, err = client.MemberAddAsLearner(ctx, []string{own})
+		if errors.Is(err, rpctypes.ErrTooManyLearners) {
+			return errors.Join(err, s.removeSilentLearner(ctx, client))
+		}
 		return err
 	})
 	if err != nil {
@@ -133,11 +145,6 @@ func (s *Server) removeReplaced(ctx context.Context, client *clientv3.Client, me
 		return nil
 	case i < 0:
 		return fmt.Errorf("%w: %q, which is to be replaced; there are %s; if it was removed already, leave that out", ErrNoServer, name, names(members))
-	}
-	if name == s.conf.Name || slices.Contains(members[i].PeerURLs, s.conf.peerURL().String()) {
-		if old := s.conf.askPeers(ctx, map[string]string{name: first(members[i].PeerURLs)})[0]; old.err == nil {
-			return fmt.Errorf("%w: server %q still runs at %s; stop it first, or choose another name and address", ErrInUse, name, old.url)
-		}
 	}
 	if err := Remove(ctx, client, name); err != nil {
 		return err
@@ -168,7 +175,7 @@ func (s *Server) retryChange(ctx context.Context, ask func() error) error {
 		select {
 		case <-retry.C:
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %w; list the servers, and start or remove those that do not answer", ctx.Err(), err)
+			return fmt.Errorf("%w: %w; start the servers that do not answer, or let another join end, and try again", ctx.Err(), err)
 		}
 	}
 }

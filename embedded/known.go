@@ -25,6 +25,7 @@ func (s *Server) checkKnown(ctx context.Context) error {
 	if err != nil || len(known) == 0 { // an earlier start failed early
 		return err
 	}
+	s.conf.warnOfAddress(known)
 	if err := s.checkList(known); err != nil {
 		return err
 	}

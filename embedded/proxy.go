@@ -57,7 +57,7 @@ func proxyOf(address string) *url.URL {
 func (s *Server) warnOfProxies() {
 	for name, address := range s.peerURLs() {
 		if proxy := proxyOf(address); proxy != nil {
-			s.conf.Logger.Warn("a proxy of the environment stands between this server and a peer; add the peer's host to NO_PROXY",
+			s.conf.Logger.Warn("a proxy of the environment stands between this server and a peer; add the peer's host to NO_PROXY, and restart this server",
 				"server", s.conf.Name, "peer", name, "address", address, "proxy", proxy.Redacted())
 		}
 	}

@@ -136,6 +136,7 @@ func (s *Server) start(ctx context.Context) error {
 		}
 	}
 	bypassProxies(initial)
+	s.conf.warnOfExposure()
 	if err := s.awaitVersion(ctx, func() error { return s.launch(conf) }); err != nil {
 		return err
 	}
@@ -156,6 +157,9 @@ func (s *Server) start(ctx context.Context) error {
 		if err := s.dir.mark(s.conf.Name); err != nil {
 			return err
 		}
+	}
+	if err := s.storeAddress(ctx); err != nil {
+		return err
 	}
 	if err := s.promote(ctx); err != nil {
 		return err
@@ -180,6 +184,9 @@ func (s *Server) etcdConfig(initial, state string) *embed.Config {
 	c.Name, c.Dir = s.conf.Name, s.conf.Dir
 	c.InitialCluster, c.ClusterState, c.InitialClusterToken = initial, state, clusterToken
 	c.ListenClientUrls = []url.URL{*s.conf.ClientTLS.url(s.conf.ListenClient)}
+	if s.conf.ListenPlain != "" {
+		c.ListenClientUrls = append(c.ListenClientUrls, *TLS{}.url(s.conf.ListenPlain))
+	}
 	c.AdvertiseClientUrls = []url.URL{*s.conf.ClientTLS.url(s.conf.Client)}
 	c.ListenPeerUrls = nil
 	if s.conf.ListenPeer != "" {

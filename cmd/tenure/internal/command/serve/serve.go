@@ -79,8 +79,9 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.restore, "restore", "", "write this backup into an empty --data, and exit")
 	flags.StringVar(&f.conf.Client, "client", "", "address where clients reach this server (default 127.0.0.1:2379)")
 	flags.StringVar(&f.conf.Peer, "peer", "", "address where other servers reach it (default that in --peers)")
-	flags.StringVar(&f.conf.ListenClient, "listen-client", "", "address to listen on for clients (default that of --client)")
-	flags.StringVar(&f.conf.ListenPeer, "listen-peer", "", "address to listen on for servers (default that of --peer)")
+	flags.StringVar(&f.conf.ListenClient, "listen-client", "", "where to listen (default --client; for a name, all interfaces)")
+	flags.StringVar(&f.conf.ListenPlain, "listen-plain", "", "loopback address where clients may also connect without TLS")
+	flags.StringVar(&f.conf.ListenPeer, "listen-peer", "", "where to listen (default --peer; for a name, all interfaces)")
 	for whose, t := range map[string]*embedded.TLS{"client": &f.conf.ClientTLS, "peer": &f.conf.PeerTLS} {
 		flags.StringVar(&t.Cert, whose+"-cert", "", "certificate to show to "+whose+"s; a renewed file is read again")
 		flags.StringVar(&t.Key, whose+"-key", "", "key of that certificate")
@@ -96,7 +97,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for this server",
 		"name", "data", "client", "listen-client", "quota", "retention", "adopt", "restore", "listen", "listen-anywhere", "verbose")
 	cli.GroupFlags(flags, "Flags for a cluster", "peers", "peer", "listen-peer", "join", "replaces", "priority", "election-timeout")
-	cli.GroupFlags(flags, "Flags for TLS", "client-cert", "client-key", "client-ca", "peer-cert", "peer-key", "peer-ca", "insecure")
+	cli.GroupFlags(flags, "Flags for TLS", "client-cert", "client-key", "client-ca", "peer-cert", "peer-key", "peer-ca", "listen-plain", "insecure")
 }
 
 func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {
@@ -104,6 +105,7 @@ func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {
 	conf.Name = cmp.Or(conf.Name, embedded.NameIn(conf.Dir), shortHostname())
 	for address, files := range map[*string]embedded.TLS{
 		&conf.Client: conf.ClientTLS, &conf.ListenClient: conf.ClientTLS, &conf.Peer: conf.PeerTLS, &conf.ListenPeer: conf.PeerTLS,
+		&conf.ListenPlain: {},
 	} {
 		*address = hostPort(*address, files)
 	}

@@ -1,0 +1,39 @@
+package embedded
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+)
+
+// The cluster stores the peer address of each server. Only a sole voter changes it to that of its configuration. Among several
+// voters, a typo or a cloned disk would cut a server off.
+
+// storeAddress stores the peer address of a sole voter, so that others can join it.
+func (s *Server) storeAddress(ctx context.Context) error {
+	voters := slices.DeleteFunc(s.raft().Cluster().Members(), func(m *membership.Member) bool { return m.IsLearner })
+	own := s.conf.peerURL().String()
+	if s.conf.Peer == "" || len(voters) != 1 || voters[0].ID != s.raft().MemberID() || slices.Contains(voters[0].PeerURLs, own) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	moved := membership.Member{ID: voters[0].ID, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{own}}}
+	if _, err := s.raft().UpdateMember(ctx, moved); err != nil {
+		return fmt.Errorf("store the peer address %s: %w", own, err)
+	}
+	s.conf.Logger.Info("has a new peer address", "server", s.conf.Name, "address", own)
+	return nil
+}
+
+// warnOfAddress warns if other voters know this server at another address than that of its configuration.
+func (c Config) warnOfAddress(known []*membership.Member) {
+	i := slices.IndexFunc(known, func(m *membership.Member) bool { return m.Name == c.Name })
+	others := slices.ContainsFunc(known, func(m *membership.Member) bool { return m.Name != c.Name && !m.IsLearner })
+	if i >= 0 && others && !slices.Contains(known[i].PeerURLs, c.peerURL().String()) {
+		c.Logger.Warn("the other servers know this one at another peer address; restart it with that one, or change the address as docs/stores/serve.md says",
+			"server", c.Name, "known", first(known[i].PeerURLs), "given", c.Peer)
+	}
+}

@@ -1,0 +1,128 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+// A joining server is first unknown to its cluster, then a learner, and then a voter. It can fail or be killed in each state, and
+// etcd allows only one learner. Invariants:
+//
+//   - A server changes the cluster only after it has checked its own addresses, and has reached a majority of the voters.
+//   - A learner that stays silent blocks no other join. It has no vote, so its removal loses no write.
+
+const (
+	// reachTries is how often a joining server asks the voters before it gives up.
+	reachTries = 5
+	// learnerPatience is how long a learner may be silent. It includes the wait of awaitVersion.
+	learnerPatience = 10 * time.Second
+)
+
+// checkOwnAddresses returns an error if this server cannot listen, or if its peers would reject its certificate.
+func (c Config) checkOwnAddresses() error {
+	for _, address := range []string{c.ListenClient, c.ListenPeer} {
+		l, err := net.Listen("tcp", address)
+		if errors.Is(err, syscall.EADDRINUSE) {
+			return addressInUse(err)
+		}
+		if err != nil {
+			return fmt.Errorf("%w; give an address of this host", err)
+		}
+		_ = l.Close() // it has accepted nothing
+	}
+	if !c.PeerTLS.enabled() {
+		return nil
+	}
+	pair, err := credentials.Pair(c.PeerTLS.Cert, c.PeerTLS.Key)
+	if err == nil {
+		err = pair.Leaf.VerifyHostname(c.peerURL().Hostname())
+	}
+	if err != nil {
+		return invalid("peer certificate %s: %w; it must name the host of the peer address", c.PeerTLS.Cert, err)
+	}
+	return nil
+}
+
+func addressInUse(err error) error {
+	return fmt.Errorf("%w: %w; end the other program, or choose another address", ErrInUse, err)
+}
+
+// checkReach returns an error unless a majority of the voters answers at the peer addresses that the cluster has stored.
+func (c Config) checkReach(ctx context.Context, cluster *clientv3.MemberListResponse) error {
+	voters := map[string]string{}
+	for _, m := range cluster.Members {
+		if !m.IsLearner {
+			voters[first(m.PeerURLs)] = first(m.PeerURLs) // a voter that has never started has no name
+		}
+	}
+	remedy := "check the firewall and the certificates for peers"
+	if len(voters) == 1 {
+		remedy = "restart that server with a --peer that this host can reach, and " + remedy
+	}
+	for tries := 1; ; tries++ {
+		var away []string
+		for _, a := range c.askPeers(ctx, voters) {
+			if a.err == nil && a.cluster != types.ID(cluster.Header.ClusterId).String() {
+				a.err = errors.New("another cluster answers there")
+			}
+			if a.err != nil {
+				away = append(away, fmt.Sprintf("%s (%v)", a.url, a.err))
+			}
+		}
+		if 2*len(away) < len(voters) {
+			return nil
+		}
+		if tries == reachTries || !retry.Sleep(ctx, versionRetry) {
+			return errors.Join(fmt.Errorf("cannot reach the cluster's peer at %s; %s", strings.Join(away, ", "), remedy), ctx.Err())
+		}
+	}
+}
+
+// removeSilentLearner removes the learner of a failed join. It returns as soon as the learner answers, votes or is gone.
+func (s *Server) removeSilentLearner(ctx context.Context, client *clientv3.Client) error {
+	var silent *pb.Member
+	for began := time.Now(); ; {
+		now, err := client.MemberList(ctx)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(now.Members, func(m *pb.Member) bool { return m.IsLearner && (silent == nil || m.ID == silent.ID) })
+		if i < 0 {
+			return nil
+		}
+		if silent != nil && time.Since(began) > learnerPatience {
+			break
+		}
+		silent = now.Members[i]
+		if s.conf.answers(ctx, silent) || !retry.Sleep(ctx, versionRetry) {
+			return nil
+		}
+	}
+	_, err := client.MemberRemove(ctx, silent.ID)
+	if errors.Is(err, rpctypes.ErrMemberNotFound) { // another joining server was faster
+		return nil
+	}
+	if err == nil {
+		s.conf.Logger.Info("removed a server whose join has failed", "address", first(silent.PeerURLs))
+	}
+	return err
+}
+
+// answers reports whether a server runs at the peer address of a member.
+func (c Config) answers(ctx context.Context, m *pb.Member) bool {
+	return c.askPeers(ctx, map[string]string{m.Name: first(m.PeerURLs)})[0].err == nil
+}
