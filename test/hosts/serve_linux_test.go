@@ -83,9 +83,7 @@ func (c *cluster) renew() {
 		return c.operate(`tenure servers --json | grep '"server":"a"' | grep -o '"expires":"[^"]*"'`)
 	}
 	before := expiry()
-	lines := strings.Split(fromManual(c.t, "certificates"), "\n")
-	lines = slices.DeleteFunc(lines, func(l string) bool { return !strings.Contains(l, "() {") && !strings.HasPrefix(l, "signed a ") })
-	onOwnMachine(c.t, c.certificates, strings.Join(lines, "\n"))
+	c.sign(c.a)
 	c.copyCertificate(c.a, "a")
 	c.a.run(task(c.t, "renew"))
 	if after := expiry(); after <= before {
@@ -94,6 +92,16 @@ func (c *cluster) renew() {
 	for _, port := range []string{"2379", "2380"} {
 		c.b.expect("openssl s_client -cert b.pem -key b-key.pem -connect 10.0.0.1:"+port+" </dev/null || true", 0, readFile(c.t, c.certificates, "a.pem"))
 	}
+}
+
+// sign repeats a server's line of the block that makes the certificates, with its present address.
+func (c *cluster) sign(h *host) {
+	lines := strings.Split(fromManual(c.t, "certificates"), "\n")
+	lines = slices.DeleteFunc(lines, func(l string) bool {
+		return !strings.Contains(l, "() {") && !strings.HasPrefix(l, "signed "+h.Name+" ")
+	})
+	script, _, _ := strings.Cut(strings.Join(lines, "\n"), "IP:")
+	onOwnMachine(c.t, c.certificates, script+"IP:"+h.Address)
 }
 
 func (c *cluster) backUp() {
@@ -188,8 +196,13 @@ func (c *cluster) copyCertificate(h *host, name string) {
 }
 
 func (c *cluster) setUp(h *host) {
+	c.copySetUp(h)
+	h.run(". ./set-up.sh")
+}
+
+func (c *cluster) copySetUp(h *host) {
 	c.copyCertificate(h, h.Name)
-	h.run(strings.Replace(fromManual(c.t, "set up"), "name=a address=10.0.0.1", "name="+h.Name+" address="+h.Address, 1))
+	h.put("set-up.sh", strings.Replace(fromManual(c.t, "set up"), "name=a address=10.0.0.1", "name="+h.Name+" address="+h.Address, 1))
 }
 
 // Only one member runs "tenure verify", and only once, because that takes half a minute.
