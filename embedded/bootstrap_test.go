@@ -3,6 +3,7 @@ package embedded_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -130,4 +131,27 @@ func TestALateFirstStartNeedsAMajorityOfTheOthers(t *testing.T) {
 	awaitLine(t, b.log, "majority of the other servers")
 	start(t, confs[0])
 	b.expect(t, nil, "")
+}
+
+func TestADamagedOrRemovedServerReturnsByItsRemedy(t *testing.T) {
+	t.Parallel()
+	confs := trio(t)
+	c, data := startAll(t, confs)[2], filepath.Join(confs[2].Dir, "member")
+	for _, want := range []error{embedded.ErrDamaged, embedded.ErrRemoved} {
+		last := lead(t, c)
+		stop(t, c)
+		if errors.Is(want, embedded.ErrDamaged) {
+			testenv.Check(t, os.WriteFile(filepath.Join(data, "snap", "db"), make([]byte, 1<<16), 0o600))
+		} else {
+			testenv.Check(t, embedded.Remove(t.Context(), clientOf(t, confs[:2]...), "c"))
+			awaitServers(t, clientOf(t, confs[:2]...), "a b")
+		}
+		refused(t, confs[2], want, "--replaces")
+		testenv.Check(t, os.Rename(data, fmt.Sprint(data, last)))
+		confs[2].Replaces = "c"
+		c = start(t, confs[2])
+		if token := lead(t, c); token <= last {
+			t.Errorf("token %d after %d", token, last)
+		}
+	}
 }

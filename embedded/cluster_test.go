@@ -63,6 +63,11 @@ func TestADirectoryOfAnEtcdServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused(t, conf, embedded.ErrOtherCluster, "that of an etcd server")
+	marker := filepath.Join(conf.Dir, "tenure.json")
+	testenv.Check(t, os.WriteFile(marker, nil, 0o600))
+	refused(t, conf, embedded.ErrDamaged, `{"version": 1, "name": NAME}`)
+	testenv.Check(t, os.WriteFile(marker, []byte(`{"version": 1, "name": "a"}`), 0o600))
+	lead(t, start(t, conf))
 }
 
 // A server that was a cluster of one would stay one, although it is now started with the list
@@ -74,6 +79,11 @@ func TestADirectoryOfAnotherCluster(t *testing.T) {
 	alone.Peers = nil
 	stop(t, start(t, alone))
 	refused(t, confs[0], embedded.ErrOtherCluster, alone.Dir, "is of a cluster of a=", "the peers are a, b, c", "have new servers join")
+	alone.Peer = confs[0].Peers["a"]
+	start(t, alone)
+	second := confs[1]
+	second.Peers, second.Peer, second.Join = nil, confs[0].Peers["b"], []string{alone.Client}
+	lead(t, start(t, second))
 }
 
 // The cluster still knows a server whose data are gone.

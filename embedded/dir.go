@@ -146,7 +146,7 @@ func (d *dir) claim(name string, adopt bool) error {
 	case err != nil || m.Version != markerVersion || m.Name == "":
 		return fmt.Errorf("%w: data directory %s: %s cannot be read; it wants {\"version\": %d, \"name\": NAME}, with this server's name", ErrDamaged, d.path, markerFile, markerVersion)
 	case m.Name != name:
-		return fmt.Errorf("%w: data directory %s: it is that of server %q, and this is %q; give each server a directory of its own", ErrOtherCluster, d.path, m.Name, name)
+		return fmt.Errorf("%w: data directory %s: it is that of server %q, and this is %q; start it with --name %[3]s, or give each server a directory of its own", ErrOtherCluster, d.path, m.Name, name)
 	}
 	return nil
 }

@@ -57,10 +57,6 @@ func (c Config) checkOwnAddresses() error {
 	return nil
 }
 
-func addressInUse(err error) error {
-	return fmt.Errorf("%w: %w; end the other program, or choose another address", ErrInUse, err)
-}
-
 // checkReach returns an error unless a majority of the voters answers at the peer addresses that the cluster has stored.
 func (c Config) checkReach(ctx context.Context, cluster *clientv3.MemberListResponse) error {
 	voters := map[string]string{}

@@ -106,7 +106,8 @@ func (s *Server) checkList(known []*membership.Member) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: data directory %s is of a cluster of %s, and the peers are %s; choose the directory, or the peers, of the other, or have new servers join this one",
+	return fmt.Errorf("%w: data directory %s is of a cluster of %s, and the peers are %s; to keep these data, start it with --peer in place of --peers, "+
+		"and have new servers join it; if the other servers have new addresses, correct --peers",
 		ErrOtherCluster, s.conf.Dir, list(known), sortedNames(s.conf.Peers))
 }
 

@@ -9,34 +9,42 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/tenure-go/tenure/embedded"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// peerRole is the role of a child that starts one server of three. The server's directory and
-// its addresses for clients and for peers follow.
+// peerRole is the role of a child that starts two servers of three. A directory and
+// their addresses for clients and for peers follow.
 const peerRole = "peer of nobody: "
 
-// lonely starts a server that waits for peers whose names do not resolve.
+// lonely runs two servers whose third peer has a name that does not resolve.
 func lonely(args string) int {
-	var dir, client, peer string
-	if _, err := fmt.Sscan(args, &dir, &client, &peer); err != nil {
+	var dir string
+	var clients, peers [2]string
+	if _, err := fmt.Sscan(args, &dir, &clients[0], &clients[1], &peers[0], &peers[1]); err != nil {
 		fmt.Println(err)
 		return 1
 	}
-	_, err := embedded.Start(context.Background(), embedded.Config{
-		Name: "a", Dir: dir, Client: client,
-		Peers:    map[string]string{"a": peer, "b": "b.invalid:2380", "c": "c.invalid:2380"},
-		Insecure: true,
-		Logger:   slog.New(slog.NewTextHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug})),
-	})
-	if err == nil {
-		return 0
+	ended := make(chan error)
+	for i, name := range []string{"a", "c"} {
+		go func() {
+			s, err := embedded.Start(context.Background(), embedded.Config{
+				Name: name, Dir: filepath.Join(dir, name), Client: clients[i],
+				Peers:  map[string]string{"a": peers[0], "b": "b.invalid:2380", "c": peers[1]},
+				Logger: slog.New(slog.NewTextHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug})),
+			})
+			if err == nil {
+				<-s.Done()
+			}
+			ended <- err
+		}()
 	}
-	fmt.Println(err)
+	fmt.Println(<-ended)
 	return 1
 }
 
@@ -44,7 +52,7 @@ func lonely(args string) int {
 // know the peers, and no error mentions the proxy.
 func TestPeersAreReachedWithoutAProxy(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 	defer cancel()
 	var asked atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -54,7 +62,7 @@ func TestPeersAreReachedWithoutAProxy(t *testing.T) {
 	}))
 	defer proxy.Close()
 	cmd := exec.CommandContext(ctx, os.Args[0])
-	cmd.Env = append(os.Environ(), childRole+"="+peerRole+strings.Join(append([]string{t.TempDir()}, addresses(t, 2)...), " "), "HTTP_PROXY="+proxy.URL, "HTTPS_PROXY="+proxy.URL, "NO_PROXY=")
+	cmd.Env = append(os.Environ(), childRole+"="+peerRole+strings.Join(append([]string{t.TempDir()}, addresses(t, 4)...), " "), "HTTP_PROXY="+proxy.URL, "HTTPS_PROXY="+proxy.URL, "NO_PROXY=")
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -130,13 +130,13 @@ func (s *Server) start(ctx context.Context) error {
 		}
 		*side.info = files.info()
 	}
+	s.conf.warnOfExposure()
 	if s.dir.fresh && state == embed.ClusterStateFlagNew {
 		if err := s.awaitBootstrap(ctx, conf.PeerTLSInfo); err != nil {
 			return err
 		}
 	}
 	bypassProxies(initial)
-	s.conf.warnOfExposure()
 	if err := s.awaitVersion(ctx, func() error { return s.launch(conf) }); err != nil {
 		return err
 	}

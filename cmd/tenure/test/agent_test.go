@@ -211,3 +211,12 @@ func TestAgentRefusesWrongFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAgentWarnsOfACampaignInsideItsOwnElection(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.env = append(w.env, "TENURE_ELECTION=e", "TENURE_TOKEN=3") // as "tenure run" sets them
+	c := w.stdioAgent()
+	c.join("a")
+	c.await("tenure run e")
+}
