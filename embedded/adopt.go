@@ -29,12 +29,7 @@ func (d *dir) checkForeign(c Config) error {
 	var version string
 	var auth bool
 	err := d.view(func(tx *bbolt.Tx) error {
-		if b := tx.Bucket([]byte("cluster")); b != nil {
-			version = string(b.Get([]byte("clusterVersion")))
-		}
-		if b := tx.Bucket([]byte("auth")); b != nil {
-			auth = bytes.Equal(b.Get([]byte("authEnabled")), []byte{1})
-		}
+		version, auth = versionAndAuth(tx)
 		return nil
 	})
 	if err != nil {
@@ -44,12 +39,10 @@ func (d *dir) checkForeign(c Config) error {
 	if err != nil {
 		return d.damaged(err)
 	}
-	var major, minor int
-	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // an unreadable version counts as too old
 	switch {
 	case !readable:
 		return d.old("its log has entries of etcd 3.5")
-	case version != "" && (major < 3 || major == 3 && minor < oldestAdopted): // if it is missing here, the log has it
+	case tooOld(version):
 		return d.old(fmt.Sprintf("its cluster has version %q", version))
 	case auth:
 		return fmt.Errorf("%w: data directory %s has users, and this server knows none: start the old server again, run \"etcdctl auth disable\", and have clients show certificates instead", ErrInvalid, d.path)
@@ -68,6 +61,24 @@ func (d *dir) checkForeign(c Config) error {
 		err = invalid("a quota of %d bytes; the database in data directory %s has %d already; give a larger quota", c.Quota, d.path, file.Size())
 	}
 	return err
+}
+
+// versionAndAuth returns the version of a database's cluster, and whether it has users.
+func versionAndAuth(tx *bbolt.Tx) (version string, auth bool) {
+	if b := tx.Bucket([]byte("cluster")); b != nil {
+		version = string(b.Get([]byte("clusterVersion")))
+	}
+	if b := tx.Bucket([]byte("auth")); b != nil {
+		auth = bytes.Equal(b.Get([]byte("authEnabled")), []byte{1})
+	}
+	return version, auth
+}
+
+// tooOld is false without a version, because the log has it then.
+func tooOld(version string) bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // an unreadable version counts as too old
+	return version != "" && (major < 3 || major == 3 && minor < oldestAdopted)
 }
 
 // checkSelf compares this server's name and address with those in the data to adopt.

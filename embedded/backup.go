@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -28,13 +29,17 @@ const stallLimit = 30 * time.Second
 //
 // Backup returns the server that the data are from. If the cluster has no majority, that is the one with the newest data, and its
 // field Majority is false: the backup may then lack the last writes.
+//
+// Errors: [ErrDamaged] for a damaged database, and [ErrInUse] if the file has a better backup: it has a later revision, or the servers'
+// data differ, or [Restore] would refuse the new one.
 func Backup(ctx context.Context, client *clientv3.Client, file string, progress func(done, total int64)) (Health, error) {
 	all, err := survey(ctx, client)
 	if err != nil {
 		return Health{}, err
 	}
 	from := slices.MaxFunc(all, byFreshness)
-	err = writeBackup(ctx, file, func(w io.Writer) error {
+	differ := slices.ContainsFunc(all, func(s surveyed) bool { return len(s.Health.Differs) > 0 })
+	err = writeBackup(ctx, file, "server "+from.name(), differ, func(w io.Writer) error {
 		err := withServer(client, from.endpoint, func(conn *grpc.ClientConn) error { return download(ctx, conn, w, progress) })
 		if err != nil {
 			return fmt.Errorf("copy from server %s: %w", from.name(), err)
@@ -87,13 +92,16 @@ func BackupDir(ctx context.Context, path, file string) error {
 	if _, err := os.Stat(d.database()); err != nil {
 		return invalid("%s is no data directory of a server: %w", path, err)
 	}
-	return writeBackup(ctx, file, func(w io.Writer) error {
+	return writeBackup(ctx, file, "data directory "+path, false, func(w io.Writer) error {
 		sum := sha256.New()
 		var copying error // d.view would take it for damage
 		err := d.view(func(tx *bbolt.Tx) error {
 			_, copying = tx.WriteTo(io.MultiWriter(w, sum))
 			return nil
 		})
+		if errors.Is(copying, io.EOF) {
+			return databaseError{errors.New("it is cut off")}
+		}
 		if err := errors.Join(err, copying); err != nil {
 			return err
 		}
@@ -103,7 +111,7 @@ func BackupDir(ctx context.Context, path, file string) error {
 }
 
 // writeBackup gives the file its name only after it has read the backup back.
-func writeBackup(ctx context.Context, file string, write func(io.Writer) error) error {
+func writeBackup(ctx context.Context, file, source string, differ bool, write func(io.Writer) error) error {
 	if target, err := filepath.EvalSymlinks(file); err == nil {
 		file = target
 	}
@@ -114,44 +122,76 @@ func writeBackup(ctx context.Context, file string, write func(io.Writer) error) 
 		if err := write(f); err != nil {
 			return err
 		}
-		_, err := checkBackup(ctx, f.Name())
-		return err
+		next, err := checkBackup(ctx, f.Name())
+		if err != nil {
+			return err
+		}
+		return checkReplacement(ctx, file, next, differ)
 	})
+	if damage, ok := errors.AsType[databaseError](err); ok {
+		err = fmt.Errorf("%w: the database of %s: %w; back up another server while this one is stopped, or keep the last backup", ErrDamaged, source, damage)
+	}
 	if err != nil {
 		return fmt.Errorf("backup %s was not written: %w", file, err)
 	}
 	return nil
 }
 
-// checkBackup returns the checksum of a whole backup.
-func checkBackup(ctx context.Context, file string) ([]byte, error) {
+// checkReplacement refuses to replace a good backup by a worse one. differ means that the servers' data differ.
+func checkReplacement(ctx context.Context, file string, next contents, differ bool) error {
+	var why string
+	switch last, err := checkBackup(ctx, file); {
+	case err != nil: // there is no good one
+		return ctx.Err()
+	case differ:
+		why = "the servers have different data"
+	case next.foreign && !last.foreign:
+		why = "a restore would refuse the new data, which have users or are of an older etcd"
+	case next.revision < last.revision:
+		why = fmt.Sprintf("the new data are older or of another cluster (revision %d after %d)", next.revision, last.revision)
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w: the file has a good backup, and %s; move it away, or name another file", ErrInUse, why)
+}
+
+// checkBackup checks the checksum of a backup, and its database.
+func checkBackup(ctx context.Context, file string) (contents, error) {
 	f, err := os.Open(file) //nolint:gosec // the operator's file
 	if err != nil {
-		return nil, err
+		return contents{}, err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
 	info, err := f.Stat()
 	if err != nil {
-		return nil, err
+		return contents{}, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, invalid("%s is no regular file; name a file that \"tenure servers backup\" has written", file)
+		return contents{}, invalid("%s is no regular file; name a file that \"tenure servers backup\" has written", file)
 	}
 	const sector, step = 512, 16 << 20
 	size := info.Size() - sha256.Size
 	if size <= 0 || size%sector != 0 {
-		return nil, fmt.Errorf("%w: %s is cut off, compressed, or no backup (%d bytes); unpack it, copy it again, or take an earlier backup", ErrDamaged, file, info.Size())
+		return contents{}, fmt.Errorf("%w: %s is cut off, compressed, or no backup (%d bytes); unpack it, copy it again, or take an earlier backup", ErrDamaged, file, info.Size())
 	}
 	sum := sha256.New()
 	for left := size; left > 0; left -= step {
 		_, err := io.CopyN(sum, f, min(left, step))
 		if err := errors.Join(err, ctx.Err()); err != nil {
-			return nil, fmt.Errorf("read %s: %w", file, err)
+			return contents{}, fmt.Errorf("read %s: %w", file, err)
 		}
 	}
 	stored, err := io.ReadAll(f)
 	if err == nil && !bytes.Equal(stored, sum.Sum(nil)) {
 		err = fmt.Errorf("%w: %s does not match its checksum; copy it again, or take an earlier backup", ErrDamaged, file)
 	}
-	return stored, err
+	if err != nil {
+		return contents{}, err
+	}
+	c := contents{sum: stored, size: size}
+	err = c.read(ctx, f)
+	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem && ctx.Err() == nil {
+		err = fmt.Errorf("%w: the database in %s: %w; take an earlier backup", ErrDamaged, file, databaseError{err})
+	}
+	return c, err
 }

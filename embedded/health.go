@@ -24,8 +24,12 @@ type Health struct {
 	Majority bool
 	// Unreachable has the names of the servers that this one cannot reach.
 	Unreachable []string
-	// Size is the part of the database that is in use, in bytes. At Quota the cluster refuses writes.
+	// Differs has the names of the servers whose data differed from those of this one at their last comparison.
+	Differs []string
+	// Size is the size of the database with its free pages, in bytes. At Quota the cluster refuses writes.
 	Size, Quota int64
+	// Full means that the cluster refuses writes, because a database has reached its quota.
+	Full bool
 	// Expires is the earliest end of the server's certificates and of their authorities. It is zero without TLS.
 	Expires time.Time
 	// Troubles has a sentence for each fault, with its remedy. A healthy server has none.
@@ -46,6 +50,7 @@ const (
 	aboutSpace       = "space"
 	aboutFull        = "full"
 	aboutCorruption  = "corruption"
+	aboutData        = "data"
 	aboutCertificate = "certificate"
 	aboutExpiry      = "expiry"
 )
@@ -57,6 +62,14 @@ const (
 	crowded = 80
 	// renewBefore is how long before its end a certificate is a trouble, but at most for the last quarter of its life.
 	renewBefore = 30 * 24 * time.Hour
+)
+
+const (
+	// A server without a majority cannot know whether the others go on without it.
+	majorityRemedy = `start the other servers or mend the network; only if their data are lost, run "tenure servers backup" and restore that file on all hosts`
+	// The majority may have the wrong data, and only a restore raises the tokens above those of both sides.
+	dataRemedy  = `stop all servers, back up each into its own file with "tenure servers backup --data", and restore the one to keep on all hosts`
+	quotaRemedy = "restart the servers one at a time with a larger --quota"
 )
 
 // Health checks this server: it asks each other server, and reads through a majority. That takes up to 2 s. A server that has
@@ -100,7 +113,8 @@ func (s *Server) check(ctx context.Context) report {
 		}
 	}
 	r.noteMajority()
-	r.noteSpace(s.raft().Backend().SizeInUse(), s.conf.Quota)
+	r.noteDiffering(s.differingPeers())
+	r.noteSpace(s.raft().Backend().Size(), s.conf.Quota)
 	for _, alarm := range s.raft().Alarms() {
 		r.noteAlarm(alarm, uint64(s.raft().MemberID()))
 	}
@@ -134,23 +148,36 @@ func (r *report) noteMajority() {
 	if len(r.Health.Unreachable) > 0 {
 		lacking = " without " + strings.Join(r.Health.Unreachable, ", ")
 	}
-	r.Troubles[aboutMajority] = "there is no majority" + lacking + ", so leaders stop and elections wait; start the other servers, or, " +
-		"if they are lost, run \"tenure servers backup\" and restore that file on all hosts"
+	r.Troubles[aboutMajority] = "there is no majority" + lacking + ", so leaders stop and elections wait; " + majorityRemedy
 }
+
+func (r *report) noteDiffering(peers []string) {
+	r.Health.Differs = peers
+	if len(peers) > 0 {
+		r.Troubles[aboutData] = "its data differ from those of " + strings.Join(peers, ", ") + ", so an election can have two leaders; " + dataRemedy
+	}
+}
+
+func isCrowded(size, quota int64) bool { return quota > 0 && size >= quota/100*crowded }
 
 func (r *report) noteSpace(size, quota int64) {
 	r.Health.Size, r.Health.Quota = size, quota
-	if quota > 0 && size >= quota/100*crowded {
-		r.Troubles[aboutSpace] = fmt.Sprintf("the database has %d of its %d bytes; delete keys, or restart each server with a larger --quota", size, quota)
+	if isCrowded(size, quota) {
+		r.Troubles[aboutSpace] = fmt.Sprintf("the database has %d of its %d bytes; %s, or delete keys until they and their history take under a quarter of it",
+			size, quota, quotaRemedy)
+	}
+	if quota > 0 && size >= quota { // etcd raises the alarm only at the next write
+		r.noteAlarm(&pb.AlarmMember{Alarm: pb.AlarmType_NOSPACE}, 0)
 	}
 }
 
 func (r *report) noteAlarm(alarm *pb.AlarmMember, own uint64) {
 	switch {
 	case alarm.Alarm == pb.AlarmType_NOSPACE:
-		r.Troubles[aboutFull] = "the database is full, so elections wait; delete keys, or restart each server with a larger --quota"
+		r.Health.Full = true
+		r.Troubles[aboutFull] = "the database is full, so elections wait; " + quotaRemedy + ", or delete keys that your programs no longer need"
 	case alarm.Alarm == pb.AlarmType_CORRUPT && alarm.MemberID == own:
-		r.Troubles[aboutCorruption] = fmt.Sprintf("its data differ from those of the others; stop it, move its data away, and start it with --replaces %s", r.Health.Name)
+		r.Troubles[aboutCorruption] = "etcd has found that its data differ from those of the others; " + dataRemedy
 	}
 }
 
@@ -162,7 +189,7 @@ func (r *report) noteExpiry(chain []*x509.Certificate) {
 		}
 		what, remedy := "the certificate", "replace its file, which needs no restart"
 		if i > 0 {
-			what, remedy = "the authority", "add a new one to the CA file of each host, restart the servers one at a time, and then renew all certificates"
+			what, remedy = "the authority", "add a new one to the CA file of each host, restart the servers one at a time and the members, and then renew all certificates"
 		}
 		what += fmt.Sprintf(" %q", c.Subject.CommonName)
 		switch left, end := time.Until(c.NotAfter), c.NotAfter.UTC().Format(time.RFC3339); {

@@ -52,3 +52,18 @@ func TestTheMonitorLogsEachChangeOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRestoreIsAdvisedWhileOthersHaveAMajority(t *testing.T) {
+	t.Parallel()
+	for _, majority := range []bool{false, true} {
+		all := make([]surveyed, 2)
+		for i := range all {
+			all[i].report = report{Health: Health{Member: Member{Voter: true}, Majority: majority && i == 1}, Troubles: map[string]string{}}
+			all[i].noteMajority()
+		}
+		reconcile(all)
+		if text := all[0].Troubles[aboutMajority]; strings.Contains(text, "restore") == majority {
+			t.Errorf("the other has a majority: %v; %s", majority, text)
+		}
+	}
+}

@@ -129,7 +129,7 @@ func TestAServerTellsOfACrowdedDatabase(t *testing.T) {
 		// A refusal does not end the writes: it may count free pages, and the server then makes room.
 		_, _ = client.Put(t.Context(), strconv.Itoa(key), strings.Repeat("x", 256<<10))
 		key++
-		return strings.Contains(log.String(), "of its 16777216 bytes; delete keys")
+		return strings.Contains(log.String(), "of its 16777216 bytes")
 	})
 }
 

@@ -19,6 +19,7 @@ var ends = map[string]string{
 	aboutSpace:       "the database has room again",
 	aboutFull:        "the database takes writes again",
 	aboutCorruption:  "the alarm about its data is over",
+	aboutData:        "no server's data differ from its own any more",
 	aboutCertificate: "the certificates can be used again",
 	aboutExpiry:      "no certificate expires soon",
 }

@@ -73,7 +73,7 @@ func planRemoval(all []surveyed, name string) (gone, through surveyed, err error
 	case voters == 0:
 		err = fmt.Errorf("%w without %q, the only server: just stop it", ErrMajority, name)
 	case !slices.ContainsFunc(all, func(s surveyed) bool { return s.Health.Majority }):
-		err = fmt.Errorf("%w: the cluster cannot change; start its servers, or restore a backup on all hosts", ErrMajority)
+		err = fmt.Errorf("%w: the cluster cannot change; %s", ErrMajority, majorityRemedy)
 	case 2*len(away) >= voters:
 		err = fmt.Errorf("%w without %q: only %d of the other %d servers work; first start, replace or remove %s",
 			ErrMajority, name, voters-len(away), voters, strings.Join(away, ", "))

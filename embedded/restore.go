@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -18,6 +19,9 @@ import (
 // revisionBump is added to etcd's revision. It is for stores that were first used after the backup, and for other users of etcd. It
 // equals 10 s of the clock that raises the tokens of all other stores, so an older backup never leads to lower tokens than a newer one.
 const revisionBump = 10_000_000
+
+// restoreRoom is the part of the quota that must be free for the writes that finish a restore.
+const restoreRoom = 1 << 20
 
 // restoreFolder has the data until they are whole.
 const restoreFolder = "restore.part"
@@ -43,11 +47,14 @@ func Restore(ctx context.Context, conf Config, file string) error {
 	if err := d.checkEmpty(); err != nil {
 		return err
 	}
-	sum, err := checkBackup(ctx, file)
+	found, err := checkBackup(ctx, file)
 	if err != nil {
 		return err
 	}
-	backup := hex.EncodeToString(sum[:16])
+	if need := found.size + restoreRoom; need > conf.Quota {
+		return invalid("a quota of %d bytes; backup %s needs %d, so restore and start each server with a larger --quota", conf.Quota, file, need)
+	}
+	backup := hex.EncodeToString(found.sum[:16])
 	if err := conf.checkNew(ctx, backup); err != nil {
 		return err
 	}
@@ -83,6 +90,7 @@ func (d *dir) restore(conf Config, file, backup string) error {
 		})
 	})
 	if err == nil {
+		conf.Quota = math.MaxInt64 // Restore has checked it, and the file now has a reserve that the quota does not count
 		err = part.checkForeign(conf)
 	}
 	if err != nil {

@@ -235,4 +235,6 @@ func TestARestoreRefusesBadFilesAndKeepsData(t *testing.T) {
 			t.Errorf("%s: %v; the directory: %v", name, err, missing)
 		}
 	}
+	testenv.Check(t, os.WriteFile(file, whole, 0o600)) // "copy it again"
+	testenv.Check(t, embedded.Restore(t.Context(), conf, file))
 }

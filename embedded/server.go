@@ -65,6 +65,8 @@ type Server struct {
 	pending atomic.Bool // a restore is not finished; see restored.go
 	serving atomic.Bool // Start has got a majority
 
+	differing sync.Map // has the IDs of the peers with other data; see compare.go
+
 	closing sync.Once
 	closed  error
 }
@@ -172,6 +174,7 @@ func (s *Server) start(ctx context.Context) error {
 	s.loops.Go(s.monitor)
 	s.loops.Go(s.beside.run)
 	s.loops.Go(s.keepSpace)
+	s.loops.Go(s.compareData)
 	if len(s.copies) > 0 {
 		s.loops.Go(s.keepCopies)
 	}

@@ -27,6 +27,8 @@ func (s *Server) keepSpace() {
 		err := s.dropOldAlarms(s.ctx)
 		if s.outOfSpace() {
 			err = s.makeRoom()
+		} else if db := s.raft().Backend(); isCrowded(db.Size(), s.conf.Quota) && db.SizeInUse() < s.conf.Quota/4 {
+			err = s.raft().Defragment() // nothing else ends the warning; with more data it would hold up the server for long
 		}
 		if err != nil && s.ctx.Err() == nil && !told {
 			s.conf.Logger.Warn("no room in the database", "server", s.conf.Name, "quota", s.conf.Quota, "error", err)
@@ -75,7 +77,7 @@ func (s *Server) makeRoom() error {
 	}
 	after := s.raft().Backend().Size()
 	if after >= s.conf.Quota {
-		return fmt.Errorf("the keys themselves take %d bytes; delete some of the application's, or start the servers with a larger quota", after)
+		return fmt.Errorf("the keys themselves take %d bytes; %s, or delete some of your programs' keys", after, quotaRemedy)
 	}
 	if _, err := s.own.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: uint64(s.raft().MemberID()), Alarm: pb.AlarmType_NOSPACE}); err != nil {
 		return errors.Join(errors.New("take the alarm back"), err)

@@ -97,15 +97,24 @@ func survey(ctx context.Context, client *clientv3.Client) ([]surveyed, error) {
 		one.Health.Member = Member{Name: m.Name, Client: first(m.ClientURLs), Peer: first(m.PeerURLs), Leader: one.Health.Leader, Voter: !m.IsLearner}
 		all = append(all, one)
 	}
-	for _, lost := range all {
+	reconcile(all)
+	slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.Health.Name, b.Health.Name) })
+	return all, ctx.Err()
+}
+
+// reconcile corrects each server's troubles by the answers of the others.
+func reconcile(all []surveyed) {
+	for _, one := range all {
 		for _, other := range all {
-			if lost.err != nil && other.err == nil { // one sentence about it is enough
-				delete(other.Troubles, aboutServer+lost.name())
+			switch {
+			case one.err != nil:
+			case other.err != nil: // one sentence about it is enough
+				delete(one.Troubles, aboutServer+other.name())
+			case other.Health.Majority && one.Health.Voter && !one.Health.Majority: // a restore would cost the others' writes
+				one.Troubles[aboutMajority] = "it is cut off or behind, and the others have a majority; if that lasts, check its network and its disk"
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b surveyed) int { return strings.Compare(a.Health.Name, b.Health.Name) })
-	return all, ctx.Err()
 }
 
 // byFreshness orders servers by how well they know the cluster's state.
@@ -189,7 +198,7 @@ func (s *surveyed) infer(ctx context.Context, conn *grpc.ClientConn, res *pb.Sta
 	_, err := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
 	s.Health.Majority = err == nil
 	s.noteMajority()
-	s.noteSpace(res.DbSizeInUse, res.DbSizeQuota)
+	s.noteSpace(res.DbSize, res.DbSizeQuota)
 	if slices.ContainsFunc(res.Errors, func(text string) bool { return strings.Contains(text, pb.AlarmType_NOSPACE.String()) }) {
 		s.noteAlarm(&pb.AlarmMember{Alarm: pb.AlarmType_NOSPACE}, s.id)
 	}

@@ -120,6 +120,10 @@ groups:
         for: 1m
         annotations:
           summary: "the servers of {{ $labels.job }} have no majority, so elections wait"
+      - alert: ServerDataDiffer
+        expr: max by (job) (tenure_server_data_differ) == 1
+        annotations:
+          summary: "the servers of {{ $labels.job }} have different data; run tenure servers"
       - alert: ServerDatabaseFull
         expr: tenure_server_database_bytes / tenure_server_quota_bytes > 0.8
         for: 5m

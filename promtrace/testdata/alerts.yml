@@ -220,6 +220,18 @@ tests:
       - {alertname: ServersWithoutMajority, eval_time: 12m, exp_alerts: *noMajority}
       - {alertname: ServersWithoutMajority, eval_time: 13m}
       - {alertname: ServerLost, eval_time: 13m}
+  - name: the data of two servers differ until a restore
+    interval: 1m
+    input_series:
+      - {series: 'tenure_server_data_differ{server="a",peer="b",job="store"}', values: 0 0 0}
+      - {series: 'tenure_server_data_differ{server="a",peer="c",job="store"}', values: 0 1 0}
+    alert_rule_test:
+      - {alertname: ServerDataDiffer, eval_time: 0m}
+      - alertname: ServerDataDiffer
+        eval_time: 1m
+        exp_alerts:
+          - {exp_labels: {job: store}, exp_annotations: {summary: the servers of store have different data; run tenure servers}}
+      - {alertname: ServerDataDiffer, eval_time: 2m}
   - name: a database fills, and a certificate nears its end until it is renewed
     interval: 1m
     input_series:

@@ -25,8 +25,8 @@ func newBackup(c *cli.Flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Write a backup of a running cluster",
-		Long: `Writes all data of the cluster, as of one moment, into FILE. It replaces FILE as a whole, or not at
-all. A backup that takes more than a second shows its progress. "tenure serve --restore" reads it.
+		Long: `Writes all data of the cluster, as of one moment, into FILE. It checks the copy, and never replaces
+a good FILE by damaged or older data. "tenure serve --restore" reads it.
 
 Without a majority, it takes the data of the server that has the newest, and warns. If no server
 answers, stop one, and name its folder with --data.`,
@@ -76,7 +76,7 @@ func backUp(ctx context.Context, c *cli.Flags, cmd *cobra.Command, dir, file str
 		return err
 	})
 	if errors.Is(err, store.ErrUnavailable) {
-		err = fmt.Errorf("%w; a server that has started without a majority answers no client: stop it, and name its folder with --data", err)
+		err = fmt.Errorf("%w; check the --store; if a server logs that it does not serve yet, stop it, and name its folder with --data", err)
 	}
 	return from, err
 }

@@ -12,7 +12,8 @@ import (
 var (
 	majorityMetric = serverMetric("has_majority", "1 if a majority of the servers has just confirmed a read of this one.")
 	reachesMetric  = serverMetric("reaches_peer", "1 if this server reaches the other one.", "peer")
-	sizeMetric     = serverMetric("database_bytes", "The part of the database that is in use.")
+	differsMetric  = serverMetric("data_differ", "1 if the data of this server differ from those of the other one.", "peer")
+	sizeMetric     = serverMetric("database_bytes", "The size of the database, as the quota counts it.")
 	quotaMetric    = serverMetric("quota_bytes", "The size of the database at which the cluster refuses writes.")
 	expiryMetric   = serverMetric("certificate_expiry_timestamp_seconds", "The earliest end of the server's certificates and of their authorities.")
 )
@@ -29,7 +30,7 @@ type healthMetrics struct {
 
 // Describe implements prometheus.Collector.
 func (healthMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{majorityMetric, reachesMetric, sizeMetric, quotaMetric, expiryMetric} {
+	for _, d := range []*prometheus.Desc{majorityMetric, reachesMetric, differsMetric, sizeMetric, quotaMetric, expiryMetric} {
 		to <- d
 	}
 }
@@ -56,6 +57,7 @@ func (m healthMetrics) Collect(to chan<- prometheus.Metric) {
 	}
 	for _, peer := range s.Members() {
 		if peer.Name != m.name && peer.Name != "" {
+			set(differsMetric, oneIf[slices.Contains(h.Differs, peer.Name)], peer.Name)
 			set(reachesMetric, oneIf[!slices.Contains(h.Unreachable, peer.Name)], peer.Name)
 		}
 	}

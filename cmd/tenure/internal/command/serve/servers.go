@@ -25,7 +25,8 @@ func NewServers(c *cli.Flags) *cobra.Command {
 		Use:   "servers",
 		Short: `List, back up or remove the servers of "tenure serve"`,
 		Long: `Lists the servers of the --store with their role, health, size and the expiry of their
-certificates. Each trouble follows, with its remedy. It needs only one server that answers.`,
+certificates. Each trouble follows with its remedy, such as a full database or servers whose data
+differ. It needs only one server that answers.`,
 		Example: `  tenure servers --store etcd://10.0.0.1,10.0.0.2,10.0.0.3`,
 		Args:    cobra.ArbitraryArgs, // for the same reason as in the root command
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -120,6 +121,7 @@ func listServers(c *cli.Flags, cmd *cobra.Command, client *clientv3.Client) erro
 type verdict struct {
 	voters, working    int
 	majority, troubled bool
+	differ, full       bool
 }
 
 func verdictOn(all []embedded.Health) (v verdict) {
@@ -130,6 +132,7 @@ func verdictOn(all []embedded.Health) (v verdict) {
 		if h.Majority {
 			v.working++
 		}
+		v.differ, v.full = v.differ || len(h.Differs) > 0, v.full || h.Full
 		v.troubled = v.troubled || len(h.Troubles) > 0
 	}
 	v.majority = v.working > 0
@@ -141,6 +144,10 @@ func (v verdict) String() string {
 	switch spare := v.working - v.voters/2 - 1; {
 	case !v.majority:
 		return "There is no majority, so elections wait."
+	case v.differ:
+		return "The servers have different data."
+	case v.full:
+		return "The database is full, so elections wait."
 	case v.voters == 1:
 		return "The cluster has one server. Elections wait while it is down."
 	case spare <= 0:
@@ -217,7 +224,7 @@ command refuses if the other servers would have no majority.`,
 				if err := embedded.Remove(cmd.Context(), client, name); err != nil {
 					return err
 				}
-				text := fmt.Sprintf("server %s is removed; disable its service, and delete its data", cli.Plain(name))
+				text := fmt.Sprintf("server %s is removed; disable its service, and move its data away", cli.Plain(name))
 				return printChange(c, cmd, text, ChangeJSON{Event: "removed", Server: name})
 			})
 		},

@@ -3,6 +3,8 @@ package serve
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/internal/web/overview"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
 // serverSite serves the state of an embedded server over HTTP. It is nil without --listen: the
@@ -25,11 +28,12 @@ type serverSite struct {
 
 	mu     sync.Mutex
 	server *embedded.Server // nil until it has started
-	store  store.Store      // connected to this server only
+	store  *etcdstore.Store // connected to this server only
 }
 
 var (
 	errNotServing = errors.New("does not serve yet")
+	errFull       = errors.New("the database is full, so elections wait; run \"tenure servers\"")
 	errNoMajority = errors.New("no majority of the servers answers")
 )
 
@@ -154,8 +158,24 @@ func (s *serverSite) ready(ctx context.Context) error {
 	}
 	before := s.old.Load()
 	_, err = st.List(ctx, store.Keys("ready"))
-	if err == nil && s.old.Load() != before {
+	if err != nil {
+		return err
+	}
+	if s.old.Load() != before {
 		return errNoMajority
+	}
+	return s.checkRoom(ctx)
+}
+
+// checkRoom returns errFull while the cluster refuses writes. Server.Health knows that too, but waits for lost servers.
+func (s *serverSite) checkRoom(ctx context.Context) error {
+	s.mu.Lock()
+	client := s.store.Client()
+	s.mu.Unlock()
+	status, err := client.Status(ctx, client.Endpoints()[0])
+	noSpace := func(alarm string) bool { return strings.Contains(alarm, "NOSPACE") }
+	if err == nil && (status.DbSize >= status.DbSizeQuota || slices.ContainsFunc(status.Errors, noSpace)) {
+		return errFull
 	}
 	return err
 }

@@ -1,0 +1,105 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"go.etcd.io/bbolt"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/server/v3/lease/leasepb"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"google.golang.org/protobuf/proto"
+)
+
+// contents describes the database in a backup.
+type contents struct {
+	sum            []byte
+	size, revision int64
+	// foreign means that it has users, or is of an old etcd. Only etcd's own tools restore it.
+	foreign bool
+}
+
+// databaseError is damage that the database had before it got its checksum.
+type databaseError struct{ error }
+
+// read checks each page and record of a backup. Bbolt has no checksums, so a change within a value passes.
+func (c *contents) read(ctx context.Context, f *os.File) (err error) {
+	defer func() {
+		if recover() != nil { // etcd panics on an invalid revision
+			err = errors.New("a revision is invalid")
+		}
+	}()
+	db, err := bbolt.Open(f.Name(), 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = db.Close() }() // nothing was written
+	return db.View(func(tx *bbolt.Tx) error {
+		size := int64(db.Info().PageSize)
+		if size < pageHeader || tx.Size() < 0 || tx.Size() > c.size {
+			return errors.New("pages are missing")
+		}
+		pages := pageChecker{file: f, size: uint64(size), count: uint64(tx.Size() / size), seen: map[uint64]bool{}} //nolint:gosec // not negative
+		if err := pages.check(uint64(tx.Cursor().Bucket().Root()), nil, nil, 0); err != nil {
+			return err
+		}
+		version, auth := versionAndAuth(tx)
+		c.foreign = auth || tooOld(version)
+		return c.readRecords(ctx, tx)
+	})
+}
+
+// readRecords decodes the records that a restore and the next start need. Its errors quote no data.
+func (c *contents) readRecords(ctx context.Context, tx *bbolt.Tx) error {
+	for name, valid := range map[string]func(key, value []byte) bool{
+		schema.Key.String():            c.readKey,
+		schema.Meta.String():           c.readMeta,
+		schema.Lease.String():          func(_, value []byte) bool { return proto.Unmarshal(value, new(leasepb.Lease)) == nil },
+		schema.Alarm.String():          func(key, _ []byte) bool { return proto.Unmarshal(key, new(pb.AlarmMember)) == nil },
+		schema.Members.String():        hasMemberID,
+		schema.MembersRemoved.String(): hasMemberID,
+	} {
+		bucket := tx.Bucket([]byte(name))
+		if bucket == nil {
+			return fmt.Errorf("bucket %q is missing", name)
+		}
+		err := bucket.ForEach(func(key, value []byte) error {
+			if !valid(key, value) {
+				return fmt.Errorf("bucket %q has an invalid record", name)
+			}
+			return ctx.Err()
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *contents) readKey(key, value []byte) bool {
+	revision := mvcc.BytesToRev(key).Main
+	c.revision = max(c.revision, revision)
+	var kv mvccpb.KeyValue
+	return proto.Unmarshal(value, &kv) == nil && (kv.ModRevision == revision || mvcc.IsTombstone(key) || len(value) == 0) // a restore adds an empty one
+}
+
+func (c *contents) readMeta(key, value []byte) bool {
+	switch string(key) {
+	case string(schema.ScheduledCompactKeyName), string(schema.FinishedCompactKeyName):
+		c.revision = max(c.revision, mvcc.BytesToRev(value).Main)
+	case string(schema.MetaConsistentIndexKeyName), string(schema.MetaTermKeyName):
+		return len(value) == 8
+	}
+	return true
+}
+
+func hasMemberID(key, _ []byte) bool {
+	_, err := types.IDFromString(string(key))
+	return err == nil
+}
