@@ -7,6 +7,8 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+
+	"github.com/tenure-go/tenure/internal/memberapi"
 )
 
 func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
@@ -14,13 +16,15 @@ func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
 		life, end := context.WithCancel(t.Context())
 		b, stopped := NewBackground(life, nil), make(chan int, 2*maxBackground)
 		adopt := func(job string, run int) bool {
-			return b.adopt(job, 0, func(ctx context.Context) {
+			_, full := b.adopt(job, 0, func(ctx context.Context) memberapi.End {
 				if <-ctx.Done(); errors.Is(context.Cause(ctx), errTooMany) {
 					stopped <- run
 				}
+				return memberapi.End{}
 			})
+			return full
 		}
-		b.adopt("a", 0, func(context.Context) {}) // an ended one does not count
+		b.adopt("a", 0, func(context.Context) memberapi.End { return memberapi.End{} }) // an ended one does not count
 		synctest.Wait()
 		for run := range maxBackground {
 			if adopt("a", run) {
