@@ -23,7 +23,7 @@ import (
 const peerRole = "peer of nobody: "
 
 // lonely runs two servers whose third peer has a name that does not resolve.
-func lonely(args string) int {
+func lonely(args string) int { //nolint:unparam // an exit code; its parent kills it
 	var dir string
 	var clients, peers [2]string
 	if _, err := fmt.Sscan(args, &dir, &clients[0], &clients[1], &peers[0], &peers[1]); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-func init() {
+func init() { //nolint:gochecknoinits // package memberapi cannot import this one
 	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
 }
 

@@ -219,7 +219,7 @@ func TestAResultThatAnotherTryHasOvertakenIsLogged(t *testing.T) {
 		_, err := b.do(t.Context(), nothing)
 		noError(t, err)
 		heal()
-		<-ended
+		noError(t, <-ended) // the time is done
 		expectRecord(t, b, once.Done, "b")
 	})
 }

@@ -58,7 +58,7 @@ func TestAFencedTransactionWaitsOutARestart(t *testing.T) {
 		var calls atomic.Int64
 		count := func(pgx.Tx) error {
 			calls.Add(1)
-			return nil
+			return ctx.Err()
 		}
 		err := st.Tx(ctx, pool, term, func(tx pgx.Tx) error { return errors.Join(count(tx), server.Shutdown(ctx)) })
 		if !errors.Is(err, store.ErrUnavailable) || calls.Load() != 1 {

@@ -143,9 +143,9 @@ func (c crowdedRecipe) try(t *testing.T, scale testenv.Scale) error {
 		if time.Until(due) < 3*downBefore {
 			return testenv.Latef("the replicas were ready only %v before their jobs", time.Until(due))
 		}
-		time.Sleep(time.Until(due.Add(-downBefore)))
+		time.Sleep(time.Until(due.Add(-downBefore))) // the outage begins shortly before the jobs are due
 		testenv.Check(t, db.Shutdown(t.Context()))
-		time.Sleep(time.Until(due.Add(downAfter)))
+		time.Sleep(time.Until(due.Add(downAfter))) // the length of the outage
 		testenv.Check(t, db.Run(t.Context()))
 		if testenv.Poll(t.Context(), func() (bool, error) { return len(w.finished(crowd)) == crowdSize, nil }) != nil {
 			t.Fatalf("%d of %d jobs have finished", len(w.finished(crowd)), crowdSize)

@@ -71,7 +71,7 @@ func TestRecipesOutlastRestartsOfTheDatabase(t *testing.T) {
 		testenv.Eventually(t, "no transaction is open", func() bool { return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil })
 		testenv.Check(t, db.Shutdown(t.Context()))
 		testenv.Check(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_UN))
-		time.Sleep(outage)
+		time.Sleep(outage) // the length of the outage
 		testenv.Check(t, db.Run(t.Context()))
 		expectWork(t, services, fmt.Sprint("restart of ", outage))
 	}
