@@ -30,7 +30,7 @@ const stallLimit = 30 * time.Second
 // Backup returns the server that the data are from. If the cluster has no majority, that is the one with the newest data, and its
 // field Majority is false: the backup may then lack the last writes.
 //
-// Errors: [ErrDamaged] for a damaged database, and [ErrInUse] if the file has a better backup: it has a later revision, or the servers'
+// Errors: [ErrDamaged] for a damaged database, and [ErrInUse] if the file has a better backup: it has a later revision or another origin, or the servers'
 // data differ, or [Restore] would refuse the new one.
 func Backup(ctx context.Context, client *clientv3.Client, file string, progress func(done, total int64)) (Health, error) {
 	all, err := survey(ctx, client)
@@ -149,6 +149,8 @@ func checkReplacement(ctx context.Context, file string, next contents, differ bo
 		why = "a restore would refuse the new data, which have users or are of an older etcd"
 	case next.revision < last.revision:
 		why = fmt.Sprintf("the new data are older or of another cluster (revision %d after %d)", next.revision, last.revision)
+	case next.origin != last.origin:
+		why = "the new data are of another cluster, or of one that has begun anew"
 	default:
 		return nil
 	}

@@ -3,6 +3,7 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/client/pkg/v3/types"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.uber.org/zap"
 
@@ -79,6 +81,7 @@ func (c Config) checkNew(ctx context.Context, backup string) error {
 
 // awaitBootstrap returns when a server without data may launch etcd.
 func (s *Server) awaitBootstrap(ctx context.Context, peerTLS transport.TLSInfo) error {
+	s.founder = true // unless a peer knows better
 	own, err := s.conf.newCluster("")
 	if err != nil || len(s.conf.otherPeers()) == 0 {
 		return err
@@ -117,6 +120,7 @@ func (s *Server) judgeBootstrap(own *membership.RaftCluster, answers []peerAnswe
 			away = append(away, fmt.Sprintf("%s (%v)", a.name, a.err))
 		}
 	}
+	s.founder = isNew
 	size := len(answers) + 1
 	switch {
 	case isNew && 2*(running+empty) > size, 2*running > size:
@@ -168,6 +172,20 @@ func (s *Server) awaitPeers(ctx context.Context, urls map[string]string, judge f
 			return fmt.Errorf("server %q does not serve yet: %s: %w", s.conf.Name, cmp.Or(before, "for its peers"), ctx.Err())
 		}
 	}
+}
+
+// originKey has a random value from the beginning of a cluster, and outlasts restores. Etcd's own ID of a cluster follows from its
+// addresses, so it repeats after a loss of all data. Clusters that an earlier release has begun lack the key.
+const originKey = "tenure.servers/origin"
+
+func (s *Server) markOrigin(ctx context.Context) {
+	if !s.founder {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	absent := clientv3.Compare(clientv3.CreateRevision(originKey), "=", 0)
+	_, _ = s.own.Txn(ctx).If(absent).Then(clientv3.OpPut(originKey, rand.Text())).Commit() // without it, a backup compares only revisions
 }
 
 // lostData returns the error for a server without data that its cluster knows.

@@ -155,3 +155,48 @@ func TestADamagedOrRemovedServerReturnsByItsRemedy(t *testing.T) {
 		}
 	}
 }
+
+func TestAServerRefusesIncompleteData(t *testing.T) {
+	t.Parallel()
+	conf := config(t, "a")
+	s := start(t, conf)
+	last := lead(t, s)
+	stop(t, s)
+	testenv.Check(t, os.RemoveAll(filepath.Join(conf.Dir, "member", "wal")))
+	refused(t, conf, embedded.ErrDamaged, "backup --data")
+	file := filepath.Join(t.TempDir(), "backup")
+	testenv.Check(t, embedded.BackupDir(t.Context(), conf.Dir, file))
+	conf = restored(t, file, conf)[0]
+	s = start(t, conf)
+	if token := lead(t, s); token <= last {
+		t.Errorf("token %d after %d", token, last)
+	}
+	stop(t, s)
+	testenv.Check(t, os.Truncate(filepath.Join(conf.Dir, "member", "snap", "db"), 3*int64(os.Getpagesize())))
+	refused(t, conf, embedded.ErrDamaged, "cut off")
+}
+
+func TestAClusterThatHasBegunAnewReplacesNoBackup(t *testing.T) {
+	t.Parallel()
+	conf := config(t, "a")
+	s := start(t, conf)
+	file, _ := backUp(t, conf)
+	stop(t, s)
+	testenv.Check(t, os.RemoveAll(conf.Dir))
+	lead(t, start(t, conf))
+	if _, err := embedded.Backup(t.Context(), clientOf(t, conf), file, nil); !errors.Is(err, embedded.ErrInUse) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTwoServersJoinAtOnce(t *testing.T) {
+	t.Parallel()
+	confs := trio(t)
+	for i, conf := range confs {
+		confs[i].Peers, confs[i].Peer = nil, conf.Peers[conf.Name]
+	}
+	start(t, confs[0])
+	confs[1].Join, confs[2].Join = []string{confs[0].Client}, []string{confs[0].Client}
+	startAll(t, confs[1:])
+	awaitServers(t, clientOf(t, confs...), "a b c")
+}

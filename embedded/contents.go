@@ -21,6 +21,7 @@ import (
 type contents struct {
 	sum            []byte
 	size, revision int64
+	origin         string // the value of originKey
 	// foreign means that it has users, or is of an old etcd. Only etcd's own tools restore it.
 	foreign bool
 }
@@ -86,7 +87,11 @@ func (c *contents) readKey(key, value []byte) bool {
 	revision := mvcc.BytesToRev(key).Main
 	c.revision = max(c.revision, revision)
 	var kv mvccpb.KeyValue
-	return proto.Unmarshal(value, &kv) == nil && (kv.ModRevision == revision || mvcc.IsTombstone(key) || len(value) == 0) // a restore adds an empty one
+	err := proto.Unmarshal(value, &kv)
+	if string(kv.Key) == originKey {
+		c.origin = string(kv.Value)
+	}
+	return err == nil && (kv.ModRevision == revision || mvcc.IsTombstone(key) || len(value) == 0) // a restore adds an empty one
 }
 
 func (c *contents) readMeta(key, value []byte) bool {

@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
 	etcderrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
 	"go.uber.org/zap"
 
@@ -23,6 +24,8 @@ const (
 	// server was unreachable, etcd refuses to change its members.
 	joinTimeout = 30 * time.Second
 	joinRetry   = 100 * time.Millisecond
+	// changeTimeout bounds one attempt to add a member.
+	changeTimeout = 5 * time.Second
 	// versionRetry is the pause before etcd is launched again. Each launch opens the database.
 	versionRetry = 500 * time.Millisecond
 )
@@ -122,14 +125,29 @@ func (s *Server) enter(ctx context.Context, client *clientv3.Client) ([]*pb.Memb
 			return nil, err
 		}
 	}
-	var added *clientv3.MemberAddResponse
+	var members []*pb.Member
 	err = s.retryChange(ctx, func() (err error) {
-		added, err = client.MemberAddAsLearner(ctx, []string{own})
+		members, err = addLearner(ctx, client, own)
 		if errors.Is(err, rpctypes.ErrTooManyLearners) {
 			return errors.Join(err, s.removeSilentLearner(ctx, client))
 		}
 		return err
 	})
+	return members, err
+}
+
+// addLearner makes one attempt, and returns the members after it. Raft drops a change without a word while another one is pending.
+func addLearner(ctx context.Context, client *clientv3.Client, url string) ([]*pb.Member, error) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	now, err := client.MemberList(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(now.Members, func(m *pb.Member) bool { return m.Name == "" && slices.Contains(m.PeerURLs, url) }) {
+		return now.Members, nil // the reply to an earlier attempt was lost
+	}
+	added, err := client.MemberAddAsLearner(ctx, []string{url})
 	if err != nil {
 		return nil, err
 	}
@@ -156,6 +174,8 @@ func (s *Server) removeReplaced(ctx context.Context, client *clientv3.Client, me
 // passing are the refusals of a new member that end by themselves.
 var passing = []error{
 	rpctypes.ErrUnhealthy,
+	context.DeadlineExceeded, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrTimeoutDueToConnectionLost,
+	rpctypes.ErrLeaderChanged, rpctypes.ErrNoLeader, rpctypes.ErrStopped, // as after the removal of etcd's leader
 	rpctypes.ErrTooManyLearners, // another server is joining
 	rpctypes.ErrMemberNotFound,  // etcd derives the ID from the address and the second, and has just removed that ID
 }
@@ -180,14 +200,15 @@ func (s *Server) retryChange(ctx context.Context, ask func() error) error {
 	}
 }
 
-// awaitVersion repeats launch while the cluster rejects the version of a joining server. A new
-// cluster rejects every version until it has decided its own, which can take 4 s.
-func (s *Server) awaitVersion(ctx context.Context, launch func() error) error {
+// launchJoined repeats launch while a peer rejects a joining server for a passing cause. A new cluster rejects every version until
+// it has decided its own, which can take 4 s. And a peer may not have applied the last change of members yet.
+func (s *Server) launchJoined(ctx context.Context, conf *embed.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	for told := false; ; told = true {
-		err := launch()
-		if err == nil || !strings.Contains(err.Error(), "incompatible with current running cluster") { // etcd has no error value for it
+		err := s.launch(conf)
+		says := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) } // etcd has no values for these errors
+		if !says("incompatible with current running cluster") && !says("error validating peerURLs") {
 			return err
 		}
 		if !told {

@@ -28,7 +28,7 @@ import (
 const (
 	// reachTries is how often a joining server asks the voters before it gives up.
 	reachTries = 5
-	// learnerPatience is how long a learner may be silent. It includes the wait of awaitVersion.
+	// learnerPatience is how long a learner may be silent. It includes the wait of launchJoined.
 	learnerPatience = 10 * time.Second
 )
 

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -111,6 +113,25 @@ func (s *Server) checkList(known []*membership.Member) error {
 		ErrOtherCluster, s.conf.Dir, list(known), sortedNames(s.conf.Peers))
 }
 
+// checkWhole refuses a database that is cut off, or has lost its log. Etcd would crash, or take the directory for a new one.
+func (d *dir) checkWhole() error {
+	err := d.view(func(tx *bbolt.Tx) error {
+		file, err := os.Stat(d.database())
+		if err == nil && file.Size() < tx.Size() {
+			return errors.New("it is cut off")
+		}
+		return err
+	})
+	if err != nil || !d.fresh {
+		return err
+	}
+	known, err := d.members()
+	if slices.ContainsFunc(known, hasServed) {
+		return d.damaged(fmt.Errorf(`the log in %s is missing, but "tenure servers backup --data" can still save the database`, d.wal()))
+	}
+	return err
+}
+
 // members reads the servers of the cluster from etcd's database.
 func (d *dir) members() (all []*membership.Member, err error) {
 	err = d.view(func(tx *bbolt.Tx) error {
@@ -130,6 +151,7 @@ func (d *dir) members() (all []*membership.Member, err error) {
 // view reads etcd's database while etcd does not run. Without a database it does nothing.
 func (d *dir) view(read func(*bbolt.Tx) error) (err error) {
 	file := d.database()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil { // bbolt panics on invalid pages
 			err = d.damaged(fmt.Errorf("%s: %v", file, p))

@@ -21,6 +21,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
@@ -50,6 +51,8 @@ type Server struct {
 	fatal *fatality
 	// served means that the data say that this server has served before.
 	served bool
+	// founder means that this start begins a new cluster.
+	founder bool
 
 	// ctx ends the goroutines of the server. It is cancelled with the error that Err returns.
 	ctx   context.Context
@@ -106,8 +109,9 @@ func Start(ctx context.Context, conf Config) (*Server, error) {
 
 func (s *Server) start(ctx context.Context) error {
 	initial, state := s.conf.initialCluster(), embed.ClusterStateFlagNew
-	var err error
+	err := s.dir.checkWhole()
 	switch {
+	case err != nil:
 	case s.dir.fresh && (len(s.conf.Join) > 0 || s.conf.Replaces != ""):
 		initial, err = s.join(ctx)
 		state = embed.ClusterStateFlagExisting
@@ -139,7 +143,7 @@ func (s *Server) start(ctx context.Context) error {
 		}
 	}
 	bypassProxies(initial)
-	if err := s.awaitVersion(ctx, func() error { return s.launch(conf) }); err != nil {
+	if err := s.launchJoined(ctx, conf); err != nil {
 		return err
 	}
 	// Etcd waits for this goroutine before it closes its database, also if it stops by itself.
@@ -169,6 +173,7 @@ func (s *Server) start(ctx context.Context) error {
 	if err := s.finishRestore(ctx); err != nil {
 		return err
 	}
+	s.markOrigin(ctx)
 	s.serving.Store(true)
 	s.beside.settle()
 	s.loops.Go(s.monitor)
@@ -240,7 +245,7 @@ func addressInUse(err error) error {
 // damages are etcd's errors for files that it cannot read.
 var damages = []error{
 	wal.ErrCRCMismatch, wal.ErrFileNotFound, wal.ErrMetadataConflict, wal.ErrSliceOutOfRange, wal.ErrDecoderNotFound,
-	wal.ErrSnapshotMismatch, wal.ErrSnapshotNotFound, snap.ErrCRCMismatch, snap.ErrNoSnapshot, io.ErrUnexpectedEOF,
+	wal.ErrSnapshotMismatch, wal.ErrSnapshotNotFound, snap.ErrCRCMismatch, snap.ErrNoSnapshot, io.ErrUnexpectedEOF, proto.Error,
 }
 
 // watchEtcd ends the server when etcd ends.
