@@ -323,8 +323,9 @@ deb: #: build the .deb as a release does; as root, also install it and let two m
 	.ci/packages
 
 .PHONY: serve-tasks
-serve-tasks: build released #: the commands of docs/stores/serve.md on three servers with TLS, under a leader and a crontab; needs root
+serve-tasks: build released #: the commands of docs/stores/serve.md on three servers with TLS, and 100 random strikes, under a leader and a crontab; needs root
 	$(gotest) -count=1 -v -timeout 20m -run '^Test(TheTasksOfThreeServers|OneServerGrowsAndMoves|AnInsecureServerSaysWhereItListens|TheRemediesOfAServersWarnings)$$' ./test/hosts -tenure $(CURDIR)/tenure
+	$(gotest) -count=1 -v -timeout 60m -run '^TestServeCampaign$$' ./cmd/tenure/test -schedules 20 -serve-binary $(CURDIR)/tenure
 
 # Some of the tests: make hosts HOSTS=TheWorkRunsOnOneHost/unit
 # With a command that is already built: make hosts COMMAND=tenure
