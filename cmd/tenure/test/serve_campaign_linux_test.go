@@ -146,7 +146,8 @@ func (c *struckServers) suffer(id string, s serverStrike, table *strikeTable) {
 		return
 	}
 	time.Sleep(2 * electionChance) // the servers log only troubles that last
-	if third := s.whole()[0]; c.ended(third) && strings.Contains(c.lastLine(third), "restore") {
+	differ := slices.ContainsFunc(threeServers, func(name string) bool { return strings.Contains(c.said(name), "restore the one to keep") })
+	if third := s.whole()[0]; differ || c.ended(third) && strings.Contains(c.lastLine(third), "restore") {
 		loss := c.loss
 		c.keepView()
 		c.restore()
