@@ -95,7 +95,7 @@ func (s *Server) checkPeers(ctx context.Context) (waits string, err error) {
 		return "", s.outdated(others)
 	}
 	if len(away) == 0 {
-		return "for etcd's election; if the others serve already, their logs may say that the data differ", nil
+		return "for etcd's election; if this lasts while the others serve, see their logs", nil
 	}
 	return "for " + strings.Join(away, ", "), nil
 }
