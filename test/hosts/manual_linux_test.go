@@ -49,7 +49,7 @@ var manual = map[string]block{
 	"new address":   {servePage, "10.0.0.4"},
 	"move":          {servePage, "c.pem c-key.pem"},
 	"open to peers": {servePage, "--listen-plain"},
-	"add a server":  {servePage, "--join"},
+	"add a server":  {servePage, "--join 10.0.0.1"},
 	"remove":        {servePage, "servers remove"},
 	"last backup":   {servePage, "/var/backups/last.db"},
 	"move away":     {servePage, "/member.$("},
