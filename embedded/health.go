@@ -130,7 +130,7 @@ func (s *Server) check(ctx context.Context) report {
 
 // lostText chooses the remedy by the words of the error, because gRPC keeps no more of it.
 func lostText(name string, why error) string {
-	remedy := "start it or mend its network, or, if its data are lost, start it with --replaces " + name + " once the others have a majority"
+	remedy := "start it or mend its network, or, if its data are lost and the others are a majority, start it with --replaces " + name
 	switch text := why.Error(); {
 	case strings.Contains(text, "certificate"), strings.Contains(text, "tls: "):
 		remedy = "check the certificates on both hosts: their addresses, their end and their authority"

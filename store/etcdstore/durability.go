@@ -66,19 +66,19 @@ type counters struct {
 	syncs, applied float64
 }
 
-var (
-	idMetric      = regexp.MustCompile(`(?m)^etcd_server_id\{.*`)
-	syncsMetric   = regexp.MustCompile(`(?m)^etcd_disk_wal_fsync_duration_seconds_count (\S+)\n`)
-	appliedMetric = regexp.MustCompile(`(?m)^etcd_server_proposals_applied_total (\S+)\n`)
+const (
+	idMetric      = `(?m)^etcd_server_id\{.*`
+	syncsMetric   = `(?m)^etcd_disk_wal_fsync_duration_seconds_count (\S+)\n`
+	appliedMetric = `(?m)^etcd_server_proposals_applied_total (\S+)\n`
 )
 
 func (s *Store) readCounters(ctx context.Context, endpoint string) (c counters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	page := publicPage(ctx, endpoint+"/metrics", s.servers.conf, 4<<20)
-	c.id = idMetric.FindString(page)
-	for metric, into := range map[*regexp.Regexp]*float64{syncsMetric: &c.syncs, appliedMetric: &c.applied} {
-		found := metric.FindStringSubmatch(page)
+	c.id = regexp.MustCompile(idMetric).FindString(page)
+	for metric, into := range map[string]*float64{syncsMetric: &c.syncs, appliedMetric: &c.applied} {
+		found := regexp.MustCompile(metric).FindStringSubmatch(page)
 		if found != nil {
 			*into, err = strconv.ParseFloat(found[1], 64)
 		}

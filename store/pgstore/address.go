@@ -15,9 +15,8 @@ import (
 var (
 	// libpqURL captures the parameters with the "?". Package url refuses some lists of hosts, and takes
 	// "+" for a space.
-	libpqURL     = regexp.MustCompile(`(?s)^postgres(?:ql)?://(?:[^@/]*@)?[^?]*(\?.*)?$`)
-	urlWithHost  = regexp.MustCompile(`^postgres(?:ql)?://(?:[^@/]*@)?[^@/?:,][^@/]*(?:[/?]|$)`)
-	hostWithPort = regexp.MustCompile(`^[\w.-]+:\d+$`)
+	libpqURL    = regexp.MustCompile(`(?s)^postgres(?:ql)?://(?:[^@/]*@)?[^?]*(\?.*)?$`)
+	urlWithHost = regexp.MustCompile(`^postgres(?:ql)?://(?:[^@/]*@)?[^@/?:,][^@/]*(?:[/?]|$)`)
 	// anyURL also matches URLs that pgx would take for a list of settings, and send to a server as the name of one.
 	anyURL = regexp.MustCompile(`^[^=]*:`)
 	// libpqSetting captures a name, and its value with or without quotes.
@@ -35,7 +34,7 @@ func forLibpq(address string) (string, error) {
 		return "", errors.New(escapeAdvice)
 	}
 	params, secured := paramsOf(address), false
-	if hostWithPort.MatchString(params["host"]) { // as SQLAlchemy has it; no such name resolves
+	if host := params["host"]; strings.Count(host, ":") == 1 && !strings.ContainsAny(host, `/\@`) { // as SQLAlchemy has it; no such name resolves
 		return "", errors.New("the parameter host takes no port: write postgres://USER@HOST:PORT,HOST:PORT/DATABASE")
 	}
 	for _, names := range [][2]string{{urlparams.CACert, "sslrootcert"}, {urlparams.Cert, "sslcert"}, {urlparams.CertKey, "sslkey"}} {

@@ -22,6 +22,9 @@ func TestTheHistorySaysThatALeaderWasFrozen(t *testing.T) {
 	}
 	a := member("a")
 	a.stderr.await(a, "elected")
+	testenv.Eventually(t, "the record of the first term", func() bool { // the member writes it after its election
+		return strings.Contains(w.do("history", "n", "--json").stdout.String(), `"from"`)
+	})
 	b := member("b")
 	a.signal(syscall.SIGSTOP)
 	b.stderr.await(b, "elected")

@@ -22,7 +22,7 @@ var (
 	// switches take no value. After any other option without =, the next word may be a secret.
 	switches = []string{"-q", "--quiet", "--silent", "--trace", "--no-interaction", "--no-ansi", "--no-debug", "--allow-root"}
 
-	subcommand   = regexp.MustCompile(`^[A-Za-z][\w:.-]{0,59}$`)
+	subcommand   = lazyRegexp(`^[A-Za-z][\w:.-]{0,59}$`)
 	commandsFlag = regexp.MustCompile(`^-[a-z]*c$`)
 )
 
@@ -45,7 +45,7 @@ func labelOf(words []string) string {
 		switch {
 		case slices.Contains(dispatchers, name) && isProgram(words, i):
 			return withSubcommand(name, words[i+1:])
-		case i == 0 && !launcher.MatchString(name) && !slices.Contains(wrappers, name), script.MatchString(word):
+		case i == 0 && !launcher().MatchString(name) && !slices.Contains(wrappers, name), script.MatchString(word):
 			return "" // the other words are arguments
 		case commandsFlag.MatchString(word) && i+1 < len(words) && slices.ContainsFunc(words[:i], takesLine):
 			return lineLabel(words[i+1])
@@ -66,7 +66,7 @@ func isProgram(words []string, i int) bool {
 	}
 	before := words[i-1]
 	afterWrapper := i > 1 && (before == "exec" || before == "run") && slices.Contains([]string{"bundle", "poetry", "pipenv", "uv", "rbenv"}, path.Base(words[i-2]))
-	return afterWrapper || launcher.MatchString(path.Base(before)) || assignment.MatchString(before)
+	return afterWrapper || launcher().MatchString(path.Base(before)) || assignment.MatchString(before)
 }
 
 // withSubcommand returns the label of a dispatcher with its arguments.
@@ -89,7 +89,7 @@ func nextSubcommand(args []string) (word string, rest []string) {
 		if isSetting || slices.Contains(switches, arg) {
 			continue
 		}
-		if task, _, _ := strings.Cut(arg, "["); subcommand.MatchString(task) { // rake has its arguments in brackets
+		if task, _, _ := strings.Cut(arg, "["); subcommand().MatchString(task) { // rake has its arguments in brackets
 			return task, args[i+1:]
 		}
 		break

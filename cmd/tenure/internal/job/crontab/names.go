@@ -90,7 +90,7 @@ var (
 	preludes   = []string{"cd", "test", "[", "[[", ".", "source", "export", "set", "umask", "sleep", "command", "if", "fi", "}"}
 	keywords   = []string{"{", "!", "then", "exec"}
 	assignment = regexp.MustCompile(`^\w+=`)
-	launcher   = regexp.MustCompile(`^((ba|da|z)?sh|python[\d.]*|php[\d.]*|node|ruby|perl|env|nice|ionice|flock|timeout|nohup|chronic)$`)
+	launcher   = lazyRegexp(`^((ba|da|z)?sh|python[\d.]*|php[\d.]*|node|ruby|perl|env|nice|ionice|flock|timeout|nohup|chronic)$`)
 	script     = regexp.MustCompile(`^[\w./~-]+\.(sh|py|php|js|rb|pl)$`)
 	fileName   = lazyRegexp(`^[\pL\pN_][\pL\pN_.+-]{0,39}$`)
 )
@@ -105,7 +105,7 @@ func program(command string) string {
 			continue
 		}
 		name := path.Base(words[0])
-		if i := slices.IndexFunc(words, script.MatchString); i > 0 && launcher.MatchString(name) {
+		if i := slices.IndexFunc(words, script.MatchString); i > 0 && launcher().MatchString(name) {
 			name = path.Base(words[i])
 		}
 		if fileName().MatchString(name) {

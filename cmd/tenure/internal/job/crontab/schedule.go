@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +17,7 @@ import (
 var (
 	// timeField matches a word after five fields that belongs to the schedule, and can be neither a user nor a command.
 	// It must not match more: earlier releases take any other word for the command.
-	timeField = regexp.MustCompile(`^(?i:[-*?,0-9]|mon|tue|wed|thu|fri|sat|sun)(?i:[-*?,/0-9]|mon|tue|wed|thu|fri|sat|sun)*$`)
+	timeField = lazyRegexp(`^(?i:[-*?,0-9]|mon|tue|wed|thu|fri|sat|sun)(?i:[-*?,/0-9]|mon|tue|wed|thu|fri|sat|sun)*$`)
 	// otherWeekday matches a command that begins with the last two of seven fields.
 	otherWeekday = lazyRegexp(`^(?i:[-,0-9~#L]|(mon|tues?|wed(nes)?|thu(rs)?|fri|sat(ur)?|sun)(day)?)+\s+([*?]|20\d\d\S*)\s`)
 )
@@ -35,7 +34,7 @@ func (p *parser) job(j Job, line string) error {
 		count = 1
 	}
 	var fields []string
-	for word, rest := cutWord(line); len(fields) < count || count == 5 && timeField.MatchString(word); word, rest = cutWord(line) {
+	for word, rest := cutWord(line); len(fields) < count || count == 5 && timeField().MatchString(word); word, rest = cutWord(line) {
 		fields, line = append(fields, word), rest
 	}
 	switch {
