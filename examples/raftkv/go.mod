@@ -6,8 +6,8 @@ require (
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
-	github.com/tenure-go/tenure v0.0.0-20261231090257-66636fafa769
-	github.com/tenure-go/tenure/raftlead v0.0.0-20261231090257-66636fafa769
+	github.com/tenure-go/tenure v0.0.0-20261231094415-366000ef68e2
+	github.com/tenure-go/tenure/raftlead v0.0.0-20261231094415-366000ef68e2
 )
 
 require (

@@ -3,9 +3,9 @@ module github.com/tenure-go/tenure/examples/scheduler
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261231090257-66636fafa769
-	github.com/tenure-go/tenure/embedded v0.0.0-20261231090257-66636fafa769
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261231090257-66636fafa769
+	github.com/tenure-go/tenure v0.0.0-20261231094415-366000ef68e2
+	github.com/tenure-go/tenure/embedded v0.0.0-20261231094415-366000ef68e2
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261231094415-366000ef68e2
 )
 
 require (

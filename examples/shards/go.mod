@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/jackc/pgx/v5 v5.12.0
-	github.com/tenure-go/tenure v0.0.0-20261231090257-66636fafa769
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261231090257-66636fafa769
+	github.com/tenure-go/tenure v0.0.0-20261231094415-366000ef68e2
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20261231094415-366000ef68e2
 )
 
 require (

@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats.go v1.46.1
 	github.com/nats-io/nkeys v0.4.11
-	github.com/tenure-go/tenure v0.0.0-20261231090257-66636fafa769
+	github.com/tenure-go/tenure v0.0.0-20261231094415-366000ef68e2
 )
 
 require (

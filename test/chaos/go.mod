@@ -3,8 +3,8 @@ module github.com/tenure-go/tenure/test/chaos
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20261231090257-66636fafa769
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261231090257-66636fafa769
+	github.com/tenure-go/tenure v0.0.0-20261231094415-366000ef68e2
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20261231094415-366000ef68e2
 	go.etcd.io/etcd/client/v3 v3.7.3
 	go.uber.org/zap v1.27.1
 	golang.org/x/sys v0.49.0
