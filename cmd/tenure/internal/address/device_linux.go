@@ -46,6 +46,7 @@ type sight struct {
 	foreign error // the device has the address from somebody else
 	covered bool  // the device has another address in whose subnet this one lies
 	own4    bool  // the device has an address of IPv4 that does not float
+	source  bool  // ours comes before those, so the kernel takes it as the source of the host's connections
 }
 
 func (e entry) look(ctx context.Context) (s sight, err error) {
@@ -53,6 +54,7 @@ func (e entry) look(ctx context.Context) (s sight, err error) {
 		Addresses []struct {
 			Local     netip.Addr
 			Prefixlen int
+			Scope     string
 			Left      uint32 `json:"valid_life_time"`
 		} `json:"addr_info"`
 	}
@@ -68,6 +70,7 @@ func (e entry) look(ctx context.Context) (s sight, err error) {
 				s.own4 = s.own4 || a.Local.Is4() && a.Left > lifetime
 			case a.Left <= lifetime && a.Prefixlen == a.Local.BitLen():
 				s.held = true
+				s.source = a.Local.Is4() && a.Scope == "global" && !s.own4
 			default:
 				s.foreign = fmt.Errorf("%s is already an address of %s on this host; name a free address, or stop the program that has added it, such as keepalived", e.Addr(), e.device)
 			}
@@ -130,7 +133,12 @@ func withSocket(family, kind, protocol int, use func(fd int) error) error {
 // hold adds or renews the address.
 func (e entry) hold(ctx context.Context, s sight) error {
 	verb, noSource := "add", "preferred_lft 0"
-	if s.held {
+	switch {
+	case s.source: // a renewal changes neither its place nor its scope
+		if err := e.remove(ctx); err != nil {
+			return err
+		}
+	case s.held:
 		verb = "replace"
 	}
 	if e.Addr().Is6() {
@@ -139,6 +147,11 @@ func (e entry) hold(ctx context.Context, s sight) error {
 		noSource = "scope host preferred_lft 0" // it would come before the addresses that the device gets later
 	}
 	_, err := ip(ctx, "address %s %s dev %s noprefixroute valid_lft %d %s", verb, e.Addr(), e.device, lifetime, noSource)
+	return err
+}
+
+func (e entry) remove(ctx context.Context) error {
+	_, err := ip(ctx, "address delete %s/%d dev %s", e.Addr(), e.Addr().BitLen(), e.device)
 	return err
 }
 
@@ -155,7 +168,7 @@ func (e entry) route(ctx context.Context, verb string, options ...string) error 
 func (e entry) drop(ctx context.Context) error {
 	s, err := e.look(ctx)
 	if s.held {
-		_, err = ip(ctx, "address delete %s/%d dev %s", e.Addr(), e.Addr().BitLen(), e.device)
+		err = e.remove(ctx)
 	}
 	_ = e.route(ctx, "delete") // the route usually does not exist
 	if errors.Is(e.link(), errNoDevice) {

@@ -151,6 +151,15 @@ func TestAGatewayStaysARouter(t *testing.T) {
 	l.await(l.neighbour, "ip neighbour show fe80::1 | grep '"+hostsMAC+" router'")
 }
 
+func TestTheHostsOwnAddressIsTheSourceAgainAfterItWasReplaced(t *testing.T) {
+	l := newLAN(t, both)
+	testenv.Run(t, l.step("keep"))
+	l.awaitAnswer("192.0.2.10")
+	l.run(l.host, "ip address delete 192.0.2.2/24 dev eth1; ip address add 192.0.2.3/24 dev eth1; ip route add 198.51.100.0/24 dev eth1")
+	l.await(l.host, "ip route get 198.51.100.1 | grep 'src 192.0.2.3 '")
+	l.awaitAnswer("192.0.2.10")
+}
+
 func TestAddressesReturnAfterARestartOfTheNetwork(t *testing.T) {
 	l := newLAN(t, both)
 	l.run(l.host, "echo 0 >/proc/sys/net/ipv4/conf/eth1/promote_secondaries; echo 0 >/proc/sys/net/ipv4/conf/all/promote_secondaries")
@@ -160,7 +169,7 @@ func TestAddressesReturnAfterARestartOfTheNetwork(t *testing.T) {
 	l.awaitAnswer("192.0.2.10", "2001:db8::10") // so they come before the host's own addresses
 	l.run(l.host, ownAddresses+"; ip address add 192.0.2.3/24 dev eth1; ip route add 198.51.100.0/24 dev eth1")
 	l.await(l.host, "! { ip route; ip -6 route; } | grep 4294967000")
-	l.run(l.host, `for to in 192.0.2.11 198.51.100.1; do ip route get $to | grep 'src 192.0.2.2 '; done
+	l.await(l.host, `for to in 192.0.2.11 198.51.100.1; do ip route get $to | grep 'src 192.0.2.2 '; done
 		ip route get 2001:db8::11 | grep 'src 2001:db8::2 '`)
 	keeper.Kill()
 	l.expect(l.step("drop"), "")
