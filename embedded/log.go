@@ -7,7 +7,9 @@ import (
 	"log/slog"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -27,6 +29,10 @@ type fatality struct {
 	once sync.Once
 	ch   chan struct{} // closed when err is set
 	err  error
+
+	// removed is set if etcd stops in order because it is no member any more. It may have heard that from a peer, before it has applied its
+	// removal. Then only its log tells.
+	removed atomic.Bool
 }
 
 func newFatality() *fatality { return &fatality{ch: make(chan struct{})} }
@@ -76,7 +82,7 @@ func (leave) OnWrite(*zapcore.CheckedEntry, []zapcore.Field) { runtime.Goexit() 
 
 // Enabled implements zapcore.Core.
 func (l *logger) Enabled(level zapcore.Level) bool {
-	return level >= zapcore.DPanicLevel || l.to.Enabled(context.Background(), levelOf(level))
+	return level >= zapcore.WarnLevel || l.to.Enabled(context.Background(), levelOf(level))
 }
 
 // levelOf returns the slog level of an entry. Etcd warns about every connection that ends and
@@ -108,6 +114,9 @@ func (l *logger) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.Check
 func (l *logger) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	if e.Level >= zapcore.DPanicLevel {
 		l.state.set(reason(e.Message, fields))
+	}
+	if e.Message == "server error" && strings.Contains(reason(e.Message, fields).Error(), "permanently removed") {
+		l.state.removed.Store(true)
 	}
 	attrs := slices.Concat(attrsOf(fields), l.attrs)
 	l.to.LogAttrs(context.Background(), levelOf(e.Level), "etcd: "+e.Message, attrs...)

@@ -280,7 +280,7 @@ func (s *Server) failure() error {
 		return err
 	default:
 	}
-	if s.raft().IsIDRemoved(uint64(s.raft().MemberID())) {
+	if s.fatal.removed.Load() || s.raft().IsIDRemoved(uint64(s.raft().MemberID())) {
 		return s.removed()
 	}
 	return fmt.Errorf("%w: etcd has ended; it does so if a peer has removed or replaced this server: in that case, %s", ErrStopped, s.rebuildAdvice())

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -184,8 +183,8 @@ func TestARemovedServerAnswersNoRequest(t *testing.T) {
 	if removed.Err() == nil {
 		t.Fatalf("the server still runs: %v", err)
 	}
-	if got := removed.Err(); !errors.Is(got, embedded.ErrRemoved) && !strings.Contains(got.Error(), "etcd has ended") {
-		t.Errorf("the server ended with %v", got) // its peers may refuse it before it has applied its removal
+	if got := removed.Err(); !errors.Is(got, embedded.ErrRemoved) {
+		t.Errorf("the server ended with %v", got)
 	}
 	stop(t, servers[0]) // so that the answer cannot come from there
 	client.SetEndpoints(removed.Endpoint())
