@@ -4,6 +4,7 @@
 //	all        all output, like "go test -v"
 //	summary    the slowest packages and tests, each skip, and each repeat
 //	brief      only the number of skips for each reason, and each repeat
+//	counts     two numbers: the skips that are not left to another make target, and the repeats
 package main
 
 import (
@@ -32,11 +33,14 @@ func run(mode string, in io.Reader, out io.Writer) error {
 	case "failures":
 		f := failures{}
 		each, end = f.add, f.rest
-	case "summary", "brief":
+	case "summary", "brief", "counts":
 		s := newSummary(mode == "brief")
 		each, end = func(e event) string { s.add(e); return "" }, s.String
+		if mode == "counts" {
+			end = s.counts
+		}
 	default:
-		return fmt.Errorf("%q is no mode: use failures, all, summary or brief", mode)
+		return fmt.Errorf("%q is no mode: use failures, all, summary, brief or counts", mode)
 	}
 	for lines := bufio.NewReader(in); ; {
 		line, readErr := lines.ReadBytes('\n')

@@ -94,8 +94,8 @@ func (s *summary) slowest(count int, chosen func(name) bool) (lines []string) {
 	return lines
 }
 
-// skips lists tests by their reasons. It leaves out a test that one run has skipped and another one has run.
-func (s *summary) skips() (lines []string) {
+// skipsByReason leaves out a test that one run has skipped and another one has run.
+func (s *summary) skipsByReason() map[string][]string {
 	tests := map[string][]string{}
 	for n, reason := range s.skipped {
 		if _, ran := s.seconds[n]; !ran {
@@ -105,6 +105,21 @@ func (s *summary) skips() (lines []string) {
 	for n, reason := range s.partial {
 		tests[reason] = append(tests[reason], "    "+n.String())
 	}
+	return tests
+}
+
+func (s *summary) counts() string {
+	skipped := 0
+	for reason, tests := range s.skipsByReason() {
+		if !strings.HasPrefix(reason, `"make `) {
+			skipped += len(tests)
+		}
+	}
+	return fmt.Sprintln(skipped, len(s.repeats))
+}
+
+func (s *summary) skips() (lines []string) {
+	tests := s.skipsByReason()
 	for _, reason := range slices.Sorted(maps.Keys(tests)) {
 		lines = append(lines, fmt.Sprintf("%s (%d)", reason, len(tests[reason])))
 		if !s.brief {

@@ -53,7 +53,9 @@ func TestModes(t *testing.T) {
 			},
 			[]string{slowReason},
 		},
-		"counts only": {"brief", short, []string{slowReason + " (3)"}, []string{"TestSlow"}},
+		"the numbers of a table's row":         {"counts", full, []string{"2 1\n"}, nil},
+		"tests of another target are no skips": {"counts", short, []string{"1 0\n"}, nil},
+		"counts only":                          {"brief", short, []string{slowReason + " (3)"}, []string{"TestSlow"}},
 	} {
 		t.Run(title, func(t *testing.T) {
 			var out strings.Builder
