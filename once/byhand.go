@@ -85,7 +85,7 @@ func (t *turn) runByHand(ctx context.Context, js jobState) (err error) {
 			}
 			r = r.judge(t.job, &l)
 		}
-		if r.State != Done && !r.marks.RestLives {
+		if r.State != Done && !r.marks.DetachedAlive {
 			before = r
 			prefix, entries = keyspace.RunsOf(t.job), js.scheduled
 		}

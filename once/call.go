@@ -115,8 +115,8 @@ type call struct {
 	recordOrders *recordOrders
 	// mayBegin is the last check of a Scheduler before a run; nil in other calls.
 	mayBegin func(jobState, tenure.Token) bool
-	// follow takes over the rest of a run (rest.go); nil unless the call is of a Scheduler.
-	follow func(place, Record, *memberapi.Rest)
+	// onDetach takes over the detached work of a run (detached.go); nil unless the call is of a Scheduler.
+	onDetach func(place, Record, *memberapi.Detached)
 }
 
 // environment is the part that differs between a standalone call and a call of a Scheduler.

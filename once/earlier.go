@@ -48,15 +48,15 @@ func packStarts(starts []jobrecord.Start) string {
 // detail limits how much a job stores to explain its past.
 type detail struct {
 	starts, gaps int // in a record, and in a spec
-	rests        int // copies of records whose work may go on
+	detached     int // copies of records whose work may go on
 	text         int // bytes of each error, output and cause in these
 }
 
 func detailOf(st store.Store) detail {
 	if st.Capabilities().MaxTotal != 0 {
-		return detail{starts: 3, gaps: 4, rests: 4, text: 120}
+		return detail{starts: 3, gaps: 4, detached: 4, text: 120}
 	}
-	return detail{starts: 5, gaps: 12, rests: 100, text: 200}
+	return detail{starts: 5, gaps: 12, detached: 100, text: 200}
 }
 
 // startsAfter returns the earlier starts of the run that follows r. For the first run, r is zero.

@@ -17,7 +17,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 // judge returns a stored record as all readers get it. The listing must have the job's seat and the members. Retries go by the
 // stored state instead, as they do in earlier releases.
 //
-//	the stored record                   its term, or the replica of its rest, lives   it is gone
+//	the stored record                   its term lives, or, if detached, its replica  it is gone
 //	----------------------------------  --------------------------------------------  ----------
 //	running                             running                                       lost
 //	done, and its command goes on       running                                       lost
@@ -26,13 +26,13 @@ func (r Record) judge(job string, l *store.Listing) Record {
 	if r.State == Running && r.Token != leadingToken(l, job) {
 		r.State = Lost
 	}
-	r.marks.RestLives = r.marks.Rest != "" && l.Entry(keyspace.MemberKey(r.Member)) != nil
+	r.marks.DetachedAlive = r.marks.Detached != "" && l.Entry(keyspace.MemberKey(r.Member)) != nil
 	switch {
-	case r.awaitsCommand() && r.marks.RestLives:
+	case r.awaitsCommand() && r.marks.DetachedAlive:
 		r.State, r.Ended, r.Note = Running, time.Time{}, jobrecord.GoesOn
 	case r.awaitsCommand():
 		r.State, r.Ended, r.Note, r.Error = Lost, time.Time{}, jobrecord.Overlapped, "its replica has gone without recording the result"
-	case r.marks.RestLives:
+	case r.marks.DetachedAlive:
 		r = r.withNote(jobrecord.InBackground)
 	}
 	return r

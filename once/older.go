@@ -17,8 +17,8 @@ import (
 // Invariants:
 //   - The copies are only for readers. They decide neither a run nor a missed time.
 //   - The key is written only together with the beginning of a run, and only if that deletes a notable record. The end of a
-//     rest (rest.go) changes its copy.
-//   - It has at most jobrecord.KeptNotable runs of each kind, and detail.rests whose work may go on.
+//     detached work (detached.go) changes its copy.
+//   - It has at most jobrecord.KeptNotable runs of each kind, and detail.detached whose work may go on.
 
 // olderRun is the copy of a record.
 type olderRun struct {
@@ -38,7 +38,9 @@ func decodeOlder(value []byte) (entries []store.Entry) {
 	return entries
 }
 
-func (r Record) isNotable() bool { return r.value().Kind() != jobrecord.Ordinary || r.marks.Rest != "" }
+func (r Record) isNotable() bool {
+	return r.value().Kind() != jobrecord.Ordinary || r.marks.Detached != ""
+}
 
 // keepOlder returns the write that saves the notable records among those that ops delete, or nil.
 func (t *turn) keepOlder(js jobState, ops []store.Op) []store.Op {
@@ -78,10 +80,10 @@ func (t *turn) keepOlder(js jobState, ops []store.Op) []store.Op {
 	slices.SortFunc(all, func(a, b notable) int { return cmp.Compare(b.run.Token, a.run.Token) })
 	var kept []olderRun
 	seen := map[jobrecord.Kind]int{}
-	rests := detailOf(t.st).rests
+	detached := detailOf(t.st).detached
 	for _, n := range all {
-		if n.run.marks.Rest != "" && !n.stays && rests > 0 {
-			rests--
+		if n.run.marks.Detached != "" && !n.stays && detached > 0 {
+			detached--
 			kept = append(kept, olderRun{n.Key, n.Value})
 			continue
 		}

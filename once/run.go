@@ -42,9 +42,9 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	info := memberapi.RunInfo{Before: before.howEnded(), Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
 	r, end := t.callWork(memberapi.WithRunInfo(ctx, info), r)
 	r.Ended = t.now()
-	if end.Rest != nil && t.follow != nil {
-		r = r.withRest(end)
-		t.follow(t.place, r, end.Rest)
+	if end.Detached != nil && t.onDetach != nil {
+		r = r.withDetached(end)
+		t.onDetach(t.place, r, end.Detached)
 	}
 
 	switch end = judgeEnd(ctx, end); end.Kind {

@@ -22,7 +22,7 @@ import (
 //	CutOff               stays "running", so the next leader finds a run that was lost
 //	Ended                "done" or "failed"; with ErrLost, the run is lost
 //	Stopped, Abandoned   "failed", and no try follows
-//	GoesOn               "done", until the work has a result (rest.go)
+//	GoesOn               "done", until the work has a result (detached.go)
 //
 // In the functions below, js is the job before the run, r is the record of the run, and begun is its entry in the store.
 

@@ -179,7 +179,7 @@ func (r *replica) readOwnJob(job string) (*jobKeys, error) {
 	q.Prefixes = append(q.Prefixes, keyspace.DrainPrefix)
 	found, err := listJobs(r.stop, r.st, q)
 	k := found[job]
-	if k != nil && slices.ContainsFunc(k.runs, func(run storedRun) bool { return run.marks.Rest != "" }) {
+	if k != nil && slices.ContainsFunc(k.runs, func(run storedRun) bool { return run.marks.Detached != "" }) {
 		return readJob(r.stop, r.st, job) // the state of such a run depends on its member
 	}
 	return k, err

@@ -165,8 +165,8 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		}
 		c.env, c.poller, c.reads, c.stop, c.called, c.mayBegin = tc, r.poller, &r.reads, ro.valid, called, r.mayBegin
 		c.recordOrders = &ro.recordOrders
-		c.follow = func(at place, run Record, rest *memberapi.Rest) {
-			r.calls.Go(func() { r.followRest(c, at, run, rest, callEnd) })
+		c.onDetach = func(at place, run Record, work *memberapi.Detached) {
+			r.calls.Go(func() { r.followDetached(c, at, run, work, callEnd) })
 		}
 		if d.isScheduled() {
 			c.planAt(t.Schedule, d.at, t.Schedule.Next(d.at.In(d.now.Location())), d.now)

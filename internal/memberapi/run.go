@@ -18,7 +18,7 @@ const (
 	CutOff                   // the term has ended first, so the result does not count
 	Stopped                  // an operator has stopped the work; the run has failed, and no try follows
 	Abandoned                // the work may go on beyond its time limit; the run has failed, and no try follows
-	GoesOn                   // the work goes on without the seat, and End.Rest will have its result
+	GoesOn                   // the work goes on without the seat, and End.Detached will have its result
 )
 
 // End is the end of a run. The work of the agent and of the command happens in another process, so the run's context does not show
@@ -26,8 +26,9 @@ const (
 type End struct {
 	Kind EndKind
 	Err  error // the result of the work
-	// Rest is the work that goes on, or nil. Unless the kind is GoesOn, these are background processes. Only a once.Scheduler follows it.
-	Rest *Rest
+	// Detached is the work that goes on, or nil. Unless the kind is GoesOn, these are background processes.
+	// Only a once.Scheduler follows it.
+	Detached *Detached
 	// LogNext, if not nil, gets a sentence on the next try after a run that has not succeeded. It must not block.
 	LogNext func(text string)
 }
@@ -50,8 +51,8 @@ func EndOf(result error) End {
 	return End{Kind: Returned, Err: result}
 }
 
-// Rest is work that outlasts the function of its run.
-type Rest struct {
+// Detached is work that outlasts the function of its run.
+type Detached struct {
 	// Wait returns when the work has ended. The end of shutdown tells the work to end within its grace.
 	Wait func(shutdown context.Context) End
 	// Stop tells the work to end now. It does not wait.

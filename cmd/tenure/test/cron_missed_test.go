@@ -38,7 +38,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 	t.Run("and records its failure", func(t *testing.T) {
 		w, p := begin(t, "--host", "a")
 		p.stderr.await(p, "goes on beside later runs")
-		w.awaitJob("n", "a run without the seat", hasRest)
+		w.awaitJob("n", "a run without the seat", hasDetachedWork)
 		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed).expectSays("job n on a")
 		w.letGo()
 		w.do("drain", "--host", "a", "--wait", "10m", "--yes").expect(0)
@@ -63,7 +63,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 	})
 	t.Run("and --again mends its loss", func(t *testing.T) {
 		w, p := begin(t)
-		w.awaitJob("n", "a run without the seat", hasRest)
+		w.awaitJob("n", "a run without the seat", hasDetachedWork)
 		p.signal(syscall.SIGKILL)
 		var at time.Time
 		w.awaitJob("n", "a lost run", func(j once.Job) bool {
@@ -104,8 +104,8 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 	})
 }
 
-func hasRest(j once.Job) bool {
-	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return memberapi.MarksOf(r).RestLives })
+func hasDetachedWork(j once.Job) bool {
+	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return memberapi.MarksOf(r).DetachedAlive })
 }
 
 func TestDrainWaitsForBackgroundProcesses(t *testing.T) {
@@ -114,7 +114,7 @@ func TestDrainWaitsForBackgroundProcesses(t *testing.T) {
 	w := newWorld(t)
 	w.crontab("# tenure: n --background --grace 1h", "@every 1s (while [ ! -e go ]; do sleep 0.05; done) &")
 	p := w.cron("--host", "a")
-	w.awaitJob("n", "background processes", hasRest)
+	w.awaitJob("n", "background processes", hasDetachedWork)
 	p.signal(syscall.SIGTERM) // a replica that stops still has them
 	p.stderr.await(p, "stopped by a signal")
 	w.do("drain", "--host", "a", "--wait", "300ms", "--yes").expect(cli.ExitFailed).expectSays("job n on a")

@@ -97,7 +97,7 @@ func (w *world) fillWithOverlapped(st store.Store) {
 	_, err := once.Do(w.t.Context(), st, dataOverlapped, daily, succeeds, hostAt("o1", dataDay(1).Add(time.Minute)))
 	testenv.Check(w.t, err)
 	makesWay := memberapi.Work(func(context.Context, once.Run) memberapi.End { // as "tenure cron --overlap" does
-		return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.End {
+		return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{Wait: func(context.Context) memberapi.End {
 			<-ended
 			return memberapi.End{Kind: memberapi.Ended}
 		}}}

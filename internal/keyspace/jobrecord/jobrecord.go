@@ -47,18 +47,18 @@ type Value struct {
 
 // Marks are the parts of a record that only package once acts on. Earlier releases ignore them.
 type Marks struct {
-	Losses  int            `json:"losses,omitempty"`  // the lost tries of this time, except those with Stopped
-	Stopped bool           `json:"stopped,omitempty"` // an orderly stop has cut the run off
-	Unable  bool           `json:"unable,omitempty"`  // the run has failed because it could not start
-	Final   bool           `json:"final,omitempty"`   // no try follows: an operator has said so, or the work may go on beyond its time limit
-	RetryAt time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is promised
-	Closer  store.Revision `json:"closer,omitempty"`  // the term whose host calls the hook for this time
-	Request string         `json:"request,omitempty"` // the ID of the request that has started the run
-	Limit   int64          `json:"limit,omitempty"`   // the time limit in milliseconds; only while the run has no end
-	Rest    string         `json:"rest,omitempty"`    // the work that goes on without the seat; see RestCommand
-	Obeys   bool           `json:"obeys,omitempty"`   // that work obeys keyspace.JobStopKey
+	Losses    int            `json:"losses,omitempty"`  // the lost tries of this time, except those with Stopped
+	Stopped   bool           `json:"stopped,omitempty"` // an orderly stop has cut the run off
+	Unable    bool           `json:"unable,omitempty"`  // the run has failed because it could not start
+	Final     bool           `json:"final,omitempty"`   // no try follows: an operator has said so, or the work may go on beyond its time limit
+	RetryAt   time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is promised
+	Closer    store.Revision `json:"closer,omitempty"`  // the term whose host calls the hook for this time
+	Request   string         `json:"request,omitempty"` // the ID of the request that has started the run
+	Limit     int64          `json:"limit,omitempty"`   // the time limit in milliseconds; only while the run has no end
+	Detached  string         `json:"rest,omitempty"`    // the work that goes on without the seat; see DetachedCommand
+	Stoppable bool           `json:"obeys,omitempty"`   // that work obeys keyspace.JobStopKey
 
-	RestLives bool `json:"-"` // a reader has found the replica of that work alive
+	DetachedAlive bool `json:"-"` // a reader has found the replica of that work alive
 }
 
 // Retirement is the part of a job's source that marks it as retired. The mark counts only while the job has no schedule.

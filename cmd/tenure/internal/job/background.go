@@ -53,7 +53,7 @@ func (b *Background) Wait() { b.all.Wait() }
 
 // adopt calls wait in a goroutine, and returns that work for package once. full says that it has ended the context of an earlier
 // call to make room.
-func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) memberapi.End) (_ *memberapi.Rest, full bool) {
+func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) memberapi.End) (_ *memberapi.Detached, full bool) {
 	end := make(chan memberapi.End, 1)
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(b.stop))
 	b.mu.Lock()
@@ -77,17 +77,17 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 			delete(b.jobs, job)
 		}
 	})
-	return &memberapi.Rest{Stop: stop, Wait: func(shutdown context.Context) memberapi.End {
+	return &memberapi.Detached{Stop: stop, Wait: func(shutdown context.Context) memberapi.End {
 		defer context.AfterFunc(shutdown, func() { b.cancel(context.Cause(shutdown)) })() // a scheduler also stops after an error
 		return <-end
 	}}, full
 }
 
 // runWithBackground returns when the main process has ended. It closes s when the others have, too.
-func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, *memberapi.Rest, error) {
+func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, *memberapi.Detached, error) {
 	j.Command.Background = true
-	exit, rest, err := e.Background.runner.RunMain(ctx, j.term(r), j.Command, s.Streams, j.Grace)
-	if rest == nil {
+	exit, waitBackground, err := e.Background.runner.RunMain(ctx, j.term(r), j.Command, s.Streams, j.Grace)
+	if waitBackground == nil {
 		s.close()
 		return exit, nil, err
 	}
@@ -96,7 +96,7 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 	}
 	at := r.At.Format(time.RFC3339)
 	background, full := e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) memberapi.End {
-		killed, cause := rest(ctx).Killed, context.Cause(ctx)
+		killed, cause := waitBackground(ctx).Killed, context.Cause(ctx)
 		s.close()
 		switch {
 		case cause != nil:

@@ -104,7 +104,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	if exit.Daemon != 0 && j.Stop.Line == "" && !exit.Leftovers { // a run has one note
 		r.Note("it has left a daemon")
 	}
-	end := memberapi.End{Rest: background}
+	end := memberapi.End{Detached: background}
 	switch {
 	case err != nil:
 		end.Err = fmt.Errorf("%w: %w", once.ErrUnable, err)
@@ -139,7 +139,7 @@ func (e *Executor) env(j Job, at time.Time, token tenure.Token) []string {
 }
 
 // execute returns when the command has ended and its output is copied. With an error, the command has not run.
-func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, background *memberapi.Rest, err error) {
+func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, background *memberapi.Detached, err error) {
 	s, err := e.open(j)
 	if err != nil {
 		return exit, nil, err

@@ -44,7 +44,7 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		return exit, end
 	}
 	e.Info("background", j.Name, "the command for %s goes on beside later runs", r.At.Format(time.RFC3339))
-	rest, _ := e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) memberapi.End {
+	detached, _ := e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) memberapi.End {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
 			limit := time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) })
@@ -53,7 +53,7 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		<-ended
 		return lateEnd(end, cause)
 	})
-	return nil, memberapi.End{Kind: memberapi.GoesOn, Rest: rest}
+	return nil, memberapi.End{Kind: memberapi.GoesOn, Detached: detached}
 }
 
 // lateEnd returns the end of a command that has made way. cause says why it was stopped, if it was.

@@ -84,8 +84,9 @@ func (r *Runner) Run(ctx context.Context, t tenure.Term, c guard.Command, s guar
 const never = 100 * 365 * 24 * time.Hour
 
 // RunMain is Run for a command that may have Command.Background. If its main process leaves others, these no longer depend on t, and
-// the caller must call rest. rest waits for them, and stops them when its context ends. With a nil t, only ctx stops the command.
-func (r *Runner) RunMain(ctx context.Context, t tenure.Term, c guard.Command, s guard.Streams, grace time.Duration) (exit guard.Exit, rest func(context.Context) guard.Exit, err error) {
+// the caller must call waitBackground. It waits for them, and stops them when its context ends. With a nil t, only ctx stops
+// the command.
+func (r *Runner) RunMain(ctx context.Context, t tenure.Term, c guard.Command, s guard.Streams, grace time.Duration) (exit guard.Exit, waitBackground func(context.Context) guard.Exit, err error) {
 	starting, cancel := context.WithCancelCause(ctx) // c may wait for its turn
 	defer cancel(nil)
 	rules, until := child.Rules{}, func() time.Time { return time.Now().Add(never) }
@@ -106,7 +107,7 @@ func (r *Runner) RunMain(ctx context.Context, t tenure.Term, c guard.Command, s 
 	if !exit.Leftovers {
 		return exit, nil, nil
 	}
-	_ = p.Extend(guard.DeadlineAt(time.Now().Add(never))) // after an error they have ended, and rest says how
+	_ = p.Extend(guard.DeadlineAt(time.Now().Add(never))) // after an error they have ended, and waitBackground says how
 	return exit, func(ctx context.Context) guard.Exit { return child.Supervise(ctx, p, child.Rules{Stop: rules.Stop}) }, nil
 }
 

@@ -147,7 +147,7 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		l.Info("missed", job, "%v", err)
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
-	case memberapi.MarksOf(r).Rest == jobrecord.RestCommand && err == nil: // the end of its command comes later
+	case memberapi.MarksOf(r).Detached == jobrecord.DetachedCommand && err == nil: // the end of its command comes later
 	case here && r.State == once.Done && err == nil:
 		l.Info("done", job, "%s is done after %v%s", at, took, try)
 	case here && r.State == once.Failed:

@@ -71,7 +71,7 @@ func (f *jobsFlags) sendRequest(ctx context.Context, cmd *cobra.Command, st stor
 
 // sayIfRunning tells the user if a request will wait for another run.
 func sayIfRunning(cmd *cobra.Command, j once.Job) {
-	if j.Last != nil && j.Last.State == once.Running && !hasRest(*j.Last) && !j.Paused && len(j.Replicas) > 0 {
+	if j.Last != nil && j.Last.State == once.Running && !hasDetachedWork(*j.Last) && !j.Paused && len(j.Replicas) > 0 {
 		cmd.PrintErrf("tenure: %s runs on %s since %s; waiting for the end of that run\n", cli.Plain(j.Name), hostOf(*j.Last), moment(j.Last.Began))
 	}
 }

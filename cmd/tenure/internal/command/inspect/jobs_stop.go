@@ -49,11 +49,11 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 	if err != nil {
 		return err
 	}
-	rests, err := restsToStop(cmd.Context(), st, j)
+	detached, err := detachedToStop(cmd.Context(), st, j)
 	if err != nil {
 		return err
 	}
-	_, hosts := runsWith(j, func(r once.Record) bool { return hasRest(r) || slices.Contains(rests, r) })
+	_, hosts := runsWith(j, func(r once.Record) bool { return hasDetachedWork(r) || slices.Contains(detached, r) })
 	var last jobstop.Run
 	if len(runs) > 0 {
 		last = runs[len(runs)-1]
@@ -76,13 +76,13 @@ func (f *jobsFlags) stopRuns(cmd *cobra.Command, st store.Store, job string) err
 		upTo = max(upTo, r.Token)
 	}
 	var errs []error
-	if j.Source.File != "" { // only a crontab has rests; its run with the seat may become one while its host is cut off
-		errs = append(errs, f.orderRests(cmd, st, job, upTo, len(rests) > 0))
+	if j.Source.File != "" { // only a crontab has detached work; its run with the seat may detach while its host is cut off
+		errs = append(errs, f.stopDetached(cmd, st, job, upTo, len(detached) > 0))
 	}
 	for _, r := range runs {
 		errs = append(errs, f.stopRun(cmd, st, job, r))
 	}
-	j, err = f.awaitRests(cmd, st, job, rests, upTo)
+	j, err = f.awaitDetached(cmd, st, job, detached, upTo)
 	errs = append(errs, err)
 	if j.Last != nil && j.Last.State == once.Running && j.Last.Token > upTo {
 		cmd.PrintErrf("tenure: %s: the run for %s has begun meanwhile; to hold the job, run \"tenure pause %s\", and stop it again\n",
@@ -105,7 +105,7 @@ func (f *jobsFlags) stopRun(cmd *cobra.Command, st store.Store, job string, foun
 	case err != nil:
 		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
 	}
-	if r.Rest == jobrecord.RestCommand { // it has just made way, so awaitRests reports it
+	if r.Detached == jobrecord.DetachedCommand { // it has just made way, so awaitDetached reports it
 		return nil
 	}
 	return f.printOutcome(cmd, st, job, r, outcome)

@@ -70,7 +70,7 @@ func (c *census) workOf(t target) (all []WorkJSON) {
 	for _, j := range c.jobs {
 		for _, r := range j.Runs {
 			w := WorkJSON{Kind: "job", Name: j.Name, Member: cmp.Or(r.Host, r.Member)}
-			works := r.State == once.Running || memberapi.MarksOf(r).RestLives
+			works := r.State == once.Running || memberapi.MarksOf(r).DetachedAlive
 			if works && c.ranOn(r, t) && !slices.Contains(all, w) {
 				all = append(all, w)
 			}

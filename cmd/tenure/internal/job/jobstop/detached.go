@@ -7,9 +7,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// StopRests orders the end of the overlapping commands and background processes of a job's runs, up to the run with the token.
+// StopDetached orders the end of the overlapping commands and background processes of a job's runs, up to the run with the token.
 // That work has no term, so its replica polls for the order. Later runs have higher tokens, so the order can stay in the store.
-func StopRests(ctx context.Context, st store.Store, job string, token store.Revision, order keyspace.Order) error {
+func StopDetached(ctx context.Context, st store.Store, job string, token store.Revision, order keyspace.Order) error {
 	request := keyspace.NewControl(order)
 	request.Token, request.Stop = token, true
 	put := store.Put(keyspace.DataPrefix+keyspace.JobStopKey(job), keyspace.Encode(request), store.NoLease)
@@ -21,7 +21,7 @@ func StopRests(ctx context.Context, st store.Store, job string, token store.Revi
 	}, nil)
 }
 
-// StoppedUpTo returns the token of the last order of StopRests, or 0.
+// StoppedUpTo returns the token of the last order of StopDetached, or 0.
 func StoppedUpTo(ctx context.Context, st store.Store, job string) (store.Revision, error) {
 	l, err := list(ctx, st, store.Keys(keyspace.DataPrefix+keyspace.JobStopKey(job)))
 	if err != nil || len(l.Entries) == 0 {

@@ -2,10 +2,10 @@ package jobrecord
 
 import "strings"
 
-// The values of Marks.Rest name the work that goes on after a run has given up the seat. That work has no term.
+// The values of Marks.Detached name the work that goes on after a run has given up the seat. That work has no term.
 const (
-	RestCommand    = "command" // the record says Done only to keep other hosts from running it
-	RestBackground = "background"
+	DetachedCommand    = "command" // the record says Done only to keep other hosts from running it
+	DetachedBackground = "background"
 )
 
 // The notes of runs whose work outlasts the seat.

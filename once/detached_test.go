@@ -20,7 +20,7 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
 					if r.At.Equal(minute(1)) {
 						calls++
-						return memberapi.End{Kind: memberapi.GoesOn, Rest: &memberapi.Rest{Wait: func(context.Context) memberapi.End { return <-ended }}}
+						return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{Wait: func(context.Context) memberapi.End { return <-ended }}}
 					}
 					return memberapi.End{}
 				})}}))

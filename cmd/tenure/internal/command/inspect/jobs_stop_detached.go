@@ -21,33 +21,33 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// hasRest reports whether work of a run goes on without the seat.
-func hasRest(r once.Record) bool { return memberapi.MarksOf(r).RestLives }
+// hasDetachedWork reports whether work of a run goes on without the seat.
+func hasDetachedWork(r once.Record) bool { return memberapi.MarksOf(r).DetachedAlive }
 
-// restsToStop returns the runs whose overlapping commands or background processes obey an order. A lost command counts until it
+// detachedToStop returns the runs whose overlapping commands or background processes obey an order. A lost command counts until it
 // has one, because its replica may only be frozen or cut off.
-func restsToStop(ctx context.Context, st store.Store, j once.Job) (rests []once.Record, err error) {
+func detachedToStop(ctx context.Context, st store.Store, j once.Job) (detached []once.Record, err error) {
 	ordered, err := jobstop.StoppedUpTo(ctx, st, j.Name)
 	for _, r := range j.Runs {
-		if memberapi.MarksOf(r).Obeys && (hasRest(r) || r.State == once.Lost && r.Token > ordered) {
-			rests = append(rests, r)
+		if memberapi.MarksOf(r).Stoppable && (hasDetachedWork(r) || r.State == once.Lost && r.Token > ordered) {
+			detached = append(detached, r)
 		}
 	}
-	return rests, err
+	return detached, err
 }
 
-// orderRests writes the order for the rests up to a token. A full store may refuse it, which matters only if a rest is known.
-func (f *jobsFlags) orderRests(cmd *cobra.Command, st store.Store, job string, upTo tenure.Token, known bool) error {
+// stopDetached writes the order for the detached work up to a token. A full store may refuse it, which matters only if such work is known.
+func (f *jobsFlags) stopDetached(cmd *cobra.Command, st store.Store, job string, upTo tenure.Token, known bool) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
 	defer cancel()
-	if err := jobstop.StopRests(ctx, st, job, upTo, keyspace.Order(f.Order())); err != nil && known {
+	if err := jobstop.StopDetached(ctx, st, job, upTo, keyspace.Order(f.Order())); err != nil && known {
 		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
 	}
 	return nil
 }
 
-// awaitRests waits for the end of the ordered rests, and prints a line for each. It returns the job as last read.
-func (f *jobsFlags) awaitRests(cmd *cobra.Command, st store.Store, job string, awaited []once.Record, upTo tenure.Token) (j once.Job, err error) {
+// awaitDetached waits for the end of the detached work, and prints a line for each run. It returns the job as last read.
+func (f *jobsFlags) awaitDetached(cmd *cobra.Command, st store.Store, job string, awaited []once.Record, upTo tenure.Token) (j once.Job, err error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
 	defer cancel()
 	read := func(ctx context.Context) (err error) {
@@ -62,7 +62,7 @@ func (f *jobsFlags) awaitRests(cmd *cobra.Command, st store.Store, job string, a
 	errs := []error{f.reportUnreached(cmd, j)}
 	for _, r := range j.Runs { // a run may have made way meanwhile
 		known := slices.ContainsFunc(awaited, func(a once.Record) bool { return a.Token == r.Token })
-		if !known && r.Token <= upTo && hasRest(r) && memberapi.MarksOf(r).Obeys {
+		if !known && r.Token <= upTo && hasDetachedWork(r) && memberapi.MarksOf(r).Stoppable {
 			awaited = append(awaited, r)
 		}
 	}
@@ -72,7 +72,7 @@ func (f *jobsFlags) awaitRests(cmd *cobra.Command, st store.Store, job string, a
 		}
 		var left []once.Record
 		for _, before := range awaited {
-			if r, outcome := restOutcome(st, j, before); outcome == 0 {
+			if r, outcome := detachedOutcome(st, j, before); outcome == 0 {
 				left = append(left, before)
 			} else {
 				errs = append(errs, f.printOutcome(cmd, st, job, asRun(r), outcome))
@@ -83,8 +83,9 @@ func (f *jobsFlags) awaitRests(cmd *cobra.Command, st store.Store, job string, a
 	return j, errors.Join(errs...)
 }
 
-// restOutcome returns the present record of a run that had a rest, and the outcome of the order. That is 0 while the work goes on.
-func restOutcome(st store.Store, j once.Job, before once.Record) (once.Record, jobstop.Outcome) {
+// detachedOutcome returns the present record of a run that had detached work, and the outcome of the order. That is 0
+// while the work goes on.
+func detachedOutcome(st store.Store, j once.Job, before once.Record) (once.Record, jobstop.Outcome) {
 	i := slices.IndexFunc(j.Runs, func(r once.Record) bool { return r.Token == before.Token })
 	if i < 0 && st.Capabilities().MaxTotal == 0 { // only a small store drops the record of work that goes on
 		return before, jobstop.Stopped
@@ -94,11 +95,11 @@ func restOutcome(st store.Store, j once.Job, before once.Record) (once.Record, j
 	}
 	r := j.Runs[i]
 	switch marks := memberapi.MarksOf(r); {
-	case marks.RestLives:
+	case marks.DetachedAlive:
 		return r, 0
-	case marks.Rest != "": // its replica has gone
+	case marks.Detached != "": // its replica has gone
 		return r, jobstop.Unconfirmed
-	case memberapi.MarksOf(before).Rest == jobrecord.RestCommand && !marks.IsStopped(r.Error):
+	case memberapi.MarksOf(before).Detached == jobrecord.DetachedCommand && !marks.IsStopped(r.Error):
 		return r, jobstop.Finished
 	}
 	return r, jobstop.Stopped
@@ -110,7 +111,7 @@ func asRun(r once.Record) jobstop.Run {
 
 // reportUnreached fails if work of the job goes on on a replica of an earlier release.
 func (f *jobsFlags) reportUnreached(cmd *cobra.Command, j once.Job) error {
-	last, hosts := runsWith(j, func(r once.Record) bool { return hasRest(r) && !memberapi.MarksOf(r).Obeys })
+	last, hosts := runsWith(j, func(r once.Record) bool { return hasDetachedWork(r) && !memberapi.MarksOf(r).Stoppable })
 	if hosts == "" {
 		return nil
 	}
