@@ -42,7 +42,7 @@ import (
 //   - Only the leader writes records: each write requires the seat at the token of the term. The exceptions are
 //     restored records, an order to stop (stop.go), additions to an ended run (amend.go),
 //     and the result of a run, which only its own host writes (result.go).
-//   - A run without a seat counts as lost only after its host has had time to write a result (contact.go).
+//   - A run without a seat counts as lost only after its host has had time to write a result (uptime.go).
 //   - The function is called only after "running" was written, and in the same term. So no two runs
 //     overlap, whatever their scheduled times, if the guarantees of package tenure hold.
 //   - The commit that writes "running" for a scheduled run requires that the host is not drained.
@@ -129,7 +129,7 @@ type environment interface {
 	delay(p *poll, free time.Duration) time.Duration
 	// handOver returns how long other hosts that wait may need to begin a try that is due.
 	handOver() time.Duration
-	// settle returns how long a turn keeps the seat before it takes another host's run for lost; see contact.
+	// settle returns how long a turn keeps the seat before it takes another host's run for lost; see storeUptime.
 	settle() time.Duration
 	// slots returns a semaphore, or nil. The loop fills one slot before each campaign, and the campaign frees it.
 	slots() chan<- struct{}

@@ -143,14 +143,14 @@ func (c *crontab) on(day time.Time) bool {
 // midnight in UTC, and so are the readings of its clocks.
 func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
 	begin, end := t.ZoneBounds()
-	calm := t.Sub(begin) > widestZone && (end.IsZero() || end.Sub(t) > widestZone) // the clocks do not change soon
+	stableOffset := t.Sub(begin) > widestZone && (end.IsZero() || end.Sub(t) > widestZone) // the clocks do not change soon
 	_, offset := t.Zone()
 	midnight := day.Sub(t) - time.Duration(offset)*time.Second // from t until then
 	for hour := range 24 {
 		for minute := 0; minute < 60 && c.hours&(1<<hour) != 0; minute++ {
 			since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute
 			left := midnight + since
-			passed := left <= 0 && calm || left < -widestZone // no change of the clocks can bring it back
+			passed := left <= 0 && stableOffset || left < -widestZone // no change of the clocks can bring it back
 			if c.minutes&(1<<minute) == 0 || passed {
 				continue
 			}
@@ -160,7 +160,7 @@ func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
 					first = at
 				}
 			}
-			if !first.IsZero() && (calm || reading.Sub(first) > widestZone) {
+			if !first.IsZero() && (stableOffset || reading.Sub(first) > widestZone) {
 				return first
 			}
 		}

@@ -115,8 +115,8 @@ func (g gap) equal(other gap) bool {
 	return g.From.Equal(other.From) && g.To.Equal(other.To) && g.Why == other.Why && g.Inferred == other.Inferred
 }
 
-// witness is what one host knows about missed times. The zero value knows nothing.
-type witness struct {
+// knownCauses has the causes of missed times that one host has seen. The zero value has none.
+type knownCauses struct {
 	seen    gaps
 	host    string
 	started time.Time // when the host's replica began to take the job; zero without one
@@ -132,13 +132,13 @@ func (k *jobKeys) setCauses(j *Job, s Schedule) {
 	}
 	j.causes = map[int64]string{}
 	for _, t := range append(slices.Clone(j.Missed), j.LastMissed) {
-		j.causes[t.UnixNano()] = cmp.Or(k.spec.Gaps.at(t).Why, k.explain(t, s, witness{}).Why, k.guess(t))
+		j.causes[t.UnixNano()] = cmp.Or(k.spec.Gaps.at(t).Why, k.explain(t, s, knownCauses{}).Why, k.guess(t))
 	}
 }
 
 // explain returns the cause of a missed time as far as it is worth storing. The table is at the top of this file.
-func (k *jobKeys) explain(t time.Time, s Schedule, w witness) gap {
-	g := gap{From: t, To: t, Why: w.seen.at(t).Why}
+func (k *jobKeys) explain(t time.Time, s Schedule, known knownCauses) gap {
+	g := gap{From: t, To: t, Why: known.seen.at(t).Why}
 	if r, ok := k.runAt(t); ok && (g.Why == "" || r.State == Running || !r.Ended.Before(s.Next(t))) {
 		g.Why = runCause(r)
 	}
@@ -149,8 +149,8 @@ func (k *jobKeys) explain(t time.Time, s Schedule, w witness) gap {
 	switch {
 	case k.order != "" && !k.hasBegunSince(t):
 		g.Why = k.order
-	case t.Before(w.started) && t.After(k.spec.LastMissed) && !k.hadReplicaBefore(t):
-		g.Why = fmt.Sprintf("no replica was running and connected to the store; %s started at %s", w.host, stamp(w.started.Truncate(time.Second)))
+	case t.Before(known.started) && t.After(k.spec.LastMissed) && !k.hadReplicaBefore(t):
+		g.Why = fmt.Sprintf("no replica was running and connected to the store; %s started at %s", known.host, stamp(known.started.Truncate(time.Second)))
 	}
 	return g
 }
@@ -193,10 +193,10 @@ func (k *jobKeys) hadReplicaBefore(t time.Time) bool {
 	})
 }
 
-// gapsWith returns the gaps of the spec with the causes of missed times, and of those that the witness has given up.
-func (k *jobKeys) gapsWith(missed []time.Time, s Schedule, w witness, limit detail) gaps {
+// gapsWith returns the gaps of the spec with the causes of missed times, and of those that this host has given up.
+func (k *jobKeys) gapsWith(missed []time.Time, s Schedule, known knownCauses, limit detail) gaps {
 	all, times := k.spec.Gaps, slices.Clone(missed)
-	for _, g := range w.seen {
+	for _, g := range known.seen {
 		hasRun := slices.ContainsFunc(k.runs, func(r storedRun) bool { return r.At.Equal(g.To) })
 		if !hasRun && g.To.After(later(k.spec.Since, k.spec.Trimmed)) && hasTime(s, g.To) {
 			times = append(times, g.To)
@@ -208,7 +208,7 @@ func (k *jobKeys) gapsWith(missed []time.Time, s Schedule, w witness, limit deta
 		if old.Why != "" && !old.Inferred {
 			continue
 		}
-		if g := k.explain(t, s, w); g.Why != "" && (old.Why == "" || !g.Inferred) {
+		if g := k.explain(t, s, known); g.Why != "" && (old.Why == "" || !g.Inferred) {
 			g.Why = head(g.Why, limit.text)
 			all = all.with(g, s, limit.gaps)
 		}

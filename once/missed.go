@@ -64,7 +64,7 @@ func (p *progress) noteMiss(ctx context.Context, err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)
 	defer cancel()
-	c := claim{st: p.st, witness: witness{seen: gaps{{From: p.at, To: p.at, Why: cause}}}}
+	c := claim{st: p.st, knownCauses: knownCauses{seen: gaps{{From: p.at, To: p.at, Why: cause}}}}
 	if k, _ := readJob(ctx, p.st, p.job); k != nil {
 		_, _ = c.take(ctx, k, p.opts.Clock()) // another host may have been faster, and the caller gets the cause in any case
 	}
@@ -81,10 +81,10 @@ type missMarks struct {
 
 // claim moves the marks of a job. Each commit requires the spec as it was read, so only one claim gets each time.
 type claim struct {
-	st      store.Store
-	reports bool      // without it, the claim leaves Reported to hosts that have a hook
-	givenUp time.Time // this time counts although the next one has not come
-	witness witness
+	st          store.Store
+	reports     bool      // without it, the claim leaves Reported to hosts that have a hook
+	givenUp     time.Time // this time counts although the next one has not come
+	knownCauses knownCauses
 
 	id   string      // of the commits whose results are unknown
 	sent []time.Time // the times of the last one
@@ -117,7 +117,7 @@ func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, er
 	if k.paused {
 		reports, mark = false, new(claim).mark(p, now)
 	}
-	p.Gaps = k.gapsWith(j.Missed, s, c.witness, detailOf(c.st))
+	p.Gaps = k.gapsWith(j.Missed, s, c.knownCauses, detailOf(c.st))
 	explains := !slices.EqualFunc(p.Gaps, k.spec.Gaps, gap.equal)
 	fresh := slices.DeleteFunc(j.Missed, func(t time.Time) bool {
 		next := s.Next(t)

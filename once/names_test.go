@@ -169,9 +169,9 @@ func TestARequestRunsOnceOnOneReplica(t *testing.T) {
 		if r, err := once.Request(t.Context(), f.st, "job", false); err != nil || r.State != once.Running || !r.ByHand {
 			t.Errorf("%+v, %v", r, err)
 		}
-		impatient, stop := context.WithTimeout(t.Context(), 20*time.Second)
+		limited, stop := context.WithTimeout(t.Context(), 20*time.Second)
 		defer stop()
-		if r, err := once.Request(impatient, f.st, "job", false); !errors.Is(err, context.DeadlineExceeded) {
+		if r, err := once.Request(limited, f.st, "job", false); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%+v, %v", r, err)
 		}
 		noError(t, tenure.Drain(t.Context(), f.st, "a", tenure.Reason{}))

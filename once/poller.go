@@ -30,16 +30,16 @@ var errGroup = invalid("the name belongs to a group of shards; give the job anot
 // poller reads the store for calls that wait, so that they need no session and no watch. It reads in
 // rounds. The pause between rounds doubles up to a heartbeat, and starts again after each change.
 type poller struct {
-	st         store.Store
-	heartbeat  time.Duration
-	contact    *contact
-	gather     time.Duration   // see batchSizes
-	shared     store.Query     // a part of every request
-	changing   func() []string // if not nil, it returns further keys for each request
-	persistent bool            // it retries after all errors that may pass, also if no read has succeeded
-	report     func(error)
-	listed     func(*store.Listing) // if not nil, it gets each listing before the calls do
-	wake       chan struct{}
+	st          store.Store
+	heartbeat   time.Duration
+	storeUptime *storeUptime
+	gather      time.Duration   // see batchSizes
+	shared      store.Query     // a part of every request
+	changing    func() []string // if not nil, it returns further keys for each request
+	persistent  bool            // it retries after all errors that may pass, also if no read has succeeded
+	report      func(error)
+	listed      func(*store.Listing) // if not nil, it gets each listing before the calls do
+	wake        chan struct{}
 
 	mu        sync.Mutex
 	interests map[*subscription]interest
@@ -83,7 +83,7 @@ func newPoller(st store.Store, member tenure.Options, shared store.Query, report
 		heartbeat = protocol.RequestTimeout(ttl, b.Round)
 	}
 	return &poller{
-		st: st, heartbeat: heartbeat, contact: newContact(ttl, heartbeat), shared: shared, report: report,
+		st: st, heartbeat: heartbeat, storeUptime: newStoreUptime(ttl, heartbeat), shared: shared, report: report,
 		wake: make(chan struct{}, 1), interests: map[*subscription]interest{},
 	}
 }
@@ -184,7 +184,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		q.Keys = slices.Compact(q.Keys)
 		sent := time.Now()
 		listing, err := listWithin(ctx, p.st, q)
-		p.contact.note(err)
+		p.storeUptime.note(err)
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)
 		}

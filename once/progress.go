@@ -119,7 +119,7 @@ func (p *progress) missedError(js jobState, more ...error) error {
 	for _, cause := range more {
 		err.add(cause)
 	}
-	if err.causes == nil && p.poller != nil && p.poller.contact.hasFailedSince(p.called) {
+	if err.causes == nil && p.poller != nil && p.poller.storeUptime.hasFailedSince(p.called) {
 		err.causes = []string{causeOutage}
 	}
 	if err.causes == nil && p.lastOrder != "" && time.Since(p.lastOrderAt) <= orderEcho {

@@ -15,7 +15,7 @@ import (
 )
 
 // A result is the "done" or "failed" of a call's own run. It begins no work, so it needs no seat. The turn writes it however long
-// the store is away, also after its term and while another run has the seat. Other hosts leave time for that: see contact.go.
+// the store is away, also after its term and while another run has the seat. Other hosts leave time for that: see uptime.go.
 //
 // The first attempt requires the seat, like every other write. Each later one reads first, and takes the first row that applies:
 //

@@ -24,19 +24,19 @@ import (
 //
 // Each suspect job has one goroutine, so a replica's reports for a job do not overlap.
 type audits struct {
-	mu         sync.Mutex
-	tasks      map[string]Task // of the last roster
-	suspicions map[string]suspicion
-	witnesses  map[string]witness // of the suspect jobs
+	mu             sync.Mutex
+	tasks          map[string]Task // of the last task table
+	possibleMisses map[string]possibleMiss
+	causes         map[string]knownCauses // of the suspect jobs
 }
 
-// suspicion says that a job may have missed times up to at.
-type suspicion struct {
+// possibleMiss says that a job may have missed times up to at.
+type possibleMiss struct {
 	at      time.Time
 	givenUp bool      // this replica will not run the job for at
 	cause   string    // of at, if the replica has seen it
 	passed  gap       // earlier times that have got no trigger, if the replica knows why
-	started time.Time // when the replica began to take the job, if that is the reason for the suspicion
+	started time.Time // when the replica began to take the job, if that is the reason for the audit
 }
 
 func (a *audits) setTasks(tasks map[string]Task) {
@@ -45,59 +45,59 @@ func (a *audits) setTasks(tasks map[string]Task) {
 	a.tasks = tasks
 }
 
-func (a *audits) witness(job string) witness {
+func (a *audits) knownCauses(job string) knownCauses {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.witnesses[job]
+	return a.causes[job]
 }
 
-func (a *audits) get(job string) (t Task, d suspicion, ok bool) {
+func (a *audits) get(job string) (t Task, d possibleMiss, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t, ok = a.tasks[job]
-	return t, a.suspicions[job], ok
+	return t, a.possibleMisses[job], ok
 }
 
-// end clears a job, unless another suspicion has followed d.
-func (a *audits) end(job string, d suspicion) bool {
+// end clears a job, unless another possible miss has followed d.
+func (a *audits) end(job string, d possibleMiss) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.suspicions[job] != d {
+	if a.possibleMisses[job] != d {
 		return false
 	}
-	delete(a.suspicions, job)
-	delete(a.witnesses, job)
+	delete(a.possibleMisses, job)
+	delete(a.causes, job)
 	return true
 }
 
-// givenUp returns the suspicion about a time whose trigger has ended with err, and without a record.
-func givenUp(at time.Time, err error) suspicion {
-	return suspicion{at: at, givenUp: true, cause: causeOfMiss(err)}
+// givenUp returns the possible miss of a time whose trigger has ended with err, and without a record.
+func givenUp(at time.Time, err error) possibleMiss {
+	return possibleMiss{at: at, givenUp: true, cause: causeOfMiss(err)}
 }
 
 // suspect begins or prolongs the audit of a job.
-func (r *replica) suspect(job string, d suspicion) {
+func (r *replica) suspect(job string, d possibleMiss) {
 	a := &r.audits
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	w := a.witnesses[job]
-	w.host, w.started = r.opts.Host, later(w.started, d.started)
+	known := a.causes[job]
+	known.host, known.started = r.opts.Host, later(known.started, d.started)
 	for _, g := range []gap{d.passed, {From: d.at.UTC(), To: d.at.UTC(), Why: d.cause}} {
 		if t, ok := a.tasks[job]; ok && g.Why != "" {
-			w.seen = w.seen.with(g, t.Schedule, keptRuns)
+			known.seen = known.seen.with(g, t.Schedule, keptRuns)
 		}
 	}
-	a.witnesses[job] = w
-	old, running := a.suspicions[job]
+	a.causes[job] = known
+	old, running := a.possibleMisses[job]
 	if !d.at.Before(old.at) {
-		a.suspicions[job] = d
+		a.possibleMisses[job] = d
 	}
 	if !running {
 		r.calls.Go(func() { r.audit(job) })
 	}
 }
 
-// audit looks at a job until its suspicion is resolved, or the scheduler stops.
+// audit looks at a job until its possible miss is resolved, or the scheduler stops.
 func (r *replica) audit(job string) {
 	a := auditor{r: r, job: job, claim: claim{st: r.st}}
 	for pause := minAllowance; retry.Sleep(r.stop, pause); {
@@ -119,7 +119,7 @@ type auditor struct {
 }
 
 // check looks at the job once, and calls its hook. It reports whether d needs no further read.
-func (a *auditor) check(t Task, d suspicion) bool {
+func (a *auditor) check(t Task, d possibleMiss) bool {
 	m, resolved, err := a.read(t, d)
 	if errclass.Of(err).Rejected {
 		a.r.warn(a.job, fmt.Errorf("missed times are not reported: %w", err))
@@ -141,7 +141,7 @@ func (a *auditor) check(t Task, d suspicion) bool {
 	return resolved
 }
 
-func (a *auditor) read(t Task, d suspicion) (m Missed, resolved bool, err error) {
+func (a *auditor) read(t Task, d possibleMiss) (m Missed, resolved bool, err error) {
 	r := a.r
 	select {
 	case r.auditReads <- struct{}{}:
@@ -165,7 +165,7 @@ func (a *auditor) read(t Task, d suspicion) (m Missed, resolved bool, err error)
 	if d.givenUp && (unclaimed || waitIsOver) {
 		a.givenUp = d.at
 	}
-	a.reports, a.witness = t.Missed != nil, r.audits.witness(a.job)
+	a.reports, a.knownCauses = t.Missed != nil, r.audits.knownCauses(a.job)
 	m, err = a.take(context.WithoutCancel(r.stop), k, now) // a stop must not lose a claimed report
 	handledUpTo := later(k.spec.Since, a.mark(k.spec, now))
 	handled := k.hasRunFrom(d.at, now) || !d.at.After(handledUpTo)

@@ -64,7 +64,7 @@ const (
 // longestStart is how long a campaign counts against batchSizes.starts. One that is stuck must not keep other jobs from beginning.
 const longestStart = time.Second
 
-// trigger is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each roster.
+// trigger is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each task table.
 type trigger struct {
 	job     string
 	at, now time.Time // now is when the trigger began
@@ -99,11 +99,11 @@ type taskCall struct {
 }
 
 // start handles a trigger on another goroutine, and reports its result.
-func (r *replica) start(ctx context.Context, ro *roster, d trigger) {
+func (r *replica) start(ctx context.Context, table *taskTable, d trigger) {
 	called := time.Now()
 	r.calls.Go(func() {
 		var p progress
-		err := r.runTrigger(ctx, ro, &d, &p, called)
+		err := r.runTrigger(ctx, table, &d, &p, called)
 		ranHere := p.last.Member == r.opts.Member.ID
 		stopped := errors.Is(err, errStopped) || d.aborted
 		wanted := d.state == triggerWanted
@@ -137,7 +137,7 @@ func (r *replica) reportEnd(job string, last Record, err error) {
 }
 
 // runTrigger does the calls of a trigger. Each one goes on with the progress of the one before.
-func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *progress, called time.Time) error {
+func (r *replica) runTrigger(ctx context.Context, table *taskTable, d *trigger, p *progress, called time.Time) error {
 	ended := make(chan struct{})
 	defer close(ended)
 	callEnd := func() *progress {
@@ -145,7 +145,7 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		return p
 	}
 	for resumed := false; ; resumed = true {
-		t, ok := ro.tasks[d.job]
+		t, ok := table.tasks[d.job]
 		if !ok {
 			return errStopped
 		}
@@ -161,10 +161,10 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		}
 		tc := &taskCall{trigger: d, r: r, c: c, catchUp: t.CatchUp, reports: t.Missed != nil}
 		tc.register = func(spec *store.Entry, lookBack store.Revision) {
-			r.calls.Go(func() { r.register(ctx, ro, c, spec, lookBack) })
+			r.calls.Go(func() { r.register(ctx, table, c, spec, lookBack) })
 		}
-		c.env, c.poller, c.reads, c.stop, c.called, c.mayBegin = tc, r.poller, &r.reads, ro.valid, called, r.mayBegin
-		c.recordOrders = &ro.recordOrders
+		c.env, c.poller, c.reads, c.stop, c.called, c.mayBegin = tc, r.poller, &r.reads, table.valid, called, r.mayBegin
+		c.recordOrders = &table.recordOrders
 		c.onDetach = func(at place, run Record, work *memberapi.Detached) {
 			r.calls.Go(func() { r.followDetached(c, at, run, work, callEnd) })
 		}
@@ -185,23 +185,23 @@ func (r *replica) runTrigger(ctx context.Context, ro *roster, d *trigger, p *pro
 		err = p.do(graced)
 		d.aborted = graced.Err() != nil
 		release()
-		needsNextRoster := errors.Is(err, errStopped) && !d.isDeclined() && ro.valid.Err() != nil
-		if !needsNextRoster {
+		needsNextTable := errors.Is(err, errStopped) && !d.isDeclined() && table.valid.Err() != nil
+		if !needsNextTable {
 			return err
 		}
 		var late <-chan time.Time // triggers must not pile up while the store is away
 		if p.seen.revision == 0 && c.limit != 0 {
 			late = time.After(c.limit - time.Since(called))
 		}
-		for ro.valid.Err() != nil {
+		for table.valid.Err() != nil {
 			select {
-			case <-ro.replaced:
+			case <-table.replaced:
 			case <-r.stop.Done():
 				return errStopped
 			case <-late:
 				return withJob(d.job, p.missedError(jobState{}, briefError{errors.New("this host waits for the store"), causeOutage}))
 			}
-			ro = ro.next
+			table = table.next
 		}
 	}
 }
@@ -225,7 +225,7 @@ func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context
 
 // register records the schedule of a call. Unless lookBack is 0, it also starts a trigger for the job's last run as of
 // that revision, if the run is unfinished. A run can outlast later times.
-func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store.Entry, lookBack store.Revision) {
+func (r *replica) register(ctx context.Context, table *taskTable, c *call, spec *store.Entry, lookBack store.Revision) {
 	select {
 	case r.registers <- struct{}{}:
 		defer func() { <-r.registers }()
@@ -236,7 +236,7 @@ func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store
 		if again := c.register(c.stop, spec); again > 0 && (c.next.IsZero() || again < c.next.Sub(c.now())) { // the next call registers, too
 			r.calls.Go(func() {
 				if retry.Sleep(c.stop, again) {
-					r.register(ctx, ro, c, spec, 0)
+					r.register(ctx, table, c, spec, 0)
 				}
 			})
 		}
@@ -256,7 +256,7 @@ func (r *replica) register(ctx context.Context, ro *roster, c *call, spec *store
 	run := lastBegun(c.job, earlier)
 	resumable := run.isUnfinished() && !run.ByHand
 	if resumable && !run.At.Equal(c.planned.at) && run.At.Before(r.opts.Clock()) {
-		r.start(ctx, ro, trigger{job: c.job, at: run.At, now: r.opts.Clock(), state: triggerLate})
+		r.start(ctx, table, trigger{job: c.job, at: run.At, now: r.opts.Clock(), state: triggerLate})
 	}
 }
 
@@ -284,7 +284,7 @@ func (tc *taskCall) admit(js jobState, final bool, spec *store.Entry) bool {
 		tc.overdue = tc.state != triggerWanted && lacksRun()
 		joinsKnownJob := tc.first && spec != nil // times may have passed without a replica
 		if joinsKnownJob && (tc.reports || lacksRun()) {
-			tc.r.suspect(tc.job, suspicion{at: tc.at, started: tc.now})
+			tc.r.suspect(tc.job, possibleMiss{at: tc.at, started: tc.now})
 		}
 	}
 	tc.first = false

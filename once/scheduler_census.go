@@ -14,15 +14,15 @@ import (
 // Many services can share a store, so a replica avoids reading the jobs of the others when it reconciles its tasks with the store.
 // It must still find every job of its own scope, or it could make a second job for the same task.
 //
-// Most jobs of a scope are named SCOPE/NAME, so one prefix selects them. The others are the scope's strays: the jobs that it has
-// adopted under their old names, and all jobs of the empty scope. A replica asks for strays by the names that it knows, so it can
-// miss one. The census shows whether it has. It is a part of the header, and has the number of strays of each scope. It also has the
-// time of the earliest retirement in the store, which shows whether a retired job is due for deletion.
+// Most jobs of a scope are named SCOPE/NAME, so one prefix selects them. The others are its unprefixed jobs: the jobs that it has
+// adopted under their old names, and all jobs of the empty scope. A replica asks for these by the names that it knows, so it can
+// miss one. The census shows whether it has. It is a part of the header, and has the number of unprefixed jobs of each scope.
+// It also has the time of the earliest retirement in the store, which shows whether a retired job is due for deletion.
 //
 // A replica reads all jobs, and takes a new census, in these cases:
 //
 //   - The header has no census. An earlier release drops the census in each commit, so it never leaves a stale one.
-//   - The replica has found fewer strays than the census counts for its scope.
+//   - The replica has found fewer unprefixed jobs than the census counts for its scope.
 //   - A task has no job yet, so it may have to adopt one.
 //   - The replica has no scope, and a replica with a scope may do the same work.
 //   - A retired job of any scope is due for deletion.
@@ -30,7 +30,7 @@ import (
 //
 // Invariants:
 //
-//   - A count is never too low. A replica makes a stray only after it has read all jobs, and counts the stray in its first commit.
+//   - A count is never too low. A replica makes an unprefixed job only after it has read all jobs, and counts it in its first commit.
 //   - No job has retired before the time in the census.
 //
 // After a job is deleted or revived, a count may be too high, or the time too early. That only causes a read of all jobs, which
@@ -42,15 +42,15 @@ const maxNamed = 256
 
 // census summarises all jobs of the store, so that a replica can tell whether it must read more than its own.
 type census struct {
-	Strays  map[string]int `json:"strays,omitempty"` // by scope
-	Retired time.Time      `json:"retired,omitzero"` // the earliest retirement
+	Unprefixed map[string]int `json:"strays,omitempty"` // by scope
+	Retired    time.Time      `json:"retired,omitzero"` // the earliest retirement
 }
 
 func (c *census) equal(other *census) bool {
 	if c == nil || other == nil {
 		return c == other
 	}
-	return maps.Equal(c.Strays, other.Strays) && c.Retired.Equal(other.Retired)
+	return maps.Equal(c.Unprefixed, other.Unprefixed) && c.Retired.Equal(other.Retired)
 }
 
 func (c *census) noteRetirement(at time.Time) {
@@ -62,14 +62,14 @@ func (c *census) noteRetirement(at time.Time) {
 // underScope reports whether the prefix of a scope selects a job.
 func underScope(scope, job string) bool { return scope != "" && strings.HasPrefix(job, scope+"/") }
 
-// isStray reports whether a job with this source concerns its scope, and lies outside that scope's prefix. A job with neither a scope
+// isUnprefixed reports whether a job with this source concerns its scope, and lies outside that scope's prefix. A job with neither a scope
 // nor an ID concerns only the task with its name.
-func isStray(job string, s Source) bool {
+func isUnprefixed(job string, s Source) bool {
 	return (s.Scope != "" || s.ID != "") && !underScope(s.Scope, job)
 }
 
-// survey is one read of a reconciliation, with the choice that follows from it.
-type survey struct {
+// scan is one read of a reconciliation, with the choice that follows from it.
+type scan struct {
 	store.Listing
 	whole  bool // it has all jobs
 	header header
@@ -79,24 +79,24 @@ type survey struct {
 	own    peer // the announcement of tasks
 }
 
-// straysOf returns the names of the strays of a scope.
-func (s *survey) straysOf(scope string) (jobs []string) {
+// unprefixedOf returns the names of the unprefixed jobs of a scope.
+func (s *scan) unprefixedOf(scope string) (jobs []string) {
 	for job, k := range s.stored {
-		if k.origin.Scope == scope && isStray(job, k.origin.Source) {
+		if k.origin.Scope == scope && isUnprefixed(job, k.origin.Source) {
 			jobs = append(jobs, job)
 		}
 	}
 	return jobs
 }
 
-func (s *survey) lacksStrays(scope string) bool {
-	return s.header.Census != nil && len(s.straysOf(scope)) < s.header.Census.Strays[scope]
+func (s *scan) lacksUnprefixed(scope string) bool {
+	return s.header.Census != nil && len(s.unprefixedOf(scope)) < s.header.Census.Unprefixed[scope]
 }
 
-// suffices reports whether the jobs that the survey lacks can change no decision.
-func (s *survey) suffices(now time.Time) bool {
+// suffices reports whether the jobs that the scan lacks can change no decision.
+func (s *scan) suffices(now time.Time) bool {
 	c, scope := s.header.Census, s.own.Scope
-	if c == nil || s.lacksStrays(scope) || isExpired(c.Retired, now) {
+	if c == nil || s.lacksUnprefixed(scope) || isExpired(c.Retired, now) {
 		return false
 	}
 	for job, t := range s.tasks {
@@ -122,10 +122,10 @@ func isExpired(retired, now time.Time) bool {
 	return !retired.IsZero() && now.Sub(retired) > keptRetired
 }
 
-// survey reads as few jobs as the decisions of this replica need.
-func (g *reconciler) survey(ctx context.Context) (*survey, error) {
+// scan reads as few jobs as the decisions of this replica need.
+func (g *reconciler) scan(ctx context.Context) (*scan, error) {
 	scope := g.opts.Scope
-	known := slices.Concat(g.strays, slices.Collect(maps.Keys(g.roster.tasks)), slices.Collect(maps.Keys(g.dropped)))
+	known := slices.Concat(g.unprefixed, slices.Collect(maps.Keys(g.taskTable.tasks)), slices.Collect(maps.Keys(g.dropped)))
 	guessed := slices.Clone(known)
 	for _, t := range g.set.tasks {
 		guessed = append(guessed, t.Name)
@@ -143,7 +143,7 @@ func (g *reconciler) survey(ctx context.Context) (*survey, error) {
 		if err != nil || s.suffices(g.opts.Clock()) {
 			return s, err
 		}
-		if !s.lacksStrays(scope) {
+		if !s.lacksUnprefixed(scope) {
 			break
 		}
 	}
@@ -174,22 +174,22 @@ func notesOf(scope string, jobs []string) (q store.Query) {
 }
 
 // read lists the jobs that q selects, together with the header, the replicas and the orders. It chooses among those jobs.
-func (g *reconciler) read(ctx context.Context, q store.Query) (*survey, error) {
+func (g *reconciler) read(ctx context.Context, q store.Query) (*scan, error) {
 	q.Keys = append(q.Keys, headerKey, keyspace.DrainKey(g.opts.Host))
 	q.Prefixes = append(q.Prefixes, keyspace.FleetPrefix, keyspace.PausePrefix)
 	l, err := listWithin(ctx, g.st, q)
 	if err != nil {
 		return nil, err
 	}
-	s := &survey{Listing: l, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
-	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.roster.tasks)
+	s := &scan{Listing: l, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
+	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.taskTable.tasks)
 	s.own = g.announcement(s.tasks)
 	s.peers[s.own.Member] = s.own
 	return s, nil
 }
 
 // nextCensus returns a census that holds before, between and after the commits of changes.
-func (g *reconciler) nextCensus(s *survey, changes []change) *census {
+func (g *reconciler) nextCensus(s *scan, changes []change) *census {
 	if g.isSmall() {
 		return nil
 	}
@@ -207,12 +207,12 @@ func (g *reconciler) nextCensus(s *survey, changes []change) *census {
 	return &c
 }
 
-// count takes the census from a survey of all jobs. A job that changes its scope counts for both.
-func (s *survey) count() census {
-	c := census{Strays: map[string]int{}}
+// count takes the census from a scan of all jobs. A job that changes its scope counts for both.
+func (s *scan) count() census {
+	c := census{Unprefixed: map[string]int{}}
 	for job, k := range s.stored {
-		if isStray(job, k.origin.Source) {
-			c.Strays[k.origin.Scope]++
+		if isUnprefixed(job, k.origin.Source) {
+			c.Unprefixed[k.origin.Scope]++
 		}
 		if k.isRetired() {
 			c.noteRetirement(k.origin.Retired)
@@ -220,15 +220,15 @@ func (s *survey) count() census {
 	}
 	for job, t := range s.tasks {
 		k := s.stored[job]
-		counted := k != nil && k.origin.Scope == t.Source.Scope && isStray(job, k.origin.Source)
-		if !counted && isStray(job, t.Source) && s.records(job) {
-			c.Strays[t.Source.Scope]++
+		counted := k != nil && k.origin.Scope == t.Source.Scope && isUnprefixed(job, k.origin.Source)
+		if !counted && isUnprefixed(job, t.Source) && s.records(job) {
+			c.Unprefixed[t.Source.Scope]++
 		}
 	}
 	return c
 }
 
 // records reports whether the replica writes the source of one of its jobs.
-func (s *survey) records(job string) bool {
+func (s *scan) records(job string) bool {
 	return s.Entry(keyspace.GroupKey(job)) == nil && mayRecord(s.tasks[job].Source, s.stored[job], s.peers)
 }

@@ -38,11 +38,11 @@ func (t *readTrouble) report(err error) {
 }
 
 // warnOfPassedTimes reports the times before that of d that have passed while the task waited for its name. They get no trigger.
-func (k *timekeeper) warnOfPassedTimes(d trigger) {
-	first := k.roster.tasks[d.job].Schedule.Next(d.now.Add(-k.roster.waited))
+func (dp *dispatcher) warnOfPassedTimes(d trigger) {
+	first := dp.taskTable.tasks[d.job].Schedule.Next(d.now.Add(-dp.taskTable.waited))
 	if !first.IsZero() && first.Before(d.at) {
-		k.suspect(d.job, suspicion{at: d.at, passed: gap{From: first, To: d.at.Add(-time.Nanosecond), Why: causeOutage + ", or runs had to wait after its failover"}})
-		k.warn(d.job, withJob(d.job, fmt.Errorf("%w on this host for its times from %s and before %s: it has waited %v for the store",
-			ErrMissed, stamp(first), stamp(d.at), k.roster.waited.Round(time.Second))))
+		dp.suspect(d.job, possibleMiss{at: d.at, passed: gap{From: first, To: d.at.Add(-time.Nanosecond), Why: causeOutage + ", or runs had to wait after its failover"}})
+		dp.warn(d.job, withJob(d.job, fmt.Errorf("%w on this host for its times from %s and before %s: it has waited %v for the store",
+			ErrMissed, stamp(first), stamp(d.at), dp.taskTable.waited.Round(time.Second))))
 	}
 }

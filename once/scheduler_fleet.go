@@ -12,8 +12,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// A replica follows the announcements of all replicas, because their keys do not show their scopes. But it sends no request when a
-// stranger comes, changes or goes. Another replica is a stranger unless one of these holds:
+// A replica follows the announcements of all replicas, because their keys do not show their scopes. But it sends no request when an
+// unrelated replica comes, changes or goes. Another replica is related if one of these holds:
 //
 //   - It has the same scope.
 //   - It has a job that this replica has, or may have to retire.
@@ -22,69 +22,69 @@ import (
 //
 // Invariants:
 //
-//   - Each change of a replica that is no stranger leads to a reconciliation that has read it. The exception is an arrival with this
-//     replica's own scope and jobs. The watch may judge a change by outdated concerns, so setConcerns looks for that.
+//   - Each change of a related replica leads to a reconciliation that has read it. The exception is an arrival with this
+//     replica's own scope and jobs. The watch may judge a change by an outdated filter, so setFilter looks for that.
 //   - The view has an entry only for a key that the store has.
 
 // fleetView has the live replicas and the requests, as the watch has shown them.
 type fleetView struct {
 	mu       sync.Mutex
-	concerns concerns
-	replicas map[string]sighting // by the escaped ID of the member
-	requests map[string]bool     // their keys
-	ignored  store.Revision      // of the last change of a stranger
+	filter   replicaFilter
+	replicas map[string]replicaKeys // by the escaped ID of the member
+	requests map[string]bool        // their keys
+	ignored  store.Revision         // of the last change of an unrelated replica
 }
 
-// concerns is the result of a reconciliation that tells strangers from other replicas.
-type concerns struct {
+// replicaFilter selects the related replicas. Each reconciliation makes a new one.
+type replicaFilter struct {
 	own      peer
 	jobs     map[jobHash]bool // those of own, and those that this replica may have to retire
 	revision store.Revision   // of the read
 }
 
-// sighting has the keys of one replica.
-type sighting struct {
+// replicaKeys has the keys of one replica.
+type replicaKeys struct {
 	takesJobs, announced bool  // it has a key under keyspace.ReplicasPrefix, and under keyspace.ReplicaJobsPrefix
 	peer                 *peer // nil unless the announcement can be read
 }
 
-func (s sighting) exists() bool { return s.takesJobs || s.announced }
+func (s replicaKeys) exists() bool { return s.takesJobs || s.announced }
 
 // mayShare reports whether a live replica may have one of the jobs.
-func (c *concerns) mayShare(s sighting) bool {
+func (rf *replicaFilter) mayShare(s replicaKeys) bool {
 	if s.peer == nil {
 		return s.exists()
 	}
 	for job := range s.peer.digests {
-		if c.jobs[job] {
+		if rf.jobs[job] {
 			return true
 		}
 	}
 	return false
 }
 
-// include reports whether a replica lives, and is no stranger.
-func (c *concerns) include(s sighting) bool {
-	return c.mayShare(s) || s.peer != nil && (c.own.Scope != "" && s.peer.Scope == c.own.Scope || c.own.mayDuplicate(*s.peer))
+// isRelated reports whether a replica lives, and is related.
+func (rf *replicaFilter) isRelated(s replicaKeys) bool {
+	return rf.mayShare(s) || s.peer != nil && (rf.own.Scope != "" && s.peer.Scope == rf.own.Scope || rf.own.mayDuplicate(*s.peer))
 }
 
-// isTwin reports whether a replica has the scope and the jobs of this one. Its arrival changes nothing.
-func (c *concerns) isTwin(s sighting) bool {
-	return s.peer != nil && s.peer.Scope == c.own.Scope && bytes.Equal(s.peer.Jobs, c.own.Jobs)
+// hasSameJobs reports whether a replica has the scope and the jobs of this one. Its arrival changes nothing.
+func (rf *replicaFilter) hasSameJobs(s replicaKeys) bool {
+	return s.peer != nil && s.peer.Scope == rf.own.Scope && bytes.Equal(s.peer.Jobs, rf.own.Jobs)
 }
 
-// fleetNews says what a batch of events means for a replica.
-type fleetNews struct {
+// fleetActions says what a replica must do after a batch of events.
+type fleetActions struct {
 	reconcile bool
 	poll      bool // the order of the replicas or the requests have changed
 }
 
 // note takes a batch of events under keyspace.FleetPrefix.
-func (f *fleetView) note(events []store.Event) (news fleetNews) {
+func (f *fleetView) note(events []store.Event) (actions fleetActions) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	type step struct {
-		before        sighting
+		before        replicaKeys
 		revision      store.Revision
 		left, updated bool
 	}
@@ -94,7 +94,7 @@ func (f *fleetView) note(events []store.Event) (news fleetNews) {
 		folder, id := keyspace.CutLast(e.Key)
 		if strings.HasPrefix(e.Key, keyspace.RunRequestsPrefix) {
 			setMember(f.requests, e.Key, !ev.Deleted)
-			news.poll = true
+			actions.poll = true
 		}
 		if folder != keyspace.ReplicasPrefix && folder != keyspace.ReplicaJobsPrefix {
 			continue
@@ -108,18 +108,18 @@ func (f *fleetView) note(events []store.Event) (news fleetNews) {
 		steps[id] = s
 		f.apply(folder, id, ev)
 	}
-	c := &f.concerns
+	rf := &f.filter
 	for id, s := range steps {
-		now, own := f.replicas[id], id == keyspace.Escape(c.own.Member)
-		if !own && !c.include(s.before) && !c.include(now) {
+		now, own := f.replicas[id], id == keyspace.Escape(rf.own.Member)
+		if !own && !rf.isRelated(s.before) && !rf.isRelated(now) {
 			f.ignored = max(f.ignored, s.revision)
 			continue
 		}
-		announces := !own && now.announced && (s.updated || !c.isTwin(now))
-		news.reconcile = news.reconcile || s.left || announces && s.revision > c.revision
-		news.poll = true
+		announces := !own && now.announced && (s.updated || !rf.hasSameJobs(now))
+		actions.reconcile = actions.reconcile || s.left || announces && s.revision > rf.revision
+		actions.poll = true
 	}
-	return news
+	return actions
 }
 
 // apply needs f.mu.
@@ -139,13 +139,13 @@ func (f *fleetView) apply(folder, id string, ev store.Event) {
 	}
 }
 
-// setConcerns reports whether the watch has ignored a change that the reconciliation has not read.
-func (f *fleetView) setConcerns(c concerns) (outdated bool) {
+// setFilter reports whether the watch has ignored a change that the reconciliation has not read.
+func (f *fleetView) setFilter(rf replicaFilter) (outdated bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	same := c.own.Scope == f.concerns.own.Scope && bytes.Equal(c.own.Jobs, f.concerns.own.Jobs) && maps.Equal(c.jobs, f.concerns.jobs)
-	f.concerns = c
-	return !same && f.ignored > c.revision
+	same := rf.own.Scope == f.filter.own.Scope && bytes.Equal(rf.own.Jobs, f.filter.own.Jobs) && maps.Equal(rf.jobs, f.filter.jobs)
+	f.filter = rf
+	return !same && f.ignored > rf.revision
 }
 
 // rivals returns the escaped IDs of the other replicas that take jobs, and may have one of this replica.
@@ -153,7 +153,7 @@ func (f *fleetView) rivals() (ids []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for id, s := range f.replicas {
-		if s.takesJobs && id != keyspace.Escape(f.concerns.own.Member) && f.concerns.mayShare(s) {
+		if s.takesJobs && id != keyspace.Escape(f.filter.own.Member) && f.filter.mayShare(s) {
 			ids = append(ids, id)
 		}
 	}
@@ -174,18 +174,18 @@ func (f *fleetView) requestKeys() []string {
 	return slices.Collect(maps.Keys(f.requests))
 }
 
-// noteConcerns tells the view of the fleet about a survey. The first one also starts the watch.
-func (g *reconciler) noteConcerns(s *survey) {
-	c := concerns{own: s.own, jobs: map[jobHash]bool{}, revision: s.Revision}
+// updateFilter tells the view of the fleet about a scan. The first one also starts the watch.
+func (g *reconciler) updateFilter(s *scan) {
+	rf := replicaFilter{own: s.own, jobs: map[jobHash]bool{}, revision: s.Revision}
 	for job := range s.own.digests {
-		c.jobs[job] = true
+		rf.jobs[job] = true
 	}
 	for job, k := range s.stored {
 		if g.dropped[job] || g.opts.Scope != "" && k.origin.Scope == g.opts.Scope {
-			c.jobs[hashJob(job)] = true
+			rf.jobs[hashJob(job)] = true
 		}
 	}
-	if g.fleet.setConcerns(c) {
+	if g.fleet.setFilter(rf) {
 		signal(g.changed)
 	}
 	if !g.watchesFleet {
@@ -208,11 +208,11 @@ func (r *replica) watchFleet(ctx context.Context, first store.Listing) {
 		if err != nil {
 			return
 		}
-		news := r.fleet.note(batch.Events)
-		if news.reconcile {
+		actions := r.fleet.note(batch.Events)
+		if actions.reconcile {
 			signal(r.changed)
 		}
-		if news.poll {
+		if actions.poll {
 			signal(r.requested)
 			r.poller.pollSoon()
 		}

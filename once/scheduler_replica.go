@@ -28,7 +28,7 @@ import (
 // off. They watch the keys, and step in at once when a lease is revoked. The order only saves
 // requests: the election decides who runs.
 //
-// scheduler_time.go chooses the times to run, scheduler_roster.go names and retires jobs, and scheduler_memory.go restores
+// scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_memory.go restores
 // an emptied store. The files scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from reading the jobs of
 // other services.
 
@@ -45,10 +45,10 @@ type replica struct {
 	starts, registers chan struct{} // semaphores
 	calls             sync.WaitGroup
 	watches           sync.WaitGroup // those that reconcileLoop starts
-	member            *tenure.Member // set before the first roster
+	member            *tenure.Member // set before the first task table
 
-	rosters            chan *roster  // from reconcileLoop to startCalls
-	changed, requested chan struct{} // from the watches to reconcileLoop, and to startCalls
+	taskTables         chan *taskTable // from reconcileLoop to startCalls
+	changed, requested chan struct{}   // from the watches to reconcileLoop, and to startCalls
 
 	peers      atomic.Pointer[map[string]peer] // by member, as of the last reconciliation
 	fleet      fleetView
@@ -68,16 +68,16 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r := &replica{
 		Scheduler: s, stop: stop, poller: poller, trouble: trouble,
 		starts: make(chan struct{}, w.starts), registers: make(chan struct{}, w.registers),
-		rosters: make(chan *roster), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
+		taskTables: make(chan *taskTable), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}
 	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1 / float64(w.turns) }
 	r.peers.Store(new(map[string]peer))
-	r.fleet.replicas, r.fleet.requests = map[string]sighting{}, map[string]bool{}
+	r.fleet.replicas, r.fleet.requests = map[string]replicaKeys{}, map[string]bool{}
 	poller.changing = func() []string { return r.fleet.keysOfRivals(keyspace.ReplicasPrefix) }
 	r.restored.Store(new(restorePoint))
 	r.memory.last, r.memory.requested = map[string]rememberedRun{}, map[string]bool{}
-	r.audits.witnesses = map[string]witness{}
-	r.audits.suspicions, r.auditReads = map[string]suspicion{}, make(chan struct{}, maxAuditReads)
+	r.audits.causes = map[string]knownCauses{}
+	r.audits.possibleMisses, r.auditReads = map[string]possibleMiss{}, make(chan struct{}, maxAuditReads)
 	return r
 }
 

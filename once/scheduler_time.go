@@ -41,37 +41,37 @@ type entry struct {
 	last, next time.Time // next is zero if the schedule has no more times
 }
 
-// timekeeper starts the calls of a replica. Only the goroutine of startCalls uses it.
-type timekeeper struct {
+// dispatcher starts the calls of a replica. Only the goroutine of startCalls uses it.
+type dispatcher struct {
 	*replica
-	ctx     context.Context // of the calls
-	roster  *roster
-	entries map[string]*entry // by job
-	served  map[string]bool   // the requests that have got a call
+	ctx       context.Context // of the calls
+	taskTable *taskTable
+	entries   map[string]*entry // by job
+	served    map[string]bool   // the requests that have got a call
 }
 
 // startCalls starts a call for each scheduled time and each request, until stop ends. jobs is the context of the calls.
 func (r *replica) startCalls(stop, jobs context.Context) {
-	k := &timekeeper{replica: r, ctx: jobs, roster: &roster{}}
+	dp := &dispatcher{replica: r, ctx: jobs, taskTable: &taskTable{}}
 	var before time.Time
-	var newRoster *roster
+	var newTable *taskTable
 	for stop.Err() == nil {
 		now := r.opts.Clock().Round(0) // the wall clock alone
-		k.tick(now, now.Sub(before))
-		if newRoster != nil {
-			k.replace(newRoster, now)
+		dp.tick(now, now.Sub(before))
+		if newTable != nil {
+			dp.replace(newTable, now)
 		}
-		k.serveRequests(now)
+		dp.serveRequests(now)
 		wait := clockCheck
-		for _, e := range k.entries {
+		for _, e := range dp.entries {
 			if e.next.After(now) {
 				wait = min(wait, e.next.Sub(r.opts.Clock()))
 			}
 		}
-		before, newRoster = now, nil
+		before, newTable = now, nil
 		select {
 		case <-time.After(wait):
-		case newRoster = <-r.rosters:
+		case newTable = <-r.taskTables:
 		case <-r.requested:
 		case <-stop.Done():
 		}
@@ -79,9 +79,9 @@ func (r *replica) startCalls(stop, jobs context.Context) {
 }
 
 // tick starts the calls that are due. The clock has moved by step since the last tick.
-func (k *timekeeper) tick(now time.Time, step time.Duration) {
-	for job, e := range k.entries {
-		s := k.roster.tasks[job].Schedule
+func (dp *dispatcher) tick(now time.Time, step time.Duration) {
+	for job, e := range dp.entries {
+		s := dp.taskTable.tasks[job].Schedule
 		c, _ := s.(*crontab)
 		// As under Debian's cron, a small step neither skips nor repeats a job with a fixed time.
 		fixed := c != nil && !c.wildcard && step.Abs() < largeStep
@@ -93,53 +93,53 @@ func (k *timekeeper) tick(now time.Time, step time.Duration) {
 		if e.next.IsZero() || now.Before(e.next) {
 			continue
 		}
-		if d, ok := k.advance(job, now); ok {
+		if d, ok := dp.advance(job, now); ok {
 			if d.state == triggerRecent || d.state == triggerLate && fixed {
 				d.state = triggerWanted
 			}
-			k.start(k.ctx, k.roster, d)
+			dp.start(dp.ctx, dp.taskTable, d)
 		}
 	}
 }
 
-// replace takes over a roster, and starts a call for the latest time of each task. That call also records the schedule.
-func (k *timekeeper) replace(ro *roster, now time.Time) {
-	old := k.entries
-	k.audits.setTasks(ro.tasks)
-	k.roster, k.entries = ro, map[string]*entry{}
-	for job := range ro.tasks {
-		k.entries[job] = old[job]
+// replace takes over a task table, and starts a call for the latest time of each task. That call also records the schedule.
+func (dp *dispatcher) replace(table *taskTable, now time.Time) {
+	old := dp.entries
+	dp.audits.setTasks(table.tasks)
+	dp.taskTable, dp.entries = table, map[string]*entry{}
+	for job := range table.tasks {
+		dp.entries[job] = old[job]
 		if old[job] == nil {
-			k.entries[job] = &entry{}
+			dp.entries[job] = &entry{}
 		}
-		if d, ok := k.advance(job, now); ok {
+		if d, ok := dp.advance(job, now); ok {
 			d.first = old[job] == nil
 			if d.first { // the store may have kept the task waiting for its name
 				switch age := now.Sub(d.at); {
 				case d.state == triggerRepeat:
-				case age < ro.waited:
+				case age < table.waited:
 					d.state = triggerWanted
-				case ro.waited > 0 && age-ro.waited < lateStart:
+				case table.waited > 0 && age-table.waited < lateStart:
 					d.state = triggerRecent
 				}
-				k.warnOfPassedTimes(d)
+				dp.warnOfPassedTimes(d)
 			}
-			k.start(k.ctx, ro, d)
+			dp.start(dp.ctx, table, d)
 		}
 	}
 }
 
 // advance moves a job's entry to its latest time, and returns the trigger for that time. Without a past time, the trigger
 // counts as a repeat.
-func (k *timekeeper) advance(job string, now time.Time) (d trigger, ok bool) {
-	e, s := k.entries[job], k.roster.tasks[job].Schedule
+func (dp *dispatcher) advance(job string, now time.Time) (d trigger, ok bool) {
+	e, s := dp.entries[job], dp.taskTable.tasks[job].Schedule
 	at, next, err := latestTime(s, now)
 	if err != nil && (at.IsZero() || at.After(now)) { // no past time
 		at, next, err = time.Time{}, s.Next(now), nil
 	}
 	if err != nil {
 		e.next = now.Add(lateStart) // the clock may be right by then
-		k.warn(job, withJob(job, err))
+		dp.warn(job, withJob(job, err))
 		return d, false
 	}
 	d = trigger{job: job, at: at, now: now, state: triggerLate}
@@ -150,8 +150,8 @@ func (k *timekeeper) advance(job string, now time.Time) (d trigger, ok bool) {
 		d.state = triggerRecent
 	}
 	if !e.next.IsZero() && e.next.Before(at) { // the host has slept, or its clock has stepped
-		why := k.opts.Host + " was suspended or frozen, or its clock has jumped"
-		k.suspect(job, suspicion{at: at, passed: gap{From: e.next, To: at.Add(-time.Nanosecond), Why: why}})
+		why := dp.opts.Host + " was suspended or frozen, or its clock has jumped"
+		dp.suspect(job, possibleMiss{at: at, passed: gap{From: e.next, To: at.Add(-time.Nanosecond), Why: why}})
 	}
 	e.last, e.next = at, next
 	return d, true
@@ -164,21 +164,21 @@ func hasPastTime(s Schedule, now time.Time) bool {
 }
 
 // serveRequests starts a call for each new request for a job of this replica, and one that follows each requested run.
-func (k *timekeeper) serveRequests(now time.Time) {
+func (dp *dispatcher) serveRequests(now time.Time) {
 	served := map[string]bool{}
-	for _, key := range append(k.fleet.requestKeys(), k.memory.requestedRuns()...) {
+	for _, key := range append(dp.fleet.requestKeys(), dp.memory.requestedRuns()...) {
 		job, at := parseRequest(key)
 		d := trigger{job: job, at: cmp.Or(at, now), again: !at.IsZero(), now: now, request: key, state: triggerWanted}
 		if job, isRecord := recordIn(key); isRecord {
 			d = trigger{job: job, now: now, state: triggerFollowing, again: strings.HasPrefix(key, keyspace.DataPrefix+keyspace.JobRuns)}
 			d.at, _ = time.Parse(time.RFC3339Nano, path.Base(key)) // the watch has decoded the record
 		}
-		if k.entries[d.job] != nil {
+		if dp.entries[d.job] != nil {
 			served[key] = true
-			if !k.served[key] {
-				k.start(k.ctx, k.roster, d)
+			if !dp.served[key] {
+				dp.start(dp.ctx, dp.taskTable, d)
 			}
 		}
 	}
-	k.served = served
+	dp.served = served
 }

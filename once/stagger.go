@@ -15,7 +15,7 @@ const quietReads, busyReads, longestWindow = 100, 400, 2 * time.Minute
 // the others, so a crowd only slows itself down. And most hosts then find the seat taken, and write nothing.
 //
 // Each call waits for a random share of a window. The window follows the load, so the wait passes more slowly while others write.
-// One call at a time skips the wait; see fastlane.go. Calls that share a handle have no stagger, because their commits share writes.
+// One call at a time skips the wait; see fastpath.go. Calls that share a handle have no stagger, because their commits share writes.
 type stagger struct {
 	share   float64       // of the window, still to wait
 	longest time.Duration // the limit of the window

@@ -21,10 +21,10 @@ type standalone struct {
 	active context.Context             // ends when the call has its result
 	joined bool
 
-	stagger   *stagger // nil: the call campaigns at once
-	triedLane bool
-	hasLane   atomic.Bool   // the call skips its stagger
-	begun     chan struct{} // signals the beginning of a run
+	stagger       *stagger // nil: the call campaigns at once
+	triedFastPath bool
+	hasFastPath   atomic.Bool   // the call skips its stagger
+	begun         chan struct{} // signals the beginning of a run
 
 	// As of the last poll; see standby.go.
 	standby   *store.Entry
@@ -44,7 +44,7 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	reads, orders := troubleOf(c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(append(c.controlKeys(), c.standbyKey())...), reads.failed)
 	if c.mayStagger(ctx) {
-		c.poller.shared.Keys = append(c.poller.shared.Keys, laneKey)
+		c.poller.shared.Keys = append(c.poller.shared.Keys, fastPathKey)
 	}
 	c.poller.listed = func(l *store.Listing) {
 		reads.answered()
@@ -134,15 +134,15 @@ func (s *standalone) delay(p *poll, free time.Duration) time.Duration {
 }
 
 func (s *standalone) staggerLeft(p *poll) time.Duration {
-	if s.stagger == nil || s.hasLane.Load() || p.Entry(s.c.planned.key()) != nil { // a further try does not wait
+	if s.stagger == nil || s.hasFastPath.Load() || p.Entry(s.c.planned.key()) != nil { // a further try does not wait
 		return 0
 	}
-	if !s.triedLane {
-		s.triedLane = true
-		seen := p.Entry(laneKey)
+	if !s.triedFastPath {
+		s.triedFastPath = true
+		seen := p.Entry(fastPathKey)
 		s.spawn(func(context.Context) {
-			if s.c.takeLane(s.active, seen) {
-				s.hasLane.Store(true)
+			if s.c.claimFastPath(s.active, seen) {
+				s.hasFastPath.Store(true)
 				s.c.poller.pollSoon()
 			}
 		})

@@ -19,7 +19,7 @@ import (
 //	none; it is too late to begin   end with ErrMissed
 //	none                            write "running"; call the function; write "done" or "failed"
 //	running, and its host may       give the seat back until that host has had time to write
-//	  have a result (contact.go)      its result (result.go)
+//	  have a result (uptime.go)       its result (result.go)
 //	running, in an earlier term     the run is lost. If a try is left and due, run the job again.
 //	                                  Otherwise write "lost"; without a try left, end with ErrLost
 //	failed, or lost                 if a try is left, give the seat back until it is due, and run
@@ -121,9 +121,9 @@ func (t *turn) step(ctx context.Context, js jobState) error {
 	return t.stepAfter(ctx, js, r, forgotten)
 }
 
-// awaitResult gives another host the time to write the result of its run; see contact.
+// awaitResult gives another host the time to write the result of its run; see storeUptime.
 func (t *turn) awaitResult(ctx context.Context) error {
-	if t.poller.contact.left() > 0 {
+	if t.poller.storeUptime.left() > 0 {
 		t.result, t.expectsResult = postponed, true
 		return nil
 	}

@@ -2,10 +2,10 @@ package keyspace
 
 // The keys of package once, as seen through tenure.Data.
 const (
-	JobRuns  = "once/"      // one record for each scheduled time; released hosts trim every key here
-	JobNotes = "once-jobs/" // the schedule, the source, runs by hand, and output
-	JobNames = "once-guard" // its revision orders the choices of jobs' names
-	JobLane  = "once-lane"  // lets one process at a time campaign at once in a small store
+	JobRuns     = "once/"      // one record for each scheduled time; released hosts trim every key here
+	JobNotes    = "once-jobs/" // the schedule, the source, runs by hand, and output
+	JobNames    = "once-guard" // its revision orders the choices of jobs' names
+	JobFastPath = "once-lane"  // lets one process at a time campaign at once in a small store
 )
 
 // The parts of a job's notes.

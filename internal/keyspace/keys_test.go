@@ -62,7 +62,7 @@ var keys = []struct {
 	{"data/once-replicas-requests/<id>/<job>", RunRequestsPrefix + "X/web", leased, RoleData, ContentOther},
 	{"data/once-seen/<hash>", LastSeenPrefix + "ab12", lasting, RoleData, ContentOther},
 	{"data/once-guard", data + JobNames, lasting, RoleNames, ContentOther},
-	{"data/once-lane", data + JobLane, lasting, RoleData, ContentOther},
+	{"data/once-lane", data + JobFastPath, lasting, RoleData, ContentOther},
 	{"data/.shards/<group>/spec", GroupKey("web"), lasting, RoleGroup, ContentOther},
 	{"data/.shards/<group>/plan", group + GroupPlan, lasting, RoleGroup, ContentOther},
 	{"data/.shards/<group>/homes", group + GroupHomes, lasting, RoleGroup, ContentOther},

@@ -109,7 +109,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	case err != nil:
 		end.Err = fmt.Errorf("%w: %w", once.ErrUnable, err)
 		return nil, end
-	case !j.Overlap && endedUnaided(ctx, exit):
+	case !j.Overlap && endedByItself(ctx, exit):
 		end.Kind = memberapi.Ended
 	case errors.Is(r.Term.Cause(), protocol.ErrStopped): // no try follows, and the record keeps the output
 		end.Err = result(exit, nil, output)
@@ -127,8 +127,8 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	return &exit, end
 }
 
-// endedUnaided reports whether a command had ended by itself when its term was lost. A loss kills a command that still runs, without TERM.
-func endedUnaided(ctx context.Context, exit guard.Exit) bool {
+// endedByItself reports whether a command had ended by itself when its term was lost. A loss kills a command that still runs, without TERM.
+func endedByItself(ctx context.Context, exit guard.Exit) bool {
 	return errors.Is(context.Cause(ctx), tenure.ErrLost) && exit.Killed == guard.NotKilled && exit.Signal == 0
 }
 

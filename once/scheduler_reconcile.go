@@ -22,7 +22,7 @@ import (
 )
 
 // A scheduler reconciles its tasks with the store after each Set, in each new session, and when schedulers that concern it
-// come, go or change. It reads the jobs (see survey), chooses one for each task (see chooseJobs), and writes only the differences: its
+// come, go or change. It reads the jobs (see scan), chooses one for each task (see chooseJobs), and writes only the differences: its
 // announcement with digests of its jobs, the retirements, and the Source of each job. Each such commit requires and
 // replaces one header key. So of two schedulers that decide at once, one reads again.
 //
@@ -51,8 +51,8 @@ const (
 	lookEvery = 24 * time.Hour
 )
 
-// roster is the tasks of a replica by their jobs. No run begins with it after valid has ended.
-type roster struct {
+// taskTable is the tasks of a replica by their jobs. No run begins with it after valid has ended.
+type taskTable struct {
 	tasks  map[string]Task
 	valid  context.Context
 	waited time.Duration // for the store, since the scheduler took the tasks
@@ -60,21 +60,21 @@ type roster struct {
 	recordOrders recordOrders
 
 	replaced chan struct{} // closed when next is set
-	next     *roster
+	next     *taskTable
 }
 
 // reconciler keeps the store in line with the tasks of a replica. Only the goroutine of reconcileLoop uses it.
 type reconciler struct {
 	*replica
 	set        *taskSet
-	lease      store.LeaseID   // of the session in which startCalls last got the roster
-	roster     *roster         // the last one
+	lease      store.LeaseID   // of the session in which startCalls last got the task table
+	taskTable  *taskTable      // the last one
 	invalidate func()          // ends its context
 	dropped    map[string]bool // the jobs that this replica had, until they are retired
 	warned     warn.Repeats
 	cleanup    <-chan time.Time
 	before     store.Listing // the last one before the store was emptied; it has the pauses to restore
-	strays     []string      // those of its scope, as of the last survey
+	unprefixed []string      // the unprefixed jobs of its scope, as of the last scan
 
 	own      peer          // the last announcement
 	ownLease store.LeaseID // its lease
@@ -95,11 +95,11 @@ func (r *replica) infoKey() string {
 // reconcileLoop joins, and reconciles after each change, until ctx ends or the member fails for good.
 func (r *replica) reconcileLoop(ctx context.Context, announced chan<- struct{}) (err error) {
 	g := &reconciler{
-		replica: r, set: r.currentTasks(ctx), roster: &roster{replaced: make(chan struct{})}, invalidate: func() {},
+		replica: r, set: r.currentTasks(ctx), taskTable: &taskTable{replaced: make(chan struct{})}, invalidate: func() {},
 		dropped: map[string]bool{},
 	}
 	opts := withOrderWarnings(r.opts.Member, r.warn)
-	opts.Trace = tenure.MultiTrace(r.poller.contact.trace(), opts.Trace)
+	opts.Trace = tenure.MultiTrace(r.poller.storeUptime.trace(), opts.Trace)
 	r.member, err = join(ctx, r.st, opts, troubleOf(r.opts.Member, "", warn.RequestJoin))
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (r *replica) reconcileLoop(ctx context.Context, announced chan<- struct{}) 
 		}
 		if old := g.set; old.valid.Err() != nil {
 			g.set = r.currentTasks(ctx)
-			if g.roster.tasks == nil && old.tasks != nil { // the wait for the store goes on
+			if g.taskTable.tasks == nil && old.tasks != nil { // the wait for the store goes on
 				g.set.since = old.since
 			}
 		}
@@ -186,7 +186,7 @@ type change struct {
 
 // reconcile reads the store, chooses the jobs of the tasks, and writes the differences. After an error it must be repeated.
 func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
-	s, err := g.survey(ctx)
+	s, err := g.scan(ctx)
 	if err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 	if !emptied {
 		g.before = l
 	}
-	g.strays = s.straysOf(g.opts.Scope)
+	g.unprefixed = s.unprefixedOf(g.opts.Scope)
 	g.peers.Store(&peers)
 	g.own, g.ownLease = own, lease
 
@@ -210,7 +210,7 @@ func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 	put("", g.infoKey(), own.replicaInfo, lease, "other replicas do not know of this one, so jobs are spread less evenly")
 	put("", g.jobsKey(), own, lease, "the jobs of this replica are not announced, so it gets no requests")
 	changes = append(changes, g.retirements(&l, stored, peers)...) // first, because they make room
-	g.noteConcerns(s)
+	g.updateFilter(s)
 	for _, job := range slices.Sorted(maps.Keys(tasks)) {
 		if s.records(job) {
 			put(job, keyspace.DataPrefix+keyspace.JobSourceKey(job), origin{Format: format, Source: tasks[job].Source}, store.NoLease,
@@ -247,7 +247,7 @@ func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 }
 
 // deleteExpired deletes the jobs that have been retired for long enough, and plans the next look at them.
-func (g *reconciler) deleteExpired(ctx context.Context, s *survey, header header) {
+func (g *reconciler) deleteExpired(ctx context.Context, s *scan, header header) {
 	next := lookEvery
 	if header.Census != nil && !header.Census.Retired.IsZero() {
 		next = cleanupEvery
@@ -281,7 +281,7 @@ func mayRecord(source Source, k *jobKeys, peers map[string]peer) bool {
 // retirements returns the changes that retire jobs that no live replica has. It considers the jobs of this replica's scope,
 // and those that this replica has dropped.
 func (g *reconciler) retirements(l *store.Listing, stored map[string]*jobKeys, peers map[string]peer) (changes []change) {
-	for job := range g.roster.tasks {
+	for job := range g.taskTable.tasks {
 		g.dropped[job] = true
 	}
 	// A replica of an earlier release announces no jobs. If it has a retired one, it records the schedule again.
@@ -340,18 +340,18 @@ func (g *reconciler) commit(ctx context.Context, header *header, changes []chang
 	return nil
 }
 
-// publish hands the roster to startCalls if it is new. It also does so in a new session, because the store may have
+// publish hands the task table to startCalls if it is new. It also does so in a new session, because the store may have
 // forgotten the schedules.
 func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease store.LeaseID) {
-	old := g.roster
+	old := g.taskTable
 	if old.valid == nil || old.valid.Err() != nil || !maps.EqualFunc(old.tasks, tasks, func(a, b Task) bool { return a.Name == b.Name }) {
 		g.invalidate()
-		g.roster, g.lease = &roster{tasks: tasks, replaced: make(chan struct{})}, store.NoLease
-		g.roster.valid, g.invalidate = context.WithCancel(g.set.valid)
+		g.taskTable, g.lease = &taskTable{tasks: tasks, replaced: make(chan struct{})}, store.NoLease
+		g.taskTable.valid, g.invalidate = context.WithCancel(g.set.valid)
 		if !g.set.since.IsZero() {
-			g.roster.waited, g.set.since = g.opts.Clock().Sub(g.set.since), time.Time{}
+			g.taskTable.waited, g.set.since = g.opts.Clock().Sub(g.set.since), time.Time{}
 		}
-		old.next = g.roster
+		old.next = g.taskTable
 		close(old.replaced)
 		memberapi.ReportJobNames(g.stop, slices.Sorted(maps.Keys(tasks)))
 	}
@@ -359,7 +359,7 @@ func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease s
 		return
 	}
 	select {
-	case g.rosters <- g.roster:
+	case g.taskTables <- g.taskTable:
 		g.lease = lease
 	case <-ctx.Done():
 	}
@@ -367,7 +367,7 @@ func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease s
 
 // warnOfConflicts warns if another replica has one of this replica's jobs with another scope or other work.
 func (g *reconciler) warnOfConflicts(own peer, peers map[string]peer) {
-	for job := range g.roster.tasks {
+	for job := range g.taskTable.tasks {
 		h := hashJob(job)
 		for _, p := range peers {
 			mine := own.digests[h]
@@ -392,12 +392,12 @@ func (g *reconciler) warnOfConflicts(own peer, peers map[string]peer) {
 func (g *reconciler) warnOfDuplicates(stored map[string]*jobKeys, peers map[string]peer) {
 	for other, k := range stored {
 		o := k.origin
-		_, own := g.roster.tasks[other]
+		_, own := g.taskTable.tasks[other]
 		onlyOtherHasScope := g.opts.Scope == "" && o.Scope != ""
 		if own || !onlyOtherHasScope || o.Digest == "" {
 			continue
 		}
-		for job, t := range g.roster.tasks {
+		for job, t := range g.taskTable.tasks {
 			sameTask := t.Source.ID == o.ID && (o.ID != "" || other == scoped(o.Scope, t.Name)) // by ID, or else by name
 			if !sameTask || t.Source.Digest != o.Digest {
 				continue

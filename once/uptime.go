@@ -7,21 +7,21 @@ import (
 	"github.com/tenure-go/tenure"
 )
 
-// contact measures for how long the store has answered this process without a break.
+// storeUptime measures for how long the store has answered this process without a break.
 //
 // A running record without a seat does not show that its host has failed: a store outage also ends the lease of a healthy host, which
-// then still has a result to write. So a call takes such a run for lost only after a time of contact that covers a hanging request
-// of that host, and its retry. A process that has stayed in contact does not wait.
+// then still has a result to write. So a call takes such a run for lost only after an uptime that covers a hanging request
+// of that host, and its retry. A process that has seen no outage does not wait.
 //
 //	event                                                        effect
 //	-----------------------------------------------------------  --------------------------------
-//	a poll or a scheduler's heartbeat is answered                the contact goes on, or begins
-//	it fails; two heartbeats pass without an answer              the contact ends
-//	a scheduler loses its session                                the contact ends, until it has a new one
+//	a poll or a scheduler's heartbeat is answered                the uptime grows, or begins
+//	it fails; two heartbeats pass without an answer              the uptime is zero
+//	a scheduler loses its session                                the uptime is zero until it has a new one
 //
 // A read-only store answers polls. A scheduler notices that by its heartbeats. A standalone call has none while it waits, so its turn
 // leaves the other host time for one retry; see environment.settle.
-type contact struct {
+type storeUptime struct {
 	needed, longestGap time.Duration
 
 	mu          sync.Mutex
@@ -30,60 +30,60 @@ type contact struct {
 	noSession   bool
 }
 
-func newContact(ttl, heartbeat time.Duration) *contact {
-	return &contact{needed: resultTimeout(ttl) + retryTime(ttl), longestGap: 2 * heartbeat}
+func newStoreUptime(ttl, heartbeat time.Duration) *storeUptime {
+	return &storeUptime{needed: resultTimeout(ttl) + retryTime(ttl), longestGap: 2 * heartbeat}
 }
 
 // retryTime is how long a host needs to write its result, once the store takes writes again.
 func retryTime(ttl time.Duration) time.Duration { return 2 * resultPause(ttl) }
 
 // note takes the result of a request.
-func (c *contact) note(err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (u *storeUptime) note(err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	if err != nil {
-		c.last, c.failed = time.Time{}, time.Now()
+		u.last, u.failed = time.Time{}, time.Now()
 		return
 	}
-	if c.isBroken() {
-		c.since = time.Now()
+	if u.isBroken() {
+		u.since = time.Now()
 	}
-	c.last = time.Now()
+	u.last = time.Now()
 }
 
-func (c *contact) setSession(lives bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.noSession = !lives
-	c.since, c.last = time.Now(), time.Now()
+func (u *storeUptime) setSession(lives bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.noSession = !lives
+	u.since, u.last = time.Now(), time.Now()
 }
 
 // hasFailedSince reports whether a request has failed after t.
-func (c *contact) hasFailedSince(t time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.failed.After(t)
+func (u *storeUptime) hasFailedSince(t time.Time) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.failed.After(t)
 }
 
-// isBroken needs c.mu.
-func (c *contact) isBroken() bool { return c.noSession || time.Since(c.last) > c.longestGap }
+// isBroken needs u.mu.
+func (u *storeUptime) isBroken() bool { return u.noSession || time.Since(u.last) > u.longestGap }
 
-// left returns how much longer the contact must last.
-func (c *contact) left() time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.isBroken() {
-		return c.needed
+// left returns how much longer the store must answer.
+func (u *storeUptime) left() time.Duration {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.isBroken() {
+		return u.needed
 	}
-	return c.needed - time.Since(c.since)
+	return u.needed - time.Since(u.since)
 }
 
 // trace returns the trace for the member of a scheduler.
-func (c *contact) trace() *tenure.Trace {
+func (u *storeUptime) trace() *tenure.Trace {
 	return &tenure.Trace{
-		SessionStarted: func(tenure.SessionInfo) { c.setSession(true) },
-		SessionLost:    func(tenure.SessionInfo, error) { c.setSession(false) },
-		Round:          func(r tenure.RoundInfo) { c.note(r.Err) },
+		SessionStarted: func(tenure.SessionInfo) { u.setSession(true) },
+		SessionLost:    func(tenure.SessionInfo, error) { u.setSession(false) },
+		Round:          func(r tenure.RoundInfo) { u.note(r.Err) },
 	}
 }
 
@@ -100,7 +100,7 @@ func (p *progress) pauseLeft(js jobState) time.Duration {
 		r = p.seen.record
 	}
 	if p.mayGetResult(r) {
-		return p.poller.contact.left()
+		return p.poller.storeUptime.left()
 	}
 	return p.timeLeft(js.record)
 }
