@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/tenure-go/tenure/internal/follow"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
@@ -26,7 +27,7 @@ func (s *session) watchSeats(a protocol.WatchSeats) {
 	s.seats = a.Prefixes
 	if len(a.Prefixes) == 0 {
 		s.seats = []string{keyspace.TermsOf(keyspace.SessionID(s.lease.ID))}
-		s.watch(s.m.st, s.seats[0], s.watched)
+		s.watch(s.seats[0], nil, s.watched)
 	}
 	for _, prefix := range a.Prefixes {
 		if !slices.Contains(before, prefix) {
@@ -54,14 +55,14 @@ func (s *session) watchLine(a protocol.WatchLine) {
 		s.unwatch(prefix)
 		return
 	}
-	s.watch(s.m.st, prefix, func(b store.Batch) {
+	s.watch(prefix, nil, func(b store.Batch) {
 		s.inbox.Put(protocol.Lined{Election: a.Election, Token: a.Token, Batch: b})
 	})
 }
 
 // watchAfter watches a prefix from a revision, and never lists it.
 func (s *session) watchAfter(prefix string, after store.Revision) {
-	s.watch(&watchOnlyStore{Store: s.m.st, after: after}, prefix, func(b store.Batch) {
+	s.watch(prefix, &after, func(b store.Batch) {
 		if b.Listed {
 			s.inbox.Put(protocol.Watching{Prefix: prefix, After: b.Revision})
 		} else {
@@ -76,13 +77,17 @@ func (s *session) watched(b store.Batch) {
 	}
 }
 
-// watch follows a prefix until unwatch.
-func (s *session) watch(st store.Store, prefix string, each func(store.Batch)) {
+// watch follows a prefix until unwatch. It begins after a revision, or with a listing if after is nil.
+func (s *session) watch(prefix string, after *store.Revision, each func(store.Batch)) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	s.watches[prefix] = cancel
 	report := func(err error) { s.m.trouble("", string(protocol.MoveWatch), err) }
+	batches := store.Follow(ctx, s.m.st, prefix, report)
+	if after != nil {
+		batches = follow.From(ctx, s.m.st, prefix, store.Listing{Revision: *after}, follow.Skip, report)
+	}
 	s.wg.Go(func() {
-		for batch, err := range store.Follow(ctx, st, prefix, report) {
+		for batch, err := range batches {
 			if err == nil {
 				each(batch)
 			} else if ctx.Err() == nil {
@@ -95,20 +100,4 @@ func (s *session) watch(st store.Store, prefix string, each func(store.Batch)) {
 func (s *session) unwatch(prefix string) {
 	s.watches[prefix]()
 	delete(s.watches, prefix)
-}
-
-// watchOnlyStore lets one call of store.Follow watch a prefix without listing it. Its listings have a revision
-// and no entries, so the caller must ignore the events of a batch that comes from a listing.
-type watchOnlyStore struct {
-	store.Store
-	after store.Revision // of the first listing, which needs no request
-	begun bool
-}
-
-func (u *watchOnlyStore) List(ctx context.Context, _ store.Query) (store.Listing, error) {
-	if u.begun {
-		return u.Store.List(ctx, store.Query{})
-	}
-	u.begun = true
-	return store.Listing{Revision: u.after}, nil
 }

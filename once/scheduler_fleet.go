@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/tenure-go/tenure/internal/follow"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -204,7 +205,7 @@ func (g *reconciler) updateFilter(s *scan) {
 
 // watchFleet tells the other parts of the replica when replicas and requests come, change or go after a listing.
 func (r *replica) watchFleet(ctx context.Context, first store.Listing) {
-	for batch, err := range store.Follow(ctx, &primedStore{Store: r.st, first: &first, later: r.st.List}, keyspace.FleetPrefix, nil) {
+	for batch, err := range follow.From(ctx, r.st, keyspace.FleetPrefix, first, follow.Relist, nil) {
 		if err != nil {
 			return
 		}
@@ -217,21 +218,4 @@ func (r *replica) watchFleet(ctx context.Context, first store.Listing) {
 			r.poller.pollSoon()
 		}
 	}
-}
-
-// primedStore lets one call of store.Follow begin with a listing that is at hand.
-type primedStore struct {
-	store.Store
-	first *store.Listing // nil after its use
-	later func(context.Context, store.Query) (store.Listing, error)
-}
-
-// List implements store.Store.
-func (s *primedStore) List(ctx context.Context, q store.Query) (store.Listing, error) {
-	if s.first == nil {
-		return s.later(ctx, q)
-	}
-	l := *s.first
-	s.first = nil
-	return l, nil
 }

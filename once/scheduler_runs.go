@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/follow"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
@@ -110,13 +111,9 @@ func (r *replica) watchRuns(ctx context.Context, s runSelection, prefixes []stri
 	var watches sync.WaitGroup
 	defer watches.Wait()
 	for _, prefix := range prefixes {
-		st := &primedStore{Store: r.st, first: &store.Listing{Revision: after}, later: func(context.Context, store.Query) (store.Listing, error) {
-			relist()
-			return store.Listing{}, ctx.Err()
-		}}
 		watches.Go(func() {
-			for batch, err := range store.Follow(ctx, st, prefix, nil) {
-				if err == nil && !r.noteEvents(s, batch.Events) {
+			for batch, err := range follow.From(ctx, r.st, prefix, store.Listing{Revision: after}, follow.Fail, nil) {
+				if errors.Is(err, store.ErrCompacted) || err == nil && !r.noteEvents(s, batch.Events) {
 					relist()
 				}
 			}

@@ -3,13 +3,14 @@ package memberlog
 import (
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/follow"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -71,11 +72,11 @@ func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (sto
 	ctx, cancel = context.WithCancel(ctx)
 	var following sync.WaitGroup
 	for _, prefix := range prefixes {
-		from := st
+		batches := store.Follow(ctx, st, prefix, nil)
 		if err == nil {
-			from = &listedStore{Store: st, first: &listing}
+			batches = follow.From(ctx, st, prefix, listing, follow.Relist, nil)
 		}
-		following.Go(func() { r.follow(ctx, from, prefix) })
+		following.Go(func() { r.seeChanges(prefix, batches) })
 	}
 	return func() {
 		cancel()
@@ -84,9 +85,9 @@ func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (sto
 	}
 }
 
-func (r *Reasons) follow(ctx context.Context, st store.Store, prefix string) {
+func (r *Reasons) seeChanges(prefix string, batches iter.Seq2[store.Batch, error]) {
 	entries := map[string]*store.Entry{}
-	for batch, err := range store.Follow(ctx, st, prefix, nil) {
+	for batch, err := range batches {
 		if err != nil {
 			return
 		}
@@ -202,22 +203,6 @@ func holderOf(e *store.Entry) string {
 		return ""
 	}
 	return seat.Member
-}
-
-// listedStore lets one call of store.Follow begin with a listing that is at hand.
-type listedStore struct {
-	store.Store
-	first *store.Listing // nil after its use
-}
-
-func (s *listedStore) List(ctx context.Context, q store.Query) (store.Listing, error) {
-	if s.first == nil {
-		return s.Store.List(ctx, q)
-	}
-	l := store.Listing{Revision: s.first.Revision}
-	l.Entries = slices.DeleteFunc(slices.Clone(s.first.Entries), func(e store.Entry) bool { return !q.Selects(e.Key) })
-	s.first = nil
-	return l, nil
 }
 
 // ElectionReasons returns the reasons of a candidate.
