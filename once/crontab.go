@@ -33,24 +33,22 @@ var crontabWords = map[string]string{
 	"@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@hourly": "0 * * * *",
 }
 
+// The positions in a schedule of seven fields.
+const (
+	secondField = iota
+	minuteField
+	hourField
+	dayField
+	monthField
+	weekdayField
+	yearField
+)
+
 // parseCrontab reads a schedule such as "0 3 * * 1-5" or "@daily". The text has single spaces.
 func parseCrontab(text string, zone *time.Location) (*crontab, error) {
-	fields := strings.Fields(cmp.Or(crontabWords[strings.ToLower(text)], text))
-	switch {
-	case strings.EqualFold(text, "@reboot"):
-		return nil, fmt.Errorf("%q names no time that all hosts share: want @hourly, @daily, @weekly, @monthly or @yearly", text)
-	case strings.HasPrefix(text, "@") && len(fields) == 1:
-		return nil, fmt.Errorf("%q names no time: want @hourly, @daily, @weekly, @monthly or @yearly", text)
-	case strings.HasPrefix(text, "@") && crontabWords[strings.ToLower(text)] == "":
-		return nil, fmt.Errorf("%q has more than one word: want a word such as @daily alone", text)
-	case len(fields) == 6:
-		if err := cronfields.CheckSix(fields); err != nil {
-			return nil, err
-		}
-	case len(fields) == 1:
-		return nil, fmt.Errorf("%q has 1 field: want the five of a crontab, minute hour day month weekday, in quotation marks", text)
-	case len(fields) != 5 && len(fields) != 7:
-		return nil, fmt.Errorf("%q has %d fields: want the five of a crontab, minute hour day month weekday, in quotation marks", text, len(fields))
+	fields, err := splitCrontab(text)
+	if err != nil {
+		return nil, err
 	}
 	fields = cronfields.Normalize(fields)
 	if !strings.HasPrefix(text, "@") {
@@ -61,31 +59,60 @@ func parseCrontab(text string, zone *time.Location) (*crontab, error) {
 	}
 	var values [7][]int
 	for i, f := range cronfields.Layout(len(fields)) {
-		var err error
 		values[i], err = f.Values(fields[i])
 		if err != nil {
 			return nil, err
 		}
 	}
-	c := &crontab{zone: zone, text: text, zoneName: nameOf(zone), seconds: values[0]}
-	for i, bits := range []*uint64{&c.minutes, &c.hours, &c.days, &c.months, &c.weekdays} {
-		for _, v := range values[i+1] {
-			*bits |= 1 << v
-		}
+	c := &crontab{
+		zone: zone, text: text, zoneName: nameOf(zone),
+		seconds: values[secondField], minutes: bitSet(values[minuteField]), hours: bitSet(values[hourField]),
+		days: bitSet(values[dayField]), months: bitSet(values[monthField]), weekdays: bitSet(values[weekdayField]),
 	}
 	from := time.Now()
-	if fields[6] != "*" {
-		c.years, from = values[6], time.Time{} // a stored schedule stays readable after its last year
+	if fields[yearField] != "*" {
+		c.years, from = values[yearField], time.Time{} // a stored schedule stays readable after its last year
 	}
 	if c.weekdays&(1<<7) != 0 {
 		c.weekdays |= 1 // Sunday is 0 and 7
 	}
 	star := func(i int) bool { return fields[i][0] == '*' }
-	c.both, c.wildcard = star(3) || star(5), star(1) || star(2)
+	c.both = star(dayField) || star(weekdayField)
+	c.wildcard = star(minuteField) || star(hourField)
 	if c.Next(from).IsZero() {
 		return nil, fmt.Errorf("%q %w", text, cronfields.ErrNoDay)
 	}
 	return c, nil
+}
+
+// splitCrontab returns the five, six or seven fields of a schedule. It expands a word such as "@daily".
+func splitCrontab(text string) ([]string, error) {
+	isWord, expansion := strings.HasPrefix(text, "@"), crontabWords[strings.ToLower(text)]
+	fields := strings.Fields(cmp.Or(expansion, text))
+	switch {
+	case strings.EqualFold(text, "@reboot"):
+		return nil, fmt.Errorf("%q names no time that all hosts share: want @hourly, @daily, @weekly, @monthly or @yearly", text)
+	case isWord && len(fields) == 1:
+		return nil, fmt.Errorf("%q names no time: want @hourly, @daily, @weekly, @monthly or @yearly", text)
+	case isWord && expansion == "":
+		return nil, fmt.Errorf("%q has more than one word: want a word such as @daily alone", text)
+	case len(fields) == 6:
+		if err := cronfields.CheckSix(fields); err != nil {
+			return nil, err
+		}
+	case len(fields) == 1:
+		return nil, fmt.Errorf("%q has 1 field: want the five of a crontab, minute hour day month weekday, in quotation marks", text)
+	case len(fields) != 5 && len(fields) != 7:
+		return nil, fmt.Errorf("%q has %d fields: want the five of a crontab, minute hour day month weekday, in quotation marks", text, len(fields))
+	}
+	return fields, nil
+}
+
+func bitSet(values []int) (bits uint64) {
+	for _, v := range values {
+		bits |= 1 << v
+	}
+	return bits
 }
 
 // String returns the schedule as Parse reads it, without the zone.

@@ -17,44 +17,70 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	if k.spec.Format == 0 {
 		return
 	}
-	// A host whose clock is ahead writes runs of the future. They say nothing about the present.
-	future := func(t time.Time) bool { return t.Sub(now) > maxAllowance }
-	runs := slices.DeleteFunc(slices.Clone(k.runs), func(r storedRun) bool { return future(r.At) })
+	runs := slices.DeleteFunc(slices.Clone(k.runs), func(r storedRun) bool { return isFuture(r.At, now) })
 	since := k.spec.Since
-	if future(since) && len(runs) > 0 {
+	if isFuture(since, now) && len(runs) > 0 {
 		since = runs[0].At
 	}
-	newest, delay := since, time.Duration(0)
-	ran := map[int64]bool{}
+	newest := since
 	for _, r := range runs {
 		newest = later(newest, r.At)
+	}
+	j.Next, j.Due = s.Next(now).UTC(), s.Next(newest).UTC()
+	overdueBefore := now.Add(-allowance(s, j.Due)).Add(-lastStartDelay(s, runs))
+	j.Late = !j.Paused && !j.Due.IsZero() && j.Due.Before(overdueBefore)
+
+	tooLateBefore := overdueBefore
+	for _, r := range runs {
+		if !r.ByHand && !r.At.After(now) {
+			tooLateBefore = later(tooLateBefore, r.At) // no run begins after the next time
+		}
+	}
+	expected := timesBetween(s, later(since, k.horizon(runs)), tooLateBefore, 2*keptRuns)
+	k.setMissed(j, expected, runs, now)
+}
+
+// setMissed sets Missed and LastMissed. It takes the expected times and the recorded misses, and leaves out those with a run.
+func (k *jobKeys) setMissed(j *Job, expected []time.Time, runs []storedRun, now time.Time) {
+	ran := map[int64]bool{}
+	for _, r := range runs {
 		if r.scheduled {
 			ran[r.At.UnixNano()] = true
 		}
-		if period, ok := s.(every); ok && !r.ByHand {
-			delay = min(max(r.Began.Sub(r.At), 0), time.Duration(period))
-		}
 	}
-	j.Next, j.Due = s.Next(now).UTC(), s.Next(newest).UTC()
-	until := now.Add(-allowance(s, j.Due)).Add(-delay)
-	j.Late = !j.Paused && !j.Due.IsZero() && j.Due.Before(until)
-	for _, r := range runs {
-		if !r.ByHand && !r.At.After(now) {
-			until = later(until, r.At) // no run begins after the next time
-		}
+	mayHaveRun := func(t time.Time) bool {
+		trimmed := !t.After(k.spec.Trimmed) && !isFuture(k.spec.Trimmed, now)
+		return ran[t.UnixNano()] || trimmed
 	}
-	missed := slices.Concat(k.spec.Missed, timesBetween(s, later(since, k.horizon(runs)), until, 2*keptRuns))
-	trimmed := func(t time.Time) bool { return !t.After(k.spec.Trimmed) && !future(k.spec.Trimmed) }
-	j.Missed = last(slices.DeleteFunc(missed, func(t time.Time) bool { return ran[t.UnixNano()] || trimmed(t) }), keptRuns)
-	notMadeUp := slices.ContainsFunc(runs, func(r storedRun) bool {
-		return r.scheduled && r.At.Equal(k.spec.LastMissed) && r.ByHand && r.isUnsuccessful()
-	})
-	if t := k.spec.LastMissed; (!ran[t.UnixNano()] || notMadeUp) && !future(t) {
-		j.LastMissed = t
+	j.Missed = last(slices.DeleteFunc(slices.Concat(k.spec.Missed, expected), mayHaveRun), keptRuns)
+
+	recorded := k.spec.LastMissed
+	madeUp := ran[recorded.UnixNano()] && !failedByHand(runs, recorded)
+	if !madeUp && !isFuture(recorded, now) {
+		j.LastMissed = recorded
 	}
 	for _, t := range j.Missed {
 		j.LastMissed = later(j.LastMissed, t)
 	}
+}
+
+// isFuture reports whether t comes from a host whose clock is ahead. Such a time says nothing about the present.
+func isFuture(t, now time.Time) bool { return t.Sub(now) > maxAllowance }
+
+// failedByHand reports whether a run by hand for a scheduled time has failed or was lost.
+func failedByHand(runs []storedRun, at time.Time) bool {
+	return slices.ContainsFunc(runs, func(r storedRun) bool { return r.scheduled && r.At.Equal(at) && r.ByHand && r.isUnsuccessful() })
+}
+
+// lastStartDelay returns how far into its period the last automatic run began. It is zero unless s comes from Every.
+func lastStartDelay(s Schedule, runs []storedRun) time.Duration {
+	period, periodic := s.(every)
+	for _, r := range slices.Backward(runs) {
+		if periodic && !r.ByHand {
+			return min(max(r.Began.Sub(r.At), 0), time.Duration(period))
+		}
+	}
+	return 0
 }
 
 // allowance returns how long the run for a scheduled time may take to begin.

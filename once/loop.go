@@ -175,11 +175,7 @@ func (l *loop) interest() interest {
 }
 
 func (l *loop) onPoll(p poll) {
-	takesPolls := l.state == starting || l.state == waiting || l.state == campaigning
-	if l.ctx.Err() != nil || !takesPolls {
-		return
-	}
-	if l.state == waiting && p.err == nil && p.round < l.firstRound {
+	if !l.takesPoll(&p) {
 		return
 	}
 	js, err := l.observe(&p.Listing)
@@ -197,32 +193,57 @@ func (l *loop) onPoll(p poll) {
 		l.enter(waiting)
 	}
 	l.env.polled(&p, js)
-	heldBack := js.pause != nil || js.drain != nil || js.taken() && !js.takenBy(l.opts.Member.ID)
-	memberapi.ReportDue(l.ctx, js.entry == nil && !heldBack)
+	l.noteWhetherDue(js)
 	l.noteOrder(js)
-	l.heldBy = nil
-	if js.entry == nil && heldBack {
-		l.heldBy = &js
-	}
 	if l.slots != nil { // this poll decides anew
 		l.queueFor(nil)
 	}
-	// If this call has written the end of its run and got no reply, the end can be visible but not durable. Only a turn can confirm it.
-	unconfirmed := l.pending != nil && js.record.Member == l.opts.Member.ID
 	switch {
 	case js.withdrawn:
 		l.end(errStopped)
 	case l.isTakenOver(js):
 		l.end(nil)
-	case l.isFinal(js) && !unconfirmed:
+	case l.isFinal(js) && !l.mustConfirm(js.record):
 		l.endWaiting(js.record, nil)
-	case l.state == campaigning:
-		if !l.needsCampaign(js) && !js.takenBy(l.opts.Member.ID) {
-			l.withdraw()
-		}
-	default:
+	case l.state == waiting:
 		l.pauseOrCampaign(js, &p)
+	case l.isSeatOutOfReach(js):
+		l.withdraw()
 	}
+}
+
+// takesPoll reports whether a poll is an event in the present state.
+func (l *loop) takesPoll(p *poll) bool {
+	if l.ctx.Err() != nil {
+		return false
+	}
+	if l.state == waiting {
+		outdated := p.err == nil && p.round < l.firstRound
+		return !outdated
+	}
+	return l.state == starting || l.state == campaigning
+}
+
+// noteWhetherDue tells the caller whether the first run could begin now. If an order or another member blocks that run, it keeps js
+// to explain a missed time.
+func (l *loop) noteWhetherDue(js jobState) {
+	notBegun := js.entry == nil
+	takenByOther := js.taken() && !js.takenBy(l.opts.Member.ID)
+	blocked := js.pause != nil || js.drain != nil || takenByOther
+	memberapi.ReportDue(l.ctx, notBegun && !blocked)
+	l.heldBy = nil
+	if notBegun && blocked {
+		l.heldBy = &js
+	}
+}
+
+// mustConfirm reports whether r may come from a write of this call that got no reply. Such a record can be visible but not durable.
+// Only a turn can confirm it.
+func (l *loop) mustConfirm(r Record) bool { return l.pending != nil && r.Member == l.opts.Member.ID }
+
+// isSeatOutOfReach reports whether the call's candidate neither has the seat nor a reason to wait for it.
+func (l *loop) isSeatOutOfReach(js jobState) bool {
+	return !l.needsCampaign(js) && !js.takenBy(l.opts.Member.ID)
 }
 
 // pauseOrCampaign decides for a call that waits and is no candidate.
