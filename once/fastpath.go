@@ -34,13 +34,10 @@ type fastPathClaim struct {
 
 // claimFastPath reports whether the call may campaign at once. seen is the entry of fastPathKey, or nil.
 func (c *call) claimFastPath(ctx context.Context, seen *store.Entry) bool {
-	cond := store.Absent(fastPathKey)
-	if seen != nil {
-		if !c.isFastPathFree(ctx, seen) {
-			return false
-		}
-		cond = store.ModifiedAt(fastPathKey, seen.Modified)
+	if seen != nil && !c.isFastPathFree(ctx, seen) {
+		return false
 	}
+	cond := unchanged(fastPathKey, seen)
 	value := keyspace.Encode(fastPathClaim{Format: format, Record: c.planned.key(), Taken: c.now()})
 	res, err := commitWithin(ctx, c.st, store.Tx{If: []store.Cond{cond}, Then: []store.Op{store.Put(fastPathKey, value, store.NoLease)}})
 	return err == nil && res.Committed

@@ -134,10 +134,7 @@ func register(ctx context.Context, st store.Store, job string, s Schedule, host 
 		if value, disagreement, err = nextSpec(ctx, st, job, s, host, now, known); err != nil || value == nil {
 			break
 		}
-		tx := store.Tx{If: []store.Cond{store.Absent(key)}, Then: []store.Op{store.Put(key, value, store.NoLease)}, Else: []string{key}}
-		if known != nil {
-			tx.If[0] = store.ModifiedAt(key, known.Modified)
-		}
+		tx := compareAndSwap(key, known, value)
 		var res store.Result
 		if res, err = tenure.Data(st).Commit(ctx, tx); errors.Is(err, store.ErrConflict) {
 			continue

@@ -99,13 +99,7 @@ func (c *call) changeStandby(ctx context.Context, known *store.Entry, change fun
 		if known != nil && bytes.Equal(value, known.Value) {
 			return
 		}
-		asRead := store.Absent(key)
-		if known != nil {
-			asRead = store.ModifiedAt(key, known.Modified)
-		}
-		res, err := c.st.Commit(ctx, store.Tx{
-			If: []store.Cond{asRead, store.Exists(c.planned.key())}, Then: []store.Op{store.Put(key, value, store.NoLease)}, Else: []string{key},
-		})
+		res, err := c.st.Commit(ctx, compareAndSwap(key, known, value, store.Exists(c.planned.key())))
 		if err != nil || res.Committed {
 			return
 		}

@@ -93,10 +93,7 @@ func (t *turn) ownSeat() store.Cond {
 // no harm, because it requires the record to be as read.
 func (t *turn) write(ctx context.Context, from *store.Entry, value []byte, more store.Tx) (*store.Entry, error) {
 	key, seat := t.key(), keyspace.SeatKey(t.job)
-	tx := store.Tx{If: []store.Cond{store.Absent(key), t.ownSeat()}, Else: []string{key, seat}}
-	if from != nil {
-		tx.If[0] = store.ModifiedAt(key, from.Modified)
-	}
+	tx := store.Tx{If: []store.Cond{unchanged(key, from), t.ownSeat()}, Else: []string{key, seat}}
 	if value == nil {
 		tx.Then = append(tx.Then, store.Delete(key))
 	} else {
