@@ -16,7 +16,7 @@ import (
 //
 // Invariants:
 //   - The copies are only for readers. They decide neither a run nor a missed time.
-//   - The key is written only together with the beginning of a run, and only if that deletes a notable record. The end of a
+//   - The key is written only together with the beginning of a run, and only if that deletes a notable record. The end of
 //     detached work (detached.go) changes its copy.
 //   - It has at most jobrecord.KeptNotable runs of each kind, and detail.detached whose work may go on.
 
