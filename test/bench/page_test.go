@@ -37,24 +37,25 @@ func TestATableKeepsItsOriginUntilItIsMeasuredAgain(t *testing.T) {
 	}
 }
 
-func TestPagesHaveExactlyTheTablesThatAreMeasured(t *testing.T) {
-	tables := map[string][]string{
-		manual:                     {originMarker},
-		"../../docs/comparison.md": {"ordinary", "ordinary-recipes", "ordinary-units"}, // from test/ordinary, interop and hosts
+func TestThePageHasExactlyTheTablesThatAreMeasured(t *testing.T) {
+	names := []string{
+		originMarker,
+		"ordinary",                                     // test/ordinary
+		"ordinary-recipes",                             // test/interop
+		"ordinary-address", "ordinary-units", "podman", // test/hosts
+		"ordinary-pods", "service-pods", // test/pods
 	}
 	for _, p := range parts {
-		tables[manual] = append(tables[manual], p.name)
+		names = append(names, p.name)
 	}
-	for path, names := range tables {
-		page, err := os.ReadFile(path)
-		testenv.Check(t, err)
-		for _, name := range names {
-			if _, err := measured.Replace(string(page), name, ""); err != nil {
-				t.Errorf("%s: %v", path, err)
-			}
+	page, err := os.ReadFile(manual)
+	testenv.Check(t, err)
+	for _, name := range names {
+		if _, err := measured.Replace(string(page), name, ""); err != nil {
+			t.Errorf("%s: %v", manual, err)
 		}
-		if n := measured.Count(string(page)); n != len(names) {
-			t.Errorf("%s has %d tables, and %d are measured", path, n, len(names))
-		}
+	}
+	if n := measured.Count(string(page)); n != len(names) {
+		t.Errorf("%s has %d tables, and %d are measured", manual, n, len(names))
 	}
 }

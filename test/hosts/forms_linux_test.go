@@ -33,16 +33,19 @@ func TestEachFormOfPodman(t *testing.T) {
 	for _, f := range forms {
 		for _, flags := range []string{"default", "peers"} {
 			for _, s := range systems {
-				row := &[]string{f.title, flags, s.systemd}
-				rows = append(rows, row)
+				row := &[]string{f.title, flags}
+				if s == debian13 { // the page shows one system
+					rows = append(rows, row)
+				}
 				t.Run(f.name+"/"+flags+"/"+s.systemd, func(t *testing.T) {
 					*row = append(*row, newGuest(t, s).strikeForm(f, flags == "peers")...)
+					t.Log(measured.TableRow(*row))
 				})
 			}
 		}
 	}
 	t.Cleanup(func() { // after the parallel subtests
-		head := []string{"form", "flags", "systemd"}
+		head := []string{"form", "flags"}
 		for _, f := range strikes {
 			head = append(head, f.name)
 		}
@@ -53,7 +56,7 @@ func TestEachFormOfPodman(t *testing.T) {
 			}
 			table += measured.TableRow(*row)
 		}
-		writeTable(t, "podman", table+"\n*Each cell once. "+measured.Origin(t)+".*\n")
+		writeTable(t, "podman", table+"\n*Each cell once, under systemd "+debian13.systemd+". "+measured.Origin(t)+".*\n")
 	})
 }
 
