@@ -17,7 +17,7 @@
 // lead there until a member that has seen it reaches the store. A process keeps that knowledge in its handle on the
 // store. With a driver of your own that is not built on regstore, each member has only its own knowledge.
 //
-// Upgrade the members first if docs/upgrading.md has a limit on moves for their release.
+// Upgrade the members first if CHANGELOG.md has a limit on moves for their release.
 //
 // A group of package shard cannot move while it runs. Stop its members, call shard.Delete, and move the group's name
 // like an election, so that the tokens go on rising. Then start the members with the new store.

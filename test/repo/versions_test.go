@@ -63,10 +63,15 @@ func TestTheTableOfReleasesAgreesWithTheChangelogAndTheTools(t *testing.T) {
 	t.Parallel()
 	page := fileText(t, "docs/upgrading.md")
 	var table, commits, changelog []string
-	for _, row := range releaseRow.FindAllStringSubmatch(page, -1) {
+	rows := releaseRow.FindAllStringSubmatch(page, -1)
+	for i, row := range rows {
 		table, commits = append(table, row[1]+" of "+row[3]), append(commits, row[2])
-		if !strings.Contains(page, "\n## From "+row[1]+"\n") {
-			t.Errorf("docs/upgrading.md has no steps from %s", row[1])
+		file, steps := "CHANGELOG.md", "### Upgrade from "+row[1]
+		if i == len(rows)-1 {
+			file, steps = "docs/upgrading.md", "## From "+row[1]
+		}
+		if !strings.Contains(fileText(t, file), "\n"+steps+"\n") {
+			t.Errorf("%s needs the steps from %s, under %q", file, row[1], steps)
 		}
 	}
 	if list := strings.Fields(fileText(t, "tools/released/commits")); !slices.Equal(commits, list) {
@@ -87,7 +92,7 @@ func TestTheTableOfReleasesAgreesWithTheChangelogAndTheTools(t *testing.T) {
 
 func TestTheChangelogIsSorted(t *testing.T) {
 	t.Parallel()
-	kinds := []string{"### Safety", "### Changed", "### Added", "### Fixed"}
+	kinds := []string{"### Upgrade from", "### Safety", "### Changed", "### Added", "### Fixed"}
 	release, at := "", -1
 	for line := range strings.SplitSeq(fileText(t, "CHANGELOG.md"), "\n") {
 		switch {
@@ -97,7 +102,7 @@ func TestTheChangelogIsSorted(t *testing.T) {
 				t.Errorf("write %q as \"## [VERSION] - DATE\"", line)
 			}
 		case strings.HasPrefix(line, "### "):
-			next := slices.Index(kinds, line)
+			next := slices.Index(kinds, strings.TrimRight(line, " .0123456789"))
 			if next <= at {
 				t.Errorf("%s has %q: use the headings %q, in that order", release, line, kinds)
 			}

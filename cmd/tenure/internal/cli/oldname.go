@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// AddOldName lets a flag that takes one value also be given by an older name. The help does not show that name: docs/upgrading.md does.
+// AddOldName lets a flag that takes one value also be given by an older name. The help does not show that name: CHANGELOG.md does.
 // Giving both names with different values is an error.
 //
 // Unlike pflag's MarkDeprecated, it prints no warning, because cron would mail that for every run.
