@@ -56,7 +56,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	member := tenure.Options{ID: address, Endpoint: address, TTL: 3 * time.Second, Logger: slog.Default()}
+	member := tenure.Options{ID: address, Endpoint: address, Logger: slog.Default()}
 	svc := service.New(st, "ledger", service.Options{Member: member, Metrics: metrics})
 
 	mux := http.NewServeMux()

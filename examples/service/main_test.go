@@ -30,7 +30,9 @@ func read(t *testing.T, file string) string {
 
 func TestTheGuideQuotesThisProgram(t *testing.T) {
 	program := read(t, "main.go") + read(t, "ledger.go")
-	blocks := strings.Split(read(t, "../../docs/guide/service.md"), "```go\n")[1:]
+	_, section, _ := strings.Cut(read(t, "../../docs/guide/programs.md"), "\n## A replicated service\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := strings.Split(section, "```go\n")[1:]
 	if len(blocks) == 0 {
 		t.Error("the guide has no code")
 	}
