@@ -26,7 +26,7 @@ func TestOnlyThePageOfUpgradesNamesCommits(t *testing.T) {
 }
 
 var (
-	forUsers  = regexp.MustCompile(`^(README|CHANGELOG|docs/(README|cli|glossary|upgrading|coming-from|guide/|stores/)|examples/|clients/)`)
+	forUsers  = regexp.MustCompile(`^(README|CHANGELOG|docs/(README|cli|upgrading|coming-from|guide/|stores/)|examples/|clients/)`)
 	notProse  = regexp.MustCompile("(?ms)^```.*?^```$|`[^`\n]*`|\\]\\([^)]*\\)|^    [^\n]*")
 	ownJargon = regexp.MustCompile(`\b(?:(?i:seats?|in line|aside|vacancy|planners?|old form|floor|arena)|the (?:book|five)\b[.,]|Round|Patience|Settle)\b`)
 )
@@ -38,7 +38,7 @@ func TestPagesForUsersKeepToTheGlossary(t *testing.T) {
 			continue
 		}
 		for _, word := range ownJargon.FindAllString(notProse.ReplaceAllString(text, " "), -1) {
-			t.Errorf("%s says %q: use the field's usual word, or one of docs/glossary.md", page, word)
+			t.Errorf("%s says %q: use the field's usual word, or one of the first two tables of docs/glossary.md", page, word)
 		}
 	}
 }

@@ -162,7 +162,7 @@ func inLine(ctx context.Context, members members, election string, atMost time.D
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return fmt.Errorf("not all members are in line within %v: %w", atMost, ctx.Err())
+			return fmt.Errorf("not all members are candidates within %v: %w", atMost, ctx.Err())
 		}
 	}
 }

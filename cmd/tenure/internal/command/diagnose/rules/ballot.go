@@ -104,7 +104,7 @@ func (b *ballot) line(n *tenuretest.Node) (*campaign, error) {
 		case <-c.done:
 			return nil, errors.Join(fmt.Errorf("%s did not wait although another led", n.Name()), c.err)
 		case <-b.ctx.Done():
-			return nil, fmt.Errorf("%s is not in line: %w", n.Name(), b.ctx.Err())
+			return nil, fmt.Errorf("%s is not a candidate: %w", n.Name(), b.ctx.Err())
 		}
 	}
 }

@@ -28,8 +28,8 @@ type trial struct {
 }
 
 var trials = []trial{
-	{"election/vacant-seat", "Who campaigns for a vacant seat is elected.", (*ballot).vacantSeat},
-	{"election/hand-over", "A seat that is given up goes to the next in line, within Bounds.Clean.", (*ballot).handOver},
+	{"election/vacant-seat", "A candidate for a vacant seat is elected.", (*ballot).vacantSeat},
+	{"election/hand-over", "A seat that is given up goes to the next candidate, within Bounds.Clean.", (*ballot).handOver},
 	{"election/transfer", "A transfer gives the seat to the member that was named.", (*ballot).transfer},
 	{
 		"election/depose", "A leader that is deposed loses its term, and another is elected, within Bounds.Crash.",
