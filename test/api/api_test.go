@@ -78,7 +78,7 @@ func TestExportedFeaturesStay(t *testing.T) {
 }
 
 // forUsersToRun holds what nobody imports.
-var forUsersToRun = regexp.MustCompile(`^(cmd|examples|test)/`)
+var forUsersToRun = regexp.MustCompile(`^(cmd|examples|test)(/|$)`)
 
 func TestEveryModuleThatUsersImportIsListed(t *testing.T) {
 	t.Parallel()

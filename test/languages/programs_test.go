@@ -69,7 +69,9 @@ func manualSources(t *testing.T) map[string]string {
 	examples, err := os.ReadDir("../../examples")
 	testenv.Check(t, err)
 	for _, e := range examples {
-		sources["examples/"+e.Name()] = ""
+		if e.IsDir() {
+			sources["examples/"+e.Name()] = ""
+		}
 	}
 	return sources
 }
