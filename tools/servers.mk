@@ -1,8 +1,13 @@
 # The servers and earlier releases that tests run against.
 
-# The versions are those of the modules below
-# tools, each of which is there to build one. They are not in go.work: what a
-# server requires would choose the versions that everything else is built with.
+# "go install" builds these. The tests read the versions from these lines.
+nats        := bin/nats-server-v2.15.2/nats-server
+versitygw   := bin/versitygw-v1.8.0/versitygw
+supercronic := bin/supercronic-v0.2.48/supercronic
+install      = GOBIN=$(CURDIR)/$(@D) $(GO) install $(1)@$(patsubst bin/$(@F)-%,%,$(@D))
+
+# "go install" refuses modules with replace directives, so a module below tools pins each of the other servers.
+# Those modules are not in go.work, where they would choose the versions for everything else.
 pinned        = $(shell sed -n 's|^.*$(2) \(v[^ ]*\).*|\1|p' tools/$(1)/go.mod)
 server        = bin/etcd-$(call pinned,$(1),go.etcd.io/etcd/server/v3)/etcd
 etcd         := $(call server,etcd)
@@ -24,12 +29,6 @@ GARAGE_PACKAGE := garage=2.2.0
 COMPOSE_PACKAGE := docker-compose=2.26.1
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
-nats   := bin/nats-server-$(call pinned,nats,github.com/nats-io/nats-server/v2)/nats-server
-
-versitygw := bin/versitygw-$(call pinned,versitygw,github.com/versity/versitygw)/versitygw
-
-# The benchmarks compare "tenure cron" with it.
-supercronic := bin/supercronic-$(call pinned,supercronic,github.com/aptible/supercronic)/supercronic
 
 # The commands of releases, which work beside that of today. "make test-all" needs the last one, and
 # four older ones for the tests that name them.
@@ -43,7 +42,6 @@ servers: etcd nats consul kube versitygw postgres-new released ## build the serv
 .PHONY: etcd
 etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) #: build the etcd servers that tests run against into ./bin
 
-# "go install" refuses modules with replace directives.
 $(etcd): tool := etcd
 $(etcd-oldest): tool := etcd-oldest
 $(etcd-guarded): tool := etcd-guarded
@@ -60,19 +58,19 @@ $(consul):
 nats: $(nats) #: build the NATS server that tests run against into ./bin
 
 $(nats):
-	cd tools/nats && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/nats-io/nats-server/v2
+	$(call install,github.com/nats-io/nats-server/v2)
 
 .PHONY: versitygw
 versitygw: $(versitygw) #: build the S3 server that tests run against into ./bin
 
 $(versitygw):
-	cd tools/versitygw && GOWORK=off $(GO) build -ldflags '-s -w' -o $(CURDIR)/$@ github.com/versity/versitygw/cmd/versitygw
+	$(call install,-ldflags '-s -w' github.com/versity/versitygw/cmd/versitygw)
 
 .PHONY: supercronic
-supercronic: $(supercronic) #: build supercronic into ./bin, for the benchmarks
+supercronic: $(supercronic) #: build supercronic into ./bin, to compare "tenure cron" with it
 
 $(supercronic):
-	cd tools/supercronic && GOWORK=off $(GO) build -o $(CURDIR)/$@ github.com/aptible/supercronic
+	$(call install,github.com/aptible/supercronic)
 
 .PHONY: kube
 kube: bin/kube-apiserver bin/kubectl #: get the API server of Kubernetes and kubectl into ./bin: in seconds with micromamba, else they are built in minutes
@@ -92,7 +90,7 @@ bin/kube-apiserver bin/kubectl: tools/kube/go.mod
 postgres-new: bin/postgres-new/bin/initdb #: get a new PostgreSQL into ./bin, with micromamba
 
 .PHONY: mysql
-mysql: bin/mysql/bin/mysqld #: get MySQL into ./bin, with micromamba; only "make long" needs it
+mysql: bin/mysql/bin/mysqld #: get MySQL into ./bin, with micromamba; only "make round" needs it
 
 .PHONY: garage
 garage: bin/garage/bin/garage #: the same for Garage

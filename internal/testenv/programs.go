@@ -27,11 +27,11 @@ func NotInstalled(name, debianPackage string) error {
 	return &MissingError{name, "install it; on Debian: apt-get install " + debianPackage}
 }
 
-// Built is a server that "make TARGET" builds into bin/. A module in tools/ pins its version.
+// Built is a server that "make TARGET" builds into bin/. tools/servers.mk pins its version, unless a module in tools/ does.
 type Built struct {
 	Target  string // of make, and the name in RequireEnv
 	Program string
-	Tool    string // folder in tools/
+	Tool    string // folder of that module, if any
 	Module  string // that Tool requires
 }
 
@@ -41,13 +41,17 @@ func (b Built) Path() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	mod, err := os.ReadFile(filepath.Join(root, "tools", b.Tool, "go.mod"))
+	file, prefix := "tools/servers.mk", "bin/"+b.Program+"-"
+	if b.Tool != "" {
+		file, prefix = "tools/"+b.Tool+"/go.mod", b.Module+" "
+	}
+	text, err := os.ReadFile(filepath.Join(root, file))
 	if err != nil {
 		return "", err
 	}
-	version := regexp.MustCompile(`\s` + regexp.QuoteMeta(b.Module) + ` (v\S+)`).FindSubmatch(mod)
+	version := regexp.MustCompile(`\s` + regexp.QuoteMeta(prefix) + `(v[^\s/]+)`).FindSubmatch(text)
 	if version == nil {
-		return "", fmt.Errorf("tools/%s/go.mod does not require %s", b.Tool, b.Module)
+		return "", fmt.Errorf("%s has no version after %q", file, prefix)
 	}
 	return InBin(b.Program+"-"+string(version[1])+"/"+b.Program, b.Target)
 }

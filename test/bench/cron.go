@@ -31,7 +31,7 @@ func (b *bench) cron(t *testing.T) *table {
 	}
 	method := fmt.Sprintf("%d jobs with %d earlier runs each, median of %d times. The idle memory is read %d s after a time.", c.jobs, b.past, c.rounds, c.period-1)
 	tab := newTable(method, "daemon", "median start", "last start", "idle RSS", "RSS of its guard", "PSS of both", "anonymous, of both")
-	supercronic, err := testenv.Built{Target: "supercronic", Program: "supercronic", Tool: "supercronic", Module: "github.com/aptible/supercronic"}.Path()
+	supercronic, err := testenv.Built{Target: "supercronic", Program: "supercronic"}.Path()
 	testenv.Check(t, err)
 	s, names := b.store(t, storeenv.Postgres), jobsOf("shop", c.jobs)
 	t.Run("age", func(t *testing.T) { age(t, open(t, s, addrOf(s)), b.pastOf(t, names)) }) // its handle ends here

@@ -40,7 +40,7 @@ func cronWithTenure(t *testing.T, _ *release, _ *ledger, jobs []job) service {
 }
 
 func supercronic(t *testing.T, _ *release, _ *ledger, jobs []job) service {
-	path, err := testenv.Built{Target: "supercronic", Program: "supercronic", Tool: "supercronic", Module: "github.com/aptible/supercronic"}.Path()
+	path, err := testenv.Built{Target: "supercronic", Program: "supercronic"}.Path()
 	testenv.Check(t, err)
 	return service{files: crontab(t, jobs), line: path + " crontab", ready: "read crontab"}
 }

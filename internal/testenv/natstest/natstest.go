@@ -49,7 +49,7 @@ func StartCluster(ctx context.Context, size int, conf string) (Cluster, error) {
 }
 
 func startCluster(ctx context.Context, size int, conf, name, domain string) (all Cluster, err error) {
-	binary, err := testenv.Built{Target: "nats", Program: "nats-server", Tool: "nats", Module: "github.com/nats-io/nats-server/v2"}.Path()
+	binary, err := testenv.Built{Target: "nats", Program: "nats-server"}.Path()
 	if err != nil {
 		return nil, err
 	}

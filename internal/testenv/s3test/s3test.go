@@ -57,7 +57,7 @@ type Server struct {
 
 // Binary returns the path of the server that "make versitygw" has built.
 func Binary() (string, error) {
-	return testenv.Built{Target: "versitygw", Program: "versitygw", Tool: "versitygw", Module: "github.com/versity/versitygw"}.Path()
+	return testenv.Built{Target: "versitygw", Program: "versitygw"}.Path()
 }
 
 // New starts a server for one test. options are the global ones of versitygw, such as "--region", "eu-west-1".
