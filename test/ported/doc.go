@@ -9,4 +9,6 @@
 // Two programs are elsewhere. That for HoraeMeta, a metadata server with an embedded etcd, is in
 // test/etcdlines, because it also runs with etcd 3.5. The old scripts of Doozer's command are in
 // cmd/tenure/test/testdata/doozer, because the command's tests run them.
+//
+// Package newest is no program: it only chooses versions for the workspace.
 package ported
