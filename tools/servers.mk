@@ -30,14 +30,13 @@ COMPOSE_PACKAGE := docker-compose=2.26.1
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 
-# The commands of releases, which work beside that of today. "make test-all" needs the last one, and
-# four older ones for the tests that name them.
+# The commands of releases, which work beside that of today. "make test-all" needs only the last one.
 commands  = $(patsubst %,bin/tenure-%/tenure,$(1))
 releases := $(shell cat tools/released/commits)
-released := $(call commands,d661af1 e0f03ff 27be66d 4a436f8 $(lastword $(releases)))
+released := $(call commands,$(lastword $(releases)))
 
 .PHONY: servers
-servers: etcd nats consul kube versitygw postgres-new released ## build the servers and releases that tests need, into ./bin
+servers: etcd nats consul kube versitygw postgres-new released ## build the servers and the last release for tests, into ./bin
 
 .PHONY: etcd
 etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) #: build the etcd servers that tests run against into ./bin
@@ -123,7 +122,10 @@ bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compo
 	fi
 
 .PHONY: released
-released: $(released) #: build the commands of recent releases from git's history into ./bin, for tests of upgrades
+released: $(released) #: build the command of the last release from git's history into ./bin, for tests of upgrades
+
+.PHONY: released-all
+released-all: $(call commands,$(releases)) #: the same for every release; tests need them with TENURE_BREADTH=full
 
 bin/tenure-%/tenure:
 	tools/released/build $* $@

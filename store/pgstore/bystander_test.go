@@ -4,6 +4,7 @@ package pgstore
 
 import (
 	"context"
+	"os"
 	"strings"
 	"testing"
 
@@ -35,9 +36,7 @@ func TestABystanderReceivesNoForeignValues(t *testing.T) {
 func TestTheSchemaOfAReleaseGetsOutlines(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
-	binary, err := testenv.InBin("tenure-4a436f8/tenure", "released")
-	testenv.Check(t, err)
-	released, err := testenv.Command(binary, "schema", "postgres").Output()
+	released, err := os.ReadFile("testdata/schema-4a436f8.sql")
 	must(t, err)
 	for name, upgrade := range map[string]func(t *testing.T, url, its string){
 		"by a member that owns it": func(t *testing.T, url, _ string) { open(t, url, Options{}) },

@@ -51,8 +51,9 @@ func TestADatabaseThatPublishesAllTables(t *testing.T) {
 
 func TestReleasedMembersSurviveTheUpgrade(t *testing.T) {
 	t.Parallel()
+	testenv.Representative(t, false) // CI has only the command of the last release
 	url := newDatabase(t)
-	binary, err := testenv.InBin("tenure-d661af1/tenure", "released")
+	binary, err := testenv.InBin("tenure-d661af1/tenure", "released-all")
 	testenv.Check(t, err)
 	role, its := newRole(t, url)
 	administer(t, url, "ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;"+releasedSchema+grantsFor(role))

@@ -45,7 +45,7 @@ func TestCronRollingDeployment(t *testing.T) {
 	}))
 }
 
-// rollOut replaces three replicas of the first release with "tenure cron" one by one, and then again with a changed crontab.
+// rollOut replaces three replicas of an earlier release one by one, and then again with a changed crontab.
 func rollOut(t *testing.T) (lost int) {
 	w := newWorldOver(t, t.TempDir(), pgtest.New(t).URL("postgres"))
 	for file, text := range map[string]string{"first": firstCrontab, "second": secondCrontab, "witness": "# tenure: n\n@every 1s true\n"} {
@@ -67,7 +67,7 @@ func rollOut(t *testing.T) (lost int) {
 	witness, hosts := start("", "witness"), []string{"a", "b", "c"}
 	var replicas []*proc
 	for _, host := range hosts {
-		replicas = append(replicas, start(releasedCommand(t, groupsAndSchedules), "first", "--id", host))
+		replicas = append(replicas, start(releasedCommand(t, orLast(t, groupsAndSchedules)), "first", "--id", host))
 	}
 	awaitNextTime("kept", "before-edit", "removed", "named")
 	for _, file := range []string{"first", "second"} {

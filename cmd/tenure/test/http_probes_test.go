@@ -90,7 +90,7 @@ func TestProbesOfEveryKindOfMember(t *testing.T) {
 func TestProbesKeepTheVerdictsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases(t) {
-		if !r.has(peersAndRetries) { // "make servers" does not build all older ones
+		if !r.has(peersAndRetries) { // changedVerdicts begins with this release
 			continue
 		}
 		t.Run(r.commit, func(t *testing.T) {

@@ -171,6 +171,7 @@ func TestTheDrainOfAnUnknownHostNamesTheNearOnes(t *testing.T) {
 
 func TestTheDrainOfAHostFindsOlderMembersByTheirIDs(t *testing.T) {
 	t.Parallel()
+	needOlderRelease(t)
 	requireNamespaces(t)
 	w := newWorld(t)
 	w.binary = releasedCommand(t, withoutHosts)

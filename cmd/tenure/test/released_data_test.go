@@ -118,7 +118,7 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	}
 }
 
-func readFile(t *testing.T, path ...string) []byte {
+func readFile(t testing.TB, path ...string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(path...))
 	testenv.Check(t, err)

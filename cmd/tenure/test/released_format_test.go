@@ -39,6 +39,7 @@ func inFormat1(t *testing.T, url string) string {
 }
 
 // statusInFormat1 runs the status command of a release that reads only format 1. So no code of today judges the format.
+// CI lacks that command, and leaves the choice of the format to the tests of store/regstore.
 func (w *world) statusInFormat1() *proc {
 	w.t.Helper()
 	w.binary = releasedCommand(w.t, onlyFormat1)
@@ -48,20 +49,24 @@ func (w *world) statusInFormat1() *proc {
 
 func (w *world) expectFormat1() {
 	w.t.Helper()
-	w.statusInFormat1().expect(0)
+	if testenv.FullBreadth() {
+		w.statusInFormat1().expect(0)
+	}
 }
 
 func (w *world) expectFormat2() {
 	w.t.Helper()
-	w.statusInFormat1().expectSays("format 2", "upgrade")
+	if testenv.FullBreadth() {
+		w.statusInFormat1().expectSays("format 2", "upgrade")
+	}
 }
 
 func TestANewSmallStoreHasFormat2(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
+	needOlderRelease(t)
 	for _, kind := range smallStores {
 		t.Run(string(kind), func(t *testing.T) {
-			testenv.Representative(t, kind == storeenv.MySQL)
 			w := newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL)
 			w.do("run", "n", "--", "true").expect(0)
 			w.expectFormat2()
@@ -93,9 +98,9 @@ func TestEverySmallStoreSuggestsFormat2(t *testing.T) {
 func TestASmallStoreChangesItsFormatAfterTheLastOldMember(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
+	needOlderRelease(t)
 	for _, kind := range smallStores {
 		t.Run(string(kind), func(t *testing.T) {
-			testenv.Representative(t, kind == storeenv.NATS)
 			t.Parallel()
 			newUpgrade(newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL), releasedCommand(t, onlyFormat1)).changesFormat()
 		})
@@ -156,6 +161,7 @@ func (u *upgrade) changesFormat() {
 // Release 27be66d put the bucket into the path, even if the host had it.
 func TestBothReleasesElectOneLeaderWithTheBucketInTheHost(t *testing.T) {
 	t.Parallel()
+	needOlderRelease(t)
 	server, transport := s3test.New(t, "--virtual-domain", "objects.test"), &http.Transport{}
 	proxy := httptest.NewServer(&httputil.ReverseProxy{ // instead of a name server
 		Transport: transport, Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL.Host = server.Addr() },

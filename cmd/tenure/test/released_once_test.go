@@ -138,7 +138,8 @@ func (w *world) continuesOldRuns(st store.Store) {
 func TestOldHostsReadNewRecords(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
-	u := newUpgrade(newWorld(t), releasedCommand(t, "d661af1"))
+	needOlderRelease(t)
+	u := newUpgrade(newWorld(t), releasedCommand(t, jobsAndMoves))
 	u.as("new").once("echo no room >&2; exit 37", "--id", "host-a", "--keep-output").expect(37)
 	u.as("new").once("true", "--now").expect(0)
 	u.as("old").once("echo works").expect(0).says("").expectSays("has failed on ", "exit code 37")

@@ -17,7 +17,8 @@ import (
 func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
-	binary := releasedCommand(t, "d661af1") // the last release without the full Redis store
+	commit := orLast(t, jobsAndMoves)
+	binary := releasedCommand(t, commit)
 	kinds := []storeenv.Kind{storeenv.Redis}
 	if testenv.FullBreadth() {
 		kinds = append(kinds, storeenv.NATS, storeenv.Consul, storeenv.Kube)
@@ -30,7 +31,11 @@ func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
 			if kind != storeenv.Redis {
 				to = storeenv.Shared(t, storeenv.RedisFull).URL
 			}
-			newUpgrade(newWorldOver(t, t.TempDir(), from), binary).movesTo(newWorldOver(t, t.TempDir(), to))
+			u := newUpgrade(newWorldOver(t, t.TempDir(), from), binary)
+			if commit == jobsAndMoves { // it lacks the full Redis store, and must not take the new URL for the old form
+				u.as("old").do("leader", "n", "--store", to).expect(1).expectSays("unexpected option: name")
+			}
+			u.movesTo(newWorldOver(t, t.TempDir(), to))
 		})
 	}
 }
@@ -50,9 +55,6 @@ func (u *upgrade) movesTo(full *world) {
 	new1 := u.joins("new1")
 	u.transfers("old", "old1", "new1")
 	u.transfers("new", "new1", "old1")
-
-	// The earlier release must not take the new URL for a store of the old form.
-	u.as("old").do("leader", "n", "--store", full.store).expect(1).expectSays("unexpected option: name")
 
 	mover := u.as("new").start("move", "--to", full.store, "--yes")
 	mover.stdout.await(mover, "n waits for a member in the new store")

@@ -36,7 +36,7 @@ type release struct {
 }
 
 // releases returns the releases, the oldest first.
-func releases(t *testing.T) (all []release) {
+func releases(t testing.TB) (all []release) {
 	t.Helper()
 	const list = "../../../tools/released/commits"
 	commits := strings.Fields(string(readFile(t, list)))
@@ -63,10 +63,35 @@ func (r release) stores() []storeenv.Kind {
 	return []storeenv.Kind{storeenv.SQLite, storeenv.Etcd}
 }
 
+func lastRelease(t testing.TB) string {
+	t.Helper()
+	all := releases(t)
+	return all[len(all)-1].commit
+}
+
+// orLast returns an older release at full breadth, and the last release in CI. It serves claims that hold for both.
+func orLast(t *testing.T, older string) string {
+	t.Helper()
+	if testenv.FullBreadth() {
+		return older
+	}
+	return lastRelease(t)
+}
+
+// needOlderRelease skips a test in CI, which has only the command of the last release.
+func needOlderRelease(t *testing.T) {
+	t.Helper()
+	testenv.Representative(t, false)
+}
+
 // releasedCommand returns the path of the command of a release.
 func releasedCommand(t testing.TB, commit string) string {
 	t.Helper()
-	binary, err := testenv.InBin("tenure-"+commit+"/tenure", "released")
+	target := "released-all"
+	if commit == lastRelease(t) {
+		target = "released"
+	}
+	binary, err := testenv.InBin("tenure-"+commit+"/tenure", target)
 	testenv.Check(t, err)
 	return binary
 }

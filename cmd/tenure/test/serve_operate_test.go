@@ -94,7 +94,7 @@ func TestTheDataOfAReleasedServerAreBackedUpAndRestored(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
 	for _, r := range releases(t) {
-		if !r.has(failoverMarks) { // "make servers" does not build all older ones
+		if !r.has(failoverMarks) {
 			continue
 		}
 		t.Run(r.commit, func(t *testing.T) {
