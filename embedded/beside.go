@@ -106,7 +106,7 @@ type policy struct {
 // ShouldCampaign implements tenure.Policy.
 func (p *policy) ShouldCampaign(tenure.Identity) tenure.Verdict {
 	lead := p.s.Leader()
-	if p.impatient(lead, time.Now()) {
+	if p.leaderlessTooLong(lead, time.Now()) {
 		ask(p.s.beside.leaderless)
 	}
 	switch lead {
@@ -119,9 +119,9 @@ func (p *policy) ShouldCampaign(tenure.Identity) tenure.Verdict {
 	}
 }
 
-// impatient reports whether the election has had no leader for too long, while etcd's leader
+// leaderlessTooLong reports whether the election has had no leader for too long, while etcd's leader
 // was the same.
-func (p *policy) impatient(lead string, now time.Time) bool {
+func (p *policy) leaderlessTooLong(lead string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	alone := p.asked.Sub(p.since)

@@ -41,7 +41,7 @@ func NewPatience(own string, base time.Duration) *Patience {
 // policy's patience is over. led means that a member elsewhere leads, which the policy learns
 // only after that.
 func (p *Patience) Asked(now time.Time, etcd string, led bool) bool {
-	over := p.p.impatient(etcd, now)
+	over := p.p.leaderlessTooLong(etcd, now)
 	p.p.led = led
 	return over
 }

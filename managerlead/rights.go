@@ -120,7 +120,7 @@ func (s *seat) leaveStore() {
 	if s.st != nil {
 		_ = s.st.Close() // it has no member
 	}
-	s.st, s.patient, s.onlyLease = nil, nil, true
+	s.st, s.slow, s.onlyLease = nil, nil, true
 	s.old.Election = "" // no term proves that the holder has stopped
 }
 

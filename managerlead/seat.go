@@ -57,14 +57,14 @@ type seat struct {
 	failed bool // the last campaign has failed
 
 	// These are set before the elector leads, and then stay.
-	st      store.Store
-	patient *patientStore // st, or nil
-	m       *tenure.Member
-	term    *tenure.Leadership
-	lease   *kubestore.LeaseLock
-	mirror  *mirror // nil: the Lease decides
-	pod     *kubestore.LabeledPod
-	work    context.Context // ends when the term or the Lease is lost
+	st     store.Store
+	slow   *slowStore // st, or nil
+	m      *tenure.Member
+	term   *tenure.Leadership
+	lease  *kubestore.LeaseLock
+	mirror *mirror // nil: the Lease decides
+	pod    *kubestore.LabeledPod
+	work   context.Context // ends when the term or the Lease is lost
 
 	published atomic.Pointer[tenure.Leadership] // term, for the runnables that run before the election
 
@@ -114,8 +114,8 @@ func (s *seat) open(ctx context.Context) (store.Store, error) {
 	if err != nil || s.member.PeerListen != "" {
 		return st, err
 	}
-	s.patient = newPatientStore(ctx, st, s.old.RenewDeadline)
-	return s.patient, nil
+	s.slow = newSlowStore(ctx, st, s.old.RenewDeadline)
+	return s.slow, nil
 }
 
 // win returns a term of the member.
@@ -124,8 +124,8 @@ func (s *seat) win(ctx context.Context) (*tenure.Leadership, error) {
 		return nil, err
 	}
 	term, err := s.m.Campaign(ctx, s.election, tenure.CampaignOptions{})
-	if err == nil && s.patient != nil {
-		s.patient.keepProving(term, s.member)
+	if err == nil && s.slow != nil {
+		s.slow.keepProving(term, s.member)
 	}
 	return term, err
 }

@@ -21,9 +21,9 @@ import (
 //
 // Invariant: a member relies on an answer no longer than from the time at which its request was sent.
 
-// patientStore is the API server as a store that waits for slow answers. A member with peers must not use it: its deputy
+// slowStore is the API server as a store that waits for slow answers. A member with peers must not use it: its deputy
 // relies on the times of its calls.
-type patientStore struct {
+type slowStore struct {
 	store.Store
 	patience time.Duration
 
@@ -44,15 +44,15 @@ type renewal struct {
 	err  error
 }
 
-// newPatientStore wraps a store. ctx ends when the replica stops.
-func newPatientStore(ctx context.Context, st store.Store, patience time.Duration) *patientStore {
-	p := &patientStore{Store: st, patience: patience, renewals: map[store.LeaseID]*renewal{}}
+// newSlowStore wraps a store. ctx ends when the replica stops.
+func newSlowStore(ctx context.Context, st store.Store, patience time.Duration) *slowStore {
+	p := &slowStore{Store: st, patience: patience, renewals: map[store.LeaseID]*renewal{}}
 	p.campaigning, p.hurry = context.WithCancel(ctx)
 	p.open, p.shut = context.WithCancel(context.Background())
 	return p
 }
 
-func (p *patientStore) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
+func (p *slowStore) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
 	called := time.Now()
 	r := p.renewalOf(ctx, id)
 	if r == nil {
@@ -71,7 +71,7 @@ func (p *patientStore) Renew(ctx context.Context, id store.LeaseID) (time.Durati
 }
 
 // renewalOf returns the renewal in flight, or starts one. It returns nil after Close.
-func (p *patientStore) renewalOf(ctx context.Context, id store.LeaseID) *renewal {
+func (p *slowStore) renewalOf(ctx context.Context, id store.LeaseID) *renewal {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r := p.renewals[id]; r != nil || p.open.Err() != nil {
@@ -91,13 +91,13 @@ func (p *patientStore) renewalOf(ctx context.Context, id store.LeaseID) *renewal
 	return r
 }
 
-func (p *patientStore) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+func (p *slowStore) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	ctx, cancel := p.stretch(ctx)
 	defer cancel()
 	return p.Store.Commit(ctx, tx)
 }
 
-func (p *patientStore) List(ctx context.Context, q store.Query) (store.Listing, error) {
+func (p *slowStore) List(ctx context.Context, q store.Query) (store.Listing, error) {
 	if longer, ok := ctx.Value(proofKey{}).(context.Context); ok {
 		return p.Store.List(longer, q)
 	}
@@ -107,7 +107,7 @@ func (p *patientStore) List(ctx context.Context, q store.Query) (store.Listing, 
 }
 
 // stretch lets a request of a candidate outlive its deadline. A leader's heartbeats must end in time, to make room for the next ones.
-func (p *patientStore) stretch(ctx context.Context) (context.Context, context.CancelFunc) {
+func (p *slowStore) stretch(ctx context.Context) (context.Context, context.CancelFunc) {
 	if p.campaigning.Err() != nil {
 		return ctx, func() {}
 	}
@@ -121,7 +121,7 @@ func (p *patientStore) stretch(ctx context.Context) (context.Context, context.Ca
 	return long, func() { first(); second(); cancel() }
 }
 
-func (p *patientStore) Close() error {
+func (p *slowStore) Close() error {
 	p.hurry()
 	p.mu.Lock()
 	p.shut()
@@ -130,14 +130,14 @@ func (p *patientStore) Close() error {
 	return p.Store.Close()
 }
 
-func (p *patientStore) Unwrap() store.Store { return p.Store }
+func (p *slowStore) Unwrap() store.Store { return p.Store }
 
 // proofKey is the key of the context for the read of a proof. Verify would give up at the term's present deadline, although an earlier
 // proof may still move it.
 type proofKey struct{}
 
 // keepProving proves a term whose heartbeats are too slow for that, until the term ends. It sends nothing while they are in time.
-func (p *patientStore) keepProving(term *tenure.Leadership, member tenure.Options) {
+func (p *slowStore) keepProving(term *tenure.Leadership, member tenure.Options) {
 	bounds, _ := member.Bounds() // the member has joined with them
 	p.hurry()
 	p.running.Go(func() {

@@ -144,14 +144,14 @@ func (m *mover) run(ctx context.Context) error {
 }
 
 func (m *mover) step(ctx context.Context, from, to *side) (done bool, err error) {
-	strayed := from.closed == moved && from.went != "" && from.went != to.id
-	m.between = from.closed == moved && to.closed == prepared && !strayed
+	inThirdStore := from.closed == moved && from.went != "" && from.went != to.id
+	m.between = from.closed == moved && to.closed == prepared && !inThirdStore
 	switch {
 	case from.closed == prepared:
 		return false, m.refuse(ctx, from, to)
 	case from.closed == elsewhere:
 		return false, fmt.Errorf("%w in the old store%v; unpause it first", tenure.ErrPaused, from.order)
-	case strayed:
+	case inThirdStore:
 		return false, fmt.Errorf("%w: it has moved to another store; name that one as the old store", tenure.ErrPaused)
 	case to.closed == elsewhere:
 		return false, fmt.Errorf("%w in the new store%v; unpause it first", tenure.ErrPaused, to.order)

@@ -49,13 +49,13 @@ type Endpoint struct {
 	deliver func(Received)
 	unknown func()
 
-	mu       sync.Mutex
-	counter  uint64
-	contacts map[ID]*contact
+	mu      sync.Mutex
+	counter uint64
+	known   map[ID]*knownPeer
 }
 
-// contact is a member whose record was read.
-type contact struct {
+// knownPeer is a member whose record was read.
+type knownPeer struct {
 	Peer
 	source netip.AddrPort     // of its last ping
 	key    []byte             // of the HMAC; nil: not needed yet
@@ -80,7 +80,7 @@ func Open(ctx context.Context, member, listen, advertise string, deliver func(Re
 	}
 	name, _ := os.Hostname()
 	key := private.PublicKey().Bytes()
-	e := &Endpoint{private: private, deliver: deliver, unknown: unknown, contacts: map[ID]*contact{}}
+	e := &Endpoint{private: private, deliver: deliver, unknown: unknown, known: map[ID]*knownPeer{}}
 	e.Self = Peer{Format: format, ID: idOf(key), Member: member, Host: cmp.Or(kernel.ID(), name), Key: key} // containers share the kernel
 
 	sockets.Lock()
@@ -140,7 +140,7 @@ func (s *socket) read() {
 
 func (e *Endpoint) receive(p packet, b []byte, from netip.AddrPort) {
 	e.mu.Lock()
-	c, kind := e.contacts[p.From], p.Message.Kind
+	c, kind := e.known[p.From], p.Message.Kind
 	ok := c != nil && p.Counter > c.last[kind] && e.agree(c) && authentic(b, c.key)
 	if ok {
 		c.last[kind], c.used = p.Counter, time.Now()
@@ -157,8 +157,8 @@ func (e *Endpoint) receive(p packet, b []byte, from netip.AddrPort) {
 	}
 }
 
-// agree reports whether the contact has its key, which it derives on first use.
-func (e *Endpoint) agree(c *contact) bool {
+// agree reports whether the peer has its key, which it derives on first use.
+func (e *Endpoint) agree(c *knownPeer) bool {
 	if c.key != nil {
 		return true
 	}
@@ -174,7 +174,7 @@ func (e *Endpoint) agree(c *contact) bool {
 // ping, so it arrives even if the holder advertises a wrong address.
 func (e *Endpoint) Send(a Send) {
 	e.mu.Lock()
-	c := e.contacts[a.To]
+	c := e.known[a.To]
 	if c == nil || !e.agree(c) {
 		e.mu.Unlock()
 		return
@@ -189,7 +189,7 @@ func (e *Endpoint) Send(a Send) {
 	_, _ = e.socket.conn.WriteToUDPAddrPort(b, to)
 }
 
-// Learn takes a listing of all records, and returns the other members. Only the store adds contacts, so no packet costs memory.
+// Learn takes a listing of all records, and returns the other members. Only the store adds peers, so no packet costs memory.
 func (e *Endpoint) Learn(l store.Listing) []Peer {
 	var peers []Peer
 	listed := map[ID]bool{e.Self.ID: true} // a member has two records until its former lease has ended
@@ -200,10 +200,10 @@ func (e *Endpoint) Learn(l store.Listing) []Peer {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.contacts, func(id ID, c *contact) bool { return !listed[id] && time.Since(c.used) > forgetAfter })
+	maps.DeleteFunc(e.known, func(id ID, c *knownPeer) bool { return !listed[id] && time.Since(c.used) > forgetAfter })
 	for _, p := range peers {
-		if e.contacts[p.ID] == nil {
-			e.contacts[p.ID] = &contact{Peer: p}
+		if e.known[p.ID] == nil {
+			e.known[p.ID] = &knownPeer{Peer: p}
 		}
 	}
 	return peers

@@ -43,7 +43,7 @@ func fixedStation(t *testing.T, letter string) *station {
 	testenv.Check(t, err)
 	key := private.PublicKey().Bytes()
 	self := Peer{Format: format, ID: idOf(key), Member: letter, Address: netip.MustParseAddrPort("127.0.0.1:7000"), Host: "host", Key: key}
-	return &station{Endpoint: &Endpoint{Self: self, private: private, unknown: func() {}, contacts: map[ID]*contact{}}}
+	return &station{Endpoint: &Endpoint{Self: self, private: private, unknown: func() {}, known: map[ID]*knownPeer{}}}
 }
 
 // The bytes depend on the layout, the numbers of the kinds, the identities, the key of the pair and the HMAC.

@@ -51,8 +51,8 @@ type mutation struct {
 	renewsInOutage  bool // a deputy counts failed renewals
 	echoCounts      bool // a repeated ping counts as a new one
 
-	// patient is no fault: deputies keep an appointment beyond the TTL, and safety must not rest on that limit.
-	patient bool
+	// keepAppointments is no fault: deputies keep an appointment beyond the TTL, and safety must not rest on that limit.
+	keepAppointments bool
 }
 
 // TestSimulationCatchesMutants shows that each rule is needed, and that the schedules can find its absence.
@@ -154,7 +154,7 @@ func (mut *mutation) received(p *process, ev peer.Received) peer.Received {
 	m, s := &ev.Message, p.session
 	switch {
 	case m.Kind == peer.Ping:
-		if mut.patient {
+		if mut.keepAppointments {
 			m.TTL = forever
 		}
 		if mut.ownTimeout {

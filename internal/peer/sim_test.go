@@ -210,7 +210,7 @@ func change(w *world) {
 // lostDismissal makes a holder dismiss a deputy that lives on, and lets the store lose commits around that moment.
 func lostDismissal(w *world) {
 	w.startRough(0.001) // more drift would shorten the deadlines, and hide small faults
-	w.mut.patient = w.chance(0.7)
+	w.mut.keepAppointments = w.chance(0.7)
 	w.needDeputies(10 * time.Second)
 	h := w.anyHost()
 	w.cutPeers(h, w.upTo(2*w.ttl))

@@ -78,7 +78,7 @@ func introduce(all ...*station) {
 func (s *station) sealFor(to *station, p packet) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := s.contacts[to.Self.ID]
+	c := s.known[to.Self.ID]
 	s.agree(c)
 	return p.seal(c.key)
 }
@@ -155,8 +155,8 @@ func TestAFloodCostsNoMemoryAndHidesNoPeer(t *testing.T) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.contacts) != 1 || b.strange.Load() == 0 {
-		t.Errorf("%d contacts, and %d unknown senders", len(b.contacts), b.strange.Load())
+	if len(b.known) != 1 || b.strange.Load() == 0 {
+		t.Errorf("%d contacts, and %d unknown senders", len(b.known), b.strange.Load())
 	}
 }
 

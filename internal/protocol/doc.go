@@ -19,7 +19,7 @@
 //	look       one read of an election: its seat, all candidates, pauses and drains
 //	move       a transaction or read of the protocol
 //	near, far  whether a session is among the first in line (Config.Near)
-//	witness    the candidate half-way between a far session and the head of the line
+//	midpoint   the candidate half-way between a far session and the head of the line
 //	copy       a copy of the seat under the leader's session (TermKey); "mirror" in test/model
 //	vacancy    the record in the seat of a deposed leader
 //	moved      of an election: package move has taken it to another store, and left a Mark
@@ -51,7 +51,7 @@
 // The leader and the first in line (Config.Near) watch the seats of their elections (WatchSeats),
 // which also shows offers, and the operators' orders (WatchOrders); see watches.go. Drained
 // members watch the orders, too. The other candidates watch their own copies, for offers. In each
-// round they read the key of their witness, and when it has gone, they look again. A candidate also
+// round they read the key of their midpoint, and when it has gone, they look again. A candidate also
 // looks after its enrolment if others may have taken the first places since its last look.
 //
 // A leader also watches the line (WatchLine) if its term lasts, for a few elections at a time.

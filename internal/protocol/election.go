@@ -69,7 +69,7 @@ type election struct {
 	lineWatched bool           // the line is watched, because we have the seat
 	lineRev     store.Revision // the revision up to which the watch, or a later look, has shown the line
 	far         bool           // our place in line, if any, is not among the first
-	witness     witness        // while we are far
+	midpoint    midpoint       // while we are far
 	proof       proof          // of the last look or enrolment
 	lookedAt    int64          // Mono
 

@@ -19,9 +19,9 @@ type rival struct {
 	record   keyspace.Candidate
 }
 
-// witness is the candidate half-way between us and the head of the line. While it waits, we are
+// midpoint is the candidate half-way between us and the head of the line. While it waits, we are
 // not first, and need not watch the seat.
-type witness struct {
+type midpoint struct {
 	key        string // empty: none yet
 	modified   store.Revision
 	firstRound uint64 // the first round that read its key
@@ -180,19 +180,19 @@ func (s *Session) lineChanged(now Instant, e *election, ev Lined) {
 }
 
 // place updates whether we are among the first in line. The first watch the seats. The others
-// check on a witness in each round. If a thousand candidates watched, each hand-over would have
+// check on a midpoint in each round. If a thousand candidates watched, each hand-over would have
 // to reach all of them, and the successor might hear of it last.
 func (s *Session) place(now Instant, e *election) {
 	if s.desiredState(now, e) != keyspace.Waiting {
 		s.setFar(e, true) // it has no place
-		e.witness = witness{}
+		e.midpoint = midpoint{}
 		return
 	}
 	ahead := e.ahead()
 	s.setFar(e, ahead >= s.cfg.Near && len(s.order) <= maxFar)
 	if e.far {
 		w := e.queue[ahead/2]
-		e.witness = witness{key: w.key, modified: w.modified}
+		e.midpoint = midpoint{key: w.key, modified: w.modified}
 	}
 }
 
@@ -200,16 +200,16 @@ func (s *Session) place(now Instant, e *election) {
 // may have filled the first places. Candidates that start together all read an empty line, and
 // would all watch the seat until they have led. A small store sends them each change anyway.
 func (s *Session) mayBeFar(e *election) bool {
-	witnessHelps := len(s.order) <= maxFar && s.cfg.Watches > 0
+	midpointHelps := len(s.order) <= maxFar && s.cfg.Watches > 0
 	unseenCommits := e.cand.rev - e.lineRev - 1
-	return !e.far && witnessHelps && unseenCommits >= store.Revision(s.cfg.Near-e.ahead())
+	return !e.far && midpointHelps && unseenCommits >= store.Revision(s.cfg.Near-e.ahead())
 }
 
 func (s *Session) setFar(e *election, far bool) {
 	if far == e.far {
 		return
 	}
-	e.far, e.witness = far, witness{}
+	e.far, e.midpoint = far, midpoint{}
 	if far {
 		s.near--
 		return
@@ -218,16 +218,16 @@ func (s *Session) setFar(e *election, far bool) {
 	s.includeSeat(e)
 }
 
-// lineSeen takes what a round has shown of the line. If our witness has gone, we may be among
+// lineSeen takes what a round has shown of the line. If our midpoint has gone, we may be among
 // the first.
 func (s *Session) lineSeen(now Instant, e *election, round uint64, l *store.Listing) {
-	w := e.witness
-	witnessWasRead := w.firstRound != 0 && round >= w.firstRound
-	if e.phase != outside || !e.far || !witnessWasRead {
+	w := e.midpoint
+	midpointWasRead := w.firstRound != 0 && round >= w.firstRound
+	if e.phase != outside || !e.far || !midpointWasRead {
 		return
 	}
 	if entry := l.Entry(w.key); entry == nil || entry.Modified != w.modified {
-		e.known, e.witness = false, witness{}
+		e.known, e.midpoint = false, midpoint{}
 		s.advance(now, e)
 	}
 }

@@ -34,7 +34,7 @@ const (
 	never           = math.MaxInt64
 	maxRounds       = 3                      // in flight at once: a round that hangs must not delay the next
 	maxLines        = 8                      // lines that a session watches; for its other terms, a look shows the line
-	maxFar          = 50                     // elections up to which a session uses witnesses; with more, it watches the seats
+	maxFar          = 50                     // elections up to which a session uses midpoints; with more, it watches the seats
 	steady          = 100 * time.Millisecond // see Session.steady
 	minRetry        = 10 * time.Millisecond
 	minimumTimeout  = time.Millisecond
@@ -69,7 +69,7 @@ type Session struct {
 
 	rounds    map[uint64]pendingRound // in flight
 	nextRound int64                   // Mono
-	patient   uint64                  // the last round that got the whole trust as its timeout
+	longRound uint64                  // the last round that got the whole trust as its timeout
 	proof     proof                   // of the last round
 
 	lastID     uint64
@@ -298,14 +298,14 @@ func (s *Session) runDue(now Instant) {
 // startRound starts a round, unless too many are in flight.
 //
 // A round's timeout is the whole trust, not the time until the deadline, because an earlier round may
-// still move the deadline. But only one round at a time, the patient one, waits that long: it serves
+// still move the deadline. But only one round at a time, the long one, waits that long: it serves
 // a store that is merely slow. The others time out after maxRounds heartbeats. Otherwise frequent rounds
 // that hang would reach the limit, and for most of the TTL no new round could notice that the store is back.
 func (s *Session) startRound(now Instant) {
 	limit, timeout := maxRounds, s.trust(s.cfg.TTL)
-	_, waits := s.rounds[s.patient]
+	_, waits := s.rounds[s.longRound]
 	if s.frequent() {
-		limit += 2 // the patient round, and one whose timeout is just passing
+		limit += 2 // the long round, and one whose timeout is just passing
 	}
 	if len(s.rounds) >= limit {
 		return
@@ -316,7 +316,7 @@ func (s *Session) startRound(now Instant) {
 	if waits {
 		timeout = min(timeout, maxRounds*s.cfg.Round)
 	} else {
-		s.patient = id
+		s.longRound = id
 	}
 	s.do(Round{ID: id, Query: s.roundQuery(id, pauses), Timeout: timeout})
 }
@@ -325,7 +325,7 @@ func (s *Session) startRound(now Instant) {
 func (s *Session) frequent() bool { return maxRounds*s.cfg.Round < s.trust(s.cfg.TTL) }
 
 // Patience returns how long every round may take without the loss of a term. A round that takes longer
-// than the short timeout succeeds only as the patient one, and those run one after the other.
+// than the short timeout succeeds only as the long one, and those run one after the other.
 func Patience(trust, round time.Duration) time.Duration {
 	return min(trust-round, max(maxRounds*round, (trust-round)/2))
 }
@@ -350,10 +350,10 @@ func (s *Session) roundQuery(id uint64, pauses []string) store.Query {
 		if e.far && len(s.order) > maxFar {
 			s.setFar(e, false)
 		}
-		if e.far && e.witness.key != "" {
-			q.Keys = append(q.Keys, e.witness.key)
-			if e.witness.firstRound == 0 {
-				e.witness.firstRound = id
+		if e.far && e.midpoint.key != "" {
+			q.Keys = append(q.Keys, e.midpoint.key)
+			if e.midpoint.firstRound == 0 {
+				e.midpoint.firstRound = id
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func TestNegativeControls(t *testing.T) {
 		"paused and drained all the same": {mutation{unguardedTakes: true}, false, 1, []rule{ruleOrders}, false},
 		"deposed whoever leads by then":   {mutation{unguardedDepose: true}, false, 4500, []rule{ruleOneHolder}, true},
 		"vacancies outlived too early":    {mutation{shortVacancies: true}, false, 1, []rule{ruleOneHolder}, true},
-		"a witness that stays":            {mutation{witnessForEver: true}, false, 1, []rule{ruleWatch}, false},
+		"a midpoint that stays":           {mutation{midpointForEver: true}, false, 1, []rule{ruleWatch}, false},
 		"take not guarded":                {mutation{unguardedTake: true}, false, 1, []rule{ruleOneHolder, ruleDrain}, true},
 		"tokens restart after a deletion": {mutation{tokensRestart: true}, false, 780, []rule{ruleTokens}, true},
 		"store ends leases early":         {mutation{earlyLeases: true}, false, 1, []rule{ruleOneHolder}, true},

@@ -22,7 +22,7 @@ type mutation struct {
 	unguardedTakes    bool // no move has a condition on the operators' orders
 	unguardedDepose   bool // a deposition has no condition on the seat
 	shortVacancies    bool // vacancies have only a third of the victim's TTL
-	witnessForEver    bool // rounds show candidates that are gone
+	midpointForEver   bool // rounds show candidates that are gone
 	tokensRestart     bool // a key that was deleted starts again at token 1
 	earlyLeases       bool // the store ends leases early
 	splitCommits      bool // the store writes later than it checks the conditions
@@ -170,7 +170,7 @@ func (mut mutation) deposeTx(tx store.Tx) store.Tx {
 // show records the candidates that a look has shown.
 func (mut mutation) show(m *member, l store.Listing) {
 	for _, e := range l.Entries {
-		if mut.witnessForEver {
+		if mut.midpointForEver {
 			m.shown[e.Key] = e.Modified
 		}
 	}
@@ -187,7 +187,7 @@ func (mut mutation) listing(m *member, q store.Query, l store.Listing) store.Lis
 		i, _ := believed.find(key)
 		l.Entries = append(l.Entries[:i:i], append([]store.Entry{{Key: key, Modified: token, Lease: m.lease}}, l.Entries[i:]...)...)
 	}
-	if mut.witnessForEver {
+	if mut.midpointForEver {
 		for _, key := range q.Keys {
 			if strings.HasPrefix(key, keyspace.CandidatesPrefix) {
 				show(key, m.shown[key])

@@ -16,9 +16,9 @@ import (
 var (
 	// atInHost matches a URL that cannot work.
 	atInHost = regexp.MustCompile(`^postgres(?:ql)?://[^@/]*@[^/?]*@`)
-	// strayAt matches a URL with an "@" that may end a password, but is not the end of the user for pgx. The name of a database may
+	// ambiguousAt matches a URL with an "@" that may end a password, but is not the end of the user for pgx. The name of a database may
 	// have an "@", too. One in the value of a parameter does not count.
-	strayAt = regexp.MustCompile(`^postgres(?:ql)?://[^:/]*:[^@/]*[@/](?:[^?]*|[^?]*\?[^=]*)@`)
+	ambiguousAt = regexp.MustCompile(`^postgres(?:ql)?://[^:/]*:[^@/]*[@/](?:[^?]*|[^?]*\?[^=]*)@`)
 )
 
 const listAdvice = "want a URL, or settings such as host=db dbname='two words'"
@@ -32,7 +32,7 @@ func withoutSecrets(err error) string {
 
 // withoutPieces replaces an error of Open if it may show a piece of the password.
 func withoutPieces(err error, address string) error {
-	if !strayAt.MatchString(address) || atInHost.MatchString(address) {
+	if !ambiguousAt.MatchString(address) || atInHost.MatchString(address) {
 		return err
 	}
 	for _, kind := range []error{store.ErrInvalid, store.ErrDenied, store.ErrUnsupported, store.ErrUnavailable} {

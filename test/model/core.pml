@@ -16,7 +16,7 @@
  *   later one shows the present state.
  *
  * It also leaves out: the length of a back-off and of a place in line; priority, drained and barred
- * members; a seat that names no session; several elections; Near and its witnesses; the watch of the
+ * members; a seat that names no session; several elections; Near and its midpoints; the watch of the
  * line, which has the effect of a look; overruns, lost looks, and looks that are repeated while a term
  * stops; stores that go back, corrupt records, and errors that promise that a request had no effect.
  *

@@ -10,8 +10,8 @@ import (
 var errLate = fmt.Errorf("%w: %w: a failover has lost commits that this process had seen; the wait after it is over, so elections go on",
 	store.ErrUnavailable, store.ErrWentBack)
 
-// catchUp makes a late witness forget the lost history, and adopt a record that was read at rev (F13). It reports whether the handle
-// was one. A higher base would only end the terms that have begun since, and bring back no commit.
+// catchUp makes a handle that notices a loss late forget the lost history, and adopt a record that was read at rev (F13).
+// It reports whether the handle was one. A higher base would only end the terms that have begun since, and bring back no commit.
 func (s *Store) catchUp(k known, rev store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

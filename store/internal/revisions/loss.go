@@ -156,7 +156,7 @@ func (s *Store) failed(err error) error {
 var errOlder = fmt.Errorf("%w: its answer was older than an earlier one; ask again", store.ErrUnavailable)
 
 // repair raises the base above every revision that this handle remembers, and begins a hold,
-// unless another handle has already done so, or this one is a late witness. It returns the error for
+// unless another handle has already done so, or this one has noticed the loss late (F13). It returns the error for
 // the request that showed the loss.
 func (s *Store) repair(ctx context.Context) error {
 	select {

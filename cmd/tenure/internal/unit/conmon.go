@@ -31,8 +31,8 @@ func killContainers(pids []int) (monitors []int) {
 	return monitors
 }
 
-// strayMonitors returns the monitors that the unit has started, in any control group. Rootless Podman moves them to the user's slice.
-func (u unit) strayMonitors() []int {
+// monitorsInAnyGroup returns the monitors that the unit has started, in any control group. Rootless Podman moves them to the user's slice.
+func (u unit) monitorsInAnyGroup() []int {
 	if !u.runsPodman() || u.get("InvocationID") == "" {
 		return nil
 	}

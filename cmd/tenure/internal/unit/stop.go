@@ -136,7 +136,7 @@ func (st *stopper) kill(u unit, pids []int) {
 	}
 	pids = append(pids, u.number("MainPID")) // PAMName= moves the main process to another group
 	pids = slices.DeleteFunc(pids, func(pid int) bool { return pid <= 1 || descendsFrom(pid, spared) })
-	monitors := slices.DeleteFunc(killContainers(append(u.strayMonitors(), pids...)), func(monitor int) bool {
+	monitors := slices.DeleteFunc(killContainers(append(u.monitorsInAnyGroup(), pids...)), func(monitor int) bool {
 		if st.killed[monitor].IsZero() {
 			st.killed[monitor] = time.Now()
 		}

@@ -9,9 +9,9 @@ import (
 	"github.com/tenure-go/tenure"
 )
 
-// Patient is how many of the slowest rounds must fit into the Patience. The margin is there
+// SafetyFactor is how many of the slowest rounds must fit into the Patience. The margin is there
 // because a store is sometimes slower than during the measurement.
-const Patient = 10
+const SafetyFactor = 10
 
 // leastHeartbeat is the shortest heartbeat to recommend. It costs about as much as the default options.
 const leastHeartbeat = 3 * time.Second
@@ -59,7 +59,7 @@ func Advise(shortest, slowest, outage time.Duration) (Advice, error) {
 	a := Advice{Needs: []Need{
 		{"TTL", shortest, "", "the store gives no shorter one"},
 		{
-			"Patience", Patient * slowest, fmt.Sprintf("%d x %v", Patient, slowest),
+			"Patience", SafetyFactor * slowest, fmt.Sprintf("%d x %v", SafetyFactor, slowest),
 			"a round may take so long, every time, without a loss",
 		},
 		{
@@ -71,7 +71,7 @@ func Advise(shortest, slowest, outage time.Duration) (Advice, error) {
 	if a.TTL == 0 {
 		return a, errors.New("the store is too slow, or too often away, for any TTL")
 	}
-	heartbeat := max(leastHeartbeat, (Patient*slowest + time.Second - 1).Truncate(time.Second)) // it also limits each request
+	heartbeat := max(leastHeartbeat, (SafetyFactor*slowest + time.Second - 1).Truncate(time.Second)) // it also limits each request
 	if ttl := shortestTTL(a.Needs, heartbeat); ttl != 0 && ttl < a.TTL {
 		a.WithHeartbeat = &tenure.Options{TTL: ttl, Heartbeat: heartbeat}
 	}
@@ -96,7 +96,7 @@ func meets(needs []Need, ttl, heartbeat time.Duration) bool {
 // Suits reports whether options suit a store that grants no TTL below shortest, and whose slowest round took slowest.
 func Suits(o tenure.Options, shortest, slowest time.Duration) bool {
 	a, err := Advise(shortest, slowest, LeastOutage)
-	return err == nil && meets(a.Needs, o.TTL, o.Heartbeat) && (o.Heartbeat == 0 || o.Heartbeat >= Patient*slowest)
+	return err == nil && meets(a.Needs, o.TTL, o.Heartbeat) && (o.Heartbeat == 0 || o.Heartbeat >= SafetyFactor*slowest)
 }
 
 // Options returns the recommended options with the shortest TTL.

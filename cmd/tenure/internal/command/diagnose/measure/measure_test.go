@@ -74,7 +74,7 @@ func TestAdviceIsTheShortestThatMeetsEveryNeed(t *testing.T) {
 		}
 		meets := func(ttl time.Duration) bool {
 			b, err := tenure.Options{TTL: ttl}.Bounds()
-			return err == nil && ttl >= c.shortest && b.Patience >= measure.Patient*c.slowest && measure.Away(b, c.slowest) >= c.outage
+			return err == nil && ttl >= c.shortest && b.Patience >= measure.SafetyFactor*c.slowest && measure.Away(b, c.slowest) >= c.outage
 		}
 		if !meets(a.TTL) || a.TTL > time.Second && meets(a.TTL-time.Second) {
 			t.Errorf("%+v: %v is not the shortest that meets every need", c, a.TTL)
