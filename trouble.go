@@ -31,16 +31,16 @@ func (m *Member) troubleTrace() *Trace {
 			log.Warn("the outage is over", "member", id, "state", text)
 		},
 	})
-	var attention warn.Attention
+	var storeWarning warn.StoreWarning
 	warnings := &Trace{
 		SessionStarted: func(SessionInfo) {
 			m.failures.Answered(id)
-			m.followWarning(&attention, store.Warning(m.st))
+			m.followWarning(&storeWarning, store.Warning(m.st))
 		},
 		Round: func(r RoundInfo) {
 			if r.Err == nil {
 				m.failures.Answered(id)
-				m.followWarning(&attention, store.Warning(m.st))
+				m.followWarning(&storeWarning, store.Warning(m.st))
 				m.reportNewWarning(store.Warning(m.st))
 			}
 		},
@@ -112,7 +112,7 @@ func (m *Member) reportNewWarning(text string) {
 }
 
 // followWarning logs the end of the store's warning, and its return.
-func (m *Member) followWarning(a *warn.Attention, text string) {
+func (m *Member) followWarning(a *warn.StoreWarning, text string) {
 	switch ended, back := a.Note(text); {
 	case ended:
 		m.opts.Logger.Warn("the store no longer needs attention", "member", m.opts.ID)

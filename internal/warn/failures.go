@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// A spell lasts when it has minFailures over at least minLength.
+// A streak is logged when it has minFailures over at least minLength.
 const (
 	minFailures = 3
 	minLength   = 10 * time.Second
@@ -24,19 +24,19 @@ type Failures struct {
 	gap time.Duration
 
 	mu                    sync.Mutex
-	storeOutage, refusals series
+	storeOutage, refusals loggedStreak
 	lastWait              time.Time
 }
 
-type series struct {
-	Spell
+type loggedStreak struct {
+	Streak
 	logged time.Time // zero unless the log has its start, and lacks its end
 }
 
 // NewFailures returns the Failures of one client of the store. The logger may be nil.
 func NewFailures(log *slog.Logger, ttl time.Duration) *Failures {
-	empty := series{Spell: Spell{Gap: ttl}}
-	return &Failures{log: Logger(log), gap: max(spellGap, ttl), storeOutage: empty, refusals: empty}
+	empty := loggedStreak{Streak: Streak{Gap: ttl}}
+	return &Failures{log: Logger(log), gap: max(streakGap, ttl), storeOutage: empty, refusals: empty}
 }
 
 // Add records a request that has failed and will be repeated.
@@ -89,8 +89,8 @@ func (f *Failures) waitBegins() bool {
 	return first
 }
 
-// extend adds a failure. It returns the length of the spell if a line is due, and otherwise 0.
-func (f *Failures) extend(s *series, request string) time.Duration {
+// extend adds a failure. It returns the length of the streak if a line is due, and otherwise 0.
+func (f *Failures) extend(s *loggedStreak, request string) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	lasts, failures := s.Fail(request)
@@ -101,8 +101,8 @@ func (f *Failures) extend(s *series, request string) time.Duration {
 	return lasts.Round(time.Second)
 }
 
-// end adds an answer, and reports whether that ends a spell that the log has.
-func (f *Failures) end(s *series) (lasted time.Duration, due bool) {
+// end adds an answer, and reports whether that ends a streak that the log has.
+func (f *Failures) end(s *loggedStreak) (lasted time.Duration, due bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	lasted, over := s.Answer(Written)

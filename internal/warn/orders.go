@@ -82,7 +82,7 @@ func (o Order) participle() string { return strings.TrimSuffix(o.verb, "e") + "e
 
 // Warning returns the warning that the order is gone.
 func (o Order) Warning() error {
-	return goneError(fmt.Sprintf("the %s of %s %q is gone, perhaps because the store was emptied or restored; "+
+	return lostOrderError(fmt.Sprintf("the %s of %s %q is gone, perhaps because the store was emptied or restored; "+
 		"unless somebody has lifted it, give it again with: tenure %s %s", o.verb, o.noun, o.name, o.verb, shellArgument(o.name)))
 }
 
@@ -93,13 +93,13 @@ func (o Order) Log(log *slog.Logger, member string) {
 
 // IsLostOrder reports whether err is a Warning. The Trace gets each one, so a command that logs the trace skips the copy for a Warn function.
 func IsLostOrder(err error) bool {
-	_, ok := errors.AsType[goneError](err)
+	_, ok := errors.AsType[lostOrderError](err)
 	return ok
 }
 
-type goneError string
+type lostOrderError string
 
-func (e goneError) Error() string { return string(e) }
+func (e lostOrderError) Error() string { return string(e) }
 
 // shellArgument returns a name as the last argument of a command that an operator can paste into a shell.
 func shellArgument(text string) string {

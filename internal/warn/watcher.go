@@ -26,12 +26,12 @@ type Watcher struct {
 	// only after a heartbeat has succeeded outside a wait.
 	LostCommits func(err error)
 
-	heartbeat  time.Duration
-	answered   time.Time
-	outageTold bool
+	heartbeat      time.Duration
+	answered       time.Time
+	outageReported bool
 
-	waits    failover.Tracker
-	lossTold bool
+	waits        failover.Tracker
+	lossReported bool
 }
 
 // SessionStarted records the start of a session.
@@ -48,8 +48,8 @@ func (w *Watcher) Round(err error, until time.Time) {
 		w.Failed("", err)
 	} else {
 		w.endWait(w.waits.Answered())
-		if w.lossTold && len(w.waits.Waiting()) == 0 {
-			w.lossTold = false
+		if w.lossReported && len(w.waits.Waiting()) == 0 {
+			w.lossReported = false
 		}
 	}
 	if w.StoreOutageBegan != nil {
@@ -65,13 +65,13 @@ func (w *Watcher) Failed(election string, err error) {
 	if w.WaitBegan == nil {
 		return
 	}
-	news := w.waits.Refused(election, err)
+	newWait := w.waits.Refused(election, err)
 	switch {
-	case w.LostCommits != nil && !w.lossTold && errors.Is(err, store.ErrWentBack):
-		w.lossTold = true
+	case w.LostCommits != nil && !w.lossReported && errors.Is(err, store.ErrWentBack):
+		w.lossReported = true
 		w.LostCommits(err)
-	case news != nil:
-		w.WaitBegan(election, news)
+	case newWait != nil:
+		w.WaitBegan(election, newWait)
 	}
 }
 
@@ -87,8 +87,8 @@ func (w *Watcher) followStoreOutage(err error, until time.Time) {
 	case err == nil:
 		w.endStoreOutage()
 	case failover.DelayOf(err) != nil: // the store answers
-	case !w.outageTold && lasts > 0 && left > w.heartbeat: // closer to the end, the warning of each term says more
-		w.outageTold = true
+	case !w.outageReported && lasts > 0 && left > w.heartbeat: // closer to the end, the warning of each term says more
+		w.outageReported = true
 		what := "has not answered"
 		if errors.Is(err, store.ErrDenied) || errclass.Of(err).NeedsPerson {
 			what = "has refused heartbeats"
@@ -98,10 +98,10 @@ func (w *Watcher) followStoreOutage(err error, until time.Time) {
 }
 
 func (w *Watcher) endStoreOutage() {
-	if w.outageTold {
+	if w.outageReported {
 		w.StoreOutageEnded(fmt.Sprintf("the store answers again after %v", Rounded(time.Since(w.answered))))
 	}
-	w.answered, w.outageTold = time.Now(), false
+	w.answered, w.outageReported = time.Now(), false
 }
 
 // StoreOutage returns the time since the last answered heartbeat if that is long enough to be a store outage, and otherwise 0.

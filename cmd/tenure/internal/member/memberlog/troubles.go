@@ -44,11 +44,11 @@ type Troubles struct {
 	log Log
 
 	mu       sync.Mutex
-	failed   func(error) // logs a failed request of the spell, unless it is no news
-	spell    warn.Spell
-	told     level // the highest in this spell
+	failed   func(error) // logs a failed request of the streak, unless it is no news
+	streak   warn.Streak
+	told     level // the highest in this streak
 	relapses warn.Repeats
-	other    func(error) // logs a trouble outside the spell, unless it is no news
+	other    func(error) // logs a trouble outside the streak, unless it is no news
 	noDeputy func(error) // nil while the log has no such warning
 	deputy   string
 	answered time.Time // the last heartbeat
@@ -70,7 +70,7 @@ func (t *Troubles) Trace() *tenure.Trace {
 	ended := func(text string) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.spell.Forget()
+		t.streak.Forget()
 		t.told = asWarning
 		t.end("outage", text)
 	}
@@ -110,10 +110,10 @@ func (t *Troubles) trouble(request string, err error) {
 	case warn.RequestHealthCheck, warn.RequestCallback, warn.RequestAskPolicy, warn.RequestLockFile: // these do not go to the store
 		t.other(fmt.Errorf("%s: %w; trying again", request, err))
 	case warn.RequestOpenStore: // the error names the store
-		t.spell.Fail(request)
+		t.streak.Fail(request)
 		t.failed(notOpenError{fmt.Errorf("%w; waiting for it", err)})
 	default:
-		t.spell.Fail(request)
+		t.streak.Fail(request)
 		t.failed(fmt.Errorf("%s: %w; trying again", request, err))
 	}
 }
@@ -136,7 +136,7 @@ func (l Log) levelOf(err error) level {
 func (t *Troubles) Answered(a warn.Answer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch lasted, over := t.spell.Answer(a); {
+	switch lasted, over := t.streak.Answer(a); {
 	case over && lasted > 0:
 		t.end("recovered", fmt.Sprintf("requests to the store succeed again after %v", lasted))
 	case over:
@@ -204,7 +204,7 @@ func (t *Troubles) peer(p tenure.PeerInfo) {
 
 // Attention returns the trace that logs when the warning of a store ends, and when it comes back.
 func (l Log) Attention(st store.Store) *tenure.Trace {
-	var attention warn.Attention
+	var attention warn.StoreWarning
 	attention.Note(store.Warning(st))
 	return &tenure.Trace{Round: func(r tenure.RoundInfo) {
 		if r.Err != nil {

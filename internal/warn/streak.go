@@ -15,42 +15,42 @@ const (
 	Written        // a heartbeat, or a new session
 )
 
-// spellGap is the least time without a failure that ends any spell.
-const spellGap = 30 * time.Second
+// streakGap is the least time without a failure that ends any streak.
+const streakGap = 30 * time.Second
 
-// Spell is a stretch of failed requests. It is not safe for concurrent use.
+// Streak is a series of failed requests. It is not safe for concurrent use.
 //
 // A member reports all its failures, but only the answers to heartbeats. Those say nothing about a write that the store keeps refusing.
 //
 //	event                                                   effect
 //	------------------------------------------------------  ---------------------------------------------
-//	a failure after a gap, or without a spell               a spell begins
-//	a heartbeat fails, and one was answered in this spell   a spell begins: the time between was healthy
-//	an answer to the kind of request that has failed        the spell ends
-//	any answer after a gap                                  the spell ends
-type Spell struct {
-	// Gap replaces spellGap if it is longer.
+//	a failure after a gap, or without a streak              a streak begins
+//	a heartbeat fails, and one was answered in this streak  a streak begins: the time between was healthy
+//	an answer to the kind of request that has failed        the streak ends
+//	any answer after a gap                                  the streak ends
+type Streak struct {
+	// Gap replaces streakGap if it is longer.
 	Gap time.Duration
 
 	first, last time.Time
 	failures    int
-	needs       Answer // 0: only a gap ends the spell
+	needs       Answer // 0: only a gap ends the streak
 	answered    bool
 }
 
-// Fail records a failure. It returns the length of the spell, and the number of its failures.
-func (s *Spell) Fail(request string) (lasts time.Duration, failures int) {
+// Fail records a failure. It returns the length of the streak, and the number of its failures.
+func (s *Streak) Fail(request string) (lasts time.Duration, failures int) {
 	needs := answerTo(request)
 	if s.failures == 0 || s.isQuiet() || s.answered && needs > s.needs {
-		*s = Spell{Gap: s.Gap, first: time.Now()}
+		*s = Streak{Gap: s.Gap, first: time.Now()}
 	}
 	s.last, s.needs = time.Now(), max(s.needs, needs)
 	s.failures++
 	return s.last.Sub(s.first), s.failures
 }
 
-// Answer records an answer. If that ends a spell, it returns its length.
-func (s *Spell) Answer(a Answer) (lasted time.Duration, over bool) {
+// Answer records an answer. If that ends a streak, it returns its length.
+func (s *Streak) Answer(a Answer) (lasted time.Duration, over bool) {
 	switch {
 	case s.failures == 0:
 		return 0, false
@@ -66,10 +66,10 @@ func (s *Spell) Answer(a Answer) (lasted time.Duration, over bool) {
 	return Rounded(lasted), true
 }
 
-// Forget ends the spell.
-func (s *Spell) Forget() { s.failures = 0 }
+// Forget ends the streak.
+func (s *Streak) Forget() { s.failures = 0 }
 
-func (s *Spell) isQuiet() bool { return time.Since(s.last) > max(s.Gap, spellGap) }
+func (s *Streak) isQuiet() bool { return time.Since(s.last) > max(s.Gap, streakGap) }
 
 // answerTo returns the answer which shows that a request succeeds again, or 0.
 func answerTo(request string) Answer {
