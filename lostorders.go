@@ -51,8 +51,8 @@ func (s *session) checkOrders() {
 	m := s.m
 	q := store.Prefix(keyspace.PausePrefix, keyspace.DrainPrefix)
 	for _, o := range m.uncheckedOrders {
-		if o.Witness != "" && !slices.Contains(q.Keys, o.Witness) {
-			q.Keys = append(q.Keys, o.Witness)
+		if o.RestoredKey != "" && !slices.Contains(q.Keys, o.RestoredKey) {
+			q.Keys = append(q.Keys, o.RestoredKey)
 		}
 	}
 	backoff := retry.Backoff{Min: reopenMin, Max: reopenMax, Jitter: retry.Around}

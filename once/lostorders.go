@@ -34,7 +34,7 @@ func (g *reconciler) registerOrders(lease store.LeaseID, l *store.Listing, epoch
 	orders := []warn.Order{warn.DrainOrder("host", g.opts.Host)}
 	for job := range tasks {
 		pause := warn.PauseOrder("job", job)
-		pause.Witness, pause.Restored = headerKey, emptied // see restorations
+		pause.RestoredKey, pause.Restored = headerKey, emptied // see restorations
 		orders = append(orders, pause)
 	}
 	memberapi.MemberOf(g.member).Obey(lease, ordersIn(l, orders))

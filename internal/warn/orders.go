@@ -19,10 +19,10 @@ type Order struct {
 	Key      string
 	Election string // empty in a drain
 
-	// Restored, if not nil, gets the entry of the key Witness, or nil. It reports whether another part of the member
+	// Restored, if not nil, gets the entry of RestoredKey, or nil. It reports whether another part of the member
 	// writes the lost order again, or gives the warning itself.
-	Restored func(witness *store.Entry) bool
-	Witness  string
+	Restored    func(*store.Entry) bool
+	RestoredKey string
 
 	verb, noun, name string
 }
@@ -54,7 +54,7 @@ func CompareOrders(a, b Order) int {
 
 // LostIn reports whether a listing from after a possible loss calls for the warning.
 func (o Order) LostIn(l *store.Listing) bool {
-	return l.Entry(o.Key) == nil && (o.Restored == nil || !o.Restored(l.Entry(o.Witness)))
+	return l.Entry(o.Key) == nil && (o.Restored == nil || !o.Restored(l.Entry(o.RestoredKey)))
 }
 
 // Text says that the order applies, who has given it, and why. e is its entry.
