@@ -26,7 +26,7 @@ func TestAStoreThatIsAwayIsAskedAgainWithinASecond(t *testing.T) {
 	for _, gone := range []time.Duration{0, time.Second, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			back, tries := time.Now().Add(gone), 0
-			err := stores.Patiently(t.Context(), func() (bool, error) {
+			err := stores.Retry(t.Context(), func() (bool, error) {
 				tries++
 				return time.Now().Before(back), store.ErrUnavailable
 			}, func(error) {})
@@ -42,7 +42,7 @@ func TestPatienceEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		err := stores.Patiently(ctx, func() (bool, error) { return true, store.ErrUnavailable }, func(error) {})
+		err := stores.Retry(ctx, func() (bool, error) { return true, store.ErrUnavailable }, func(error) {})
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}

@@ -16,13 +16,13 @@ func (c *Flags) Open(ctx context.Context) (store.Store, string, error) {
 	return stores.Open(ctx, url, c.access)
 }
 
-// OpenPatiently is Open for a command that waits until the store answers.
-func (c *Flags) OpenPatiently(ctx context.Context, trouble func(error)) (store.Store, string, error) {
+// OpenWithRetry is Open for a command that waits until the store answers.
+func (c *Flags) OpenWithRetry(ctx context.Context, trouble func(error)) (store.Store, string, error) {
 	url, err := c.StoreURL()
 	if err != nil {
 		return nil, "", err
 	}
-	return stores.OpenPatiently(ctx, url, c.access, trouble)
+	return stores.OpenWithRetry(ctx, url, c.access, trouble)
 }
 
 // Reading returns a copy of c for commands that only read.
@@ -32,10 +32,10 @@ func (c *Flags) Reading() *Flags {
 	return &r
 }
 
-// OpenFrugally is OpenPatiently for a command that runs many times at once.
+// OpenFrugally is OpenWithRetry for a command that runs many times at once.
 // The store holds no connection while it is idle, and few while it is not.
 func (c *Flags) OpenFrugally(ctx context.Context, trouble func(error)) (store.Store, string, error) {
 	frugal := *c
 	frugal.access = stores.Frugally
-	return frugal.OpenPatiently(ctx, trouble)
+	return frugal.OpenWithRetry(ctx, trouble)
 }

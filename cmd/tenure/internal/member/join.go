@@ -35,7 +35,7 @@ func (p *Process) Join(ctx context.Context, st store.Store, url string, opts ten
 		return nil, err
 	}
 	opts.Trace = tenure.MultiTrace(site.trace(), p.filter(p.Log.Trace()), opts.Trace)
-	m, err := JoinPatiently(ctx, st, url, opts)
+	m, err := JoinWithRetry(ctx, st, url, opts)
 	if err != nil {
 		site.close()
 		return nil, err
@@ -63,9 +63,9 @@ func GroupOf(ctx context.Context, st store.Store, election string, ttl time.Dura
 	return group
 }
 
-// JoinPatiently joins, and retries for as long as the store is unreachable.
-func JoinPatiently(ctx context.Context, st store.Store, url string, opts tenure.Options) (m *tenure.Member, err error) {
-	err = stores.Patiently(ctx, func() (bool, error) {
+// JoinWithRetry joins, and retries for as long as the store is unreachable.
+func JoinWithRetry(ctx context.Context, st store.Store, url string, opts tenure.Options) (m *tenure.Member, err error) {
+	err = stores.Retry(ctx, func() (bool, error) {
 		m, err = tenure.Join(ctx, st, opts)
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // Join limits each request
 			return true, fmt.Errorf("store %q has not answered in time", storeurl.Redacted(url))

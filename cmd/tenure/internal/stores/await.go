@@ -24,16 +24,16 @@ const (
 	etcdTimeout = time.Minute
 )
 
-// OpenPatiently is Open for a command that waits: it retries until ctx ends while the store does
+// OpenWithRetry is Open for a command that waits: it retries until ctx ends while the store does
 // not answer. It reports each attempt without an answer to trouble; use OnNews to drop repetitions.
 // It returns at once an error that waiting cannot fix, such as a wrong URL or password, or a server
 // that is too old.
-func OpenPatiently(ctx context.Context, text string, how Access, trouble func(error)) (st store.Store, url string, err error) {
+func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(error)) (st store.Store, url string, err error) {
 	limit := openTimeout
 	if _, err := storeurl.Spell(text, etcdstore.Driver()); err == nil { // the URL is one of etcd
 		limit = etcdTimeout
 	}
-	err = Patiently(ctx, func() (bool, error) {
+	err = Retry(ctx, func() (bool, error) {
 		opening, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		st, url, err = Open(opening, text, how)
@@ -45,8 +45,8 @@ func OpenPatiently(ctx context.Context, text string, how Access, trouble func(er
 	return st, url, err
 }
 
-// Patiently calls try until try reports that the store is not away, or ctx ends.
-func Patiently(ctx context.Context, try func() (away bool, err error), trouble func(error)) error {
+// Retry calls try until try reports that the store is not away, or ctx ends.
+func Retry(ctx context.Context, try func() (away bool, err error), trouble func(error)) error {
 	var last error
 	err := store.Await(ctx, func(context.Context) error {
 		away, err := try()

@@ -39,7 +39,7 @@ func TestAnIdleFrugalStoreHoldsNoConnection(t *testing.T) {
 			link := storeenv.Shared(t, kind).Link()
 			ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 			defer cancel()
-			st, _, err := OpenPatiently(ctx, link.URL, Frugally, func(error) {})
+			st, _, err := OpenWithRetry(ctx, link.URL, Frugally, func(error) {})
 			must(t, err)
 			testenv.CloseAtEnd(t, st)
 			check := func(when string) {
@@ -97,7 +97,7 @@ func TestTooManyConnectionsPass(t *testing.T) {
 					named = strings.Contains(err.Error(), "raise "+setting)
 				}
 			}
-			st, _, err := OpenPatiently(ctx, url, Frugally, func(error) { leave() })
+			st, _, err := OpenWithRetry(ctx, url, Frugally, func(error) { leave() })
 			must(t, err)
 			must(t, st.Close())
 		})

@@ -153,7 +153,7 @@ func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, str
 	if f.stdio || f.maxClients <= fewClients {
 		how = stores.Sparingly
 	}
-	return stores.OpenPatiently(ctx, url, how, trouble)
+	return stores.OpenWithRetry(ctx, url, how, trouble)
 }
 
 // awaitExit returns the result of an agent with --stdio. After the end of its input and of all terms, it gives the store

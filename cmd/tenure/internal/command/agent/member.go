@@ -87,7 +87,7 @@ func (c *client) participate(ctx context.Context, r Request) (err error) {
 	m.log.Election = r.Election
 	defer func() { err = cmp.Or(context.Cause(ctx), err) }()
 	m.opts = c.options(r, m.log)
-	m.Member, err = member.JoinPatiently(ctx, c.st, c.url, m.opts)
+	m.Member, err = member.JoinWithRetry(ctx, c.st, c.url, m.opts)
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func (c *campaigner) run(ctx context.Context) (err error) {
 	if err := c.Listen(); err != nil {
 		return err
 	}
-	c.st, c.url, err = c.Open(ctx, c.flags.OpenPatiently, c.trace())
+	c.st, c.url, err = c.Open(ctx, c.flags.OpenWithRetry, c.trace())
 	if err != nil {
 		return err
 	}

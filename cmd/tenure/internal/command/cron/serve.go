@@ -78,7 +78,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	d.site.registry.MustRegister(p.UnstoppedMetric())
 	d.url = p.StoreURL()
 	defer d.stopLeftovers(ctx, p, table)()
-	st, url, err := p.Open(ctx, d.OpenPatiently, nil) // no lease yet, so its log may wait
+	st, url, err := p.Open(ctx, d.OpenWithRetry, nil) // no lease yet, so its log may wait
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (f *waitFlags) wait(cmd *cobra.Command, election string, want waitCondition
 		ctx, cancel = context.WithTimeout(ctx, f.timeout)
 	}
 	defer cancel()
-	st, _, err := f.Reading().OpenPatiently(ctx, func(error) {}) // report only the final result
+	st, _, err := f.Reading().OpenWithRetry(ctx, func(error) {}) // report only the final result
 	if err == nil {
 		defer func() { _ = st.Close() }() // nothing was written
 		noteIdlePrivateStore(f.Flags, cmd, st)

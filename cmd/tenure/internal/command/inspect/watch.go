@@ -84,7 +84,7 @@ func untilInterrupted[T any](cmd *cobra.Command, c *cli.Flags, tell func(context
 // returns nil if ctx ends first.
 func awaitStore(ctx context.Context, c *cli.Flags, cmd *cobra.Command) (store.Store, error) {
 	trouble := stores.OnNews(func(err error) { fmt.Fprintf(os.Stderr, "tenure: %s; waiting for it\n", cli.OneLine(err.Error())) })
-	st, _, err := c.Reading().OpenPatiently(ctx, trouble)
+	st, _, err := c.Reading().OpenWithRetry(ctx, trouble)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil, nil //nolint:nilnil // the user has interrupted the command: there is nothing to report
 	}

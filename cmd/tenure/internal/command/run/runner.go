@@ -136,7 +136,7 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	defer r.startLabel(ctx)()
 	defer r.awaitProgram(ctx)()
 	defer r.stopLeftovers(ctx)()
-	st, url, err := r.Open(ctx, r.flags.OpenPatiently, nil)
+	st, url, err := r.Open(ctx, r.flags.OpenWithRetry, nil)
 	if err != nil {
 		return r.Failed(ctx, err)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // Open opens a store, and returns its URL. It retries for as long as the store is unreachable, and
-// reports each failure. (*cli.Flags).OpenPatiently is such a function.
+// reports each failure. (*cli.Flags).OpenWithRetry is such a function.
 type Open func(ctx context.Context, trouble func(error)) (store.Store, string, error)
 
 // Reach opens the store that the flags name, and logs its URL and the failed attempts. The trace,
