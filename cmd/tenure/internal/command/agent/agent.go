@@ -38,14 +38,14 @@ type agent struct {
 	// sharesLog says that standard error is that of the client, which logs each trouble line itself; see client.trouble.
 	sharesLog bool
 
-	program   program
-	clients   sync.Map                     // has each *client as a key
-	toldCalls told                         // for all connections with try, once or leader
-	lastCalls callMemory                   // each call has a connection of its own
-	lookups   lookups                      // for requests for a leader
-	folder    atomic.Pointer[string]       // of the socket of share
-	away      atomic.Pointer[error]        // why the store is not open yet
-	reopen    func(opened chan<- struct{}) // nil without --stdio
+	program      program
+	clients      sync.Map                     // has each *client as a key
+	callTroubles troubleLimiter               // for all connections with try, once or leader
+	lastCalls    lastCalls                    // each call has a connection of its own
+	lookups      lookups                      // for requests for a leader
+	folder       atomic.Pointer[string]       // of the socket of share
+	openErr      atomic.Pointer[error]        // why the store is not open yet
+	reopen       func(opened chan<- struct{}) // nil without --stdio
 
 	storeMu sync.Mutex    // guards the fields below; they stay as they are once the store is open
 	opened  chan struct{} // closed when the fields below are set
@@ -112,10 +112,10 @@ func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *memb
 			_ = a.st.Close() // all members have left
 		}
 		for _, err := range []*failure{failed, a.refusal} {
-			if err.isNews() && err == a.refusal && a.sharesLog && a.program.known.Load() { // each call has got this error
+			if err.isAbnormal() && err == a.refusal && a.sharesLog && a.program.askedToStay.Load() { // each call has got this error
 				return cli.ExitWith(cli.ExitFailed, nil)
 			}
-			if err.isNews() {
+			if err.isAbnormal() {
 				return errors.New(cli.Plain(err.message))
 			}
 		}
@@ -136,11 +136,11 @@ func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *memb
 
 // reach waits for the store. It logs that unless the client does.
 func (f *flags) reach(ctx context.Context, p *member.Process, a *agent) (store.Store, string, error) {
-	away := func(err error) { a.away.Store(&err) }
+	noteError := func(err error) { a.openErr.Store(&err) }
 	if a.sharesLog {
-		return f.open(ctx, away)
+		return f.open(ctx, noteError)
 	}
-	return p.Open(ctx, f.open, &tenure.Trace{Trouble: func(_, _ string, err error) { away(err) }})
+	return p.Open(ctx, f.open, &tenure.Trace{Trouble: func(_, _ string, err error) { noteError(err) }})
 }
 
 // open opens the store. An agent for one program keeps few connections, because a store can have many of them.
@@ -199,7 +199,7 @@ func (c *client) awaitStore(ctx context.Context) error {
 			}
 			return nil
 		case <-time.After(250 * time.Millisecond):
-			if err := c.away.Load(); err != nil {
+			if err := c.openErr.Load(); err != nil {
 				c.trouble("unreachable", fmt.Sprintf("%v; waiting for it", *err))
 			}
 		case <-ctx.Done():
@@ -215,7 +215,7 @@ func (c *client) opening() <-chan struct{} {
 	defer c.storeMu.Unlock()
 	select {
 	case <-c.opened:
-		if c.refusal.isNews() && c.reopen != nil && !c.stdio {
+		if c.refusal.isAbnormal() && c.reopen != nil && !c.stdio {
 			c.opened = make(chan struct{})
 			go c.reopen(c.opened)
 		}
@@ -224,9 +224,9 @@ func (c *client) opening() <-chan struct{} {
 	return c.opened
 }
 
-// isNews reports whether f is more than the ordinary end of a connection.
-func (f *failure) isNews() bool {
-	return f != nil && f != errShutdown && f != errUnwritable && f != errOver
+// isAbnormal reports whether f is more than the ordinary end of a connection.
+func (f *failure) isAbnormal() bool {
+	return f != nil && f != errShutdown && f != errUnwritable && f != errRequestComplete
 }
 
 // accept serves clients until ctx ends. Then it closes l, and waits for the clients.
@@ -259,7 +259,7 @@ func (a *agent) accept(ctx context.Context, l net.Listener, most int) {
 		clients.Go(func() {
 			f := a.serve(ctx, conn, refusal)
 			<-slots
-			if f.isNews() && f != busy {
+			if f.isAbnormal() && f != busy {
 				a.log.Info("refused", "a client got the error %s: %s", f.code, cli.Plain(f.message))
 			}
 		})

@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,91 +17,54 @@ import (
 	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
 
 const (
-	// afterRun is how long a call outlasts a client that has left after its done. once.Do drops a result if its context has ended.
-	afterRun = time.Second
-	// blameAfter is how long the store must have left a call without an answer before the call blames it.
-	blameAfter = 500 * time.Millisecond
-	// lastChance is how long a call of a program that stops may wait for a run. Without it, a time could run nowhere.
-	lastChance = 2 * time.Second
+	// recordGrace is how long a call outlasts a client that has left after its line "done". once.Do drops a result if its context has ended.
+	recordGrace = time.Second
+	// unreachableAfter is how long the store must have left a call without an answer before the call reports it as unreachable.
+	unreachableAfter = 500 * time.Millisecond
+	// stopGrace is how long a call may wait for a run if the client's program has been told to stop. Without it, a deployment
+	// could make all hosts skip a scheduled time.
+	stopGrace = 2 * time.Second
 )
 
 // Causes with which the agent ends calls.
 var (
-	errNextTime = errors.New("the next scheduled time is near")
-	errExits    = errors.New("the program stops, and leaves the job to others")
-	errGaveUp   = errors.New("the client has stopped the job before its end")
-	errAside    = errors.New("the client was blocked when the job should begin")
+	errNextTime       = errors.New("the next scheduled time is near")
+	errProgramStops   = errors.New("the program stops, and leaves the job to others")
+	errClientAborted  = errors.New("the client has stopped the job before its end")
+	errBlockedAtStart = errors.New("the client was blocked when the job should begin")
 )
 
-// jobCall is the call of once.Do for one client.
+// jobCall is the call of once.Do for one client. The call waits until the job has run, here or on another host. If it gets the
+// run, once.Do calls work in run.go. doc.go explains the protocol's words, and has the invariants A1 to A14.
 type jobCall struct {
 	*client
-	log           memberlog.Log
-	round, margin time.Duration
-	present       context.Context // ends when the client leaves
-	doing         context.Context // of once.Do
-	end           context.CancelCauseFunc
-	running       sync.WaitGroup // the goroutines that end the call
-	read          atomic.Bool    // the store has answered
-	began         bool           // once.Do has begun a run; client.mu guards it
-	idleSince     time.Time      // zero during a run, and after a success; client.mu guards it
-	patient       bool
-	delay         *delay
-}
+	log       memberlog.Log
+	askWithin time.Duration // the time for the client's first ask in a run
+	margin    time.Duration // tenure.Options.Margin
+	patient   bool          // the job may block the client, so its run outlasts a silence
+	delay     *storeDelay
 
-// maxJobs is how many jobs a callMemory holds.
-const maxJobs = 4096
+	clientCtx     context.Context         // ends when the client leaves, or the agent stops
+	doCtx         context.Context         // of once.Do; it outlasts clientCtx, so that a result can still be recorded
+	cancel        context.CancelCauseFunc // ends doCtx
+	cancellers    sync.WaitGroup          // the goroutines that may call cancel
+	storeAnswered atomic.Bool
 
-// callMemory has the last scheduled time for which each job was called. The zero value is empty.
-type callMemory struct {
-	mu   sync.Mutex
-	jobs map[string]lastCall
-}
-
-type lastCall struct {
-	next   time.Time   // the scheduled time after the one of the call
-	first  time.Time   // when the first call for that time came
-	record once.Record // of the last run that has ended
-}
-
-// begin notes a call. A full memory drops the job whose time is over first.
-func (m *callMemory) begin(job string, next, now time.Time) lastCall {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.jobs == nil {
-		m.jobs = map[string]lastCall{}
-	}
-	last, known := m.jobs[job]
-	if !known && len(m.jobs) >= maxJobs {
-		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b string) int { return m.jobs[a].next.Compare(m.jobs[b].next) }))
-	}
-	if !known || !last.next.Equal(next) {
-		last.next, last.first = next, now
-		m.jobs[job] = last
-	}
-	return last
-}
-
-// end notes the result of a call, unless one for another time has come since. A success is final.
-func (m *callMemory) end(job string, next time.Time, r once.Record) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	last, known := m.jobs[job]
-	final := last.record.State == once.Done && last.record.At.Equal(r.At)
-	if known && last.next.Equal(next) && !final && r.State != "" && r.State != once.Running {
-		last.record = r
-		m.jobs[job] = last
-	}
+	// client.mu guards these.
+	runBegun  bool      // once.Do has called work
+	idleSince time.Time // zero during a run, and after a success
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
-// call sees to the present scheduled time of a job. It never returns nil.
+// call serves the request "once": it runs a job for the present scheduled time, or waits until another host has done so.
+// It never returns nil: errRequestComplete means that the client has been sent its result.
 func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if p.warning != "" {
 		c.trouble("warning", p.warning)
@@ -113,92 +74,97 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if warning := p.mismatch(r.Job, last.first, called); warning != "" {
 		c.trouble("warning", warning)
 	}
-	d := newDelay(r)
+	delay := newStoreDelay(r)
 	announcing, stop := context.WithCancel(ctx)
 	var announcer sync.WaitGroup
 	defer announcer.Wait()
 	defer stop()
-	announcer.Go(func() { d.announce(announcing, c) })
-	limit := min(p.patience(called), cmp.Or(p.opts.WaitTimeout, longest))
+	announcer.Go(func() { delay.announce(announcing, c) })
+	limit := min(p.maxWait(called), cmp.Or(p.opts.WaitTimeout, maxDuration))
 	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
 		return err
 	}
 	for {
-		if err := c.do(ctx, r, p, last, d); !errors.Is(err, errAside) {
+		if err := c.do(ctx, r, p, last, delay); !errors.Is(err, errBlockedAtStart) {
 			return err
 		}
-		c.awaitLine(ctx)
+		c.awaitClientLine(ctx) // the run has not begun, so try again when the client responds
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if time.Since(called) >= limit {
-			c.send(Event{Ev: "finished", State: "missed", Here: new(false), Message: errAside.Error()})
-			return errOver
+			c.send(Event{Ev: "finished", State: "missed", Here: new(false), Message: errBlockedAtStart.Error()})
+			return errRequestComplete
 		}
 	}
 }
 
 // do calls once.Do, and sends its result. It never returns nil.
-func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, d *delay) error {
-	j := &jobCall{client: c, log: c.log, present: ctx, patient: r.Patient, delay: d, idleSince: time.Now()}
+func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay *storeDelay) error {
+	j := &jobCall{client: c, log: c.log, clientCtx: ctx, patient: r.Patient, delay: delay, idleSince: time.Now()}
 	j.log.Election, r.ID = r.Job, tenure.NewID()
 	opts := p.opts
 	opts.Member, opts.Warn, opts.Previous = c.options(r, j.log), c.warn, last.record
 	opts.Waiting = func() {
-		j.read.Store(true)
-		c.answered(false)
+		j.storeAnswered.Store(true)
+		c.answered(warn.Read)
 	}
-	round, err := firstAskWithin(opts.Member)
+	askWithin, err := firstAskWithin(opts.Member)
 	if err != nil {
 		return err
 	}
 	if c.hasJobLease(r) { // the longer TTL delays neither the heartbeats nor the first ask
-		round = joblease.DefaultHeartbeat(opts.Member)
-		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, round)
+		askWithin = joblease.DefaultHeartbeat(opts.Member)
+		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, askWithin)
 	}
-	j.round, j.margin = round, opts.Member.Margin
+	j.askWithin, j.margin = askWithin, opts.Member.Margin
 
-	j.doing, j.end = context.WithCancelCause(context.WithoutCancel(ctx))
-	defer j.running.Wait()
-	defer j.end(nil)
+	j.doCtx, j.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	defer j.cancellers.Wait()
+	defer j.cancel(nil)
 	began := time.Now()
-	j.running.Go(func() { j.release(p.patience(began), opts.Member.TTL) })
-	if c.program.known.Load() {
-		j.running.Go(j.releaseAtStop)
+	j.cancellers.Go(func() { j.cancelWhenWaitEnds(p.maxWait(began), opts.Member.TTL) })
+	if c.program.askedToStay.Load() {
+		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	record, err := once.Do(memberapi.WithDue(j.doing, d.due.Store), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
+	record, err := once.Do(memberapi.WithDue(j.doCtx, delay.due.Store), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.next, record)
-	return j.conclude(r, record, err, began)
+	return j.sendResult(r, record, err, began)
 }
 
-// conclude sends the last line for the result of once.Do, or returns the error that replaces it.
-func (j *jobCall) conclude(r Request, record once.Record, err error, began time.Time) error {
-	e := Event{Ev: "finished", State: string(record.State), Here: new(record.Member == r.ID), At: stamp(record.At), Message: record.Error}
+// sendResult sends the line "finished" for the result of once.Do, and returns errRequestComplete. Any other error replaces that line.
+func (j *jobCall) sendResult(r Request, record once.Record, err error, began time.Time) error {
+	ranHere := record.Member == r.ID
+	e := Event{Ev: "finished", State: string(record.State), Here: &ranHere, At: stamp(record.At), Message: record.Error}
 	if record.Member != "" {
 		e.Member = &record.Member
 	}
 	if err != nil {
 		e.Message = clip(err.Error())
 	}
-	released, missed := err != nil && errors.Is(context.Cause(j.doing), errNextTime), errors.Is(err, once.ErrMissed)
-	switch cause := context.Cause(j.doing); {
-	case errors.Is(cause, errAside):
-		return errAside
-	case errors.Is(cause, errGaveUp):
+	cause := context.Cause(j.doCtx)
+	nextTimeIsNear, missed := errors.Is(cause, errNextTime), errors.Is(err, once.ErrMissed)
+	failedHere := ranHere && record.State == once.Failed
+	storeUnreachable := !j.storeAnswered.Load() && time.Since(began) >= unreachableAfter
+	switch {
+	case errors.Is(cause, errBlockedAtStart):
+		return errBlockedAtStart
+	case errors.Is(cause, errClientAborted):
 		e.State, e.Message = string(once.Lost), cause.Error()
-	case j.patient && record.State == once.Failed && *e.Here && !released:
-	case j.present.Err() != nil && err != nil:
-		return context.Cause(j.present)
-	case errors.Is(cause, errExits) && err != nil:
+	case err == nil: // the record is the result
+	case j.patient && failedHere && !nextTimeIsNear: // the same, even if the agent or the program stops
+	case j.clientCtx.Err() != nil:
+		return context.Cause(j.clientCtx)
+	case errors.Is(cause, errProgramStops):
 		e.State, e.Message = "pending", cause.Error()
-	case (released || missed) && !j.read.Load() && time.Since(began) >= blameAfter:
+	case (nextTimeIsNear || missed) && storeUnreachable:
 		return unanswered(time.Since(began), nil)
-	case released:
+	case nextTimeIsNear:
 		e.State, e.Message = "pending", fmt.Sprintf("no run of the job has ended before its next time: it runs elsewhere, or cannot begin; see \"tenure jobs %s\"", cli.Plain(r.Job))
 	case missed:
 		e.State = "missed"
-	case err == nil:
-	case record.State == once.Lost, record.State == once.Failed && *e.Here, errors.Is(err, once.ErrLost):
+	case failedHere, record.State == once.Lost: // the record is the result
+	case errors.Is(err, once.ErrLost):
 		if record.State != once.Failed {
 			e.State = string(once.Lost)
 		}
@@ -206,45 +172,47 @@ func (j *jobCall) conclude(r Request, record once.Record, err error, began time.
 		return err
 	}
 	j.send(e)
-	return errOver
+	return errRequestComplete
 }
 
-// release ends a call that only waits, when the client leaves or the next time is near (A10).
-func (j *jobCall) release(patience, ttl time.Duration) {
-	waiting, cancel := context.WithCancel(j.present)
+// cancelWhenWaitEnds cancels the call when the client leaves or maxWait is over, unless a run has begun (A10).
+func (j *jobCall) cancelWhenWaitEnds(maxWait, ttl time.Duration) {
+	waiting, cancel := context.WithCancel(j.clientCtx)
 	defer cancel()
-	defer context.AfterFunc(j.doing, cancel)()
-	if retry.Sleep(waiting, patience) {
-		if j.read.Load() {
-			// Otherwise programs that live for less than a TTL would never get the seat of a dead host.
+	defer context.AfterFunc(j.doCtx, cancel)()
+	if retry.Sleep(waiting, maxWait) {
+		if j.storeAnswered.Load() {
+			// In some stores a lease expires only after somebody has observed it for a TTL. Without this wait, programs that
+			// live for less than a TTL would never take over from a dead host.
 			observing, cancel := context.WithTimeout(waiting, ttl+tryTimeout)
 			_, _ = store.AwaitOverdue(observing, j.st) // the next call tries again
 			cancel()
 		}
-		j.endUnlessBegun(errNextTime)
+		j.cancelUnlessBegun(errNextTime)
 	}
 	<-waiting.Done()
-	j.endUnlessBegun(context.Cause(j.present))
+	j.cancelUnlessBegun(context.Cause(j.clientCtx))
 }
 
-// releaseAtStop ends a call that only waits, when its program has been told to stop.
-func (j *jobCall) releaseAtStop() {
-	for retry.Sleep(j.doing, lastChance/8) {
+// cancelWhenProgramStops cancels the call once its program has been told to stop, and the call has been idle for stopGrace.
+// A call whose run the store delays does not count as idle.
+func (j *jobCall) cancelWhenProgramStops() {
+	for retry.Sleep(j.doCtx, stopGrace/8) {
 		j.mu.Lock()
 		if j.delay.lasts() && !j.idleSince.IsZero() {
 			j.idleSince = time.Now()
 		}
-		if j.program.stops() && !j.idleSince.IsZero() && time.Since(j.idleSince) >= lastChance {
-			j.end(errExits)
+		if j.program.stops() && !j.idleSince.IsZero() && time.Since(j.idleSince) >= stopGrace {
+			j.cancel(errProgramStops)
 		}
 		j.mu.Unlock()
 	}
 }
 
-func (j *jobCall) endUnlessBegun(cause error) {
+func (j *jobCall) cancelUnlessBegun(cause error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if !j.began {
-		j.end(cause)
+	if !j.runBegun {
+		j.cancel(cause)
 	}
 }

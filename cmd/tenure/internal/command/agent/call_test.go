@@ -353,7 +353,7 @@ func TestAnAgentRestoresTheRunThatTheStoreHasLost(t *testing.T) {
 }
 
 func TestTheMemoryOfCallsIsBounded(t *testing.T) {
-	m, now := callMemory{}, time.Now()
+	m, now := lastCalls{}, time.Now()
 	for i := range maxJobs + 1 {
 		m.begin(fmt.Sprint(i), now.Add(time.Duration(i)), now)
 	}

@@ -37,27 +37,27 @@ type client struct {
 	*agent
 	stdio bool
 	// serving ends when the agent stops.
-	serving context.Context
-	conn    io.ReadWriteCloser      // Close must interrupt Read and Write
-	leave   context.CancelCauseFunc // ends the membership; terms last until hold returns
-	lead    chan checked            // the first line
-	spoke   chan struct{}           // a line has come
-	ready   chan struct{}           // the queue has lines; closed after the last one
+	serving   context.Context
+	conn      io.ReadWriteCloser      // Close must interrupt Read and Write
+	leave     context.CancelCauseFunc // ends the membership; terms last until hold returns
+	firstLine chan checked            // the request that opens the connection
+	gotLine   chan struct{}           // a line has come
+	ready     chan struct{}           // the queue has lines; closed after the last one
 
-	mu      sync.Mutex
-	queue   []Event
-	room    int      // the limit of the queue
-	first   *Request // nil before the first line
-	member  string   // the ID, once the client has joined
-	offered bool     // the client has had a term
-	told    *told    // limits its trouble lines
-	terms   map[termID]*term
-	silent  bool
-	records bool     // the last try of its job has ended, so the call ends when the store has the result
-	owesBye bool     // a close now means that the client has died
-	saidBye bool     // or its program was told to stop before the close
-	failure *failure // why the last line has been queued
-	closed  bool     // by the client
+	mu        sync.Mutex
+	queue     []Event
+	maxQueue  int             // the limit of the queue
+	first     *Request        // nil before the first line
+	member    string          // the ID, once the client has joined
+	offered   bool            // the client has had a term
+	troubles  *troubleLimiter // limits its trouble lines
+	terms     map[termID]*term
+	silent    bool
+	recording bool     // the last try of its job has ended, so the call ends when the store has the result
+	owesBye   bool     // a close now means that the client has died
+	saidBye   bool     // or its program was told to stop before the close
+	failure   *failure // why the last line has been queued
+	closed    bool     // by the client
 }
 
 // serve serves a connection until its terms have ended and its member has left. It returns the error
@@ -66,8 +66,8 @@ func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal 
 	ctx, leave := context.WithCancelCause(serving)
 	defer leave(nil)
 	c := &client{
-		agent: a, serving: serving, conn: conn, leave: leave, room: maxUnread, terms: map[termID]*term{},
-		lead: make(chan checked, 1), spoke: make(chan struct{}, 1), ready: make(chan struct{}, 1),
+		agent: a, serving: serving, conn: conn, leave: leave, maxQueue: maxUnread, terms: map[termID]*term{},
+		firstLine: make(chan checked, 1), gotLine: make(chan struct{}, 1), ready: make(chan struct{}, 1),
 	}
 	_, c.stdio = conn.(stdio)
 	a.clients.Store(c, nil)
@@ -82,7 +82,7 @@ func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal 
 	wg.Go(func() { c.read(reading) })
 	wg.Go(func() { c.write(reading) })
 
-	c.fail(failureOf(c.attend(ctx)))
+	c.fail(failureOf(c.serveRequest(ctx)))
 	close(c.ready) // nothing is queued after a failure or a close
 	hangUp := sync.OnceFunc(func() {
 		stop()
@@ -94,14 +94,14 @@ func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal 
 	return c.failure
 }
 
-// attend waits for the first line, and then serves its request. It never returns nil.
-func (c *client) attend(ctx context.Context) error {
+// serveRequest waits for the first line, and then serves its request. It never returns nil.
+func (c *client) serveRequest(ctx context.Context) error {
 	var late <-chan time.Time
 	if !c.stdio { // its only client keeps no other one out
 		late = time.After(leadTimeout)
 	}
 	select {
-	case r := <-c.lead:
+	case r := <-c.firstLine:
 		if r.Stay && c.stdio {
 			var noting sync.WaitGroup
 			defer noting.Wait()
@@ -158,46 +158,78 @@ func (c *client) read(ctx context.Context) {
 	}
 }
 
+// handle acts on a line of the client.
 func (c *client) handle(r checked) *failure {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if bad := c.checkSequence(r.Request); bad != nil {
+		return bad
+	}
 	switch {
-	case c.first != nil && c.first.Op == "share":
-		return invalid("%s after share; send it over the socket", r.Op)
-	case r.opens() && c.first != nil:
-		return invalid("a second %s; open one connection for each election or job", r.Op)
-	case r.Op == "share" && !c.stdio:
-		return invalid("share over a socket; connect to this socket for each call instead")
 	case r.opens():
-		c.first, c.told, c.owesBye = &r.Request, new(told), r.Bye && r.Op == "lead"
-		if r.Op == "once" || r.Op == "leader" || r.Try { // these come again and again
-			c.told = &c.toldCalls
-		}
-		c.lead <- r
-	case c.first == nil:
-		return invalid("%s before lead; send lead first", r.Op)
+		c.handleFirst(r)
 	case r.Op == "ask":
 		c.answer(r.Request)
 	case r.Op == "bye":
 		c.owesBye, c.saidBye = false, true
-		return nil
+		return nil // a silent client that leaves must not get back in line
 	case r.Shard == "" && c.first.Shards != nil:
 		return invalid("done has no shard; give that of the term, because shards can have the same token")
 	default:
-		id := termID{r.Shard, *r.Token}
-		if t := c.terms[id]; t != nil {
-			r.Complete = r.Complete && !r.Lost && t.promised
-			t.report, r.Lost = &r.Request, r.Lost || c.over() // an error line has told the client to stop
-			c.records = c.first.Op == "once" && r.Complete && (r.Error == "" || c.first.Retries == nil || *c.first.Retries == 0)
-			if c.first.Op == "lead" && (r.Error != "" || t.shard == "") && !t.stopping && !c.over() {
-				t.resign()
-			}
-		}
-		c.finish(id)
+		c.handleDone(r.Request)
 	}
 	c.silent = false
-	notify(c.spoke)
+	notify(c.gotLine)
 	return nil
+}
+
+// checkSequence refuses a request that this connection cannot take now. The caller holds c.mu.
+func (c *client) checkSequence(r Request) *failure {
+	isFirst := c.first == nil
+	switch {
+	case !isFirst && c.first.Op == "share":
+		return invalid("%s after share; send it over the socket", r.Op)
+	case !isFirst && r.opens():
+		return invalid("a second %s; open one connection for each election or job", r.Op)
+	case r.Op == "share" && !c.stdio:
+		return invalid("share over a socket; connect to this socket for each call instead")
+	case isFirst && !r.opens():
+		return invalid("%s before lead; send lead first", r.Op)
+	}
+	return nil
+}
+
+// handleFirst passes the first line to serveRequest. The caller holds c.mu.
+func (c *client) handleFirst(r checked) {
+	c.first, c.troubles = &r.Request, new(troubleLimiter)
+	c.owesBye = r.Bye && r.Op == "lead"
+	if r.Op == "once" || r.Op == "leader" || r.Try { // these come again and again
+		c.troubles = &c.callTroubles
+	}
+	c.firstLine <- r
+}
+
+// handleDone ends a term with the client's report, unless it has ended already. The caller holds c.mu.
+func (c *client) handleDone(done Request) {
+	t := c.terms[termID{done.Shard, *done.Token}]
+	if t == nil {
+		return
+	}
+	done.Complete = done.Complete && !done.Lost && t.promised
+	done.Lost = done.Lost || c.over() // an error line has told the client to stop
+	t.report = &done
+	failed := done.Error != ""
+	switch c.first.Op {
+	case "once":
+		mayRetry := failed && c.first.Retries != nil && *c.first.Retries != 0
+		c.recording = done.Complete && !mayRetry
+	case "lead":
+		voluntary := !t.stopping && !c.over()
+		if voluntary && (failed || t.shard == "") {
+			t.resign()
+		}
+	}
+	c.finish(t.termID)
 }
 
 // inputEnded ends all terms as soon as it is certain that the client has closed (A5).
@@ -280,8 +312,8 @@ func (c *client) send(e Event) {
 func (c *client) sendLocked(e Event) {
 	switch {
 	case c.over():
-	case len(c.queue) >= c.room:
-		c.failLocked(&failure{"timeout", fmt.Sprintf("the client has left more than %d lines unread; read all the time", c.room)})
+	case len(c.queue) >= c.maxQueue:
+		c.failLocked(&failure{"timeout", fmt.Sprintf("the client has left more than %d lines unread; read all the time", c.maxQueue)})
 	default:
 		c.queue = append(c.queue, e)
 		notify(c.ready)
@@ -300,7 +332,7 @@ func (c *client) failLocked(f *failure) {
 		return
 	}
 	c.failure = f
-	if f != errOver {
+	if f != errRequestComplete {
 		c.queue = append(c.queue, Event{Ev: "error", Code: f.code, Message: clip(f.message)})
 		notify(c.ready)
 	}
@@ -325,7 +357,7 @@ func (a *agent) anyClient(f func(*client) bool) bool {
 }
 
 // awaitsRecord reports whether the store has yet to get the result of a job.
-func (a *agent) awaitsRecord() bool { return a.anyClient(func(c *client) bool { return c.records }) }
+func (a *agent) awaitsRecord() bool { return a.anyClient(func(c *client) bool { return c.recording }) }
 
 // is calls f with c.mu held.
 func (c *client) is(f func(*client) bool) bool {

@@ -13,15 +13,15 @@ import (
 // longestDelay covers a restart of the store, or a quick promotion and the wait after it.
 const longestDelay = time.Minute
 
-// delay keeps a program that stops from leaving a run that only the store holds back. A deployment ends every call for that
+// storeDelay keeps a program that stops from leaving a run that only the store holds back. A deployment ends every call for that
 // time, and the new processes make none.
-type delay struct {
+type storeDelay struct {
 	until time.Time   // zero unless the call is patient
 	due   atomic.Bool // see memberapi.WithDue; true before the first read
 }
 
-func newDelay(r Request) *delay {
-	d := &delay{}
+func newStoreDelay(r Request) *storeDelay {
+	d := &storeDelay{}
 	if r.Patient {
 		d.until = time.Now().Add(longestDelay)
 	}
@@ -29,11 +29,11 @@ func newDelay(r Request) *delay {
 	return d
 }
 
-func (d *delay) lasts() bool { return d.due.Load() && time.Now().Before(d.until) }
+func (d *storeDelay) lasts() bool { return d.due.Load() && time.Now().Before(d.until) }
 
-// announce sends a line several times within each lastChance, while the delay lasts.
-func (d *delay) announce(ctx context.Context, c *client) {
-	for retry.Sleep(ctx, lastChance/3) && time.Now().Before(d.until) {
+// announce sends a line several times within each stopGrace, while the delay lasts.
+func (d *storeDelay) announce(ctx context.Context, c *client) {
+	for retry.Sleep(ctx, stopGrace/3) && time.Now().Before(d.until) {
 		if d.lasts() {
 			c.send(Event{Ev: "delayed"})
 		}

@@ -5,6 +5,14 @@
 // for a term calls client.hold. The library keeps the seat and the lease until that function returns,
 // so the safety of a client depends only on when hold returns.
 //
+// # Words of the protocol
+//
+//	ask      a client's request for the time that it may still work
+//	promise  the answer to an ask: the agent keeps the seat for at least that time
+//	silent   of a client: it has not asked in time
+//	patient  of a call for a job: the job may block the client, so silence alone does not end its run
+//	hasty    of a client: it resigns at once, again and again
+//
 // # States of a connection
 //
 //	state     next     event
@@ -74,7 +82,7 @@
 //     a job has no record yet, a TERM or INT must also have come after that end.
 //   - A12. The end of a promise ends the run of a patient call only after its time limit, a failure of the connection, or a
 //     loss that is not due to a store outage. After one, the call waits for the client's done, but other hosts may repeat the run.
-//   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT release the calls that only
+//   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT cancel the calls that only
 //     wait, unless the store delays their run. They also stand for the bye of a client that dies.
 //   - A14. A request for the leader joins nothing. Its answer comes from a read that was under way, or had ended within lookupLasts.
 //     That read began after the last client of this agent was elected there.

@@ -48,8 +48,8 @@ func invalid(format string, args ...any) *failure {
 	return &failure{"invalid", fmt.Sprintf(format, args...)}
 }
 
-// errOver ends a connection whose request is complete. It has no line.
-var errOver = &failure{"", "the client's request is complete"}
+// errRequestComplete ends a connection whose request is complete. It has no line.
+var errRequestComplete = &failure{"", "the client's request is complete"}
 
 // Causes with which the agent ends terms. The history of the election shows them.
 var (

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -69,7 +70,7 @@ func (s *lookups) forget(election string) {
 // tellLeader sends the leader of an election as the last line. It never returns nil.
 func (c *client) tellLeader(ctx context.Context, election string) error {
 	limit := tryTimeout // opening takes several requests
-	if c.away.Load() != nil {
+	if c.openErr.Load() != nil {
 		limit = lookupTimeout
 	}
 	if err := c.awaitStoreFor(ctx, limit); err != nil {
@@ -90,7 +91,7 @@ func (c *client) tellLeader(ctx context.Context, election string) error {
 		return l.err
 	}
 	c.send(leaderLine(l.leader))
-	return errOver
+	return errRequestComplete
 }
 
 // readLeader returns the zero Leader if nobody leads.
@@ -104,10 +105,10 @@ func (c *client) readLeader(ctx context.Context, election string) (leader tenure
 	}, func(err error) { why = err })
 	switch {
 	case err == nil:
-		c.answered(false)
+		c.answered(warn.Read)
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case isAway(err):
+	case isUnreachable(err):
 		err = unanswered(lookupTimeout, why)
 	}
 	return leader, err

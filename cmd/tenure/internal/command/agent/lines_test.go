@@ -17,7 +17,7 @@ import (
 func TestTheLinesOfTroublesStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := func(store.Store) (*tenure.Trace, func()) {
-			c := &client{agent: &agent{}, told: new(told), room: maxUnread}
+			c := &client{agent: &agent{}, troubles: new(troubleLimiter), maxQueue: maxUnread}
 			return c.trace(), func() {
 				for _, e := range c.queue {
 					fmt.Fprintf(os.Stderr, "%s %s: %s\n", e.Ev, e.Code, e.Message)

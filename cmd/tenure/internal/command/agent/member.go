@@ -34,9 +34,9 @@ type clientMember struct {
 }
 
 const (
-	// A client is hasty if it resigns within atOnce, hastyTerms times in a row. It then backs off as if its work had failed.
-	atOnce     = 250 * time.Millisecond
-	hastyTerms = 5
+	// A client is hasty if it resigns within hastyWithin, hastyTerms times in a row. It then backs off as if its work had failed.
+	hastyWithin = 250 * time.Millisecond
+	hastyTerms  = 5
 )
 
 var errHasty = errors.New("the client resigns at once")
@@ -158,16 +158,16 @@ func (m *clientMember) stayInLine(ctx context.Context) error {
 			return err
 		}
 		m.log.Info("aside", "member %s is out of line until its client sends a line", cli.Plain(m.ID()))
-		m.awaitLine(ctx)
+		m.awaitClientLine(ctx)
 	}
 	return ctx.Err()
 }
 
-// awaitLine waits until a silent client has sent a line.
-func (c *client) awaitLine(ctx context.Context) {
+// awaitClientLine waits until a silent client has sent a line.
+func (c *client) awaitClientLine(ctx context.Context) {
 	for ctx.Err() == nil && c.is(func(c *client) bool { return c.silent }) {
 		select {
-		case <-c.spoke:
+		case <-c.gotLine:
 		case <-ctx.Done():
 		}
 	}
@@ -175,13 +175,13 @@ func (c *client) awaitLine(ctx context.Context) {
 
 // campaign never returns nil.
 func (m *clientMember) campaign(ctx context.Context) error {
-	round, err := firstAskWithin(m.opts)
+	askWithin, err := firstAskWithin(m.opts)
 	if err != nil {
 		return err
 	}
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	in := campaign{ctx: ctx, end: end, round: round, margin: m.opts.Margin}
+	in := campaign{ctx: ctx, end: end, askWithin: askWithin, margin: m.opts.Margin}
 	work := func(_ context.Context, t tenure.Term) error { return m.work(in, t, "the election") }
 	switch r := m.req; {
 	case r.Try:
@@ -219,9 +219,9 @@ func (m *clientMember) work(in campaign, t tenure.Term, seat string) error {
 	err := held.failure()
 	switch {
 	case m.req.Try && held != nil:
-		m.fail(errOver) // A8
+		m.fail(errRequestComplete) // A8
 	case err != nil:
-	case time.Since(began) >= atOnce || !errors.Is(t.Cause(), tenure.ErrResigned):
+	case time.Since(began) >= hastyWithin || !errors.Is(t.Cause(), tenure.ErrResigned):
 		m.hasty.Store(0)
 	case m.hasty.Add(1) >= hastyTerms:
 		m.trouble("hasty", "the work for "+cli.Plain(m.req.Election)+" returns at once again and again, so the agent slows it down; "+

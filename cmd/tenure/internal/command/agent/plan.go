@@ -17,14 +17,14 @@ import (
 // The limits of a once. They are those of "tenure once", where it has any.
 const (
 	leastPeriod = time.Second
-	longest     = 10 * 365 * 24 * time.Hour
+	maxDuration = 10 * 365 * 24 * time.Hour
 )
 
-// longAfter is how late a call for a cron schedule may come without a warning.
-const longAfter = 2 * time.Minute
+// lateCallAfter is how late a call for a cron schedule may come without a warning.
+const lateCallAfter = 2 * time.Minute
 
-// Time zones differ by multiples of zoneStep, and by widestShift at most. A scheduler calls within punctual of its own time.
-const zoneStep, widestShift, punctual = 15 * time.Minute, 26 * time.Hour, 10 * time.Second
+// Time zones differ by multiples of zoneStep, and by widestShift at most. A scheduler calls within schedulerJitter of its own time.
+const zoneStep, widestShift, schedulerJitter = 15 * time.Minute, 26 * time.Hour, 10 * time.Second
 
 // plan is a once that has been checked.
 type plan struct {
@@ -38,10 +38,10 @@ func (r Request) checkOnce() (p plan, err error) {
 	if err := cmp.Or(
 		cli.CheckName("job name", r.Job),
 		r.checkLease(),
-		checkMillis("every_ms", r.Every, leastPeriod, longest),
+		checkMillis("every_ms", r.Every, leastPeriod, maxDuration),
 		checkMillis("retry_delay_ms", r.RetryDelay, 0, jobopt.MaxGrace),
-		checkMillis("max_runtime_ms", r.MaxRuntime, time.Millisecond, longest),
-		checkMillis("wait_timeout_ms", r.WaitTimeout, time.Millisecond, longest),
+		checkMillis("max_runtime_ms", r.MaxRuntime, time.Millisecond, maxDuration),
+		checkMillis("wait_timeout_ms", r.WaitTimeout, time.Millisecond, maxDuration),
 	); err != nil {
 		return p, err
 	}
@@ -125,12 +125,12 @@ func (p plan) next(now time.Time) time.Time {
 	return next
 }
 
-// patience returns how long a call that begins now may wait for others. It ends shortly before the next scheduled time, when the
+// maxWait returns how long a call that begins now may wait for others. It ends shortly before the next scheduled time, when the
 // client's scheduler wants to call again.
-func (p plan) patience(now time.Time) time.Duration {
+func (p plan) maxWait(now time.Time) time.Duration {
 	next := p.next(now)
 	if next.IsZero() {
-		return longest
+		return maxDuration
 	}
 	left := next.Sub(now)
 	return left - min(left/10, time.Second)
@@ -141,7 +141,7 @@ func (p plan) patience(now time.Time) time.Duration {
 func (p plan) fitsShifted(now time.Time) bool {
 	for shift := -widestShift; shift <= widestShift; shift += zoneStep {
 		there := now.Add(shift)
-		if at := p.schedule.Next(there.Add(-punctual)); !at.IsZero() && at.Sub(there) <= time.Second {
+		if at := p.schedule.Next(there.Add(-schedulerJitter)); !at.IsZero() && at.Sub(there) <= time.Second {
 			return true
 		}
 	}
@@ -153,15 +153,15 @@ func (p plan) fitsShifted(now time.Time) bool {
 func (p plan) mismatch(job string, first, now time.Time) string {
 	text, zone := once.Describe(p.schedule)
 	next := p.next(now)
-	late := !strings.HasPrefix(text, "@every") && p.schedule.Next(now.Add(-longAfter)).Equal(next)
+	late := !strings.HasPrefix(text, "@every") && p.schedule.Next(now.Add(-lateCallAfter)).Equal(next)
 	switch interval := p.schedule.Next(next).Sub(next); {
 	case late && !p.fitsShifted(now):
 		return fmt.Sprintf("once for %s was called more than %v after its scheduled time, so it catches up on that time unless it has run; "+
-			"that is fine at the start of a program, but a scheduler must call at the times of %q in %s", cli.Plain(job), longAfter, text, zone)
+			"that is fine at the start of a program, but a scheduler must call at the times of %q in %s", cli.Plain(job), lateCallAfter, text, zone)
 	case late:
 		return fmt.Sprintf("once for %s was called more than %v after its scheduled time, so runs can be skipped; the scheduler may have "+
 			"another time zone, or other weekdays (APScheduler counts Monday as 0): use day names, and give both the same zone; once has %q in %s",
-			cli.Plain(job), longAfter, text, zone)
+			cli.Plain(job), lateCallAfter, text, zone)
 	case !next.IsZero() && interval > 0 && now.Sub(first) > interval-interval/10:
 		// Calls that are closer can come from several processes that share the agent.
 		return fmt.Sprintf("once for %s was called twice for one scheduled time, almost an interval apart, so the second call adds no run; "+

@@ -110,7 +110,7 @@ func FuzzRequest(f *testing.F) {
 				}
 				continue
 			}
-			if r.Op == "once" && r.plan.patience(time.Now()) <= 0 {
+			if r.Op == "once" && r.plan.maxWait(time.Now()) <= 0 {
 				t.Fatalf("%q cannot wait", line)
 			}
 			text, err := json.Marshal(r.Request)

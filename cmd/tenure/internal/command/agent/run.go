@@ -31,7 +31,7 @@ func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), conte
 func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 	j.delay.due.Store(false)
 	j.mu.Lock()
-	j.began, j.idleSince = true, time.Time{}
+	j.runBegun, j.idleSince = true, time.Time{}
 	j.mu.Unlock()
 	defer func() {
 		j.mu.Lock()
@@ -40,24 +40,24 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 			j.idleSince = time.Now()
 		}
 	}()
-	var v *vigil
+	var keep *keepAlive
 	if j.patient {
-		v = &vigil{show: memberapi.RunInfoIn(ctx).Show}
-		v.limit, _ = ctx.Deadline()
+		keep = &keepAlive{show: memberapi.RunInfoIn(ctx).Show}
+		keep.limit, _ = ctx.Deadline()
 	}
-	t, gone := j.offerRun(ctx, run, v)
+	t, gone := j.offerRun(ctx, run, keep)
 
 	switch {
 	case t == nil:
 		return j.endUnoffered(ctx)
-	case v != nil && v.abandoned:
-		run.Note(v.note)
+	case keep != nil && keep.abandoned:
+		run.Note(keep.note)
 		return j.endReported(ctx, run, t, memberapi.Abandoned)
 	case j.patient && t.report != nil && t.report.Complete:
 		return j.endReported(ctx, run, t, memberapi.Ended)
 	}
 	if interrupted, cause := j.interruption(ctx, t, gone); cause != nil {
-		j.end(cause)
+		j.cancel(cause)
 		<-ctx.Done() // at once
 		return interrupted
 	}
@@ -66,23 +66,23 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 
 // offerRun lets the client do a run, and returns when its term has ended. t is nil if the client was not told of the run.
 // gone is not nil if the client has left, or was silent.
-func (j *jobCall) offerRun(ctx context.Context, run once.Run, v *vigil) (t *term, gone error) {
+func (j *jobCall) offerRun(ctx context.Context, run once.Run, keep *keepAlive) (t *term, gone error) {
 	held, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	defer context.AfterFunc(j.present, func() { stop(context.Cause(j.present)) })()
-	in, end := context.WithCancelCause(j.present)
+	defer context.AfterFunc(j.clientCtx, func() { stop(context.Cause(j.clientCtx)) })()
+	in, end := context.WithCancelCause(j.clientCtx)
 	defer end(nil)
-	if j.doing.Err() == nil {
+	if j.doCtx.Err() == nil {
 		j.log.Info("elected", "a client runs the job for %s, token %d", stamp(run.At), run.Term.Token())
-		t = j.hold(campaign{in, end, j.round, j.margin, v}, runTerm{run.Term, held, run.At, run.Try})
+		t = j.hold(campaign{in, end, j.askWithin, j.margin, keep}, runTerm{run.Term, held, run.At, run.Try})
 	}
-	return t, cmp.Or(context.Cause(in), context.Cause(j.present))
+	return t, cmp.Or(context.Cause(in), context.Cause(j.clientCtx))
 }
 
 // endUnoffered ends a run of which the client was not told.
 func (j *jobCall) endUnoffered(ctx context.Context) memberapi.End {
-	if left := context.Cause(j.present); left != nil {
-		j.end(left)
+	if left := context.Cause(j.clientCtx); left != nil {
+		j.cancel(left)
 	}
 	<-ctx.Done() // the call has ended, or the term, or the time limit
 	return memberapi.End{Err: once.ErrUnable}
@@ -91,16 +91,16 @@ func (j *jobCall) endUnoffered(ctx context.Context) memberapi.End {
 // interruption returns the end of a run that also ends the call, and the cause for the call. For any other run, the cause is nil.
 // once.Do counts the run as a try only if the cause is a loss.
 func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end memberapi.End, cause error) {
-	left := context.Cause(j.present)
+	left := context.Cause(j.clientCtx)
 	neverAsked := j.patient && !t.promised && gone != nil
-	gaveUp := j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
+	aborted := j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
 	vanished := t.report == nil && gone != nil
 	agentStops := t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil
 	switch {
 	case neverAsked:
-		return memberapi.End{Kind: memberapi.NotBegun, Err: once.ErrUnable}, cmp.Or(left, errAside)
-	case gaveUp:
-		return memberapi.End{Err: errGaveUp}, errGaveUp
+		return memberapi.End{Kind: memberapi.NotBegun, Err: once.ErrUnable}, cmp.Or(left, errBlockedAtStart)
+	case aborted:
+		return memberapi.End{Err: errClientAborted}, errClientAborted
 	case vanished:
 		return memberapi.End{Err: fmt.Errorf("%w: %w", once.ErrLost, gone)}, fmt.Errorf("%w: %w", tenure.ErrLost, gone)
 	case agentStops:
@@ -111,7 +111,7 @@ func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end me
 
 // endReported ends a run with the client's report. The call goes on, to record the result.
 func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind memberapi.EndKind) memberapi.End {
-	j.endAfterClient()
+	j.cancelAfterClient()
 	if t.stopping && run.Term.Cause() != nil {
 		<-ctx.Done() // at once
 	}
@@ -123,18 +123,18 @@ func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind m
 	return memberapi.End{Kind: kind, Err: fmt.Errorf("%w: the client has not finished the job", once.ErrLost)}
 }
 
-// endAfterClient ends the call a moment after nobody waits for its record any more (A9).
-func (j *jobCall) endAfterClient() {
-	wanted := j.present
-	if j.is(func(c *client) bool { return c.records }) {
+// cancelAfterClient ends the call a moment after nobody waits for its record any more (A9).
+func (j *jobCall) cancelAfterClient() {
+	wanted := j.clientCtx
+	if j.is(func(c *client) bool { return c.recording }) {
 		wanted = j.serving
 	}
-	j.running.Go(func() {
+	j.cancellers.Go(func() {
 		select {
 		case <-wanted.Done():
-			retry.Sleep(j.doing, afterRun)
-			j.end(context.Cause(j.present))
-		case <-j.doing.Done():
+			retry.Sleep(j.doCtx, recordGrace)
+			j.cancel(context.Cause(j.clientCtx))
+		case <-j.doCtx.Done():
 		}
 	})
 }

@@ -60,10 +60,10 @@ func (t *term) resign() {
 
 // campaign is one call of Member.Lead or shard.Run, or one run of a job.
 type campaign struct {
-	ctx           context.Context
-	end           context.CancelCauseFunc
-	round, margin time.Duration
-	vigil         *vigil // nil unless it is the run of a patient call
+	ctx               context.Context
+	end               context.CancelCauseFunc
+	askWithin, margin time.Duration
+	keepAlive         *keepAlive // nil unless it is the run of a patient call
 }
 
 // hold keeps a seat for the client, for as long as the client may work (A2). It returns the term, which no longer
@@ -86,13 +86,13 @@ func (c *client) offer(in campaign, held tenure.Term) *term {
 	if in.ctx.Err() != nil || held.Cause() != nil {
 		return nil
 	}
-	t := &term{Term: held, done: make(chan struct{}), until: time.Now().Add(in.round), timer: time.NewTimer(in.round)}
+	t := &term{Term: held, done: make(chan struct{}), until: time.Now().Add(in.askWithin), timer: time.NewTimer(in.askWithin)}
 	t.token = int64(held.Token())
 	e := Event{Ev: "elected", Token: &t.token}
 	if s, ok := held.(*shard.Term); ok {
 		t.shard = s.Name()
 		e.Shard, e.Index, e.Count, e.Epoch = s.Name(), new(s.Index()), s.Count(), int64(s.Epoch())
-		c.room = max(c.room, maxUnread+4*s.Count()) // each shard may stop twice and begin again at once
+		c.maxQueue = max(c.maxQueue, maxUnread+4*s.Count()) // each shard may stop twice and begin again at once
 	}
 	if r, ok := held.(runTerm); ok {
 		e.At, e.Attempt = stamp(r.at), r.attempt
@@ -118,7 +118,7 @@ func (c *client) await(in campaign, t *term) {
 			if !t.Held() {
 				<-t.Context().Done() // at once; a promise that ends with the lease is not the client's fault
 			}
-			if in.vigil.keeps(c, t) {
+			if in.keepAlive.extend(c, t) {
 				continue
 			}
 			if free, over := c.expire(in, t); over {
@@ -161,7 +161,7 @@ func (c *client) expire(in campaign, t *term) (free time.Time, over bool) {
 	return t.until.Add(in.margin), true
 }
 
-// stop tells the client that a term has ended, unless that is no news or cause is nil. The caller
+// stop tells the client that a term has ended, unless it knows that already or cause is nil. The caller
 // holds c.mu.
 func (c *client) stop(t *term, cause error) {
 	if cause == nil || t.lost || c.terms[t.termID] != t {

@@ -19,66 +19,66 @@ import (
 )
 
 const (
-	// A store outage or a hasty client is reported again after remindAfter, and a setting after settingAfter.
-	remindAfter, settingAfter = time.Minute, time.Hour
-	// relapseAfter is the shortest time from a back to the next report of that trouble.
-	relapseAfter = 10 * time.Second
-	// maxWarnings limits the different warnings within settingAfter.
+	// A store outage or a hasty client is reported again after remindAfter, and a setting after remindOfSettingAfter.
+	remindAfter, remindOfSettingAfter = time.Minute, time.Hour
+	// quietAfterBack is the shortest time from the code "back" to the next report of that trouble.
+	quietAfterBack = 10 * time.Second
+	// maxWarnings limits the different warnings within remindOfSettingAfter.
 	maxWarnings = 16
 )
 
-// told limits the rate of trouble lines. The zero value has told nothing.
-type told struct {
+// troubleLimiter limits the rate of trouble lines. The zero value is ready.
+type troubleLimiter struct {
 	codes    warn.Repeats
 	warnings warn.Repeats // by message
 
-	mu         sync.Mutex
-	awaitsBack string // the code of the store outage or refusal that has been told, or ""
+	mu          sync.Mutex
+	openTrouble string // the code of the store outage or refusal that has been reported, or ""
 }
 
-// isNews reports whether a line is due, and notes it as sent.
-func (t *told) isNews(code, message string) bool {
+// allow reports whether a line is due, and notes it as sent.
+func (t *troubleLimiter) allow(code, message string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch code {
 	case "private":
-		return t.codes.Due(code, settingAfter)
+		return t.codes.Due(code, remindOfSettingAfter)
 	case "warning":
-		return t.warnings.DueAmong(maxWarnings, message, settingAfter)
+		return t.warnings.DueAmong(maxWarnings, message, remindOfSettingAfter)
 	}
 	if !t.codes.Due(code, remindAfter) {
 		return false
 	}
 	if code == "unreachable" || code == "refused" {
-		t.awaitsBack = code
+		t.openTrouble = code
 	}
 	return true
 }
 
-// isBack reports whether an answer of the store ends a trouble that has been told. Only the kind of write that was refused,
+// isBack reports whether an answer of the store ends a trouble that has been reported. Only the kind of write that was refused,
 // or a new session, ends a refusal.
-func (t *told) isBack(written bool) bool {
+func (t *troubleLimiter) isBack(answer warn.Answer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.awaitsBack == "" || t.awaitsBack == "refused" && !written {
+	if t.openTrouble == "" || t.openTrouble == "refused" && answer != warn.Written {
 		return false
 	}
-	t.codes.Restart(t.awaitsBack, relapseAfter)
-	t.awaitsBack = ""
+	t.codes.Restart(t.openTrouble, quietAfterBack)
+	t.openTrouble = ""
 	return true
 }
 
-// trouble sends a line for the program's log, unless it is no news.
+// trouble sends a line for the program's log, unless the client has had it recently.
 func (c *client) trouble(code, message string) {
 	message = clip(message)
 	c.mu.Lock()
-	news := !c.over() && c.told.isNews(code, message)
-	if news {
+	due := !c.over() && c.troubles.allow(code, message)
+	if due {
 		c.sendLocked(Event{Ev: "trouble", Code: code, Message: message})
 	}
 	c.mu.Unlock()
-	mayIgnoreIt := !c.program.known.Load() // a client without stay may be older than trouble lines
-	if news && c.sharesLog && mayIgnoreIt && code != "private" && code != "hasty" {
+	mayIgnoreIt := !c.program.askedToStay.Load() // a client without stay may be older than trouble lines
+	if due && c.sharesLog && mayIgnoreIt && code != "private" && code != "hasty" {
 		c.log.Warn("trouble", "%s", message)
 	}
 }
@@ -91,10 +91,10 @@ func (c *client) warn(err error) {
 }
 
 // answered notes an answer of the store.
-func (c *client) answered(written bool) {
+func (c *client) answered(answer warn.Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.over() && c.told.isBack(written) {
+	if !c.over() && c.troubles.isBack(answer) {
 		c.sendLocked(Event{Ev: "trouble", Code: "back", Message: "the store answers again"})
 	}
 }
@@ -111,16 +111,20 @@ func (c *client) trace() *tenure.Trace {
 				renewRefused = request == string(protocol.MoveRenew)
 				c.trouble("refused", "the store refuses the agent: "+err.Error())
 			case failover.DelayOf(err) != nil: // waits reports it
-			case isAway(err):
+			case isUnreachable(err):
 				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())
 			default:
 				c.trouble("warning", err.Error())
 			}
 		},
-		SessionStarted: func(tenure.SessionInfo) { c.answered(true) },
+		SessionStarted: func(tenure.SessionInfo) { c.answered(warn.Written) },
 		Round: func(r tenure.RoundInfo) {
-			if r.Err == nil {
-				c.answered(renewRefused)
+			switch {
+			case r.Err != nil:
+			case renewRefused:
+				c.answered(warn.Written)
+			default: // a heartbeat does not show that the store accepts other writes
+				c.answered(warn.Read)
 			}
 		},
 		Peer: func(p tenure.PeerInfo) {
@@ -132,7 +136,9 @@ func (c *client) trace() *tenure.Trace {
 	})
 }
 
-func isAway(err error) bool { return stores.Away(err) || errors.Is(err, context.DeadlineExceeded) }
+func isUnreachable(err error) bool {
+	return stores.Away(err) || errors.Is(err, context.DeadlineExceeded)
+}
 
 // unanswered returns the error of a try, a once or a lookup whose store has not answered. why may be nil.
 func unanswered(within time.Duration, why error) *failure {
@@ -154,7 +160,7 @@ func (c *client) awaitStoreFor(ctx context.Context, limit time.Duration) error {
 	if !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	if why := c.away.Load(); why != nil {
+	if why := c.openErr.Load(); why != nil {
 		return unanswered(limit, *why)
 	}
 	return unanswered(limit, nil)

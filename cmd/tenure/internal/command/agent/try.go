@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // tryTimeout is how long a try waits for the store to open, and then for each later step.
@@ -54,9 +55,9 @@ func (c *client) checkUntilJoined(ctx context.Context, election string, free cha
 	for {
 		// Before the read, because the leader's client can go while the reply is on its way.
 		clients := c.allClients()
-		err := memberapi.CheckFree(ctx, c.st, election, isAway)
+		err := memberapi.CheckFree(ctx, c.st, election, isUnreachable)
 		if deadline.IsZero() && (err == nil || errors.Is(err, tenure.ErrTaken)) {
-			c.answered(false)
+			c.answered(warn.Read)
 			deadline = time.Now().Add(tryTimeout)
 		}
 		switch l, led := errors.AsType[*protocol.LeaderError](err); {
@@ -71,7 +72,7 @@ func (c *client) checkUntilJoined(ctx context.Context, election string, free cha
 			return memberapi.ErrNobodyElected
 		}
 		if !retry.Sleep(ctx, memberapi.TryEvery) || c.is(func(c *client) bool { return c.member != "" }) {
-			return errOver
+			return errRequestComplete
 		}
 	}
 }
@@ -108,12 +109,12 @@ func (c *client) refuseLocked(election string, err error) {
 	switch silent, isSilent := errors.AsType[*memberapi.UnansweredError](err); {
 	case errors.Is(err, tenure.ErrTaken):
 		c.sendLocked(takenLine(cli.Plain(election), cli.Plain(c.member), err))
-		c.failLocked(errOver)
+		c.failLocked(errRequestComplete)
 	case isSilent:
 		c.failLocked(unanswered(tryTimeout, silent.Last))
 	case errors.Is(err, memberapi.ErrNobodyElected):
 		c.failLocked(&failure{"unreachable", fmt.Sprintf("%v; see \"tenure status %s\"", memberapi.ErrNobodyElected, cli.Plain(election))})
-	case isAway(err):
+	case isUnreachable(err):
 		c.failLocked(unanswered(tryTimeout, err))
 	default:
 		c.failLocked(failureOf(err))
