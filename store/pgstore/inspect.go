@@ -33,6 +33,13 @@ type catalog struct {
 	forbidden []string // functions that the user may not call
 }
 
+func (c catalog) hasStrictIsolation() bool {
+	return c.isolation == "serializable" || c.isolation == "repeatable read"
+}
+
+// hasSlowFunctions reports whether an upgrade would make the store faster.
+func (c catalog) hasSlowFunctions() bool { return !c.indexed || !c.outlines || !c.fence }
+
 // catalogSQL needs no rights.
 const catalogSQL = `WITH ns AS (SELECT oid FROM pg_namespace WHERE nspname = $1::text::name),
 	rel AS (SELECT oid, relname, relkind, relowner, relreplident FROM pg_class

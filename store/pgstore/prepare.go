@@ -1,6 +1,7 @@
 package pgstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 		if err != nil {
 			return false, "", err
 		}
-		if c.isolation == "serializable" || c.isolation == "repeatable read" {
+		if c.hasStrictIsolation() {
 			s.tables.strict.Store(true)
 		}
 		if err := s.check(ctx, c); err != nil {
@@ -74,35 +75,43 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 		}
 		s.tables.fenceFunction.Store(c.fence)
 		missing := lacking(s.functions(), c.functions)
+		usable := c.ours && len(missing) == 0 && (c.identity || s.readOnly)
+		mayUpgrade := !s.readOnly && c.owner && c.create
 		switch {
 		case s.readOnly && !c.ours:
 			return false, fmt.Sprintf("postgres: database %q has no tables of Tenure in schema %q, so the store is empty; the first member makes them",
 				c.database, s.schema), nil
-		case c.ours && len(missing) == 0 && (c.identity || s.readOnly):
-			if (!c.indexed || !c.outlines || !c.fence) && !s.readOnly && c.owner && c.create {
-				_ = s.install(ctx)                 // the older functions are only slower, and the next start tries again
+		case usable:
+			if mayUpgrade && c.hasSlowFunctions() {
+				_ = s.install(ctx)                 // the older functions work, and the next start tries again
 				s.tables.fenceFunction.Store(true) // after a failure, another member has most likely been faster
 			}
 			return true, "", nil
-		case c.ours && (s.readOnly || !c.owner || !c.create):
+		case c.ours && !mayUpgrade:
 			warning, err := s.checkOld(ctx, missing, "this user may not upgrade them")
 			return true, warning, err
-		case c.ours && attempt == attempts:
-			warning, err := s.checkOld(ctx, missing, fmt.Sprintf("the upgrade has failed (%v)", failure))
-			if err != nil && hasCode(failure, lockTimeout, deadlock) { // a later attempt may get the lock
-				err = fmt.Errorf("%w: postgres: the tables in schema %q need an upgrade, and a long transaction or a backup uses them",
-					store.ErrUnavailable, s.schema)
-			}
-			return true, warning, err
-		case attempt == attempts && failure == nil:
-			return false, "", fmt.Errorf("%w: postgres: schema %q: others drop its tables all the time", store.ErrUnavailable, s.schema)
 		case attempt == attempts:
-			return false, "", failure
+			warning, err := s.giveUpInstall(ctx, c, missing, failure)
+			return c.ours, warning, err
 		}
 		if failure = s.install(ctx); failure != nil && !refused(failure) {
 			return false, "", failure
 		}
 	}
+}
+
+// giveUpInstall returns the result of ensure if the tables are still old or absent after the last attempt. failure is the error
+// of that attempt, or nil.
+func (s *Store) giveUpInstall(ctx context.Context, c catalog, missing []string, failure error) (warning string, err error) {
+	if !c.ours {
+		return "", cmp.Or(failure, fmt.Errorf("%w: postgres: schema %q: others drop its tables all the time", store.ErrUnavailable, s.schema))
+	}
+	warning, err = s.checkOld(ctx, missing, fmt.Sprintf("the upgrade has failed (%v)", failure))
+	if err != nil && hasCode(failure, lockTimeout, deadlock) { // a later attempt may get the lock
+		err = fmt.Errorf("%w: postgres: the tables in schema %q need an upgrade, and a long transaction or a backup uses them",
+			store.ErrUnavailable, s.schema)
+	}
+	return warning, err
 }
 
 // check returns an error if this program cannot use the server, the schema or the tables.
