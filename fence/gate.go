@@ -121,25 +121,14 @@ func FromContext(ctx context.Context) (Term, bool) {
 
 // enter raises the mark, and counts a request among those of its token. It also returns the shifts that must end first.
 func (g *Gate) enter(ctx context.Context, t Term) (s *shift, before []*shift, err error) {
-	if t == (Term{}) {
-		return nil, nil, invalid("a request without a token; send it in %s", Header)
-	}
-	if err := t.check(); err != nil {
+	if err := g.checkTerm(t); err != nil {
 		return nil, nil, err
-	}
-	group := t.Election[:max(strings.LastIndex(t.Election, "/"), 0)]
-	if !slices.Contains(g.opts.Elections, t.Election) && (!slices.Contains(g.opts.Elections, group) || t.Election == group+"/") {
-		return nil, nil, invalid("requests of the leader of %q are not for this server; it names its elections and groups in GateOptions", t.Election)
 	}
 	floor, numbered := t.floor()
 	g.mu.Lock()
 	known, knownEpoch := g.shifts[t.Election], g.epochs[floor.Election]
 	g.mu.Unlock()
-	err = g.marks.Raise(ctx, t)
-	_, floorChecked := g.marks.(floorKeeper)
-	if err == nil && !floorChecked && t.Epoch > 0 {
-		floorChecked, err = true, g.marks.Raise(ctx, floor)
-	}
+	floorChecked, err := g.raiseMarks(ctx, t, floor)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -147,24 +136,13 @@ func (g *Gate) enter(ctx context.Context, t Term) (s *shift, before []*shift, er
 	defer g.mu.Unlock()
 	// The marks had the token of the known shift before Raise. If they accept a lower one, they were removed, and
 	// tokens begin anew. A shift that has begun since may have overtaken this request. The same goes for epochs.
-	s = g.shifts[t.Election]
-	if s != known && s.token > t.Token {
-		return nil, nil, stale(t, s.token)
+	if newest := g.shifts[t.Election]; newest != known && newest.token > t.Token {
+		return nil, nil, stale(t, newest.token)
 	}
 	if numbered {
-		e := g.epochs[floor.Election]
-		below := e != nil && t.Token < e.token
-		if below && (e != knownEpoch || !floorChecked) {
-			return nil, nil, stale(Term{Election: floor.Election, Token: t.Token}, e.token)
-		}
-		if t.Epoch > 0 && (e == nil || below || t.Epoch > e.token) {
-			e = g.beginEpoch(floor)
-		}
-		if e != nil {
-			for len(e.before) > 0 && e.before[0].running == 0 {
-				e.before = e.before[1:]
-			}
-			before = slices.Clip(e.before)
+		trustMarks := floorChecked && g.epochs[floor.Election] == knownEpoch
+		if before, err = g.enterEpoch(t, floor, trustMarks); err != nil {
+			return nil, nil, err
 		}
 	}
 	s = g.shifts[t.Election]
@@ -177,6 +155,54 @@ func (g *Gate) enter(ctx context.Context, t Term) (s *shift, before []*shift, er
 		before = append(before, b)
 	}
 	return s, before, nil
+}
+
+// checkTerm refuses a term that is invalid, or belongs to none of the gate's elections and groups.
+func (g *Gate) checkTerm(t Term) error {
+	if t == (Term{}) {
+		return invalid("a request without a token; send it in %s", Header)
+	}
+	if err := t.check(); err != nil {
+		return err
+	}
+	group := t.Election[:max(strings.LastIndex(t.Election, "/"), 0)]
+	inListedGroup := slices.Contains(g.opts.Elections, group) && t.Election != group+"/"
+	if !inListedGroup && !slices.Contains(g.opts.Elections, t.Election) {
+		return invalid("requests of the leader of %q are not for this server; it names its elections and groups in GateOptions", t.Election)
+	}
+	return nil
+}
+
+// raiseMarks raises the term's mark, and reports whether the marks have also checked the floor of its group.
+func (g *Gate) raiseMarks(ctx context.Context, t, floor Term) (floorChecked bool, err error) {
+	if err := g.marks.Raise(ctx, t); err != nil {
+		return false, err
+	}
+	_, keepsFloors := g.marks.(floorKeeper)
+	if !keepsFloors && t.Epoch > 0 {
+		return true, g.marks.Raise(ctx, floor)
+	}
+	return keepsFloors, nil
+}
+
+// enterEpoch returns the shifts of the group's earlier counts that must end first. It refuses a token below the newest epoch,
+// unless trustMarks says that the marks have accepted it since that epoch began. Gate.mu is held.
+func (g *Gate) enterEpoch(t, floor Term, trustMarks bool) (before []*shift, err error) {
+	e := g.epochs[floor.Election]
+	below := e != nil && t.Token < e.token
+	if below && !trustMarks {
+		return nil, stale(Term{Election: floor.Election, Token: t.Token}, e.token)
+	}
+	if t.Epoch > 0 && (e == nil || below || t.Epoch > e.token) {
+		e = g.beginEpoch(floor)
+	}
+	if e == nil {
+		return nil, nil
+	}
+	for len(e.before) > 0 && e.before[0].running == 0 {
+		e.before = e.before[1:]
+	}
+	return slices.Clip(e.before), nil
 }
 
 // beginEpoch ends the shifts of the group's numbered shards below the floor. Gate.mu is held.
