@@ -46,25 +46,16 @@ func (t *Table) Obstacles() (found []Problem) {
 	return found
 }
 
+// obstacle returns the first reason for which the job cannot start, or nil.
 func (j *Job) obstacle() error {
-	dir := "."
-	if j.User != nil {
-		dir = j.User.Home
-		if j.usable("folder", "/", dir) != nil {
-			dir = "/"
-		}
-	}
-	if home, _ := j.Variable("HOME"); home != "" {
-		if err := j.usable("folder", ".", home); err != nil {
-			return fmt.Errorf("HOME: %w", err)
-		}
-		dir = home
+	dir, err := j.startFolder()
+	if err != nil {
+		return err
 	}
 	if err := j.runnable(dir, j.Shell(), os.Getenv("PATH")); err != nil {
 		return fmt.Errorf("its shell: %w", err)
 	}
-	startUp, _ := j.Variable("BASH_ENV") // such a file can change the folder and PATH, and define functions
-	if !usualShell.MatchString(filepath.Base(j.Shell())) || cmp.Or(startUp, os.Getenv("BASH_ENV")) != "" || j.Command[0] == '(' || strings.Contains(j.Command, "()") {
+	if !j.isPredictable() {
 		return nil
 	}
 	if m := outputFile.FindStringSubmatch(j.Command); m != nil {
@@ -72,27 +63,67 @@ func (j *Job) obstacle() error {
 			return fmt.Errorf("its output: %w", err)
 		}
 	}
-	path, _ := j.Variable("PATH")
+	hasFallback := strings.Contains(j.Command, "||")
 	commands, _ := split(j.Command)
 	for _, words := range commands {
-		for len(words) > 1 && (words[0] == "exec" || assignment.MatchString(words[0]) && !strings.HasPrefix(words[0], "PATH=")) {
-			words = words[1:]
+		words = trimExecAndAssignments(words)
+		changesFolder := len(words) > 1 && words[0] == "cd" && plainWord().MatchString(words[1])
+		if !changesFolder || hasFallback {
+			return j.programObstacle(dir, words)
 		}
-		if len(words) > 1 && words[0] == "cd" && plainWord().MatchString(words[1]) && !strings.Contains(j.Command, "||") {
-			if err := j.usable("folder", dir, words[1]); err != nil {
-				return err
-			}
-			dir = within(dir, words[1])
-			continue
+		if err := j.usable("folder", dir, words[1]); err != nil {
+			return err
 		}
-		if !plainWord().MatchString(words[0]) || slices.Contains(shellWords, words[0]) {
-			return nil
+		dir = within(dir, words[1])
+	}
+	return nil
+}
+
+// startFolder returns the folder in which the job's shell starts.
+func (j *Job) startFolder() (string, error) {
+	switch home, _ := j.Variable("HOME"); {
+	case home != "":
+		if err := j.usable("folder", ".", home); err != nil {
+			return "", fmt.Errorf("HOME: %w", err)
 		}
-		err := j.runnable(dir, words[0], cmp.Or(path, os.Getenv("PATH")))
-		if err == nil && len(words) > 1 && interpreter.MatchString(filepath.Base(words[0])) && script.MatchString(words[1]) && filepath.IsAbs(words[1]) {
-			err = j.usable("script", dir, words[1])
-		}
+		return home, nil
+	case j.User == nil:
+		return ".", nil
+	case j.usable("folder", "/", j.User.Home) == nil:
+		return j.User.Home, nil
+	}
+	return "/", nil
+}
+
+// isPredictable reports whether the text of the command shows which program the shell runs first.
+func (j *Job) isPredictable() bool {
+	startUp, _ := j.Variable("BASH_ENV")
+	hasStartUpFile := cmp.Or(startUp, os.Getenv("BASH_ENV")) != "" // it can change the folder and PATH, and define functions
+	inSubshell, definesFunction := strings.HasPrefix(j.Command, "("), strings.Contains(j.Command, "()")
+	return usualShell.MatchString(filepath.Base(j.Shell())) && !hasStartUpFile && !inSubshell && !definesFunction
+}
+
+// trimExecAndAssignments drops the words before a command's program. It keeps an assignment to PATH, which changes the search.
+func trimExecAndAssignments(words []string) []string {
+	for len(words) > 1 && (words[0] == "exec" || assignment.MatchString(words[0]) && !strings.HasPrefix(words[0], "PATH=")) {
+		words = words[1:]
+	}
+	return words
+}
+
+// programObstacle checks the program of a simple command, and the script of an interpreter. Built-in commands and expansions pass.
+func (j *Job) programObstacle(dir string, words []string) error {
+	program, args := words[0], words[1:]
+	if !plainWord().MatchString(program) || slices.Contains(shellWords, program) {
+		return nil
+	}
+	path, _ := j.Variable("PATH")
+	if err := j.runnable(dir, program, cmp.Or(path, os.Getenv("PATH"))); err != nil {
 		return err
+	}
+	runsScript := len(args) > 0 && interpreter.MatchString(filepath.Base(program)) && script.MatchString(args[0])
+	if runsScript && filepath.IsAbs(args[0]) {
+		return j.usable("script", dir, args[0])
 	}
 	return nil
 }

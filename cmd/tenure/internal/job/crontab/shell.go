@@ -10,60 +10,95 @@ import (
 // quotes. It expands nothing: $(...) and `...` stay parts of their words. It also reports whether
 // the text ends inside quotes or a substitution.
 func split(text string) (commands [][]string, open bool) {
-	var (
-		words   []string
-		word    []byte
-		inWord  bool
-		closers []byte // of the quotes and substitutions that are open
-	)
-	endWord := func() {
-		if inWord {
-			words = append(words, string(word))
-		}
-		word, inWord = nil, false
-	}
-	endCommand := func() {
-		endWord()
-		if words != nil {
-			commands = append(commands, words)
-		}
-		words = nil
-	}
+	var s splitter
 	for i := 0; i < len(text); i++ {
-		c, closer := text[i], byte(0)
-		if len(closers) > 0 {
-			closer = closers[len(closers)-1]
+		c, previous, closer := text[i], byte(0), s.innermostCloser()
+		if i > 0 {
+			previous = text[i-1]
 		}
+		quoted := closer != 0 // or in a substitution
 		switch {
-		case closer != 0 && c == closer:
-			closers = closers[:len(closers)-1]
+		case quoted && c == closer:
+			s.closers = s.closers[:len(s.closers)-1]
 		case closer == '\'':
-			word = append(word, c)
+			s.word = append(s.word, c)
 		case c == '\\' && i+1 < len(text):
 			i++
-			word, inWord = append(word, text[i]), true
-		case c == '(' && (closer == ')' || i > 0 && text[i-1] == '$'):
-			closers, word = append(closers, ')'), append(word, c)
-		case c == '{' && i > 0 && text[i-1] == '$':
-			closers, word = append(closers, '}'), append(word, c)
-		case c == '`':
-			closers, word, inWord = append(closers, c), append(word, c), true
-		case c == '"', c == '\'' && closer != '"':
-			closers, inWord = append(closers, c), true
-		case closer != 0:
-			word = append(word, c)
-		case c == '#' && !inWord:
+			s.word, s.inWord = append(s.word, text[i]), true
+		case opensNesting(c, previous, closer):
+			s.nest(c)
+		case quoted:
+			s.word = append(s.word, c)
+		case c == '#' && !s.inWord: // a comment
 			i = len(text)
 		case c == ' ', c == '\t':
-			endWord()
-		case strings.IndexByte(";&|()", c) >= 0 && (i == 0 || text[i-1] != '>'):
-			endCommand()
+			s.endWord()
+		case strings.IndexByte(";&|()", c) >= 0 && previous != '>': // >& and >| are redirections
+			s.endCommand()
 		default:
-			word, inWord = append(word, c), true
+			s.word, s.inWord = append(s.word, c), true
 		}
 	}
-	endCommand()
-	return commands, len(closers) > 0
+	s.endCommand()
+	return s.commands, len(s.closers) > 0
+}
+
+// opensNesting reports whether c begins a quotation or a substitution. closer would end the one around it, or is 0.
+func opensNesting(c, previous, closer byte) bool {
+	switch c {
+	case '(':
+		return previous == '$' || closer == ')'
+	case '{':
+		return previous == '$'
+	case '\'':
+		return closer != '"'
+	}
+	return c == '"' || c == '`'
+}
+
+// splitter is the state of split.
+type splitter struct {
+	commands [][]string
+	words    []string
+	word     []byte
+	inWord   bool   // also for an empty word in quotes
+	closers  []byte // of the quotes and substitutions that are open
+}
+
+func (s *splitter) innermostCloser() byte {
+	if len(s.closers) == 0 {
+		return 0
+	}
+	return s.closers[len(s.closers)-1]
+}
+
+// nest begins a quotation or a substitution. Only the opener of a substitution stays in the word.
+func (s *splitter) nest(opener byte) {
+	switch opener {
+	case '(':
+		s.closers, s.word = append(s.closers, ')'), append(s.word, opener)
+	case '{':
+		s.closers, s.word = append(s.closers, '}'), append(s.word, opener)
+	case '`':
+		s.closers, s.word, s.inWord = append(s.closers, opener), append(s.word, opener), true
+	default:
+		s.closers, s.inWord = append(s.closers, opener), true
+	}
+}
+
+func (s *splitter) endWord() {
+	if s.inWord {
+		s.words = append(s.words, string(s.word))
+	}
+	s.word, s.inWord = nil, false
+}
+
+func (s *splitter) endCommand() {
+	s.endWord()
+	if s.words != nil {
+		s.commands = append(s.commands, s.words)
+	}
+	s.words = nil
 }
 
 // cutInput applies cron's rule for %: the first one ends the command, and each later one ends a line
