@@ -67,7 +67,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
   tenure jobs mailing --stop --reason "wrong text"
   tenure jobs old-report --delete --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.checkLine(args); err != nil {
+			if err := f.checkUsage(args); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
 			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop, cli.ExitNoKey)
@@ -104,42 +104,41 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 	return cmd
 }
 
-func (f *jobsFlags) checkLine(args []string) error {
+// checkUsage returns the first mistake in the arguments and flags.
+func (f *jobsFlags) checkUsage(args []string) error {
 	if len(args) > 1 {
 		return fmt.Errorf("want the name of one job or none, got %d arguments", len(args))
 	}
-	if len(args) == 1 {
+	named := len(args) == 1
+	if named {
 		if err := cli.CheckName("job name", args[0]); err != nil {
 			return err
 		}
 	}
-	switch {
-	case f.stop && (f.run || f.delete || f.check):
-		return errors.New("want only one of --stop, --run, --delete and --check")
-	case f.stop && len(args) == 0:
-		return errors.New("--stop needs the name of a job")
-	case f.Reason != "" && !f.stop:
-		return errors.New("--reason needs --stop")
-	case f.run && (f.delete || f.check):
-		return errors.New("want only one of --run, --delete and --check")
-	case f.run && len(args) == 0:
-		return errors.New("--run needs the name of a job")
-	case f.missed < 0:
-		return fmt.Errorf("invalid --missed %v: want a duration such as 1h", f.missed)
-	case f.missed > 0 && !f.check:
-		return errors.New("--missed needs --check")
-	case f.again != "" && !f.run:
-		return errors.New("--again needs --run")
-	case f.wait && !f.run:
-		return errors.New("--wait needs --run")
-	case f.delete && f.check:
-		return errors.New("want --delete or --check, and not both")
-	case f.delete && len(args) == 0:
-		return errors.New("--delete needs the name of a job")
-	case f.delete, f.stop:
+	confirms := f.delete || f.stop
+	for _, rule := range []struct {
+		given, requires bool
+		mistake         string
+	}{
+		{f.stop, !f.run && !f.delete && !f.check, "want only one of --stop, --run, --delete and --check"},
+		{f.stop, named, "--stop needs the name of a job"},
+		{f.Reason != "", f.stop, "--reason needs --stop"},
+		{f.run, !f.delete && !f.check, "want only one of --run, --delete and --check"},
+		{f.run, named, "--run needs the name of a job"},
+		{f.missed != 0, f.missed > 0, fmt.Sprintf("invalid --missed %v: want a duration such as 1h", f.missed)},
+		{f.missed != 0, f.check, "--missed needs --check"},
+		{f.again != "", f.run, "--again needs --run"},
+		{f.wait, f.run, "--wait needs --run"},
+		{f.delete, !f.check, "want --delete or --check, and not both"},
+		{f.delete, named, "--delete needs the name of a job"},
+		{f.Yes, confirms, "--yes needs --delete or --stop: nothing else asks for confirmation"},
+	} {
+		if rule.given && !rule.requires {
+			return errors.New(rule.mistake)
+		}
+	}
+	if confirms {
 		return f.Check()
-	case f.Yes:
-		return errors.New("--yes needs --delete or --stop: nothing else asks for confirmation")
 	}
 	return nil
 }
@@ -158,75 +157,96 @@ func (f *jobsFlags) remove(cmd *cobra.Command, st store.Store, job string) error
 	return f.PrintOrder(cmd, cli.Plain(job)+" is deleted", cli.OrderJSON{Event: "deleted", Election: job, Changed: true})
 }
 
+// jobsReport has all that "tenure jobs" prints.
+type jobsReport struct {
+	jobs      []once.Job
+	unstopped []unstopped.Work // of these jobs
+	drains    store.Listing
+	waits     failover.Survey
+	corrupt   error // about the records that cannot be decoded
+}
+
 // show prints all jobs, or the one in args. A corrupt record is reported after everything else.
 func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args []string) error {
-	var jobs []once.Job
-	var drains store.Listing
-	var left []unstopped.Work
-	var corrupt error
-	ctx, survey := failover.Notice(cmd.Context(), st)
-	err := readPromptly(cmd, st, func(st store.Store) (err error) {
-		if len(args) == 0 {
-			jobs, err = once.Jobs(ctx, st)
-		} else {
-			jobs = make([]once.Job, 1)
-			jobs[0], err = once.ReadJob(ctx, st, args[0])
-		}
-		if err == nil || errors.Is(err, tenure.ErrCorrupt) {
-			var unread error
-			left, unread = readUnstopped(cmd.Context(), st)
-			err = errors.Join(err, unread)
-		}
-		corrupt = nil
-		if errors.Is(err, tenure.ErrCorrupt) {
-			corrupt, err = err, nil
-		}
-		if err == nil && !f.JSON && slices.ContainsFunc(jobs, func(j once.Job) bool { return len(j.Replicas) > 0 }) {
-			ctx, cancel := context.WithTimeout(cmd.Context(), listPatience)
-			defer cancel()
-			drains, _ = st.List(ctx, store.Prefix(keyspace.DrainPrefix)) // the jobs are worth showing without them
-		}
-		return err
-	})
+	r, err := f.readReport(cmd, st, args)
 	if err != nil {
 		return err
 	}
-	waits := survey()
-	if len(jobs) == 0 {
+	if len(r.jobs) == 0 {
 		cli.NotePrivateStore(cmd)
-		noteStoreWait(cmd, waits.Store())
-		if f.check && corrupt == nil { // or a monitor with a wrong URL would never fail
+		noteStoreWait(cmd, r.waits.Store())
+		if f.check && r.corrupt == nil { // or a monitor with a wrong URL would never fail
 			return cli.ExitWith(cli.ExitNoKey, fmt.Errorf("the store %s has no jobs, so --check confirms nothing; give the store that the jobs use", where))
 		}
 		cmd.PrintErrf("tenure: the store %s has no jobs\n", where)
 	}
-	left = slices.DeleteFunc(left, func(w unstopped.Work) bool {
-		return !slices.ContainsFunc(jobs, func(j once.Job) bool { return j.Name == w.Election })
-	})
 	if f.check {
-		jobs = slices.DeleteFunc(jobs, func(j once.Job) bool {
-			return !needsOperator(j) && !snapshot.MissedWithin(j, f.missed) && len(unstopped.Of(left, j.Name)) == 0
-		})
+		healthy := func(j once.Job) bool {
+			return !needsOperator(j) && !snapshot.MissedWithin(j, f.missed) && len(unstopped.Of(r.unstopped, j.Name)) == 0
+		}
+		r.jobs = slices.DeleteFunc(r.jobs, healthy)
 	}
-	switch out := cmd.OutOrStdout(); {
-	case f.JSON:
-		err = printJobsJSON(out, jobs, left, waits, len(args) == 1)
-	case f.check && len(jobs) == 0:
-	case f.check || len(args) == 0:
-		err = printJobs(out, jobs, left, &drains)
-	default:
-		err = printJob(out, jobs[0], left, &drains)
-	}
-	if err == nil && !f.JSON {
-		err = cmp.Or(printJobNotes(cmd.OutOrStdout(), jobs, max(f.missed, snapshot.RecentMiss)), printJobWaits(cmd, waits, jobs))
-	}
-	switch {
-	case err != nil:
+	if err := f.printReport(cmd, r, len(args) == 1); err != nil {
 		return err
-	case f.check && len(jobs) > 0:
-		return cli.ExitWith(cli.ExitTrouble, corrupt)
 	}
-	return corrupt
+	if f.check && len(r.jobs) > 0 {
+		return cli.ExitWith(cli.ExitTrouble, r.corrupt)
+	}
+	return r.corrupt
+}
+
+func (f *jobsFlags) readReport(cmd *cobra.Command, st store.Store, args []string) (*jobsReport, error) {
+	var r jobsReport
+	ctx, survey := failover.Notice(cmd.Context(), st)
+	err := readPromptly(cmd, st, func(st store.Store) (err error) {
+		if len(args) == 0 {
+			r.jobs, err = once.Jobs(ctx, st)
+		} else {
+			r.jobs = make([]once.Job, 1)
+			r.jobs[0], err = once.ReadJob(ctx, st, args[0])
+		}
+		if err == nil || errors.Is(err, tenure.ErrCorrupt) {
+			var unread error
+			r.unstopped, unread = readUnstopped(cmd.Context(), st)
+			err = errors.Join(err, unread)
+		}
+		r.corrupt = nil
+		if errors.Is(err, tenure.ErrCorrupt) {
+			r.corrupt, err = err, nil
+		}
+		showsDrains := !f.JSON && slices.ContainsFunc(r.jobs, func(j once.Job) bool { return len(j.Replicas) > 0 })
+		if err == nil && showsDrains {
+			ctx, cancel := context.WithTimeout(cmd.Context(), listPatience)
+			defer cancel()
+			r.drains, _ = st.List(ctx, store.Prefix(keyspace.DrainPrefix)) // the jobs are worth showing without them
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.waits = survey()
+	r.unstopped = slices.DeleteFunc(r.unstopped, func(w unstopped.Work) bool {
+		return !slices.ContainsFunc(r.jobs, func(j once.Job) bool { return j.Name == w.Election })
+	})
+	return &r, nil
+}
+
+func (f *jobsFlags) printReport(cmd *cobra.Command, r *jobsReport, named bool) (err error) {
+	out := cmd.OutOrStdout()
+	switch {
+	case f.JSON:
+		return printJobsJSON(out, r.jobs, r.unstopped, r.waits, named)
+	case f.check && len(r.jobs) == 0: // all are healthy
+	case f.check || !named:
+		err = printJobs(out, r.jobs, r.unstopped, &r.drains)
+	default:
+		err = printJob(out, r.jobs[0], r.unstopped, &r.drains)
+	}
+	if err != nil {
+		return err
+	}
+	return cmp.Or(printJobNotes(out, r.jobs, max(f.missed, snapshot.RecentMiss)), printJobWaits(cmd, r.waits, r.jobs))
 }
 
 func needsOperator(j once.Job) bool { return j.Failed() || j.Late || j.Unattended || j.Diverged }
