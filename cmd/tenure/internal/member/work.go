@@ -61,60 +61,65 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 	if w.Stop.Line == "" {
 		c.Hidden, c.Foreign = make(chan int, 1), make(chan int, 1)
 	}
-	hidden, foreign, done, failed := c.Hidden, c.Foreign, make(chan struct{}), false
+	hidden, foreign, done, stopFailed := c.Hidden, c.Foreign, make(chan struct{}), false
 	var watching sync.WaitGroup
-	if w.Completed == nil {
-		watching.Go(func() {
-			select {
-			case pid := <-hidden:
-				p.warnOfHidden(w, pid)
-			case <-done:
-			}
-		})
+	warnAtOnce := func(pids <-chan int, warn func(Work, int)) {
+		select {
+		case pid := <-pids:
+			warn(w, pid)
+		case <-done:
+		}
+	}
+	isJob := w.Completed != nil
+	if !isJob {
+		watching.Go(func() { warnAtOnce(hidden, p.warnOfHidden) })
 	}
 	if !w.Mailed {
-		watching.Go(func() {
-			select {
-			case pid := <-foreign:
-				p.warnOfForeign(w, pid)
-			case <-done:
-			}
-		})
+		watching.Go(func() { warnAtOnce(foreign, p.warnOfForeign) })
 	}
-	watching.Go(func() { failed = p.watchProgress(w, c.Progress, done) })
+	watching.Go(func() { stopFailed = p.watchProgress(w, c.Progress, done) })
 	return func(exit guard.Exit) {
 		close(done)
 		watching.Wait()
-		log, logLeft := w.Info, w.Warn
-		completed := w.Completed != nil && w.Completed(exit)
-		if completed {
-			logLeft = w.Info
-		} else if len(hidden) > 0 {
+		completed := isJob && w.Completed(exit)
+		if len(hidden) > 0 && !completed {
 			p.warnOfHidden(w, <-hidden)
 		}
-		if len(foreign) > 0 && (!completed || !w.Mailed) {
+		wouldMailSuccess := completed && w.Mailed
+		if len(foreign) > 0 && !wouldMailSuccess {
 			p.warnOfForeign(w, <-foreign)
 		}
-		if failed {
+		if stopFailed {
 			p.SetUnstopped(w.Election, "")
-			log = w.Warn // a log with the failure must also have its end
 		}
-		switch {
-		case exit.Stop == guard.StopSucceeded && w.OnStopped != nil:
-			w.OnStopped(exit, failed)
-		case exit.Stop == guard.StopSucceeded:
-			log("stop-cmd", "the stop command has succeeded")
-		case exit.Stop == guard.StopSkipped && w.Units != "":
-			log("stop-cmd", "has not stopped %s, because another member on this host leads", w.Units)
-		case exit.Stop == guard.StopSkipped:
-			log("stop-cmd", "skipped the stop command, because another member on this host leads")
-		case failed && c.Stop == nil:
-			log("unstopped", "all processes of the command have ended")
-		case exit.Daemon != 0 && w.Stop.Line == "":
-			logLeft("warning", "the command has left the daemon %d, which goes on; keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
-		case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
-			w.Warn("warning", "a signal has ended only the client %s; its work may go on, because there is no --stop-cmd", w.Stop.Client(c.Args...))
-		}
+		w.logEnd(c, exit, stopFailed, completed)
+	}
+}
+
+// logEnd logs how the work was stopped, or that a part of it may go on.
+func (w Work) logEnd(c *guard.Command, exit guard.Exit, stopFailed, completed bool) {
+	log, logDaemon := w.Info, w.Warn
+	if stopFailed {
+		log = w.Warn // a log with the failure must also have its end
+	}
+	if completed {
+		logDaemon = w.Info
+	}
+	switch {
+	case exit.Stop == guard.StopSucceeded && w.OnStopped != nil:
+		w.OnStopped(exit, stopFailed)
+	case exit.Stop == guard.StopSucceeded:
+		log("stop-cmd", "the stop command has succeeded")
+	case exit.Stop == guard.StopSkipped && w.Units != "":
+		log("stop-cmd", "has not stopped %s, because another member on this host leads", w.Units)
+	case exit.Stop == guard.StopSkipped:
+		log("stop-cmd", "skipped the stop command, because another member on this host leads")
+	case stopFailed && c.Stop == nil:
+		log("unstopped", "all processes of the command have ended")
+	case exit.Daemon != 0 && w.Stop.Line == "":
+		logDaemon("warning", "the command has left the daemon %d, which goes on; keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
+	case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
+		w.Warn("warning", "a signal has ended only the client %s; its work may go on, because there is no --stop-cmd", w.Stop.Client(c.Args...))
 	}
 }
 
