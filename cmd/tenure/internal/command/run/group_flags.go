@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,35 +50,30 @@ var notWithShards = [][2]string{
 
 // check reports invalid values, and flags that would have no effect.
 func (f *groupFlags) check(cmd *cobra.Command, restart restartPolicy) error {
-	changed := cmd.Flags().Changed
-	kind := ""
-	for _, name := range []string{"shards", "shard-names", "slots"} {
-		switch {
-		case !changed(name):
-		case kind != "":
-			return fmt.Errorf("--%s and --%s exclude each other: leave one of them out", kind, name)
-		default:
-			kind = name
-		}
+	given := func(names ...string) []string {
+		return slices.DeleteFunc(names, func(name string) bool { return !cmd.Flags().Changed(name) })
 	}
-	if kind == "" || kind == "slots" {
-		for _, name := range []string{"weight", "max-shards", "max-moves", "settle"} {
-			if changed(name) {
-				return fmt.Errorf("--%s needs --shards or --shard-names", name)
-			}
-		}
-	}
-	switch kind {
-	case "":
+	kinds := given("shards", "shard-names", "slots")
+	onlyForShards := given("weight", "max-shards", "max-moves", "settle")
+	notForSlots := given("priority", "failback")
+	switch {
+	case len(kinds) > 1:
+		return fmt.Errorf("--%s and --%s exclude each other: leave one of them out", kinds[0], kinds[1])
+	case len(kinds) == 1 && kinds[0] != "slots":
+		return f.checkShards(cmd, kinds[0], restart)
+	case len(onlyForShards) > 0:
+		return fmt.Errorf("--%s needs --shards or --shard-names", onlyForShards[0])
+	case len(kinds) == 0:
 		return nil
-	case "slots":
-		for _, name := range []string{"priority", "failback"} {
-			if changed(name) {
-				return fmt.Errorf("--%s does not work with --slots: a free slot goes to the member that has waited longest", name)
-			}
-		}
-		return cli.CheckCount("--slots", f.slots)
+	case len(notForSlots) > 0:
+		return fmt.Errorf("--%s does not work with --slots: a free slot goes to the member that has waited longest", notForSlots[0])
 	}
+	return cli.CheckCount("--slots", f.slots)
+}
+
+// checkShards is check for the kinds "shards" and "shard-names".
+func (f *groupFlags) checkShards(cmd *cobra.Command, kind string, restart restartPolicy) error {
+	changed := cmd.Flags().Changed
 	for _, refused := range notWithShards {
 		if changed(refused[0]) {
 			return fmt.Errorf("--%s does not work with --%s: %s", refused[0], kind, refused[1])
