@@ -48,7 +48,7 @@ type jobCall struct {
 	askWithin time.Duration // the time for the client's first ask in a run
 	margin    time.Duration // tenure.Options.Margin
 	patient   bool          // the job may block the client, so its run outlasts a silence
-	delay     *storeDelay
+	delay     *storeDelay   // says whether only the store holds the run back
 
 	clientCtx     context.Context         // ends when the client leaves, or the agent stops
 	doCtx         context.Context         // of once.Do; it outlasts clientCtx, so that a result can still be recorded
@@ -81,7 +81,7 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	defer stop()
 	announcer.Go(func() { delay.announce(announcing, c) })
 	limit := min(p.maxWait(called), cmp.Or(p.opts.WaitTimeout, maxDuration))
-	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil {
+	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil { // even a short limit leaves time to open the store
 		return err
 	}
 	for {

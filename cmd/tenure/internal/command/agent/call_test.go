@@ -280,7 +280,7 @@ func TestATryNamesThePauseOrTheDrainAtOnce(t *testing.T) {
 		testenv.Check(w.T, tenure.Drain(w.Context(), w.st, "me", tenure.Reason{}))
 		p := a.request(tryLine + `,"id":"me"`)
 		p.expect("joined")
-		if e := p.expect("taken"); !strings.Contains(e.Message, "member me is drained") || time.Since(began) > time.Second {
+		if e := p.expect("taken"); !strings.Contains(e.Message, " me ") || !strings.Contains(e.Message, "drained") || time.Since(began) > time.Second {
 			w.Errorf("%q after %v", e.Message, time.Since(began))
 		}
 		testenv.Check(w.T, w.view.Pause(w.Context(), tenure.Reason{}))

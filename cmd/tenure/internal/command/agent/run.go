@@ -123,7 +123,7 @@ func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind m
 	return memberapi.End{Kind: kind, Err: fmt.Errorf("%w: the client has not finished the job", once.ErrLost)}
 }
 
-// cancelAfterClient ends the call a moment after nobody waits for its record any more (A9).
+// cancelAfterClient cancels the call a moment after nobody waits for its record any more (A9).
 func (j *jobCall) cancelAfterClient() {
 	wanted := j.clientCtx
 	if j.is(func(c *client) bool { return c.recording }) {
