@@ -2,7 +2,6 @@ package ordinary
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -12,18 +11,12 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
-var (
-	outageCount = flag.Int("outages", 30, "the `number` of restarts and promotions in the campaign")
-	earlier     = flag.String("beside", "", "one or two replicas of each fleet of the campaign run this earlier `command`")
-)
-
 const (
-	outagesOfLane = 5
-	mostOutages   = 8 * outagesOfLane // more lanes would starve each other on two cores
-	shortest      = 5 * time.Second   // of the outages, and of the pauses between them
+	shortest      = 5 * time.Second // of the outages, and of the pauses between them
 	longestOutage = 60 * time.Second
 	longestPause  = 45 * time.Second
 
@@ -51,6 +44,16 @@ var campaignJobs = []timedJob{
 	{job{"long2", "40", "*", "*"}, 100 * time.Second},
 }
 
+var outageKinds = []struct {
+	promotion   bool
+	least, most time.Duration
+}{
+	{false, shortest, outlasted},
+	{true, shortest, outlasted},
+	{false, outlasted, longestOutage},
+	{true, outlasted, longestOutage},
+}
+
 // An outage lasts from the shutdown of the primary until a primary accepts writes again.
 type outage struct {
 	promotion    bool
@@ -59,129 +62,129 @@ type outage struct {
 
 func (o outage) length() time.Duration { return o.ended.Sub(o.began) }
 
-// A lane is three replicas of "tenure cron", with a database of their own.
-type lane struct {
+// A fleet is three replicas of "tenure cron", with a database of their own.
+type fleet struct {
 	t       *testing.T
 	seed    uint64
 	db      *database
 	ledger  *ledger
 	hosts   []*host
-	old     []string // the hosts that run the earlier command
 	outages []outage
 	runs    []run         // at the end, before the test kills the hosts
 	slowest time.Duration // of the database's answers
 }
 
-// The seed gives the outages, the pauses and the lengths of the runs. Real processes decide the rest.
+// The seed gives the outages, the pauses, the lengths of the runs, and the number of replicas that run the last release: none, one or two.
+// Real processes decide the rest.
 func TestRestartsAndPromotions(t *testing.T) {
-	needHosts(t, "restarts")
-	if *outageCount < 1 || *outageCount > mostOutages {
-		t.Fatalf("invalid -outages %d: give 1 to %d, and another -seed for more", *outageCount, mostOutages)
-	}
-	var running sync.WaitGroup
+	needHosts(t, "round ONLY=failovers")
 	var adding sync.Mutex
 	var sum totals
-	for done, seed := 0, seeds.First(); done < *outageCount; done, seed = done+outagesOfLane, seed+1 {
-		running.Go(func() {
-			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-				l := runLane(t, seed, min(outagesOfLane, *outageCount-done))
-				adding.Lock()
-				defer adding.Unlock()
-				for _, fault := range l.check(&sum) {
-					t.Error(fault)
-				}
-			})
-		})
-	}
-	running.Wait()
-	t.Log("\n" + sum.String())
+	t.Cleanup(func() { t.Log("\n" + sum.String()) })
+	seeds.Each(t, seeds.Count(round.Size(1, 6)), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		f := runFleet(t, seed)
+		adding.Lock()
+		defer adding.Unlock()
+		for _, fault := range f.check(&sum) {
+			t.Error(fault)
+		}
+	})
 }
 
-// runLane repeats a lane whose faults a busy machine can explain: for the members, a database that gets no processor time is away too.
-func runLane(t *testing.T, seed uint64, outages int) (l *lane) {
+// runFleet repeats a fleet whose faults a busy machine can explain: for the members, a database that gets no processor time is away too.
+func runFleet(t *testing.T, seed uint64) (f *fleet) {
 	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 		if !t.Run("attempt", func(t *testing.T) { // its end stops the fleet
-			l = newLane(t, seed)
-			l.strike(outages)
+			f = newFleet(t, seed)
+			f.strike()
 		}) {
 			t.FailNow()
 		}
 		var own totals
-		if faults := l.check(&own); len(faults) > 0 && own.overlapped == 0 && l.slowest > starved {
-			return testenv.Latef("the database needed %v to answer a connection\n%s", l.slowest, strings.Join(faults, "\n"))
+		if faults := f.check(&own); len(faults) > 0 && own.overlapped == 0 && f.slowest > starved {
+			return testenv.Latef("the database needed %v to answer a connection\n%s", f.slowest, strings.Join(faults, "\n"))
 		}
 		return nil
 	}))
-	return l
+	return f
 }
 
-func newLane(t *testing.T, seed uint64) *lane {
-	l := &lane{t: t, seed: seed, db: newDatabase(t, true)}
-	l.ledger = newLedger(t, l.work)
+func newFleet(t *testing.T, seed uint64) *fleet {
+	f := &fleet{t: t, seed: seed, db: newDatabase(t, true)}
+	f.ledger = newLedger(t, f.work)
 	var jobs []job
 	for _, j := range campaignJobs {
 		jobs = append(jobs, j.job)
 	}
 	for i := range uint64(replicas) {
 		name, r := fmt.Sprint("host", i), &release{command: *command}
-		if *earlier != "" && i <= seed%2 {
-			name, r.command = fmt.Sprint("old", i), *earlier
-			l.old = append(l.old, name)
+		if i < seed%replicas {
+			name, r.command = fmt.Sprint("old", i), lastRelease(t)
 		}
-		s := cronWithTenure(t, r, l.ledger, jobs)
-		s.env = append(r.env(), ledgerEnv+"="+l.ledger.address, "TENURE_STORE="+l.db.url)
-		l.hosts = append(l.hosts, startHost(t, name, s))
+		s := cronWithTenure(t, r, f.ledger, jobs)
+		s.env = append(r.env(), ledgerEnv+"="+f.ledger.address, "TENURE_STORE="+f.db.url)
+		f.hosts = append(f.hosts, startHost(t, name, s))
 	}
-	for _, h := range l.hosts {
+	for _, h := range f.hosts {
 		h.awaitReady()
 	}
-	return l
+	return f
+}
+
+func lastRelease(t *testing.T) (command string) {
+	commits := strings.Fields(readFile(t, "../../tools/released/commits"))
+	command, err := testenv.InBin("tenure-"+commits[len(commits)-1]+"/tenure", "released")
+	testenv.Check(t, err)
+	return command
 }
 
 func between(chance *rand.Rand, least, most time.Duration) time.Duration {
 	return least + time.Duration(chance.Int64N(int64(most-least)))
 }
 
-func (l *lane) work(ctx context.Context, r run) {
+func (f *fleet) work(ctx context.Context, r run) {
 	i := slices.IndexFunc(campaignJobs, func(j timedJob) bool { return j.name == r.job })
-	before := slices.DeleteFunc(l.ledger.runs(), func(other run) bool { return other.job != r.job })
-	chance := rand.New(rand.NewPCG(l.seed, uint64(len(before)*len(campaignJobs)+i)))
+	before := slices.DeleteFunc(f.ledger.runs(), func(other run) bool { return other.job != r.job })
+	chance := rand.New(rand.NewPCG(f.seed, uint64(len(before)*len(campaignJobs)+i)))
 	longest := campaignJobs[i].longest
 	sleepUntil(ctx, time.Now().Add(between(chance, longest/5, longest)))
 }
 
-func (l *lane) strike(count int) {
-	ctx, chance := l.t.Context(), rand.New(rand.NewPCG(l.seed, 0))
-	testenv.Eventually(l.t, "a long job runs", func() bool {
-		return slices.ContainsFunc(l.ledger.runs(), func(r run) bool { return strings.HasPrefix(r.job, "long") })
+// strike causes each kind of outage once, in a random order.
+func (f *fleet) strike() {
+	ctx, chance := f.t.Context(), rand.New(rand.NewPCG(f.seed, 0))
+	testenv.Eventually(f.t, "a long job runs", func() bool {
+		return slices.ContainsFunc(f.ledger.runs(), func(r run) bool { return strings.HasPrefix(r.job, "long") })
 	})
-	slowest := l.db.timeAnswers()
-	for range count {
+	slowest := f.db.timeAnswers()
+	for _, i := range chance.Perm(len(outageKinds)) {
+		kind := outageKinds[i]
 		next := time.Now().Add(between(chance, shortest, longestPause))
-		l.db.mend()
+		f.db.mend()
 		sleepUntil(ctx, next)
-		o, length := outage{promotion: chance.IntN(2) == 0, began: time.Now()}, between(chance, shortest, longestOutage)
+		o, length := outage{promotion: kind.promotion, began: time.Now()}, between(chance, kind.least, kind.most)
 		if o.promotion {
-			l.db.promote(length)
+			f.db.promote(length)
 		} else {
-			l.db.restart(length)
+			f.db.restart(length)
 		}
 		o.ended = time.Now()
-		l.outages = append(l.outages, o)
-		l.t.Logf("seed %d, %s: %v", l.seed, o.began.UTC().Format(time.TimeOnly), o)
+		f.outages = append(f.outages, o)
+		f.t.Logf("seed %d, %s: %v", f.seed, o.began.UTC().Format(time.TimeOnly), o)
 	}
 	last := time.Now()
 	sleepUntil(ctx, last.Add(settling))
 	// Without this check, a fleet that has stopped working would pass.
 	for _, j := range campaignJobs {
-		testenv.Eventually(l.t, j.name+" runs after the last outage", func() bool {
-			return slices.ContainsFunc(l.ledger.runs(), func(r run) bool { return r.job == j.name && r.began.After(last) })
+		testenv.Eventually(f.t, j.name+" runs after the last outage", func() bool {
+			return slices.ContainsFunc(f.ledger.runs(), func(r run) bool { return r.job == j.name && r.began.After(last) })
 		})
 	}
-	for _, h := range l.hosts {
+	for _, h := range f.hosts {
 		h.checkAlive()
 	}
-	l.runs, l.slowest = l.ledger.runs(), slowest()
+	f.runs, f.slowest = f.ledger.runs(), slowest()
 }
 
 func (o outage) String() string {
@@ -196,8 +199,8 @@ func (o outage) String() string {
 }
 
 // latest returns the last outage that began before a moment.
-func (l *lane) latest(moment time.Time) (found outage) {
-	for _, o := range l.outages {
+func (f *fleet) latest(moment time.Time) (found outage) {
+	for _, o := range f.outages {
 		if o.began.Before(moment) {
 			found = o
 		}
@@ -205,15 +208,14 @@ func (l *lane) latest(moment time.Time) (found outage) {
 	return found
 }
 
-// check adds the lane to the totals, and returns its faults. Members of an earlier release may kill and repeat runs, as they did before.
-// No runs may overlap.
-func (l *lane) check(sum *totals) (faults []string) {
+// check adds the fleet to the totals, and returns its faults.
+func (f *fleet) check(sum *totals) (faults []string) {
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
-	runs := l.runs
+	runs := f.runs
 	got := tallyOf(runs)
 	sum.runs += len(runs)
 	sum.finished += got.finished
-	for _, o := range l.outages {
+	for _, o := range f.outages {
 		sum.addOutage(o, runs)
 	}
 	for _, r := range got.overlapped {
@@ -221,20 +223,13 @@ func (l *lane) check(sum *totals) (faults []string) {
 		fault("this run began beside another one of its job: %v", r)
 	}
 	for _, r := range got.repeated {
-		if slices.Contains(l.old, r.first.host) || slices.Contains(l.old, r.again.host) {
-			sum.repeatedWithOld++
-			continue
-		}
 		sum.repeated++
-		fault("a finished run was repeated after %v:\n%v\n%v", l.latest(r.again.began), r.first, r.again)
+		fault("a finished run was repeated after %v:\n%v\n%v", f.latest(r.again.began), r.first, r.again)
 	}
 	for _, r := range got.killed {
-		switch o := l.latest(r.ended); {
-		case slices.Contains(l.old, r.host):
-			sum.killedOnOld++
-		case o.length() > outlasted:
+		if o := f.latest(r.ended); o.length() > outlasted {
 			sum.killedLate++
-		default:
+		} else {
 			sum.killedEarly++
 			fault("a run was killed by %v: %v", o, r)
 		}
@@ -243,11 +238,11 @@ func (l *lane) check(sum *totals) (faults []string) {
 }
 
 type totals struct {
-	restarts, promotions, brief          int
-	runs, finished, met, endedInOutage   int
-	repeated, repeatedWithOld            int
-	killedEarly, killedLate, killedOnOld int
-	overlapped                           int
+	restarts, promotions, brief        int
+	runs, finished, met, endedInOutage int
+	repeated                           int
+	killedEarly, killedLate            int
+	overlapped                         int
 }
 
 func (s *totals) addOutage(o outage, runs []run) {
@@ -280,9 +275,5 @@ func (s *totals) String() string {
 	line(s.killedEarly, fmt.Sprint("were killed by an outage of up to ", outlasted))
 	line(s.killedLate, "were killed by a longer one")
 	line(s.overlapped, "overlapped")
-	if *earlier != "" {
-		line(s.repeatedWithOld, "more finished and were repeated, with one of the two runs on an old member")
-		line(s.killedOnOld, "more were killed on old members")
-	}
 	return text
 }

@@ -4,7 +4,7 @@
 // "make ordinary" runs each event of events_linux_test.go against each subject of subjects_linux_test.go, and writes the table in
 // docs/benchmarks.md. It fails if Tenure does more harm than its rival, unless prices_test.go names the promise that costs that harm.
 //
-// "make restarts" uses the same rig for a campaign of restarts and promotions at random moments.
+// "make round ONLY=failovers" uses the same rig for a campaign of restarts and promotions at random moments.
 //
 // Both need root on Linux, because each host has namespaces of its own. "make test" runs only the tests of their verdicts.
 package ordinary

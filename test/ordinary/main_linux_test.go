@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	m.Run()
+	os.Exit(testenv.Main(m, 6)) // more fleets of the campaign would starve each other on two cores
 }
 
 // needHosts skips a test outside its long run.
