@@ -34,6 +34,7 @@ func (w *world) startBeat() *program {
 }
 
 func TestRecipeForCeleryBeat(t *testing.T) {
+	t.Parallel()
 	w, worker := newCelery(t)
 	sent := regexp.MustCompile(`sent with token \d+\.`)
 	senders := func() []string { return slices.Compact(sent.FindAllString(worker.out.String(), -1)) }
@@ -56,6 +57,7 @@ func TestRecipeForCeleryBeat(t *testing.T) {
 
 // The task of each minute falls due while no beat runs. The next beat gets TERM while it sends that task, and starts again.
 func TestRecipeForCeleryBeatSendsADueTaskOnce(t *testing.T) {
+	t.Parallel()
 	w, worker := newCelery(t)
 	first := w.startBeat()
 	worker.await("sent with token", 1)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // newClone makes a repository in $CLONE with all that builds the clients. Headers stand in for the
@@ -79,7 +80,7 @@ func (w *world) upgrades(language, script string) {
 }
 
 func TestRecipeForInstallingWithPip(t *testing.T) {
-	needRecipes(t)
+	round.Only(t, "days")
 	w := newClone(t)
 	w.env = append(w.env, "PATH=/usr/bin:"+os.Getenv("PATH")) // the system's Python
 	w.upgrades("Python", `ls .venv/bin/tenure; .venv/bin/python -c 'import tenure, importlib.metadata as m; print(m.version("tenure-client"))'`)
@@ -88,7 +89,7 @@ func TestRecipeForInstallingWithPip(t *testing.T) {
 }
 
 func TestRecipeForInstallingWithNpm(t *testing.T) {
-	needRecipes(t)
+	round.Only(t, "days")
 	w := newClone(t)
 	w.env = append(w.env, "PLATFORMS=darwin-arm64 linux-amd64", "npm_config_offline=true", "npm_config_cache="+w.dir+"/cache")
 	w.write("project/package.json", []byte("{}"))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/test/internal/recipe"
 )
 
@@ -108,7 +109,8 @@ func (w *world) multiply(file, call string, jobs []dailyJob, replacements func(d
 
 // The database restarts twice. The clients start their agents during the first outage, and have them before the second.
 func TestRecipesRunEveryJobThatFallsDueInARestart(t *testing.T) {
-	needRecipes(t)
+	round.Only(t, "days")
+	t.Parallel()
 	for _, c := range crowdedRecipes(t) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -3,7 +3,6 @@
 package languages
 
 import (
-	"flag"
 	"os"
 	"slices"
 	"strconv"
@@ -14,11 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
-)
-
-var (
-	deployments = flag.Int("deployments", 0, "restart both hosts of each framework so often")
-	control     = flag.Bool("control", false, "the packages and the command repeat jobs in deployments, and the test must notice")
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // graceful has the recipes that wait for their jobs when they stop.
@@ -28,6 +23,9 @@ var graceful = []framework{
 	{name: "node-cron", line: "node cron.mjs"},
 	{name: "APScheduler", line: "python3 scheduler.py"},
 }
+
+// control does not wait for its job, so another host repeats the run. The test must notice that.
+var control = framework{name: "control", line: "node nest.js"}
 
 // A host is a service with two workers, each with its scheduler and its agent.
 type host struct {
@@ -118,22 +116,17 @@ func (w *world) freshRun() *run {
 
 // A deployment restarts the host that is running the job, and then the other one.
 func TestDeploymentsRepeatAndSkipNoTime(t *testing.T) {
-	if *deployments == 0 {
-		t.Skip(`"make deployments" runs it`)
-	}
+	round.Only(t, "days")
 	t.Parallel()
-	deployed := graceful
-	if *control {
-		deployed = graceful[:2]
-	}
-	for _, f := range deployed {
+	deployments := round.Size(2, 4)
+	for _, f := range append(slices.Clone(graceful), control) {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
 			w := newApplication(t, f.line)
 			w.env = append(w.env, "TENURE_STORE="+pgtest.New(t).URL("postgres"))
 			hosts := []*host{w.startHost(f), w.startHost(f)}
 			first, hits := w.freshRun(), 0
-			for range *deployments {
+			for range deployments {
 				for i := range hosts {
 					r := w.freshRun()
 					if i == 0 && !slices.Contains(hosts[0].pids, r.pid) {
@@ -149,13 +142,13 @@ func TestDeploymentsRepeatAndSkipNoTime(t *testing.T) {
 			last := w.freshRun()
 			w.nextRun(nil) // a repeat has had its time
 			once, twice, never := countTimes(t, w.runs(), first, last)
-			t.Logf("%d deployments, %d stops during a run: %d times ran once, %d twice, %d never", *deployments, hits, len(once), len(twice), len(never))
+			t.Logf("%d deployments, %d stops during a run: %d times ran once, %d twice, %d never", deployments, hits, len(once), len(twice), len(never))
 			switch {
 			case hits == 0:
 				t.Error("no stop has met a running job")
-			case *control && len(twice) == 0:
+			case f == control && len(twice) == 0:
 				t.Error("the control has repeated no time")
-			case !*control && len(twice)+len(never) > 0:
+			case f != control && len(twice)+len(never) > 0:
 				t.Errorf("twice: %v; never: %v", twice, never)
 			}
 		})

@@ -3,7 +3,6 @@
 package languages
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"net/http"
@@ -16,9 +15,8 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
-
-var strikes = flag.Int("strikes", 0, "kill or reload workers so often in every framework; by default twice, in those that the guide quotes")
 
 // A framework runs a program of testdata. Each worker's scheduler calls once every second.
 type framework struct {
@@ -110,7 +108,7 @@ func (w *world) nextRun(struck map[int]bool) (last *run) {
 func TestNoTimeRunsTwice(t *testing.T) {
 	t.Parallel()
 	for _, f := range frameworks {
-		if *strikes == 0 && !f.quoted {
+		if !round.On() && !f.quoted {
 			continue
 		}
 		t.Run(f.name, func(t *testing.T) {
@@ -134,7 +132,7 @@ func TestNoTimeRunsTwice(t *testing.T) {
 			}
 
 			struck := map[int]bool{} // processes that were ended without time to finish their run
-			for i := range max(*strikes, 2) {
+			for i := range round.Size(2, 8) {
 				pid, kill := w.nextRun(struck).pid, i%2 == 0
 				switch {
 				case f.hasMaster() && kill:

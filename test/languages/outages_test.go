@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // A service is two replicas of a program, with a database of their own on the shared server.
@@ -35,11 +36,8 @@ type replica struct {
 func TestRecipesOutlastRestartsOfTheDatabase(t *testing.T) {
 	t.Parallel()
 	programs := readmePrograms(t)
-	if testenv.FullBreadth() {
-		programs = append(programs, otherPrograms()...)
-	}
-	if *recipes {
-		programs = append(programs, projectPrograms(t)...)
+	if round.On() {
+		programs = slices.Concat(programs, otherPrograms(), projectPrograms(t))
 	}
 	db := pgtest.New(t, "-c", "max_connections=400")
 	// The guide says that a restart in the middle of a transaction ends Lead. This lock puts the shutdown between two.

@@ -155,7 +155,7 @@ func otherPrograms() []manualProgram {
 	}
 }
 
-// projectPrograms need the frameworks of -recipes.
+// projectPrograms need frameworks that CI does not install.
 func projectPrograms(t *testing.T) []manualProgram {
 	const next = "node node_modules/next/dist/bin/next "
 	var worker *program

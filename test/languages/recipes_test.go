@@ -3,7 +3,6 @@
 package languages
 
 import (
-	"flag"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -13,16 +12,8 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
-
-var recipes = flag.Bool("recipes", false, "run the recipes for installs, frameworks, pytest and vitest")
-
-func needRecipes(t *testing.T) {
-	t.Helper()
-	if !*recipes {
-		t.Skip(`"make recipes" runs it`)
-	}
-}
 
 // commands returns the first block of shell commands below a heading of the guide.
 func commands(t *testing.T, page, heading string) string {
@@ -44,7 +35,7 @@ func (w *world) shell(script string) string {
 // newProject installs a folder of testdata, whose files the guide quotes. It has only the packaged command.
 func newProject(t *testing.T, folder string) *world {
 	t.Helper()
-	needRecipes(t)
+	round.Only(t, "days")
 	w := newWorld(t)
 	testenv.Check(t, os.CopyFS(w.dir, os.DirFS(filepath.Join("testdata", folder))))
 	w.env = append(w.env, "TENURE_BIN=", "TENURE_STORE=sqlite:"+w.dir+"/tenure.db", "TMPDIR="+w.dir, "NEXT_TELEMETRY_DISABLED=1",
@@ -58,6 +49,7 @@ func newProject(t *testing.T, folder string) *world {
 	return w
 }
 
+// This test is not parallel, because its builds would starve the jobs of other tests.
 func TestRecipeForNext(t *testing.T) {
 	project := newProject(t, "next")
 	const next = "node_modules/next/dist/bin/next"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // outlast is how long a held run goes on after its process was told to stop. That is longer than the job's period, the
@@ -43,9 +44,11 @@ func (w *world) holdRun() (held *run, release func()) {
 
 // The deployment first restarts the other host, so no call is left that would repeat the run.
 func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
-	needRecipes(t)
+	round.Only(t, "days")
+	t.Parallel()
 	for _, f := range graceful {
 		t.Run(f.name, func(t *testing.T) {
+			t.Parallel()
 			w := newApplication(t, f.line)
 			w.env = append(w.env, "TENURE_STORE=sqlite:tenure.db")
 			line := strings.Fields(strings.ReplaceAll(f.line, "ADDRESS", "127.0.0.1:0"))
@@ -68,6 +71,7 @@ func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 }
 
 func TestRecipeForPM2(t *testing.T) {
+	t.Parallel()
 	w := newProject(t, "pm2")
 	w.run("cp", here(t, "testdata/cron.mjs"), here(t, "testdata/job.js"), ".")
 	// These settings keep pm2 from contacting its makers.
@@ -98,6 +102,7 @@ func TestRecipeForPM2(t *testing.T) {
 }
 
 func TestRecipeForDjangoSurvivesARestartOfTheDatabase(t *testing.T) {
+	t.Parallel()
 	w, db := newProject(t, "django"), pgtest.New(t)
 	w.env = append(w.env, "TENURE_STORE="+db.URL("postgres"))
 	w.start("python3", "-m", "gunicorn", "--workers", "2", "--bind", "127.0.0.1:0", "--config", here(t, "testdata/gunicorn.conf.py"), "wsgi")
