@@ -1,7 +1,6 @@
 package test
 
 import (
-	"flag"
 	"fmt"
 	"net/netip"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -32,21 +32,21 @@ func TestCronAsProcessOneRunsJobsAsTheirUsers(t *testing.T) {
 	p.expect(0)
 }
 
-var (
-	cronJobs   = flag.Int("cron-jobs", 0, "run this many jobs in the same minute on three replicas of tenure cron, and kill one")
-	cronStore  = flag.String("cron-store", string(storeenv.Postgres), "the kind of store for -cron-jobs, such as mysql or s3")
-	cronBinary = flag.String("cron-binary", "", "the tenure for -cron-jobs, by default the test binary, which needs more memory")
-)
-
-// TestCronUnderLoad waits for a full minute, so it runs only with -cron-jobs.
+// TestCronUnderLoad runs many jobs in the same minute on three replicas, and kills one. Its figures of memory need -tenure.
 func TestCronUnderLoad(t *testing.T) {
-	if *cronJobs == 0 {
-		t.Skip(`"make jobs" runs this test`)
+	round.Only(t, "faults")
+	for kind, size := range map[storeenv.Kind]int{storeenv.Postgres: 200, storeenv.MySQL: 30, storeenv.S3: 30} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			cronUnderLoad(t, storeenv.Own(t, kind), size)
+		})
 	}
-	s := storeenv.Own(t, storeenv.Kind(*cronStore))
+}
+
+func cronUnderLoad(t *testing.T, s *storeenv.Store, size int) {
 	port := int(netip.MustParseAddrPort(s.Server.(interface{ Addr() string }).Addr()).Port())
 	w := newWorldOver(t, t.TempDir(), s.URL)
-	w.binary = *cronBinary
+	w.binary = *tenureFlag
 	w.crontab()
 	var replicas []*proc
 	for _, host := range []string{"a", "b", "c"} {
@@ -56,7 +56,7 @@ func TestCronUnderLoad(t *testing.T) {
 	}
 	at := time.Now().UTC().Add(70 * time.Second).Truncate(time.Minute)
 	lines := []string{"CRON_TZ=UTC"}
-	for i := range *cronJobs {
+	for i := range size {
 		lines = append(lines, fmt.Sprintf("# tenure: job-%d\n%d %d * * * echo works; exec sleep 5", i, at.Minute(), at.Hour()))
 	}
 	w.crontab(lines...)
@@ -77,11 +77,11 @@ func TestCronUnderLoad(t *testing.T) {
 				peak[i] = peak[i].max(usageOf(p, port))
 				done += count(p, " is done")
 			}
-			if killed == 0 && strings.Count(victim.stdout.String(), "works") > *cronJobs/10 {
+			if killed == 0 && strings.Count(victim.stdout.String(), "works") > size/10 {
 				victim.signal(syscall.SIGKILL)
 				killed = time.Since(at)
 			}
-			if done >= *cronJobs {
+			if done >= size {
 				break
 			}
 		}
@@ -98,8 +98,8 @@ func TestCronUnderLoad(t *testing.T) {
 		spread[job.Runs[0].Host]++
 		began = append(began, job.Runs[0].Began.Sub(at))
 	}
-	if len(began) != *cronJobs || killed == 0 {
-		t.Errorf("%d of %d jobs have one success; a replica was killed: %v", len(began), *cronJobs, killed != 0)
+	if len(began) != size || killed == 0 {
+		t.Errorf("%d of %d jobs have one success; a replica was killed: %v", len(began), size, killed != 0)
 	}
 	t.Logf("%d successes; c was killed after %v; half had begun after %v, the last one after %v (target 5s)",
 		len(began), killed.Round(time.Millisecond), quantile(began, 0.5), quantile(began, 1))

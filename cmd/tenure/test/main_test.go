@@ -39,7 +39,7 @@ const noRulesEnv = "TENURE_TEST_NO_RULES"
 const argumentsEnv = "TENURE_TEST_ARGUMENTS"
 
 var (
-	roundsFlag = flag.Int("rounds", 3, "rounds of each fault in the campaign")
+	tenureFlag = flag.String("tenure", "", "absolute path of the command for TestCronUnderLoad, TestPlannedFailovers and TestServeCampaign")
 	workerPath string
 )
 

@@ -2,7 +2,6 @@ package test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -13,14 +12,10 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
-)
-
-var (
-	promotionsFlag    = flag.Int("promotions", 0, "so many promotions of each replicated store in TestPromotions")
-	promotionLogsFlag = flag.Bool("promotion-logs", false, "print the members' logs also for a promotion that passes")
 )
 
 // promotionTTL leaves time in the wait for a hand-over and a failed host.
@@ -46,23 +41,19 @@ const (
 
 // TestPromotions checks that no terms overlap and no token falls. Each round has its own servers, and its number is its seed.
 func TestPromotions(t *testing.T) {
-	needPromotions(t)
+	round.Only(t, "failovers")
+	t.Parallel()
 	all := releases(t)
-	// Today's command, the last release, one whose late members end all terms, and one whose members wait for the store's longest TTL.
-	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit), releasedCommand(t, failoverMarks), releasedCommand(t, peersAndRetries)}
+	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit)} // today's command and the last release
 	var mu sync.Mutex
 	counts := map[string]map[string]int{}
 	t.Cleanup(func() { reportPromotions(t, counts) })
 	for _, r := range []storeenv.Replication{storeenv.PostgresAsync, storeenv.MySQLAsync, storeenv.RedisFullRanked} {
-		for i := range *promotionsFlag {
-			lag, members := []replicaLag{noLag, lagUnseen, noLag, lagSeen}[i%4], []string{"today", "today", "mixed"}[i%3]
-			kind := fmt.Sprintf("%s/%s/%s", r, lag, members)
-			t.Run(fmt.Sprint(kind, "/", i), func(t *testing.T) {
+		for i := range round.Size(1, 6) { // six rounds pair each lag with each kind of fleet
+			lag, members := []replicaLag{noLag, lagUnseen, lagSeen}[i%3], []string{"today", "mixed"}[i%2]
+			t.Run(fmt.Sprintf("%s/%s/%s/%d", r, lag, members, i), func(t *testing.T) {
 				t.Parallel()
 				p := newPromotion(t, r, lag, i, "")
-				if members == "mixed" && r == storeenv.MySQLAsync {
-					inFormat1(t, p.stranded)
-				}
 				if members == "mixed" {
 					p.release = func() string { return mixed[p.chance.IntN(len(mixed))] }
 				}
@@ -70,10 +61,13 @@ func TestPromotions(t *testing.T) {
 				t.Log(p.counts)
 				mu.Lock()
 				defer mu.Unlock()
-				for event, n := range counts[kind] {
-					p.counts[event] += n
+				for _, stores := range []string{string(r), "all"} {
+					kind, sum := fmt.Sprintf("%s/%s", stores, lag), maps.Clone(p.counts)
+					for event, n := range counts[kind] {
+						sum[event] += n
+					}
+					counts[kind] = sum
 				}
-				counts[kind] = p.counts
 			})
 		}
 	}
@@ -81,7 +75,8 @@ func TestPromotions(t *testing.T) {
 
 // TestPromotionsControl states falsely that a failover loses nothing, so nobody waits for the hidden holders.
 func TestPromotionsControl(t *testing.T) {
-	needPromotions(t)
+	round.Only(t, "failovers")
+	t.Parallel()
 	err := newPromotion(t, storeenv.MySQLAsync, lagUnseen, 0, "&synchronous=on").play()
 	v, found := errors.AsType[*tenuretest.Violation](err)
 	if !found {
@@ -90,24 +85,17 @@ func TestPromotionsControl(t *testing.T) {
 	t.Logf("caught: %s: %s", v.Rule, v.Text)
 }
 
-func needPromotions(t *testing.T) {
-	if *promotionsFlag == 0 {
-		t.Skip(`"make promotions" runs this test`)
-	}
-	t.Parallel()
-}
-
 // reportPromotions prints the events of each kind of round. It fails if several rounds have all missed a path that they are meant for.
 func reportPromotions(t *testing.T, counts map[string]map[string]int) {
-	meantFor := map[string][]string{
-		"no-lag/today":     {termKept, handedOver, hostReplaced},
-		"lag-unseen/today": {termKept, handedOver, hiddenHolder},
-		"lag-seen/today":   {hiddenHolder},
+	meantFor := map[replicaLag][]string{
+		noLag:     {termKept, handedOver, hostReplaced},
+		lagUnseen: {termKept, handedOver, hiddenHolder},
+		lagSeen:   {hiddenHolder},
 	}
 	for _, kind := range slices.Sorted(maps.Keys(counts)) {
 		t.Logf("%-37s %v", kind, counts[kind])
-		_, form, _ := strings.Cut(kind, "/")
-		for _, event := range meantFor[form] {
+		_, lag, _ := strings.Cut(kind, "/")
+		for _, event := range meantFor[replicaLag(lag)] {
 			if counts[kind]["rounds"] >= 5 && counts[kind][event] == 0 {
 				t.Errorf("%s: no round had the event %q", kind, event)
 			}

@@ -1,17 +1,15 @@
 package test
 
 import (
-	"flag"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
-
-var switchoversFlag = flag.Bool("switchovers", false, "run TestTheCostOfASwitchover")
 
 // switchover is a row of the table "Promotions" in docs/benchmarks.md.
 type switchover struct {
@@ -29,8 +27,8 @@ type switchoverCost struct {
 
 // TestTheCostOfASwitchover measures promotions that lose nothing. Each strike has its own servers, so it hits no deputy of the other.
 func TestTheCostOfASwitchover(t *testing.T) {
-	if !*switchoversFlag {
-		t.Skip(`"make switchovers" runs this test`)
+	if !round.On() {
+		t.Skip(`"make benchmarks" runs this test`)
 	}
 	rows := []switchover{
 		{"PostgreSQL, asynchronous", storeenv.PostgresAsync, false},

@@ -42,7 +42,7 @@ func newDeployment(t *testing.T, url string, flags ...string) *deployment {
 	}
 	t.Cleanup(func() {
 		d.powerOff()
-		if t.Failed() || *promotionLogsFlag {
+		if t.Failed() {
 			t.Log(d.logs())
 		}
 	})

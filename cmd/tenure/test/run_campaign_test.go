@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 const campaignSize = 5
@@ -33,7 +34,7 @@ func TestCampaign(t *testing.T) {
 	} {
 		t.Run(fault.name, func(t *testing.T) {
 			c := beginCampaign(t, campaignSize, "work", cmp.Or(fault.ttl, shortTTL))
-			for range *roundsFlag {
+			for range round.Size(3, 25) {
 				c.round(fault)
 			}
 			c.finish(fault)

@@ -3,7 +3,6 @@ package test
 import (
 	"cmp"
 	"context"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -19,10 +18,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
-
-var serveBinaryFlag = flag.String("serve-binary", "", "the command for TestServeCampaign, such as that of a release")
 
 const (
 	strikesPerSeed = 5
@@ -46,11 +44,12 @@ var reasonToWait = regexp.MustCompile(`not serving yet|does not serve|no majorit
 // and goes on with a new cluster.
 func TestServeCampaign(t *testing.T) {
 	if seeds.Count(0) == 0 {
-		t.Skip(`needs -schedules or -seed; "make serve-tasks" runs it`)
+		round.Only(t, "failovers")
 	}
+	t.Parallel()
 	table := &strikeTable{counts: map[string]int{}}
 	t.Cleanup(func() { t.Log(table) })
-	seeds.Each(t, seeds.Count(0), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(1, 10)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		r := rand.New(rand.NewPCG(seed, 0))
 		for n, started := 0, true; started && n < strikesPerSeed; {
@@ -109,7 +108,7 @@ type struckServers struct {
 func newStruckServers(t *testing.T) *struckServers {
 	t.Helper()
 	c := &struckServers{serving: newServing(t, threeServers...), t: t, earlier: map[*proc]int{}}
-	c.w.binary = *serveBinaryFlag
+	c.w.binary = *tenureFlag
 	c.journal = &journal{t: t, path: c.w.path("journal")}
 	c.start(threeServers...)
 	// By default a run that an outage interrupts is repeated.

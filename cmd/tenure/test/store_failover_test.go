@@ -4,7 +4,6 @@ package test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -14,26 +13,21 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-var (
-	failoversFlag      = flag.Int("failovers", 0, "so many planned failovers of each replicated store in TestPlannedFailovers")
-	failoverBinaryFlag = flag.String("failover-binary", "", "the command for TestPlannedFailovers, such as that of a release")
-)
-
 // TestPlannedFailovers replaces a healthy primary again and again. Two hosts lead in short terms, and two start a job that must not run
-// twice. Each of these is a new process, which remembers nothing.
+// twice. Each of these is a new process, which remembers nothing. test/faults has these failovers under members that live on.
 func TestPlannedFailovers(t *testing.T) {
-	if *failoversFlag == 0 {
-		t.Skip(`"make failovers" runs this test`) // test/faults has one failover of each kind
-	}
+	round.Only(t, "failovers")
+	t.Parallel()
 	for _, r := range []storeenv.Replication{storeenv.RedisFullSentinel, storeenv.RedisCluster, storeenv.PostgresQuorum} {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			st := storeenv.Replicated(t, r)
 			w := newWorldOver(t, t.TempDir(), st.URL)
-			w.binary = *failoverBinaryFlag
+			w.binary = *tenureFlag
 			ctx, stop := context.WithCancel(t.Context())
 			var hosts sync.WaitGroup
 			defer hosts.Wait()
@@ -52,7 +46,7 @@ func TestPlannedFailovers(t *testing.T) {
 				repeat(pause, "once", "job", "--every", "3s", "--retry", "never", "--ttl", "3s", "--", "sh", "-c", `echo "$TENURE_SCHEDULED" >>runs`)
 			}
 			var gaps []time.Duration
-			for range *failoversFlag {
+			for range round.Size(1, 6) {
 				first := w.awaitWork()
 				st.Replicas.Planned()
 				last := w.awaitWork()
