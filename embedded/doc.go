@@ -70,7 +70,7 @@
 //
 // The log of writes takes up to 450 MB more: files of 64 MB, each for some 60,000 hand-overs, of
 // which etcd keeps seven at most. Snapshots take little space. So 0.5 GB of disk are enough for
-// most servers, and 3 GB in every case. TestYear simulates a year.
+// most servers, and 3 GB in every case. TestYear checks the bound of the database.
 //
 // The application's own keys (tenure.Data) count, too. When the Quota is reached, a server drops the
 // history and frees the space. If that is not enough, it logs an error, and refuses writes that add
