@@ -16,15 +16,15 @@ func Slow(tb testing.TB) {
 	}
 }
 
-// FullBreadth reports whether tests run on all their stores, setups and sizes, as in "make breadth".
+// FullBreadth reports whether tests run on all their stores, setups and sizes, as in "make round ONLY=stores".
 func FullBreadth() bool { return os.Getenv("TENURE_BREADTH") == "full" }
 
 // Representative skips one of several similar cases, unless it is chosen to stand for the others in
-// CI. "make breadth" runs them all.
+// CI. "make round ONLY=stores" runs them all.
 func Representative(tb testing.TB, chosen bool) {
 	tb.Helper()
 	if !chosen && !FullBreadth() {
-		tb.Skip(`"make breadth" runs this case`)
+		tb.Skip(`"make round ONLY=stores" runs this case`)
 	}
 }
 

@@ -64,7 +64,7 @@ func OverRegisters() []Case {
 	return slices.DeleteFunc(Clustered(), func(c Case) bool { return overRegisters[c.Name] != "" })
 }
 
-// Sample returns the cases that CI runs over every real store, or all under "make breadth". etcd and
+// Sample returns the cases that CI runs over every real store, or all at full breadth. etcd and
 // NATS always run all, as the representatives of full and small stores.
 func Sample(all []Case) []Case {
 	if testenv.FullBreadth() {
