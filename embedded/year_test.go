@@ -3,7 +3,6 @@ package embedded_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -14,29 +13,23 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
-var year = flag.Int("embedded.year", 0, "hand-overs of a compressed year; 525600 is one a minute")
-
-// TestYear does the hand-overs of a year as fast as possible, with the shortest retention, and
-// logs how much disk they take. After the first retention, the size must not grow any more. See
-// the package's documentation for the arithmetic.
-//
-//	go test ./embedded -run TestYear -v -timeout 60m -embedded.year 525600
+// TestYear compresses time: it hands over as fast as possible, with the shortest retention, and logs how much disk that takes. At one
+// hand-over a minute, a year has 525,600. The database must hold only those of two retentions, so the test lasts for four. See the
+// package's documentation for the arithmetic.
 func TestYear(t *testing.T) {
-	if *year == 0 {
-		t.Skip("takes minutes; use -embedded.year")
-	}
+	round.Only(t, "stores")
 	conf := config(t, "a")
 	conf.Retention = time.Minute
 	s := start(t, conf)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	defer time.AfterFunc(round.Size(time.Second, 4*conf.Retention), cancel).Stop()
 	var handed atomic.Int64
 	work := func(context.Context, tenure.Term) error {
-		if int(handed.Add(1)) >= *year {
-			cancel()
-		}
+		handed.Add(1)
 		return ctx.Err()
 	}
 	var all sync.WaitGroup

@@ -2,7 +2,6 @@ package route_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,10 +10,9 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/route"
 )
-
-var handOvers = flag.Int("route.handovers", 100, "how often the seat changes hands in TestNoRequestIsLost")
 
 // ledger records which leader has served which request.
 type ledger struct {
@@ -129,11 +127,12 @@ func TestNoRequestIsLost(t *testing.T) {
 			}
 		})
 	}
-	for i := range *handOvers {
+	handOvers := round.Size(100, 1000)
+	for i := range handOvers {
 		term := tm.nextTerm()
 		l.waitFor(term.Token(), clients)
 		end := term.Resign
-		if i == *handOvers/2 { // once: the deposed member stands back for a TTL
+		if i == handOvers/2 { // once: the deposed member stands back for a TTL
 			end = func(ctx context.Context) error {
 				return tenure.NewView(tm.store, election).Depose(ctx, term.Token(), tenure.Reason{})
 			}
@@ -163,5 +162,5 @@ func TestNoRequestIsLost(t *testing.T) {
 			t.Fatal("and more")
 		}
 	}
-	t.Logf("%d hand-overs, %d requests, %d of them forwarded", *handOvers, sent.Load(), l.forward)
+	t.Logf("%d hand-overs, %d requests, %d of them forwarded", handOvers, sent.Load(), l.forward)
 }

@@ -29,7 +29,7 @@ func namespaces(t *testing.T, test func(*testing.T)) {
 		return
 	}
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^"+t.Name()+"$", "-test.v",
-		"-test.timeout=0", fmt.Sprint("-rounds=", *rounds)) // the test's contexts have time limits
+		"-test.timeout=0") // the test's contexts have time limits
 	cmd.Env = append(os.Environ(), enteredEnv+"=1")
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

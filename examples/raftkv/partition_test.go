@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,9 +9,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-)
 
-var rounds = flag.Int("rounds", 4, "how often TestPartitions cuts the leader off")
+	"github.com/tenure-go/tenure/internal/testenv/round"
+)
 
 // network connects the servers of a fleet.
 type network interface {
@@ -26,15 +25,16 @@ type network interface {
 func TestPartitions(t *testing.T) {
 	slow(t)
 	t.Parallel()
+	cuts := round.Size(4, 12)
 	namespaces(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*rounds)*20*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(cuts)*20*time.Second)
 		defer cancel()
 		f := newFleet(ctx, t, whole)
 		net := connect(t, f)
 		f.startAll()
 		var gaps []time.Duration
-		for round := 0; len(gaps) < *rounds; round++ {
-			if gap, ok := f.cutOff(net, round); ok {
+		for i := 0; len(gaps) < cuts; i++ {
+			if gap, ok := f.cutOff(net, i); ok {
 				gaps = append(gaps, gap)
 			}
 		}

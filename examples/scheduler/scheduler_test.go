@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -10,9 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-var kills = flag.Int("kills", 10, "how many processes TestNoJobIsLost kills")
+	"github.com/tenure-go/tenure/internal/testenv/round"
+)
 
 // commandEnv turns the test binary into the command. The command's nodes inherit it.
 const commandEnv = "TENURE_SCHEDULER_COMMAND"
@@ -34,7 +33,8 @@ func TestMain(m *testing.M) {
 // Nodes are killed at any moment, and every job must still be done.
 func TestNoJobIsLost(t *testing.T) {
 	t.Parallel()
-	r := campaign(t, whole, *kills, quick)
+	kills := round.Size(10, 30)
+	r := campaign(t, whole, kills, quick)
 	if r.err != nil {
 		t.Errorf("the command: %v", r.err)
 	}
@@ -46,7 +46,7 @@ func TestNoJobIsLost(t *testing.T) {
 			t.Errorf("pid %d has ended, and was not killed", pid)
 		}
 	}
-	if want := *kills / 5; r.leaders < want {
+	if want := kills / 5; r.leaders < want {
 		t.Errorf("%d of %d kills struck the leader, want %d", r.leaders, len(r.killed), want)
 	}
 	t.Logf("%d jobs, %d results, so %d done again; %d processes killed, %d of them in office; %d cut off",

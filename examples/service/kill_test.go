@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"maps"
 	"net/http"
@@ -19,9 +18,11 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
-var kills = flag.Int("kills", 3, "how many leaders TestNoAcknowledgedWriteIsLost kills")
+// kills is the number of leaders that the test kills.
+var kills = round.Size(3, 9)
 
 // replicas are the processes of the service, and their clients.
 type replicas struct {
@@ -134,7 +135,7 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	}
 	r.awaitWrites(0, 1, 2)
 
-	for n := range *kills {
+	for n := range kills {
 		leader := r.leader()
 		r.processes[leader].Kill()
 		if n%3 == 0 { // it stays away, so the others wait for its TTL
@@ -162,7 +163,7 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	cancel()
 	clients.Wait()
 	r.stop(last)
-	r.checkTable(*kills + 2)
+	r.checkTable(kills + 2)
 }
 
 // checkTable compares the table with the answers that the clients got.
@@ -196,5 +197,5 @@ func (r *replicas) checkTable(leastTerms int) {
 	if terms < leastTerms {
 		t.Errorf("the writes come from %d terms, want at least %d", terms, leastTerms)
 	}
-	t.Logf("%d acknowledged writes in %d terms, %d lost; %d leaders killed", len(r.acked), terms, len(lost), *kills)
+	t.Logf("%d acknowledged writes in %d terms, %d lost; %d leaders killed", len(r.acked), terms, len(lost), kills)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/move"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -80,8 +81,8 @@ func (w *world) leader(c *contest) tenure.Term {
 
 func TestElectionsFit(t *testing.T) {
 	limit, elections, rounds := smallest/5, 19, 3
-	if *long > 0 {
-		limit, elections, rounds = smallest, 100, *long
+	if round.On() {
+		limit, elections, rounds = smallest, 100, longDays
 	}
 	inWorld(t, limit, func(w *world) {
 		var all []*contest
@@ -108,7 +109,7 @@ func TestElectionsFit(t *testing.T) {
 
 func TestTooManyElectionsAreRefusedAndTheOthersGoOn(t *testing.T) {
 	limit := smallest / 10
-	if *long > 0 {
+	if round.On() {
 		limit = smallest
 	}
 	inWorld(t, limit, func(w *world) {

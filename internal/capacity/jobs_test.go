@@ -7,14 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
 
 // scale returns a limit, the jobs that must fit, and for how many days. By default the store has a fifth of its size.
 func scale() (limit, jobs, days int) {
-	if *long > 0 {
-		return smallest, 100, *long
+	if round.On() {
+		return smallest, 100, longDays
 	}
 	return smallest / 5, 20, 4
 }
@@ -85,7 +86,7 @@ func TestThePastKeepsToItsBudget(t *testing.T) {
 
 func TestTooManyJobsAreRefusedAndTheOthersGoOn(t *testing.T) {
 	limit, jobs := smallest/20, 5
-	if *long > 0 {
+	if round.On() {
 		limit, jobs = smallest, 100
 	}
 	inWorld(t, limit, func(w *world) {

@@ -3,7 +3,6 @@ package capacity_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"strings"
 	"sync"
@@ -13,12 +12,14 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
-var long = flag.Int("capacity.days", 0, "run 100 jobs and 100 elections for this many days, and try ten times as many")
+// longDays is the length of the long forms, whose store has its real size.
+var longDays = round.Size(4, 6)
 
 // smallest is the limit of Kubernetes.
 const smallest = 190_000

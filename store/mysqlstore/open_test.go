@@ -242,7 +242,7 @@ func TestUnfitTableIsRefused(t *testing.T) {
 func TestGroupWithSeveralPrimariesIsRefused(t *testing.T) {
 	t.Parallel()
 	if server(t).IsMariaDB() {
-		t.Skip(`MariaDB has no Group Replication; "make mysql-suite" runs this test`)
+		t.Skip(`MariaDB has no Group Replication; "make round ONLY=stores" runs this test`)
 	}
 	srv := mysqltest.New(t, "--plugin-load-add=group_replication.so", "--group-replication-start-on-boot=OFF",
 		"--group-replication-group-name=5c0ffee5-0000-4000-8000-000000000001", "--group-replication-single-primary-mode=OFF")

@@ -4,7 +4,6 @@ package mysqlstore_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"strings"
 	"sync"
@@ -15,13 +14,12 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
-
-var rigGalera = flag.Bool("galera", false, "also test on Galera clusters")
 
 const rigTTL = 3 * time.Second
 
@@ -261,9 +259,7 @@ func TestAProxyThatSendsReadsToAReplica(t *testing.T) {
 
 func TestMembersAtAllServersOfGalera(t *testing.T) {
 	t.Parallel()
-	if !*rigGalera {
-		t.Skip(`"make mysql-suite" runs this test`)
-	}
+	round.Only(t, "stores")
 	servers := mysqltest.NewGalera(t, 3)
 	writer, reader := rigOpen(t, servers[0].URL(), storeurl.Options{}), rigOpen(t, servers[1].URL(), storeurl.Options{})
 	for i := range 200 {
@@ -287,9 +283,7 @@ func TestMembersAtAllServersOfGalera(t *testing.T) {
 
 func TestElectionsGoOnWhenAServerOfGaleraDies(t *testing.T) {
 	t.Parallel()
-	if !*rigGalera {
-		t.Skip(`"make mysql-suite" runs this test`)
-	}
+	round.Only(t, "stores")
 	s := storeenv.Replicated(t, storeenv.MySQLGalera)
 	r := newRig(t, s.URL, s.URL)
 	r.handOver(2)

@@ -3,23 +3,21 @@
 package pgstore
 
 import (
-	"flag"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
-
-const defaultRenewals = 20_000
-
-// A member renews its session 778,000 times a month with the default TTL.
-var renewals = flag.Int("pgstore.renewals", defaultRenewals, "renewals in TestTablesStaySmall")
 
 // Renewals and hand-overs update the same few rows. PostgreSQL uses their space again.
 func TestTablesStaySmall(t *testing.T) {
 	t.Parallel()
-	testenv.Representative(t, *renewals != defaultRenewals) // it keeps a server busy for a minute
+	testenv.Representative(t, round.On()) // it keeps a server busy for a minute
+
+	// A member renews its session 778,000 times a month with the default TTL.
+	renewals := round.Size(20_000, 20_000)
 	st := open(t, newDatabase(t), Options{})
 	l, err := st.Grant(t.Context(), time.Hour)
 	if err != nil {
@@ -34,7 +32,7 @@ func TestTablesStaySmall(t *testing.T) {
 		return bytes
 	}
 	var early int64
-	for i := range *renewals {
+	for i := range renewals {
 		if _, err := st.Renew(t.Context(), l.ID); err != nil {
 			t.Fatal(err)
 		}
@@ -43,12 +41,12 @@ func TestTablesStaySmall(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if i == *renewals/10 {
+		if i == renewals/10 {
 			early = size()
 		}
 	}
 	late := size()
-	t.Logf("after %d renewals %d kB, after a tenth of them %d kB", *renewals, late>>10, early>>10)
+	t.Logf("after %d renewals %d kB, after a tenth of them %d kB", renewals, late>>10, early>>10)
 	if late > 2*early+1<<20 {
 		t.Errorf("the tables have grown from %d to %d bytes", early, late)
 	}

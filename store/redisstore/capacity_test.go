@@ -4,7 +4,6 @@ package redisstore
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"strconv"
@@ -19,13 +18,9 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
-)
-
-var (
-	capacity     = flag.Int("capacity", 0, "run TestCapacity with so many `elections`, such as 10000")
-	capacityJobs = flag.Int("capacity-jobs", 1000, "the number of `jobs` in TestCapacity")
 )
 
 // gauge prints the memory of a server, and the times of its scripts, after each phase.
@@ -72,10 +67,8 @@ func (g gauge) phase(name string, n int, work func(i int) error) (megabytes floa
 // TestCapacity runs jobs once a day: 50 days to fill their records, and then a month beside held elections. It fails if the memory grows
 // in that month. It only prints the times, because they include the pauses of a busy machine. A longest time of 0 means below 1 ms.
 func TestCapacity(t *testing.T) {
-	if *capacity == 0 {
-		t.Skip(`"make capacity" runs this test`)
-	}
-	ctx, elections, jobs := t.Context(), *capacity, *capacityJobs
+	round.Only(t, "stores")
+	ctx, elections, jobs := t.Context(), round.Size(100, 2000), round.Size(10, 200)
 	s := redistest.New(t, "--appendonly", "no", "--save", "", "--slowlog-log-slower-than", "1000", "--slowlog-max-len", "1000")
 	held, st := opened(t, "redis://"+s.Addr(), Options{Name: "capacity"}), opened(t, "redis://"+s.Addr(), Options{Name: "capacity"})
 	g := gauge{t: t, client: clientOf(t, s), table: tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)}

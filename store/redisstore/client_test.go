@@ -151,7 +151,7 @@ func TestAClientThatCannotBeUsedIsRefused(t *testing.T) {
 	}
 }
 
-// The server answers WAIT after 4 s, and go-redis before 9.22 gives up a read after 3 s. "make lowest" has such a version.
+// The server answers WAIT after 4 s, and go-redis before 9.22 gives up a read after 3 s. tools/lowest tests such a version.
 func TestAMissingReplicaIsNamedWithAnyReadTimeout(t *testing.T) {
 	t.Parallel()
 	opts := func() Options { return Options{Name: rand.Text(), Replicas: 1} }

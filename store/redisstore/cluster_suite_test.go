@@ -4,22 +4,18 @@ package redisstore
 
 import (
 	"context"
-	"flag"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storetest"
 )
 
-var replicated = flag.Bool("replicated", false, "also run TestARedisCluster, and the conformance suite with Sentinel and on a Redis Cluster whose slot keeps moving")
-
 func TestTheContractHoldsWithReplicas(t *testing.T) {
-	if !*replicated {
-		t.Skip(`"make capacity" runs this test`)
-	}
+	round.Only(t, "stores")
 	for _, r := range []storeenv.Replication{storeenv.RedisFullSentinel, storeenv.RedisCluster} {
 		t.Run(string(r), func(t *testing.T) {
 			s := storeenv.Replicated(t, r)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -26,9 +27,7 @@ type shardsTest struct {
 
 // The parts share one cluster, because its start takes seconds.
 func TestARedisCluster(t *testing.T) {
-	if !*replicated {
-		t.Skip(`"make capacity" runs this test`) // it has nine servers; test/faults always has a cluster fail over and move a slot
-	}
+	round.Only(t, "stores") // it has nine servers; test/faults always has a cluster fail over and move a slot
 	t.Parallel()
 	certs, err := testenv.NewCerts(t.TempDir())
 	testenv.Check(t, err)

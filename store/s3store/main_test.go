@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"flag"
 	"fmt"
 	"log"
 	"log/slog"
@@ -23,8 +22,6 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 )
-
-var long = flag.Bool("s3store.long", false, "also test Garage, and measure a slow bucket")
 
 var server = testenv.Shared(s3test.Start)
 

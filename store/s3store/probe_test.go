@@ -8,14 +8,13 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 	"github.com/tenure-go/tenure/store"
 )
 
 func TestGarageIsRefused(t *testing.T) {
-	if !*long {
-		t.Skip(`"make s3-suite" runs this test`)
-	}
+	round.Only(t, "stores")
 	_, err := OpenURL(t.Context(), s3test.URL(s3test.Garage(t), "jobs"))
 	fails(t, err, store.ErrUnsupported, "ignores If-Match", "two members could lead")
 	t.Log(err)

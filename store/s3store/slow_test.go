@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -71,9 +72,7 @@ func candidates(t *testing.T, opts Options, n int, ttl time.Duration) <-chan ten
 
 // TestSlowBucket prints figures. It checks only the order of terms, and that each job runs once.
 func TestSlowBucket(t *testing.T) {
-	if !*long {
-		t.Skip(`"make s3-suite" runs this test`)
-	}
+	round.Only(t, "stores")
 	t.Run("hand-over", func(t *testing.T) {
 		t.Parallel()
 		opts, _, _ := slowBucket(t)

@@ -3,7 +3,6 @@ package sqlitestore
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -152,8 +152,6 @@ func TestALeaseEndsWithItsProcess(t *testing.T) {
 	ends(t, gone, "the death of its holder")
 }
 
-var deathRounds = flag.Int("sqlitestore.deaths", 40, "what holders of leases do in TestNoLeaseEndsEarly, in total")
-
 // Whatever a holder does, its lease must not end while the holder could still act.
 func TestNoLeaseEndsEarly(t *testing.T) {
 	t.Parallel()
@@ -163,7 +161,7 @@ func TestNoLeaseEndsEarly(t *testing.T) {
 		f, p, gone := heldBy(t)
 		r := rand.New(rand.NewPCG(uint64(i), 1))
 		all.Go(func() {
-			for range *deathRounds / holders {
+			for range round.Size(40, 1000) / holders {
 				act := []string{"busy", "run", "pass", "stop"}[r.IntN(4)]
 				if act == "stop" {
 					_ = p.cmd.Process.Signal(syscall.SIGSTOP)

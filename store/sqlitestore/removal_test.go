@@ -3,17 +3,15 @@ package sqlitestore
 import (
 	"context"
 	"errors"
-	"flag"
 	"math/rand/v2"
 	"os"
 	"sync"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
-
-var removals = flag.Int("sqlitestore.removals", 5, "how often TestRemovalAtAnyMoment removes each set of files")
 
 // A removal can fall between any two steps of a handle that connects. It must not look like a
 // missing right or a failed disk, because a member that starts gives up after those.
@@ -29,7 +27,7 @@ func TestRemovalAtAnyMoment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(1, 2))
-			for range *removals {
+			for range round.Size(5, 200) {
 				removeWhileOthersOpen(t, suffixes, random.IntN(1000))
 			}
 		})

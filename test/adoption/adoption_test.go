@@ -20,7 +20,7 @@ var commit = flag.String("commit", "", "the commit that the programs get; it nee
 
 func TestOldProgramsKeepTheirVersionsAndLead(t *testing.T) {
 	if *commit == "" {
-		t.Skip("make adoption")
+		t.Skip(`"make round ONLY=versions" runs this test`)
 	}
 	const gorm = "gorm.io/gorm@v1.31.1 gorm.io/driver/postgres@v1.6.0"
 	for _, c := range []struct {

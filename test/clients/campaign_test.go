@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -15,12 +14,9 @@ import (
 
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
-)
-
-var (
-	changes = flag.Int("changes", 0, "run TestCampaign until the leader has changed this many times")
-	seed    = flag.Uint64("seed", 1, "seed of the faults of TestCampaign")
 )
 
 const (
@@ -59,9 +55,7 @@ var (
 )
 
 func TestCampaign(t *testing.T) {
-	if *changes == 0 {
-		t.Skip(`"make agents" runs this test`)
-	}
+	round.Only(t, "days")
 	needCommand(t)
 	store := storeenv.Own(t, storeenv.RedisFull)
 	probes := clientProbes(t, todaysClients)
@@ -78,14 +72,14 @@ func TestCampaign(t *testing.T) {
 		}
 		counts[fault][kind] += n
 		total += n
-		return total < *changes
+		return total < round.Size(10, 200)
 	}
 	tests := map[string]func(*testing.T){"control": func(t *testing.T) { control(t, store, probes["go"]) }}
 	for i := range elections {
 		name := fmt.Sprint("election-", i)
 		tests[name] = func(t *testing.T) {
 			e := &election{t: t, name: name, ttl: campaignTTL}
-			e.campaign(store, probes, rand.New(rand.NewPCG(*seed, uint64(i))), count)
+			e.campaign(store, probes, rand.New(rand.NewPCG(seeds.First(), uint64(i))), count)
 			breaches, held := e.breaches()
 			for _, breach := range breaches {
 				t.Error(breach)

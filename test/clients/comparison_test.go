@@ -35,7 +35,7 @@ type row struct {
 
 func TestComparison(t *testing.T) {
 	if *peers == "" {
-		t.Skip(`"make agents" runs this test`)
+		t.Skip(`"make benchmarks" runs this test`)
 	}
 	needCommand(t)
 	t.Setenv("NODE_PATH", filepath.Join(*peers, "node_modules"))

@@ -6,11 +6,11 @@
 // TestEnds has the table of the ways in which a function or its program ends, with real agents. tools/clients runs it.
 //
 // The tests whose names begin with TestRelease pair the clients and the agent of today with those of a
-// release. tools/clients runs them for each release.
+// release. tools/clients runs them for the last release.
 //
 // Two more tests run real agents, and only on request. Both need the command in -tenure:
 //
-//	go test ./test/clients -v -count 1 -run TestCampaign -tenure PATH -changes 300
+//	TENURE_SCALE=1 go test ./test/clients -v -count 1 -run TestCampaign -tenure PATH
 //	go test ./test/clients -v -count 1 -run TestComparison -tenure PATH -peers DIR
 //
 // DIR is a folder outside the checkout in which you have run

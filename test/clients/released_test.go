@@ -22,7 +22,7 @@ var (
 // bothWays runs a test with the clients of the release and today's command, and the other way round.
 func bothWays(t *testing.T, test func(t *testing.T, clients, command string)) {
 	if *releasedClients == "" {
-		t.Skip(`"make clients" and "make upgrades" run it`)
+		t.Skip(`"make clients" runs it`)
 	}
 	needCommand(t)
 	if *releasedTenure == "" {

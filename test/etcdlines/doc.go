@@ -3,5 +3,5 @@
 //
 // The server decides which of these modules the whole program gets. There is a module
 // file for each line: go.mod for the newest, which "make test-all" runs, and 3.5.mod and 3.6.mod
-// for go's flag -modfile, which "make etcdlines" runs.
+// for go's flag -modfile, which "make round ONLY=versions" runs.
 package etcdlines

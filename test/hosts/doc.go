@@ -4,5 +4,5 @@
 // The store and the member "other" run beside it. The tests mostly wait, so many run at a time. Only the test of a job without memory
 // needs a kernel of its own, and runs in an emulated machine.
 //
-// "make serve-tasks" runs the tasks of docs/stores/serve.md. They need six hosts, which are namespaces and have no systemd.
+// "make round ONLY=failovers" runs the tasks of docs/stores/serve.md. They need six hosts, which are namespaces and have no systemd.
 package hosts

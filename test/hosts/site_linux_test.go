@@ -33,7 +33,7 @@ type host struct {
 
 func newSite(t *testing.T) *site {
 	if *command == "" {
-		t.Skip("make serve-tasks")
+		t.Skip(`"make round ONLY=failovers" runs this test`)
 	}
 	s := &site{t: t, network: nettest.New(t), shared: t.TempDir()}
 	onOwnMachine(t, ".", fmt.Sprintf(`to=%q; chmod 755 "$to"; install -D -t "$to/bin" testdata/systemctl; install %q "$to/bin/tenure"

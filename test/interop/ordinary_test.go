@@ -35,7 +35,7 @@ const (
 // With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some leaders, and judges nothing.
 func TestOrdinaryDays(t *testing.T) {
 	if *command == "" {
-		t.Skip(`"make ordinary-recipes" runs it`)
+		t.Skip(`"make ordinary" runs it`)
 	}
 	t.Setenv(testenv.RequireEnv, "all") // a missing server must not leave a cell empty
 	t.Setenv(runEnv, strings.Join(append([]string{*command}, runOfConsulsPage(t)...), "\n"))

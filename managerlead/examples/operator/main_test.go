@@ -21,10 +21,9 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/nettest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/route"
 )
-
-var rounds = flag.Int("rounds", 0, "run the long tests, with so many failed nodes")
 
 const (
 	roleEnv  = "OPERATOR_ROLE"
@@ -84,9 +83,7 @@ func report(ctx context.Context) error {
 }
 
 func long(t *testing.T) *cluster {
-	if *rounds == 0 {
-		t.Skip("make operator runs it")
-	}
+	round.Only(t, "faults")
 	t.Parallel()
 	return newCluster(t)
 }
@@ -193,10 +190,10 @@ func TestALeaderOutlastsAMinuteWithoutTheAPIServer(t *testing.T) {
 func TestAFailedNodeIsReplacedWithinFiveSeconds(t *testing.T) {
 	c := long(t)
 	leader := c.leader()
-	for round := range *rounds {
+	for i := range round.Size(3, 8) {
 		next := c.standby(leader)
-		time.Sleep(time.Duration(round%8) * 270 * time.Millisecond) // another point of the heartbeat
-		if round%3 == 2 {
+		time.Sleep(time.Duration(i%8) * 270 * time.Millisecond) // another point of the heartbeat
+		if i%3 == 2 {
 			cut := time.Now()
 			testenv.Check(t, leader.Cut(nettest.Both))
 			c.succeeds(next, "a node that is cut off and runs on", cut, takeover)

@@ -2,7 +2,6 @@ package failoversim
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,9 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
-var mutantsFlag = flag.Int("mutants", 0, "build the handle with mutants, and search so many schedules for each")
+// searchLimit is the number of schedules within which a mutant must show. The search ends at the first that fails.
+const searchLimit = 200
 
 // mutant breaks one rule in the source of package revisions.
 type mutant struct {
@@ -50,9 +52,7 @@ var mutants = []mutant{
 // TestMutants shows that the handle needs each rule, and that the schedules find its absence. One binary has all mutants, and a
 // variable of the environment chooses one.
 func TestMutants(t *testing.T) {
-	if *mutantsFlag == 0 {
-		t.Skip("make mutants runs it")
-	}
+	round.Only(t, "simulations")
 	binary := filepath.Join(t.TempDir(), "mutants.test")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", writeOverlay(t), "-o", binary).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -61,7 +61,7 @@ func TestMutants(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			// One seed at a time: a search would end at the failure of another rule.
-			for seed := 1; seed <= *mutantsFlag; seed++ {
+			for seed := 1; seed <= searchLimit; seed++ {
 				cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestSchedules$/^"+m.kind+"$", "-seed", strconv.Itoa(seed))
 				cmd.Env = append(os.Environ(), "MUTANT="+m.name)
 				out, err := cmd.CombinedOutput()
@@ -70,7 +70,7 @@ func TestMutants(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("none of %d schedules shows that %s", *mutantsFlag, m.want)
+			t.Errorf("none of %d schedules shows that %s", searchLimit, m.want)
 		})
 	}
 }
