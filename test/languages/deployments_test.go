@@ -38,6 +38,9 @@ type process struct {
 	agent  bool
 }
 
+// psPause keeps a test that waits for processes from taking a whole core.
+const psPause = 200 * time.Millisecond
+
 // processes returns the live processes of the machine.
 func processes(t *testing.T) map[int]process {
 	t.Helper()
@@ -100,6 +103,7 @@ func (h *host) stop(t *testing.T) {
 		testenv.Eventually(t, "the server ends after SIGTERM", p.HasEnded)
 	}
 	testenv.Eventually(t, "no process outlives its server", func() bool {
+		time.Sleep(psPause) // each check starts ps
 		all := processes(t)
 		return !slices.ContainsFunc(h.pids, func(pid int) bool { _, lives := all[pid]; return lives })
 	})

@@ -55,7 +55,10 @@ func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 			busy := w.start(line...)
 			held, release := w.holdRun()
 			other := &host{servers: []*program{w.start(line...)}}
-			testenv.Eventually(t, "the other host has called", func() bool { return other.survey(processes(t)) > 0 })
+			testenv.Eventually(t, "the other host has called", func() bool {
+				time.Sleep(psPause) // each check starts ps
+				return other.survey(processes(t)) > 0
+			})
 			other.servers[0].stop()
 			w.start(line...)
 

@@ -81,7 +81,7 @@ func TestRestartsAndPromotions(t *testing.T) {
 	var adding sync.Mutex
 	var sum totals
 	t.Cleanup(func() { t.Log("\n" + sum.String()) })
-	seeds.Each(t, seeds.Count(round.Size(1, 6)), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(1, replicas)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		f := runFleet(t, seed)
 		adding.Lock()
