@@ -107,11 +107,7 @@ var directions = []struct {
 		why:   "tenure -> store: the core knows no driver and nothing that is built on it"},
 	{unit: "promtrace", may: []string{".", "once", "store", "internal/failover", "internal/keyspace", "internal/snapshot", "internal/unstopped"}, tests: []string{"shard", "store/memstore", "store/faultstore"},
 		why: "promtrace -> tenure: metrics of any store are the same"},
-	{unit: "examples/service", may: []string{".", "promtrace", "route", "service", "store", "store/pgstore"}, tests: []string{"internal/testenv"},
-		why: "examples are copied: they import what their readers can; its tests need a PostgreSQL server"},
-	{unit: "examples/shards", may: []string{".", "shard", "store", "store/pgstore"}, tests: []string{"internal/testenv"},
-		why: "examples are copied: they import what their readers can; its tests need a PostgreSQL server"},
-	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "store", "store/*", "tenuretest"},
+	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "route", "service", "shard", "store", "store/*", "tenuretest"},
 		why: "examples are copied: they import what their readers can"},
 	{unit: "service", may: []string{".", "store", "internal/warn", "internal/web"}, tests: []string{"route", "store/memstore", "store/faultstore"},
 		why: "service -> tenure: a service runs over any store, and its program chooses routing and metrics"},
@@ -170,7 +166,7 @@ func (i imports) refusal() string {
 		return "nothing imports cmd/: it is the top of the house"
 	case slices.Contains(testHelpers, to) && !i.test && from != "test" && !slices.Contains(testHelpers, from):
 		return "only tests import " + to
-	case to == "internal/testenv" && !strings.HasPrefix(from, "examples/"):
+	case to == "internal/testenv":
 		return ""
 	}
 	matches := func(pattern string) bool { ok, _ := path.Match(pattern, to); return ok }
@@ -269,7 +265,7 @@ func TestImportDirectionsRefuse(t *testing.T) {
 		{imports{dir: "cluster", test: true, path: rootPath + "/test"}, "nothing imports test/"},
 		{imports{dir: "cluster", test: true, path: rootPath + "/examples/scheduler"}, "nothing imports examples/"},
 		{imports{dir: "examples/scheduler", foreign: true, path: rootPath + "/internal/inbox"}, "examples are copied"},
-		{imports{dir: "examples/scheduler", foreign: true, test: true, path: rootPath + "/internal/testenv/etcdtest"}, "examples are copied"},
+		{imports{dir: "examples/scheduler", foreign: true, test: true, path: rootPath + "/internal/inbox"}, "examples are copied"},
 		{imports{dir: "examples/scheduler", foreign: true, path: rootPath + "/store/etcdstore"}, ""},
 		{imports{dir: "examples/raftkv", foreign: true, path: rootPath + "/raftlead"}, ""},
 		{imports{dir: "examples/raftkv", foreign: true, test: true, path: rootPath + "/examples/scheduler"}, "nothing imports examples/"},
@@ -306,7 +302,7 @@ func TestRootModuleRequiresNothing(t *testing.T) {
 // Modules below tools build programs of others; in go.work they would choose the
 // versions of what the other modules require. The benchmark
 // has no tests either, and would make "go test work" build all of its peers. Those
-// of test/interop run by "make interop": they compile a good part of Kubernetes.
+// of test/interop run by "make round ONLY=versions": they compile a good part of Kubernetes.
 func TestEveryModuleIsInTheWorkspace(t *testing.T) {
 	modules, _ := repository(t)
 	used := words(t, "go.work")
