@@ -59,8 +59,8 @@ func detailOf(st store.Store) detail {
 	return detail{starts: 5, gaps: 12, detached: 100, text: 200}
 }
 
-// startsAfter returns the earlier starts of the run that follows r. For the first run, r is zero.
-func (t *turn) startsAfter(r Record, js jobState) string {
+// packedStartsUpTo returns the earlier starts of the run that follows r. For the first run, r is zero.
+func (t *turn) packedStartsUpTo(r Record, js jobState) string {
 	if !r.isUnsuccessful() && r.State != Running {
 		return ""
 	}

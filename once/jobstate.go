@@ -84,6 +84,9 @@ func (c *call) controlKeys() (keys []string) {
 	return keys
 }
 
+// drainKeys returns them without the first, which is the job's pause.
+func (c *call) drainKeys() []string { return c.controlKeys()[1:] }
+
 // observe takes the call's part of a listing, and remembers its record.
 func (p *progress) observe(l *store.Listing) (js jobState, err error) {
 	js = jobState{revision: l.Revision, seat: l.Entry(keyspace.SeatKey(p.job))}

@@ -42,8 +42,8 @@ func (r Record) isNotable() bool {
 	return r.value().Kind() != jobrecord.Ordinary || r.marks.Detached != ""
 }
 
-// keepOlder returns the write that saves the notable records among those that ops delete, or nil.
-func (t *turn) keepOlder(js jobState, ops []store.Op) []store.Op {
+// archiveOps returns the write that saves the notable records among those that ops delete, or nil.
+func (t *turn) archiveOps(js jobState, ops []store.Op) []store.Op {
 	type notable struct {
 		store.Entry
 		run   Record

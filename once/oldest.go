@@ -16,7 +16,7 @@ import (
 //   - A replica remembers an order only after a success of its own that has left exactly keptRuns records. Any other run ends the order.
 //   - The order holds while the store has its oldest record unchanged, and the record of that success. A run for a new time on another
 //     host, of any release, deletes the first. A loss of commits takes the second. The turn checks both, while it has the seat.
-//   - The order decides only which record goes. It never deletes a notable one, because keepOlder needs all records.
+//   - The order decides only which record goes. It never deletes a notable one, because archiveOps needs all records.
 //   - The order misses the output of a run by hand on another host. The job then keeps that output in addition, until a later failure.
 
 // orderLength is how many records an order has at most. It limits the memory for a job.

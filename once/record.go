@@ -122,10 +122,10 @@ func (r Record) value() jobrecord.Value {
 // hostName returns the host of the run. Records of earlier releases have only the member.
 func (r Record) hostName() string { return cmp.Or(r.Host, r.Member) }
 
-// reserve encodes a running record, with spaces after it that keep room for its end. A full store
+// encodePadded encodes a running record, with spaces after it that keep room for its end. A full store
 // still accepts a value that is no longer than the one before. The end of a failed run may then have
 // only the beginning of its error, so that 100 runs fit into a small store at once.
-func (r Record) reserve(opts Options) []byte {
+func (r Record) encodePadded(opts Options) []byte {
 	room := len(`,"ended":"2006-01-02T15:04:05.000Z","error":"","exit":-2147483648,"timeout":true`) + reservedError
 	if opts.Retries > 0 || opts.Finished != nil {
 		room += len(`,"retry":"2006-01-02T15:04:05.000000000Z"`) // longer than a closer

@@ -58,7 +58,7 @@ func (t *turn) mergeStored(stored Record) {
 func (t *turn) supersedeLoss(lost Record) {
 	o := t.pending
 	lost.Ended, lost.Error = time.Time{}, "its host was out of reach, and has recorded the result later"
-	o.record.earlier, o.record.Note = t.startsAfter(lost, jobState{}), cmp.Or(o.record.Note, lost.Note)
+	o.record.earlier, o.record.Note = t.packedStartsUpTo(lost, jobState{}), cmp.Or(o.record.Note, lost.Note)
 	if lost.marks.RetryAt.IsZero() {
 		o.record.marks.Final, o.record.marks.RetryAt = true, time.Time{}
 	}

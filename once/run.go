@@ -20,7 +20,7 @@ import (
 
 // run records that the job begins, does it, and records how it has ended. before is the last run for the same time, or zero.
 func (t *turn) run(ctx context.Context, js jobState, before Record) error {
-	if t.byHand && t.ran {
+	if t.byHand && t.ran { // a manual run is tried once, so its record would have ended the call
 		return fmt.Errorf("%w, and somebody has deleted its record", ErrLost)
 	}
 	if !t.mayRun(js) {
@@ -28,11 +28,12 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 		return nil
 	}
 	r := Record{At: t.at, State: Running, Member: t.opts.Member.ID, Token: t.term.Token(), Began: t.now(), Host: t.opts.Host, ByHand: t.byHand, Tries: t.nextTry(before)}
+	// The count of lost runs, and the term that calls the hook, belong to the scheduled time. So they carry over.
 	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Closer: before.marks.Closer, Request: requestID(t.request)}
-	r.earlier = t.startsAfter(before, js)
+	r.earlier = t.packedStartsUpTo(before, js)
 	r, begun, err := t.begin(ctx, js, r)
 	if err != nil {
-		return t.awaitLoss(err)
+		return t.awaitEndOfLostTerm(err)
 	}
 	t.last = r
 	t.ran, t.ranInCampaign = true, true
@@ -42,7 +43,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	info := memberapi.RunInfo{Before: before.howEnded(), Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
 	r, end := t.callWork(memberapi.WithRunInfo(ctx, info), r)
 	r.Ended = t.now()
-	if end.Detached != nil && t.onDetach != nil {
+	if end.Detached != nil && t.onDetach != nil { // a part of the work, such as a background process, outlives the run
 		r = r.withDetached(end)
 		t.onDetach(t.place, r, end.Detached)
 	}
@@ -50,7 +51,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	switch end = judgeEnd(ctx, end); end.Kind {
 	case memberapi.NotBegun:
 		return t.undoRun(ctx, js, r, end, begun)
-	case memberapi.CutOff:
+	case memberapi.CutOff: // the work was interrupted, and has no result
 		return t.endCutOff(ctx, js, r, end, begun)
 	default:
 		return t.endWithResult(ctx, js, r, end, begun)
@@ -60,11 +61,11 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 // begin writes the record of a run that begins. In a full store it leaves out all that only explains the past.
 func (t *turn) begin(ctx context.Context, js jobState, r Record) (Record, *store.Entry, error) {
 	tx := t.beginTx(js)
-	older := t.keepOlder(js, tx.Then)
-	begun, err := t.write(ctx, js.entry, r.reserve(t.opts), store.Tx{If: tx.If, Then: slices.Concat(tx.Then, older)})
-	if errors.Is(err, store.ErrTooLarge) && (r.earlier != "" || older != nil) {
+	archive := t.archiveOps(js, tx.Then)
+	begun, err := t.write(ctx, js.entry, r.encodePadded(t.opts), store.Tx{If: tx.If, Then: slices.Concat(tx.Then, archive)})
+	if errors.Is(err, store.ErrTooLarge) && (r.earlier != "" || archive != nil) {
 		r.earlier = ""
-		begun, err = t.write(ctx, js.entry, r.reserve(t.opts), tx)
+		begun, err = t.write(ctx, js.entry, r.encodePadded(t.opts), tx)
 	}
 	return r, begun, err
 }
@@ -83,7 +84,7 @@ func (t *turn) show(ctx context.Context, r Record, note string, begun *store.Ent
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.heartbeat, time.Second))
 	defer cancel()
 	r.Note = shorten(note)
-	shown, err := t.write(ctx, begun, r.reserve(t.opts), store.Tx{})
+	shown, err := t.write(ctx, begun, r.encodePadded(t.opts), store.Tx{})
 	if err != nil {
 		return begun
 	}
@@ -93,11 +94,11 @@ func (t *turn) show(ctx context.Context, r Record, note string, begun *store.Ent
 // beginTx returns the rest of the commit that begins a run. It requires that this host is not drained,
 // and deletes old records, and the output of an earlier run for the same time. It takes the call's request.
 func (t *turn) beginTx(js jobState) (tx store.Tx) {
-	for _, drain := range t.controlKeys()[1:] {
+	for _, drain := range t.drainKeys() {
 		tx.If = append(tx.If, store.Absent(drain))
 	}
 	switch key := t.dataKey; {
-	case js.oldest != nil:
+	case js.oldest != nil: // the turn has not read all records, but knows that they are at their limit
 		tx.Then = []store.Op{store.Delete(keyspace.DataPrefix + js.oldest[0].Key)}
 	case strings.HasPrefix(key, keyspace.HandRunsOf(t.job)):
 		tx.Then = trim(js.byHand, key, keptByHand)
@@ -134,7 +135,7 @@ func (t *turn) callWork(ctx context.Context, r Record) (Record, memberapi.End) {
 		r.Note = shorten(*text)
 	}
 	reachedLimit := end.Kind != memberapi.NotBegun && errors.Is(context.Cause(ctx), ErrTimeout)
-	if reachedLimit || end.Kind == memberapi.Abandoned {
+	if reachedLimit || end.Kind == memberapi.Abandoned { // abandoned work has ignored its limit, and may still run
 		r.TimedOut, end.Err = true, t.timeoutError(end.Err)
 	}
 	toldToStop := errors.Is(end.Err, context.Canceled) || errors.Is(end.Err, t.term.Context().Err())

@@ -37,7 +37,7 @@ func (t *turn) recordOutcome(ctx context.Context, run *store.Entry) error {
 	case errors.Is(err, errChanged):
 		return err
 	}
-	return t.unrecordedError(t.awaitLoss(err))
+	return t.unrecordedError(t.awaitEndOfLostTerm(err))
 }
 
 // idle tells the member that no work goes on after the end of the term.
@@ -134,8 +134,8 @@ func whyRefused(seated bool) error {
 	return errSeatGone
 }
 
-// awaitLoss waits for the end of the term if err is errSeatGone, and adds the cause. It returns other errors unchanged.
-func (t *turn) awaitLoss(err error) error {
+// awaitEndOfLostTerm waits for the end of the term if err is errSeatGone, and adds the cause. It returns other errors unchanged.
+func (t *turn) awaitEndOfLostTerm(err error) error {
 	if !errors.Is(err, errSeatGone) {
 		return err
 	}

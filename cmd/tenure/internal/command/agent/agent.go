@@ -112,7 +112,7 @@ func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *memb
 			_ = a.st.Close() // all members have left
 		}
 		for _, err := range []*failure{failed, a.refusal} {
-			if err.isAbnormal() && err == a.refusal && a.sharesLog && a.program.askedToStay.Load() { // each call has got this error
+			if err.isAbnormal() && err == a.refusal && a.sharesLog && a.program.keepsAgent.Load() { // each call has got this error
 				return cli.ExitWith(cli.ExitFailed, nil)
 			}
 			if err.isAbnormal() {

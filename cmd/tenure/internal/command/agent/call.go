@@ -45,9 +45,9 @@ var (
 type jobCall struct {
 	*client
 	log       memberlog.Log
-	askWithin time.Duration // the time for the client's first ask in a run
+	askWithin time.Duration // after a run's start, the client must ask within this time whether it still holds the lease
 	margin    time.Duration // tenure.Options.Margin
-	patient   bool          // the job may block the client, so its run outlasts a silence
+	mayBlock  bool          // "patient" in the protocol: the job may block the client, so the run goes on while the client is silent
 	delay     *storeDelay   // says whether only the store holds the run back
 
 	clientCtx     context.Context         // ends when the client leaves, or the agent stops
@@ -71,7 +71,7 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	}
 	called := time.Now()
 	last := c.lastCalls.begin(r.Job, p.next(called), called)
-	if warning := p.mismatch(r.Job, last.first, called); warning != "" {
+	if warning := p.mismatch(r.Job, last.firstCalledAt, called); warning != "" {
 		c.trouble("warning", warning)
 	}
 	delay := newStoreDelay(r)
@@ -101,11 +101,11 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 
 // do calls once.Do, and sends its result. It never returns nil.
 func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay *storeDelay) error {
-	j := &jobCall{client: c, log: c.log, clientCtx: ctx, patient: r.Patient, delay: delay, idleSince: time.Now()}
+	j := &jobCall{client: c, log: c.log, clientCtx: ctx, mayBlock: r.Patient, delay: delay, idleSince: time.Now()}
 	j.log.Election, r.ID = r.Job, tenure.NewID()
 	opts := p.opts
 	opts.Member, opts.Warn, opts.Previous = c.options(r, j.log), c.warn, last.record
-	opts.Waiting = func() {
+	opts.Waiting = func() { // once.Do has read the store, and the job is not done yet
 		j.storeAnswered.Store(true)
 		c.answered(warn.Read)
 	}
@@ -113,7 +113,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if err != nil {
 		return err
 	}
-	if c.hasJobLease(r) { // the longer TTL delays neither the heartbeats nor the first ask
+	if c.hasJobLease(r) { // jobs have a longer default TTL than elections, which must delay neither the heartbeats nor the first ask
 		askWithin = joblease.DefaultHeartbeat(opts.Member)
 		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, askWithin)
 	}
@@ -124,11 +124,12 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	defer j.cancel(nil)
 	began := time.Now()
 	j.cancellers.Go(func() { j.cancelWhenWaitEnds(p.maxWait(began), opts.Member.TTL) })
-	if c.program.askedToStay.Load() {
+	if c.program.keepsAgent.Load() { // a stop signal then does not end the agent, so the call must end itself
 		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	record, err := once.Do(memberapi.WithDue(j.doCtx, delay.due.Store), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
-	c.lastCalls.end(r.Job, last.next, record)
+	setDue := delay.due.Store
+	record, err := once.Do(memberapi.WithDue(j.doCtx, setDue), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
+	c.lastCalls.end(r.Job, last.nextTime, record)
 	return j.sendResult(r, record, err, began)
 }
 
@@ -146,13 +147,14 @@ func (j *jobCall) sendResult(r Request, record once.Record, err error, began tim
 	nextTimeIsNear, missed := errors.Is(cause, errNextTime), errors.Is(err, once.ErrMissed)
 	failedHere := ranHere && record.State == once.Failed
 	storeUnreachable := !j.storeAnswered.Load() && time.Since(began) >= unreachableAfter
+	// The outcome of this client's own run comes first, then a shutdown, and then the reasons why the wait has ended.
 	switch {
 	case errors.Is(cause, errBlockedAtStart):
 		return errBlockedAtStart
 	case errors.Is(cause, errClientAborted):
 		e.State, e.Message = string(once.Lost), cause.Error()
 	case err == nil: // the record is the result
-	case j.patient && failedHere && !nextTimeIsNear: // the same, even if the agent or the program stops
+	case j.mayBlock && failedHere && !nextTimeIsNear: // the client gets its job's failure, even if a shutdown has ended the wait for a retry
 	case j.clientCtx.Err() != nil:
 		return context.Cause(j.clientCtx)
 	case errors.Is(cause, errProgramStops):

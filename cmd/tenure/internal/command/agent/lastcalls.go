@@ -21,9 +21,9 @@ type lastCalls struct {
 }
 
 type lastCall struct {
-	next   time.Time   // the scheduled time after the one of the call
-	first  time.Time   // when the first call for that time came
-	record once.Record // of the last run that has ended
+	nextTime      time.Time   // the scheduled time after the one of the call
+	firstCalledAt time.Time   // when the first call for that time came
+	record        once.Record // of the last run that has ended
 }
 
 // begin notes a call. At maxJobs, it drops the job whose time is over first.
@@ -35,10 +35,10 @@ func (m *lastCalls) begin(job string, next, now time.Time) lastCall {
 	}
 	last, known := m.jobs[job]
 	if !known && len(m.jobs) >= maxJobs {
-		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b string) int { return m.jobs[a].next.Compare(m.jobs[b].next) }))
+		delete(m.jobs, slices.MinFunc(slices.Collect(maps.Keys(m.jobs)), func(a, b string) int { return m.jobs[a].nextTime.Compare(m.jobs[b].nextTime) }))
 	}
-	if !known || !last.next.Equal(next) {
-		last.next, last.first = next, now
+	if !known || !last.nextTime.Equal(next) {
+		last.nextTime, last.firstCalledAt = next, now
 		m.jobs[job] = last
 	}
 	return last
@@ -50,7 +50,7 @@ func (m *lastCalls) end(job string, next time.Time, r once.Record) {
 	defer m.mu.Unlock()
 	last, known := m.jobs[job]
 	final := last.record.State == once.Done && last.record.At.Equal(r.At)
-	if known && last.next.Equal(next) && !final && r.State != "" && r.State != once.Running {
+	if known && last.nextTime.Equal(next) && !final && r.State != "" && r.State != once.Running {
 		last.record = r
 		m.jobs[job] = last
 	}

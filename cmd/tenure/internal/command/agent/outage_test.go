@@ -80,7 +80,7 @@ func TestAProgramThatStopsWaitsForARunThatTheStoreDelays(t *testing.T) {
 		t.Run(outage.String(), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a := w.agent()
-				a.program.askedToStay.Store(true)
+				a.program.keepsAgent.Store(true)
 				a.program.signalled.Store(new(time.Now()))
 				defer time.AfterFunc(outage, takeStore(a)).Stop()
 				p := a.request(patient)

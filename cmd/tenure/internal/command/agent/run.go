@@ -41,7 +41,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 		}
 	}()
 	var keep *keepAlive
-	if j.patient {
+	if j.mayBlock {
 		keep = &keepAlive{show: memberapi.RunInfoIn(ctx).Show}
 		keep.limit, _ = ctx.Deadline()
 	}
@@ -53,7 +53,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 	case keep != nil && keep.abandoned:
 		run.Note(keep.note)
 		return j.endReported(ctx, run, t, memberapi.Abandoned)
-	case j.patient && t.report != nil && t.report.Complete:
+	case j.mayBlock && t.report != nil && t.report.Complete:
 		return j.endReported(ctx, run, t, memberapi.Ended)
 	}
 	if interrupted, cause := j.interruption(ctx, t, gone); cause != nil {
@@ -92,8 +92,8 @@ func (j *jobCall) endUnoffered(ctx context.Context) memberapi.End {
 // once.Do counts the run as a try only if the cause is a loss.
 func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end memberapi.End, cause error) {
 	left := context.Cause(j.clientCtx)
-	neverAsked := j.patient && !t.promised && gone != nil
-	aborted := j.patient && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
+	neverAsked := j.mayBlock && !t.promised && gone != nil
+	aborted := j.mayBlock && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
 	vanished := t.report == nil && gone != nil
 	agentStops := t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil
 	switch {

@@ -24,8 +24,8 @@ const (
 // program is the process that has started this agent and has asked it to stay. A service manager signals both, so the agent
 // takes a signal as news about the program. The zero value stands for no such process.
 type program struct {
-	askedToStay atomic.Bool
-	signalled   atomic.Pointer[time.Time]
+	keepsAgent atomic.Bool
+	signalled  atomic.Pointer[time.Time]
 }
 
 // stay keeps signals from ending this process, for the rest of its life. It notes them until ctx ends.
@@ -34,7 +34,7 @@ func (p *program) stay(ctx context.Context, wg *sync.WaitGroup) {
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT) // takes them from package member
 	signal.Notify(stops, syscall.SIGTERM, syscall.SIGINT)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGQUIT) // children would inherit signal.Ignore
-	p.askedToStay.Store(true)
+	p.keepsAgent.Store(true)
 	wg.Go(func() {
 		for {
 			select {
@@ -56,7 +56,7 @@ func (p *program) stops() bool {
 // wasStopped is stops for a program that has just died.
 func (p *program) wasStopped(ctx context.Context) bool {
 	for range signalProbes {
-		if !p.askedToStay.Load() || p.stops() || !retry.Sleep(ctx, probeEvery) {
+		if !p.keepsAgent.Load() || p.stops() || !retry.Sleep(ctx, probeEvery) {
 			break
 		}
 	}

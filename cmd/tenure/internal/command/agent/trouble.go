@@ -77,7 +77,7 @@ func (c *client) trouble(code, message string) {
 		c.sendLocked(Event{Ev: "trouble", Code: code, Message: message})
 	}
 	c.mu.Unlock()
-	mayIgnoreIt := !c.program.askedToStay.Load() // a client without stay may be older than trouble lines
+	mayIgnoreIt := !c.program.keepsAgent.Load() // a client without stay may be older than trouble lines
 	if due && c.sharesLog && mayIgnoreIt && code != "private" && code != "hasty" {
 		c.log.Warn("trouble", "%s", message)
 	}
