@@ -22,7 +22,7 @@ help:
 	@sed -n 's/^\([a-z0-9-]*\):.* ## /\1	/p' $(MAKEFILE_LIST) | expand -t 12
 
 .PHONY: help-all
-help-all: ## list all targets, with each server and each part of "long"
+help-all: ## list all targets, with each server and each long run
 	@for file in $(MAKEFILE_LIST); do \
 		printf '\n%s\n' $$file; sed -n 's/^\([a-z0-9-]*\):.* #[#:] /  \1	/p' $$file | expand -t 20; \
 	done

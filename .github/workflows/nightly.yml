@@ -1,5 +1,4 @@
-# Each part of "make long" in a job of its own. Together they take longer than the six hours that a job may run.
-# The part "vulnerabilities" runs govulncheck at the minimum versions of each library.
+# Each group of "make round" in a job of its own, at five times its size.
 name: Nightly
 
 on:
@@ -11,27 +10,27 @@ permissions:
   contents: read
 
 jobs:
-  parts:
+  groups:
     runs-on: ubuntu-latest
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "names=$(make -s long-parts | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(.ci/round --list | jq -R . | jq -cs .)" >>"$GITHUB_OUTPUT"
 
-  long:
-    name: ${{ matrix.part }}
-    needs: parts
+  round:
+    name: ${{ matrix.group }}
+    needs: groups
     runs-on: ubuntu-latest
     timeout-minutes: 350
     container: # as in ci.yml
       image: golang:1.26-bookworm
-      options: --privileged --init ${{ matrix.part == 'pods' && '--cgroupns=host -v /var/tmp -v /lib/modules:/lib/modules:ro' || '' }}
+      options: --privileged --init ${{ matrix.group == 'pods' && '--cgroupns=host -v /var/tmp -v /lib/modules:/lib/modules:ro' || '' }}
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.parts.outputs.names) }}
+        group: ${{ fromJSON(needs.groups.outputs.names) }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -47,11 +46,22 @@ jobs:
           post-cleanup: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The cluster of "pods" needs the kernel's filter for bridges, a parent for its cgroups, and a folder that is no overlay.
-      - if: matrix.part == 'pods'
+      - if: matrix.group == 'pods'
         run: |
           apt-get update -qq && apt-get install -y -qq kmod && modprobe br_netfilter
           printf '%s\n' CLUSTER_CGROUP=/ TMPDIR=/var/tmp >>"$GITHUB_ENV"
-      - run: .ci/run long
+      - run: make round SCALE=5
         env:
-          PARTS: ${{ matrix.part }}
+          ONLY: ${{ matrix.group }}
           TENURE_ATTEMPTS: 1 # a repeat could hide a race
+
+  vulnerabilities:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container: golang:1.26-bookworm
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # pins are commits
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make vulnerabilities
