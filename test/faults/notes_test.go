@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/tenuretest"
 )
 
 // note is a line that a member writes. Its time is that of this host.
@@ -26,6 +27,11 @@ type note struct {
 	Text   string        `json:",omitempty"`
 	Error  string        `json:",omitempty"`
 	Causes []string      `json:",omitempty"` // the texts of all knownErrors that the error is
+
+	// Only workers set these.
+	Event    tenuretest.Kind `json:",omitempty"`
+	Revision store.Revision  `json:",omitempty"`
+	Watched  watchEvent      `json:",omitzero"`
 
 	by *member
 }
@@ -49,12 +55,16 @@ const (
 	sawGap      = "saw a gap"
 	sawNode     = "saw a node"
 	sawNodeGo   = "saw a node go"
+	reported    = "reported"
+	published   = "published"
+	wasRefused  = "had a write refused"
+	violated    = "saw a violation"
 )
 
 // knownErrors are the errors that a test can ask for.
 var knownErrors = []error{
 	tenure.ErrSessionExpired, tenure.ErrUnproven, tenure.ErrDispossessed, tenure.ErrResigned, tenure.ErrDuplicateMember,
-	tenure.ErrCorrupt, tenure.ErrWentBack, store.ErrDenied, store.ErrClosed, errRefused, errWrongResult, errUnchecked,
+	tenure.ErrLost, tenure.ErrCorrupt, tenure.ErrWentBack, store.ErrDenied, store.ErrClosed, errRefused, errWrongResult, errUnchecked,
 }
 
 func (n *note) setError(err error) {
@@ -102,6 +112,9 @@ func story(notes []note) string {
 	var text strings.Builder
 	told := map[string]bool{}
 	for _, n := range notes {
+		if n.Kind == reported || n.Kind == published || n.Kind == wasRefused { // a violation quotes those that matter
+			continue
+		}
 		line := fmt.Sprintf("%s: %s %s", n.by.ID, n.Kind, cmp.Or(n.Error, n.Text))
 		if n.Token != 0 {
 			line += fmt.Sprintf(" (token %d)", n.Token)

@@ -67,6 +67,8 @@ type spec struct {
 	Harms string
 	// Released is the path of the last release's command. It then is the member, and runs this program for each shard.
 	Released string
+	// Defect breaks a worker; see controls.
+	Defect string
 
 	host *nettest.Host // nil: this one
 }
@@ -85,12 +87,14 @@ const (
 	candidate = ""
 	observer  = "observer"
 	node      = "node"
+	worker    = "worker"
 )
 
 var roles = map[string]func(*program, context.Context) error{
 	candidate: (*program).campaign,
 	observer:  (*program).observe,
 	node:      (*program).beNode,
+	worker:    (*program).runWorker,
 }
 
 type program struct {
@@ -102,7 +106,7 @@ type program struct {
 	term  *tenure.Leadership // the last one
 }
 
-func actAsMember(text string) int { //nolint:unparam // an exit code; a member only ends by a fault
+func actAsMember(text string) int { //nolint:unparam // an exit code; the tests read the note instead
 	p, ctx := &program{notes: json.NewEncoder(os.Stdout)}, context.Background()
 	err := json.Unmarshal([]byte(text), &p.spec)
 	if err == nil && p.Released != "" {
