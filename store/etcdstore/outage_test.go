@@ -2,7 +2,6 @@ package etcdstore
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -15,7 +14,8 @@ import (
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
-var outageFlag = flag.Duration("etcdstore.outage", 12*time.Second, "how long TestElectionsOutliveAnOutage kills all servers for; make outage wants a minute")
+// outageLength is longer than all leases. TestALeaderOutlastsAnOutage of test/faults has the return after a long outage.
+const outageLength = 12 * time.Second
 
 // backAfter is the time in which all members must work again after a new client has reached the
 // store, on an idle machine.
@@ -30,7 +30,6 @@ func TestElectionsOutliveAnOutage(t *testing.T) {
 	o := &outage{
 		Arena:  tenuretest.NewArenaWith(tenuretest.ArenaOptions{Open: handlesOn(t, conf)}),
 		t:      t,
-		ttl:    min(max(*outageFlag/6, electionTTL), tenure.DefaultTTL).Truncate(time.Second),
 		worked: map[string]*atomic.Int64{},
 	}
 	t.Cleanup(func() {
@@ -47,7 +46,7 @@ func TestElectionsOutliveAnOutage(t *testing.T) {
 	for _, m := range cluster.Members {
 		m.Kill()
 	}
-	o.Pass(*outageFlag)
+	o.Pass(outageLength)
 	for _, m := range cluster.Members {
 		if err := m.Start(); err != nil {
 			t.Fatal(err)
@@ -60,7 +59,7 @@ func TestElectionsOutliveAnOutage(t *testing.T) {
 	newcomer := time.Since(reached)
 	o.workSince(reached, "common", "of a", "of b", "of c")
 	took := time.Since(reached)
-	t.Logf("after an outage of %v, all members worked %v after a new client could reach the store, and a new member after %v", *outageFlag, took, newcomer)
+	t.Logf("after an outage of %v, all members worked %v after a new client could reach the store, and a new member after %v", outageLength, took, newcomer)
 	// A busy machine delays the new member, too.
 	if limit := backAfter + 5*newcomer; took > limit {
 		t.Errorf("the members worked again %v after a new client could reach the store; want %v", took, limit)
@@ -89,14 +88,13 @@ func reaches(ctx context.Context, conf Config) bool {
 type outage struct {
 	*tenuretest.Arena
 	t      *testing.T
-	ttl    time.Duration
 	worked map[string]*atomic.Int64 // by election: the start of the last successful guarded write, in ns
 }
 
 // join adds a member that always wants to lead the elections.
 func (o *outage) join(id string, elections ...string) {
 	o.t.Helper()
-	n, err := o.Join(o.t.Context(), tenure.Options{ID: id, TTL: o.ttl})
+	n, err := o.Join(o.t.Context(), tenure.Options{ID: id, TTL: electionTTL})
 	if err != nil {
 		o.t.Fatal(err)
 	}
