@@ -236,7 +236,7 @@ func (p *program) runNode(ctx context.Context) error {
 	return errors.Join(err, n.Close())
 }
 
-// publish puts rising values under a key, reads them back, and deletes some.
+// publish puts rising values under a key, reads them back, and deletes some. It repeats a call that has timed out.
 func (p *program) publish(ctx context.Context, n *cluster.Clustered, key string) {
 	var err error
 	for err == nil && sleep(ctx, rand.N(p.TTL/2)) {
@@ -244,7 +244,7 @@ func (p *program) publish(ctx context.Context, n *cluster.Clustered, key string)
 		if deletes {
 			value += thenDelete
 		}
-		if err = n.Put(ctx, key, []byte(value)); err != nil {
+		if err = store.Await(ctx, func(ctx context.Context) error { return n.Put(ctx, key, []byte(value)) }, nil); err != nil {
 			break
 		}
 		p.say(note{Kind: published, Text: value}, nil)
@@ -252,7 +252,7 @@ func (p *program) publish(ctx context.Context, n *cluster.Clustered, key string)
 			p.say(note{Kind: violated, Text: fmt.Sprintf("it reads %s after a Put of %s", read, value)}, nil)
 		}
 		if deletes {
-			err = n.Delete(ctx, key)
+			err = store.Await(ctx, func(ctx context.Context) error { return n.Delete(ctx, key) }, nil)
 		}
 	}
 	if ctx.Err() == nil {
