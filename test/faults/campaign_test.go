@@ -5,7 +5,6 @@ package faults
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -21,23 +20,17 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 )
 
-var (
-	strikes      = flag.Int("strikes", 0, "how many faults and orders TestShardCampaign makes, 22 on each store in turn; without it only the controls run")
-	groupsAtOnce = flag.Int("groups", 4, "how many groups a campaign runs at a time; a strike mostly waits for a TTL")
-)
-
-// strikesOfGroup is three times each kind of strike, and a bad host at the end.
-const strikesOfGroup = 22
-
 // TestShardCampaign strikes a group that has members of this release and of the last one, with either as the planner.
-// The judge fails the test for an overlap, and for a token that does not rise.
+// The judge fails the test for an overlap, and for a token that does not rise. A round has a group on each store, and CI only the controls.
 func TestShardCampaign(t *testing.T) {
 	testenv.Slow(t)
+	t.Parallel()
 	var (
 		groups  sync.WaitGroup
 		total   = tally{made: map[string]int{}}
@@ -50,14 +43,14 @@ func TestShardCampaign(t *testing.T) {
 			})
 		})
 	}
-	running := make(chan struct{}, max(*groupsAtOnce, 1))
-	for i := 0; i*strikesOfGroup < *strikes; i++ {
-		s, n := singles[i%len(singles)], min(strikesOfGroup, *strikes-i*strikesOfGroup)
+	running := make(chan struct{}, 5) // a strike mostly waits for a TTL
+	for i := range round.Size(0, len(singles)) {
+		s := singles[i%len(singles)]
 		running <- struct{}{}
 		groups.Go(func() {
 			defer func() { <-running }()
 			t.Run(fmt.Sprintf("%s-%d", s.name, i), func(t *testing.T) {
-				runCell(t, fault{shards: true, run: func(c *cell) { newCampaign(c).run(i, n, &total) }}, s, func() {})
+				runCell(t, fault{shards: true, run: func(c *cell) { newCampaign(c).run(i, &total) }}, s, func() {})
 			})
 		})
 	}
@@ -114,16 +107,15 @@ func (m *member) release() string {
 	return "new"
 }
 
-// run strikes n times. The numbers of kinds, releases and members have no common divisor, so their combinations
-// change with each round. Each group begins at another combination.
-func (g *campaign) run(number, n int, total *tally) {
-	kinds := []func(*member) string{g.kill, g.stop, g.cut, g.failHere, g.failEverywhere, g.transfer, g.depose}
+// run makes each kind of strike once. The number of the group selects the victims and the planners.
+func (g *campaign) run(number int, total *tally) {
+	kinds := []func(*member) string{g.kill, g.stop, g.cut, g.failHere, g.failEverywhere, g.transfer, g.depose, g.badHost}
 	made := map[string]int{}
-	for strike := range n {
+	for strike, kind := range kinds {
 		turn := number + strike
-		kind, victim, planner := kinds[strike%len(kinds)], g.live[turn%3], g.live[[]int{0, 2, 1, 2}[turn%4]]
-		if strike == strikesOfGroup-1 {
-			kind, victim, planner = g.badHost, g.live[turn%2], g.live[0]
+		victim, planner := g.live[turn%3], g.live[[]int{0, 2, 1, 2}[turn%4]]
+		if strike == len(kinds)-1 {
+			victim, planner = g.live[turn%2], g.live[0]
 		}
 		g.letPlan(planner)
 		g.allHold() // the next planner may balance in another way
@@ -133,7 +125,7 @@ func (g *campaign) run(number, n int, total *tally) {
 	g.allShardsWork()
 	all := slices.DeleteFunc(terms(g.all(), g.excused), func(t judge.Term) bool { return t.Seat == election }) // runCell checks them
 	g.t.Logf("%d strikes with a TTL of %v, %d terms; a shard was without work for at most %v",
-		n, g.ttl, len(all), judge.LongestGap(all).Round(time.Millisecond))
+		len(kinds), g.ttl, len(all), judge.LongestGap(all).Round(time.Millisecond))
 	total.mu.Lock()
 	defer total.mu.Unlock()
 	total.terms += len(all)

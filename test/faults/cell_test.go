@@ -66,9 +66,7 @@ func runCell(t *testing.T, f fault, s setup, started func()) {
 		if miss != "" {
 			return testenv.Latef("with a TTL of %v: %s\n%s", r.ttl, miss, story(c.notes))
 		}
-		if r.passed = true; *stories {
-			t.Logf("\n%s", story(c.notes))
-		}
+		r.passed = true
 		return nil
 	}))
 }

@@ -5,4 +5,5 @@
 //   - A fault is a function that takes a cell. Its entry lists the features that it needs from a store.
 //   - A store needs its kind in storeenv, with its protocol for Gateway and its Account. It also needs a line in setups, and a case in open.
 //   - A kind of member needs a role in program_test.go.
+//   - A fault that can overlap with others on three etcd servers needs an entry in pairs_faults_test.go.
 package faults

@@ -90,7 +90,7 @@ func openKube(ctx context.Context, conf *rest.Config, opts kubestore.Options) (s
 
 func TestHandlesConform(t *testing.T) {
 	if !throughHandles {
-		t.Skip(`"make faults" runs this test`)
+		t.Skip(`"make round ONLY=faults" runs this test`)
 	}
 	for _, s := range []setup{
 		single(storeenv.Postgres, 0), single(storeenv.RedisFull, 0), single(storeenv.Kube, 0),

@@ -5,7 +5,6 @@ package faults
 import (
 	"context"
 	"database/sql"
-	"flag"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -19,13 +18,12 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/etcdstore"
 	"github.com/tenure-go/tenure/store/mysqlstore"
 )
-
-var loggedOutage = flag.Duration("logged-outage", 0, "the length of each outage in TestDependenciesKeepQuietInAnOutage, which then takes all stores")
 
 // plainEnv has the URL of the store for a program that leaves all loggers as they are.
 const plainEnv = "TENURE_FAULTS_PLAIN"
@@ -35,9 +33,8 @@ func TestDependenciesKeepQuietInAnOutage(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	withHandle := []setup{single(storeenv.Etcd, 0), single(storeenv.RedisFull, 0), single(storeenv.MySQL, 0)}
-	others, outage := []setup{single(storeenv.Redis, 0)}, 4*time.Second
-	if *loggedOutage > 0 {
-		outage = *loggedOutage
+	others, outage := []setup{single(storeenv.Redis, 0)}, round.Size(4*time.Second, time.Minute)
+	if round.On() {
 		withHandle = append(withHandle, single(storeenv.Postgres, 0), single(storeenv.Kube, 0))
 		others = append(others, single(storeenv.NATS, 0), single(storeenv.Consul, 0), single(storeenv.S3, 0))
 	}

@@ -4,7 +4,6 @@ package faults
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -15,11 +14,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/tenure-go/tenure/internal/testenv"
-)
-
-var (
-	long    = flag.Bool("long", false, "also run the cells that take long, or start an API server of their own")
-	stories = flag.Bool("stories", false, "with -v, print what the members saw also in cells that pass")
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 const (
@@ -61,7 +56,7 @@ func TestFaults(t *testing.T) {
 		for _, s := range setups {
 			switch {
 			case !s.offers.has(f.needs):
-			case s.isSlow(f) && !*long:
+			case s.isSlow(f) && !round.On():
 				results.skip(f, s)
 			default:
 				starting <- struct{}{}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -21,9 +22,8 @@ import (
 
 // TestAJobRunsOnceThroughAnOutage has the default lease. CI has these cases in virtual time, in test/members.
 func TestAJobRunsOnceThroughAnOutage(t *testing.T) {
-	if !*outlastFlag {
-		t.Skip(`"make outlast" runs this test`)
-	}
+	round.Only(t, "faults")
+	t.Parallel()
 	t.Run("it goes on", func(t *testing.T) {
 		eachOutage(t, time.Second/2, func(t *testing.T, o storeOutage, s *storeenv.Store) error {
 			length := 20 * time.Second

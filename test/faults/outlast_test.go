@@ -5,7 +5,6 @@ package faults
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -21,13 +20,9 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
-)
-
-var (
-	outlastFlag    = flag.Bool("outlast", false, "run the tests of long outages, which need an idle machine")
-	outlastControl = flag.Bool("outlast.control", false, "leave the heartbeat at its default, so that every leader loses its term")
 )
 
 // storeOutage is a way in which a store stops answering.
@@ -118,11 +113,22 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 // TestALeaderOutlastsAnOutage takes the store away from a leader and a candidate, for longer than the default heartbeat allows.
 // A busy machine can cost the term, so CI has only TestALeaderWithAHeartbeatOutlastsAnOutage, in virtual time.
 func TestALeaderOutlastsAnOutage(t *testing.T) {
-	if !*outlastFlag {
-		t.Skip(`"make outlast" runs this test`)
-	}
+	round.Only(t, "faults")
+	t.Parallel()
 	const ttl, length = 120 * time.Second, 110 * time.Second
-	eachOutage(t, ttl/120, func(t *testing.T, o storeOutage, s *storeenv.Store) error { return o.outlast(t, s, ttl, length) })
+	var control sync.WaitGroup
+	defer control.Wait()
+	control.Go(func() {
+		t.Run("control", func(t *testing.T) { // the default heartbeat; shorter times cannot help the leader
+			err := storeOutages[0].outlast(t, storeenv.Own(t, storeenv.RedisFull), ttl/2, ttl/6, length/2)
+			if !errors.Is(err, tenure.ErrLost) {
+				t.Errorf("got %v, want a lost term", err)
+			}
+		})
+	})
+	eachOutage(t, ttl/120, func(t *testing.T, o storeOutage, s *storeenv.Store) error {
+		return o.outlast(t, s, ttl, ttl/40, length)
+	})
 }
 
 // eachOutage runs a subtest for each outage of each store. A leader has little time at the end of an outage. So all servers start before
@@ -225,16 +231,12 @@ func (m *outlaster) close() {
 }
 
 // outlast returns an error unless the term and both sessions last, and a hand-over works afterwards.
-func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, length time.Duration) (err error) {
+func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, heartbeat, length time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*ttl+2*testenv.Patience)
 	var campaigning sync.WaitGroup
 	defer campaigning.Wait()
 	defer cancel()
 	url, away := o.prepare(t, s)
-	heartbeat := ttl / 40
-	if *outlastControl {
-		heartbeat = ttl / 3
-	}
 	var members [2]*outlaster
 	for i, id := range []string{"a", "b"} {
 		m, err := joinOutlaster(ctx, url, tenure.Options{ID: id, TTL: ttl, Heartbeat: heartbeat})

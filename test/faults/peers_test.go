@@ -4,7 +4,6 @@ package faults
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -16,25 +15,23 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/nettest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
-)
-
-var (
-	peerStrikes = flag.Int("peer-strikes", 0, "how many strikes TestPeerCampaign makes, each kind on each store in turn; without it a few on etcd")
-	peerStrike  = flag.String("peer-strike", "", "make only the strikes whose names contain this")
 )
 
 // peerTTL is the TTL of a first attempt. The peer timeout and the heartbeat are a sixtieth of the TTL.
 const peerTTL = time.Minute
 
 // TestPeerCampaign strikes the hosts of members with peers, their links, and their store. The judge fails the test for
-// an overlap, and for a token that does not rise. Every second group of a store also holds shards.
+// an overlap, and for a token that does not rise. In a round, two groups on each store divide all strikes between
+// them at random, and the second one also holds shards. CI has a few strikes on etcd.
 func TestPeerCampaign(t *testing.T) {
 	testenv.Slow(t)
+	t.Parallel()
 	var (
 		groups   sync.WaitGroup
 		total    = peerTally{gaps: map[string][]time.Duration{}}
-		running  = make(chan struct{}, max(*groupsAtOnce, 1))
+		running  = make(chan struct{}, 2*len(peerStores))
 		starting = make(chan struct{}, 2) // a start needs the processors, and the strikes mostly wait
 	)
 	run := func(name string, kind storeenv.Kind, f fault) {
@@ -49,16 +46,18 @@ func TestPeerCampaign(t *testing.T) {
 		})
 	}
 	run("control", storeenv.RedisFull, fault{run: deafLeader})
-	kinds := slices.DeleteFunc(slices.Clone(allStrikes), func(s strike) bool {
-		return !strings.Contains(s.name, *peerStrike) || *peerStrikes == 0 && !s.short
-	})
-	if len(kinds) == 0 {
-		t.Errorf("invalid -peer-strike %q: no strike has that in its name", *peerStrike)
-	}
-	for i, left := 0, max(*peerStrikes, len(kinds)); left > 0 && len(kinds) > 0; i, left = i+1, left-len(kinds) {
-		kind, list := peerStores[i%len(peerStores)], slices.Clone(kinds[:min(left, len(kinds))])
-		rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-		run(fmt.Sprintf("%s-%d", kind, i), kind, fault{needs: ownServer, shards: i/len(peerStores)%2 == 1, run: func(c *cell) {
+	var kinds []strike
+	for i := range round.Size(1, 2*len(peerStores)) {
+		kind, list, second := peerStores[i/2%len(peerStores)], kinds[len(kinds)/2:], i%2 == 1
+		if !second {
+			kinds = slices.Clone(allStrikes)
+			rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
+			list = kinds[:len(kinds)/2]
+		}
+		if !round.On() {
+			list = slices.DeleteFunc(kinds, func(s strike) bool { return !s.short })
+		}
+		run(fmt.Sprintf("%s-%d", kind, i), kind, fault{needs: ownServer, shards: second, run: func(c *cell) {
 			newPeerCampaign(c, spec{}).run(&list, &total)
 		}})
 	}
@@ -70,7 +69,7 @@ func TestPeerCampaign(t *testing.T) {
 // strike is a fault that checks its own outcome. The campaign mends the hosts afterwards.
 type strike struct {
 	name  string
-	short bool // runs without -peer-strikes
+	short bool // also runs in CI
 	do    func(*peerCampaign)
 }
 

@@ -66,7 +66,7 @@ func (t *table) publish() error {
 func (t *table) markdown() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "The longest time without a leader, in seconds; up to %v too long. A cell that needed a longer TTL names it.\n", tick)
-	text.WriteString("-: the store cannot have this fault. long: runs with -long. Empty: not run.\n\n| fault | TTL |")
+	text.WriteString("-: the store cannot have this fault. long: runs in a round. Empty: not run.\n\n| fault | TTL |")
 	for _, s := range setups {
 		fmt.Fprintf(&text, " %s |", s.name)
 	}

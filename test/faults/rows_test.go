@@ -28,8 +28,8 @@ type fault struct {
 	run   func(*cell)
 	needs feature
 	ttl   time.Duration // of the first attempt; 0: shortTTL
-	slow  bool          // only with -long
-	// slowOn names setups on which it runs only with -long, because their servers are costly to start.
+	slow  bool          // only in a round
+	// slowOn names setups on which it runs only in a round, because their servers are costly to start.
 	slowOn string
 	shards bool // see withShards
 }

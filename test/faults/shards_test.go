@@ -11,7 +11,7 @@ import (
 const shardSuffix = "-shards"
 
 // shardFaults are the faults that run a second time, with members that also hold shards. Each has the
-// setup on which it runs without -long, or none.
+// setup on which it runs in CI, or none.
 var shardFaults = map[string]string{
 	"leader-restarts": "", "leader-killed": "sqlite", "leader-paused": "postgres", "leader-cut-off": "etcd",
 	"all-cut-off": "", "server-killed": "", "watch-silent": "nats", "reply-lost": "", "lease-revoked": "redis-full",

@@ -56,7 +56,7 @@ type setup struct {
 	kind        storeenv.Kind
 	replication storeenv.Replication // instead of kind
 	offers      feature
-	// only names the faults that run without -long. Empty: all that are not slow.
+	// only names the faults that run in CI. Empty: all that are not slow.
 	only string
 }
 
@@ -101,13 +101,13 @@ func (s setup) polling() setup {
 	return s
 }
 
-// shortly returns a setup of which only these faults run without -long.
+// shortly returns a setup of which only these faults run in CI.
 func (s setup) shortly(faults string) setup {
 	s.only = faults
 	return s
 }
 
-// isSlow reports whether a cell runs only with -long.
+// isSlow reports whether a cell runs only in a round.
 func (s setup) isSlow(f fault) bool {
 	if f.shards {
 		return shardFaults[strings.TrimSuffix(f.name, shardSuffix)] != s.name
