@@ -46,19 +46,11 @@ type Options struct {
 	SettableClocks bool
 	// StallableDisks enables Member.StallDisk. It works on Linux only.
 	StallableDisks bool
-	// Partitions enables Cluster.Isolate. It does not work with Hosts.
+	// Partitions enables Cluster.Isolate.
 	Partitions bool
-	// Hosts are the places where the members run. By default, all run on this host.
-	Hosts []Host
 	// ElectionTimeout is the timeout of etcd's own elections. The default of 500 ms makes the
 	// shortest TTL of a lease 1 s. Etcd's default of 1 s makes it 2 s.
 	ElectionTimeout time.Duration
-}
-
-// Host is a place where one member runs, for example a network namespace.
-type Host struct {
-	Address string   // IPv4
-	Command []string // runs the command that follows it there, with exec
 }
 
 // Cluster is a number of etcd processes on this host.
@@ -124,11 +116,7 @@ func start(ctx context.Context, binary string, opts Options) (c *Cluster, err er
 	}
 	var peers []string
 	for i := range opts.Members {
-		host := Host{Address: "127.0.0.1"}
-		if opts.Hosts != nil {
-			host = opts.Hosts[i]
-		}
-		m, err := c.addMember(host, ports[3*i:], binary)
+		m, err := c.addMember(ports[3*i:], binary)
 		if err != nil {
 			return c, err
 		}
@@ -159,7 +147,7 @@ func start(ctx context.Context, binary string, opts Options) (c *Cluster, err er
 }
 
 // addMember adds a member, and does not start it. It needs three ports.
-func (c *Cluster) addMember(host Host, ports []int, binary string) (*Member, error) {
+func (c *Cluster) addMember(ports []int, binary string) (*Member, error) {
 	name := fmt.Sprintf("e%d", len(c.Members)+1)
 	server, err := testenv.NewServer("etcd-" + name)
 	if err != nil {
@@ -168,10 +156,10 @@ func (c *Cluster) addMember(host Host, ports []int, binary string) (*Member, err
 	m := &Member{
 		Server:   server,
 		Name:     name,
-		Endpoint: fmt.Sprintf("%s://%s:%d", c.scheme(), host.Address, ports[0]),
-		peer:     fmt.Sprintf("http://%s:%d", host.Address, ports[1]),
-		metrics:  fmt.Sprintf("http://%s:%d", host.Address, ports[2]),
-		command:  append(slices.Clone(host.Command), binary),
+		Endpoint: fmt.Sprintf("%s://127.0.0.1:%d", c.scheme(), ports[0]),
+		peer:     fmt.Sprintf("http://127.0.0.1:%d", ports[1]),
+		metrics:  fmt.Sprintf("http://127.0.0.1:%d", ports[2]),
+		command:  []string{binary},
 	}
 	m.advertised = m.peer
 	c.Members = append(c.Members, m)

@@ -22,7 +22,7 @@ func (c *Cluster) AddLearner(ctx context.Context) (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := c.addMember(Host{Address: "127.0.0.1"}, ports, binary)
+	m, err := c.addMember(ports, binary)
 	if err != nil {
 		return nil, err
 	}

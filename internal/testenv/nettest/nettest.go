@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -43,11 +42,11 @@ type Host struct {
 // New makes a network for one test.
 func New(tb testing.TB) *Network {
 	tb.Helper()
-	return testenv.Own(tb, func(context.Context) (*Network, error) { return Start() })
+	return testenv.Own(tb, func(context.Context) (*Network, error) { return start() })
 }
 
-// Start makes a network without hosts. Close removes it.
-func Start() (*Network, error) {
+// start makes a network without hosts. Close removes it.
+func start() (*Network, error) {
 	for tool, debian := range map[string]string{"ip": "iproute2", "nft": "nftables", "nsenter": "util-linux"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			return nil, testenv.NotInstalled(tool, debian)
@@ -83,19 +82,6 @@ func (n *Network) Add(name string) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.connect(name, ns)
-}
-
-// AddSelf makes this process a host, and returns its address. The process must have begun in a new network namespace.
-func (n *Network) AddSelf() (address string, err error) {
-	if used, err := net.InterfaceAddrs(); err != nil || len(used) > 0 {
-		return "", errors.Join(err, errors.New("this process has a network already; start it in a new namespace"))
-	}
-	h, err := n.connect("self", &namespace{thread: os.Getpid()})
-	return h.Address, err
-}
-
-func (n *Network) connect(name string, ns *namespace) (*Host, error) {
 	h := &Host{Name: name, Address: prefix + strconv.Itoa(len(n.hosts)+1), namespace: ns, router: n.router}
 	n.hosts = append(n.hosts, h)
 	fill := strings.NewReplacer("NAME", name, "HOST", h.Address, "ROUTER", routerAddress, "THREAD", strconv.Itoa(ns.thread)).Replace
@@ -188,7 +174,7 @@ func (ns *namespace) counter(name string) (t Traffic, err error) {
 // namespace is a thread with a network and a host name of its own.
 type namespace struct {
 	thread int
-	calls  chan func() // nil for the namespace of this process
+	calls  chan func()
 }
 
 // Do calls f on the host's thread. Sockets that f itself opens belong to the host.
@@ -198,11 +184,7 @@ func (ns *namespace) Do(f func()) {
 	<-done
 }
 
-func (ns *namespace) close() {
-	if ns.calls != nil {
-		close(ns.calls)
-	}
-}
+func (ns *namespace) close() { close(ns.calls) }
 
 // Before returns the beginning of a command line that runs the rest on the host, in the same process.
 func (ns *namespace) Before() []string {
