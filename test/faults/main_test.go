@@ -50,6 +50,9 @@ func TestFaults(t *testing.T) {
 	var cells sync.WaitGroup
 	defer cells.Wait()
 	starting := make(chan struct{}, 3)
+	if round.On() {
+		starting = make(chan struct{}, 5) // replicated servers wait for each other
+	}
 	faults := allFaults()
 	slices.SortStableFunc(faults, func(a, b fault) int { return cmp.Compare(b.needs, a.needs) }) // the longest first
 	for _, f := range faults {

@@ -170,7 +170,8 @@ func (g *pairCampaign) revoke(ctx context.Context, key string) error {
 
 // remove deletes the keys with a prefix. It writes removalMark in the same commit, because the reply may be lost.
 func (g *pairCampaign) remove(ctx context.Context, prefix string) error {
-	res, err := g.client.Txn(ctx).Then(clientv3.OpDelete(etcdPrefix+prefix, clientv3.WithPrefix(), clientv3.WithPrevKV()), clientv3.OpPut(removalMark, "")).Commit()
+	deletion := clientv3.OpDelete(etcdPrefix+prefix, clientv3.WithPrefix(), clientv3.WithPrevKV())
+	res, err := g.client.Txn(ctx).Then(deletion, clientv3.OpPut(removalMark, "")).Commit()
 	if err != nil {
 		return err
 	}

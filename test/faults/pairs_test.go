@@ -49,7 +49,7 @@ func TestPairsOfFaults(t *testing.T) {
 				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
 					miss, err := newPairCampaign(t, scale, 1, c.defect).run(slices.Repeat([][]timedFault{named(c.fault)}, int(scale)))
 					if err == nil || !strings.Contains(err.Error(), c.rule+": ") {
-						return testenv.Latef("the rule %q has held: %s %w", c.rule, miss, err)
+						return testenv.Latef("the rule %q has held: %s", c.rule, fmt.Sprintln(miss, err))
 					}
 					t.Logf("caught: %.200s", err)
 					return nil
