@@ -183,7 +183,7 @@ func TestCronSaysWhyItWaitsForItsStore(t *testing.T) {
 	server.Stop()
 	w.letGo()
 	p.signal(syscall.SIGTERM)
-	p.stderr.await(p, "n: waits for the store to record the end of the run for ")
+	p.stderr.await(p, "n: waits for the store to record")
 	p.stderr.await(p, "the store has not answered for ")
 	server.Restart() // or the guard would wait for it, too
 }

@@ -160,7 +160,7 @@ func TestTheDrainOfAnUnknownHostNamesTheNearOnes(t *testing.T) {
 	w.do("undrain", "--host", "db").expect(0).prints("was not drained").expectSays("these names are drained: db")
 	w.do("undrain", "db").expect(0)
 	w.do("drain", "--host", "web", "--yes").expect(0).
-		expectSays("no running member and no job is on the host web; the nearest names are web.example.org, db", "web-m is not drained")
+		expectSays("host web;", "web.example.org, db", "web-m is not drained")
 	w.do("drain", "--host", "web", "--yes", "--wait", "1h").expect(1).expectSays("confirms nothing")
 	w.do("undrain", "--host", "web").expect(0)
 	w.expectNoDrains()

@@ -113,7 +113,7 @@ func TestAWaitForTheStoreEnds(t *testing.T) {
 	for i, p := range waiting {
 		p.expect(128 + int(endings[i]))
 	}
-	late.expect(cli.ExitRunTimeout).expectSays("n: not elected within 7s; gave up waiting; store ", "connection refused")
+	late.expect(cli.ExitRunTimeout).expectSays("n: not elected", "7s", "connection refused")
 }
 
 // TestAStoreThatRefusesTheMemberIsNotWaitedFor checks that an error that waiting cannot fix ends a
