@@ -316,6 +316,7 @@ func TestElectionsOutliveServers(t *testing.T) {
 		"stopped": {(*etcdtest.Member).Stop, (*etcdtest.Member).Cont},
 	} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name == "stopped")
 			t.Parallel()
 			p := newPoll(t, nil)
 			p.next()

@@ -15,6 +15,7 @@ import (
 )
 
 func TestSilentConnectionsAreLeft(t *testing.T) {
+	testenv.Representative(t, false) // it waits for most of a minute; the tests of Consul and S3 stand for it
 	t.Parallel()
 	opts, conf := Options{Namespace: namespace(t, "")}, config(t, kubetest.Admin)
 	balancer := testenv.ProxyTo(t, strings.TrimPrefix(conf.Host, "https://"))

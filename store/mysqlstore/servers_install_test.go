@@ -118,8 +118,9 @@ func TestSettingsOfTheServerChangeNothing(t *testing.T) {
 	for c := range 256 {
 		bytes.Write([]byte{0xbf, byte(c)})
 	}
-	for _, setting := range settings {
+	for i, setting := range settings {
 		t.Run(setting, func(t *testing.T) {
+			testenv.Representative(t, i < 3)
 			server.Must(t, "DROP DATABASE app", "CREATE DATABASE app", "SET GLOBAL "+setting)
 			variable := strings.Fields(setting)[0]
 			defer server.Must(t, "SET GLOBAL "+variable+" = DEFAULT")

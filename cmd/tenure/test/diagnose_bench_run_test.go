@@ -65,6 +65,7 @@ func TestBenchOverSQLite(t *testing.T) {
 }
 
 func TestBenchOverEtcd(t *testing.T) {
+	testenv.Representative(t, false) // TestBenchOverSQLite stands for it
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{})
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts+"/bench")

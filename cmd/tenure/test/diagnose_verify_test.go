@@ -320,6 +320,7 @@ func TestVerifyThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 }
 
 func TestVerifyOverEtcdThatIsInterruptedLeavesNothingBehind(t *testing.T) {
+	testenv.Representative(t, false) // the test over SQLite stands for it
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{})
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts+"/x")

@@ -145,9 +145,11 @@ func TestEachTTLWorksWithEachRecipe(t *testing.T) {
 		testenv.StoppedWork: containers,
 		testenv.JobWork:     append(recipesOfCron(t), recipesOf(t, "nightly-job", "once")...),
 	} {
-		for _, row := range testenv.TTLRows(t, work) {
-			for _, r := range recipes {
+		rows := testenv.TTLRows(t, work)
+		for i, row := range rows {
+			for j, r := range recipes {
 				t.Run(fmt.Sprint(work, " ", r.name, " ", row.Flags), func(t *testing.T) {
+					testenv.Representative(t, j == 0 || j%len(rows) == i) // each row, and each recipe
 					t.Parallel()
 					r.try(t, row.Flags)
 				})

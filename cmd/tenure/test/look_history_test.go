@@ -52,6 +52,7 @@ func TestHistoryHasEachTermWithItsCause(t *testing.T) {
 }
 
 func TestHistoryOverEtcd(t *testing.T) {
+	testenv.Representative(t, false) // the test over SQLite stands for it
 	t.Parallel()
 	_, hosts := startEtcd(t, etcdtest.Options{Members: 1})
 	everyEnd(newWorldOver(t, t.TempDir(), "etcd://"+hosts+"/history"))

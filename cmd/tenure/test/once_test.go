@@ -213,6 +213,9 @@ func TestOnceAtManyTimes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	faults := []syscall.Signal{syscall.SIGKILL, 0, syscall.SIGSTOP, syscall.SIGKILL, syscall.SIGSTOP, 0, syscall.SIGKILL}
+	if !testenv.FullBreadth() {
+		faults = faults[:3] // one of each kind
+	}
 	for i, fault := range faults {
 		_ = os.Remove(w.path("go"))
 		ttl := keptTTL

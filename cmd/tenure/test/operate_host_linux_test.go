@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/operate"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -64,6 +65,7 @@ func TestTheDrainOfAHostOutlastsItsReboot(t *testing.T) {
 	requireNamespaces(t)
 	for _, kind := range []storeenv.Kind{storeenv.SQLite, storeenv.NATS} {
 		t.Run(string(kind), func(t *testing.T) {
+			testenv.Representative(t, kind == storeenv.NATS)
 			t.Parallel()
 			w := newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL)
 			boot := func(says string) []*proc {

@@ -36,6 +36,7 @@ func TestInAPod(t *testing.T) {
 		"nothing-to-write-to":        podWithNothingToWriteTo,
 	} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, name != "no-way-to-the-server") // it waits for most of a minute
 			t.Parallel()
 			test(t, newPodSpace(t, server, name))
 		})

@@ -24,6 +24,7 @@ func TestStoreAwayForTenSeconds(t *testing.T) {
 			lasts bool
 		}{{30 * time.Second, true}, {3 * time.Second, false}} {
 			t.Run(fmt.Sprintf("%s with a TTL of %v", kind, c.ttl), func(t *testing.T) {
+				testenv.Representative(t, c.lasts == (kind == storeenv.Etcd)) // each store, and each TTL
 				t.Parallel()
 				link := storeenv.Shared(t, kind).Link()
 				w := newWorldOver(t, t.TempDir(), link.URL)

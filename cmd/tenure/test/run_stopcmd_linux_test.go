@@ -57,6 +57,7 @@ func TestStopCommandPrecedesTheNextLeader(t *testing.T) {
 	for mode, flags := range map[string][]string{"leader": nil, "slots": {"--slots", "1"}, "shards": {"--shards", "1", "--settle", "1ms"}} {
 		for name, end := range ends {
 			t.Run(mode+"/"+name, func(t *testing.T) {
+				testenv.Representative(t, mode != "slots" || name == "kill")
 				t.Parallel()
 				w := newWorld(t)
 				a := w.daemonLeader("a", flags...)

@@ -70,6 +70,7 @@ func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
 	} {
 		for name, end := range ends {
 			t.Run(form+"/"+name, func(t *testing.T) {
+				testenv.Representative(t, form == "sudo" || name == "lost term" || name == "killed guard")
 				t.Parallel()
 				w, ttl := newSudoWorld(t), keptTTL
 				if name == "freeze" {

@@ -19,6 +19,7 @@ func TestAStoppedLeaderPassesOverAFailedHost(t *testing.T) {
 	testenv.Slow(t)
 	for _, kind := range []storeenv.Kind{storeenv.Etcd, storeenv.Postgres, storeenv.RedisFull} { // small stores are tested in virtual time
 		t.Run(string(kind), func(t *testing.T) {
+			testenv.Representative(t, kind == storeenv.Postgres)
 			t.Parallel()
 			testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
 				w := newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL)

@@ -97,6 +97,7 @@ func TestNoCommandShowsTheSecretOfItsStore(t *testing.T) {
 			{"foreign", "Server=" + nobody + ";Uid=app;Pwd=" + planted + " " + planted, nil},
 		} {
 			t.Run(strings.Join(append(name, c.name), " "), func(t *testing.T) {
+				testenv.Representative(t, strings.HasPrefix(c.url, works) || slices.Contains([]string{"run", "status", "move", "agent"}, strings.Join(name, " ")))
 				t.Parallel()
 				w := newWorldOver(t, t.TempDir(), c.url)
 				for where, text := range w.allThatLeaves(t, name, c.flags, strings.HasPrefix(c.url, works)) {

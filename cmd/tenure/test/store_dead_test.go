@@ -27,6 +27,7 @@ func TestTheLastMemberDiesWithItsHost(t *testing.T) {
 	} {
 		for _, kind := range []storeenv.Kind{storeenv.Postgres, storeenv.Redis} { // the others share their code with Redis
 			t.Run(name+"/"+string(kind), func(t *testing.T) {
+				testenv.Representative(t, kind == storeenv.Redis || name == "run")
 				t.Parallel()
 				w := newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL)
 				w.lead("gone", "job", "--ttl", ttl.String(), "--", "sleep", "3").vanish()
