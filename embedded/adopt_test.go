@@ -145,6 +145,7 @@ func TestAdoptWithoutData(t *testing.T) {
 
 // A refusal leaves the data unchanged: the old server can continue with them.
 func TestServersOfEtcdThatCannotBeAdopted(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		opts  etcdtest.Options

@@ -66,6 +66,7 @@ func keepsBackup(t *testing.T, file string, want error, write func() error) {
 }
 
 func TestADamagedDatabaseReplacesNoBackup(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)
@@ -124,6 +125,7 @@ func TestARunningServerWithDamageReplacesNoBackup(t *testing.T) {
 }
 
 func TestWholeButWorseDataReplaceNoBackup(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf, emptied := config(t, "a"), config(t, "a")
 	s := start(t, conf)

@@ -83,6 +83,7 @@ func TestAnEmptyServerGivesAnOutdatedOneNoMajority(t *testing.T) {
 
 // Such a server has launched etcd without data, as an empty one of an earlier release has.
 func TestAServerThatWasRestoredAgainGivesNoMajority(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	single := config(t, "a")
 	start(t, single)
@@ -104,6 +105,7 @@ func TestAServerThatWasRestoredAgainGivesNoMajority(t *testing.T) {
 
 // A supervisor restarts refused servers, and the operator stops the last one for its backup.
 func TestRefusedServersBeginNoNewCluster(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	confs := trio(t)
 	servers := startAll(t, confs)
@@ -124,6 +126,7 @@ func TestRefusedServersBeginNoNewCluster(t *testing.T) {
 
 // Server c cannot tell a first start of b from a start after the loss of its data.
 func TestALateFirstStartNeedsAMajorityOfTheOthers(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	confs := trio(t)
 	stop(t, startAll(t, []embedded.Config{confs[0], confs[2]})[0])
@@ -134,6 +137,7 @@ func TestALateFirstStartNeedsAMajorityOfTheOthers(t *testing.T) {
 }
 
 func TestADamagedOrRemovedServerReturnsByItsRemedy(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	confs := trio(t)
 	c, data := startAll(t, confs)[2], filepath.Join(confs[2].Dir, "member")
@@ -157,6 +161,7 @@ func TestADamagedOrRemovedServerReturnsByItsRemedy(t *testing.T) {
 }
 
 func TestAServerRefusesIncompleteData(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)
@@ -177,6 +182,7 @@ func TestAServerRefusesIncompleteData(t *testing.T) {
 }
 
 func TestAClusterThatHasBegunAnewReplacesNoBackup(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)

@@ -69,6 +69,7 @@ func termIn(t *testing.T, s *embedded.Server, prefix string, ttl time.Duration) 
 }
 
 func TestTokensRiseOverEachRestore(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	const ttl = 3 * time.Second
 	conf := config(t, "a")
@@ -93,6 +94,7 @@ func TestTokensRiseOverEachRestore(t *testing.T) {
 }
 
 func TestARestoreLeadsOutOfALostMajority(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	confs := trio(t)
 	servers := startAll(t, confs)
@@ -144,6 +146,7 @@ func TestARestoreLeadsOutOfALostMajority(t *testing.T) {
 
 // Etcd gives the new cluster the ID of the old one. Together they would have two leaders of one election.
 func TestAnOldServerStaysOutOfAClusterThatHasBegunAnew(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	confs := trio(t)
 	servers := startAll(t, confs)
@@ -158,6 +161,7 @@ func TestAnOldServerStaysOutOfAClusterThatHasBegunAnew(t *testing.T) {
 }
 
 func TestAHostWithAnotherBackupStopsAlone(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)
@@ -200,6 +204,7 @@ func TestARestoreDropsOldAlarms(t *testing.T) {
 }
 
 func TestARestoreRefusesBadFilesAndKeepsData(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)

@@ -75,6 +75,7 @@ func awaitWell(t *testing.T, s *embedded.Server) {
 }
 
 func TestTheWarningCountsFreePagesUntilTheyAreReturned(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	conf := config(t, "a")
 	s := start(t, conf)
@@ -103,6 +104,7 @@ func TestTheWarningCountsFreePagesUntilTheyAreReturned(t *testing.T) {
 }
 
 func TestTheRemediesForAFullDatabaseKeepItsData(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	for _, remedy := range []string{"delete keys", "larger --quota"} {
 		t.Run(remedy, func(t *testing.T) {
@@ -134,6 +136,7 @@ func TestTheRemediesForAFullDatabaseKeepItsData(t *testing.T) {
 }
 
 func TestARestoreNeedsOnlyTheQuotaOfItsData(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	large := config(t, "a")
 	s := start(t, large)

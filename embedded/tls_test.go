@@ -15,6 +15,7 @@ import (
 // Etcd reads its files itself, and accepts only clean PEM. Files of users are often not clean,
 // and are renewed while etcd runs.
 func TestCertificatesAsPeopleSaveThem(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first, err := testenv.NewCerts(dir)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -135,6 +136,7 @@ func TestNoCommitIsLostOrDoneTwice(t *testing.T) {
 
 // Members compete over bad lines. There is one leader at a time, and tokens rise.
 func TestElectionsOverBadLines(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	seeds.Each(t, seeds.Count(10), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -106,6 +107,7 @@ func idleBytes(t *testing.T, members, data int) (each int64) {
 }
 
 func TestTheBytesOfAnIdleMemberDoNotGrow(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	few, many, full := idleBytes(t, 3, 0), idleBytes(t, 50, 0), idleBytes(t, 3, 60_000)
 	t.Logf("%d bytes a minute among 3, %d among 50, and %d with a large book", few, many, full)
