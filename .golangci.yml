@@ -75,7 +75,7 @@ linters:
         - pattern: ^time\.Sleep$
           msg: a test waits for what it needs, or says on the line why it sleeps
         - pattern: ^testing\.Short$
-          msg: call testenv.Slow, by which tools/test finds the packages of make test-all
+          msg: call testenv.Slow, because make test-all runs only the tests that make test has skipped
         - pattern: ^(fmt\.Print(|f|ln)|print|println)$
           msg: a library prints nothing
     gocritic:

@@ -32,11 +32,11 @@ build: ## build the command, as ./tenure
 	$(GO) build -o tenure ./cmd/tenure
 
 .PHONY: test
-test: ## test in virtual time, and the command over SQLite; needs only Go
+test: ## test the library, the jobs and the command; needs only Go
 	@tools/test quick
 
 .PHONY: test-all
-test-all: ## test with real servers and processes; run "make servers" first
+test-all: ## test the rest, with real servers and processes; run "make servers" first
 	@tools/test slow
 
 .PHONY: race

@@ -25,7 +25,7 @@ simulate: #: random schedules of the protocol, a million and half as many that b
 		./move ./store/internal/revisions -schedules $$(($(SCHEDULES) / 800))
 	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./store/internal/failoversim -schedules $$(($(SCHEDULES) / 5000))
 
-# "short" for less than a minute, or the name of a case.
+# "short" for less than a minute, "controls", or the name of a case.
 MODEL ?=
 
 .PHONY: model
