@@ -28,6 +28,9 @@ type File struct {
 
 func newFile(tb testing.TB) *File {
 	f := &File{Path: filepath.Join(tb.TempDir(), "tenure.db"), tb: tb}
+	tb.Cleanup(func() { // the guard of a killed member may still write, and TempDir tries only once
+		testenv.Eventually(tb, "the store's folder is removed", func() bool { return os.RemoveAll(filepath.Dir(f.Path)) == nil })
+	})
 	testenv.CloseAtEnd(tb, f)
 	return f
 }
