@@ -319,7 +319,9 @@ func (c *struckServers) followRemedy(idle, ended []string) bool {
 	advised := func(text string) bool {
 		return slices.ContainsFunc(idle, func(name string) bool { return strings.Contains(c.said(name), text) })
 	}
-	if len(idle) == len(threeServers) && advised("restore") {
+	// Raft panics if a server leads with an old copy of its data. "Rare cases" of docs/stores/serve.md has the remedy.
+	crashed := c.strike.knownLimit() != "" && advised("panic: need non-empty snapshot")
+	if crashed || len(idle) == len(threeServers) && advised("restore") {
 		c.restore()
 		return true
 	}
