@@ -78,7 +78,7 @@ func newGuest(t *testing.T, s system) *guest {
 func newLAN(t *testing.T, s system) *lan {
 	t.Helper()
 	if *files == "" {
-		t.Skip("make hosts")
+		t.Skip(`"make hosts" runs this test`)
 	}
 	network, err := nettest.New(t).Add("outside")
 	testenv.Check(t, err)

@@ -12,7 +12,7 @@ import (
 // cannot pass that controller on to a host in namespaces.
 func TestAJobWithoutMemoryEndsNoOther(t *testing.T) {
 	if *files == "" {
-		t.Skip("make hosts")
+		t.Skip(`"make hosts" runs this test`)
 	}
 	t.Parallel()
 	vm, err := filepath.Abs("vm")

@@ -67,7 +67,7 @@ var connect = sync.OnceValues(func() (*apiClient, error) {
 func needCluster(t *testing.T) *apiClient {
 	t.Helper()
 	if *files == "" {
-		t.Skip("make pods")
+		t.Skip(`"make pods" runs this test`)
 	}
 	c, err := connect()
 	testenv.Check(t, err)
