@@ -73,8 +73,8 @@ func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 	}
 }
 
+// The test runs alone, because each new process has only a second to start its agent and its first run.
 func TestRecipeForPM2(t *testing.T) {
-	t.Parallel()
 	w := newProject(t, "pm2")
 	w.run("cp", here(t, "testdata/cron.mjs"), here(t, "testdata/job.js"), ".")
 	// These settings keep pm2 from contacting its makers.

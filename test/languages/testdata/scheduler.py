@@ -2,11 +2,15 @@
 
 import signal
 import sys
-import threading
+import time
 
 from wsgi import start_scheduler
 
-serve = threading.Event().wait
+
+def serve() -> None:
+    while True:  # An endless wait would miss a signal that the kernel gives to another thread.
+        time.sleep(0.2)
+
 
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
 scheduler = start_scheduler()
