@@ -167,7 +167,14 @@ func (w *world) continuesOldPast(st store.Store) {
 		w.runPaged(st, "late", n, nil)
 	}
 	w.awaitPages(st, 3)
-	testenv.Eventually(w.t, "the old terms and the new ones", func() bool { return len(w.prints([]string{"history", dataPaged})) == runs })
+	least := runs
+	if st.Capabilities().MaxTotal > 0 { // a history has only a share of a small store, so new terms push out the oldest
+		least = pagedRuns + 1
+	}
+	testenv.Eventually(w.t, "the old terms and the new ones", func() bool {
+		terms := len(w.prints([]string{"history", dataPaged}))
+		return least <= terms && terms <= runs
+	})
 	w.expectCopiedFailure(st)
 	w.expectOverlapped(st, once.Lost)
 
