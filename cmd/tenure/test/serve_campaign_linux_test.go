@@ -321,6 +321,12 @@ func (c *struckServers) followRemedy(idle, ended []string) bool {
 	}
 	// Raft panics if a server leads with an old copy of its data. "Rare cases" of docs/stores/serve.md has the remedy.
 	crashed := c.strike.knownLimit() != "" && advised("panic: need non-empty snapshot")
+	if crashed { // the others still take writes, and the backup of a killed server can lack the last ones
+		for _, name := range slices.DeleteFunc(slices.Clone(threeServers), c.ended) {
+			c.procs[name].signal(syscall.SIGTERM)
+			c.procs[name].wait()
+		}
+	}
 	if crashed || len(idle) == len(threeServers) && advised("restore") {
 		c.restore()
 		return true
