@@ -119,11 +119,11 @@ workflows: $(actionlint) #: actionlint on the workflows of GitHub
 	$(actionlint) .github/workflows/*.yml
 
 .PHONY: systems
-systems: #: for macOS and Windows: the imports of all packages, and go vet on those with files for these systems that link no server
+systems: #: for macOS and Windows: the types of all packages, and go vet on those with files for these systems that link no server
 	@packages=$$($(GO) list -f '{{if .IgnoredGoFiles}}{{.ImportPath}} {{.Deps}} {{.TestImports}}{{end}}' work | \
 		grep -vE 'k8s\.io/|etcd/server/|/cmd/tenure/test |/test/browser ' | cut -d' ' -f1) && \
 	for system in darwin windows; do \
-		echo "--- $$system"; GOOS=$$system $(GO) list -deps -test work >/dev/null && GOOS=$$system $(GO) vet $$packages || exit; \
+		echo "--- $$system"; $(GO) run -exec "env GOOS=$$system" ./tools/typecheck work && GOOS=$$system $(GO) vet $$packages || exit; \
 	done
 
 .PHONY: tools

@@ -34,16 +34,6 @@ func (w *world) runOn(host, says string, args ...string) *proc {
 	return p
 }
 
-func (p *proc) prints(parts ...string) *proc {
-	p.t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(p.stdout.String(), part) {
-			p.t.Errorf("%q does not print %q, but:\n%s", p.cmd.Args[1:], part, p.stdout.String())
-		}
-	}
-	return p
-}
-
 func shutDown(members ...*proc) {
 	for _, p := range members {
 		p.signal(syscall.SIGTERM)

@@ -505,3 +505,13 @@ func hash(data []byte) uint64 {
 
 // count returns how many times p has printed text on standard error.
 func count(p *proc, text string) int { return strings.Count(p.stderr.String(), text) }
+
+func (p *proc) prints(parts ...string) *proc {
+	p.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(p.stdout.String(), part) {
+			p.t.Errorf("%q does not print %q, but:\n%s", p.cmd.Args[1:], part, p.stdout.String())
+		}
+	}
+	return p
+}

@@ -1,14 +1,11 @@
 package child
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
@@ -99,9 +96,6 @@ func (r *Renewals) next() <-chan struct{} {
 	}
 	return r.renewed
 }
-
-// SignalName returns a name such as SIGKILL.
-func SignalName(s unix.Signal) string { return cmp.Or(unix.SignalName(s), fmt.Sprintf("signal %d", s)) }
 
 // Describe says how a child has ended, for the log.
 func Describe(exit guard.Exit) string {
