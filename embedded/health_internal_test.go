@@ -67,3 +67,25 @@ func TestNoRestoreIsAdvisedWhileOthersHaveAMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestARemovalWaitsForAnElectionButNotForDeadServers(t *testing.T) {
+	t.Parallel()
+	states := map[string]Health{
+		"works":   {Member: Member{Voter: true}, Answers: true, Majority: true},
+		"answers": {Member: Member{Voter: true}, Answers: true},
+		"dead":    {Member: Member{Voter: true}},
+		"joins":   {Answers: true},
+	}
+	for servers, waits := range map[string]bool{
+		"answers works dead": true, "answers answers dead": true,
+		"works works dead": false, "answers dead dead": false, "answers dead joins": false, "works joins": false,
+	} {
+		var all []surveyed
+		for state := range strings.FieldsSeq(servers) {
+			all = append(all, surveyed{report: report{Health: states[state]}})
+		}
+		if mayBeElecting(all) != waits {
+			t.Errorf("%s: want %t", servers, waits)
+		}
+	}
+}

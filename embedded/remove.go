@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -18,6 +19,9 @@ import (
 // ErrMajority: the cluster has no majority, or a change would cost it.
 var ErrMajority = errors.New("embedded: no majority")
 
+// electionWait is how long Remove waits for the end of etcd's election, before it refuses.
+const electionWait = 15 * time.Second
+
 // Remove removes a server from its cluster for good. If the server runs, it stops with [ErrRemoved]. A server that has never been
 // started has no name: give its peer URL instead.
 //
@@ -26,12 +30,15 @@ var ErrMajority = errors.New("embedded: no majority")
 func Remove(ctx context.Context, client *clientv3.Client, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	for {
+	for began := time.Now(); ; {
 		all, err := survey(ctx, client)
 		if err != nil {
 			return err
 		}
 		gone, through, err := planRemoval(all, name)
+		if errors.Is(err, ErrMajority) && mayBeElecting(all) && time.Since(began) < electionWait && retry.Sleep(ctx, versionRetry) {
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -48,6 +55,25 @@ func Remove(ctx context.Context, client *clientv3.Client, name string) error {
 			return fmt.Errorf("remove server %q: %w; list the servers to see whether it is gone", name, err)
 		}
 	}
+}
+
+// mayBeElecting reports whether a majority of the voters answers, but one of them cannot read. During an election, that is true of
+// healthy servers, and a refusal would advise their replacement.
+func mayBeElecting(all []surveyed) bool {
+	voters, answering, reading := 0, 0, 0
+	for _, s := range all {
+		if !s.Health.Voter {
+			continue
+		}
+		voters++
+		if s.Health.Answers {
+			answering++
+		}
+		if s.Health.Majority {
+			reading++
+		}
+	}
+	return 2*answering > voters && reading < answering
 }
 
 // planRemoval returns the server with a name, and another one that can remove it.
