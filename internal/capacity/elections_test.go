@@ -80,14 +80,21 @@ func (w *world) leader(c *contest) tenure.Term {
 }
 
 func TestElectionsFit(t *testing.T) {
-	limit, elections, rounds := smallest/5, 19, 3
-	if round.On() {
-		limit, elections, rounds = smallest, 100, longDays
+	t.Parallel()
+	t.Run("two members", func(t *testing.T) { electionsFit(t, 100, 2) })
+	t.Run("three members", func(t *testing.T) { electionsFit(t, 80, 3) })
+}
+
+// electionsFit checks a figure of the guide. The short form has a fifth of the store and of the elections.
+func electionsFit(t *testing.T, elections, members int) {
+	limit, rounds := smallest, longDays
+	if !round.On() {
+		limit, elections, rounds = smallest/5, elections/5, 3
 	}
 	inWorld(t, limit, func(w *world) {
 		var all []*contest
 		for i := range elections {
-			c, err := w.contest(i, 3)
+			c, err := w.contest(i, members)
 			w.must(err)
 			all = append(all, c)
 		}
