@@ -212,13 +212,16 @@ const schedulerStopped = "the scheduler has stopped: "
 // withGrace returns a context that ends a grace after the scheduler has stopped.
 func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context.Context, release func()) {
 	ctx, abort := context.WithCancelCause(ctx)
-	unhook := context.AfterFunc(r.stop, func() {
+	endGrace := func() { abort(fmt.Errorf(schedulerStopped+"%w", context.Cause(r.stop))) }
+	unhookStop := context.AfterFunc(r.stop, func() {
 		if retry.Sleep(ctx, grace) {
-			abort(fmt.Errorf(schedulerStopped+"%w", context.Cause(r.stop)))
+			endGrace()
 		}
 	})
+	unhookHurry := context.AfterFunc(memberapi.Hurry(r.stop), endGrace)
 	return ctx, func() {
-		unhook()
+		unhookStop()
+		unhookHurry()
 		abort(nil)
 	}
 }

@@ -20,6 +20,7 @@
 //	memberapi.forJobsKey     once, for Join            the member                nothing: no wrapper lies between
 //	memberapi.aboutKey       the command, for Join     the member                the same
 //	memberapi.jobNamesKey    "tenure cron"             once.Scheduler            the same
+//	memberapi.hurryKey       "tenure cron"             once.Scheduler; job       the same
 //	memberapi.aloneKey       "tenure once"             once.Do                   the same
 //	memberapi.pollsKey       "tenure once"             once.Do                   the same
 //	memberapi.dueKey         the agent                 once.Do                   the same

@@ -69,6 +69,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 		defer context.AfterFunc(b.stop, func() {
 			time.AfterFunc(grace-time.Since(b.stopped()), func() { stop(context.Cause(b.stop)) })
 		})()
+		defer context.AfterFunc(memberapi.Hurry(b.stop), func() { stop(context.Cause(b.stop)) })()
 		end <- wait(ctx)
 		b.mu.Lock()
 		defer b.mu.Unlock()

@@ -31,6 +31,12 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 	return string(out), nil
 }
 
+// HostShutsDown reports whether systemd shuts the host down. Without an answer, it returns false.
+func HostShutsDown(ctx context.Context) bool {
+	out, _ := systemctl(ctx, "show", "--property=SystemState", "--value")
+	return strings.TrimSpace(out) == "stopping"
+}
+
 // queue gives units a job, and does not wait for it.
 func queue(ctx context.Context, verb, mode string, names []string) error {
 	if len(names) == 0 {

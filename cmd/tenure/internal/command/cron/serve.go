@@ -88,6 +88,8 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	defer runner.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	ctx, release := d.superviseStop(ctx, p)
+	defer release()
 	d.url, d.executor = url, job.Executor{
 		Process: p, Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, runner),
 		Member: d.member, Info: d.log.Info, Warn: d.log.Warn, Throttle: d.log.awaitRoom,

@@ -4,6 +4,7 @@ package systemd
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,9 @@ var variables = []string{"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"}
 
 // Private reports whether an environment variable must not be passed on to child processes.
 func Private(name string) bool { return slices.Contains(variables, name) }
+
+// Managed reports whether a manager listens to this process.
+func Managed() bool { return os.Getenv("NOTIFY_SOCKET") != "" }
 
 // CloseTimeout is how long Close waits for a manager that does not read.
 const CloseTimeout = time.Second

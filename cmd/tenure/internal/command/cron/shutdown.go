@@ -1,0 +1,68 @@
+//go:build unix
+
+package cron
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/retry"
+)
+
+const (
+	// shutdownGrace is how long jobs may go on while their host shuts down. Their stop must still fit into systemd's default of 90 s.
+	shutdownGrace = 30 * time.Second
+	// shutdownPoll is how often a stopping replica asks for the host's state. systemd sends no second signal if a shutdown follows a restart.
+	shutdownPoll = 5 * time.Second
+)
+
+// superviseStop keeps systemd from killing the jobs after stop has ended, as in a restart of the unit. A shutdown must not wait for hours,
+// so it cuts their grace short. With --grace, the unit's author has chosen the times, and nothing changes.
+//
+// Run the jobs under the returned context, and call release after the last one.
+func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ context.Context, release func()) {
+	if !systemd.Managed() || d.defaults.Finish != jobopt.MaxGrace {
+		return stop, func() {}
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(stop))
+	extending, stopExtending := context.WithCancel(ctx)
+	hurry, cutShort := context.WithCancel(context.WithoutCancel(stop))
+	var helpers sync.WaitGroup
+	helpers.Go(func() { p.ExtendStop(extending) })
+	helpers.Go(func() {
+		defer stopExtending()
+		if !awaitShutdown(ctx, stop) {
+			return
+		}
+		d.log.Info("stopping", self, "the host shuts down, so running jobs have at most %v to finish", shutdownGrace)
+		if retry.Sleep(ctx, shutdownGrace) {
+			cutShort()
+		}
+	})
+	return memberapi.WithHurry(stop, hurry), func() {
+		cancel()
+		helpers.Wait()
+		cutShort()
+	}
+}
+
+// awaitShutdown returns true when stop has ended and the host shuts down, and false when ctx ends.
+func awaitShutdown(ctx, stop context.Context) bool {
+	select {
+	case <-stop.Done():
+	case <-ctx.Done():
+		return false
+	}
+	for !unit.HostShutsDown(ctx) {
+		if !retry.Sleep(ctx, shutdownPoll) {
+			return false
+		}
+	}
+	return true
+}
