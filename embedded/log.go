@@ -118,8 +118,9 @@ func (l *logger) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	if e.Message == "server error" && strings.Contains(reason(e.Message, fields).Error(), "permanently removed") {
 		l.state.removed.Store(true)
 	}
-	attrs := slices.Concat(attrsOf(fields), l.attrs)
-	l.to.LogAttrs(context.Background(), levelOf(e.Level), "etcd: "+e.Message, attrs...)
+	if level := levelOf(e.Level); l.to.Enabled(context.Background(), level) {
+		l.to.LogAttrs(context.Background(), level, "etcd: "+e.Message, slices.Concat(attrsOf(fields), l.attrs)...)
+	}
 	return nil
 }
 
