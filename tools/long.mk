@@ -57,10 +57,10 @@ ordinary: build supercronic etcd kube consul #: restarts, deployments and reboot
 
 # Some of the tests: make hosts HOSTS=TheWorkRunsOnOneHost/unit
 # With a command that is already built: make hosts COMMAND=tenure
-# Each system is built once, into HOSTS_CACHE. AT_ONCE tests run at a time.
+# Each system is built once, into HOSTS_CACHE. AT_ONCE tests run at a time; with many more, two cores starve the hosts.
 HOSTS   ?= .
 COMMAND ?=
-AT_ONCE ?= 24
+AT_ONCE ?= 14
 export HOSTS_CACHE ?= $(or $(TMPDIR),/tmp)/tenure-hosts
 
 .PHONY: hosts

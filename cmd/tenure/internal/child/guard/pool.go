@@ -42,6 +42,8 @@ type Pool struct {
 // startTimeout bounds the start of a guard process, which normally takes milliseconds.
 const startTimeout = 10 * time.Second
 
+var errSlowStart = fmt.Errorf("it was not ready within %v; check the load, the memory and the disk of this host", startTimeout)
+
 // StartPool starts a guard process for many commands, and returns when it is ready. args is the
 // same as for Start.
 func StartPool(ctx context.Context, args ...string) (*Pool, error) {
@@ -67,7 +69,7 @@ func (p *Pool) start(ctx context.Context, s Streams, args []string) error {
 		return fmt.Errorf("start guard process: %w", err)
 	}
 	go p.watch()
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errSlowStart)
 	defer cancel()
 	select {
 	case r := <-p.hello:
