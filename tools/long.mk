@@ -32,20 +32,13 @@ MODEL ?=
 model: #: the protocol in the model checker spin, and what it finds with each rule taken out
 	test/model/run $(MODEL)
 
-# Each for so long, or for so many inputs: make fuzz FUZZTIME=5m, FUZZTIME=1000x. One that fails with
-# "context deadline exceeded" and nothing else has met go.dev/issue/75804, which Go 1.27 has mended.
-# FUZZ names the packages.
+# Each for so long, or for so many inputs: make fuzz FUZZTIME=5m, FUZZTIME=1000x. FUZZ names the packages.
 FUZZTIME ?= 1m
 FUZZ     ?= work
 
 .PHONY: fuzz
-fuzz: #: every fuzz target of every module, one after the other
-	@list=$$($(GO) test -vet=off -list '^Fuzz' $(FUZZ)) || { echo "$$list"; exit 1; }; \
-	echo "$$list" | awk '/^Fuzz/ { f[n++] = $$1 } /^ok/ { while (n) print $$2, f[--n] }' | \
-	while read -r package target; do \
-		echo "--- $$target"; \
-		$(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s -parallel 1 $$package </dev/null || exit; \
-	done
+fuzz: #: every fuzz target of every module
+	@tools/fuzz $(FUZZTIME) $(FUZZ)
 
 # The page that gets measured tables.
 PAGE ?= docs/benchmarks.md
