@@ -35,8 +35,12 @@ func TestARollingUpgrade(t *testing.T) {
 			}
 		}
 		for _, kind := range r.stores() {
+			typical := kind == storeenv.SQLite || kind == storeenv.NATS // a full store and a small one
+			if !typical && !r.last {
+				continue // only neighbouring releases must work side by side
+			}
 			t.Run(r.commit+"/"+string(kind), func(t *testing.T) {
-				testenv.Representative(t, kind == storeenv.SQLite || kind == storeenv.NATS) // a full store and a small one
+				testenv.Representative(t, typical)
 				t.Parallel()
 				binary := releasedCommand(t, r.commit)
 				fresh := func() *upgrade {
