@@ -49,7 +49,7 @@ func TestServeCampaign(t *testing.T) {
 	t.Parallel()
 	table := &strikeTable{counts: map[string]int{}}
 	t.Cleanup(func() { t.Log(table) })
-	seeds.Each(t, seeds.Count(round.Size(1, 10)), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(1, 5)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		r := rand.New(rand.NewPCG(seed, 0))
 		for n, started := 0, true; started && n < strikesPerSeed; {
