@@ -207,8 +207,11 @@ func (p *program) runNode(ctx context.Context) error {
 		}
 		return func() { routines.Add(-1) }
 	}
+	tickDiffers := func(other cluster.Info) { // all workers have the same
+		p.say(note{Kind: violated, Text: fmt.Sprintf("%s is said to have a tick of %v", other.ID, other.Tick)}, nil)
+	}
 	n, err := cluster.New(p.st, fleet, p.ID, cluster.Options{
-		TTL: p.TTL, Tick: tick, Trace: &cluster.Trace{Leadership: p.termTrace()},
+		TTL: p.TTL, Tick: tick, Trace: &cluster.Trace{Leadership: p.termTrace(), TickDiffers: tickDiffers},
 		Leader:   func(ctx context.Context, t tenure.Term) error { defer alone()(); return p.reportWork(ctx, t) },
 		Follower: func(ctx context.Context) error { defer alone()(); sleep(ctx, rand.N(p.TTL)); return nil },
 	})
