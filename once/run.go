@@ -31,7 +31,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	// The count of lost runs, and the term that calls the hook, belong to the scheduled time. So they carry over.
 	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Closer: before.marks.Closer, Request: requestID(t.request)}
 	r.earlier = t.packedStartsUpTo(before, js)
-	r, begun, err := t.begin(ctx, js, r)
+	r, begun, err := t.begin(ctx, js, r) // it repeats the write after a lost reply
 	if err != nil {
 		return t.awaitEndOfLostTerm(err)
 	}
@@ -40,6 +40,7 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	t.seen.note(r, begun.Modified)
 	t.env.runBegun()
 
+	// Show is internal, and writes at once. The text of Run.Note is stored only at the run's end.
 	info := memberapi.RunInfo{Before: before.howEnded(), Show: func(note string) { begun = t.show(ctx, r, note, begun) }}
 	r, end := t.callWork(memberapi.WithRunInfo(ctx, info), r)
 	r.Ended = t.now()
@@ -51,9 +52,9 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 	switch end = judgeEnd(ctx, end); end.Kind {
 	case memberapi.NotBegun:
 		return t.undoRun(ctx, js, r, end, begun)
-	case memberapi.CutOff: // the work was interrupted, and has no result
+	case memberapi.CutOff: // the work was interrupted, and has no result; run_end.go says what the record then shows
 		return t.endCutOff(ctx, js, r, end, begun)
-	default:
+	default: // a result, also after an operator's order to stop the run
 		return t.endWithResult(ctx, js, r, end, begun)
 	}
 }
@@ -70,7 +71,7 @@ func (t *turn) begin(ctx context.Context, js jobState, r Record) (Record, *store
 	return r, begun, err
 }
 
-// mayRun reports whether this host may begin a run now. A drain, a stop or its scheduler can forbid that.
+// mayRun reports whether this host may begin a run now. A drain, the caller's shutdown or its scheduler can forbid that.
 func (t *turn) mayRun(js jobState) bool {
 	if js.drain != nil || t.stop.Err() != nil {
 		return false
@@ -92,7 +93,7 @@ func (t *turn) show(ctx context.Context, r Record, note string, begun *store.Ent
 }
 
 // beginTx returns the rest of the commit that begins a run. It requires that this host is not drained,
-// and deletes old records, and the output of an earlier run for the same time. It takes the call's request.
+// and deletes old records, and the output of an earlier run for the same time. If the call serves a request, it deletes that too.
 func (t *turn) beginTx(js jobState) (tx store.Tx) {
 	for _, drain := range t.drainKeys() {
 		tx.If = append(tx.If, store.Absent(drain))
@@ -123,7 +124,7 @@ func (t *turn) callWork(ctx context.Context, r Record) (Record, memberapi.End) {
 		return r, memberapi.End{Kind: memberapi.NotBegun, Err: fmt.Errorf("%w: the term has ended: %w", ErrUnable, cause)}
 	}
 	inHistory := memberapi.NoteIn(t.term.Context())
-	inHistory.KeepRun()
+	inHistory.KeepRun() // the history of terms records this one
 	if t.opts.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.opts.Timeout, ErrTimeout)

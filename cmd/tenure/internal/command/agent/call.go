@@ -24,6 +24,7 @@ import (
 
 const (
 	// recordGrace is how long a call outlasts a client that has left after its line "done". once.Do drops a result if its context has ended.
+	// If client.recording is set, the grace begins only when the agent stops serving.
 	recordGrace = time.Second
 	// unreachableAfter is how long the store must have left a call without an answer before the call reports it as unreachable.
 	unreachableAfter = 500 * time.Millisecond
@@ -58,7 +59,7 @@ type jobCall struct {
 
 	// client.mu guards these.
 	runBegun  bool      // once.Do has called work
-	idleSince time.Time // zero during a run, and after a success
+	idleSince time.Time // since when the call waits for a run; zero during a run, and after a success
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
@@ -113,7 +114,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if err != nil {
 		return err
 	}
-	if c.hasJobLease(r) { // jobs have a longer default TTL than elections, which must delay neither the heartbeats nor the first ask
+	if c.usesDefaultJobTTL(r) { // jobs have a longer default TTL than elections, which must delay neither the heartbeats nor the first ask
 		askWithin = joblease.DefaultHeartbeat(opts.Member)
 		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, askWithin)
 	}
@@ -127,7 +128,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if c.program.keepsAgent.Load() { // a stop signal then does not end the agent, so the call must end itself
 		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	setDue := delay.due.Store
+	setDue := delay.due.Store // after each read, once.Do reports whether only the store holds the run back
 	record, err := once.Do(memberapi.WithDue(j.doCtx, setDue), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.nextTime, record)
 	return j.sendResult(r, record, err, began)
@@ -166,7 +167,7 @@ func (j *jobCall) sendResult(r Request, record once.Record, err error, began tim
 	case missed:
 		e.State = "missed"
 	case failedHere, record.State == once.Lost: // the record is the result
-	case errors.Is(err, once.ErrLost):
+	case errors.Is(err, once.ErrLost): // the run has no result; a recorded failure is still reported as "failed"
 		if record.State != once.Failed {
 			e.State = string(once.Lost)
 		}

@@ -51,7 +51,7 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	}
 	opts := c.flags.Options(r.ID, logged, c.trace())
 	defaultTTL := tenure.DefaultTTL
-	if c.hasJobLease(r) {
+	if c.usesDefaultJobTTL(r) {
 		defaultTTL = joblease.TTL
 	}
 	opts.TTL = cmp.Or(millis(r.TTL).Truncate(time.Millisecond), c.flags.TTL, max(defaultTTL, c.st.Capabilities().MinTTL))
@@ -67,8 +67,10 @@ func (c *client) options(r Request, log memberlog.Log) tenure.Options {
 	return opts
 }
 
-// hasJobLease reports whether a request is for a job, and neither it nor the agent has a TTL.
-func (c *client) hasJobLease(r Request) bool { return r.Job != "" && r.TTL == 0 && c.flags.TTL == 0 }
+// usesDefaultJobTTL reports whether a request is for a job, and neither it nor the agent has a TTL.
+func (c *client) usesDefaultJobTTL(r Request) bool {
+	return r.Job != "" && r.TTL == 0 && c.flags.TTL == 0
+}
 
 // firstAskWithin checks the options, and returns the time for a term's first ask. That is the default heartbeat: a third of the TTL,
 // and at most the peer timeout. A shorter heartbeat must not hurry the client.
