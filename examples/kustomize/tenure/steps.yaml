@@ -12,8 +12,8 @@ patch: |-
   - {op: test, value: tenure, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/0"}
   - {op: test, value: run, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/1"}
   # A hand-over stops the program without the kubelet, and starts it long after its container.
-  - {op: copy, from: /spec/template/spec/containers/0/lifecycle, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop"}
-  - {op: test, value: null, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop"}
+  - {op: copy, from: /spec/template/spec/containers/0/lifecycle, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop, and run a postStart hook from the start script"}
+  - {op: test, value: null, path: "/saved/remove lifecycle: give a preStop hook to --pre-stop, and run a postStart hook from the start script"}
   - {op: copy, from: /spec/template/spec/containers/0/startupProbe, path: "/saved/remove startupProbe: give its whole time to --check-start"}
   - {op: test, value: null, path: "/saved/remove startupProbe: give its whole time to --check-start"}
   - {op: copy, from: /metadata/name, path: /saved/name}

@@ -39,7 +39,7 @@ func noteIncomplete(cmd *cobra.Command, err error) {
 }
 
 func outageNote(o outage.Outage) string {
-	note := fmt.Sprintf("outage: all members are gone or wait to restart; the last leader was %s, elected %s", cli.Plain(o.Last.Member), moment(o.Last.From))
+	note := fmt.Sprintf("outage: all members are gone, cannot write to the store, or wait to restart; the last leader was %s, elected %s", cli.Plain(o.Last.Member), moment(o.Last.From))
 	if o.Last.Cause != "" {
 		note += "; its term ended: " + cli.Plain(cli.Message(o.Last.Cause))
 	}
