@@ -154,3 +154,29 @@ func TestPlainClientsWorkBesideTLS(t *testing.T) {
 		t.Errorf("the server advertises %v", members[0].ClientURLs)
 	}
 }
+
+// onMessage calls a function for each entry with that message.
+type onMessage struct {
+	slog.Handler
+	message string
+	call    func()
+}
+
+func (onMessage) Enabled(context.Context, slog.Level) bool { return true }
+
+func (h onMessage) Handle(_ context.Context, r slog.Record) error {
+	if r.Message == h.message {
+		h.call()
+	}
+	return nil
+}
+
+// A process that the program is just starting holds a copy of each socket for a moment, also of one that was closed.
+func TestAnAddressThatIsInUseForAMomentFailsNoStart(t *testing.T) {
+	t.Parallel()
+	conf := config(t, "a")
+	other, err := net.Listen("tcp", conf.Client)
+	testenv.Check(t, err)
+	conf.Logger = slog.New(onMessage{slog.DiscardHandler, "etcd: closing etcd server", func() { _ = other.Close() }})
+	lead(t, start(t, conf))
+}

@@ -206,7 +206,7 @@ func (s *Server) launchJoined(ctx context.Context, conf *embed.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	for told := false; ; told = true {
-		err := s.launch(conf)
+		err := s.launchWhenFree(ctx, conf)
 		says := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) } // etcd has no values for these errors
 		if !says("incompatible with current running cluster") && !says("error validating peerURLs") {
 			return err

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
@@ -210,6 +211,17 @@ func (s *Server) etcdConfig(initial, state string) *embed.Config {
 	c.GRPCAdditionalServerOptions = append(s.interceptors(), grpc.WaitForHandlers(true)) // for apis.stop
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(s.conf.Logger, s.fatal))
 	return c
+}
+
+// launchWhenFree repeats launch for a second while an address is in use. This server has just closed its own listeners there, and a
+// process that the program is starting at that moment still holds copies of them.
+func (s *Server) launchWhenFree(ctx context.Context, conf *embed.Config) error {
+	for retries := 10; ; retries-- {
+		err := s.launch(conf)
+		if !errors.Is(err, syscall.EADDRINUSE) || retries == 0 || !retry.Sleep(ctx, 100*time.Millisecond) {
+			return err
+		}
+	}
 }
 
 // launch starts etcd.
