@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20261231162136-d48b986c3e42
+	github.com/tenure-go/tenure v0.0.0-20261231204208-d38eba11412c
 )
 
 require (
