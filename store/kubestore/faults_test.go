@@ -5,11 +5,11 @@ package kubestore
 import (
 	"context"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -65,13 +65,20 @@ func takeTurns(t *testing.T, n int, conf *rest.Config, opts Options, ttl time.Du
 	}
 }
 
+// Every other request of each kind is refused. Random refusals would sometimes last for a whole TTL.
 func TestMembersTakeTurnsWhileTheAPIServerIsBusy(t *testing.T) {
 	t.Parallel()
 	const tooMany = `{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "TooManyRequests",
 		"message": "too many requests, please try again later", "code": 429}`
 	var busy atomic.Bool
+	var mu sync.Mutex
+	requests := map[string]int{}
 	conf := over(config(t, kubetest.Member), func(r *http.Request) *http.Response {
-		if !busy.Load() || rand.IntN(2) == 0 {
+		mu.Lock()
+		defer mu.Unlock()
+		kind := r.Method + r.URL.Path + r.URL.Query().Get("watch")
+		requests[kind]++
+		if !busy.Load() || requests[kind]%2 == 0 {
 			return nil
 		}
 		return answer(r, http.StatusTooManyRequests, tooMany)

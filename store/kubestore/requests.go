@@ -32,7 +32,8 @@ const (
 // had no effect:
 //
 //   - once after 401, because the kubelet may have written a new token;
-//   - after 429 with Retry-After, when that time is over.
+//   - after 429 with Retry-After, when that time is over;
+//   - after 429 without it, with backoff. A caller that started again would need several requests in a row to pass the rate limit.
 //
 // After any other answer with Retry-After, do waits before it returns. So the delay also holds for a caller that opens the store
 // again.
@@ -42,6 +43,7 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 	if err := o.delays.wait(ctx, subject); err != nil {
 		return err
 	}
+	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second, Jitter: retry.Below}
 	for refused := false; ; {
 		var delay time.Duration
 		end := o.silence.Begin(ctx)
@@ -53,6 +55,11 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 			return result.Into(into)
 		case apierrors.IsUnauthorized(err) && !refused:
 			refused = true
+			continue
+		case apierrors.IsTooManyRequests(err) && delay <= 0:
+			if !retry.Sleep(ctx, backoff.Next()) {
+				return err
+			}
 			continue
 		case err == nil || delay <= 0:
 			return err

@@ -52,6 +52,32 @@ func TestRetryAfterIsObeyed(t *testing.T) {
 	}
 }
 
+// The rate limit of a proxy may answer 429 without Retry-After.
+func TestAThrottledRequestIsRetriedWithBackoff(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		requests, refusals := 0, 3
+		o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(*http.Request) *http.Response {
+			requests++
+			if requests <= refusals {
+				return &http.Response{StatusCode: http.StatusTooManyRequests, Body: http.NoBody}
+			}
+			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}
+		})}, Options{})
+		testenv.Check(t, err)
+		began := time.Now()
+		if _, err := o.Swap(t.Context(), "a", "1", nil); err != nil || time.Since(began) > time.Second {
+			t.Errorf("after %d requests in %v: %v", requests, time.Since(began), err)
+		}
+
+		requests, refusals = 0, 1000
+		_, err = o.Swap(t.Context(), "a", "1", nil)
+		if !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "too many requests") || requests > 25 {
+			t.Errorf("a lasting limit, after %d requests: %v", requests, err)
+		}
+	})
+}
+
 func FuzzRetryAfter(f *testing.F) {
 	for _, text := range []string{"1", "-1", "18446744073709551615", "Fri, 31 Dec 2100 23:59:59 GMT"} {
 		f.Add(text)
