@@ -131,6 +131,7 @@ func TestWithoutALeaderOneServerAnswers(t *testing.T) {
 	open, early := readOnly(conf)
 	before := opened(t, open)
 	mayRead(t, before, "a", rev)
+	testenv.Check(t, c.Await(t.Context(), c.Members[0])) // a follower learns of a commit later
 	c.Members[1].Kill()
 
 	conf, old := readOnly(conf)
@@ -171,6 +172,7 @@ func TestWithoutALeaderALoginStillCounts(t *testing.T) {
 	conf, old := readOnly(conf)
 	s := opened(t, conf)
 	mayRead(t, s, "a", rev)
+	testenv.Check(t, c.Await(t.Context(), c.Members[0])) // a follower learns of a commit later
 	c.Members[1].Kill()
 	l, err := s.List(t.Context(), store.Keys("a"))
 	if e := l.Entry("a"); err != nil || e == nil || e.Modified != rev || len(old.take()) != 1 {

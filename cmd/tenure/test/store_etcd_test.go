@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 )
 
@@ -195,6 +196,7 @@ func TestReadingWithoutAMajorityOfEtcd(t *testing.T) {
 	c, hosts := startEtcd(t, etcdtest.Options{Members: 3})
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts)
 	w.lead("a", append([]string{"n", "--ttl", "1m"}, forever...)...)
+	testenv.Check(t, c.Await(t.Context(), c.Members[2])) // the other two can commit without it
 	c.Members[0].Kill()
 	c.Members[1].Kill()
 	p := w.do("leader", "n").expect(0).says("a\n")

@@ -241,7 +241,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 	return c.Await(ctx, c.Members...)
 }
 
-// Await waits until each of the members serves.
+// Await waits until each of the members serves. The check is a linearizable read, so they then have all earlier commits.
 func (c *Cluster) Await(ctx context.Context, members ...*Member) error {
 	for _, m := range members {
 		if err := m.Await(ctx, m.healthy); err != nil {
