@@ -24,8 +24,10 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
 		w.crontab("# tenure: n --overlap --retry never --keep-output",
-			"@every 1s while [ ! -e go ]; do sleep 0.05; done; printf broken >&2; exit 3")
-		return w, w.cron(append(flags, "--on-failure", printsResult, "--on-success", "echo success")...)
+			"@every 1s touch begun; while [ ! -e go ]; do sleep 0.05; done; printf broken >&2; exit 3")
+		p := w.cron(append(flags, "--on-failure", printsResult, "--on-success", "echo success")...)
+		w.awaitFile("begun") // on a busy machine, the first run gives up its seat before the guard has started
+		return w, p
 	}
 	t.Run("and reports its failure", func(t *testing.T) {
 		w, p := begin(t, "--background", "--grace", "1h")
