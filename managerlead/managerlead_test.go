@@ -30,7 +30,7 @@ import (
 
 var apiServer = testenv.Shared(kubetest.Start)
 
-func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 32)) }
+func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 12)) }
 
 func config(t *testing.T) *rest.Config {
 	t.Helper()
