@@ -216,15 +216,18 @@ func TestOnceAtManyTimes(t *testing.T) {
 	if !testenv.FullBreadth() {
 		faults = faults[:3] // one of each kind
 	}
+	today := time.Now().UTC().Truncate(24 * time.Hour)
+	day := func(i int) time.Time { return today.AddDate(0, 0, i-len(faults)) } // in the past and in order, on any date
 	for i, fault := range faults {
 		_ = os.Remove(w.path("go"))
 		ttl := keptTTL
 		if fault != 0 {
 			ttl = lastingTTL.String() // a busy guard may not end the session of a killed host
 		}
+		schedule := fmt.Sprintf("0 0 %d %d *", day(i).Day(), day(i).Month())
 		var hosts []*proc
 		for range 3 {
-			hosts = append(hosts, w.start("once", "n", "--schedule", fmt.Sprintf("0 0 %d 1 *", i+1), "--ttl", ttl, "--", "sh", "-c", patientJob))
+			hosts = append(hosts, w.start("once", "n", "--schedule", schedule, "--time-zone", "UTC", "--ttl", ttl, "--", "sh", "-c", patientJob))
 		}
 		works, others := either(t, hosts...)
 		switch fault {
@@ -247,8 +250,12 @@ func TestOnceAtManyTimes(t *testing.T) {
 		}
 	}
 	expectRuns(t, w, len(faults))
-	for i, r := range w.records() {
-		if r.State != once.Done || r.At.YearDay() != i+1 {
+	records := w.records()
+	if len(records) != len(faults) {
+		t.Errorf("got %d records, want %d", len(records), len(faults))
+	}
+	for i, r := range records {
+		if r.State != once.Done || !r.At.Equal(day(i)) {
 			t.Errorf("record %d: %+v", i, r)
 		}
 	}
