@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -36,10 +37,26 @@ func Main(connect Connect) int {
 		err = s.serve()
 	}
 	if err != nil {
-		logline.Print(logline.Error, "guard", err.Error())
+		logLast(err)
 		return 2
 	}
 	return 0
+}
+
+// lastLineTimeout limits the wait for a stalled log. Only KILL would end a guard that is blocked there.
+const lastLineTimeout = 5 * time.Second
+
+// logLast logs the error that ends the guard. A write that blocks ends with the process.
+func logLast(err error) {
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		logline.Print(logline.Error, "guard", err.Error())
+	}()
+	select {
+	case <-written:
+	case <-time.After(lastLineTimeout):
+	}
 }
 
 func newSupervisor() (*supervisor, error) {

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 )
@@ -180,4 +183,26 @@ func TestAGuardGivesUpOnAStoreThatIsAway(t *testing.T) {
 	if took := time.Since(began); took < releaseTimeout {
 		t.Errorf("gave up after %v, want %v", took, releaseTimeout)
 	}
+}
+
+// A guard outlives every signal but KILL, so a stalled log must not keep it.
+func TestAGuardEndsAlthoughItsLogIsFull(t *testing.T) {
+	testenv.Slow(t)
+	s := newStage(t)
+	unread, log, err := os.Pipe()
+	testenv.Check(t, err)
+	defer unread.Close()
+	defer log.Close()
+	size, err := unix.FcntlInt(log.Fd(), unix.F_GETPIPE_SZ, 0)
+	testenv.Check(t, err)
+	_, err = log.Write(make([]byte, size))
+	testenv.Check(t, err)
+
+	parent, _ := startParent(t, s, func(c *exec.Cmd) { c.Stderr = log })
+	parent.ask("session 7")
+	parent.ask("start")
+	parent.ask("first 60000 exit 3") // the guard logs this failure
+	_, st := parent.command(s)
+	kill(t, parent.pid, syscall.SIGKILL)
+	st.endsSilently()
 }
