@@ -1,4 +1,4 @@
-// Package retry has the pauses between the attempts of an operation.
+// Package retry has the pauses between the attempts of an operation, and a limit for their number.
 package retry
 
 import (

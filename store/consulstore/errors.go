@@ -64,6 +64,12 @@ type failure struct {
 func (f *failure) Error() string   { return fmt.Sprintf("%v: consul: %v%s", f.kind, f.cause, f.help) }
 func (f *failure) Unwrap() []error { return []error{f.kind, f.cause} }
 
+// transient reports whether the answer was a 5xx. A lost connection does not count: the store must learn of it.
+func transient(err error) bool {
+	answer, _ := errors.AsType[api.StatusError](err)
+	return answer.Code >= http.StatusInternalServerError
+}
+
 // refusesCertificate reports whether the agent has ended the handshake because of the client's certificate. Package tls has no
 // values for the alerts that it receives.
 func refusesCertificate(err error) bool {

@@ -41,9 +41,15 @@ type confirmation struct {
 // Refresh implements regstore.Refresher.
 func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
 	if known != "" {
-		if same, err := r.same(ctx, name, known); err != nil {
+		var same bool
+		err := r.reads.Do(transient, func() (err error) {
+			same, err = r.same(ctx, name, known)
+			return err
+		})
+		if err != nil {
 			return nil, "", err
-		} else if same {
+		}
+		if same {
 			return nil, known, nil
 		}
 	}

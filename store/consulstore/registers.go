@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
@@ -33,6 +34,7 @@ type registers struct {
 	tokenFile string
 	folder    string // with the slash
 	opened    time.Time
+	reads     retry.Budget // after a failed write, a heartbeat needs three reads
 
 	confirmed atomic.Pointer[confirmation] // the latest one
 	unlisted  atomic.Bool                  // the token may read keys, but not list them
@@ -64,8 +66,11 @@ func bound(ctx context.Context, limit time.Duration) (context.Context, context.C
 }
 
 // Load implements regstore.Registers.
-func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
-	value, version, _, err := r.read(ctx, name, 0, 0)
+func (r *registers) Load(ctx context.Context, name string) (value []byte, version regstore.Version, err error) {
+	err = r.reads.Do(transient, func() (err error) {
+		value, version, _, err = r.read(ctx, name, 0, 0)
+		return err
+	})
 	return value, version, err
 }
 

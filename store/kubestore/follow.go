@@ -58,7 +58,7 @@ func (o *objects) Refresh(ctx context.Context, name string, known regstore.Versi
 // other form has the annotations.
 func (o *objects) same(ctx context.Context, version regstore.Version) (bool, error) {
 	var row meta.Table
-	err := o.do(ctx, o.store, &row, func() *rest.Request {
+	err := o.read(ctx, o.store, &row, func() *rest.Request {
 		return o.client.Get().Name(o.store).SetHeader("Accept", "application/json;as=Table;g=meta.k8s.io;v=v1,application/json").
 			Param("includeObject", string(meta.IncludeNone)).
 			Param("-", "true") // TableOptions.NoHeaders; a server that ignores it adds 1.3 kB that describe the columns

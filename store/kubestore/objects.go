@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -44,6 +45,7 @@ type objects struct {
 	holders holders
 	known   known
 	delays  delays
+	reads   retry.Budget
 	denied  atomic.Bool // the role allows no watch
 	allowed atomic.Bool // the role has passed checkRights
 }
@@ -81,7 +83,7 @@ func (o *objects) Load(ctx context.Context, name string) ([]byte, regstore.Versi
 // lease returns nil if the object does not exist.
 func (o *objects) lease(ctx context.Context, name string) (*coordination.Lease, error) {
 	l := &coordination.Lease{}
-	err := o.do(ctx, name, l, func() *rest.Request { return o.client.Get().Name(name) })
+	err := o.read(ctx, name, l, func() *rest.Request { return o.client.Get().Name(name) })
 	if objectMissing(err) {
 		o.known.forget(name)
 		return nil, nil

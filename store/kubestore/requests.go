@@ -71,6 +71,15 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 	}
 }
 
+// read is do for a request without an effect, which it also retries after a 5xx. After a failed write, a heartbeat needs three reads.
+func (o *objects) read(ctx context.Context, subject string, into runtime.Object, request func() *rest.Request) error {
+	transient := func(err error) bool {
+		answer, ok := errors.AsType[*apierrors.StatusError](err)
+		return ok && answer.ErrStatus.Code >= http.StatusInternalServerError && ctx.Err() == nil
+	}
+	return o.reads.Do(transient, func() error { return o.do(ctx, subject, into, request) })
+}
+
 // longestRequest is the API server's own limit for a request.
 const longestRequest = time.Minute
 

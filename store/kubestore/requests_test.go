@@ -78,6 +78,32 @@ func TestAThrottledRequestIsRetriedWithBackoff(t *testing.T) {
 	})
 }
 
+// A write that gets a 5xx may have taken effect.
+func TestOnlyReadsAreRetriedAfterAServerError(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		requests := 0
+		o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(r *http.Request) *http.Response {
+			requests++
+			switch {
+			case requests%2 == 1:
+				return &http.Response{StatusCode: http.StatusBadGateway, Body: http.NoBody}
+			case r.URL.Query().Has("includeObject"):
+				return answer(r, http.StatusOK, `{"kind": "Table", "apiVersion": "meta.k8s.io/v1"}`)
+			}
+			return answer(r, http.StatusOK, `{"kind": "Lease", "apiVersion": "coordination.k8s.io/v1"}`)
+		})}, Options{})
+		testenv.Check(t, err)
+		_, err = o.lease(t.Context(), "a")
+		testenv.Check(t, err)
+		_, err = o.same(t.Context(), "1")
+		testenv.Check(t, err)
+		if _, err := o.Swap(t.Context(), "a", "", []byte("a")); !errors.Is(err, store.ErrUnavailable) || requests != 5 {
+			t.Errorf("a write, after %d requests: %v", requests, err)
+		}
+	})
+}
+
 func FuzzRetryAfter(f *testing.F) {
 	for _, text := range []string{"1", "-1", "18446744073709551615", "Fri, 31 Dec 2100 23:59:59 GMT"} {
 		f.Add(text)
