@@ -162,15 +162,15 @@ func (w *world) look(fn func(st store.Store) error) {
 	}
 }
 
-// keys lists the keys in the store, except for histories. Histories stay for people to read, and
-// members write them with a delay.
+// keys lists the keys in the store, except for histories and the homes of shards. Members write both
+// with a delay, and histories stay for people to read.
 func (w *world) keys() []string {
 	w.t.Helper()
 	var keys []string
 	w.look(func(st store.Store) error {
 		l, err := st.List(w.t.Context(), store.Prefix(""))
 		for _, e := range l.Entries {
-			if !strings.HasPrefix(e.Key, "history/") {
+			if !strings.HasPrefix(e.Key, "history/") && !strings.HasSuffix(e.Key, "/homes") {
 				keys = append(keys, e.Key)
 			}
 		}
