@@ -160,8 +160,10 @@ func failoverForgets(c *cell) {
 	c.recovers(c.handOver(), c.store.Replicas.FailOver)
 }
 
-// The hand-over to b is visible on the primary, but no replica has it. Only c reaches the next primary,
+// The hand-over to b is visible on the primary, but no replica has it. c reaches the next primary,
 // and finds a as the leader there. With its long TTL, b would work beside c.
+//
+// In a Redis Cluster, a and b reach that primary too, and may win with a new session.
 func failoverInHandOver(c *cell) {
 	near := c.store.Replicas.PrimaryURL
 	a := c.lead(spec{ID: "a", URL: near})
@@ -170,7 +172,13 @@ func failoverInHandOver(c *cell) {
 	a.order(resign)
 	c.pass(1) // a gives up waiting for a replica
 	c.store.Replicas.FailOver()
-	c.start(spec{ID: "c"}).works()
+	eligible := map[*member]bool{c.start(spec{ID: "c"}): true}
+	c.await("a member works in a session of the new primary", func(n note) bool {
+		if n.Kind == lostSession {
+			eligible[n.by] = true
+		}
+		return n.Kind == worked && eligible[n.by]
+	})
 	c.pass(0.25) // time for b to show that it works, too
 }
 
