@@ -4,11 +4,9 @@ package kubestore
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -32,13 +30,6 @@ func (w wire) RoundTrip(r *http.Request) (*http.Response, error) {
 		return answer, nil
 	}
 	return w.RoundTripper.RoundTrip(r)
-}
-
-func answer(r *http.Request, code int, body string) *http.Response {
-	return &http.Response{
-		StatusCode: code, Request: r, ProtoMajor: 1, ProtoMinor: 1,
-		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body)),
-	}
 }
 
 func over(conf *rest.Config, fault func(*http.Request) *http.Response) *rest.Config {

@@ -23,6 +23,13 @@ type imitation func(*http.Request) *http.Response
 
 func (f imitation) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
+func answer(r *http.Request, code int, body string) *http.Response {
+	return &http.Response{
+		StatusCode: code, Request: r, ProtoMajor: 1, ProtoMinor: 1,
+		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(body)),
+	}
+}
+
 func TestRetryAfterIsObeyed(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
