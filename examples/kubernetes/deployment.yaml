@@ -12,7 +12,12 @@ spec:
   template:
     metadata:
       labels: {app: worker}
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: lock}
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: worker}}}}
       serviceAccountName: worker
       terminationGracePeriodSeconds: 30 # longer than --grace, so that the leader can resign
       securityContext:

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,19 +25,28 @@ kind: Deployment
 metadata: {name: my-app, namespace: team, labels: {tenure: run}}
 spec:
   strategy: {type: Recreate}
+  selector: {matchLabels: {app: own}}
   template:
-    metadata: {annotations: {own: annotation}}
+    metadata: {annotations: {own: annotation, cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: own-volume}}
     spec:
+      affinity: {nodeAffinity: {own: nodes}, podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 50}]}}
+      imagePullSecrets: [{name: own-secret}]
       serviceAccountName: own-account
       terminationGracePeriodSeconds: 100
       volumes: [{name: own-volume, emptyDir: {}}]
       initContainers: [{name: own-init}]
       containers:
         - name: own-container
-          command: [tenure, run, app, --ttl=1m, --, program]
+          command: [tenure, run, app, --ttl=1m, --check-cmd=check, --, program]
           args: [argument]
-          env: [{name: Z, value: own}, {name: A, value: $(Z)}]
-          ports: [{containerPort: 53, protocol: UDP}, {containerPort: 53, protocol: TCP}]
+          env:
+            - {name: Z, value: own}
+            - {name: A, value: $(Z)}
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+          ports: [{containerPort: 53, protocol: UDP}, {containerPort: 53, protocol: TCP}, {containerPort: 80, name: http}, {containerPort: 80, name: metrics}]
           volumeMounts: [{name: own-volume, mountPath: /own}]
           readinessProbe: {tcpSocket: {port: 53}}
           livenessProbe: {tcpSocket: {port: 53}}
@@ -109,11 +119,16 @@ func TestComponentKeepsWhatADeploymentHas(t *testing.T) {
 		app.mustHave(t, `"serviceAccountName":"own-account"`, `"own":"annotation"`, `"terminationGracePeriodSeconds":100`, `{"emptyDir":{},"name":"own-volume"}`,
 			`{"name":"own-init"}`, `"name":"own-container"`, `,{"name":"another-container"}]`, `"mountPath":"/own"`,
 			`{"containerPort":53,"protocol":"UDP"},{"containerPort":53,"protocol":"TCP"}`, `"maxUnavailable":0},"type":"RollingUpdate"`)
+		app.mustHave(t, `"labels":{"tenure":"run"}`, `"name":"own-secret"`, `{"containerPort":80,"name":"http"},{"containerPort":80,"name":"metrics"}`,
+			`"nodeAffinity":{"own":"nodes"}`, `[{"weight":50},`+apart("own"), `local-volumes":"tenure-command,tenure-lock,own-volume"`)
+		if n := strings.Count(app.text, `"POD_IP"`); n != 1 {
+			t.Errorf("the container has POD_IP %d times", n)
+		}
 		if strings.Contains(app.text, "tcpSocket") {
 			t.Errorf("a probe of the program would fail on a standby: %s", app.text)
 		}
 		words, env := app.pod(t).line("pod")
-		if !strings.HasSuffix(strings.Join(words, " "), " app --ttl=1m -- program argument") || !slices.Contains(env, "A=own") {
+		if !strings.HasSuffix(strings.Join(words, " "), " app --ttl=1m --check-cmd=check -- program argument") || !slices.Contains(env, "A=own") {
 			t.Errorf("the team's flags do not come last, or its arguments or variables are lost: %q, %q", words, env)
 		}
 		if grace := lastTime(t, words, "--grace"); grace != 90*time.Second {
@@ -127,10 +142,14 @@ func TestComponentRefusesWhatWouldNotWork(t *testing.T) {
 	const command, label = "the first container needs command: [tenure, run, NAME, --, PROGRAM]", "exactly-one-Deployment-needs-the-label-tenure-run"
 	for name, c := range map[string]struct{ old, with, says string }{
 		"no command":      {"command:", "workingDir:", command},
-		"a plain command": {"tenure, run, app, --ttl=1m, --, ", "", command},
+		"a plain command": {"tenure, run, app, ", "", command},
 		"another command": {"tenure, run,", "tenure, campaign,", command},
 		"a hook":          {"readinessProbe: {tcpSocket: {port: 53}}", "lifecycle: {preStop: {sleep: {seconds: 5}}}", "--pre-stop"},
 		"a slow start":    {"readinessProbe:", "startupProbe:", "--check-start"},
+		"shared account":  {"own-account", "default", "imagePullSecrets"},
+		"its old field":   {"serviceAccountName: own-account", "serviceAccount: default", "account default"},
+		"no token":        {"serviceAccountName: own-account", "automountServiceAccountToken: false", "remove automountServiceAccountToken"},
+		"another store":   {"name: Z", "name: TENURE_STORE", "--store"},
 		"no label":        {"tenure: run", "tenure: ran", label},
 		"two labels": {"name: other, namespace: team}\nspec: {template: {spec: {containers: [{",
 			"name: other, namespace: team, labels: {tenure: run}}\nspec: {template: {spec: {containers: [{command: [tenure, run], ", label},
@@ -138,6 +157,64 @@ func TestComponentRefusesWhatWouldNotWork(t *testing.T) {
 		if out, err := kustomize(t, withComponent(strings.Replace(teamManifest, c.old, c.with, 1))); err == nil || !strings.Contains(out, c.says) {
 			t.Errorf("%s: got %v, want an error with %q:\n%s", name, err, c.says, out)
 		}
+	}
+}
+
+// bareManifest returns a Deployment that has only these fields of the pod and of its container.
+func bareManifest(pod, container string) string {
+	return `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: app, labels: {tenure: run}}
+spec: {template: {spec: {containers: [{name: app, command: [tenure, run, app, --, program], ` + container + `}], ` + pod + `}}}`
+}
+
+func TestComponentRefusesAProbeThatNoCheckReplaces(t *testing.T) {
+	t.Parallel()
+	for _, probe := range []string{"readinessProbe: {httpGet: {port: 80}}", "livenessProbe: {exec: {command: [check]}}"} {
+		if out, err := kustomize(t, withComponent(bareManifest("", probe))); err == nil || !strings.Contains(out, "to --check-cmd") {
+			t.Errorf("%s: got %v, want an error that names --check-cmd:\n%s", probe, err, out)
+		}
+	}
+}
+
+// Charts render empty fields, and a kustomization may add the selector later.
+func TestComponentFillsEmptyFields(t *testing.T) {
+	t.Parallel()
+	files := withComponent(bareManifest(`serviceAccountName: "", affinity: null`, "ports: null, env: null"))
+	files["kustomization.yaml"] += "\nlabels: [{pairs: {app: late}, includeSelectors: true}]"
+	kustomized(t, files)["Deployment/app"].mustHave(t, `"serviceAccountName":"app-tenure"`, `"containerPort":7481`, apart("late"))
+}
+
+func TestComponentLosesTheRightsOnPodsWithThePatchOfTheGuide(t *testing.T) {
+	t.Parallel()
+	files := withComponent(teamManifest)
+	files["kustomization.yaml"] += regexp.MustCompile("\npatches:[^`]*").FindString(testenv.ReadRepository(t, "docs/guide/kubernetes.md"))
+	objects := kustomized(t, files)
+	objects["Role/my-app-tenure"].mustHave(t, "leases")
+	for name, o := range objects {
+		if strings.Contains(o.text, `"pods"`) || strings.Contains(o.text, "--pod-label") {
+			t.Errorf("%s still has or needs rights on pods: %s", name, o.text)
+		}
+	}
+}
+
+// apart returns the term that keeps the pods of an app on different nodes.
+func apart(app string) string {
+	return `{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app":"` + app + `"}},"topologyKey":"kubernetes.io/hostname"},"weight":1}`
+}
+
+func TestExamplePodsSpreadAndLetANodeGo(t *testing.T) {
+	t.Parallel()
+	objects := kustomized(t, map[string]string{"kustomization.yaml": "resources: [../shop]"})
+	maps.Copy(objects, exampleManifests(t, "deployment.yaml", "cron/deployment.yaml", "sidecar/deployment.yaml"))
+	for _, name := range []string{"shop", "worker", "cron", "web"} {
+		deployment := objects["Deployment/"+name]
+		var volumes []string
+		for _, volume := range regexp.MustCompile(`"emptyDir":{},"name":"(.*?)"`).FindAllStringSubmatch(deployment.text, -1) {
+			volumes = append(volumes, volume[1])
+		}
+		deployment.mustHave(t, apart(name), `"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes":"`+strings.Join(volumes, ",")+`"`)
+		objects["PodDisruptionBudget/"+name].mustHave(t, `"maxUnavailable":1`, `{"app":"`+name+`"}`)
 	}
 }
 

@@ -20,7 +20,12 @@ spec:
   template:
     metadata:
       labels: {app: cron}
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp}
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: cron}}}}
       serviceAccountName: worker
       terminationGracePeriodSeconds: 130 # more than twice --grace
       securityContext:

@@ -11,7 +11,12 @@ spec:
   template:
     metadata:
       labels: {app: web}
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tenure}
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}}
       serviceAccountName: worker
       securityContext:
         runAsNonRoot: true
@@ -52,3 +57,14 @@ spec:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
+---
+# A drain of nodes leaves a standby, which takes over at once.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: web
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app: web}

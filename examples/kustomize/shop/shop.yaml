@@ -39,3 +39,14 @@ metadata:
 spec:
   selector: {app: shop}
   ports: [{port: 80, targetPort: http}]
+---
+# For Tenure: a drain of nodes leaves one pod. The component adds no budget, because Kubernetes evicts no pod that has two.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: shop
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # a broken release must not block a drain
+  selector:
+    matchLabels: {app: shop}

@@ -1,10 +1,13 @@
 # This patch is merged into the Deployment. steps.yaml adds the flags, and fills in the names.
+# Put no comment at the end of a line: merged into a field of the team, it can break the build.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: DEPLOYMENT
 spec:
-  strategy: # an old pod must remain, to take the work back from a broken release
+  selector: {matchLabels: {}}
+  # An old pod must remain, to take the work back from a broken release.
+  strategy:
     $patch: replace
     type: RollingUpdate
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
@@ -13,6 +16,7 @@ spec:
       annotations: {tenure-deployment: DEPLOYMENT}
     spec:
       automountServiceAccountToken: true
+      affinity: {podAntiAffinity: {}}
       volumes:
         - {name: tenure-command, emptyDir: {}}
         - {name: tenure-lock, emptyDir: {}}
@@ -22,12 +26,14 @@ spec:
           imagePullPolicy: IfNotPresent
           args: [install, /opt/tenure]
           volumeMounts: [{name: tenure-command, mountPath: /opt/tenure}]
-          resources: # equal, so that a Guaranteed pod stays so
+          # These are equal, so that a Guaranteed pod stays so.
+          resources:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {cpu: 100m, memory: 64Mi}
           securityContext:
             runAsNonRoot: true
-            runAsUser: 65532 # also in a pod that runs as root
+            # The pod may run as root.
+            runAsUser: 65532
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
@@ -37,13 +43,13 @@ spec:
           volumeMounts:
             - {name: tenure-command, mountPath: /opt/tenure, readOnly: true}
             - {name: tenure-lock, mountPath: /opt/tenure-lock}
-          ports: [{name: tenure, containerPort: 7481}] # not 9100, which the program may use for metrics
+          # POD_IP serves a --peer-listen of yours.
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}} # for a --peer-listen of yours
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: TENURE_RELEASE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
             - {name: TENURE_DEPLOYMENT, valueFrom: {fieldRef: {fieldPath: "metadata.annotations['tenure-deployment']"}}}
-            - {name: TENURE_STORE, value: "kube:///$(TENURE_DEPLOYMENT)"}
+            - {name: TENURE_STORE}
             # The program gets nine tenths of the pod's grace period, and the hand-over gets the rest.
             # kustomize cannot calculate, but the parts of a duration add up: 30 s become nine times 3000ms.
             - {name: TENURE_TENTH, value: SECONDS00ms}

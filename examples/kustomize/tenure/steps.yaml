@@ -1,13 +1,13 @@
 # The steps of the component, in their order. Some names are sentences, because kustomize shows them in its errors.
 
 # A replacement finds its source only by name, and a merge finds a container only by name. So both get known
-# names until the last step. A field that is absent is copied as null.
+# names until the last step. A field that is absent is copied as null. A step can depend only on labels, so fields become labels.
 apiVersion: builtin
 kind: PatchTransformer
 metadata: {name: begin}
 target: {kind: Deployment, labelSelector: tenure=run}
 patch: |-
-  - {op: add, path: /saved, value: {}}
+  - {op: add, path: /saved, value: {volumes: "tenure-command,tenure-lock"}}
   - {op: copy, from: /spec/template/spec/containers/0/command, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]"}
   - {op: test, value: tenure, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/0"}
   - {op: test, value: run, path: "/saved/the first container needs command: [tenure, run, NAME, --, PROGRAM]/1"}
@@ -18,6 +18,13 @@ patch: |-
   - {op: test, value: null, path: "/saved/remove startupProbe: give its whole time to --check-start"}
   - {op: copy, from: /metadata/name, path: /saved/name}
   - {op: copy, from: /spec/template/spec/containers/0/name, path: /saved/container}
+  - {op: copy, from: /spec/template/spec/containers/0/command, path: /saved/command}
+  - {op: copy, from: /spec/template/spec/containers/0/ports, path: /saved/ports}
+  - {op: copy, from: /metadata/labels, path: /saved/labels}
+  - {op: copy, from: /saved/ports, path: /metadata/labels/tenure-ports}
+  - {op: copy, from: /spec/template/spec/containers/0/readinessProbe, path: /metadata/labels/tenure-readiness}
+  - {op: copy, from: /spec/template/spec/containers/0/livenessProbe, path: /metadata/labels/tenure-liveness}
+  - {op: copy, from: /spec/template/spec/automountServiceAccountToken, path: /metadata/labels/tenure-token}
   - {op: copy, from: /metadata/namespace, path: /metadata/labels/tenure-namespace}
   - {op: copy, from: /spec/template/spec/serviceAccountName, path: /metadata/labels/tenure-account}
   - {op: copy, from: /spec/template/spec/terminationGracePeriodSeconds, path: /metadata/labels/tenure-seconds}
@@ -32,6 +39,12 @@ patch: '- {op: add, path: /metadata/labels/tenure-namespace, value: NONE}'
 ---
 apiVersion: builtin
 kind: PatchTransformer
+metadata: {name: without-ports}
+target: {kind: Deployment, labelSelector: tenure-ports=null}
+patch: '- {op: add, path: /saved/ports, value: []}'
+---
+apiVersion: builtin
+kind: PatchTransformer
 metadata: {name: without-grace-period}
 target: {kind: Deployment, labelSelector: tenure-seconds=null}
 patch: '- {op: add, path: /metadata/labels/tenure-seconds, value: "30"}'
@@ -39,7 +52,7 @@ patch: '- {op: add, path: /metadata/labels/tenure-seconds, value: "30"}'
 apiVersion: builtin
 kind: PatchTransformer
 metadata: {name: account-in-the-deprecated-field}
-target: {kind: Deployment, labelSelector: tenure-account=null}
+target: {kind: Deployment, labelSelector: "tenure-account in (,null)"}
 patch: |-
   - {op: copy, from: /spec/template/spec/serviceAccount, path: /metadata/labels/tenure-account}
   - {op: copy, from: /spec/template/spec/serviceAccount, path: /spec/template/spec/serviceAccountName}
@@ -47,16 +60,60 @@ patch: |-
 apiVersion: builtin
 kind: PatchTransformer
 metadata: {name: without-account}
-target: {kind: Deployment, labelSelector: tenure-account=null}
+target: {kind: Deployment, labelSelector: "tenure-account in (,null)"}
 patch: |-
   - {op: add, path: /metadata/labels/tenure-account, value: added}
   - {op: add, path: /spec/template/spec/serviceAccountName, value: DEPLOYMENT-tenure}
+---
+# A silent change of the account would take its pull secrets and its rights from the pod.
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: refuse-the-default-account}
+target: {kind: Deployment, labelSelector: tenure-account=default}
+patch: |-
+  - {op: test, value: refused, path: "/other pods share the service account default: name another account or none, and give the pod any imagePullSecrets and rights that it needs from default"}
+---
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: refuse-a-pod-without-token}
+target: {kind: Deployment, labelSelector: tenure-token=false}
+patch: |-
+  - {op: test, value: refused, path: "/remove automountServiceAccountToken: Tenure needs the token of the service account, and all containers of the pod get it"}
 ---
 apiVersion: builtin
 kind: PatchTransformer
 metadata: {name: deployment}
 target: {kind: Deployment, labelSelector: tenure=run}
 path: deployment.yaml
+---
+# A merge would overwrite the team's values of these fields. It has only made their parents.
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: after-the-merge}
+target: {kind: Deployment, labelSelector: tenure=run}
+patch: |-
+  - {op: copy, from: /spec/template/spec/containers/0/env/4, path: "/saved/remove the variable TENURE_STORE: the component sets it, and --store names another store"}
+  - {op: test, value: {name: TENURE_STORE}, path: "/saved/remove the variable TENURE_STORE: the component sets it, and --store names another store"}
+  - {op: add, path: /spec/template/spec/containers/0/env/4/value, value: "kube:///$(TENURE_DEPLOYMENT)"}
+  - {op: copy, from: /spec/template/metadata/annotations/cluster-autoscaler.kubernetes.io~1safe-to-evict-local-volumes, path: /metadata/labels/tenure-volumes}
+  - {op: copy, from: /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution, path: /metadata/labels/tenure-apart}
+---
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: without-anti-affinity}
+target: {kind: Deployment, labelSelector: tenure-apart=null}
+patch: |-
+  - {op: add, path: /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution, value: []}
+---
+# The scheduler scales the weights. So 1 has the full effect alone, and yields to the team's heavier terms.
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: prefer-different-nodes}
+target: {kind: Deployment, labelSelector: tenure=run}
+patch: |-
+  - {op: add, path: /saved/term, value: {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname}}}
+  - {op: copy, from: /spec/selector, path: /saved/term/podAffinityTerm/labelSelector}
+  - {op: move, from: /saved/term, path: /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/-}
 ---
 # The leader is not ready while its release is on trial, and must get requests all the same.
 apiVersion: builtin
@@ -71,6 +128,21 @@ apiVersion: builtin
 kind: ReplacementTransformer
 metadata: {name: fill-in}
 replacements:
+  # Only a target can search a list. It fails unless a word matches the regular expression, and changes only a copy.
+  - source: {name: exactly-one-Deployment-needs-the-label-tenure-run}
+    targets:
+      - select: {kind: Deployment, labelSelector: tenure=run}
+        reject: [{labelSelector: "tenure-readiness=null,tenure-liveness=null"}]
+        fieldPaths: ["saved.command.[=--check-cmd|a standby would fail readinessProbe and livenessProbe: give their check to --check-cmd in command, or remove them]"]
+  # cluster-autoscaler removes no node whose pods have an emptyDir that this annotation does not list.
+  - source: {name: exactly-one-Deployment-needs-the-label-tenure-run, fieldPath: saved.volumes}
+    targets:
+      - select: {kind: Deployment, labelSelector: tenure-volumes=null}
+        fieldPaths: ["spec.template.metadata.annotations.[cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes]"]
+        options: {create: true}
+      - select: {kind: Deployment, labelSelector: "tenure=run,tenure-volumes!=null"}
+        fieldPaths: ["spec.template.metadata.annotations.[cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes]"]
+        options: {delimiter: ",", index: -1}
   - source: {name: exactly-one-Deployment-needs-the-label-tenure-run, fieldPath: metadata.labels.tenure-namespace}
     targets:
       - {select: {name: DEPLOYMENT-tenure}, fieldPaths: [metadata.namespace], options: {create: true}}
@@ -125,9 +197,10 @@ patch: |-
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: --pod-label=tenure-leader=$(TENURE_DEPLOYMENT)}
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: --release=$(TENURE_RELEASE)}
   - {op: add, path: /spec/template/spec/containers/0/command/2, value: --id=$(POD_NAME)}
+  # A merge keeps only one name of a port. The program may use 9100 for its metrics.
+  - {op: add, path: /saved/ports/0, value: {name: tenure, containerPort: 7481}}
+  - {op: move, from: /saved/ports, path: /spec/template/spec/containers/0/ports}
   - {op: move, from: /saved/container, path: /spec/template/spec/containers/0/name}
   - {op: move, from: /saved/name, path: /metadata/name}
+  - {op: move, from: /saved/labels, path: /metadata/labels}
   - {op: remove, path: /saved}
-  - {op: remove, path: /metadata/labels/tenure-namespace}
-  - {op: remove, path: /metadata/labels/tenure-account}
-  - {op: remove, path: /metadata/labels/tenure-seconds}
