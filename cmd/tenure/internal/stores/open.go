@@ -84,6 +84,9 @@ func Open(ctx context.Context, text string, how Access) (store.Store, string, er
 	quietClients()
 	report := Throttle(func(err error) { logline.Print(logline.Warn, "warning", err.Error()) })
 	opts := storeurl.Options{ReadOnly: how == ToRead, Frugal: how == Frugally, OneIdle: how == Sparingly, Notify: func(message string) { report(errors.New(message)) }}
+	if err := admitComment(ctx, text, func(message string) { logline.Print(logline.Warn, "warning", message) }); err != nil {
+		return nil, Absolute(text), err
+	}
 	st, url, err := opts.Open(ctx, text, Drivers...)
 	if hint := policyHint(err, url); hint != "" {
 		err = fmt.Errorf("%w%s", err, hint)
