@@ -43,6 +43,12 @@ func TestThePackagedAddressAlone(t *testing.T) {
 			g.eventually(url, func() bool { return g.outside("curl", "-fsm2", "--noproxy", "*", url).Run() == nil })
 		}
 		const gone = "! { ip address; ip route; ip -6 route; } | grep -e 192.0.2. -e 2001:db8:"
+		g.step("an address belongs to one election", func() {
+			g.run("cp -r /etc/tenure/web /etc/tenure/api; ! systemctl start tenure-address@api")
+			g.await("journalctl -u tenure-address@api | grep 'web/addresses lists 192.0.2.10 too'")
+			g.run("systemctl stop tenure-address@api; systemctl restart tenure-address@web") // the unused list does not count
+			g.await(hasAddress("2001:db8::10"))
+		})
 		g.step("an edit hides no address from its removal", func() {
 			g.run("echo " + g.address + " eth0 >/etc/tenure/web/addresses; systemctl stop tenure-address@web; " + gone)
 		})

@@ -32,12 +32,13 @@ type List []entry
 func Unit(election string) string { return "tenure-address-keeper@" + election + ".service" }
 
 // Of returns the addresses in the election's folder below dir. It returns none if the file is missing, and not required.
-func Of(dir, election string, required bool) (List, error) {
+// It refuses an address that is also in the list of another election, if that one is active.
+func Of(dir, election string, required bool, active func(election string) bool) (List, error) {
 	dir = filepath.Join(dir, election)
 	files, _ := os.ReadDir(dir) // the folder is optional
 	if slices.ContainsFunc(files, func(file os.DirEntry) bool { return file.Name() == fileName }) {
 		list, err := read(filepath.Join(dir, fileName))
-		return list, cmp.Or(err, list.onlyIn(dir))
+		return list, cmp.Or(err, list.onlyIn(dir, active))
 	}
 	for _, file := range files {
 		name, path := strings.TrimSuffix(strings.ToLower(file.Name()), ".conf"), filepath.Join(dir, file.Name())
@@ -55,12 +56,12 @@ func Of(dir, election string, required bool) (List, error) {
 }
 
 // onlyIn refuses an address that another election lists too. Each would have a leader of its own.
-func (l List) onlyIn(dir string) error {
+func (l List) onlyIn(dir string, active func(election string) bool) error {
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(dir), "*", fileName)) // the pattern is valid
 	for _, file := range files {
 		others, _ := read(file) // its own member reports a bad list
-		if i := slices.IndexFunc(others, l.has); i >= 0 && filepath.Dir(file) != dir {
-			return fmt.Errorf("%s lists %s too, so two hosts could have it; remove it from one list", file, others[i].Addr())
+		if i := slices.IndexFunc(others, l.has); i >= 0 && filepath.Dir(file) != dir && active(filepath.Base(filepath.Dir(file))) {
+			return fmt.Errorf("%s lists %s too, so two hosts could have it; remove it from one list, or stop and disable one member", file, others[i].Addr())
 		}
 	}
 	return nil

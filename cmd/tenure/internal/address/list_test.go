@@ -19,9 +19,11 @@ func folderWith(t *testing.T, name, text string) string {
 	return dir
 }
 
+func allActive(string) bool { return true }
+
 func TestAListIsReadAsPeopleTypeIt(t *testing.T) {
 	dir := folderWith(t, fileName, "\ufeff# web\r\n192.0.2.10 eth0\r\n\n\t192.0.2.11/24  dev br-lan.7 ! old\n2001:DB8::10/64 dev eth0 # new\n192.0.2.0/31 eth1\nfe80::1 eth0")
-	list, err := Of(dir, "web", true)
+	list, err := Of(dir, "web", true, allActive)
 	testenv.Check(t, err)
 	testenv.Check(t, list.Save(dir, "copy"))
 	text, err := os.ReadFile(filepath.Join(dir, "copy", fileName))
@@ -32,8 +34,11 @@ func TestAListIsReadAsPeopleTypeIt(t *testing.T) {
 	if again, err := read(filepath.Join(dir, "copy", fileName)); !slices.Equal(again, list) {
 		t.Errorf("the copy gives %v, %v", again, err)
 	}
-	if _, err := Of(dir, "web", true); err == nil || !strings.Contains(err.Error(), "copy/addresses lists 192.0.2.10 too") {
+	if _, err := Of(dir, "web", true, allActive); err == nil || !strings.Contains(err.Error(), "copy/addresses lists 192.0.2.10 too") {
 		t.Errorf("two elections with one address: %v", err)
+	}
+	if _, err := Of(dir, "web", true, func(election string) bool { return election != "copy" }); err != nil {
+		t.Errorf("the list of a disabled election counts: %v", err)
 	}
 }
 
@@ -57,22 +62,22 @@ func TestABadListGetsItsRemedy(t *testing.T) {
 		"ff02::1 eth0":                        "name a free address",
 		"192.0.2.10 eth0\n192.0.2.10/24 eth0": "line 2: 192.0.2.10 is listed twice",
 	} {
-		if _, err := Of(folderWith(t, fileName, text), "web", false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Of(folderWith(t, fileName, text), "web", false, allActive); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
 }
 
 func TestAMissingList(t *testing.T) {
-	if _, err := Of(folderWith(t, "address", "192.0.2.10 eth0"), "web", false); err == nil || !strings.Contains(err.Error(), "name it addresses") {
+	if _, err := Of(folderWith(t, "address", "192.0.2.10 eth0"), "web", false, allActive); err == nil || !strings.Contains(err.Error(), "name it addresses") {
 		t.Errorf("a misspelt file: %v", err)
 	}
 	dir := folderWith(t, "address", "IP=192.0.2.10") // for a unit of the administrator's own
 	for _, election := range []string{"web", "other", "web/address"} {
-		if list, err := Of(dir, election, false); list != nil || err != nil {
+		if list, err := Of(dir, election, false, allActive); list != nil || err != nil {
 			t.Errorf("%s: got %v, %v", election, list, err)
 		}
-		if _, err := Of(dir, election, true); err == nil || !strings.Contains(err.Error(), "is missing; write a line") {
+		if _, err := Of(dir, election, true, allActive); err == nil || !strings.Contains(err.Error(), "is missing; write a line") {
 			t.Errorf("%s, required: %v", election, err)
 		}
 	}

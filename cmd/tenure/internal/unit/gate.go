@@ -108,6 +108,13 @@ func (f folder) enabled(own string) bool {
 	return false
 }
 
+// HasMember reports whether this host runs a member with units for an election, or starts a packaged one at the next boot.
+func HasMember(election string) bool { return folder{root: "/", key: keyOf(election)}.hasMember() }
+
+func (f folder) hasMember() bool {
+	return f.has(memberFile) || f.has(termFile) || f.enabled("tenure-address@"+f.key+".service")
+}
+
 // leave records the end of the member. It removes the gate, unless the member is enabled or its units may still run.
 func (f folder) leave(ctx context.Context, own string) error {
 	if err := f.remove(memberFile); err != nil || f.enabled(own) || f.has(termFile) {

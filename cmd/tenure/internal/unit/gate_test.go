@@ -43,6 +43,24 @@ func TestTheGateIsThereWhileTheMemberRunsOrIsEnabled(t *testing.T) {
 	}
 }
 
+func TestAnElectionHasAMemberThatRunsOrIsEnabled(t *testing.T) {
+	for file, want := range map[string]bool{
+		"run/tenure/app/member":    true,
+		"run/tenure/app/term":      true,
+		"run/tenure/app/addresses": false,
+
+		"etc/systemd/system/multi-user.target.wants/tenure-address@app.service": true,
+		"etc/systemd/system/multi-user.target.wants/tenure-unit@app.service":    true,
+		"etc/systemd/system/multi-user.target.wants/tenure-address@web.service": false,
+	} {
+		f := folder{root: t.TempDir(), key: "app"}
+		testenv.Check(t, installFile(filepath.Join(f.root, file), "", 0o600))
+		if got := f.hasMember(); got != want {
+			t.Errorf("%s: got %v", file, got)
+		}
+	}
+}
+
 func FuzzElectionNamesStayText(f *testing.F) {
 	for _, name := range []string{"app", "..", "-x", "a/b", "a b", "%i", "'$(id)'", "a\nb", strings.Repeat("ä", 128)} {
 		f.Add(name)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/address"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
 )
 
 // useAddresses puts the keeper of the election's floating addresses before the other units, if the host has a list of them.
@@ -14,8 +15,8 @@ func (f *runFlags) useAddresses(ctx context.Context, election string) (err error
 	}
 	keeper := address.Unit(election)
 	named := slices.Contains(f.units, keeper)
-	f.addresses, err = address.Of("/etc/tenure", election, named)
-	if f.addresses == nil {
+	f.addresses, err = address.Of("/etc/tenure", election, named, unit.HasMember)
+	if err != nil || f.addresses == nil {
 		return err
 	}
 	if !named {
