@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
@@ -59,10 +60,15 @@ func (c *Flags) WhichStore() (url, dir string, err error) {
 	}
 	home, err := os.UserHomeDir()
 	dir = stateDir(os.Getenv(stores.StateEnv), home)
+	if systemd.Managed() { // the member itself, and none of its jobs
+		if err := refusePrivateStore(systemd.OwnService(), dir); err != nil {
+			return "", "", err
+		}
+	}
 	if dir == "" {
 		return "", "", orPodError(errors.Join(errors.New("no state directory for the default store; use --store sqlite:PATH"), err))
 	}
-	return "sqlite:" + dir + "/tenure.db", dir, nil
+	return "sqlite:" + dir + privateName, dir, nil
 }
 
 // orPodError replaces an error about the default store in a pod. Its remedy, another file, would let each pod lead.

@@ -21,6 +21,9 @@ import (
 // unitsDir has the environment files of the packaged units.
 const unitsDir = "/etc/tenure"
 
+// privateName follows the folder of the private file.
+const privateName = "/tenure.db"
+
 // OpenForOrder is Open for a command that changes the store, but is no member. It names the private file if it uses that.
 // If that file does not exist, no member can obey the order: it creates nothing, and fails with the exit code.
 func (c *Flags) OpenForOrder(cmd *cobra.Command, code int) (store.Store, string, error) {
@@ -74,6 +77,20 @@ func (c *Flags) PodWarning() string {
 		return ""
 	}
 	return "no store is named, so this pod uses a private file, and every other pod does the work as well; " + stores.PodRemedy
+}
+
+// refusePrivateStore keeps a packaged unit from making a private file in dir: systemd has most likely dropped the line with its store.
+// A file that exists may have the unit's data, so it stays in use.
+func refusePrivateStore(service, dir string) error {
+	template, name, ok := strings.Cut(strings.TrimSuffix(service, ".service"), "@")
+	if !ok || template != "tenure" && template != "tenure-cron" {
+		return nil
+	}
+	if _, err := os.Stat(dir + privateName); dir != "" && err == nil {
+		return nil
+	}
+	return fmt.Errorf(`no store is named, so every host would do the work: put %s=URL into %s/%s/env, without "export" or a byte order mark; `+
+		"this unit does not read %[2]s/env", stores.StoreEnv, unitsDir, name)
 }
 
 // privateFile returns the path of the private file, or "" if a store is given.

@@ -68,8 +68,11 @@ func (k *Keeper) open(ctx context.Context) error {
 	if !slices.Contains([]int{os.Getpid(), os.Getppid()}, s.own.number("MainPID")) { // such as the service of a login or of cron
 		k.selection.Own, s.own = "", nil
 	}
-	if err := cmp.Or(checkEnvironmentFiles(s.own), s.check(k.dropIn())); err != nil {
+	if err := cmp.Or(checkFiles(lostFlags, s.own.flagFiles()...), s.check(k.dropIn())); err != nil {
 		return err
+	}
+	if err := checkFiles(strayFlag, s.own.flagFiles()...); err != nil { // released members run with such a file
+		k.log.Warn("warning", "%v", err)
 	}
 	if !k.enabled(k.selection.Own) {
 		k.log.Warn("warning", "this member does not start at boot, so nothing then keeps its units from starting; enable its unit, such as tenure-unit@%s", k.key)

@@ -12,12 +12,13 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 )
 
-// Main runs one step for an election, and returns the exit code. A member starts a newer program after an upgrade, and users copy the
+// Main runs one step for an election or a packaged unit, and returns the exit code. A member starts a newer program after an upgrade, and users copy the
 // packaged unit, so these command lines must stay:
 //
 //	lead [-json] [-quiet] [-own UNIT] -- ELECTION UNIT...   the client
 //	kill -- ELECTION                                        the stop command
 //	stop-post -own UNIT -- ELECTION                         ExecStopPost=, for a member that was killed
+//	start-pre -- FILE [DATA]                                ExecStartPre=, for a file of variables; DATA exists once a server has run
 func Main(args []string) int {
 	var log memberlog.Log
 	flags := flag.NewFlagSet(Arg, flag.ContinueOnError)
@@ -39,6 +40,8 @@ func Main(args []string) int {
 		err = f.killTerm(context.Background(), report) // the guard limits its time
 	case args[0] == "stop-post":
 		err = f.afterMember(context.Background(), *own, report) // TimeoutStopSec= limits its time
+	case args[0] == "start-pre":
+		err = beforeStart(flags.Arg(0), flags.Arg(1), report)
 	default:
 		err = errors.New("tenure: " + Arg + " is a part of \"tenure run --unit\"")
 	}

@@ -35,7 +35,12 @@ use once it serves, and runs until a signal stops it.
 One server is enough for a test, or where the store may be lost with its disk. Three servers
 survive the loss of one, and five the loss of two.`,
 		Example: `  tenure serve --name a --data /var/lib/tenure`,
-		Args:    cli.NoArguments,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && strings.ContainsAny(os.Getenv("FLAGS"), "#\r") { // the variable of the packaged unit
+				return cli.Usage(cmd, "want no arguments: put all of FLAGS= on one line, and each comment on a line of its own")
+			}
+			return cli.NoArguments(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conf, err := f.config(cmd.ErrOrStderr())
 			if err == nil {
