@@ -133,6 +133,16 @@ func TestUnitOfAMemberLeavesItTheTimeItNeeds(t *testing.T) {
 	}
 }
 
+// A time that falls due in a restart runs only if the replica is back within a minute.
+func TestUnitOfACrontabStopsWithinAMinute(t *testing.T) {
+	t.Parallel()
+	s := readService(t, "tenure-cron@.service")
+	grace, stop := lastTime(t, []string{s["ExecStart"]}, "--grace"), s.duration(t, "TimeoutStopSec")
+	if grace == 0 || stop <= 2*grace || stop >= time.Minute {
+		t.Errorf("--grace=%v, TimeoutStopSec=%v; want two graces within the timeout, and that within a minute", grace, stop)
+	}
+}
+
 func TestUnitOfAServer(t *testing.T) {
 	t.Parallel()
 	s := readService(t, "tenure-serve.service")
