@@ -63,6 +63,17 @@ func podConfig() (conf *rest.Config, namespace string, err error) {
 	return conf, strings.TrimSpace(string(text)), nil
 }
 
+// strayed returns a warning if a pod's kubeconfig, which is usually that of its application, has chosen another server than the pod's.
+// The pod's token must not win, because that would move running members to another store.
+func (u *kubeURL) strayed(conf *rest.Config) string {
+	own, err := rest.InClusterConfig()
+	if err != nil || own.Host == conf.Host || u.file != "" || u.context != "" {
+		return ""
+	}
+	return "kubernetes: this pod has a kubeconfig, so the store uses its server, and not the pod's service account; " +
+		"add ?kubeconfig=FILE to the URL to keep that, or stop all members and add ?kubeconfig=/dev/null to use the account"
+}
+
 // overridden loads a kubeconfig without the parts that a URL replaces. clientcmd.ConfigOverrides would add to them instead.
 type overridden struct {
 	*clientcmd.ClientConfigLoadingRules

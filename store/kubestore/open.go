@@ -41,10 +41,13 @@ type Options struct {
 type Store struct {
 	*regstore.Store
 	objects *objects
+	strayed string // see kubeURL.strayed
 }
 
-// Warning says what the role of this client lacks; see [store.Warning].
-func (s *Store) Warning() string { return recheck.Join(s.objects.warning(), s.Store.Warning()) }
+// Warning says what the role of this client lacks, and whether a pod uses another cluster; see [store.Warning].
+func (s *Store) Warning() string {
+	return recheck.Join(s.strayed, s.objects.warning(), s.Store.Warning())
+}
 
 // Open opens a store. It fails if the API server does not answer, or refuses this client. A client that may only read can open
 // a store. Open also tries the rights that a member needs, with requests that change nothing; if one is missing, tenure.Join fails.

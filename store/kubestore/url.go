@@ -151,8 +151,13 @@ func openURL(ctx context.Context, url string, opts storeurl.Options) (store.Stor
 		return nil, err
 	}
 	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format})
+	strayed := u.strayed(conf)
+	if err != nil && strayed != "" {
+		err = fmt.Errorf("%w; %s", err, strayed)
+	}
 	if err != nil {
 		return nil, err
 	}
+	st.strayed = strayed
 	return st, nil
 }

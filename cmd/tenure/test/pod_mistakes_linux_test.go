@@ -1,6 +1,7 @@
 package test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -67,6 +68,25 @@ func podWithAWrongNamespace(_ *testing.T, s *podSpace) {
 	s.call(http.MethodDelete, "/api/v1/namespaces/"+s.name, "") // no controller finishes that
 	testenv.Eventually(s.t, "the API server notices the deletion", func() bool { return pod.over("kube:///app").begin().wait() != 0 })
 	pod.over("kube:///app").refuses("is being deleted")
+}
+
+func podWithTheKubeconfigOfItsApplication(t *testing.T, s *podSpace) {
+	s.bind("r", s.name, "app", leaseRule)
+	pod := s.pod("a", "app", "")
+	other := testenv.ProxyTo(t, pod.api)
+	s.write("app.conf", fmt.Sprintf(`{"apiVersion": "v1", "kind": "Config", "current-context": "c",
+		"contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": %q}}],
+		"clusters": [{"name": "c", "cluster": {"server": "https://%s", "certificate-authority": "%[3]s/ca.crt"}}],
+		"users": [{"name": "u", "user": {"tokenFile": "%[3]s/token"}}]}`, s.name, other.Addr, "/var/run/secrets/kubernetes.io/serviceaccount"))
+	over := func(url string) *proc { return pod.over(url, "-q").setenv("KUBECONFIG=" + s.path("app.conf")) }
+	over("kube:///app").begin().expect(0).warns("this pod has a kubeconfig")
+	over("kube://default/app").refuses("this pod has a kubeconfig")
+	kept := over("kube:///app?kubeconfig=" + s.path("app.conf")).begin().expect(0)
+	other.Cut()
+	own := over("kube:///app?kubeconfig=/dev/null").begin().expect(0)
+	if count(kept, "has a kubeconfig")+count(own, "has a kubeconfig") > 0 {
+		t.Errorf("a remedy leaves the warning:\n%s%s", kept.stderr.String(), own.stderr.String())
+	}
 }
 
 func podWithWrongVariables(t *testing.T, s *podSpace) {
