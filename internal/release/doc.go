@@ -9,6 +9,7 @@
 //	  release, and an old member is still here
 //	its release is proved, or was when the     Ready    none, ever again
 //	  member last waited in line
+//	it leaves before its trial has begun       Waits    that trial does not count
 //	it leads, and its work has lasted          OnTrial  its release is proved
 //	it leads                                   OnTrial  its release is tried
 //	the leader has its release, and is ready   Follows  its release is proved
@@ -16,17 +17,21 @@
 //	a hand-over is under way                   Waits
 //	its own trial was cut short, the first     Waits    its release is not tried
 //	  time for its release
-//	its release is tried                       Failed
+//	its release is tried, unless this process  Failed
+//	  replaces the member of the first trial
 //	no leader, a pause, or it cannot lead      Waits
 //	otherwise                                  Waits    its release is tried, and a transfer to the member
 //
 // Each write requires the record and the seat as they were read. A member that is not ready has a lower priority than all others, so
 // it gets the seat only by a transfer, or if no other member can lead.
 //
+// A process replaces a member that has left, if it has started after that member's trial began, and has never been Failed. So
+// "kubectl delete pod" gives one more trial. One trial for each pod would never end in a rollout with a large surge.
+//
 // The invariants, which sim_test.go checks:
 //
 //   - R1: a member is ready only if work of its release has lasted for the whole trial.
-//   - R2: a release that never lasts takes the seat from another release once, or twice if its trial was cut short.
+//   - R2: a release that never lasts takes the work from another release once, or twice if its trial was cut short or its member has left.
 //   - R3: a good rollout has one hand-over. A deleted standby, a new standby and a restart cause none.
 //
 // None of this concerns safety: a transfer is an ordinary one, and the election ignores the record.

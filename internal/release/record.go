@@ -32,8 +32,8 @@ type Record struct {
 // Try is the trial of a release on a member.
 type Try struct {
 	Release string `json:"release"`
-	Member  string `json:"member,omitempty"` // empty until the second trial begins
-	Second  bool   `json:"second,omitempty"` // the first trial was cut short
+	Member  string `json:"member,omitempty"` // empty if the release may have a trial
+	Second  bool   `json:"second,omitempty"` // the release has had its first trial
 }
 
 func decode(value []byte) (Record, error) {
@@ -74,9 +74,12 @@ func (r Record) withTry(t Try) *Record {
 	return &r
 }
 
-func (r Record) withProof(release, member string, others []string) *Record {
+func (r Record) withProof(release, member string, others []Candidate) *Record {
 	r = r.untried(release)
-	r.Former, r.FormerMembers = r.Proved, others[:min(len(others), maxFormer)]
+	r.Former, r.FormerMembers = r.Proved, nil
+	for _, c := range others[:min(len(others), maxFormer)] {
+		r.FormerMembers = append(r.FormerMembers, c.Member)
+	}
 	r.Proved, r.ProvedOn = release, member
 	return &r
 }

@@ -13,7 +13,7 @@ func TestARecordStaysSmall(t *testing.T) {
 	for i := range 100 {
 		r = *r.withTry(Try{Release: fmt.Sprint(i), Member: "a"})
 	}
-	r = *r.withProof("x", "a", make([]string, 100))
+	r = *r.withProof("x", "a", make([]Candidate, 100))
 	if len(r.Tried) != maxTried || r.TryOf("99").Member != "a" || len(r.FormerMembers) != maxFormer {
 		t.Errorf("got %+v", r)
 	}

@@ -5,11 +5,11 @@ import "slices"
 // State is an election as one member has read it.
 type State struct {
 	Record      Record
-	Leader      Leader   // zero if there is none
-	HandingOver bool     // the leader has an order to hand over
-	Paused      bool     // no member can be elected
-	Eligible    bool     // the member is in line, and a transfer may name it
-	Others      []string // the other candidates, except the leader
+	Leader      Candidate   // zero if there is none
+	HandingOver bool        // the leader has an order to hand over
+	Paused      bool        // no member can be elected
+	Eligible    bool        // the member is in line, and a transfer may name it
+	Others      []Candidate // the other candidates, except the leader
 }
 
 // fallsBack reports whether the former release has got the work back, or is about to.
@@ -17,14 +17,28 @@ func (s State) fallsBack() bool {
 	if s.Leader.Member != "" && s.Leader.Release != s.Record.Former {
 		return false
 	}
-	return slices.ContainsFunc(s.Record.FormerMembers, func(id string) bool { return id == s.Leader.Member || slices.Contains(s.Others, id) })
+	// A StatefulSet gives the id of an old member to a new one, so the id alone says nothing.
+	return s.has(func(c Candidate) bool {
+		return c.Release == s.Record.Former && slices.Contains(s.Record.FormerMembers, c.Member)
+	})
 }
 
-// Leader describes the leader of an election.
-type Leader struct {
+// has reports whether the leader or another candidate fits.
+func (s State) has(fits func(Candidate) bool) bool {
+	return s.Leader.Member != "" && fits(s.Leader) || slices.ContainsFunc(s.Others, fits)
+}
+
+// HasFallback reports whether a member that needs no trial could take the work now.
+func (s State) HasFallback() bool {
+	return slices.ContainsFunc(s.Others, func(c Candidate) bool { return c.InLine && (c.Ready || c.Release == "") })
+}
+
+// Candidate describes a member of an election.
+type Candidate struct {
 	Member  string
 	Release string // empty without --release
 	Ready   bool   // it knows that its release is proved
+	InLine  bool   // it would take a free seat
 }
 
 // Phase says how far a member's release has come.
@@ -54,10 +68,22 @@ type Member struct {
 	// the seat, because the seat may never arrive.
 	cutShort bool
 	proves   bool // this process has passed a trial
+	asks     bool // it has asked for the seat, and no term of it has ended since
+	leaves   bool
+	// witness says that this process is no replacement for the member of a trial: it was there before that trial, or has seen it fail.
+	witness bool
 }
 
 // Ended records the end of a term. cutShort says that it has ended through no fault of its work.
-func (m *Member) Ended(cutShort bool) { m.cutShort = cutShort }
+func (m *Member) Ended(cutShort bool) { m.cutShort, m.asks = cutShort, false }
+
+// Leaves records that the member has stopped its work, and will not campaign again.
+func (m *Member) Leaves() { m.leaves = true }
+
+// replaces reports whether the member may take the second trial, because the member of the first one has left.
+func (m *Member) replaces(s State, last Try) bool {
+	return !m.witness && !last.Second && last.Member != m.ID && !s.has(func(c Candidate) bool { return c.Member == last.Member })
+}
 
 // Next returns the member's step. lasted says that its work in the present term has lasted for the whole trial.
 func (m *Member) Next(s State, lasted bool) Step {
@@ -65,15 +91,18 @@ func (m *Member) Next(s State, lasted bool) Step {
 	last := r.TryOf(m.Release)
 	own := Try{Release: m.Release, Member: m.ID, Second: last.Second}
 	leads, follows := s.Leader.Member == m.ID, s.Leader.Release == m.Release
+	m.witness = m.witness || last.Member == ""
 	switch {
 	case r.Proved == m.Release && r.ProvedOn == m.ID && !m.proves && !leads && s.fallsBack():
 		return Step{Phase: Failed, Write: r.withoutProof()}
 	case r.accepts(m.Release, m.ID):
 		return Step{Phase: Ready}
+	case last.Member == m.ID && m.asks && m.leaves:
+		return Step{Phase: Waits, Write: r.withTry(Try{Release: m.Release, Second: last.Second})}
 	case leads && lasted:
 		m.proves = true
 		return Step{Phase: OnTrial, Write: r.withProof(m.Release, m.ID, s.Others)}
-	case leads && last.Member != m.ID:
+	case leads && last.Member != m.ID && !m.leaves:
 		return Step{Phase: OnTrial, Write: r.withTry(own)}
 	case leads:
 		return Step{Phase: OnTrial}
@@ -85,12 +114,14 @@ func (m *Member) Next(s State, lasted bool) Step {
 		return Step{Phase: Waits}
 	case last.Member == m.ID && m.cutShort && !last.Second:
 		return Step{Phase: Waits, Write: r.withTry(Try{Release: m.Release, Second: true})}
-	case last.Member != "":
+	case last.Member != "" && !m.replaces(s, last):
+		m.witness = true
 		return Step{Phase: Failed}
 	case s.Leader.Member == "" || s.Paused || !s.Eligible:
 		return Step{Phase: Waits}
 	}
-	m.cutShort = true
+	m.cutShort, m.asks = true, true
+	own.Second = last.Second || last.Member != ""
 	return Step{Phase: Waits, Write: r.withTry(own), Transfer: true}
 }
 

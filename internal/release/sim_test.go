@@ -24,9 +24,10 @@ const (
 
 type pod struct {
 	Member
-	ready    bool
-	enrolled int
-	pending  *write // decided, and not yet at the store
+	ready     bool
+	enrolled  int
+	nominated bool   // and not elected since
+	pending   *write // decided, and not yet at the store
 }
 
 // write is a step, with the state that it requires.
@@ -118,7 +119,11 @@ func (s *sim) remove(p *pod) {
 		s.endTerm(true)
 		s.elect()
 	}
+	if p.nominated {
+		s.transfers[p.Release]-- // its work never begins
+	}
 	if !p.ready {
+		p.Leaves()
 		s.read(p)
 		s.commit(p)
 	}
@@ -158,6 +163,7 @@ func (s *sim) elect() {
 		nominee = slices.MinFunc(s.pods, func(a, b *pod) int { return (priority(b)-priority(a))<<20 + a.enrolled - b.enrolled })
 	}
 	s.leader, s.token, s.worked = nominee, s.next(), 0
+	nominee.nominated = false
 	s.terms++
 }
 
@@ -183,9 +189,9 @@ func (s *sim) read(p *pod) {
 	for _, q := range s.pods {
 		switch {
 		case q == s.leader:
-			state.Leader = Leader{Member: q.ID, Release: q.Release, Ready: q.ready}
+			state.Leader = Candidate{Member: q.ID, Release: q.Release, Ready: q.ready}
 		case q != p:
-			state.Others = append(state.Others, q.ID)
+			state.Others = append(state.Others, Candidate{Member: q.ID, Release: q.Release, Ready: q.ready})
 		}
 	}
 	step := s.rule(&p.Member, state, p == s.leader && strings.HasPrefix(p.Release, good) && s.worked >= trialTicks)
@@ -204,7 +210,7 @@ func (s *sim) commit(p *pod) {
 	}
 	s.record, s.revision = *w.Write, s.revision+1
 	if w.Transfer {
-		s.order = p
+		s.order, p.nominated = p, true
 		s.transfers[p.Release]++
 	}
 }
@@ -245,9 +251,19 @@ func (s *sim) standby() *pod {
 	return nil
 }
 
-// disturbStandbys deletes and restarts standbys. That changes no leader.
+// tried returns the pod that had the last trial of the wanted release, or nil.
+func (s *sim) tried() *pod {
+	for _, p := range s.pods {
+		if p.ID == s.record.TryOf(s.wanted).Member {
+			return p
+		}
+	}
+	return nil
+}
+
+// disturbStandbys deletes and restarts standbys. That changes no leader, unless the pod of a failed trial is deleted.
 func (s *sim) disturbStandbys(finishes bool) {
-	if p := s.standby(); p != nil {
+	if p := s.standby(); p != nil && p != s.tried() {
 		s.evict(p)
 		s.expect("a deleted standby", 0, finishes)
 	}
@@ -265,6 +281,12 @@ func (s *sim) ordinaryDays() {
 		s.wanted = broken
 		s.expect("a release that "+broken, 2, false)
 		s.disturbStandbys(false)
+		for _, terms := range []int{2, 0} {
+			if p := s.tried(); p != nil && broken == exits {
+				s.evict(p)
+				s.expect("deleting the pod of a failed trial", terms, false)
+			}
+		}
 		s.wanted = good + "1"
 		s.expect("undoing a stalled rollout", 0, true)
 	}
@@ -303,6 +325,20 @@ func (s *sim) ordinaryDays() {
 	s.until(func() bool { return s.leader != nil && s.isNew(s.leader) })
 	s.evict(s.leader)
 	s.expect("an eviction during the trial", 1, true)
+
+	s.wanted = good + "6"
+	for range 3 {
+		s.until(func() bool { return slices.Contains(s.pods, s.order) })
+		if s.order != nil {
+			s.evict(s.order)
+		}
+	}
+	s.expect("evictions before the trial", 2, true)
+
+	s.wanted = good + "7"
+	s.until(func() bool { return s.leader != nil && s.isNew(s.leader) })
+	s.endTerm(true)
+	s.expect("a lost lease during the trial", 2, true)
 }
 
 func (s *sim) until(done func() bool) {
@@ -355,12 +391,15 @@ func TestRollouts(t *testing.T) {
 func TestTheSimulationNoticesBrokenRules(t *testing.T) {
 	t.Parallel()
 	for name, hide := range map[string]func(*Member, *State){
-		"no record of trials":   func(_ *Member, s *State) { s.Record.Tried = nil },
-		"every leader is ready": func(_ *Member, s *State) { s.Leader.Ready = true },
-		"no leader is ready":    func(_ *Member, s *State) { s.Leader.Ready = false },
-		"no former members":     func(_ *Member, s *State) { s.Record.FormerMembers = nil },
-		"no prover":             func(_ *Member, s *State) { s.Record.ProvedOn = "" },
-		"no trial is cut short": func(m *Member, _ *State) { m.cutShort = false },
+		"no record of trials":        func(_ *Member, s *State) { s.Record.Tried = nil },
+		"every leader is ready":      func(_ *Member, s *State) { s.Leader.Ready = true },
+		"no leader is ready":         func(_ *Member, s *State) { s.Leader.Ready = false },
+		"no former members":          func(_ *Member, s *State) { s.Record.FormerMembers = nil },
+		"no prover":                  func(_ *Member, s *State) { s.Record.ProvedOn = "" },
+		"every trial begins":         func(m *Member, _ *State) { m.asks = false },
+		"no pod is a replacement":    func(m *Member, _ *State) { m.witness = true },
+		"every pod is a replacement": func(m *Member, _ *State) { m.witness = false },
+		"no trial is cut short":      func(m *Member, _ *State) { m.cutShort = false },
 		"trials repeat for ever": func(_ *Member, s *State) {
 			s.Record.Tried = slices.Clone(s.Record.Tried)
 			for i := range s.Record.Tried {

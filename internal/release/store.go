@@ -40,10 +40,8 @@ func Read(ctx context.Context, st store.Store, election, member string) (Look, e
 	if own := l.Entry(memberKey); own != nil {
 		k.session = keyspace.SessionID(own.Lease)
 	}
-	k.Leader, err = readLeader(ctx, st, k.seat)
-	if err != nil {
-		return Look{}, err
-	}
+	leader := holder(k.seat)
+	var others []keyspace.Candidate
 	for i, e := range l.Entries {
 		c, err := keyspace.DecodeCandidate(e.Value)
 		switch {
@@ -51,25 +49,55 @@ func Read(ctx context.Context, st store.Store, election, member string) (Look, e
 		case c.Session == k.session:
 			k.candidate = &l.Entries[i]
 			k.Eligible = (c.State == keyspace.Waiting || c.State == keyspace.Aside) && l.Entry(drainKey) == nil
-		case c.Member != k.Leader.Member:
-			k.Others = append(k.Others, c.Member)
+		case c.Member != leader.Member:
+			others = append(others, c)
 		}
+	}
+	if err := k.readMembers(ctx, st, leader, others); err != nil {
+		return Look{}, err
 	}
 	return k, nil
 }
 
-// readLeader returns the holder of a seat. A vacancy and a seat that cannot be read have none.
-func readLeader(ctx context.Context, st store.Store, e *store.Entry) (Leader, error) {
+// holder decodes a seat. A vacancy and a seat that cannot be read have no member.
+func holder(e *store.Entry) keyspace.Seat {
 	if e == nil {
-		return Leader{}, nil
+		return keyspace.Seat{}
 	}
 	seat, _ := keyspace.DecodeSeat(e.Value)
-	if seat.Member == "" || seat.Vacancy != nil {
-		return Leader{}, nil
+	if seat.Vacancy != nil {
+		return keyspace.Seat{}
 	}
-	l, err := st.List(ctx, store.Keys(readiness.Keys(seat.Member)...))
-	m := readiness.Of(&l, seat.Member, seat.Session)
-	return Leader{Member: seat.Member, Release: m.Release, Ready: m.Proved}, err
+	return seat
+}
+
+// readMembers sets the leader and the other candidates, with their releases.
+func (k *Look) readMembers(ctx context.Context, st store.Store, leader keyspace.Seat, others []keyspace.Candidate) error {
+	var keys []string
+	if leader.Member != "" {
+		keys = readiness.Keys(leader.Member)
+	}
+	for _, c := range others {
+		keys = append(keys, readiness.Keys(c.Member)...)
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	l, err := st.List(ctx, store.Keys(keys...))
+	if err != nil {
+		return err
+	}
+	describe := func(s keyspace.Seat, inLine bool) Candidate {
+		m := readiness.Of(&l, s.Member, s.Session)
+		return Candidate{Member: s.Member, Release: m.Release, Ready: m.Proved, InLine: inLine}
+	}
+	k.Leader = describe(leader, false)
+	for _, c := range others {
+		if l.Entry(keyspace.MemberKey(c.Member)) != nil { // a member that has just left would seem to have no release
+			k.Others = append(k.Others, describe(c.Seat, c.State == keyspace.Waiting))
+		}
+	}
+	return nil
 }
 
 // Token returns the token of the leader, if there is one.

@@ -200,3 +200,27 @@ func aBrokenContainerFailsTheTrial(t *testing.T, s *podSpace) {
 	a.stderr.awaitTimes(a, "elected, token", 2)
 	s.awaitLabelOn("a")
 }
+
+func aLonePodWithABrokenContainerProvesNothing(t *testing.T, s *podSpace) {
+	s.bind("r", s.name, "app", labelRule)
+	start := func(name, release, proxy string) *proc {
+		pod := s.pod(name, "app", "")
+		s.setProxy(name, proxy)
+		return pod.labeling("--release", release, "--check-start=1s", "--heartbeat=100ms", "--", "sh", "-c", "sleep 2; echo lasts; exec sleep 1000")
+	}
+	a := start("a1", "a", `{"waiting": {"reason": "ContainerCreating"}}`)
+	a.stderr.await(a, "is on trial, and waits for the container proxy")
+	s.setProxy("a1", `{"running": {}}`)
+	a.stderr.await(a, "release a is proved")
+	a.signal(syscall.SIGTERM)
+	a.wait()
+
+	b := start("b", "b", `{"waiting": {"reason": "ImagePullBackOff"}}`)
+	b.stdout.await(b, "lasts")
+	start("a2", "a", `{"running": {}}`)
+	b.expectSays("proxy (ImagePullBackOff) does not run")
+	s.awaitLabelOn("a2")
+	if count(b, "is proved") > 0 {
+		t.Errorf("the pod has proved its release:\n%s", b.stderr.String())
+	}
+}

@@ -171,6 +171,54 @@ func TestAnEvictedPodLeavesItsTrialToTheNext(t *testing.T) {
 	w.awaitNotReady(w.pod("b3", "b", forever), "has failed its trial on b2") // a liveness probe that kills it must not cause a loop
 }
 
+func TestATrialThatNeverBeganDoesNotCount(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.pod("a", "a", "--grace", "1h", "--", "sh", "-c",
+		"trap 'echo stops' TERM; echo works; until [ -e stop ]; do sleep 0.05; done; trap '' TERM; rm stop").awaitReady()
+	for i, id := range []string{"b1", "b2"} {
+		a.stdout.awaitTimes(a, "works", i+1)
+		b := w.pod(id, "b", forever)
+		a.stdout.awaitTimes(a, "stops", i+1)
+		b.signal(syscall.SIGTERM)
+		b.expect(0)
+		w.write("stop", "")
+	}
+	a.stdout.awaitTimes(a, "works", 3)
+	b := w.pod("b3", "b", forever)
+	a.stdout.awaitTimes(a, "stops", 3)
+	w.write("stop", "")
+	b.awaitReady()
+}
+
+func TestADeletedPodGivesItsReleaseOneMoreTrial(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.pod("a", "a", forever).awaitReady()
+	for i, id := range []string{"b1", "b2"} {
+		w.pod(id, "b", "--check-start", "1h", "--", "false").expect(1)
+		a.stderr.awaitTimes(a, "elected, token", i+2)
+	}
+	w.awaitNotReady(w.pod("b3", "b", forever), "has failed its trial on b2")
+}
+
+// A StatefulSet keeps the names of its pods.
+func TestAReleaseStaysProvedIfItsMembersHaveTheOldIDs(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	replace := func(p *proc, id string) {
+		p.signal(syscall.SIGTERM)
+		p.wait()
+		w.pod(id, "b", forever).awaitReady()
+		w.awaitCandidate(id)
+	}
+	old := w.pod("web-0", "a", forever).awaitReady()
+	prover := w.pod("web-1", "b", forever).awaitReady()
+	replace(old, "web-0")
+	w.do("pause", "n", "--yes").expect(0)
+	replace(prover, "web-1")
+}
+
 func TestWithoutAReleaseOnlyAMissingProgramFailsTheProbe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -32,10 +32,14 @@ const (
 
 // trial is the state of this member's release. Without --release nothing reads it.
 type trial struct {
-	mu     sync.Mutex
-	member release.Member
-	ready  bool
-	asked  bool // it has asked a leader to hand over, and is not ready yet
+	mu       sync.Mutex
+	member   release.Member
+	ready    bool
+	asked    bool // it has asked a leader to hand over
+	fallback bool // see release.State.HasFallback
+
+	whole    bool      // the last read of its pod has shown that all containers run
+	brokenAt time.Time // of the last read that has shown a stopped one
 
 	// The present term. Its work has served from since to until, without a failed check.
 	token        tenure.Token
@@ -83,10 +87,11 @@ func (t *trial) ended(cutShort bool) {
 	t.member.Ended(cutShort)
 }
 
-func (t *trial) isAsked() bool {
+// leaves records that the member campaigns no more.
+func (t *trial) leaves() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.asked
+	t.member.Leaves()
 }
 
 // priority returns the priority of the next campaign.
@@ -136,6 +141,7 @@ func (r *runner) startRelease(ctx context.Context, st store.Store) (end func()) 
 		if phase != release.Ready && r.Signals.Stopping() { // an evicted pod leaves its trial to the next one
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastStepLimit)
 			defer cancel()
+			r.trial.leaves()
 			_, _, _ = r.advanceRelease(ctx, st, false) // after a failure the trial counts, and the next pod says so
 		}
 	}
@@ -145,8 +151,8 @@ func (r *runner) startRelease(ctx context.Context, st store.Store) (end func()) 
 func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase {
 	bounded, cancel := context.WithTimeout(ctx, r.flags.TTL)
 	defer cancel()
-	stopped := r.stoppedContainer(bounded)
-	look, phase, err := r.advanceRelease(bounded, st, stopped == "" && !r.Readiness.Besides(releaseTopic))
+	stopped, whole := r.checkContainers(bounded)
+	look, phase, err := r.advanceRelease(bounded, st, whole && !r.Readiness.Besides(releaseTopic))
 	var reason string
 	log := r.Log.Info
 	switch {
@@ -165,6 +171,8 @@ func (r *runner) stepRelease(ctx context.Context, st store.Store) release.Phase 
 		log, reason = r.Log.Warn, r.whyFailed(bounded, look.Record.TryOf(r.flags.release).Member)
 	case phase == release.Follows:
 		reason = "is on trial on the leader " + look.Leader.Member
+	case phase == release.OnTrial && stopped != "":
+		reason = "is on trial, and waits for the container " + stopped
 	case phase == release.OnTrial:
 		reason = "is on trial: " + r.trialGoal()
 	case stopped != "":
@@ -206,10 +214,12 @@ func (r *runner) nextStep(look release.Look) release.Step {
 	if r.flags.checkCmd == "" {
 		until = time.Now()
 	}
-	lasted := t.token != 0 && t.token == look.Token() && !t.since.IsZero() && until.Sub(t.since) >= r.flags.trialTime()
+	serves := t.token != 0 && t.token == look.Token() && !t.since.IsZero() && t.whole
+	lasted := serves && min(until.Sub(t.since), until.Sub(t.brokenAt)) >= r.flags.trialTime()
 	step := t.member.Next(look.State, lasted)
 	t.ready = step.Phase == release.Ready
-	t.asked = (t.asked || step.Transfer) && !t.ready
+	t.asked = t.asked || step.Transfer
+	t.fallback = look.HasFallback()
 	return step
 }
 

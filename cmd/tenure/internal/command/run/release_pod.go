@@ -5,6 +5,7 @@ package run
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/history"
@@ -15,19 +16,36 @@ import (
 // down. With the rights of --pod-label, the other containers therefore count in the trial. They only need to run: their probes may
 // depend on CMD.
 
-// stoppedContainer names a container of this pod that does not run, or returns "".
-func (r *runner) stoppedContainer(ctx context.Context) string {
-	if r.flags.pod == nil {
-		return ""
+// checkContainers names a container of this pod that does not run, which makes the time of a trial begin again. whole says that all
+// are known to run.
+func (r *runner) checkContainers(ctx context.Context) (stopped string, whole bool) {
+	var err error // --pod-label reports the trouble
+	if r.flags.pod != nil {
+		stopped, err = r.flags.pod.Stopped(ctx)
 	}
-	name, _ := r.flags.pod.Stopped(ctx) // --pod-label reports the trouble
-	return name
+	r.trial.mu.Lock()
+	defer r.trial.mu.Unlock()
+	r.trial.whole = stopped == "" && err == nil
+	if stopped != "" {
+		r.trial.brokenAt = time.Now()
+	}
+	return stopped, r.trial.whole
 }
 
-// watchContainers ends a trial if a container stops. It does so only if this member has taken the work from another release.
+// watchContainers ends a trial if a container does not run, and another release can do the work. A lone pod keeps the work, because
+// its other containers may still be starting.
 func (r *runner) watchContainers(ctx context.Context, t tenure.Term) {
-	for r.flags.pod != nil && r.trial.isAsked() && retry.Sleep(ctx, releasePause) {
-		if name := r.stoppedContainer(ctx); name != "" && !r.isPaused(ctx) {
+	for r.flags.pod != nil && r.flags.release != "" && retry.Sleep(ctx, releasePause) {
+		r.trial.mu.Lock()
+		ready, replaceable := r.trial.ready, r.trial.asked || r.trial.fallback
+		r.trial.mu.Unlock()
+		if ready {
+			return
+		}
+		if !replaceable {
+			continue
+		}
+		if name, _ := r.checkContainers(ctx); name != "" && !r.isPaused(ctx) {
 			why := "the container " + name + " does not run"
 			r.giveUp(t, why, func() { r.failed(t, fmt.Errorf("%w: %s", history.ErrCommandFailed, why)) })
 			return
