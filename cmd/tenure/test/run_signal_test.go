@@ -58,6 +58,62 @@ func TestInterruptEndsTheCommandAndTheRun(t *testing.T) {
 	w.expectEmpty()
 }
 
+// stopsOn returns a CMD that only one signal ends in order. Its helper ignores that signal.
+func stopsOn(name string) []string {
+	return []string{"--", "sh", "-c", "ulimit -c 0; trap 'echo in order; exit 0' " + name + "; (trap '' " + name + "; echo works; exec sleep 1000) & wait"}
+}
+
+func TestTheStopSignalStopsStandbysLeadersAndTheirWork(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, spelt string
+		sig         syscall.Signal
+	}{{"QUIT", "3", syscall.SIGQUIT}, {"USR1", "SIGUSR1", syscall.SIGUSR1}, {"WINCH", "winch", syscall.SIGWINCH}} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			line := args("n", "--ttl", keptTTL, "--restart", "always", "--grace", "1h", "--stop-signal", c.spelt, stopsOn(c.name))
+			a, b, standby := w.lead("a", line...), w.member("b", line...), w.member("standby", line...)
+			standby.signal(c.sig)
+			standby.expect(128 + int(c.sig))
+			a.stdout.await(a, "works")
+			w.do("transfer", "n", "--to", "b", "--yes").expect(0)
+			b.stdout.await(b, "works")
+			b.signal(c.sig)
+			b.expect(0).says("works\nin order\n")
+			a.stdout.awaitTimes(a, "works", 2)
+			a.signal(syscall.SIGINT)
+			a.expect(0).says("works\nin order\nworks\nin order\n")
+		})
+	}
+}
+
+func TestTheStopSignalStopsShards(t *testing.T) {
+	t.Parallel()
+	p := newWorld(t).start(args("run", "n", "--ttl", keptTTL, "--shards", "2", "--grace", "1h", "--stop-signal", "WINCH", stopsOn("WINCH"))...)
+	p.stdout.awaitTimes(p, "works", 2)
+	p.signal(syscall.SIGWINCH)
+	p.expect(0).says("works\nworks\nin order\nin order\n")
+}
+
+func TestAProgramStopsInOrderAfterTheStopSignalHasKilledItsScript(t *testing.T) {
+	t.Parallel()
+	p := newWorld(t).lead("a", "n", "--ttl", keptTTL, "--grace", "1h", "--stop-signal", "USR1", "--", "sh", "-c",
+		`(trap 'sleep 0.3; echo in order; exit' USR1; echo works; while :; do sleep 0.01; done); echo unreached`)
+	p.stdout.await(p, "works")
+	p.signal(syscall.SIGUSR1)
+	p.expect(128 + int(syscall.SIGUSR1)).says("works\nin order\n")
+}
+
+func TestBadStopSignals(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, name := range []string{"", "0", "KILL", "CHLD", "QIUT"} {
+		w.refuse(args("run", "n", "--stop-signal", name, forever)...).expectSays("--stop-signal", "want one of")
+	}
+	w.refuse("run", "n", "--stop-signal", "QUIT", "--unit", "nginx").expectSays("KillSignal=")
+}
+
 // TestTermStopsThenHandsOver checks that the next member begins only when the old command has
 // ended, and then at once.
 func TestTermStopsThenHandsOver(t *testing.T) {

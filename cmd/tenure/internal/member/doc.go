@@ -16,4 +16,6 @@
 //	any other  CMD or a shard starts       keep it until CMD runs, or has failed to start
 //	any other  CMD or shards run           forward it
 //	PIPE       any                         nothing: the member outlives the reader of its output
+//
+// Config.StopSignal counts as TERM.
 package member

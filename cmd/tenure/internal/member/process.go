@@ -10,6 +10,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -35,9 +36,10 @@ type Config struct {
 	Release    string // of the user's program
 	Checks     bool   // it checks its service in each term
 
-	Forward bool             // pass signals on to children
-	Reload  chan<- os.Signal // if not nil, gets HUP and USR2, which then do not stop the process
-	OnStop  func()           // if not nil, is called after the first signal has ended the context
+	Forward    bool             // pass signals on to children
+	StopSignal syscall.Signal   // if not 0, stops the process as TERM does; it needs Forward, and must be the StopSignal of each CMD
+	Reload     chan<- os.Signal // if not nil, gets HUP and USR2, which then do not stop the process
+	OnStop     func()           // if not nil, is called after the first signal has ended the context
 }
 
 // Process is this process as a member.

@@ -3,6 +3,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -25,12 +26,13 @@ const (
 
 // Signals handles the signals of the process, as the package comment describes.
 type Signals struct {
-	forwards bool
-	nohup    bool // HUP was ignored when the process started
-	cancel   context.CancelCauseFunc
-	ch       chan os.Signal
-	quit     chan struct{}
-	wg       sync.WaitGroup
+	forwards   bool
+	stopSignal syscall.Signal // see Config
+	nohup      bool           // HUP was ignored when the process started
+	cancel     context.CancelCauseFunc
+	ch         chan os.Signal
+	quit       chan struct{}
+	wg         sync.WaitGroup
 
 	mu        sync.Mutex
 	cmd       *guard.Guard    // nil while CMD does not run
@@ -46,7 +48,7 @@ type Signals struct {
 
 // catchSignals starts to handle signals, and returns a context that ends when one stops the process.
 func catchSignals(ctx context.Context, c Config) (context.Context, *Signals) {
-	s := &Signals{forwards: c.Forward, nohup: signal.Ignored(syscall.SIGHUP), ch: make(chan os.Signal, 64), quit: make(chan struct{})}
+	s := &Signals{forwards: c.Forward, stopSignal: c.StopSignal, nohup: signal.Ignored(syscall.SIGHUP), ch: make(chan os.Signal, 64), quit: make(chan struct{})}
 	ctx, s.cancel = context.WithCancelCause(ctx)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // children would inherit signal.Ignore
 	if c.Forward {
@@ -106,7 +108,7 @@ func (s *Signals) handleLocked(sig syscall.Signal) (first bool) {
 		s.first, s.firstAt = sig, time.Now()
 		s.cancel(StoppedBy(sig)) // the term ends, and then stopCommand forwards the signal ...
 		if s.signalled {
-			s.forwardLocked(sig) // ... unless the term has already ended
+			s.forwardLocked(cmp.Or(s.stopSignal, sig)) // ... unless the term has already ended
 		}
 		return true
 	case time.Since(s.firstAt) < SameSignal && (sig == s.first || !s.forwards):
@@ -125,6 +127,9 @@ func (s *Signals) handleLocked(sig syscall.Signal) (first bool) {
 
 // stopsLocked reports whether sig asks this process to stop.
 func (s *Signals) stopsLocked(sig syscall.Signal) bool {
+	if sig == s.stopSignal {
+		return true
+	}
 	if sig == syscall.SIGQUIT || sig == syscall.SIGHUP && !s.nohup {
 		return !s.forwards || s.first == 0 && s.cmd == nil && s.all == nil && !s.starting
 	}
@@ -201,13 +206,13 @@ func (s *Signals) forwardTo(g *guard.Guard) {
 	}
 }
 
-// stopCommand sends CMD the signal that has stopped the process, or TERM if there is none. It kills CMD when the grace is over.
+// stopCommand sends CMD its stop signal, or else the signal that has stopped the process, or else TERM. It kills CMD when the grace is over.
 func (s *Signals) stopCommand(g *guard.Guard, grace time.Duration) {
 	s.mu.Lock()
 	sig := s.first
 	s.signalled = true
 	s.mu.Unlock()
-	if sig == 0 || sig == syscall.SIGTERM {
+	if s.stopSignal != 0 || sig == 0 || sig == syscall.SIGTERM {
 		g.Stop(grace)
 		return
 	}

@@ -3,6 +3,7 @@
 package guard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"syscall"
@@ -34,6 +35,8 @@ type group struct {
 	limit    int64 // boot time at which Command.Limit ends; 0: it has none
 	killed   Reason
 
+	stopSignal syscall.Signal // see Command.StopSignal; 0 once SIGTERM has taken its place
+
 	lineage    lineage // the guard's children in it belong to this command
 	claimed    bool    // see supervisor.claim
 	hidden     bool    // see supervisor.walk
@@ -63,9 +66,12 @@ func (g *group) stop(grace time.Duration, why Reason) {
 	if g.grace == 0 || end < g.grace {
 		g.grace, g.graceFor = end, why
 	}
-	g.signal(syscall.SIGTERM)
-	g.signal(syscall.SIGCONT) // a stopped process cannot handle SIGTERM
+	g.signal(g.request())
+	g.signal(syscall.SIGCONT) // a stopped process cannot handle the request
 }
+
+// request returns the signal that asks the group to end.
+func (g *group) request() syscall.Signal { return cmp.Or(g.stopSignal, syscall.SIGTERM) }
 
 // signal sends sig to CMD's groups. Each must still have a member that has not been reaped.
 // Otherwise its number may already belong to another group.
@@ -82,7 +88,7 @@ func (g *group) signal(sig syscall.Signal) {
 func (g *group) setOthers(others []int) {
 	for _, pgid := range others {
 		if g.grace != 0 && !g.killing && !slices.Contains(g.others, pgid) {
-			_, _ = syscall.Kill(-pgid, syscall.SIGTERM), syscall.Kill(-pgid, syscall.SIGCONT) // see stop and signal
+			_, _ = syscall.Kill(-pgid, g.request()), syscall.Kill(-pgid, syscall.SIGCONT) // see stop and signal
 		}
 	}
 	g.others = others

@@ -69,7 +69,8 @@ type runCommand struct {
 	OwnGroup   bool         `json:"own_group,omitempty"`
 	Stop       *stopCommand `json:"stop,omitempty"` // with it, Args may be empty: see Pool.RunStop
 
-	Limit time.Duration `json:"limit,omitempty"`
+	Limit      time.Duration  `json:"limit,omitempty"`
+	StopSignal syscall.Signal `json:"stop_signal,omitempty"`
 }
 
 // stopCommand is a StopCommand in the form that is sent to the guard.
@@ -105,13 +106,13 @@ func pack(cmd Command, foreground bool) *runCommand {
 	return &runCommand{
 		Args: convert[[]byte](cmd.Args), Env: convert[[]byte](cmd.Env),
 		Dir: []byte(cmd.Dir), Foreground: foreground, Credential: cmd.Credential, NoTerminal: cmd.NoTerminal, Background: cmd.Background,
-		OwnGroup: cmd.OwnGroupOnly, Stop: packStop(cmd.Stop), Limit: cmd.Limit,
+		OwnGroup: cmd.OwnGroupOnly, Stop: packStop(cmd.Stop), Limit: cmd.Limit, StopSignal: cmd.StopSignal,
 	}
 }
 
 func (r *runCommand) unpack() Command {
 	return Command{
-		Args: convert[string](r.Args), Env: convert[string](r.Env), Stop: r.Stop.unpack(), Limit: r.Limit,
+		Args: convert[string](r.Args), Env: convert[string](r.Env), Stop: r.Stop.unpack(), Limit: r.Limit, StopSignal: r.StopSignal,
 		Dir: string(r.Dir), Credential: r.Credential, NoTerminal: r.NoTerminal, Background: r.Background, OwnGroupOnly: r.OwnGroup,
 	}
 }

@@ -45,6 +45,7 @@ type runFlags struct {
 	maxHold     time.Duration
 	maxStopped  time.Duration
 	preStop     string
+	stopSignal  stopSignal
 	stop        stopcmd.Options
 	healthCmd   string
 	healthGrace time.Duration
@@ -68,6 +69,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.maxHold, "max-hold", 0, "stop CMD and hand over after leading for this time")
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
+	flags.Var(&f.stopSignal, "stop-signal", "signal that stops this member, and CMD instead of TERM: an image's STOPSIGNAL")
 	f.stop.Add(flags)
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command or URL that succeeds while this member is fit to lead")
 	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long a check may fail before a hand-over (default --ttl)")
@@ -83,7 +85,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
-		"endpoint", "grace", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "lock-file", "listen", "listen-anywhere", "quiet")
+		"endpoint", "grace", "stop-signal", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "lock-file", "listen", "listen-anywhere", "quiet")
 }
 
 // check reports invalid flags before anything is created in a store.
@@ -91,6 +93,8 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 	switch {
 	case f.grace < 0 || f.grace > maxGrace:
 		return fmt.Errorf("invalid --grace %v: want 0s to %v", f.grace, maxGrace)
+	case cmd.Flags().Changed("stop-signal") && len(f.units) > 0:
+		return errors.New("--stop-signal does not work with --unit: set the unit's KillSignal=")
 	case f.waitTimeout < 0:
 		return fmt.Errorf("invalid --wait-timeout %v: want 0s or more, or leave it out to wait forever", f.waitTimeout)
 	case f.maxHold != 0 && f.maxHold < minHold:

@@ -74,7 +74,8 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 			s.forget(t)
 		})
 	}
-	cmd := guard.Command{Args: s.argv, Env: s.termEnvironment(t), NoTerminal: true} // its session tells the guard which processes are its own
+	cmd := s.command(t)
+	cmd.NoTerminal = true // its session tells the guard which processes are its own
 	ended := s.Attend(&cmd, s.workFor(t.Election()))
 	exit, err := s.commands.Run(ctx, t, cmd, guard.Streams{Out: os.Stdout, Err: os.Stderr}, s.flags.grace)
 	ended(exit)

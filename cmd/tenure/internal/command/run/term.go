@@ -64,6 +64,11 @@ func (r *runner) term(ctx context.Context, t tenure.Term) error {
 	return err
 }
 
+// command returns CMD for a term.
+func (r *runner) command(t tenure.Term) guard.Command {
+	return guard.Command{Args: r.argv, Env: r.termEnvironment(t), StopSignal: r.flags.stopSignal.number}
+}
+
 // execute runs CMD, and then its stop command.
 func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error) {
 	if err := r.awaitLinks(ctx); err != nil {
@@ -78,7 +83,7 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 	working, stopping := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopping()
 	r.working, work.OnStopping = working, stopping
-	cmd := guard.Command{Args: r.argv, Env: r.termEnvironment(t)}
+	cmd := r.command(t)
 	if r.units != nil {
 		unitsEnded, err := r.leadUnits(ctx, t)
 		if err != nil {
