@@ -20,7 +20,7 @@ const (
 )
 
 // strayText matches a comment, a second assignment, and a last semicolon or quote.
-const strayText = `\s(#|;|//|[A-Z][A-Z_]+=)|[#;]\s|[;"'’”]$`
+const strayText = `\s([#;/]|[A-Z][A-Z_]+=)|[#;]\s|[;"'’”]$`
 
 // hasComment reports whether a URL seems to go on with the rest of its line. After a closing quote, systemd drops the space before a "#".
 func hasComment(url string) bool {

@@ -57,6 +57,7 @@ func TestOnlyTheRestOfALineCountsAsAComment(t *testing.T) {
 		"etcd://h/p#production":                  true,
 		"etcd://h/p\t; production":               true,
 		"etcd://h/p // production":               true,
+		"etcd://h/p / production":                true, // as Absolute spells it
 		"etcd://h/p FLAGS=-q":                    true,
 		"etcd://h/p;":                            true,
 		`etcd://h/p"`:                            true,
