@@ -237,6 +237,7 @@ func prometheus(s *space, folder string) {
 func sidecar(s *space, folder string) {
 	s.apply(rights, folder)
 	s.awaitRollout("web")
+	s.checkBudget("web")
 	first := s.working()
 	s.deletePod(first.pod)
 	s.awaitSuccessor(first)
@@ -247,6 +248,7 @@ func sidecar(s *space, folder string) {
 func shop(s *space, folder string) {
 	s.kubectl("apply", "-k", inRepository(s.t, folder))
 	s.awaitRollout("shop")
+	s.checkBudget("shop")
 	page := "http://" + s.service("shop") + "/hostname"
 	var leader string
 	for range 2 {

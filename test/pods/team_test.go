@@ -18,7 +18,10 @@ const component = "examples/kustomize/tenure"
 const settle = 20 * time.Second
 
 // setup fills in testdata/team.yaml.tmpl.
-type setup struct{ Tenure, Small, Witness bool }
+type setup struct {
+	Tenure, Small, Witness, Nginx bool
+	Account                       string
+}
 
 // team is a Deployment of ./app: two replicas under the component, or a plain one.
 type team struct {
@@ -29,21 +32,28 @@ type team struct {
 // newTeam returns when the Deployment is rolled out and works.
 func newTeam(t *testing.T, with setup) team {
 	t.Helper()
-	m, dir := team{newSpace(t), with}, t.TempDir()
+	m := team{newSpace(t), with}
+	m.deploy(inRepository(t, "."))
+	m.awaitRollout("app")
+	m.working()
+	return m
+}
+
+// deploy applies the manifest with the component of a tree. The images are entries for the kustomization.
+func (m team) deploy(tree string, images ...string) {
+	m.t.Helper()
+	t, dir := m.t, m.t.TempDir()
 	var manifest strings.Builder
-	testenv.Check(t, template.Must(template.ParseFiles("testdata/team.yaml.tmpl")).Execute(&manifest, with))
+	testenv.Check(t, template.Must(template.ParseFiles("testdata/team.yaml.tmpl")).Execute(&manifest, m.setup))
 	testenv.Check(t, os.WriteFile(filepath.Join(dir, "team.yaml"), []byte(manifest.String()), 0o644))
-	kustomization := "resources: [team.yaml]\n"
-	if with.Tenure {
-		path, err := filepath.Rel(dir, inRepository(t, component)) // kustomize refuses an absolute one
+	kustomization := "resources: [team.yaml]\nimages: [" + strings.Join(images, ", ") + "]\n"
+	if m.Tenure {
+		path, err := filepath.Rel(dir, filepath.Join(tree, component)) // kustomize refuses an absolute one
 		testenv.Check(t, err)
 		kustomization += fmt.Sprintf("components: [%q]\n", path)
 	}
 	testenv.Check(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(kustomization), 0o644))
 	m.kubectl("apply", "-k", dir)
-	m.awaitRollout("app")
-	m.working()
-	return m
 }
 
 // release starts a rollout of a variant of ./app.
@@ -116,4 +126,48 @@ func TestARolloutFromTheLastRelease(t *testing.T) {
 		t.Error("the last release still works")
 	}
 	t.Logf("no work for %s; %s", seconds(s.work().since(first).pause), load(t))
+}
+
+// The first new release is broken, so the old pods need their rights to take the work and the Service back.
+func TestARolloutFromTheLastComponent(t *testing.T) {
+	t.Parallel()
+	for _, account := range []string{"", "default"} {
+		t.Run("account="+account, func(t *testing.T) {
+			t.Parallel()
+			m, last := team{newSpace(t), setup{Tenure: true, Account: account}}, filepath.Join(*files, "last")
+			steps, err := os.ReadFile(filepath.Join(last, component, "steps.yaml"))
+			testenv.Check(t, err)
+			if account != "" && strings.Contains(string(steps), "refuse-the-default-account") {
+				t.Skip("the last release refuses this account too")
+			}
+			served := func() spell {
+				now := m.working()
+				m.await("the Service reaches the leader", func() bool { return get("http://"+m.service("app")) == now.pod })
+				return now
+			}
+			// Both containers need the libraries of the last command.
+			m.deploy(last, "{name: tenure, newName: worker, newTag: last}", "{name: app, newName: worker, newTag: last}")
+			m.awaitRollout("app")
+			first := served()
+
+			m.Account = ""
+			m.deploy(inRepository(t, "."), "{name: app, newTag: exits}")
+			m.awaitSuccessor(first)
+			back := served()
+
+			m.deploy(inRepository(t, "."), "{name: app, newTag: next}")
+			m.awaitRelease("next")
+			m.expect(back, 1)
+			t.Logf("no work for %s; %s", seconds(m.work().since(back).pause), load(t))
+
+			if account != "" {
+				m.kubectl("delete", "rolebinding", "app-tenure:default")
+			}
+			if got := m.kubectl("get", "rolebindings", "-o", "jsonpath={..subjects[*].name}"); got != "app-tenure" {
+				t.Errorf("the accounts %q have rights, want only app-tenure", got)
+			}
+			strike(m, m.deletePod)
+			m.expect(served(), 0)
+		})
+	}
 }
