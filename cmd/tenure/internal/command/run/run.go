@@ -93,8 +93,6 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 	switch {
 	case f.grace < 0 || f.grace > maxGrace:
 		return fmt.Errorf("invalid --grace %v: want 0s to %v", f.grace, maxGrace)
-	case cmd.Flags().Changed("stop-signal") && len(f.units) > 0:
-		return errors.New("--stop-signal does not work with --unit: set the unit's KillSignal=")
 	case f.waitTimeout < 0:
 		return fmt.Errorf("invalid --wait-timeout %v: want 0s or more, or leave it out to wait forever", f.waitTimeout)
 	case f.maxHold != 0 && f.maxHold < minHold:

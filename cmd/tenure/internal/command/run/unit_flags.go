@@ -26,6 +26,7 @@ const (
 // notWithUnit lists the flags that --unit refuses, each with its reason.
 var notWithUnit = [][2]string{
 	{"stop-cmd", "tenure stops the units itself; put other steps into their ExecStopPost="},
+	{"stop-signal", "set the unit's KillSignal="},
 	{"shards", "a unit runs on one host"},
 	{"shard-names", "a unit runs on one host"},
 	{"slots", "a unit runs on one host"},
