@@ -28,5 +28,11 @@ func TestALineThatSystemdIgnoresSplitsNoFleet(t *testing.T) {
 			refused("tenure-serve", "env, line 1: systemd ignores")
 			g.run("mv /etc/tenure-serve/env .; systemctl start tenure-serve; mv env /etc/tenure-serve; systemctl restart tenure-serve")
 		})
+		g.step("a server keeps its data in another folder", func() {
+			g.write("/etc/systemd/system/tenure-serve.service.d/data.conf",
+				"[Service]\nExecStart=\nExecStart=/usr/bin/tenure serve --data=/var/lib/moved $FLAGS\nStateDirectory=moved")
+			g.run("systemctl stop tenure-serve; data=$(realpath /var/lib/tenure-serve); mv $data ${data%/*}/moved")
+			g.run("systemctl daemon-reload; systemctl start tenure-serve")
+		})
 	})
 }

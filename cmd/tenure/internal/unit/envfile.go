@@ -2,10 +2,14 @@ package unit
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 )
 
 // flagsVariable holds more flags for the packaged unit.
@@ -48,6 +52,18 @@ func beforeStart(file, data string, report func(string)) error {
 		report("tenure: warning: " + err.Error())
 	}
 	return nil
+}
+
+// usedData returns data if the unit of this process starts its server with that folder, and "" if a drop-in has named another.
+func usedData(ctx context.Context, data string) string {
+	if data == "" {
+		return ""
+	}
+	own, err := show(ctx, systemd.OwnService())
+	if err != nil || !strings.Contains(own[0].get("ExecStart"), " --data="+filepath.Dir(data)+" ") {
+		return ""
+	}
+	return data
 }
 
 // ignoredLine finds an assignment that systemd ignores.

@@ -41,7 +41,7 @@ func Main(args []string) int {
 	case args[0] == "stop-post":
 		err = f.afterMember(context.Background(), *own, report) // TimeoutStopSec= limits its time
 	case args[0] == "start-pre":
-		err = beforeStart(flags.Arg(0), flags.Arg(1), report)
+		err = beforeStart(flags.Arg(0), usedData(context.Background(), flags.Arg(1)), report)
 	default:
 		err = errors.New("tenure: " + Arg + " is a part of \"tenure run --unit\"")
 	}
