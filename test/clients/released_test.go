@@ -58,13 +58,17 @@ func inRelease(t *testing.T, language string, files ...string) (found []string) 
 // TestReleasesPassTheTestsOfTheClients runs the tests in which a client starts its own agent: terms,
 // shards, errors, and an agent that dies; also tries, jobs, peers and the shared agent, if the release has them.
 func TestReleasesPassTheTestsOfTheClients(t *testing.T) {
+	python, node := []string{"tests/test_agent.py", "tests/test_calls.py"}, []string{"test/start.test.js", "test/shared.test.js"}
+	if testenv.FullBreadth() {
+		python, node = append(python, "tests/test_leader.py"), append(node, "test/leader.test.js")
+	}
 	bothWays(t, func(t *testing.T, clients, command string) {
 		probes := clientProbes(t, clients)
 		for language, line := range map[string][]string{
 			"python": append([]string{probes["python"][0], "-S", "-m", "unittest"},
-				inRelease(t, "python", "tests/test_agent.py", "tests/test_calls.py")...),
+				inRelease(t, "python", python...)...),
 			"node": append([]string{probes["node"][0], "--test", "--test-timeout=180000"},
-				inRelease(t, "node", "test/start.test.js", "test/shared.test.js")...),
+				inRelease(t, "node", node...)...),
 		} {
 			t.Run(language, func(t *testing.T) {
 				t.Parallel()

@@ -29,11 +29,13 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 	for _, r := range releases(t) {
 		for _, kind := range r.stores() {
 			t.Run(r.commit+"/"+string(kind), func(t *testing.T) {
+				testenv.Representative(t, !r.isCovered() || kind == storeenv.SQLite)
 				t.Parallel()
 				r.opens(t, kind)
 			})
 			if r.has(failoverMarks) && slices.Contains(storesThatFailOver, kind) {
 				t.Run(r.commit+"/"+failoverData+"/"+string(kind), func(t *testing.T) {
+					testenv.Representative(t, !r.isCovered())
 					t.Parallel()
 					r.continuesFailover(t, kind)
 				})
@@ -41,12 +43,17 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 		}
 		if r.has(serverBackups) {
 			t.Run(r.commit+"/serve", func(t *testing.T) {
+				testenv.Representative(t, !r.isCovered())
 				t.Parallel()
 				r.restoresBackup(t)
 			})
 		}
 	}
 }
+
+// isCovered reports whether the next release has all kinds of data of this one, and its drivers store them in the same way.
+// CI then reads only one of its stores, so that it does not take longer with each release.
+func (r release) isCovered() bool { return r.commit == pastAndHosts }
 
 // load returns a world over a new store with the data of the release.
 func (r release) load(t *testing.T, kind storeenv.Kind) *world {
@@ -77,6 +84,10 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(pastAndHosts) {
 		w.expectOldPast(st)
 	}
+	if r.has(trialsAndReplicas) {
+		w.expectOldTrials(st)
+		w.expectOldReplicas(st)
+	}
 	if t.Failed() {
 		return
 	}
@@ -85,13 +96,16 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 		w.expectFormat2()
 	}
 	// Each format has been read and written by now. For the rest, CI takes a full store, and the newest small one in each format.
-	chosen := kind == storeenv.SQLite || kind == storeenv.NATS && (r.last || r.commit == onlyFormat1)
+	chosen := kind == storeenv.SQLite && !r.isCovered() || kind == storeenv.NATS && (r.last || r.commit == onlyFormat1)
 	if !chosen && !testenv.FullBreadth() {
 		return
 	}
 	var groups []oldGroup
 	if r.has(groupsAndSchedules) {
 		groups = w.joinsOldGroups(st, r)
+	}
+	if r.has(trialsAndReplicas) {
+		w.joinsOldReplicas(st)
 	}
 	w.goesOn(st)
 	if r.has(jobsAndMoves) {
@@ -115,6 +129,10 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(pastAndHosts) {
 		w.continuesOldPast(st)
 		w.continuesOldHosts(st)
+	}
+	if r.has(trialsAndReplicas) {
+		w.continuesOldTrials()
+		w.continuesOldReplicas(st)
 	}
 }
 

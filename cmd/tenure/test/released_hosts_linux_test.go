@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -23,6 +24,7 @@ func TestTheDrainOfAHostOutlastsAnUpgrade(t *testing.T) {
 	requireNamespaces(t)
 	for _, r := range slices.DeleteFunc(releases(t), func(r release) bool { return !r.has(pastAndHosts) }) {
 		t.Run(r.commit, func(t *testing.T) {
+			testenv.Representative(t, !r.isCovered())
 			t.Parallel()
 			w := r.load(t, storeenv.SQLite)
 			p := w.runOn(dataHost, "waits to lead", "n", "--id", "upgraded")

@@ -56,6 +56,10 @@ func (r release) restoresBackup(t *testing.T) {
 	// A restore changes the tokens of all present terms, so the commands do not print the same as before.
 	w.expectOldValues(st)
 	w.expectOldPast(st)
+	if r.has(trialsAndReplicas) {
+		w.expectOldTrials(st)
+		w.expectOldReplicas(st)
+	}
 	w.do("status", "--drains").expect(0).matches(regexp.QuoteMeta(dataHost))
 	w.do("status", dataPaused).expect(0).matches("until Monday")
 

@@ -25,6 +25,7 @@ const (
 	pastAndHosts       = "269c045" // pages of history, earlier starts, stopped and overlapping runs, and drains of hosts
 	serverBackups      = "269c045" // of "tenure serve"
 	format2ByDefault   = "269c045" // for a new small store
+	trialsAndReplicas  = "d97677f" // records of --release, and of replicas that differ, stop or are gone
 )
 
 var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)

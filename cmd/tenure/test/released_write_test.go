@@ -88,6 +88,8 @@ func (w *world) fillDataSet() {
 	w.fillWithUnstopped()
 	w.fillWithPast()
 	w.fillWithHosts()
+	w.fillWithTrials()
+	w.fillWithReplicas()
 	w.fillWithGroups()
 }
 
@@ -245,6 +247,7 @@ func (w *world) printed() []byte {
 		{"status", dataUnstopped}, {"jobs", dataMissed},
 		{"history", dataPaged}, {"jobs", dataPaged}, {"jobs", dataRepeated}, {"jobs", dataExcused}, {"jobs", dataCalledOff}, {"jobs", dataOverlapped},
 		{"history", dataCalledOff}, {"status", "--drains"}, {"status", dataHosted},
+		{"status", dataRollout}, {"history", dataRollout},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}
