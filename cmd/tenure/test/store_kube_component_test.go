@@ -24,7 +24,7 @@ const teamManifest = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: my-app, namespace: team, labels: {tenure: run}}
 spec:
-  strategy: {type: Recreate}
+  strategy: {type: RollingUpdate}
   selector: {matchLabels: {app: own}}
   template:
     metadata: {annotations: {own: annotation, cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: own-volume}}
@@ -45,7 +45,7 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef:
-                  fieldPath: status.podIP
+                  fieldPath: status.podIPs
           ports: [{containerPort: 53, protocol: UDP}, {containerPort: 53, protocol: TCP}, {containerPort: 80, name: http}, {containerPort: 80, name: metrics}]
           volumeMounts: [{name: own-volume, mountPath: /own}]
           readinessProbe: {tcpSocket: {port: 53}}
@@ -119,7 +119,7 @@ func TestComponentKeepsWhatADeploymentHas(t *testing.T) {
 		app.mustHave(t, `"serviceAccountName":"own-account"`, `"own":"annotation"`, `"terminationGracePeriodSeconds":100`, `{"emptyDir":{},"name":"own-volume"}`,
 			`{"name":"own-init"}`, `"name":"own-container"`, `,{"name":"another-container"}]`, `"mountPath":"/own"`,
 			`{"containerPort":53,"protocol":"UDP"},{"containerPort":53,"protocol":"TCP"}`, `"maxUnavailable":0},"type":"RollingUpdate"`)
-		app.mustHave(t, `"labels":{"tenure":"run"}`, `"name":"own-secret"`, `{"containerPort":80,"name":"http"},{"containerPort":80,"name":"metrics"}`,
+		app.mustHave(t, `"labels":{"tenure":"run"}`, `"name":"own-secret"`, `"status.podIPs"`, `{"containerPort":80,"name":"http"},{"containerPort":80,"name":"metrics"}`,
 			`"nodeAffinity":{"own":"nodes"}`, `[{"weight":50},`+apart("own"), `local-volumes":"tenure-command,tenure-lock,own-volume"`)
 		if n := strings.Count(app.text, `"POD_IP"`); n != 1 {
 			t.Errorf("the container has POD_IP %d times", n)
@@ -150,6 +150,9 @@ func TestComponentRefusesWhatWouldNotWork(t *testing.T) {
 		"its old field":   {"serviceAccountName: own-account", "serviceAccount: default", "account default"},
 		"no token":        {"serviceAccountName: own-account", "automountServiceAccountToken: false", "remove automountServiceAccountToken"},
 		"another store":   {"name: Z", "name: TENURE_STORE", "--store"},
+		"another name":    {"name: POD_IP", "name: POD_NAME", "rename your variable POD_NAME"},
+		"recreate":        {"type: RollingUpdate", "type: Recreate", "ReadWriteOnce"},
+		"another surge":   {"type: RollingUpdate", "rollingUpdate: {maxSurge: 0}", "remove strategy"},
 		"no label":        {"tenure: run", "tenure: ran", label},
 		"two labels": {"name: other, namespace: team}\nspec: {template: {spec: {containers: [{",
 			"name: other, namespace: team, labels: {tenure: run}}\nspec: {template: {spec: {containers: [{command: [tenure, run], ", label},
@@ -182,7 +185,7 @@ func TestComponentFillsEmptyFields(t *testing.T) {
 	t.Parallel()
 	files := withComponent(bareManifest(`serviceAccountName: "", affinity: null`, "ports: null, env: null"))
 	files["kustomization.yaml"] += "\nlabels: [{pairs: {app: late}, includeSelectors: true}]"
-	kustomized(t, files)["Deployment/app"].mustHave(t, `"serviceAccountName":"app-tenure"`, `"containerPort":7481`, apart("late"))
+	kustomized(t, files)["Deployment/app"].mustHave(t, `"serviceAccountName":"app-tenure"`, `"containerPort":7481`, `"status.podIP"`, apart("late"))
 }
 
 func TestComponentLosesTheRightsOnPodsWithThePatchOfTheGuide(t *testing.T) {

@@ -45,8 +45,8 @@ spec:
             - {name: tenure-lock, mountPath: /opt/tenure-lock}
           # POD_IP serves a --peer-listen of yours.
           env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {}}}
             - {name: TENURE_RELEASE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}}
             - {name: TENURE_DEPLOYMENT, valueFrom: {fieldRef: {fieldPath: "metadata.annotations['tenure-deployment']"}}}
             - {name: TENURE_STORE}

@@ -25,6 +25,7 @@ patch: |-
   - {op: copy, from: /spec/template/spec/containers/0/readinessProbe, path: /metadata/labels/tenure-readiness}
   - {op: copy, from: /spec/template/spec/containers/0/livenessProbe, path: /metadata/labels/tenure-liveness}
   - {op: copy, from: /spec/template/spec/automountServiceAccountToken, path: /metadata/labels/tenure-token}
+  - {op: copy, from: /spec/strategy, path: /metadata/labels/tenure-strategy}
   - {op: copy, from: /metadata/namespace, path: /metadata/labels/tenure-namespace}
   - {op: copy, from: /spec/template/spec/serviceAccountName, path: /metadata/labels/tenure-account}
   - {op: copy, from: /spec/template/spec/terminationGracePeriodSeconds, path: /metadata/labels/tenure-seconds}
@@ -82,6 +83,22 @@ patch: |-
 ---
 apiVersion: builtin
 kind: PatchTransformer
+metadata: {name: with-strategy}
+target: {kind: Deployment, labelSelector: "tenure=run,tenure-strategy!=null"}
+patch: |-
+  - {op: copy, from: /spec/strategy/type, path: /metadata/labels/tenure-strategy}
+  - {op: copy, from: /spec/strategy/rollingUpdate, path: "/saved/remove strategy: the component sets maxSurge 1 and maxUnavailable 0, so your nodes need room for one more pod"}
+  - {op: test, value: null, path: "/saved/remove strategy: the component sets maxSurge 1 and maxUnavailable 0, so your nodes need room for one more pod"}
+---
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: refuse-recreate}
+target: {kind: Deployment, labelSelector: tenure-strategy=Recreate}
+patch: |-
+  - {op: test, value: refused, path: "/remove strategy: old and new pods must run together, and only one works; for a ReadWriteOnce volume, require one node with podAffinity"}
+---
+apiVersion: builtin
+kind: PatchTransformer
 metadata: {name: deployment}
 target: {kind: Deployment, labelSelector: tenure=run}
 path: deployment.yaml
@@ -92,11 +109,27 @@ kind: PatchTransformer
 metadata: {name: after-the-merge}
 target: {kind: Deployment, labelSelector: tenure=run}
 patch: |-
+  - {op: copy, from: /spec/template/spec/containers/0/env/0/valueFrom/fieldRef/fieldPath, path: /metadata/labels/tenure-name}
+  - {op: copy, from: /spec/template/spec/containers/0/env/1/valueFrom/fieldRef/fieldPath, path: /metadata/labels/tenure-ip}
+  - {op: add, path: /spec/template/spec/containers/0/env/0/valueFrom/fieldRef/fieldPath, value: metadata.name}
   - {op: copy, from: /spec/template/spec/containers/0/env/4, path: "/saved/remove the variable TENURE_STORE: the component sets it, and --store names another store"}
   - {op: test, value: {name: TENURE_STORE}, path: "/saved/remove the variable TENURE_STORE: the component sets it, and --store names another store"}
   - {op: add, path: /spec/template/spec/containers/0/env/4/value, value: "kube:///$(TENURE_DEPLOYMENT)"}
   - {op: copy, from: /spec/template/metadata/annotations/cluster-autoscaler.kubernetes.io~1safe-to-evict-local-volumes, path: /metadata/labels/tenure-volumes}
   - {op: copy, from: /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution, path: /metadata/labels/tenure-apart}
+---
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: refuse-another-pod-name}
+target: {kind: Deployment, labelSelector: "tenure=run,tenure-name notin (null,metadata.name)"}
+patch: |-
+  - {op: test, value: refused, path: "/rename your variable POD_NAME: Tenure needs the name of the pod there"}
+---
+apiVersion: builtin
+kind: PatchTransformer
+metadata: {name: without-pod-ip}
+target: {kind: Deployment, labelSelector: tenure-ip=null}
+patch: '- {op: add, path: /spec/template/spec/containers/0/env/1/valueFrom/fieldRef/fieldPath, value: status.podIP}'
 ---
 apiVersion: builtin
 kind: PatchTransformer
