@@ -17,7 +17,7 @@ import (
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
-// guide/testing.md quotes the first of these tests, and links to the second.
+// guide/testing.md quotes TestFailOver and TestService, and links to TestLostReply.
 
 // counter is the program under test. The leader adds one to a number in the store each second.
 type counter struct{ st store.Store }
@@ -114,4 +114,49 @@ func TestLostReply(t *testing.T) {
 			t.Errorf("count %d, error %v; want a write that has taken effect, and an error", n, err)
 		}
 	})
+}
+
+// A service whose work ignores its context never leads again after a loss, and the recipe must notice that.
+func TestService(t *testing.T) {
+	for _, deaf := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			arena := tenuretest.NewArena()
+			defer arena.Close()
+			var replicas sync.WaitGroup
+			defer replicas.Wait()
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			work := func(leading context.Context, _ tenure.Term) error {
+				<-leading.Done()
+				if deaf {
+					<-ctx.Done()
+				}
+				return nil
+			}
+			for _, id := range []string{"a", "b"} {
+				link := arena.Link(id)
+				arena.History().Record(tenuretest.Event{Kind: tenuretest.Wanted, Member: id, Election: "count"})
+				svc := service.New(link.Store(), "count", service.Options{Member: tenure.Options{ID: id}})
+				replicas.Go(func() {
+					err := svc.Run(ctx, func(ctx context.Context, term tenure.Term) error {
+						link.Track("count", term)
+						return work(ctx, term)
+					})
+					t.Logf("%s has ended: %v", id, err)
+				})
+				arena.Pass(time.Second)
+				link.Partition()
+				arena.Pass(time.Minute)
+			}
+			arena.Heal()
+			arena.Pass(time.Minute)
+			err := arena.Check(tenuretest.Expect{Progress: 15 * time.Second})
+			if v, failed := errors.AsType[*tenuretest.Violation](err); failed != deaf || failed && v.Rule != tenuretest.ProgressResumes {
+				t.Errorf("the work ignores its context: %v, but Check returns %v", deaf, err)
+			}
+			if hits := arena.Hits(); hits["partition"] != 2 {
+				t.Errorf("these faults have met a leader: %v; want both partitions", hits)
+			}
+		})
+	}
 }
