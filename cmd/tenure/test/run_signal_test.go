@@ -105,6 +105,16 @@ func TestAProgramStopsInOrderAfterTheStopSignalHasKilledItsScript(t *testing.T) 
 	p.expect(128 + int(syscall.SIGUSR1)).says("works\nin order\n")
 }
 
+// A request in flight may wait for a helper.
+func TestTheStopSignalSparesTheHelpersOfAProgram(t *testing.T) {
+	t.Parallel()
+	p := newWorld(t).lead("a", "n", "--ttl", keptTTL, "--grace", "1h", "--stop-signal", "USR1", "--", "sh", "-c",
+		`(until [ -e stops ]; do sleep 0.01; done; echo helped) & trap 'touch stops; wait; exit 0' USR1; echo works; while :; do sleep 0.01; done`)
+	p.stdout.await(p, "works")
+	p.signal(syscall.SIGUSR1)
+	p.expect(0).says("works\nhelped\n")
+}
+
 func TestBadStopSignals(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -3,7 +3,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -107,8 +106,8 @@ func (s *Signals) handleLocked(sig syscall.Signal) (first bool) {
 	case s.first == 0:
 		s.first, s.firstAt = sig, time.Now()
 		s.cancel(StoppedBy(sig)) // the term ends, and then stopCommand forwards the signal ...
-		if s.signalled {
-			s.forwardLocked(cmp.Or(s.stopSignal, sig)) // ... unless the term has already ended
+		if s.signalled && s.stopSignal == 0 {
+			s.forwardLocked(sig) // ... unless the term has already ended
 		}
 		return true
 	case time.Since(s.firstAt) < SameSignal && (sig == s.first || !s.forwards):

@@ -80,7 +80,8 @@ type Command struct {
 	// Limit, if positive, kills the command when it has run for this long. The guard measures that time from the start of the program. If
 	// the main process has ended by then, its result counts, and only its background jobs are killed.
 	Limit time.Duration
-	// StopSignal, if not 0, asks the command to end instead of SIGTERM. If the main process then exits, the rest still gets SIGTERM.
+	// StopSignal, if not 0, asks the command to end instead of SIGTERM. As in a container, only the main process gets it. The rest gets
+	// SIGTERM when that has exited, or StopSignal if a signal has killed it.
 	StopSignal syscall.Signal
 	// Stop, if not nil, must succeed before the command counts as ended. It excludes Background.
 	Stop *StopCommand

@@ -36,6 +36,7 @@ type group struct {
 	killed   Reason
 
 	stopSignal syscall.Signal // see Command.StopSignal; 0 once SIGTERM has taken its place
+	askedMain  bool           // only the main process has been asked to end
 
 	lineage    lineage // the guard's children in it belong to this command
 	claimed    bool    // see supervisor.claim
@@ -66,7 +67,12 @@ func (g *group) stop(grace time.Duration, why Reason) {
 	if g.grace == 0 || end < g.grace {
 		g.grace, g.graceFor = end, why
 	}
-	g.signal(g.request())
+	g.askedMain = g.stopSignal != 0 && !g.ended
+	if g.askedMain {
+		_ = syscall.Kill(g.pgid, g.stopSignal) // it has not been reaped, so the number is still its own
+	} else {
+		g.signal(g.request())
+	}
 	g.signal(syscall.SIGCONT) // a stopped process cannot handle the request
 }
 
@@ -87,7 +93,7 @@ func (g *group) signal(sig syscall.Signal) {
 // setOthers replaces the other groups. If the command has been asked to end, the new ones are asked, too.
 func (g *group) setOthers(others []int) {
 	for _, pgid := range others {
-		if g.grace != 0 && !g.killing && !slices.Contains(g.others, pgid) {
+		if g.grace != 0 && !g.killing && !g.askedMain && !slices.Contains(g.others, pgid) {
 			_, _ = syscall.Kill(-pgid, g.request()), syscall.Kill(-pgid, syscall.SIGCONT) // see stop and signal
 		}
 	}

@@ -138,7 +138,7 @@ func (pr *Process) Signal(sig os.Signal) error {
 	return nil
 }
 
-// Stop sends SIGTERM or Command.StopSignal to the group, and kills it after grace, or at the deadline if that is earlier.
+// Stop sends SIGTERM to the group, and kills it after grace, or at the deadline if that is earlier. See also Command.StopSignal.
 func (pr *Process) Stop(grace time.Duration) {
 	grace = max(0, grace)
 	pr.pool.mu.Lock()

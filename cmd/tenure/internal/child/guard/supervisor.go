@@ -339,10 +339,13 @@ func (s *supervisor) checkGroup(g *group) {
 		}
 	case g.killing:
 		s.killTree(g) // a process may have joined the group, or lost its parent during the last walk
-	case g.grace != 0 && g.stopSignal != 0 && g.last.Signal == 0:
-		// The program has obeyed, and its helpers may ignore its signal. If that signal has killed a script, the program may still be stopping.
-		g.stopSignal = 0
-		g.signal(syscall.SIGTERM)
+	case g.askedMain:
+		if g.last.Signal == 0 { // the program has obeyed, and its helpers may ignore its signal; otherwise only its script has died
+			g.stopSignal = 0
+		}
+		g.askedMain = false
+		g.signal(g.request())
+		g.signal(syscall.SIGCONT)
 	case g.grace == 0 && !g.left:
 		g.stopSignal = 0
 		diedOfSignal := g.last.Signal != 0 // then the others may be dying of the same signal, and do not count as left
