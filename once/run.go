@@ -28,8 +28,8 @@ func (t *turn) run(ctx context.Context, js jobState, before Record) error {
 		return nil
 	}
 	r := Record{At: t.at, State: Running, Member: t.opts.Member.ID, Token: t.term.Token(), Began: t.now(), Host: t.opts.Host, ByHand: t.byHand, Tries: t.nextTry(before)}
-	// The count of lost runs, and the term that calls the hook, belong to the scheduled time. So they carry over.
-	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Closer: before.marks.Closer, Request: requestID(t.request)}
+	// The counts of lost and stopped runs, and the term that calls the hook, belong to the scheduled time. So they carry over.
+	r.marks = jobrecord.Marks{Losses: before.marks.Losses, Stops: before.stops(), Closer: before.marks.Closer, Request: requestID(t.request)}
 	r.earlier = t.packedStartsUpTo(before, js)
 	r, begun, err := t.begin(ctx, js, r) // it repeats the write after a lost reply
 	if err != nil {

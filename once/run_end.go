@@ -118,7 +118,8 @@ func (t *turn) recordEnd(ctx context.Context, js jobState, r Record, end membera
 func (t *turn) markCutOff(ctx context.Context, r Record, begun *store.Entry) {
 	t.cutOff, t.last.State = r, Lost
 	lost := errors.Is(context.Cause(ctx), tenure.ErrLost)
-	r.marks.Stopped = ctx.Err() != nil && !lost && !t.byHand
+	loops := t.mayBegin != nil && r.marks.Stops >= maxStops // only a scheduler repeats a run without a new call
+	r.marks.Stopped = ctx.Err() != nil && !lost && !t.byHand && !loops
 	if lost && t.callCtx.Err() == nil || r.Error == "" && !r.marks.Stopped {
 		return
 	}

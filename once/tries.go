@@ -20,7 +20,7 @@ import (
 //	may go on in a silent client of the agent   no
 //	has an operator's order to stop (stop.go)   no
 //	is refused by Options.Retry                 no
-//	was cut off by a stop, drain or transfer    yes, at once, and with the same number
+//	was cut off by a stop, drain or transfer    yes, at once, and with the same number; see maxStops
 //	any other, with Options.Retries             up to that number, after RetryDelay, also on this host.
 //	                                              After the next time only for fewer than 3 losses
 //	any other                                   for each call that has not run, below 3 losses
@@ -31,6 +31,10 @@ import (
 
 // maxLosses is how many lost tries end a time without Options.Retries. A job that kills its host stops there.
 const maxLosses = 3
+
+// maxStops is how many orderly stops of one time a Scheduler repeats for free. Later ones count as losses, because the job may be
+// restarting its own scheduler.
+const maxStops = 10
 
 // firstBackoff and longestBackoff limit the pauses between retries without Options.RetryDelay.
 const firstBackoff, longestBackoff = time.Second, time.Minute
@@ -140,6 +144,14 @@ func (r Record) lost() Record {
 		r.marks.Losses++
 	}
 	return r
+}
+
+// stops returns how many runs up to r an orderly stop has cut off.
+func (r Record) stops() int {
+	if r.marks.Stopped {
+		return r.marks.Stops + 1
+	}
+	return r.marks.Stops
 }
 
 // nextTry returns the number of the run after r. For the first run, r is zero.

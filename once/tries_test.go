@@ -140,6 +140,22 @@ func TestARunThatARestartCutsOffIsRepeated(t *testing.T) {
 	}
 }
 
+// The job may restart its own scheduler.
+func TestARunThatEveryRestartCutsOffIsGivenUp(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.takes = 3 * time.Hour
+		a := f.start("a", false, "job")
+		until(t, "1h1m")
+		for range 16 {
+			a.stop()
+			f.live.Wait()
+			a = f.start("a", false, "job")
+			pass(time.Minute)
+		}
+		f.expect("job@1" + strings.Repeat(" job@1", 12))
+	})
+}
+
 func TestSetReachesACallThatWaits(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
 		var j journal

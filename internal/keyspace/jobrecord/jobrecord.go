@@ -49,6 +49,7 @@ type Value struct {
 type Marks struct {
 	Losses    int            `json:"losses,omitempty"`  // the lost tries of this time, except those with Stopped
 	Stopped   bool           `json:"stopped,omitempty"` // an orderly stop has cut the run off
+	Stops     int            `json:"stops,omitempty"`   // the earlier runs of this time with Stopped; older releases drop it
 	Unable    bool           `json:"unable,omitempty"`  // the run has failed because it could not start
 	Final     bool           `json:"final,omitempty"`   // no try follows: an operator has said so, or the work may go on beyond its time limit
 	RetryAt   time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is promised
