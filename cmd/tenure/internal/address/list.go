@@ -61,7 +61,8 @@ func (l List) onlyIn(dir string, active func(election string) bool) error {
 	for _, file := range files {
 		others, _ := read(file) // its own member reports a bad list
 		if i := slices.IndexFunc(others, l.has); i >= 0 && filepath.Dir(file) != dir && active(filepath.Base(filepath.Dir(file))) {
-			return fmt.Errorf("%s lists %s too, so two hosts could have it; remove it from one list, or stop and disable one member", file, others[i].Addr())
+			return fmt.Errorf("%s lists %s too, so two hosts could have it; neither member can start until you remove it from one list, "+
+				"or stop and disable one of them", file, others[i].Addr())
 		}
 	}
 	return nil

@@ -14,17 +14,17 @@ import (
 // with a comment would then have a store of its own. But a fleet with the same comment everywhere keeps its data there, so nothing is stripped.
 
 const (
-	commentFound = "the URL seems to end in a comment or other stray text, which can name another store"
-	commentHelp  = "put the URL alone on its line"
+	commentFound = "the URL seems to have a comment, a variable or other stray text, which can name another store"
+	commentHelp  = "put the URL alone on its line, without variables"
 	escapeHelp   = `if the text belongs to the name, escape it, as in %20 for a space and %23 for "#" (for SQLite, after file:)`
 )
 
-// strayText matches a comment, a second assignment, and a last semicolon or quote.
-const strayText = `\s([#;/]|[A-Z][A-Z_]+=)|[#;]\s|[;"'’”]$`
+// strayText matches a comment, a second assignment, a last semicolon or quote, and a variable that is not in the login.
+const strayText = `\s([#;/]|[A-Z][A-Z_]+=)|[#;]\s|[;"'’”]$|\$[{(A-Z][^@]*$`
 
 // hasComment reports whether a URL seems to go on with the rest of its line. After a closing quote, systemd drops the space before a "#".
 func hasComment(url string) bool {
-	if !strings.ContainsAny(url, "#; \t\r\n\"'’”") { // most starts need not compile the patterns
+	if !strings.ContainsAny(url, "$#; \t\r\n\"'’”") { // most starts need not compile the patterns
 		return false
 	}
 	harmless, stray := `password=[^&\s]*[^&\s#]`, strayText

@@ -59,6 +59,10 @@ func TestOnlyTheRestOfALineCountsAsAComment(t *testing.T) {
 		"etcd://h/p // production":               true,
 		"etcd://h/p / production":                true, // as Absolute spells it
 		"etcd://h/p FLAGS=-q":                    true,
+		"etcd://h/${APP}":                        true,
+		"redis://h/?name=$APP":                   true,
+		"postgres://u:se$Cret@h/d":               false,
+		"postgres://h/d?password=se$Cret":        false,
 		"etcd://h/p;":                            true,
 		`etcd://h/p"`:                            true,
 		"postgres://u:secret@h/d?schema=s#main":  true,
