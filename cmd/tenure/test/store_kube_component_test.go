@@ -151,6 +151,7 @@ func TestComponentRefusesWhatWouldNotWork(t *testing.T) {
 		"no token":        {"serviceAccountName: own-account", "automountServiceAccountToken: false", "remove automountServiceAccountToken"},
 		"another store":   {"name: Z", "name: TENURE_STORE", "--store"},
 		"another name":    {"name: POD_IP", "name: POD_NAME", "rename your variable POD_NAME"},
+		"a literal name":  {"name: Z", "name: POD_NAME", "rename your variable POD_NAME"},
 		"recreate":        {"type: RollingUpdate", "type: Recreate", "ReadWriteOnce"},
 		"another surge":   {"type: RollingUpdate", "rollingUpdate: {maxSurge: 0}", "remove strategy"},
 		"no label":        {"tenure: run", "tenure: ran", label},

@@ -109,6 +109,10 @@ kind: PatchTransformer
 metadata: {name: after-the-merge}
 target: {kind: Deployment, labelSelector: tenure=run}
 patch: |-
+  - {op: copy, from: /spec/template/spec/containers/0/env/0/value, path: "/saved/rename your variable POD_NAME: the component sets it"}
+  - {op: test, value: null, path: "/saved/rename your variable POD_NAME: the component sets it"}
+  - {op: copy, from: /spec/template/spec/containers/0/env/1/value, path: "/saved/rename your variable POD_IP: the component sets it"}
+  - {op: test, value: null, path: "/saved/rename your variable POD_IP: the component sets it"}
   - {op: copy, from: /spec/template/spec/containers/0/env/0/valueFrom/fieldRef/fieldPath, path: /metadata/labels/tenure-name}
   - {op: copy, from: /spec/template/spec/containers/0/env/1/valueFrom/fieldRef/fieldPath, path: /metadata/labels/tenure-ip}
   - {op: add, path: /spec/template/spec/containers/0/env/0/valueFrom/fieldRef/fieldPath, value: metadata.name}
@@ -123,7 +127,7 @@ kind: PatchTransformer
 metadata: {name: refuse-another-pod-name}
 target: {kind: Deployment, labelSelector: "tenure=run,tenure-name notin (null,metadata.name)"}
 patch: |-
-  - {op: test, value: refused, path: "/rename your variable POD_NAME: Tenure needs the name of the pod there"}
+  - {op: test, value: refused, path: "/rename your variable POD_NAME: the component sets it"}
 ---
 apiVersion: builtin
 kind: PatchTransformer
