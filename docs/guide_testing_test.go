@@ -131,7 +131,7 @@ func TestService(t *testing.T) {
 				if deaf {
 					<-ctx.Done()
 				}
-				return nil
+				return leading.Err()
 			}
 			for _, id := range []string{"a", "b"} {
 				link := arena.Link(id)

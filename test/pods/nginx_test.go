@@ -43,10 +43,10 @@ func TestNginxStopsWithTheSignalOfItsImage(t *testing.T) {
 		testenv.Check(t, err)
 		defer response.Body.Close()
 		done := make(chan error, 1)
-		go func() {
-			_, err := io.Copy(io.Discard, response.Body)
+		go func(body io.Reader) {
+			_, err := io.Copy(io.Discard, body)
 			done <- err
-		}()
+		}(response.Body)
 		handOver(leader)
 		if err := <-done; err != nil || response.StatusCode != http.StatusOK {
 			t.Errorf("the download from %s has failed: %s, %v", leader, response.Status, err)
