@@ -28,6 +28,7 @@ var environment = []struct {
 	{stores.StateEnv, "tenure", "the folder that holds tenure/tenure.db, the default store; ~/.local/state without it"},
 	{"KUBERNETES_SERVICE_HOST", "tenure", "set by the kubelet; it tells tenure that it runs in a pod"},
 	{"POD_NAME", "run", "the pod that gets the --pod-label; the host name without it"},
+	{"FLAGS", "the packaged units", "more flags for tenure-unit@, tenure-address@ and tenure-serve; tenure reads it only to report mistakes"},
 	{"SERVICE_RESULT", "ExecStopPost= of the units", "set by systemd; without it, that line refuses to run"},
 	{"JOURNAL_STREAM", "tenure", "set by systemd; if it names standard error, log lines have no time, because the journal adds one"},
 	{"NOTIFY_SOCKET", "run, campaign, cron, serve", "set by systemd, to receive the status of the service; not passed on to CMD and hooks"},
