@@ -30,7 +30,8 @@ func (m *Member) awaitID(ctx context.Context) error {
 	if process.Dead(owner.Process) && m.endSessionOf(ctx, owner) {
 		return nil
 	}
-	atMost := owner.TTL + time.Duration(float64(owner.TTL)*m.opts.Drift) + expirySlack(owner.TTL)
+	ttl := min(max(owner.TTL, 0), MaxTTL) // a damaged record can have any
+	atMost := ttl + time.Duration(float64(ttl)*m.opts.Drift) + expirySlack(ttl)
 	m.duplicateWait(*owner, atMost)
 	waiting, cancel := context.WithTimeout(ctx, atMost)
 	defer cancel()

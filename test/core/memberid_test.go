@@ -2,10 +2,13 @@ package core_test
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
@@ -27,6 +30,22 @@ func TestAFailedJoinIsNoDuplicateOfTheNextOne(t *testing.T) {
 		// This wait outlasts the first lease, which must not take the new record with it.
 		if _, err := w.tryJoin(opts); !errors.Is(err, tenure.ErrDuplicateMember) {
 			t.Errorf("a real duplicate got %v", err)
+		}
+	})
+}
+
+func TestJoinDoesNotWaitForAnImpossibleTTL(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		for _, ttl := range []time.Duration{1e18, math.MaxInt64, math.MinInt64} {
+			n := w.prepare()
+			owner := fmt.Appendf(nil, `{"v":1,"id":"a","session":"0000000000000001","instance":"X","ttl":%d}`, ttl)
+			_, err := n.st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("members/a", owner, store.NoLease)}})
+			w.must(err)
+			began := time.Now()
+			err = n.join(tenure.Options{ID: "a"})
+			if took := time.Since(began); !errors.Is(err, tenure.ErrDuplicateMember) || took > 2*tenure.MaxTTL {
+				t.Fatalf("with a stored TTL of %v, Join has returned after %v: %v", ttl, took, err)
+			}
 		}
 	})
 }
