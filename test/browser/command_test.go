@@ -16,6 +16,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
@@ -117,8 +118,10 @@ func (w *world) start(args ...string) *process {
 	urls := make(chan string, 1)
 	var reader sync.WaitGroup
 	w.t.Cleanup(func() {
-		_ = read.Close() // ends the reader
+		// The guard of a killed member still writes to the store's folder. The pipe ends when the guard does.
+		_ = read.SetReadDeadline(time.Now().Add(20 * time.Second))
 		reader.Wait()
+		_ = read.Close()
 	})
 	p := &process{Process: testenv.Run(w.t, cmd)}
 	_ = write.Close() // the process has its own copy
