@@ -21,6 +21,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -41,9 +42,10 @@ import (
 //	told       the joins and ends of a node alternate
 
 func TestSchedules(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	total := map[string]int{}
-	schedules := seeds.Count(20)
+	schedules := seeds.Count(round.Size(20, 500))
 	seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 		s := simulate(t, seed, nil)
 		for what, n := range s.count {

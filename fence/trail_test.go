@@ -16,6 +16,8 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence/internal/paused"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
 // stepped calls step before each call that a leader makes to the disk.
@@ -138,11 +140,13 @@ func begin(ctx context.Context, root *os.Root, token tenure.Token) *walk {
 // Leaders write at the same time, and take turns at each call to the disk. Some are killed. Whatever the order, a newer
 // leader's content stays, and no leader stands in the way of a newer one.
 func TestLeadersTakeTurnsAtTheDisk(t *testing.T) {
+	round.Also(t, "simulations")
 	testenv.Slow(t)
 	t.Parallel()
 	root := folder(t)
 	var written, refused, killed int
-	for seed := range uint64(300) {
+	schedules := seeds.Count(round.Size(300, 1500))
+	seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		if err := errors.Join(root.RemoveAll("file"), root.RemoveAll(".file.fence")); err != nil {
 			t.Fatal(err)
@@ -189,9 +193,9 @@ func TestLeadersTakeTurnsAtTheDisk(t *testing.T) {
 		if err != nil || !slices.Equal(left, []string{".file.fence/x=3"}) {
 			t.Fatalf("seed %d: the folder has %q, %v", seed, left, err)
 		}
-	}
+	})
 	t.Log(written, "written,", refused, "refused,", killed, "killed")
-	if min(written, refused, killed) == 0 {
+	if !t.Failed() && schedules >= 100 && min(written, refused, killed) == 0 {
 		t.Error("the schedules are too tame")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/move"
 	"github.com/tenure-go/tenure/store"
@@ -81,7 +82,8 @@ func (s *seat) compete(ctx context.Context, st store.Store, where, id string) {
 // Members of the old store are replaced one by one while the election moves. The call that moves it is
 // interrupted at random and repeated, and requests are lost.
 func TestAnElectionMovesWhileItRuns(t *testing.T) {
-	seeds.Each(t, seeds.Count(20), func(t *testing.T, seed uint64) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(20, 125)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -41,9 +42,10 @@ type rolloutHost struct {
 // TestRolloutsWithRetriesAndHooks restarts and reloads replicas with other tasks while jobs run, loses replies, and empties
 // the store between two times. Each time of a line that stays must have one success and one hook, and no alert may remain.
 func TestRolloutsWithRetriesAndHooks(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	testenv.Slow(t)
-	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(2, 10)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			r := &rollout{t: t, server: regstore.NewMemory(), successes: map[string]int{}, hooks: map[string]int{}}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -52,8 +53,9 @@ type mixHost struct {
 // TestSchedulersAndCallsUnderRandomFaults kills, stops, drains and cuts off one host after the other. No
 // job may overlap with itself, and each time must have one success.
 func TestSchedulersAndCallsUnderRandomFaults(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(3), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(3, 30)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			st := memstore.New()
@@ -67,8 +69,9 @@ func TestSchedulersAndCallsUnderRandomFaults(t *testing.T) {
 
 // TestNoFinishedRunIsRepeatedAfterRandomOutages takes the store from all hosts while runs end. It returns to them one by one.
 func TestNoFinishedRunIsRepeatedAfterRandomOutages(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(2, 30)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			st := memstore.New()
@@ -81,9 +84,10 @@ func TestNoFinishedRunIsRepeatedAfterRandomOutages(t *testing.T) {
 
 // The same faults meet shared swaps, which are slow, lose replies, and outlast their callers. The seed chooses the format.
 func TestSchedulersAndCallsUnderRandomFaultsInASmallStore(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	testenv.Slow(t)
-	seeds.Each(t, seeds.Count(2), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(2, 40)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			b := newBucket(60 * time.Millisecond) // with the default TTL, 300 ms would be as slow

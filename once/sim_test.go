@@ -15,6 +15,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -30,16 +32,19 @@ const (
 // have one recorded success, and no two runs may overlap. If lost runs are not repeated, no time may
 // have two runs.
 func TestManyScheduledTimes(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	testenv.Slow(t)
 	for _, again := range []bool{true, false} {
 		t.Run(fmt.Sprintf("again=%v", again), func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				s := &simulation{t: t, st: memstore.NewWith(memstore.Options{History: 1 << 20}), again: again,
-					random: rand.New(rand.NewPCG(7, 7)), takes: rand.New(rand.NewPCG(8, 8)),
-					begun: map[time.Time]int{}, ended: map[time.Time]map[once.State]int{}}
-				s.run()
+			seeds.Each(t, seeds.Count(round.Size(1, 4)), func(t *testing.T, seed uint64) {
+				synctest.Test(t, func(t *testing.T) {
+					s := &simulation{t: t, st: memstore.NewWith(memstore.Options{History: 1 << 20}), again: again,
+						random: rand.New(rand.NewPCG(seed, 7)), takes: rand.New(rand.NewPCG(seed, 8)),
+						begun: map[time.Time]int{}, ended: map[time.Time]map[once.State]int{}}
+					s.run()
+				})
 			})
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -26,7 +27,8 @@ import (
 // The same seed gives the same faults. But raft's own random choices and the order of
 // goroutines differ each time.
 func TestSchedules(t *testing.T) {
-	n := seeds.Count(20)
+	round.Also(t, "simulations")
+	n := seeds.Count(round.Size(20, 200))
 	terms := 0
 	causes := map[string]int{}
 	seeds.Each(t, n, func(t *testing.T, seed uint64) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -23,21 +25,19 @@ type yard struct {
 
 // forSeeds runs f on groups of many sizes, with counts and names, and with small and large commits.
 func forSeeds(t *testing.T, f func(y *yard, members int)) {
-	for seed := range uint64(21) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			spec := Spec{Count: 8 + int(seed*13%70)}
-			if seed%3 == 0 {
-				for i := range spec.Count {
-					spec.Names = append(spec.Names, fmt.Sprint("tenant-", i))
-				}
-				spec.Count = 0
+	seeds.Each(t, seeds.Count(round.Size(21, 210)), func(t *testing.T, seed uint64) {
+		spec := Spec{Count: 8 + int(seed*13%70)}
+		if seed%3 == 0 {
+			for i := range spec.Count {
+				spec.Names = append(spec.Names, fmt.Sprint("tenant-", i))
 			}
-			y := newYard(t, seed, spec)
-			y.maxOps = []int{5, 16, 128}[seed/3%3]
-			y.newPlanner()
-			f(y, 2+int(seed%7))
-		})
-	}
+			spec.Count = 0
+		}
+		y := newYard(t, seed, spec)
+		y.maxOps = []int{5, 16, 128}[seed/3%3]
+		y.newPlanner()
+		f(y, 2+int(seed%7))
+	})
 }
 
 func newYard(tb testing.TB, seed uint64, spec Spec) *yard {
@@ -137,6 +137,7 @@ func (y *yard) clearFailures() {
 }
 
 func TestAMemberThatReturnsGetsItsShards(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(members + 1)
 		y.crash(y.anyMember().lease) // for good
@@ -161,6 +162,7 @@ func TestAMemberThatReturnsGetsItsShards(t *testing.T) {
 }
 
 func TestAGroupThatStopsOneByOneStartsAsItWas(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(members)
 		before := y.holders()
@@ -181,6 +183,7 @@ func TestAGroupThatStopsOneByOneStartsAsItWas(t *testing.T) {
 }
 
 func TestHoldersOfBothReleasesBecomeEvenWithoutDetours(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(members)
 		for range 20 {
@@ -205,6 +208,7 @@ func TestHoldersOfBothReleasesBecomeEvenWithoutDetours(t *testing.T) {
 }
 
 func TestABadShardTriesTheMembersAndMovesNoOther(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(2 * members)
 		bad, before, tried := y.spec.Name(y.rand.IntN(y.spec.Len())), maps.Clone(y.seats), map[store.LeaseID]bool{}
@@ -228,6 +232,7 @@ func TestABadShardTriesTheMembersAndMovesNoOther(t *testing.T) {
 }
 
 func TestABadHostGetsFewShardsAndAnotherChance(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(members)
 		bad := y.anyMember().lease
@@ -267,6 +272,7 @@ func TestAShardThatWorksOnlyOnAnOlderReleaseStaysThere(t *testing.T) {
 }
 
 func TestATransferIsEvenedOutWithAnotherShard(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.fill(members)
 		for range 10 {
@@ -283,6 +289,7 @@ func TestATransferIsEvenedOutWithAnotherShard(t *testing.T) {
 }
 
 func TestMaxMovesLimitsOnlyMovesForBalance(t *testing.T) {
+	round.Also(t, "simulations")
 	forSeeds(t, func(y *yard, members int) {
 		y.opts.MaxMoves = 1 + y.rand.IntN(3)
 		y.newPlanner()

@@ -7,37 +7,38 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 )
 
 // After any history, the group comes to rest with even loads. On the way no member both gets and loses shards, so no
 // shard moves twice.
 func TestPlanBecomesEvenWithoutDetours(t *testing.T) {
+	round.Also(t, "simulations")
 	testenv.Slow(t)
-	for seed := range uint64(150) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			b := newBoard(t, seed, Spec{Count: 1 + int(seed*7%120)})
-			b.maxOps = []int{0, 5, 16, 128}[seed%4]
-			for range 12 {
-				for range 1 + b.rand.IntN(4) {
-					b.disturb(seed%3 > 0)
-				}
-				b.settleAll()
-				before := b.counts()
-				b.given, b.taken = 0, 0
-				b.rest()
-				b.checkEven()
-				b.checkNoNeedlessMove(before)
-				gained := 0
-				for m, n := range b.counts() {
-					gained += max(n-before[m], 0)
-				}
-				if b.given != gained {
-					t.Fatalf("%d shards were given, and the members gained %d: from %v to %v", b.given, gained, before, b.counts())
-				}
+	seeds.Each(t, seeds.Count(round.Size(150, 600)), func(t *testing.T, seed uint64) {
+		b := newBoard(t, seed, Spec{Count: 1 + int(seed*7%120)})
+		b.maxOps = []int{0, 5, 16, 128}[seed%4]
+		for range 12 {
+			for range 1 + b.rand.IntN(4) {
+				b.disturb(seed%3 > 0)
 			}
-		})
-	}
+			b.settleAll()
+			before := b.counts()
+			b.given, b.taken = 0, 0
+			b.rest()
+			b.checkEven()
+			b.checkNoNeedlessMove(before)
+			gained := 0
+			for m, n := range b.counts() {
+				gained += max(n-before[m], 0)
+			}
+			if b.given != gained {
+				t.Fatalf("%d shards were given, and the members gained %d: from %v to %v", b.given, gained, before, b.counts())
+			}
+		}
+	})
 }
 
 // checkNoNeedlessMove fails if a member has gained a shard, and the loads would be as even if another had kept it.
@@ -140,7 +141,8 @@ func TestPlanOfARollingRestart(t *testing.T) {
 }
 
 func TestPlanGivesACrashLoopNothingOfTheOthers(t *testing.T) {
-	for seed := range uint64(20) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(20, 200)), func(t *testing.T, seed uint64) {
 		b := newBoard(t, seed, Spec{Count: 120})
 		b.start(4)
 		loop := b.join(1, 0)
@@ -157,7 +159,7 @@ func TestPlanGivesACrashLoopNothingOfTheOthers(t *testing.T) {
 		if b.given != 120/5 {
 			t.Fatalf("%d shards moved", b.given)
 		}
-	}
+	})
 }
 
 func TestPlanGivesAFreeSlotToTheLongestWaiting(t *testing.T) {

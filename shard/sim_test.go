@@ -5,13 +5,15 @@ import (
 	"testing/synctest"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
 // TestSchedulesOfFaults runs members through random faults in virtual time, and checks each simRule.
 func TestSchedulesOfFaults(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	schedules, terms := seeds.Count(10), 0
+	schedules, terms := seeds.Count(round.Size(10, 80)), 0
 	seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newSimWorld(seed, simFlaw{})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/peer"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 )
@@ -20,11 +21,12 @@ var kinds = map[string]func(*world){
 
 // TestSchedules runs holders and deputies through random schedules of faults.
 func TestSchedules(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			schedules := seeds.Count(50)
+			schedules := seeds.Count(round.Size(50, 1000))
 			var log func(string, ...any)
 			if seeds.Replaying() {
 				log = t.Logf
@@ -300,14 +302,15 @@ func survive(w *world) {
 
 // TestDeputyOfLiveHoldersStopsAtOnce shows that a clean stop waits for no regular ping.
 func TestDeputyOfLiveHoldersStopsAtOnce(t *testing.T) {
-	for seed := range uint64(20) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(20, 200)), func(t *testing.T, seed uint64) {
 		w := newWorld(seed, mutation{}, nil)
 		s, deputy := w.startUsual()
 		deputy.process.stop()
 		if w.run(4 * latency); !deputy.process.dead || s.short.Deputy == deputy.process.self.Member {
 			t.Errorf("stopped: %v; deputy %q", deputy.process.dead, s.short.Deputy)
 		}
-	}
+	})
 }
 
 // replace fails a member. Its deputy must end the lease in time, although old pings arrive again.

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
@@ -111,16 +113,17 @@ func mustViolate(t *testing.T, name string, h *tenuretest.History) {
 // TestHistories runs schedules without broken assumptions, and checks their histories with package
 // tenuretest.
 func TestHistories(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	testenv.Slow(t)
-	for seed := range uint64(500) {
+	seeds.Each(t, seeds.Count(round.Size(500, 2000)), func(t *testing.T, seed uint64) {
 		tale := newTale()
-		s := makeSchedule(seed+1, false, mutation{})
+		s := makeSchedule(seed, false, mutation{})
 		if found := s.run(newCoverage(), tale); found != nil {
 			t.Fatalf("seed %d: %s: %s", s.seed, found.rule, found.text)
 		}
 		if err := tale.history.Check(tenuretest.Expect{Progress: boundOf(s.setting)}); err != nil {
 			t.Fatalf("seed %d: %v", s.seed, err)
 		}
-	}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
@@ -22,8 +23,9 @@ var opsFlag = flag.String("ops", "", "of the schedule of -seed, run only these s
 // member wants to lead, and nothing may be left behind. The test prints a violation as the shortest
 // schedule that still shows it.
 func TestSchedules(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	n := seeds.Count(500)
+	n := seeds.Count(round.Size(500, 100_000))
 	t.Run("moves and groups", func(t *testing.T) {
 		t.Parallel()
 		c := simulate(t, n/20, func(seed uint64) schedule { return makeMove(seed, mutation{}) })

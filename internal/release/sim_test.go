@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
@@ -375,8 +376,9 @@ func (s *sim) badDays() {
 }
 
 func TestRollouts(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(50), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(50, 500)), func(t *testing.T, seed uint64) {
 		for _, days := range []func(*sim){(*sim).ordinaryDays, (*sim).badDays} {
 			s := newSim(seed, (*Member).Next)
 			days(s)

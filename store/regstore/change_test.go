@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -119,8 +120,9 @@ func (l *ledger) add(ctx context.Context, st store.Store, mark string) error {
 
 // Callers share handles over slow and bad lines, and give up at random. No result is stale, and none shows a write that never was.
 func TestSharedRequestsAreLinearizable(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(40), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(40, 400)), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			m, ledgers := regstore.NewMemory(), []*ledger{{T: t, key: "a"}, {T: t, key: "b"}}
 			var callers sync.WaitGroup

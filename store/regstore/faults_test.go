@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -87,8 +88,9 @@ func (f *faulty) Changed(ctx context.Context, name string, version regstore.Vers
 
 // Each increment counts once, or its outcome is unknown.
 func TestNoCommitIsLostOrDoneTwice(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(40), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(40, 400)), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			m := regstore.NewMemory()
 			var sure, unknown int
@@ -136,9 +138,10 @@ func TestNoCommitIsLostOrDoneTwice(t *testing.T) {
 
 // Members compete over bad lines. There is one leader at a time, and tokens rise.
 func TestElectionsOverBadLines(t *testing.T) {
+	round.Also(t, "simulations")
 	testenv.Slow(t)
 	t.Parallel()
-	seeds.Each(t, seeds.Count(10), func(t *testing.T, seed uint64) {
+	seeds.Each(t, seeds.Count(round.Size(10, 50)), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			m := regstore.NewMemory()
 			ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute) // virtual

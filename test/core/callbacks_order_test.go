@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	testround "github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -173,7 +174,8 @@ func TestALeaderChangedThatHangsHoldsUpNoHandOver(t *testing.T) {
 // The order of calls must hold for every order of events, with members that are slow, fail, are
 // deposed and are cut off from the store.
 func TestCallbacksAreCalledInTurn(t *testing.T) {
-	seeds.Each(t, seeds.Count(1), callbacksUnderFaults)
+	testround.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(testround.Size(1, 20)), callbacksUnderFaults)
 }
 
 func callbacksUnderFaults(t *testing.T, seed uint64) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	testround "github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
@@ -19,9 +20,10 @@ import (
 // If others end leases and delete seats, there may be more than one holder. All other rules must
 // hold, and a member that has lost its seat must notice at once.
 func TestShellUnderInterference(t *testing.T) {
+	testround.Also(t, "simulations")
 	t.Parallel()
 	total := newTally()
-	schedules := min(seeds.Count(60), 60)
+	schedules := seeds.Count(testround.Size(60, 200))
 	t.Run("schedules", func(t *testing.T) {
 		seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 			t.Parallel()

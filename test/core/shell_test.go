@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure"
+	testround "github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -28,8 +29,9 @@ import (
 // If TENURE_PICTURES is set, the history of each failure is written to that directory.
 
 func TestShell(t *testing.T) {
+	testround.Also(t, "simulations")
 	t.Parallel()
-	schedules := seeds.Count(60)
+	schedules := seeds.Count(testround.Size(60, 625))
 	total := newTally()
 	t.Run("schedules", func(t *testing.T) {
 		seeds.Each(t, schedules, func(t *testing.T, seed uint64) {

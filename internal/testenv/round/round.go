@@ -36,6 +36,9 @@ func Only(tb testing.TB, group string) {
 	}
 }
 
+// Also names a step that runs a test which CI runs too. It does nothing: tools/marked reads the call.
+func Also(_ testing.TB, _ string) {}
+
 // Size returns a count or a duration: short in CI, and long times the scale in a round. It is never below short.
 func Size[T ~int | ~int64](short, long T) T {
 	return max(short, T(math.Ceil(float64(long)*scale())))

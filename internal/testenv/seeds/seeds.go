@@ -2,14 +2,18 @@
 //
 //	-seed N        replays the schedule of seed N
 //	-schedules M   runs M schedules, from seed 1 or from -seed
+//
+// TENURE_SEED replaces seed 1 as the first seed. "make simulate" sets it at random.
 package seeds
 
 import (
 	"cmp"
 	"flag"
 	"fmt"
+	"os"
 	"regexp"
 	"runtime/debug"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -23,7 +27,14 @@ var (
 func Replaying() bool { return *seedFlag != 0 && *schedulesFlag == 0 }
 
 // First returns the seed of the first schedule.
-func First() uint64 { return cmp.Or(*seedFlag, 1) }
+func First() uint64 {
+	text := cmp.Or(os.Getenv("TENURE_SEED"), "1")
+	seed, err := strconv.ParseUint(text, 10, 64)
+	if err != nil || seed == 0 {
+		panic(fmt.Sprintf("TENURE_SEED is %q; give a whole number above 0", text))
+	}
+	return cmp.Or(*seedFlag, seed)
+}
 
 // Count returns the number of schedules to run. Without flags it is byDefault.
 func Count(byDefault int) int {

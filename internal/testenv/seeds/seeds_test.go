@@ -28,9 +28,13 @@ func TestFlagsChooseTheSeeds(t *testing.T) {
 		"-seed 7":              "<7>",
 		"-seed 7 -schedules 2": "<7> <8>",
 		"-seed 8 -schedules 5": "<8> <9> " + replay,
+
+		"; TENURE_SEED=4":        "<4> <5> <6>",
+		"-seed 7; TENURE_SEED=4": "<7>",
 	} {
-		child := exec.Command(os.Args[0], append(strings.Fields(flags), "-test.v")...)
-		child.Env = append(os.Environ(), childEnv+"=1")
+		args, env, _ := strings.Cut(flags, "; ")
+		child := exec.Command(os.Args[0], append(strings.Fields(args), "-test.v")...)
+		child.Env = append(os.Environ(), childEnv+"=1", "TENURE_SEED=", env)
 		out, err := child.CombinedOutput()
 		got := strings.Join(regexp.MustCompile(`<\d+>|replay: .*`).FindAllString(string(out), -1), " ")
 		if got != want {

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -109,8 +111,9 @@ func TestACandidateWithAShorterTTLEndsALeaseWithinItsOwnHeartbeatAfterTheTTL(t *
 
 // One member of this release survives, among others with any TTL, clock and release, of which many die at once.
 func TestEveryDeadLeaseEndsWithinFourTTLs(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	for seed := range uint64(40) {
+	seeds.Each(t, seeds.Count(round.Size(40, 400)), func(t *testing.T, seed uint64) {
 		inWorld(t, func(t *testing.T, w *world) {
 			t.Helper()
 			r := rand.New(rand.NewPCG(seed, 0))
@@ -138,7 +141,7 @@ func TestEveryDeadLeaseEndsWithinFourTTLs(t *testing.T) {
 				}
 			}
 		})
-	}
+	})
 }
 
 func TestTheIdleCostOfAMemberDoesNotGrow(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -24,11 +25,12 @@ var kinds = map[string]func(*world){
 
 // TestSchedules runs members through random failovers and losses of their store.
 func TestSchedules(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			seeds.Each(t, seeds.Count(1), func(t *testing.T, seed uint64) {
+			seeds.Each(t, seeds.Count(round.Size(1, 20)), func(t *testing.T, seed uint64) {
 				synctest.Test(t, func(t *testing.T) { kinds[kind](newWorld(t, seed)) })
 			})
 		})

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -222,8 +224,9 @@ func TestEndEndsAllWatches(t *testing.T) {
 
 // The reader is late, repeats changes and restarts, while watches begin anywhere and take their time.
 func TestEveryWatchGetsItsChangesOnceAndInOrder(t *testing.T) {
+	round.Also(t, "simulations")
 	t.Parallel()
-	for seed := range uint64(20) {
+	seeds.Each(t, seeds.Count(round.Size(20, 500)), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			keys := []string{"", "a", "a/", "a/1", "ab", "b"}
@@ -266,7 +269,7 @@ func TestEveryWatchGetsItsChangesOnceAndInOrder(t *testing.T) {
 				check()
 			}
 		})
-	}
+	})
 }
 
 func BenchmarkAdd(b *testing.B) {

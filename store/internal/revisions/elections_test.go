@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -23,7 +24,8 @@ import (
 // loss. Therefore at most one member leads at a time, tokens rise, and a member leads after the
 // last loss.
 func TestElectionsOverAStoreThatGoesBack(t *testing.T) {
-	seeds.Each(t, seeds.Count(20), func(t *testing.T, seed uint64) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(20, 125)), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) { schedule(t, rand.New(rand.NewPCG(seed, 0))) })
 	})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -186,7 +187,8 @@ func (l laggard) Watch(ctx context.Context, prefix string, after store.Revision)
 
 // A false alarm would cost every leader its term.
 func TestLateRepliesAndLaggingWatchesAreNoLoss(t *testing.T) {
-	seeds.Each(t, seeds.Count(10), func(t *testing.T, seed uint64) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(10, 125)), func(t *testing.T, seed uint64) {
 		bubble(t, func(t *testing.T, mem *memstore.Store) {
 			var mu sync.Mutex
 			r := rand.New(rand.NewPCG(seed, 0))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 )
 
@@ -87,7 +88,8 @@ func (s settings) with(name string, d time.Duration) settings {
 var advised = regexp.MustCompile(`(--[a-z-]+|WatchdogSec)[ =]([0-9][0-9.hms]*)`)
 
 func TestAdvisedTimesAreAcceptedAndAreTheShortest(t *testing.T) {
-	seeds.Each(t, seeds.Count(300), func(t *testing.T, seed uint64) {
+	round.Also(t, "simulations")
+	seeds.Each(t, seeds.Count(round.Size(300, 3000)), func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		var given settings
 		var ttl time.Duration
