@@ -20,7 +20,7 @@ import (
 // hand-over a minute, a year has 525,600. The database must hold only those of two retentions, so the test lasts for four. See the
 // package's documentation for the arithmetic.
 func TestYear(t *testing.T) {
-	round.Only(t, "stores")
+	round.Only(t, "stores/capacity")
 	conf := config(t, "a")
 	conf.Retention = time.Minute
 	s := start(t, conf)

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -99,6 +100,7 @@ func outlasts(t *testing.T, d durations, construct maker, o outage, lasts time.D
 
 // At best, controller-runtime outlasts RenewDeadline + RetryPeriod, and requests that take half its deadline.
 func TestALeaderOutlastsWhatControllerRuntimeOutlasts(t *testing.T) {
+	round.Also(t, "stores/kube")
 	testenv.Slow(t)
 	elsewhere := over(func(context.Context) (store.Store, error) { return memstore.New(), nil })
 	for name, d := range timings {

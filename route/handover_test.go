@@ -88,6 +88,7 @@ func (l *ledger) waitFor(token tenure.Token, n int) {
 // The seat changes hands again and again while clients send requests to all members. Each request
 // must be served once, and never two by two leaders at a time.
 func TestNoRequestIsLost(t *testing.T) {
+	round.Also(t, "faults")
 	tm, l := newTeam(t), newLedger()
 	for _, id := range []string{"a", "b", "c"} {
 		m := tm.join(id, route.Options{Drain: patience}, l)

@@ -10,20 +10,10 @@ SCALE ?= 1
 round: ## run all long tests, in eight groups; needs root on Debian
 	@SCALE=$(SCALE) .ci/round $(ONLY)
 
-# As many as there is time for: make simulate SCHEDULES=50000
-SCHEDULES ?= 1000000
-
+# As many as there is time for: make simulate SCALE=10. The seeds of an earlier run: make simulate TENURE_SEED=607
 .PHONY: simulate
-simulate: #: random schedules of the protocol, a million and half as many that break the assumptions; and of all that is built on it
-	$(gotest) -count=1 -v -timeout 60m -run '^TestSchedules$$' ./internal/protocol -schedules $(SCHEDULES)
-	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./cluster -schedules $$(($(SCHEDULES) / 200))
-	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./internal/peer -schedules $$(($(SCHEDULES) / 100))
-	$(gotest) -count=1 -timeout 60m -run '^TestShell$$' ./test/core -schedules $$(($(SCHEDULES) / 160))
-	$(gotest) -count=1 -timeout 60m -run '^TestSchedulesOfFaults$$' ./shard -schedules $$(($(SCHEDULES) / 1250))
-	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./raftlead -schedules $$(($(SCHEDULES) / 500))
-	$(gotest) -count=1 -timeout 60m -run '^Test(AnElectionMovesWhileItRuns|ElectionsOverAStoreThatGoesBack|LateRepliesAndLaggingWatchesAreNoLoss)$$' \
-		./move ./store/internal/revisions -schedules $$(($(SCHEDULES) / 800))
-	$(gotest) -count=1 -timeout 60m -run '^TestSchedules$$' ./store/internal/failoversim -schedules $$(($(SCHEDULES) / 5000))
+simulate: #: every simulation in its long form, from a new seed; and the mutants
+	@TENURE_SCALE=$(SCALE) tools/test simulate
 
 # "short" for less than a minute, "controls", or the name of a case.
 MODEL ?=

@@ -23,6 +23,7 @@ type network interface {
 
 // A leader that is cut off must stop working before another one begins.
 func TestPartitions(t *testing.T) {
+	round.Also(t, "faults")
 	slow(t)
 	t.Parallel()
 	cuts := round.Size(4, 12)

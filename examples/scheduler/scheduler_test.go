@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 
 // Nodes are killed at any moment, and every job must still be done.
 func TestNoJobIsLost(t *testing.T) {
+	round.Also(t, "faults")
 	t.Parallel()
 	kills := round.Size(10, 30)
 	r := campaign(t, whole, kills, quick)

@@ -117,6 +117,7 @@ func TestAReplicaWaitsForPostgreSQLAtItsStart(t *testing.T) {
 }
 
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
+	round.Also(t, "faults")
 	r := &replicas{t: t, url: pgtest.New(t).URL("postgres"), addresses: testenv.Addresses(t, 3), acked: map[string]string{}}
 	defer func() {
 		if t.Failed() {

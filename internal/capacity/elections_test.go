@@ -80,6 +80,7 @@ func (w *world) leader(c *contest) tenure.Term {
 }
 
 func TestElectionsFit(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	t.Parallel()
 	t.Run("two members", func(t *testing.T) { electionsFit(t, 100, 2) })
 	t.Run("three members", func(t *testing.T) { electionsFit(t, 80, 3) })
@@ -115,6 +116,7 @@ func electionsFit(t *testing.T, elections, members int) {
 }
 
 func TestTooManyElectionsAreRefusedAndTheOthersGoOn(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	limit := smallest / 10
 	if round.On() {
 		limit = smallest

@@ -21,6 +21,7 @@ func scale() (limit, jobs, days int) {
 }
 
 func TestCallsOfDoFit(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	limit, jobs, days := scale()
 	inWorld(t, limit, func(w *world) {
 		w.days(days, jobs, 3)
@@ -33,6 +34,7 @@ func TestCallsOfDoFit(t *testing.T) {
 }
 
 func TestSchedulersFit(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	limit, jobs, days := scale()
 	inWorld(t, limit, func(w *world) {
 		var tasks []once.Task
@@ -85,6 +87,7 @@ func TestThePastKeepsToItsBudget(t *testing.T) {
 }
 
 func TestTooManyJobsAreRefusedAndTheOthersGoOn(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	limit, jobs := smallest/20, 5
 	if round.On() {
 		limit, jobs = smallest, 100

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 )
 
 // Each reload replaces all jobs.
 func TestRetiredJobsGiveWay(t *testing.T) {
+	round.Also(t, "stores/capacity")
 	limit, jobs, _ := scale()
 	inWorld(t, limit, func(w *world) {
 		s, err := once.NewScheduler(w.st, once.SchedulerOptions{

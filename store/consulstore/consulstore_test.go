@@ -6,10 +6,12 @@ import (
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 func TestDriver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	addr := address(t)
 	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),

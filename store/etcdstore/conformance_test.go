@@ -11,11 +11,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storetest"
 )
 
 func TestConformance(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, lab := range conforming {
 		t.Run(name, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/tenuretest"
@@ -217,6 +218,7 @@ var polled = map[string]etcdtest.Options{
 }
 
 func TestElectionsHandOver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
@@ -244,6 +246,7 @@ func mustHandOver(t *testing.T, p *poll) {
 }
 
 func TestElectionsFailOver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {
@@ -310,6 +313,7 @@ func TestElectionsSurviveARevokedLease(t *testing.T) {
 // etcd's own leader is killed or frozen while a member leads. Terms may be lost, but must never
 // overlap.
 func TestElectionsOutliveServers(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, fault := range map[string]struct{ strike, mend func(*etcdtest.Member) error }{
 		"killed":  {func(m *etcdtest.Member) error { m.Kill(); return nil }, (*etcdtest.Member).Start},
@@ -432,6 +436,7 @@ func TestElectionsOverLeasesThatLieAreFound(t *testing.T) {
 }
 
 func TestOperatingOnElections(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, opts := range polled {
 		t.Run(name, func(t *testing.T) {

@@ -9,10 +9,12 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 func TestDriver(t *testing.T) {
+	round.Also(t, "stores/kube")
 	t.Parallel()
 	conf, ns := config(t, kubetest.Member), namespace(t, allVerbs)
 	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),

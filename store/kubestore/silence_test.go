@@ -10,11 +10,13 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 func TestSilentConnectionsAreLeft(t *testing.T) {
+	round.Also(t, "stores/kube")
 	testenv.Representative(t, false) // it waits for most of a minute; the tests of Consul and S3 stand for it
 	t.Parallel()
 	opts, conf := Options{Namespace: namespace(t, "")}, config(t, kubetest.Admin)

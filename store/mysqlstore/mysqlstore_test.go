@@ -8,10 +8,12 @@ import (
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 func TestDriver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	url := server(t).URL()
 	u, err := parseURL(url)

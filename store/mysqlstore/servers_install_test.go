@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/mysqlstore"
 	"github.com/tenure-go/tenure/store/storeurl"
@@ -101,6 +102,7 @@ func rigFails(t *testing.T, url string, kind error, words ...string) string {
 }
 
 func TestSettingsOfTheServerChangeNothing(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	server := mysqltest.New(t)
 	settings := []string{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -21,6 +22,7 @@ func TestElections(t *testing.T) {
 }
 
 func TestClusters(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for _, c := range clustertest.Sample(clustertest.Clustered()) {
 		t.Run(c.Name, func(t *testing.T) {

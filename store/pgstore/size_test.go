@@ -6,15 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
 // Renewals and hand-overs update the same few rows. PostgreSQL uses their space again.
 func TestTablesStaySmall(t *testing.T) {
+	round.Only(t, "stores/capacity") // it keeps a server busy for a minute
 	t.Parallel()
-	testenv.Representative(t, round.On()) // it keeps a server busy for a minute
 
 	// A member renews its session 778,000 times a month with the default TTL.
 	renewals := round.Size(20_000, 20_000)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -50,6 +51,7 @@ func TestADatabaseThatPublishesAllTables(t *testing.T) {
 }
 
 func TestReleasedMembersSurviveTheUpgrade(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Representative(t, false) // CI has only the command of the last release
 	url := newDatabase(t)

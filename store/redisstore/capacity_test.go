@@ -67,7 +67,7 @@ func (g gauge) phase(name string, n int, work func(i int) error) (megabytes floa
 // TestCapacity runs jobs once a day: 50 days to fill their records, and then a month beside held elections. It fails if the memory grows
 // in that month. It only prints the times, because they include the pauses of a busy machine. A longest time of 0 means below 1 ms.
 func TestCapacity(t *testing.T) {
-	round.Only(t, "stores")
+	round.Only(t, "stores/capacity")
 	ctx, elections, jobs := t.Context(), round.Size(100, 2000), round.Size(10, 200)
 	s := redistest.New(t, "--appendonly", "no", "--save", "", "--slowlog-log-slower-than", "1000", "--slowlog-max-len", "1000")
 	held, st := opened(t, "redis://"+s.Addr(), Options{Name: "capacity"}), opened(t, "redis://"+s.Addr(), Options{Name: "capacity"})

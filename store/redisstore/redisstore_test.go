@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -56,6 +57,7 @@ func connect(ctx context.Context, address string, opts Options) (*registers, err
 }
 
 func TestDriver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	url := address(t)
 	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),

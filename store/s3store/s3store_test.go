@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/suites/registerstest"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -21,6 +22,7 @@ import (
 )
 
 func TestDriver(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	endpoint := server(t).Endpoint()
 	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),

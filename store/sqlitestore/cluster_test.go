@@ -6,10 +6,12 @@ import (
 
 	"github.com/tenure-go/tenure/internal/suites/clustertest"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
 func TestClusters(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	testenv.Slow(t)
 	t.Parallel()
 	for _, c := range clustertest.Sample(clustertest.Clustered()) {

@@ -154,6 +154,7 @@ func TestALeaseEndsWithItsProcess(t *testing.T) {
 
 // Whatever a holder does, its lease must not end while the holder could still act.
 func TestNoLeaseEndsEarly(t *testing.T) {
+	round.Also(t, "faults")
 	t.Parallel()
 	const holders = 8
 	var all sync.WaitGroup

@@ -16,6 +16,7 @@ import (
 // A removal can fall between any two steps of a handle that connects. It must not look like a
 // missing right or a failed disk, because a member that starts gives up after those.
 func TestRemovalAtAnyMoment(t *testing.T) {
+	round.Also(t, "faults")
 	t.Parallel()
 	for name, suffixes := range map[string][]string{
 		"database":      {""},

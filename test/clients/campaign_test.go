@@ -55,7 +55,7 @@ var (
 )
 
 func TestCampaign(t *testing.T) {
-	round.Only(t, "days")
+	round.Only(t, "days/clients")
 	needCommand(t)
 	store := storeenv.Own(t, storeenv.RedisFull)
 	probes := clientProbes(t, todaysClients)

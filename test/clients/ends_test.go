@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // An end is one way in which a function or its program ends. testdata/ends.py and ends.cjs play it.
@@ -101,6 +102,7 @@ var ends = []end{
 
 // TestEnds runs asyncio, gevent and eventlet only with TENURE_BREADTH=full, because each takes 10 s.
 func TestEnds(t *testing.T) {
+	round.Also(t, "days/clients")
 	if *tenurePath == "" {
 		t.Skip(`"make clients" runs it`)
 	}

@@ -29,6 +29,7 @@ import (
 // TestShardCampaign strikes a group that has members of this release and of the last one, with either as the planner.
 // The judge fails the test for an overlap, and for a token that does not rise. A round has a group on each store, and CI only the controls.
 func TestShardCampaign(t *testing.T) {
+	round.Also(t, "faults/campaigns")
 	testenv.Slow(t)
 	t.Parallel()
 	var (

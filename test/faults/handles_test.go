@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/util/flowcontrol"
 
 	"github.com/tenure-go/tenure/internal/suites/leftout"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/kubestore"
@@ -89,6 +90,7 @@ func openKube(ctx context.Context, conf *rest.Config, opts kubestore.Options) (s
 }
 
 func TestHandlesConform(t *testing.T) {
+	round.Also(t, "faults/handles")
 	if !throughHandles {
 		t.Skip(`"make round ONLY=faults" runs this test`)
 	}

@@ -30,6 +30,7 @@ const plainEnv = "TENURE_FAULTS_PLAIN"
 
 // A dependency may note an outage, but not each attempt. A slow machine makes fewer attempts, so it cannot fail this test.
 func TestDependenciesKeepQuietInAnOutage(t *testing.T) {
+	round.Also(t, "faults/outages")
 	testenv.Slow(t)
 	t.Parallel()
 	withHandle := []setup{single(storeenv.Etcd, 0), single(storeenv.RedisFull, 0), single(storeenv.MySQL, 0)}

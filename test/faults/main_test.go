@@ -46,6 +46,7 @@ func TestMain(m *testing.M) {
 // A cell needs the processors until its first member works, and then mostly waits. So a few cells
 // start at a time, and any number run. A busy machine starts them more slowly.
 func TestFaults(t *testing.T) {
+	round.Also(t, "faults/table")
 	testenv.Slow(t)
 	var cells sync.WaitGroup
 	defer cells.Wait()

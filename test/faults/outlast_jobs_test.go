@@ -22,7 +22,7 @@ import (
 
 // TestAJobRunsOnceThroughAnOutage has the default lease. CI has these cases in virtual time, in test/members.
 func TestAJobRunsOnceThroughAnOutage(t *testing.T) {
-	round.Only(t, "faults")
+	round.Only(t, "faults/outages")
 	t.Parallel()
 	t.Run("it goes on", func(t *testing.T) {
 		eachOutage(t, time.Second/2, func(t *testing.T, o storeOutage, s *storeenv.Store) error {

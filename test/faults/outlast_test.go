@@ -113,7 +113,7 @@ func freezeServer(t *testing.T, s *storeenv.Store) (thaw func()) {
 // TestALeaderOutlastsAnOutage takes the store away from a leader and a candidate, for longer than the default heartbeat allows.
 // A busy machine can cost the term, so CI has only TestALeaderWithAHeartbeatOutlastsAnOutage, in virtual time.
 func TestALeaderOutlastsAnOutage(t *testing.T) {
-	round.Only(t, "faults")
+	round.Only(t, "faults/outages")
 	t.Parallel()
 	const ttl, length = 120 * time.Second, 110 * time.Second
 	var control sync.WaitGroup

@@ -36,6 +36,7 @@ var workerIDs = []string{"a", "b", "c"}
 // fault of a worker, and any three seeds in a row also make each fault alone. All must recover after each strike. At the end, all
 // reports of the workers must agree with etcd's own history.
 func TestPairsOfFaults(t *testing.T) {
+	round.Also(t, "faults/campaigns")
 	testenv.Slow(t)
 	t.Parallel()
 	var groups sync.WaitGroup
@@ -44,7 +45,7 @@ func TestPairsOfFaults(t *testing.T) {
 		for _, c := range controls {
 			t.Run("control-"+c.defect, func(t *testing.T) {
 				if c.defect != alwaysHeld && c.defect != lossyWatch { // one for elections, and one for clusters
-					round.Only(t, "faults")
+					round.Only(t, "faults/campaigns")
 				}
 				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
 					miss, err := newPairCampaign(t, scale, 1, c.defect).run(slices.Repeat([][]timedFault{named(c.fault)}, int(scale)))

@@ -26,6 +26,7 @@ const peerTTL = time.Minute
 // an overlap, and for a token that does not rise. In a round, two groups on each store divide all strikes between
 // them at random, and the second one also holds shards. CI has a few strikes on etcd.
 func TestPeerCampaign(t *testing.T) {
+	round.Also(t, "faults/peers")
 	testenv.Slow(t)
 	t.Parallel()
 	var (

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // The server begins as the package starts it, and one leader with default flags works from then on.
 func TestOneServerGrowsAndMoves(t *testing.T) {
+	round.Also(t, "failovers/namespaces")
 	commits := strings.Fields(readFile(t, "../../tools/released/commits"))
 	released, err := filepath.Abs("../../bin/tenure-" + commits[len(commits)-1] + "/tenure")
 	testenv.Check(t, err)

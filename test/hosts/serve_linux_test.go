@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/nettest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 const (
@@ -35,6 +36,7 @@ type cluster struct {
 
 // The test runs the blocks of servePage unchanged, except for the name and the address in the first line of the set-up.
 func TestTheTasksOfThreeServers(t *testing.T) {
+	round.Also(t, "failovers/namespaces")
 	c := &cluster{site: newSite(t), certificates: t.TempDir()}
 	c.a, c.b, c.c = c.add("a"), c.add("b"), c.add("c")
 	c.servers, c.members = []*host{c.a, c.b, c.c}, []*host{c.add("m1"), c.add("m2"), c.add("drained")}

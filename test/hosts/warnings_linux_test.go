@@ -1,8 +1,13 @@
 package hosts
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv/round"
+)
 
 func TestAnInsecureServerSaysWhereItListens(t *testing.T) {
+	round.Also(t, "failovers/namespaces")
 	const serve = "tenure serve --data data --client store:2379 --peer store:2380"
 	const throughLoopback = "tenure status --store etcd://127.0.0.1/"
 	h := newSite(t).add("a")
@@ -28,6 +33,7 @@ func TestAnInsecureServerSaysWhereItListens(t *testing.T) {
 }
 
 func TestTheRemediesOfAServersWarnings(t *testing.T) {
+	round.Also(t, "failovers/namespaces")
 	s := newSite(t)
 	a, b := s.add("a"), s.add("b")
 	restart := func(h *host, script, logs string) *news {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 var broker = flag.String("broker", "", "the `URL` of an empty broker for one test of Celery; by default each test starts Redis")
@@ -34,6 +35,7 @@ func (w *world) startBeat() *program {
 }
 
 func TestRecipeForCeleryBeat(t *testing.T) {
+	round.Only(t, "days")
 	t.Parallel()
 	w, worker := newCelery(t)
 	sent := regexp.MustCompile(`sent with token \d+\.`)
@@ -57,6 +59,7 @@ func TestRecipeForCeleryBeat(t *testing.T) {
 
 // The task of each minute falls due while no beat runs. The next beat gets TERM while it sends that task, and starts again.
 func TestRecipeForCeleryBeatSendsADueTaskOnce(t *testing.T) {
+	round.Only(t, "days")
 	t.Parallel()
 	w, worker := newCelery(t)
 	first := w.startBeat()

@@ -106,6 +106,7 @@ func (w *world) nextRun(struck map[int]bool) (last *run) {
 }
 
 func TestNoTimeRunsTwice(t *testing.T) {
+	round.Also(t, "days")
 	t.Parallel()
 	for _, f := range frameworks {
 		if !round.On() && !f.quoted {

@@ -34,6 +34,7 @@ type replica struct {
 
 // All programs meet the same events. After each, no replica may have ended unasked, and one must do new work.
 func TestRecipesOutlastRestartsOfTheDatabase(t *testing.T) {
+	round.Also(t, "days")
 	t.Parallel()
 	programs := readmePrograms(t)
 	if round.On() {

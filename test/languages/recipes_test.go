@@ -35,7 +35,6 @@ func (w *world) shell(script string) string {
 // newProject installs a folder of testdata, whose files the guide quotes. It has only the packaged command.
 func newProject(t *testing.T, folder string) *world {
 	t.Helper()
-	round.Only(t, "days")
 	w := newWorld(t)
 	testenv.Check(t, os.CopyFS(w.dir, os.DirFS(filepath.Join("testdata", folder))))
 	w.env = append(w.env, "TENURE_BIN=", "TENURE_STORE=sqlite:"+w.dir+"/tenure.db", "TMPDIR="+w.dir, "NEXT_TELEMETRY_DISABLED=1",
@@ -51,6 +50,7 @@ func newProject(t *testing.T, folder string) *world {
 
 // This test is not parallel, because its builds would starve the jobs of other tests.
 func TestRecipeForNext(t *testing.T) {
+	round.Only(t, "days")
 	project := newProject(t, "next")
 	const next = "node_modules/next/dist/bin/next"
 	node := project.shell("node -p process.execPath")
@@ -91,6 +91,7 @@ func TestRecipeForNext(t *testing.T) {
 }
 
 func TestRecipesForTests(t *testing.T) {
+	round.Only(t, "days")
 	for runner, c := range map[string]struct{ line, fault string }{
 		"pytest": {"python3 -m pytest", `sed -i.old 's/send(term.at)/[send(1), send(2)]/; s/term.token/1/' app.py`},
 		"vitest": {"node_modules/.bin/vitest run", `sed -i.old 's/"report"/"r" + Math.random()/; s/term.token/1/' app.js`},

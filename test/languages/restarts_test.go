@@ -75,6 +75,7 @@ func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 
 // The test runs alone, because each new process has only a second to start its agent and its first run.
 func TestRecipeForPM2(t *testing.T) {
+	round.Only(t, "days")
 	w := newProject(t, "pm2")
 	w.run("cp", here(t, "testdata/cron.mjs"), here(t, "testdata/job.js"), ".")
 	// These settings keep pm2 from contacting its makers.
@@ -105,6 +106,7 @@ func TestRecipeForPM2(t *testing.T) {
 }
 
 func TestRecipeForDjangoSurvivesARestartOfTheDatabase(t *testing.T) {
+	round.Only(t, "days")
 	t.Parallel()
 	w, db := newProject(t, "django"), pgtest.New(t)
 	w.env = append(w.env, "TENURE_STORE="+db.URL("postgres"))

@@ -77,6 +77,7 @@ type fleet struct {
 // The seed gives the outages, the pauses, the lengths of the runs, and the number of replicas that run the last release: none, one or two.
 // Real processes decide the rest.
 func TestRestartsAndPromotions(t *testing.T) {
+	round.Also(t, "failovers/namespaces")
 	needHosts(t, "round ONLY=failovers")
 	var adding sync.Mutex
 	var sum totals

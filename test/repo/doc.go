@@ -1,3 +1,3 @@
-// Package repo tests the rules of this repository: the directions of imports, and the links, names
-// and code on the pages of the manual.
+// Package repo tests the rules of this repository: the directions of imports, that each test is run, and the
+// links, names and code on the pages of the manual.
 package repo

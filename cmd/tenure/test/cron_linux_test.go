@@ -34,7 +34,7 @@ func TestCronAsProcessOneRunsJobsAsTheirUsers(t *testing.T) {
 
 // TestCronUnderLoad runs many jobs in the same minute on three replicas, and kills one. Its figures of memory need -tenure.
 func TestCronUnderLoad(t *testing.T) {
-	round.Only(t, "faults")
+	round.Only(t, "faults/cron")
 	for kind, size := range map[storeenv.Kind]int{storeenv.Postgres: 200, storeenv.MySQL: 30, storeenv.S3: 30} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -34,6 +35,7 @@ LINE=-twin
 )
 
 func TestCronRollingDeployment(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	// A stall of one process can cost a job its second. A fault of the rollout does so in every attempt.
 	// The schedule stays the same, because a longer period would hide such a fault.

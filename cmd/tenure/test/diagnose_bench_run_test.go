@@ -11,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // expectFull fails the test unless there are figures of n measurements, and the histogram has all of
@@ -65,6 +66,7 @@ func TestBenchOverSQLite(t *testing.T) {
 }
 
 func TestBenchOverEtcd(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	testenv.Representative(t, false) // TestBenchOverSQLite stands for it
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{})

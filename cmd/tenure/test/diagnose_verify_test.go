@@ -23,6 +23,7 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/leftout"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -209,6 +210,7 @@ func TestVerifyTellsWhatItHasFound(t *testing.T) {
 
 // verify names exactly the rules that a store breaks.
 func TestVerifyNamesTheRuleThatIsBroken(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, f := range flaws {
 		if len(f.rules) == 0 {
@@ -320,6 +322,7 @@ func TestVerifyThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 }
 
 func TestVerifyOverEtcdThatIsInterruptedLeavesNothingBehind(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	testenv.Representative(t, false) // the test over SQLite stands for it
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // Users combine a row of docs/guide/ttl.md with a recipe of another page. These tests start each combination. Package run checks the
@@ -133,6 +134,7 @@ func (r recipe) try(t *testing.T, flags []string) {
 }
 
 func TestEachTTLWorksWithEachRecipe(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	commands := slices.Concat(recipesOf(t, "checks", "run"), recipesOf(t, "shards", "run"), []recipe{recipeOfUnit(t, "tenure@.service")})
 	containers := recipesOf(t, "units-and-containers", "run")

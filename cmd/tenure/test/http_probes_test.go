@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // Rollouts and load balancers act on the verdict of a probe, so a release must keep the verdicts as well as the routes. A closed port
@@ -88,6 +89,7 @@ func TestProbesOfEveryKindOfMember(t *testing.T) {
 
 // The same table must hold for earlier releases, so nobody can change it unnoticed together with the code.
 func TestProbesKeepTheVerdictsOfEarlierReleases(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for _, r := range releases(t) {
 		if !r.has(peersAndRetries) { // changedVerdicts begins with this release

@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -52,6 +53,7 @@ func TestHistoryHasEachTermWithItsCause(t *testing.T) {
 }
 
 func TestHistoryOverEtcd(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	testenv.Representative(t, false) // the test over SQLite stands for it
 	t.Parallel()
 	_, hosts := startEtcd(t, etcdtest.Options{Members: 1})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -45,6 +46,7 @@ func TestJobsStopEndsARunAfterItsGrace(t *testing.T) {
 }
 
 func TestJobsStopIsFinalForEachRelease(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	for _, release := range []string{"new", "old"} {

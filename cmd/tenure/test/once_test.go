@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -210,6 +211,7 @@ func TestOnceWhenTheCommandFails(t *testing.T) {
 // TestOnceAtManyTimes runs a job for several scheduled times on three hosts, of which one is killed or
 // stopped. Each time must have one recorded success, and no two runs may overlap.
 func TestOnceAtManyTimes(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	w := newWorld(t)
 	faults := []syscall.Signal{syscall.SIGKILL, 0, syscall.SIGSTOP, syscall.SIGKILL, syscall.SIGSTOP, 0, syscall.SIGKILL}

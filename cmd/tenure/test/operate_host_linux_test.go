@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/operate"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -51,6 +52,7 @@ func (w *world) expectNoDrains() {
 }
 
 func TestTheDrainOfAHostOutlastsItsReboot(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	requireNamespaces(t)
 	for _, kind := range []storeenv.Kind{storeenv.SQLite, storeenv.NATS} {
@@ -162,6 +164,7 @@ func TestTheDrainOfAnUnknownHostNamesTheNearOnes(t *testing.T) {
 }
 
 func TestTheDrainOfAHostFindsOlderMembersByTheirIDs(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	needOlderRelease(t)
 	requireNamespaces(t)

@@ -12,10 +12,12 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // These tests need no kubelet. The API server is real, and each container is a process with the files and variables of a pod.
 func TestInAPod(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	server := testenv.Own(t, kubetest.Start)
 	if testenv.Command("unshare", "--mount", "true").Run() != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -29,6 +30,7 @@ var upgradedJobs = []struct {
 
 // TestARollingUpgradeOfCron replaces three replicas of the last release one by one, and then goes back.
 func TestARollingUpgradeOfCron(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	all := releases(t)

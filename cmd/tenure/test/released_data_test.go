@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -25,6 +26,7 @@ const releasedData = "testdata/released"
 // TestDataOfEveryReleaseOpens checks that this release reads all data of each earlier release, and
 // continues its elections.
 func TestDataOfEveryReleaseOpens(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for _, r := range releases(t) {
 		for _, kind := range r.stores() {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
@@ -62,6 +63,7 @@ func (w *world) expectFormat2() {
 }
 
 func TestANewSmallStoreHasFormat2(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	needOlderRelease(t)
@@ -80,6 +82,7 @@ func TestANewSmallStoreHasFormat2(t *testing.T) {
 
 // Each driver has warnings of its own, which must not hide this one.
 func TestEverySmallStoreSuggestsFormat2(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for _, kind := range smallStores {
 		t.Run(string(kind), func(t *testing.T) {
@@ -96,6 +99,7 @@ func TestEverySmallStoreSuggestsFormat2(t *testing.T) {
 }
 
 func TestASmallStoreChangesItsFormatAfterTheLastOldMember(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	needOlderRelease(t)
@@ -160,6 +164,7 @@ func (u *upgrade) changesFormat() {
 
 // Release 27be66d put the bucket into the path, even if the host had it.
 func TestBothReleasesElectOneLeaderWithTheBucketInTheHost(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	needOlderRelease(t)
 	server, transport := s3test.New(t, "--virtual-domain", "objects.test"), &http.Transport{}

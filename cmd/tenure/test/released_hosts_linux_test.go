@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -20,6 +21,7 @@ func (w *world) fillWithHosts() {
 
 // A new member needs the name of the host. TestDataOfEveryReleaseOpens has the parts that need no root.
 func TestTheDrainOfAHostOutlastsAnUpgrade(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	requireNamespaces(t)
 	for _, r := range slices.DeleteFunc(releases(t), func(r release) bool { return !r.has(pastAndHosts) }) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -136,6 +137,7 @@ func (w *world) continuesOldRuns(st store.Store) {
 // schedules. The old host must accept a record with a host and an exit code, and must leave the job's
 // other keys alone. TestARollingUpgrade has the hosts that wait for each other.
 func TestOldHostsReadNewRecords(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	needOlderRelease(t)

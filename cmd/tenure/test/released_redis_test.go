@@ -9,12 +9,14 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // TestASmallStoreOfAReleaseMovesToRedis takes the steps of docs/guide/move.md, while members of two
 // releases share an election. The old form of Redis moves within its server, and keeps its name.
 func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	commit := orLast(t, jobsAndMoves)

@@ -13,11 +13,13 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // TestARollingUpgrade replaces members one by one, so that two releases share a store for a while.
 func TestARollingUpgrade(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	from := releases(t)

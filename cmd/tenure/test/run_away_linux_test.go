@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -15,6 +16,7 @@ import (
 // the TTL allows for the outage, and otherwise ends the work in time. In both cases the run
 // continues, without a busy loop.
 func TestStoreAwayForTenSeconds(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	const away = 10 * time.Second

@@ -23,6 +23,7 @@ const campaignSize = 5
 // leaders' workers append lines to a file. The tokens in these lines must only rise, whatever
 // happens.
 func TestCampaign(t *testing.T) {
+	round.Also(t, "faults/leaders")
 	t.Parallel()
 	for _, fault := range []fault{
 		{name: "TERM of run", strike: term, ttl: 20 * shortTTL}, // no lease has to expire

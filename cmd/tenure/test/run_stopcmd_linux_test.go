@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // The work of these tests is a daemon, which no signal of the guard reaches. It locks the file "held" for as long as it runs.
@@ -46,6 +47,7 @@ func (p *proc) worksAlone() {
 }
 
 func TestStopCommandPrecedesTheNextLeader(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	ends := map[string]func(*world, *proc){
 		"drain":        func(w *world, _ *proc) { w.do("drain", "a", "--yes").expect(0) },

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -52,6 +53,7 @@ func (w *world) awaitUnlocked() {
 }
 
 func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	ends := map[string]func(*world, *proc){
 		"lost term":    func(w *world, _ *proc) { w.expire("a") },

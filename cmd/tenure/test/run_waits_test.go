@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 func TestAStoppedLeaderPassesOverAFailedHost(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	for _, kind := range []storeenv.Kind{storeenv.Etcd, storeenv.Postgres, storeenv.RedisFull} { // small stores are tested in virtual time

@@ -19,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -80,6 +81,7 @@ func everyCommand(f func(c *cobra.Command, name []string)) {
 }
 
 func TestNoCommandShowsTheSecretOfItsStore(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	server := redistest.New(t)
 	_, err := server.Do(t.Context(), "ACL SETUSER app on >"+planted+" ~* &* +@all")

@@ -43,6 +43,7 @@ var reasonToWait = regexp.MustCompile(`not serving yet|does not serve|no majorit
 // Only the orders of serverStrike.knownLimit may lose writes. After a loss or a failure the test prints what the servers have said,
 // and goes on with a new cluster.
 func TestServeCampaign(t *testing.T) {
+	round.Also(t, "failovers")
 	if seeds.Count(0) == 0 {
 		round.Only(t, "failovers")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // awaitServers repeats "tenure servers" until it has this exit code, and prints a match of the pattern.
@@ -91,6 +92,7 @@ func TestThePrintedURLWorks(t *testing.T) {
 }
 
 func TestTheDataOfAReleasedServerAreBackedUpAndRestored(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	for _, r := range releases(t) {

@@ -9,11 +9,13 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // No member lives that could end the lease, and each later process lives for less than the TTL.
 func TestTheLastMemberDiesWithItsHost(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
 	const ttl = 3 * time.Second

@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -28,15 +29,18 @@ func scale() float64 {
 // On reports whether tests run in their long form.
 func On() bool { return scale() > 0 }
 
-// Only skips a test that has no short form, unless long forms are on. The group of .ci/round must run the test.
-func Only(tb testing.TB, group string) {
+// Only skips a test that has no short form, unless long forms are on. It names the step of .ci/round that runs the test:
+// a group, such as "faults", or a part of one, such as "faults/outages". tools/marked finds the call only in the test's own body,
+// outside any block.
+func Only(tb testing.TB, step string) {
 	tb.Helper()
 	if !On() {
+		group, _, _ := strings.Cut(step, "/")
 		tb.Skipf(`"make round ONLY=%s" runs this test`, group)
 	}
 }
 
-// Also names a step that runs a test which CI runs too. It does nothing: tools/marked reads the call.
+// Also names a step as Only does, but skips nothing. So CI runs the short form of the test.
 func Also(_ testing.TB, _ string) {}
 
 // Size returns a count or a duration: short in CI, and long times the scale in a round. It is never below short.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/process"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -30,6 +31,7 @@ func TestVictim(t *testing.T) {
 
 // A test that times out or is killed runs no cleanup.
 func TestServersDieWithAKilledTest(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for _, kind := range storeenv.Kinds[1:] { // SQLite has no server
 		t.Run(string(kind), func(t *testing.T) {

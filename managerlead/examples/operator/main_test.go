@@ -82,8 +82,7 @@ func report(ctx context.Context) error {
 	return nil
 }
 
-func long(t *testing.T) *cluster {
-	round.Only(t, "faults")
+func parallelCluster(t *testing.T) *cluster {
 	t.Parallel()
 	return newCluster(t)
 }
@@ -162,6 +161,7 @@ func TestTheManifestRunsTheOperator(t *testing.T) {
 }
 
 func TestALeaderOutlastsAMinuteWithoutTheAPIServer(t *testing.T) {
+	round.Only(t, "faults/leaders")
 	refuse := func(c *cluster) func() { return c.proxy.Refuse() }
 	drop := func(c *cluster) func() {
 		testenv.Check(c, c.api.Cut(nettest.Both))
@@ -169,7 +169,7 @@ func TestALeaderOutlastsAMinuteWithoutTheAPIServer(t *testing.T) {
 	}
 	for name, begin := range map[string]func(*cluster) (end func()){"refused": refuse, "silent": drop} {
 		t.Run(name, func(t *testing.T) {
-			c := long(t)
+			c := parallelCluster(t)
 			a := c.leader()
 			b := c.standby(a)
 			began, end := time.Now(), begin(c)
@@ -188,7 +188,8 @@ func TestALeaderOutlastsAMinuteWithoutTheAPIServer(t *testing.T) {
 }
 
 func TestAFailedNodeIsReplacedWithinFiveSeconds(t *testing.T) {
-	c := long(t)
+	round.Only(t, "faults/leaders")
+	c := parallelCluster(t)
 	leader := c.leader()
 	for i := range round.Size(3, 8) {
 		next := c.standby(leader)
@@ -210,7 +211,8 @@ func TestAFailedNodeIsReplacedWithinFiveSeconds(t *testing.T) {
 }
 
 func TestWithoutAPathTheSuccessorWaitsForTheTTL(t *testing.T) {
-	c := long(t)
+	round.Only(t, "faults/leaders")
+	c := parallelCluster(t)
 	a, other := c.leader(), c.newPod()
 	testenv.Check(t, a.Cut(nettest.Both, other.Host))
 	b := c.start(other, operator)
@@ -224,7 +226,8 @@ func TestWithoutAPathTheSuccessorWaitsForTheTTL(t *testing.T) {
 }
 
 func TestAnOnlyReplica(t *testing.T) {
-	c := long(t)
+	round.Only(t, "faults/leaders")
+	c := parallelCluster(t)
 	a := c.leader()
 	testenv.Check(t, a.await(t.Context(), alone))
 	killed := time.Now()
@@ -236,7 +239,8 @@ func TestAnOnlyReplica(t *testing.T) {
 }
 
 func TestARollingUpdateFromControllerRuntime(t *testing.T) {
-	c := long(t)
+	round.Only(t, "faults/leaders")
+	c := parallelCluster(t)
 	old := c.start(c.newPod(), plain)
 	testenv.Eventually(t, "the old release works", old.hasWorked)
 	a := c.start(c.newPod(), operator)

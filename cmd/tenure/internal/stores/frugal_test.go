@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -28,6 +29,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestAnIdleFrugalStoreHoldsNoConnection(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	kinds := []storeenv.Kind{storeenv.Postgres, storeenv.Redis, storeenv.NATS}
 	if testenv.FullBreadth() {
@@ -62,6 +64,7 @@ func TestAnIdleFrugalStoreHoldsNoConnection(t *testing.T) {
 }
 
 func TestTooManyConnectionsPass(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	const limit = 4
 	servers := map[string]func(*testing.T) (scheme, addr string){
