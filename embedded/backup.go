@@ -74,7 +74,7 @@ func download(ctx context.Context, conn *grpc.ClientConn, w io.Writer, progress 
 		}
 		done += int64(len(part.Blob))
 		if total == 0 {
-			total = done + int64(part.RemainingBytes) + sha256.Size //nolint:gosec // the size of a file
+			total = done + int64(part.RemainingBytes) + sha256.Size
 		}
 		if progress != nil {
 			progress(done, total)
@@ -159,7 +159,7 @@ func checkReplacement(ctx context.Context, file string, next contents, differ bo
 
 // checkBackup checks the checksum of a backup, and its database.
 func checkBackup(ctx context.Context, file string) (contents, error) {
-	f, err := os.Open(file) //nolint:gosec // the operator's file
+	f, err := os.Open(file)
 	if err != nil {
 		return contents{}, err
 	}

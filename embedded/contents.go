@@ -46,7 +46,7 @@ func (c *contents) read(ctx context.Context, f *os.File) (err error) {
 		if size < pageHeader || tx.Size() < 0 || tx.Size() > c.size {
 			return errors.New("pages are missing")
 		}
-		pages := pageChecker{file: f, size: uint64(size), count: uint64(tx.Size() / size), seen: map[uint64]bool{}} //nolint:gosec // not negative
+		pages := pageChecker{file: f, size: uint64(size), count: uint64(tx.Size() / size), seen: map[uint64]bool{}}
 		if err := pages.check(uint64(tx.Cursor().Bucket().Root()), nil, nil, 0); err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ func (c *pageChecker) check(id uint64, low, high []byte, depth int) error {
 	if id < 2 || id >= c.count { // the first two describe the file
 		return invalidPage(id)
 	}
-	at := int64(id * c.size) //nolint:gosec // within the file
+	at := int64(id * c.size)
 	page := make([]byte, pageHeader)
 	if _, err := c.file.ReadAt(page, at); err != nil {
 		return err

@@ -68,7 +68,7 @@ func ReadRepository(tb testing.TB, path string) string {
 	tb.Helper()
 	root, err := Repository()
 	Check(tb, err)
-	text, err := os.ReadFile(filepath.Join(root, path)) //nolint:gosec // a test names the file
+	text, err := os.ReadFile(filepath.Join(root, path))
 	Check(tb, err)
 	return string(text)
 }

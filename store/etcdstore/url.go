@@ -136,7 +136,7 @@ func setPassword(conf *Config, password, file string) error {
 func proxyOf(text string) (func(*http.Request) (*url.URL, error), error) {
 	switch text {
 	case "":
-		return nil, nil //nolint:nilnil // a nil URL means a direct connection
+		return nil, nil // a nil URL means a direct connection
 	case "env":
 		return http.ProxyFromEnvironment, nil
 	}

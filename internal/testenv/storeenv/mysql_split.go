@@ -6,7 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/sha1" //nolint:gosec // the protocol of the login has it
+	"crypto/sha1" // the protocol of the login has it
 	"crypto/subtle"
 	"errors"
 	"io"
@@ -93,11 +93,11 @@ func logIn(server net.Conn, login mysqlPacket) error {
 	if err != nil {
 		return err
 	}
-	rest := greeting[5+bytes.IndexByte(greeting[5:], 0)+1+4:]        // after the version and the ID of the connection
-	once := sha1.Sum([]byte(mysqltest.Password))                     //nolint:gosec // as above
-	twice := sha1.Sum(once[:])                                       //nolint:gosec // as above
-	mask := sha1.Sum(slices.Concat(rest[:8], rest[27:39], twice[:])) //nolint:gosec // as above
-	const user = 4 + 32                                              // its name has the length of the answer behind it
+	rest := greeting[5+bytes.IndexByte(greeting[5:], 0)+1+4:] // after the version and the ID of the connection
+	once := sha1.Sum([]byte(mysqltest.Password))
+	twice := sha1.Sum(once[:])
+	mask := sha1.Sum(slices.Concat(rest[:8], rest[27:39], twice[:]))
+	const user = 4 + 32 // its name has the length of the answer behind it
 	login = slices.Clone(login)
 	subtle.XORBytes(login[user+bytes.IndexByte(login[user:], 0)+2:], once[:], mask[:])
 	if _, err := server.Write(login); err != nil {

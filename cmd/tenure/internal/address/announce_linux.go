@@ -27,8 +27,8 @@ func (e entry) announce() error {
 	}
 	// An unsolicited neighbour advertisement to all nodes: RFC 4861, section 7.2.6. The kernel adds the checksum.
 	const router, override = 0x80, 0x20
-	flags, zone := byte(override), uint32(device.Index) //nolint:gosec // an index is positive
-	if e.setting("forwarding") != "0" {                 // otherwise the neighbours would drop their routes through this address
+	flags, zone := byte(override), uint32(device.Index)
+	if e.setting("forwarding") != "0" { // otherwise the neighbours would drop their routes through this address
 		flags |= router
 	}
 	advertisement := slices.Concat([]byte{136, 0, 0, 0, flags, 0, 0, 0}, a, []byte{2, 1}, mac)
@@ -44,6 +44,6 @@ func (e entry) announce() error {
 
 // setting returns a setting of IPv6 for the device.
 func (e entry) setting(name string) string {
-	text, _ := os.ReadFile("/proc/sys/net/ipv6/conf/" + e.device + "/" + name) //nolint:gosec // it is missing without IPv6
+	text, _ := os.ReadFile("/proc/sys/net/ipv6/conf/" + e.device + "/" + name) // it is missing without IPv6
 	return strings.TrimSpace(string(text))
 }

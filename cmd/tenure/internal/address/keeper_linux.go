@@ -124,7 +124,7 @@ func subscribe() (*os.File, error) {
 	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR}); err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
-	return os.NewFile(uintptr(fd), "netlink"), nil //nolint:gosec // a descriptor is positive
+	return os.NewFile(uintptr(fd), "netlink"), nil
 }
 
 // awaitRound returns when the next round is due, or when any address has been removed.

@@ -73,7 +73,7 @@ func (l List) has(e entry) bool {
 }
 
 func read(file string) (list List, err error) {
-	text, err := os.ReadFile(file) //nolint:gosec // the administrator's file, or our copy
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}

@@ -112,7 +112,7 @@ func storeRemedy(dir string) string {
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 			return true
 		}
-		text, err := os.ReadFile(file) //nolint:gosec // a file of the packaged units
+		text, err := os.ReadFile(file)
 		return err == nil && !setsStore().Match(text)
 	})
 	remedy := "give --store or set " + stores.StoreEnv

@@ -21,7 +21,7 @@ type lineCheck func(text string) (line int, why string)
 // checkFiles returns the first finding of a check.
 func checkFiles(check lineCheck, files ...string) error {
 	for _, file := range files {
-		text, _ := os.ReadFile(file) //nolint:gosec // the unit names it, and it is optional
+		text, _ := os.ReadFile(file) // the unit names it, and it is optional
 		if line, why := check(string(text)); why != "" {
 			return fmt.Errorf("%s, line %d: %s", file, line, why)
 		}

@@ -65,7 +65,7 @@ func (f folder) remove(files ...string) (err error) {
 // replaceFile writes a file whole or not at all. systemd ignores the hidden copy.
 func replaceFile(path, text string, mode os.FileMode) error {
 	draft := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
-	file, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode) //nolint:gosec // our own folders
+	file, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func replaceFile(path, text string, mode os.FileMode) error {
 
 // installFile is replaceFile in a folder of systemd, which may be missing.
 func installFile(path, text string, mode os.FileMode) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // as all folders of systemd
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
 	return replaceFile(path, text, mode)

@@ -43,7 +43,7 @@ func (f folder) passToken(ctx context.Context, s set) (line string, warnings []s
 	if why == "" {
 		err := replaceFile(file, passOn, 0o644)
 		if err == nil {
-			err = os.Chmod(file, 0o644) //nolint:gosec // despite the member's UMask=
+			err = os.Chmod(file, 0o644) // despite the member's UMask=
 		}
 		if err == nil {
 			return overrideVariable + "=" + file + "\n", nil
@@ -69,7 +69,7 @@ func (s set) noOverride(ctx context.Context, f folder) string {
 		settings += u.get("Environment")
 		for _, file := range u.environmentFiles() {
 			if file != f.path(envFile) {
-				text, _ := os.ReadFile(file) //nolint:gosec // the unit names it, and it may be optional
+				text, _ := os.ReadFile(file) // the unit names it, and it may be optional
 				settings += string(text)
 			}
 		}
@@ -83,7 +83,7 @@ func (s set) noOverride(ctx context.Context, f folder) string {
 	if first := s.where(unit.runsPodman)[0].startWords()[0]; filepath.Base(first) == program {
 		program = first
 	}
-	cmd := exec.CommandContext(ctx, program, "--version") //nolint:gosec // the unit's own program
+	cmd := exec.CommandContext(ctx, program, "--version")
 	cmd.Env, cmd.WaitDelay = childenv.With(), time.Second
 	if version, _ := cmd.Output(); !appends(string(version)) { // an error leaves no version
 		return "that needs Podman 4.9 or newer"

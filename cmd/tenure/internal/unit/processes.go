@@ -89,7 +89,7 @@ func portsBySocket() map[string][2]string {
 	const local, remote, inode = 1, 2, 9 // the columns
 	ports := map[string][2]string{}
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, _ := os.ReadFile(table) //nolint:gosec // a host without IPv6 lacks the second one
+		text, _ := os.ReadFile(table) // a host without IPv6 lacks the second one
 		for line := range strings.Lines(string(text)) {
 			if fields := strings.Fields(line); len(fields) > inode {
 				_, from, _ := strings.Cut(fields[local], ":")

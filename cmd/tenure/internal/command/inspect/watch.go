@@ -86,7 +86,7 @@ func awaitStore(ctx context.Context, c *cli.Flags, cmd *cobra.Command) (store.St
 	trouble := stores.OnNews(func(err error) { fmt.Fprintf(os.Stderr, "tenure: %s; waiting for it\n", cli.OneLine(err.Error())) })
 	st, _, err := c.Reading().OpenWithRetry(ctx, trouble)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		return nil, nil //nolint:nilnil // the user has interrupted the command: there is nothing to report
+		return nil, nil // the user has interrupted the command: there is nothing to report
 	}
 	if err == nil {
 		noteIdlePrivateStore(c, cmd, st)

@@ -53,7 +53,7 @@ func Processes(group string) (pids []int, err error) {
 	err = filepath.WalkDir(mount+group, func(path string, d fs.DirEntry, err error) error {
 		var list []byte
 		if err == nil && d.Name() == "cgroup.procs" {
-			list, err = os.ReadFile(path) //nolint:gosec // the kernel's file
+			list, err = os.ReadFile(path)
 		}
 		for field := range strings.FieldsSeq(string(list)) {
 			if pid, _ := strconv.Atoi(field); pid > 0 && pid != os.Getpid() { // 0 is a process of another namespace
