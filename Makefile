@@ -98,7 +98,7 @@ pin: ## make all modules require each other at the last commit
 	GOWORK=off $(GO) run ./tools/pin
 
 .PHONY: check
-check: fmt lint workflows ## run gofmt and the linters
+check: fmt lint scripts workflows ## run gofmt and the linters
 
 .PHONY: fmt
 fmt: #: fail if gofmt would change a file
@@ -113,6 +113,12 @@ lint: $(golangcilint) #: golangci-lint on every module; it includes go vet and s
 	@for module in $(outside); do \
 		echo "--- $$module"; (cd $$module && export GOWORK=off && $(GO) mod tidy -diff && $(CURDIR)/$(golangcilint) run ./...) || exit; \
 	done
+
+.PHONY: scripts
+scripts: #: shellcheck on every file with the name or the first line of a shell script
+	@command -v shellcheck >/dev/null || { echo 'shellcheck is missing: apt-get install shellcheck' >&2; exit 1; }
+	{ git ls-files -co --exclude-standard '*.sh' '*.bash'; git grep --untracked -InE '^#!.*[/ ](ba|da)?sh( |$$)' | sed -n 's/:1:#!.*//p'; } | \
+		sort -u | xargs shellcheck
 
 .PHONY: workflows
 workflows: $(actionlint) #: actionlint on the workflows of GitHub

@@ -1,4 +1,5 @@
 # The part that .ci/run and .ci/round share. A script lists names in the array "stages", defines stage_NAME for each, and calls run_stages.
+# shellcheck shell=bash
 exec </dev/null
 
 # A test that lacks a server, a program or a right fails, and so does the model without spin.
@@ -55,9 +56,11 @@ run_stage() {
 		after=$(changes)
 		[ "$after" = "$before" ] || { printf 'files were left behind during this stage:\n%s\n' "$after"; exit 1; }
 	) 2>&1 | tee "$logs/$name.log"
+	# shellcheck disable=SC2181 # see "set +e"
 	[ $? -eq 0 ] || result=FAILED failed+=("$name")
 	set -e
 	printf '=== %s: %s, %d s\n' "$name" $result $((SECONDS - start))
+	# shellcheck disable=SC2046 # two counts
 	table+=("$(row "$name" $result "$(minutes $((SECONDS - start)))" $(testlog counts <"$TENURE_TEST_LOG"))")
 }
 
