@@ -12,7 +12,7 @@ round: ## run all long tests, in eight groups; needs root on Debian
 
 # As many as there is time for: make simulate SCALE=10. The seeds of an earlier run: make simulate TENURE_SEED=607
 .PHONY: simulate
-simulate: #: every simulation in its long form, from a new seed; and the mutants
+simulate: #: every simulation in its long form, from a new seed; and a sample of the mutants
 	@TENURE_SCALE=$(SCALE) tools/test simulate
 
 # "short" for less than a minute, "controls", or the name of a case.
@@ -64,6 +64,11 @@ pods: $(etcd) kube-node released #: the image and every manifest on a real kubel
 	$(gotest) -count=1 -v -timeout 60m -exec '$(CURDIR)/test/pods/cluster with' -run '$(PODS)' ./test/pods -files $(CURDIR)/dist/pods -page '$(abspath $(PAGE))'
 
 # No round runs the following targets.
+
+# Those of one package or file: make mutants ONLY=once/result.go. The scale makes the sample complete.
+.PHONY: mutants
+mutants: #: remove each guard of safety, and expect a quick test to fail
+	TENURE_SCALE=1000 $(gotest) -count=1 -v -timeout 60m -run 'TestGuards/$(ONLY)' ./test/mutants $(FLAGS)
 
 # One table, by the name in its marker: make benchmarks ONLY=stores
 # Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'

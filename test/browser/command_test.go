@@ -171,7 +171,7 @@ func (w *world) file(name, text string) {
 func (w *world) program(name, script string) {
 	w.t.Helper()
 	w.file(name, "#!/bin/sh\n"+script)
-	testenv.Check(w.t, os.Chmod(filepath.Join(filepath.Dir(w.db), name), 0o700)) //nolint:gosec // it must be executable
+	testenv.Check(w.t, os.Chmod(filepath.Join(filepath.Dir(w.db), name), 0o700))
 }
 
 // cron starts a replica of a named crontab.

@@ -1,7 +1,6 @@
 package failoversim
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/testenv/overlay"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
@@ -53,10 +53,7 @@ var mutants = []mutant{
 // variable of the environment chooses one.
 func TestMutants(t *testing.T) {
 	round.Only(t, "simulations")
-	binary := filepath.Join(t.TempDir(), "mutants.test")
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", writeOverlay(t), "-o", binary).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary := overlay.Build(t, ".", withSwitches(t))
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
@@ -75,41 +72,26 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// writeOverlay returns the file for go build -overlay.
-func writeOverlay(t *testing.T) string {
+// withSwitches returns the changed files.
+func withSwitches(t *testing.T) map[string]string {
 	const folder = "../revisions"
-	sources := map[string]string{"mutant.go": `package revisions; import "os"; var mutant = os.Getenv("MUTANT")`}
+	sources := map[string]string{folder + "/mutant.go": `package revisions; import "os"; var mutant = os.Getenv("MUTANT")`}
 	for _, m := range mutants {
-		if sources[m.file] == "" {
-			source, err := os.ReadFile(filepath.Join(folder, m.file))
+		path := filepath.Join(folder, m.file)
+		if sources[path] == "" {
+			source, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
-			sources[m.file] = string(source)
+			sources[path] = string(source)
 		}
-		source := sources[m.file]
+		source := sources[path]
 		if n := strings.Count(source, m.after); n != 1 {
 			t.Fatalf("%s has %q %d times; adapt the mutant %q", m.file, m.after, n, m.name)
 		}
 		at := strings.Index(source, m.after)
 		at += strings.IndexByte(source[at:], '\n')
-		sources[m.file] = fmt.Sprintf("%s\nif mutant == %q { %s }%s", source[:at], m.name, m.code, source[at:])
+		sources[path] = fmt.Sprintf("%s\nif mutant == %q { %s }%s", source[:at], m.name, m.code, source[at:])
 	}
-	replace := map[string]string{}
-	for name, source := range sources {
-		replace[filepath.Join(folder, name)] = writeTemp(t, name, []byte(source))
-	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return writeTemp(t, "overlay.json", overlay)
-}
-
-func writeTemp(t *testing.T, name string, data []byte) string {
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return sources
 }
