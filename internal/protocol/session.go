@@ -461,10 +461,11 @@ func (s *Session) applyRound(now Instant, e *election, at proof, round uint64, l
 	seat := l.Entry(keyspace.SeatKey(e.name))
 	copyAtToken := hasCopy && e.copyRev == e.term.token
 	seatAtToken := seat != nil && seat.Modified == e.term.token
-	if copyAtToken && seatAtToken {
-		s.extend(e, at.sent)
-	} else {
+	switch {
+	case !copyAtToken || !seatAtToken:
 		s.seatLost(now, e, seat, at.rev)
+	case now.Before(e.term.until): // a passed deadline is final, also while the function stops; holdsSeat relies on that
+		s.extend(e, at.sent)
 	}
 }
 
