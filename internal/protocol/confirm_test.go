@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/protocol"
-	"github.com/tenure-go/tenure/store"
 )
 
 // These failovers need coincidences that random schedules seldom have. Each must do harm with a
@@ -99,14 +98,7 @@ func TestFailoverOfAnEmptyStore(t *testing.T) {
 
 // playFailover plays a story in which the first of three members leads and the second waits.
 func playFailover(mut mutation, play func(*world)) *violation {
-	w := newWorld(setting{
-		failover: true, members: 3, elections: 1, margin: simTTL / 50, near: 3, rate: 1, mutation: mut,
-		hosts: slices.Repeat([]host{{ttl: simTTL, rate: 1}}, 3),
-	}, newCoverage(), newTale())
-	for _, m := range w.members[:2] {
-		m.campaign(0)
-		w.settle()
-	}
+	w := newStory(setting{failover: true, mutation: mut})
 	play(w)
 	return w.found
 }
@@ -116,7 +108,7 @@ func playFailover(mut mutation, play func(*world)) *violation {
 func reuseRevision(w *world, lost func(b *member)) {
 	a, b, c := w.members[0], w.members[1], w.members[2]
 	w.failOver(0b011)
-	_, _ = w.commitOld("eve", "", store.Tx{Then: []store.Op{store.Put("other", nil, store.NoLease)}}) // no reply comes
+	w.writeOld(unrelated)
 	lost(b)
 	reused := w.old.get(w.seats[0]).Modified
 	a.crash()

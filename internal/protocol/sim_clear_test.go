@@ -173,6 +173,7 @@ func (m *member) sawTimer(timer store.LeaseID) {
 // handle is the state of a session's handle on the store.
 type handle struct {
 	blind     bool           // reads and watches fail
+	noRounds  bool           // only the reads of rounds fail
 	high      store.Revision // the highest revision seen
 	refreshed store.LeaseID  // the last wait in which it has renewed the lease
 }
@@ -217,5 +218,5 @@ func (m *member) admits(req request) bool {
 	case protocol.Look, protocol.Fetch, userRead:
 		return m.mayRead()
 	}
-	return (!req.listing || !m.handle.blind) && m.reaches()
+	return (!req.listing || !m.handle.blind && !m.handle.noRounds) && m.reaches()
 }

@@ -393,6 +393,7 @@ const (
 	ruleTryBeaten  rule = "a try that has seen another leader begins no term"
 	ruleTryEnds    rule = "a try leads, or ends with a reason"
 	ruleCleared    rule = "an unbroken term clears its election"
+	ruleStory      rule = "a story ends as promised"
 	ruleReplayable rule = "a seed replays"
 )
 
