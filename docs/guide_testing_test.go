@@ -17,7 +17,7 @@ import (
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
-// guide/testing.md quotes TestFailOver and TestService, and links to TestLostReply.
+// guide/testing.md quotes run, failOver and TestService, and links to TestLostReply.
 
 // counter is the program under test. The leader adds one to a number in the store each second.
 type counter struct{ st store.Store }
@@ -53,43 +53,57 @@ func (c counter) now(t *testing.T) int {
 	return n
 }
 
-func TestFailOver(t *testing.T) {
+func run(ctx context.Context, node *tenuretest.Node) error {
+	return node.Lead(ctx, "count", counter{node.Store()}.work, tenure.LeadOptions{Retry: true})
+}
+
+func TestFailOver(t *testing.T) { failOver(t, run) }
+
+func failOver(t *testing.T, run func(context.Context, *tenuretest.Node) error) {
 	synctest.Test(t, func(t *testing.T) {
-		var replicas sync.WaitGroup
-		defer replicas.Wait()
 		arena := tenuretest.NewArena()
 		defer arena.Close()
-		nodes := map[string]*tenuretest.Node{}
-		for _, id := range []string{"a", "b", "c"} {
-			node, err := arena.Join(t.Context(), tenure.Options{ID: id})
+		var replicas sync.WaitGroup
+		defer replicas.Wait()
+		nodes, stops := map[string]*tenuretest.Node{}, map[string]func(){}
+		for _, id := range []string{"a", "b", "c", "d"} {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			node, err := arena.Join(ctx, tenure.Options{ID: id})
 			if err != nil {
 				t.Fatal(err)
 			}
-			nodes[id] = node
+			nodes[id], stops[id] = node, stop
 			replicas.Go(func() {
-				err := node.Lead(t.Context(), "count", counter{node.Store()}.work, tenure.LeadOptions{Retry: true})
-				t.Logf("%s has ended: %v", id, err)
+				defer node.Crash() // the process exits
+				t.Logf("%s has ended: %v", id, run(ctx, node))
 			})
-			arena.Pass(time.Second) // so a leads, and b is next
+			arena.Pass(time.Second) // so they lead in this order
 		}
 
 		count := counter{arena.Store()}
-		goesOn := func(after string) {
-			arena.Pass(15 * time.Second) // longer than Bounds.Crash
+		goesOn := func(after string, wait time.Duration) {
+			arena.Pass(wait)
 			before := count.now(t)
 			arena.Pass(5 * time.Second)
-			if count.now(t) <= before {
-				t.Errorf("the count stands still after %s", after)
+			if n := count.now(t) - before; n < 4 || n > 6 {
+				t.Errorf("after %s the count rose by %d in 5 s", after, n)
 			}
 		}
-		nodes["a"].Crash()
-		goesOn("a crash")
-		nodes["b"].Partition()
-		goesOn("a partition")
-
+		const takeover = 15 * time.Second // longer than Bounds.Crash
+		stops["a"]()
+		goesOn("a stop", 3*time.Second) // the time that your work needs to stop
+		nodes["b"].Crash()
+		goesOn("a crash", takeover)
+		nodes["c"].Partition()
+		goesOn("a partition", takeover)
 		arena.Heal()
-		arena.Pass(time.Minute)
-		if err := arena.Check(tenuretest.Expect{Progress: 15 * time.Second}); err != nil {
+		goesOn("the return of an old leader", 0)
+		nodes["d"].Crash()
+		arena.Heal()
+		goesOn("the start of its second term", takeover)
+
+		if err := arena.Check(tenuretest.Expect{Progress: takeover}); err != nil {
 			t.Error(err)
 		}
 		if hits := arena.Hits(); len(hits) != 2 {

@@ -504,3 +504,17 @@ func TestAnArenaIsCheckedWhileMembersWrite(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestACrashedLinkIsNoCandidate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		arena := tenuretest.NewArena()
+		defer arena.Close()
+		arena.History().Record(tenuretest.Event{Kind: tenuretest.Wanted, Member: "a", Election: "x"})
+		arena.Link("a").Crash()
+		arena.Heal()
+		arena.Pass(time.Minute)
+		if err := arena.Check(tenuretest.Expect{Progress: time.Second}); err != nil {
+			t.Error(err)
+		}
+	})
+}

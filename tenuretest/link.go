@@ -135,6 +135,9 @@ func (l *Link) BreakWatches() (end func()) {
 	return l.Inject("broken watches", faultstore.Fault{Kind: faultstore.Break})
 }
 
+// crash is the text of that fault in the history.
+const crash = "crash"
+
 // Crash cuts the process off for good. For all others it is dead. The test can still see how
 // the process reacts. [Arena.Join] restarts it.
 func (l *Link) Crash() {
@@ -145,9 +148,9 @@ func (l *Link) Crash() {
 	if before {
 		return
 	}
-	l.h.Record(Event{Kind: FaultBegan, Member: l.name, Text: "crash"})
+	l.h.Record(Event{Kind: FaultBegan, Member: l.name, Text: crash})
 	if t := l.inOffice(); t != nil {
-		l.met("crash", t)
+		l.met(crash, t)
 	}
 	l.st.Inject(faultstore.Fault{Kind: faultstore.Partition})
 }
@@ -158,7 +161,7 @@ func (l *Link) replaced() {
 	defer l.mu.Unlock()
 	if l.crashed && !l.restarted {
 		l.restarted = true
-		l.h.Record(Event{Kind: FaultEnded, Member: l.name, Text: "crash"})
+		l.h.Record(Event{Kind: FaultEnded, Member: l.name, Text: crash})
 	}
 }
 

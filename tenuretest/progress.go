@@ -2,6 +2,7 @@ package tenuretest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -64,6 +65,8 @@ func (r *reading) wantedThroughout(from int, to time.Time) map[string]string {
 			wishes[wish{e.Election, e.Member}] = true
 		case e.Kind == Unwanted:
 			delete(wishes, wish{e.Election, e.Member})
+		case e.Kind == FaultBegan && e.Text == crash:
+			maps.DeleteFunc(wishes, func(w wish, _ bool) bool { return w.member == e.Member })
 		}
 	}
 	elections := map[string]string{}
