@@ -203,6 +203,20 @@ func TestADepositionThatComesLateConcernsNobodyElse(t *testing.T) {
 	})
 }
 
+func TestDeposeDoesNotTakeALaterVacancyForItsOwn(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		first := w.join("a").campaign("x")
+		_, release := w.join("b").hung("x")
+		defer close(release)
+		w.must(first.Resign(t.Context()))
+		synctest.Wait()
+		w.must(w.view("x").Depose(t.Context(), 0, because))
+		if err := w.view("x").Depose(t.Context(), first.Token(), because); !errors.Is(err, tenure.ErrChanged) {
+			t.Errorf("a has resigned and b was deposed, but Depose of a returns %v", err)
+		}
+	})
+}
+
 // The reply was lost, so the outcome is unknown. The same request can be sent again.
 func TestDeposeMayBeRepeated(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {

@@ -33,11 +33,16 @@ func (s *lateDrain) Commit(ctx context.Context, tx store.Tx) (store.Result, erro
 	return s.Store.Commit(ctx, tx)
 }
 
-func TestAMemberThatJoinsObeysTheLatestDrainOfItsHost(t *testing.T) {
+// hostDrain returns the write that drains this host.
+func hostDrain(t *testing.T) store.Op {
 	host, err := os.Hostname()
 	testenv.Check(t, err)
-	key := keyspace.HostDrainKey(host)
-	drain := store.Put(key, keyspace.Encode(keyspace.NewControl(keyspace.Order{Why: "reboot"})), store.NoLease)
+	return store.Put(keyspace.HostDrainKey(host), keyspace.Encode(keyspace.NewControl(keyspace.Order{Why: "reboot"})), store.NoLease)
+}
+
+func TestAMemberThatJoinsObeysTheLatestDrainOfItsHost(t *testing.T) {
+	drain := hostDrain(t)
+	key := drain.Key
 	for name, c := range map[string]struct {
 		first, late store.Op
 		before      int
@@ -67,4 +72,18 @@ func TestAMemberThatJoinsObeysTheLatestDrainOfItsHost(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheDrainOfAJoiningMemberOutlastsThatOfItsHost(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.commit(hostDrain(t))
+		a := w.prepare()
+		w.must(a.joinAround("a", func() { w.must(tenure.Drain(t.Context(), w.st, "a", because)) }))
+		w.must(a.Close())
+		w.commit(store.Delete(hostDrain(t).Key))
+		w.join("a").queue("x", 0)
+		if w.leader("x") != "" {
+			t.Error("the drained member leads after its restart")
+		}
+	})
 }

@@ -41,6 +41,20 @@ func TestEveryViewKnowsALeaderOfItsProcessAtOnce(t *testing.T) {
 	})
 }
 
+func TestAViewBelievesAMemberOfItsProcessBeforeAnOlderRead(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		a, old := w.join("a"), w.join("b").campaign("n")
+		view := tenure.NewView(a.st, "n")
+		_, _, err := view.Read(t.Context())
+		w.must(err)
+		w.must(old.Resign(t.Context()))
+		a.campaign("n")
+		if got, _ := view.Leader(); got.Member != "a" {
+			t.Errorf("a leads, but the view names %q", got.Member)
+		}
+	})
+}
+
 // If a view has read that a term is over, it does not trust the member that still holds the term.
 func TestAViewBelievesTheStoreBeforeAMemberOfItsProcess(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {

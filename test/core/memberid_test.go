@@ -12,14 +12,48 @@ import (
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
+// failToJoin leaves the record of a failed Join in the store.
+func (n *node) failToJoin(id string) {
+	n.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 1})
+	n.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRevoke, Count: 1})
+	if n.join(tenure.Options{ID: id}) == nil {
+		n.w.t.Fatal("Join has succeeded without a reply")
+	}
+}
+
+// joinAround joins, and calls between after the first commit and before the second.
+func (n *node) joinAround(id string, between func()) error {
+	defer n.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 2 * time.Millisecond})()
+	joined := make(chan error, 1)
+	go func() { joined <- n.join(tenure.Options{ID: id}) }()
+	n.w.pass(3 * time.Millisecond)
+	between()
+	return <-joined
+}
+
+func TestASecondAttemptToRegisterTakesNoIDFromARival(t *testing.T) {
+	for name, refuseFirst := range map[string]func(*world){
+		"after a failed Join": func(w *world) { w.prepare().failToJoin("a") },
+		"on a drained host": func(w *world) {
+			w.commit(hostDrain(w.t))
+			w.must(tenure.Drain(w.t.Context(), w.st, "a", because)) // so the rival writes nothing but its record
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				refuseFirst(w)
+				if err := w.prepare().joinAround("a", func() { w.join("a") }); !errors.Is(err, tenure.ErrDuplicateMember) {
+					t.Errorf("a rival has the ID, but Join returns %v", err)
+				}
+			})
+		})
+	}
+}
+
 func TestAFailedJoinIsNoDuplicateOfTheNextOne(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		n, opts := w.prepare(), tenure.Options{ID: "a"}
-		n.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 1})
-		n.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRevoke, Count: 1})
-		if _, err := tenure.Join(t.Context(), n.st, opts); err == nil {
-			t.Fatal("Join has succeeded without a reply")
-		}
+		n.failToJoin(opts.ID)
 		equal(t, "keys", w.keys("members/"), []string{"members/a"})
 
 		began := time.Now()

@@ -155,6 +155,23 @@ func TestNobodyIsElectedWhileAnElectionIsPaused(t *testing.T) {
 	})
 }
 
+func TestALatePauseDoesNotReplaceANewerOne(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		slow := w.prepare().st
+		slow.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Delay: time.Second})
+		if tenure.NewView(slow, "x").Pause(t.Context(), tenure.Reason{Why: "outdated"}) == nil {
+			t.Fatal("Pause has succeeded without a reply")
+		}
+		w.must(w.view("x").Pause(t.Context(), because))
+		w.pass(time.Second)
+		status, err := w.view("x").Status(t.Context())
+		w.must(err)
+		if status.Paused == nil || *status.Paused != because {
+			t.Errorf("the pause has the reason %v, want %v", status.Paused, because)
+		}
+	})
+}
+
 func TestAHigherPriorityPreemptsATermThatHasLasted(t *testing.T) {
 	for name, elections := range map[string]int{"its line is watched": 1, "it has too many elections for that": 20} {
 		t.Run(name, func(t *testing.T) {
@@ -426,6 +443,20 @@ func TestALeaderThatIsNotValidIsDeposedByThoseWhoMayCampaign(t *testing.T) {
 			t.Errorf("cause %v", cause)
 		}
 		d.term()
+	})
+}
+
+func TestEachInvalidLeaderGetsItsOwnTimeToHandOver(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		policy := newVerdicts()
+		policy.leaders = map[string]tenure.Verdict{"a": tenure.No, "b": tenure.No}
+		a := w.join("a").campaign("x")
+		q := w.join("b").queue("x", 0)
+		w.join("c").lead("x", tenure.LeadOptions{Policy: policy}, nil)
+		w.pass(round - time.Millisecond)
+		w.must(a.Resign(t.Context()))
+		await(w, "deposition", q.leads().Context().Done())
+		w.about("b was deposed", time.Since(q.won), round, 2*round)
 	})
 }
 
