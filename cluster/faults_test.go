@@ -113,12 +113,26 @@ func TestALatePutNeverReplacesALaterOne(t *testing.T) {
 	})
 }
 
+// commit writes to the store as another client.
+func (s *scene) commit(op store.Op) {
+	s.Helper()
+	_, err := s.base.Commit(s.Context(), store.Tx{Then: []store.Op{op}})
+	s.must(err)
+}
+
 func TestALateRegistrationBringsNothingBack(t *testing.T) {
+	t.Run("after a lost session", func(t *testing.T) { lateRegistration(t, (*scene).loseSession) })
+	t.Run("over a foreign record", func(t *testing.T) {
+		lateRegistration(t, func(s *scene) { s.commit(store.Put("clusters/c/nodes/n", []byte(`{"v":1,"id":"n"}`), store.NoLease)) })
+	})
+}
+
+func lateRegistration(t *testing.T, loseRecord func(*scene)) {
 	play(t, cluster.Options{}, memstore.Options{}, func(s *scene) {
 		s.must(s.n.Start(s.Context()))
 		s.must(s.n.Put(s.Context(), "k", []byte("1")))
 		s.st.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Match: writes("nodes/"), Count: 1, Delay: 2 * faultTTL, Name: "late"})
-		s.loseSession()
+		loseRecord(s)
 		s.pass(faultTTL) // the node notices it in the next round at the latest; the late commit has no effect yet
 		s.must(s.n.Put(s.Context(), "k", []byte("2")))
 		s.must(s.n.Delete(s.Context(), "k"))
@@ -126,6 +140,82 @@ func TestALateRegistrationBringsNothingBack(t *testing.T) {
 		s.has("k", "-")
 		if s.st.Hits("late") != 1 {
 			s.Error("no registration was late")
+		}
+	})
+}
+
+// An operator frees the ID while the node's registration is under way. That commit arrives just before the next owner's.
+func TestTheNextOwnerOfAnIDInheritsNoState(t *testing.T) {
+	opts := cluster.Options{NeverLead: true}
+	play(t, opts, memstore.Options{}, func(s *scene) {
+		s.must(s.n.Start(s.Context()))
+		s.must(s.n.Put(s.Context(), "k", []byte("of the former owner")))
+		sent := make(chan struct{}, 2)
+		s.st.Inject(faultstore.Fault{
+			Kind: faultstore.Delay, Match: writes("nodes/"), Count: 2, Delay: time.Second, OnHit: func(faultstore.Call) { sent <- struct{}{} },
+		})
+		s.loseSession()
+		<-sent
+		s.pass(time.Millisecond)
+		s.commit(store.Delete("clusters/c/members/n"))
+		next := s.node("n", s.st, opts)
+		s.must(next.Start(s.Context()))
+		s.has("k", "-")
+		s.must(next.Close())
+	})
+}
+
+// One operator's Put takes two requests, and the node adopts it with three. Another operator puts a key before each of the five.
+func TestANodeAdoptsThePutsOfTwoOperators(t *testing.T) {
+	const step = 10 * time.Millisecond
+	for request := range 5 {
+		t.Run(fmt.Sprint("before request ", request), func(t *testing.T) {
+			play(t, cluster.Options{NeverLead: true}, memstore.Options{}, func(s *scene) {
+				s.must(s.n.Start(s.Context()))
+				synctest.Wait()
+				s.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: step})
+				go func() { s.wants(cluster.NewView(s.st, "c").Put(s.Context(), "n", "slow", []byte("v")), nil) }()
+				s.pass(time.Duration(request)*step + step/2)
+				s.must(cluster.NewView(s.base, "c").Put(s.Context(), "n", "quick", []byte("v")))
+				s.pass(time.Second)
+				s.loseSession() // only the adopted keys come back
+				s.pass(faultTTL)
+				s.has("slow", "v")
+				s.has("quick", "v")
+			})
+		})
+	}
+}
+
+func TestALeaderWhoseRoutineReturnsLateFollowsItsSuccessor(t *testing.T) {
+	inLab(t, memstore.Options{}, func(t *testing.T, l *lab) {
+		release, ran := make(chan struct{}), &journal{}
+		a := l.start("a", cluster.Options{
+			Leader:   func(context.Context, tenure.Term) error { <-release; return nil },
+			Follower: func(context.Context) error { ran.add("follower"); return nil },
+		})
+		l.start("b", cluster.Options{})
+		l.revoke("leaders/c")
+		l.pass(tenure.DefaultTTL)
+		close(release)
+		if calls := len(ran.since()); calls != 1 || a.Self().Role != cluster.Follower {
+			t.Errorf("a has the role %q, and has called the follower's routine %d times", a.Self().Role, calls)
+		}
+	})
+}
+
+func TestTheTermsOfAStandaloneNodeDoNotOverlap(t *testing.T) {
+	inLab(t, memstore.Options{}, func(t *testing.T, l *lab) {
+		terms := make(chan tenure.Term, 2)
+		n, err := cluster.NewStandalone("n", cluster.Options{Leader: func(_ context.Context, term tenure.Term) error { terms <- term; return nil }})
+		l.ok(err)
+		defer n.Close()
+		l.ok(n.Start(t.Context()))
+		first := <-terms
+		l.ok(first.Resign(t.Context()))
+		second := <-terms
+		if old, next := time.Until(first.Until()), time.Until(second.Until()); old > 0 || next <= 0 {
+			t.Errorf("the resigned term has %v left, and the next one %v", old, next)
 		}
 	})
 }
