@@ -116,6 +116,19 @@ func TestTheBackOffOutlastsTermsAndMembers(t *testing.T) {
 	})
 }
 
+func TestANewCountEndsTheBackOff(t *testing.T) {
+	inMemory(t, 1, func(c *crew) {
+		var mended atomic.Bool
+		c.add("a", breaks(new(atomic.Int32), func(string) bool { return !mended.Load() }))
+		c.pass(20 * time.Second)
+		mended.Store(true)
+		c.is(shard.Set(c.Context(), c.st, crewGroup, shard.Spec{Count: 2}), nil)
+		c.pass(time.Second)
+		c.counts(2)
+		c.troubles(0)
+	})
+}
+
 func TestAFailureCountsAlsoIfTheMemberLeavesAtOnce(t *testing.T) {
 	inMemory(t, 1, func(c *crew) {
 		a := c.member("a")

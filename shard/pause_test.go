@@ -47,6 +47,16 @@ func (c *crew) checkLossWarnings(h *hand) {
 	}
 }
 
+// loseGroup deletes the group's keys and its pause.
+func (c *crew) loseGroup() {
+	lose := store.Tx{Then: []store.Op{store.Delete(keyspace.PauseKey(crewGroup))}}
+	for _, e := range c.keys(crewKeys) {
+		lose.Then = append(lose.Then, store.Delete(e.Key))
+	}
+	_, err := c.st.Commit(c.Context(), lose)
+	c.is(err, nil)
+}
+
 func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 	for _, kind := range []string{"paused", "resumed", "resumed unseen"} {
 		onEachStore(t, 2, func(c *crew) {
@@ -62,12 +72,7 @@ func TestAPauseOutlastsTheStoreButNotAResume(t *testing.T) {
 			} else {
 				c.setPause(false)
 			}
-			lose := store.Tx{Then: []store.Op{store.Delete(keyspace.PauseKey(crewGroup))}}
-			for _, e := range c.keys(crewKeys) {
-				lose.Then = append(lose.Then, store.Delete(e.Key))
-			}
-			_, err := c.st.Commit(c.Context(), lose)
-			c.is(err, nil)
+			c.loseGroup()
 			if kind == "resumed unseen" {
 				c.pass(5 * crewTTL)
 			}

@@ -130,6 +130,12 @@ func (y *yard) giveUp(shard string) {
 	y.write(store.Put(failureKey(y.group, shard), keyspace.Encode(f), store.NoLease), store.Delete(seatKey(y.group, shard)))
 }
 
+// transfer is an order, and a holder that obeys it.
+func (y *yard) transfer(shard string, to store.LeaseID) {
+	y.write(store.Put(orderKey(y.group, shard), keyspace.Encode(order{Format: format, Token: y.seats[shard].token, To: to}), store.NoLease))
+	y.write(store.Delete(seatKey(y.group, shard)))
+}
+
 func (y *yard) clearFailures() {
 	for _, shard := range slices.Sorted(maps.Keys(y.failures)) {
 		y.write(store.Delete(failureKey(y.group, shard)))
@@ -257,6 +263,26 @@ func TestABadHostGetsFewShardsAndAnotherChance(t *testing.T) {
 	})
 }
 
+// Neither the number of failed shards nor a quarantine of long ago makes it longer.
+func TestAFirstQuarantineLastsForTwiceSettle(t *testing.T) {
+	y := newYard(t, 1, Spec{Count: 8})
+	y.fill(2)
+	bad := y.anyMember().lease
+	for outage := range 2 {
+		for _, shard := range y.shards(bad) {
+			y.giveUp(shard)
+			y.pass(0)
+		}
+		y.clearFailures()
+		y.pass(2*DefaultSettle - time.Second)
+		during := y.has(bad)
+		if y.pass(time.Second); during != 0 || y.has(bad) != 1 {
+			t.Fatalf("outage %d: the host has %d shards before the end of the quarantine and %d after it, want 0 and 1", outage, during, y.has(bad))
+		}
+		y.pass(2 * quarantineMax)
+	}
+}
+
 func TestAShardThatWorksOnlyOnAnOlderReleaseStaysThere(t *testing.T) {
 	y := newYard(t, 1, Spec{Count: 8})
 	y.fill(1)
@@ -277,8 +303,7 @@ func TestATransferIsEvenedOutWithAnotherShard(t *testing.T) {
 		y.fill(members)
 		for range 10 {
 			shard, to := y.spec.Name(y.rand.IntN(y.spec.Len())), y.anyMember().lease
-			y.write(store.Put(orderKey(y.group, shard), keyspace.Encode(order{Format: format, Token: y.seats[shard].token, To: to}), store.NoLease))
-			y.write(store.Delete(seatKey(y.group, shard)))
+			y.transfer(shard, to)
 			y.given = 0
 			y.pass(time.Hour)
 			if y.checkEven(); y.seats[shard].lease != to || y.given > 2 || len(y.orders) > 0 {
@@ -286,6 +311,22 @@ func TestATransferIsEvenedOutWithAnotherShard(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestATransferCanUndoAMove(t *testing.T) {
+	y := newYard(t, 1, Spec{Count: 2})
+	y.opts.MaxMoves = 1
+	y.newPlanner()
+	y.fill(1)
+	first := y.anyMember().lease
+	late := y.enter("late", featureLevel)
+	y.pass(DefaultSettle)
+	moved := y.shards(late)[0]
+	y.transfer(moved, first)
+	y.pass(time.Hour)
+	if y.checkEven(); y.seats[moved].lease != first {
+		t.Errorf("shard %s has left the target of its transfer: %v", moved, y.holders())
+	}
 }
 
 func TestMaxMovesLimitsOnlyMovesForBalance(t *testing.T) {

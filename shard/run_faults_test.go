@@ -223,18 +223,24 @@ func (s earlyStore) Capabilities() store.Capabilities {
 	return c
 }
 
-// A failover loses the commit that gave b a seat, and the promoted server gives the same revision to a seat of another member.
-func TestRunConfirmsASeatThatAFailoverCanLose(t *testing.T) {
+// withFailovers runs f on a group of one shard over an earlyStore. The group is paused, so the test is the planner.
+func withFailovers(t *testing.T, f func(*crew, *memstore.Store)) {
 	var mem *memstore.Store
 	withCrew(t, func() func() store.Store {
 		mem = memstore.New()
 		return func() store.Store { return earlyStore{mem.Open()} }
 	}, 1, func(c *crew) {
-		ctx := c.Context()
-		c.is(shard.Set(ctx, c.st, crewGroup, shard.Spec{Count: 1}), nil)
-		c.is(tenure.NewView(c.st, crewGroup).Pause(ctx, tenure.Reason{}), nil) // the test is the planner
+		c.is(shard.Set(c.Context(), c.st, crewGroup, shard.Spec{Count: 1}), nil)
+		c.setPause(true)
+		f(c, mem)
+	})
+}
+
+// A failover loses the commit that gave b a seat, and the promoted server gives the same revision to a seat of another member.
+func TestRunConfirmsASeatThatAFailoverCanLose(t *testing.T) {
+	withFailovers(t, func(c *crew, mem *memstore.Store) {
 		b := c.add("b")
-		other, err := c.st.Grant(ctx, time.Hour)
+		other, err := c.st.Grant(c.Context(), time.Hour)
 		c.is(err, nil)
 		b.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: 100 * time.Millisecond, Match: writesTo("m/")})
 		failOver := mem.Backup()

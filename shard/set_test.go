@@ -100,6 +100,25 @@ func TestSetLosesARaceWithAnElection(t *testing.T) {
 	})
 }
 
+func TestSetLosesARaceWithAJob(t *testing.T) {
+	onStage(t, func(s stage) {
+		s.want(s.race(func(st store.Store) error { return Set(s.Context(), st, "g", Spec{Count: 1}) }, func() {
+			_, err := once.Do(s.Context(), s.st, "g", once.Every(time.Hour), func(context.Context, once.Run) error { return nil }, once.Options{})
+			s.must(err)
+		}), tenure.ErrInvalid)
+	})
+}
+
+func TestDeleteLosesARaceWithAPlanner(t *testing.T) {
+	onStage(t, func(s stage) {
+		s.set("g", Spec{Count: 1})
+		var m *tenure.Member
+		err := s.race(func(st store.Store) error { return Delete(s.Context(), st, "g") }, func() { m = s.elect("a", "g") })
+		defer m.Close()
+		s.want(err, ErrInUse)
+	})
+}
+
 // starter is a member that is about to join the group g with one shard.
 func starter(st store.Store) *runner {
 	return &runner{Member: memberapi.Member{Store: st, Warn: func(string, ...any) {}}, group: "g", opts: Options{Count: 1}}
