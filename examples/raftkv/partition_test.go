@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
@@ -135,7 +136,7 @@ func table(gaps []time.Duration) string {
 		len(sorted), ms(sorted[0]), ms(sorted[len(sorted)/2]), ms(sorted[len(sorted)-1]))
 }
 
-// withProxies reports that a test uses proxies instead of a network. The summary of a run shows the line.
+// withProxies reports that a test uses proxies instead of a network.
 func withProxies(t *testing.T, why error) {
-	t.Logf("NOT TESTED: partitions of a real network; proxies replace it: %v", why)
+	testenv.SkipPart(t, "partitions of a real network", "proxies replace it: "+why.Error())
 }

@@ -20,8 +20,8 @@ type MissingError struct {
 func (e *MissingError) Error() string { return e.Name + " is missing: " + e.Remedy }
 
 // Missing ends a test that lacks something. A skipped test looks like one that has passed. So the
-// test fails if RequireEnv has the name. Otherwise it is skipped with the mark "NOT TESTED", by
-// which the summary of a run finds it.
+// test fails if RequireEnv has the name. Otherwise it is skipped with the mark "NOT TESTED", and
+// the summary of a run lists it.
 func Missing(tb testing.TB, name, remedy string) {
 	tb.Helper()
 	missing := &MissingError{name, remedy}
@@ -29,6 +29,12 @@ func Missing(tb testing.TB, name, remedy string) {
 		tb.Fatalf("%v (%s requires it)", missing, RequireEnv)
 	}
 	tb.Skip("NOT TESTED: " + missing.Error())
+}
+
+// SkipPart reports a claim that a test could not test, as a skipped subtest. The test goes on with its other claims.
+func SkipPart(t *testing.T, claim, why string) {
+	t.Helper()
+	t.Run(claim, func(t *testing.T) { t.Skipf("NOT TESTED: %s: %s", claim, why) })
 }
 
 // Check ends the test if err is not nil. It calls Missing for a MissingError, and fails for any

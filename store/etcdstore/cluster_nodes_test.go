@@ -279,7 +279,7 @@ func TestAClusterOfThreeAndAFourth(t *testing.T) {
 	tr.ok(four.Start(ctx))
 	left = append(left, four)
 	if tr.leader(left...) == four {
-		t.Log("NOT TESTED: the fourth node follows: the machine is so busy that the others have lost a session")
+		testenv.SkipPart(t, "the fourth node follows", "the machine is so busy that the others have lost a session")
 	}
 	tr.listed(left...)
 	testenv.Eventually(t, "the fourth works", func() bool { return four.following.Load()+four.leading.Load() > 0 })

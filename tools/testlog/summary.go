@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Tests log these words: see Retry and Missing in internal/testenv.
-const repeatedMark, notTestedMark = "REPEATED: ", "NOT TESTED: "
+// repeatedMark begins the line with which testenv.Retry logs a repeat.
+const repeatedMark = "REPEATED: "
 
 // slowReason is the reason with which testenv.Slow skips a test.
 const slowReason = `"make test-all" runs this test`
@@ -20,20 +20,15 @@ var logged = regexp.MustCompile(`^ +\S+\.go:\d+: (.*)`)
 
 // summary collects the events of several runs of go test.
 type summary struct {
-	brief     bool
-	seconds   map[name]float64 // of all tests and packages that have run: the longest run
-	lastLog   map[name]string  // of running tests
-	skipped   map[name]string  // the reason
-	notTested map[name]string  // the part that a running test has left out
-	partial   map[name]string  // the same, once the test has passed
-	repeats   []string
+	brief   bool
+	seconds map[name]float64 // of all tests and packages that have run: the longest run
+	lastLog map[name]string  // of running tests
+	skipped map[name]string  // the reason
+	repeats []string
 }
 
 func newSummary(brief bool) *summary {
-	return &summary{
-		brief: brief, seconds: map[name]float64{},
-		lastLog: map[name]string{}, skipped: map[name]string{}, notTested: map[name]string{}, partial: map[name]string{},
-	}
+	return &summary{brief: brief, seconds: map[name]float64{}, lastLog: map[name]string{}, skipped: map[name]string{}}
 }
 
 func (s *summary) add(e event) {
@@ -43,24 +38,17 @@ func (s *summary) add(e event) {
 	if _, reason, ok := strings.Cut(e.Output, repeatedMark); ok {
 		s.repeats = append(s.repeats, cmp.Or(e.String(), "go test")+": "+strings.TrimSpace(reason))
 	}
-	if _, reason, ok := strings.Cut(e.Output, notTestedMark); ok {
-		s.notTested[e.name] = notTestedMark + strings.TrimSpace(reason)
-	}
 	if !e.isResult() {
 		return
 	}
 	switch {
 	case e.Action != "skip":
 		s.seconds[e.name] = max(s.seconds[e.name], e.Elapsed)
-		if reason := s.notTested[e.name]; reason != "" {
-			s.partial[e.name] = reason
-		}
 	case e.Test == "": // a package without tests
 	case s.skipped[e.name] == "" || s.lastLog[e.name] != slowReason: // any other reason says more
 		s.skipped[e.name] = cmp.Or(s.lastLog[e.name], "no reason is given")
 	}
 	delete(s.lastLog, e.name)
-	delete(s.notTested, e.name)
 }
 
 func (s *summary) String() string {
@@ -101,9 +89,6 @@ func (s *summary) skipsByReason() map[string][]string {
 		if _, ran := s.seconds[n]; !ran {
 			tests[reason] = append(tests[reason], "    "+n.String())
 		}
-	}
-	for n, reason := range s.partial {
-		tests[reason] = append(tests[reason], "    "+n.String())
 	}
 	return tests
 }

@@ -48,7 +48,7 @@ func TestModes(t *testing.T) {
 			[]string{
 				" s  " + sample + "TestSlow",
 				"NOT TESTED: etcd is missing: build it (1)\n      " + sample + "TestLacksAServer\n",
-				"NOT TESTED: partitions (1)\n      " + sample + "TestLeavesOutAPart\n",
+				"NOT TESTED: partitions: no root (1)\n      " + sample + "TestLeavesOutAPart/partitions\n",
 				"Repeated:\n  " + sample + "TestMissesALimitOnce", "no leader in time",
 			},
 			[]string{slowReason},

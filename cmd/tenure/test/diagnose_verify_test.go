@@ -128,7 +128,7 @@ func passed(t *testing.T, p *proc) diagnose.VerificationJSON {
 			case slices.Contains(leftout.WithoutCompaction, r.Name) && strings.Contains(r.Why, "does not compact"):
 			// verify must not compact a user's store
 			case strings.Contains(r.Why, "too slow"): // the right answer of verify on a busy machine
-				t.Logf("NOT TESTED: the rule %s: %s", r.Name, r.Why)
+				testenv.SkipPart(t, "the rule "+r.Name, r.Why)
 			default:
 				t.Errorf("%+v", r)
 			}

@@ -198,13 +198,15 @@ func TestAFollowerHookIsSuperseded(t *testing.T) {
 	}
 	late := time.Since(began) >= hook.Grace // on a busy host, b's turn comes before its term ends
 	observer.stdout.await(observer, "c leads\n")
-	if late {
-		t.Logf("NOT TESTED: the hook leaves out a term that has ended: the transfers took more than %v", hook.Grace)
-	} else if got := observer.stdout.String(); got != "begun\nc leads\n" {
-		t.Errorf("the hooks have printed %q", got)
-	}
+	got := observer.stdout.String()
 	observer.ends()
 	a.ends()
+	if late {
+		t.Skipf("NOT TESTED: the hook leaves out a term that has ended: the transfers took more than %v", hook.Grace)
+	}
+	if got != "begun\nc leads\n" {
+		t.Errorf("the hooks have printed %q", got)
+	}
 }
 
 func TestAFailingElectedHookHandsOverAndStandsBack(t *testing.T) {

@@ -20,7 +20,7 @@ func TestLacksAServer(t *testing.T) {
 	testenv.Missing(t, "etcd", "build it")
 }
 
-func TestLeavesOutAPart(t *testing.T) { t.Log("NOT TESTED: partitions") }
+func TestLeavesOutAPart(t *testing.T) { testenv.SkipPart(t, "partitions", "no root") }
 
 func TestMissesALimitOnce(t *testing.T) {
 	testenv.Slow(t)
