@@ -5,10 +5,12 @@ package clients
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -206,14 +208,63 @@ func (s *scene) play(e end, line []string, scale testenv.Scale) error {
 		testenv.Check(s.T, os.WriteFile(s.dir+"/go", nil, 0o600))
 	}
 	testenv.Eventually(s.T, "the end of the program, and of its own agent", p.HasEnded)
-	switch got := s.result(e.kind); {
-	case got == e.want && strings.Count(s.out.String(), "begun\n") <= 1:
-		return nil
-	case e.event == "silence", e.event == "TERM to all" && e.function == "hangs": // a short lease; a short wait for the signal
-		return testenv.Latef("got %q, want %q", got, e.want)
-	default:
-		return fmt.Errorf("got %q, want %q after one run", got, e.want)
+	got := s.result(e.kind)
+	if err := s.checkRuns(e, got); err != nil || got == e.want {
+		return err
 	}
+	// The agent waits only briefly for its own signal. If that comes later, it takes the program's end for a crash.
+	if e.event == "TERM to all" && e.function == "hangs" && (got == crashed || e.kind != "job") {
+		return testenv.Latef("got %q, want %q", got, e.want)
+	}
+	return fmt.Errorf("got %q, want %q", got, e.want)
+}
+
+// checkRuns judges safety. Only a silence has so short a lease that a busy machine can end it. A repeat then counts as late if it
+// follows the end of the function, and the store has recorded the loss.
+func (s *scene) checkRuns(e end, got string) error {
+	out := s.out.String()
+	runs := strings.Split(out, "begun\n")[1:] // the output from each start until the next
+	repeats := len(runs) - 1
+	switch {
+	case e.kind == "waiter" && (len(runs) > 0 || strings.Contains("\n"+out, "\ndone\n")):
+		return errors.New("the call has run the job, or calls it done, while it runs elsewhere")
+	case e.event != "silence" && repeats > 0:
+		return fmt.Errorf("the function has run %d times", len(runs))
+	case e.event != "silence":
+		return nil
+	case slices.ContainsFunc(runs[:repeats], func(run string) bool { return !strings.Contains(run, "unblocked\n") }):
+		return errors.New("two runs overlap")
+	case strings.HasPrefix(got, "try "): // the next call runs it, too
+		repeats++
+	case repeats == 0:
+		return nil
+	}
+	if lost := s.lostRuns(); lost < repeats {
+		return fmt.Errorf("the job has run %d times, and the store has recorded %d lost runs", repeats+1, lost)
+	}
+	return testenv.Latef("the job has lost its term, and was repeated")
+}
+
+// lostRuns returns how many tries before the last one are recorded as lost.
+func (s *scene) lostRuns() (lost int) {
+	out, err := s.command(*tenurePath, "jobs", "e", "--json").Output()
+	testenv.Check(s.T, err)
+	var job struct {
+		Last struct {
+			Tries   int
+			Earlier []struct{ State string }
+		}
+	}
+	testenv.Check(s.T, json.Unmarshal(out, &job))
+	if job.Last.Earlier == nil { // an agent of an old release only counts them
+		return max(job.Last.Tries-1, 0)
+	}
+	for _, try := range job.Last.Earlier {
+		if try.State == "lost" {
+			lost++
+		}
+	}
+	return lost
 }
 
 func (s *scene) cause(event string, p *testenv.Process) {

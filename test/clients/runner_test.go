@@ -69,8 +69,8 @@ const blockTime = 500 * time.Millisecond
 // promptScale stretches the times of a case with a prompt step, so that its first attempt bears a stall of a second.
 const promptScale = 4
 
-// errAskedTwice is a failure that no delay can cause, even in a prompt step.
-var errAskedTwice = errors.New("the client has asked again before the answer")
+// errBrokenRule marks a failure that no delay can cause, even in a prompt step.
+var errBrokenRule = errors.New("the client has broken a rule")
 
 // check runs a case against a probe. After the failure of a prompt step it starts over with longer times.
 func check(t *testing.T, probe []string, c protocolCase) error {
@@ -96,6 +96,7 @@ type stage struct {
 	asks      []map[string]any // not yet answered
 	answerAll *int
 	allowed   []any
+	working   bool // the probe has started work, and was not told to end any since
 	log       []string
 }
 
@@ -152,7 +153,7 @@ func play(probe []string, c protocolCase, scale int) error {
 
 	for i, st := range c.Steps {
 		if err := s.do(st); err != nil {
-			if st.Prompt && !errors.Is(err, errAskedTwice) {
+			if st.Prompt && !errors.Is(err, errBrokenRule) {
 				err = testenv.Latef("a prompt step has failed: %w", err)
 			}
 			return fmt.Errorf("step %d, %s: %w\n%s\n%s", i+1, text(st), err, strings.Join(s.log, "\n"), &stderr)
@@ -238,7 +239,7 @@ func (s *stage) next(timeout <-chan time.Time, want []any) ([]any, error) {
 	s.log = append(s.log, "> "+text(event))
 	if line, ok := event.(map[string]any); ok && line["op"] == "ask" {
 		if slices.ContainsFunc(s.asks, func(ask map[string]any) bool { return ask["token"] == line["token"] }) {
-			return want, errAskedTwice
+			return want, fmt.Errorf("%w: it has asked again before the answer", errBrokenRule)
 		}
 		if s.asks = append(s.asks, line); s.answerAll != nil {
 			s.answer(*s.answerAll)
@@ -246,11 +247,15 @@ func (s *stage) next(timeout <-chan time.Time, want []any) ([]any, error) {
 		return want, nil
 	}
 	fits := func(pattern any) bool { return matches(pattern, event) }
+	s.working = s.working || fits("start")
 	if i := slices.IndexFunc(want, fits); i >= 0 {
 		return slices.Delete(want, i, i+1), nil
 	}
 	if slices.ContainsFunc(s.allowed, fits) {
 		return want, nil
+	}
+	if fits("start") || s.working && fits(map[string]any{"op": "done"}) { // either lets two work at once
+		return want, fmt.Errorf("%w: unexpected %s", errBrokenRule, text(event))
 	}
 	return want, fmt.Errorf("unexpected %s", text(event))
 }
@@ -279,6 +284,7 @@ func (s *stage) send(line map[string]any) {
 
 func (s *stage) tell(command string) {
 	s.log = append(s.log, "< "+command)
+	s.working = s.working && !matches("finish", command) && !matches("fail", command)
 	_, _ = fmt.Fprintln(s.stdin, command) // fails only if the probe has exited, which is an event
 }
 

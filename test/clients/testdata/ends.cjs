@@ -15,7 +15,7 @@ async function work(term) {
   if (program === "exits inside") await process.on("SIGTERM", onTerm);
   say("begun");
   if (does === "subscribes") return event(term.signal, "abort");
-  if (does === "blocks") return execSync("until [ -e go ]; do sleep 0.05; done"), term.held();
+  if (does === "blocks") return execSync("until [ -e go ]; do sleep 0.05; done"), say("unblocked"), term.held();
   while (does === "polls" ? term.held() : !existsSync("go")) await sleep(20);
   if (does === "throws") throw new Error("broken");
   if (does === "throws in a timer") await new Promise(() => setTimeout(() => JSON.parse("")));

@@ -36,6 +36,7 @@ def goes_on(term):
 
 def end(term):
     if FUNCTION == "blocks":
+        say("unblocked")
         term.held()
     if FUNCTION == "throws":
         raise KeyError("broken")
