@@ -22,8 +22,8 @@ const (
 
 	// outlasted is the longest outage that must kill no run.
 	outlasted = 20 * time.Second
-	// starved is the time for an answer beyond which a database counts as short of processor time.
-	starved = time.Second
+	// toRecord is the time that docs/guarantees.md gives a host to record a result after an outage.
+	toRecord = 10 * time.Second
 	// settling is the time after the last outage. It covers the wait after a promotion, and the wait before a run counts as lost.
 	settling = 60 * time.Second
 )
@@ -70,8 +70,8 @@ type fleet struct {
 	ledger  *ledger
 	hosts   []*host
 	outages []outage
-	runs    []run         // at the end, before the test kills the hosts
-	slowest time.Duration // of the database's answers
+	runs    []run   // at the end, before the test kills the hosts
+	stalls  []stall // of the database
 }
 
 // The seed gives the outages, the pauses, the lengths of the runs, and the number of replicas that run the last release: none, one or two.
@@ -87,13 +87,11 @@ func TestRestartsAndPromotions(t *testing.T) {
 		f := runFleet(t, seed)
 		adding.Lock()
 		defer adding.Unlock()
-		for _, fault := range f.check(&sum) {
-			t.Error(fault)
-		}
+		sum.add(f)
 	})
 }
 
-// runFleet repeats a fleet whose faults a busy machine can explain: for the members, a database that gets no processor time is away too.
+// runFleet repeats a fleet only if a stall explains each of its faults: for the members, a database that gets no processor time is away too.
 func runFleet(t *testing.T, seed uint64) (f *fleet) {
 	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 		if !t.Run("attempt", func(t *testing.T) { // its end stops the fleet
@@ -102,9 +100,12 @@ func runFleet(t *testing.T, seed uint64) (f *fleet) {
 		}) {
 			t.FailNow()
 		}
-		var own totals
-		if faults := f.check(&own); len(faults) > 0 && own.overlapped == 0 && f.slowest > starved {
-			return testenv.Latef("the database needed %v to answer a connection\n%s", f.slowest, strings.Join(faults, "\n"))
+		broken, explained := f.faults()
+		for _, fault := range broken {
+			t.Error(fault)
+		}
+		if len(explained) > 0 {
+			return testenv.Latef("the database has stalled\n%s", strings.Join(explained, "\n"))
 		}
 		return nil
 	}))
@@ -158,7 +159,7 @@ func (f *fleet) strike() {
 	testenv.Eventually(f.t, "a long job runs", func() bool {
 		return slices.ContainsFunc(f.ledger.runs(), func(r run) bool { return strings.HasPrefix(r.job, "long") })
 	})
-	slowest := f.db.timeAnswers()
+	stalls := f.db.timeAnswers()
 	for _, i := range chance.Perm(len(outageKinds)) {
 		kind := outageKinds[i]
 		next := time.Now().Add(between(chance, shortest, longestPause))
@@ -185,7 +186,7 @@ func (f *fleet) strike() {
 	for _, h := range f.hosts {
 		h.checkAlive()
 	}
-	f.runs, f.slowest = f.ledger.runs(), slowest()
+	f.runs, f.stalls = f.ledger.runs(), stalls()
 }
 
 func (o outage) String() string {
@@ -209,33 +210,62 @@ func (f *fleet) latest(moment time.Time) (found outage) {
 	return found
 }
 
-// check adds the fleet to the totals, and returns its faults.
-func (f *fleet) check(sum *totals) (faults []string) {
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
-	runs := f.runs
-	got := tallyOf(runs)
-	sum.runs += len(runs)
-	sum.finished += got.finished
-	for _, o := range f.outages {
-		sum.addOutage(o, runs)
+// stalled returns for how long the database has stalled between two moments.
+func (f *fleet) stalled(from, to time.Time) (sum time.Duration) {
+	for _, s := range f.stalls {
+		sum += max(0, min(s.ended.Sub(from), to.Sub(from))-max(s.began.Sub(from), 0))
 	}
-	for _, r := range got.overlapped {
-		sum.overlapped++
-		fault("this run began beside another one of its job: %v", r)
-	}
-	for _, r := range got.repeated {
-		sum.repeated++
-		fault("a finished run was repeated after %v:\n%v\n%v", f.latest(r.again.began), r.first, r.again)
-	}
-	for _, r := range got.killed {
-		if o := f.latest(r.ended); o.length() > outlasted {
-			sum.killedLate++
+	return sum
+}
+
+// faults returns the broken promises, and the faults that a stall at their own time explains. Nothing explains an overlap.
+func (f *fleet) faults() (broken, explained []string) {
+	fault := func(stalled, needed time.Duration, what string) {
+		what += fmt.Sprint("\nstalls of the database at that time: ", stalled)
+		if stalled >= needed {
+			explained = append(explained, what)
 		} else {
-			sum.killedEarly++
-			fault("a run was killed by %v: %v", o, r)
+			broken = append(broken, what)
 		}
 	}
-	return faults
+	got := tallyOf(f.runs)
+	for _, r := range got.overlapped {
+		broken = append(broken, fmt.Sprint("this run began beside another one of its job: ", r))
+	}
+	for _, r := range got.repeated {
+		// timeAnswers pauses between its questions, so it may see only half of a slow period.
+		fault(f.stalled(r.first.ended, r.again.began), toRecord/2,
+			fmt.Sprintf("a finished run was repeated after %v:\n%v\n%v", f.latest(r.again.began), r.first, r.again))
+	}
+	for _, r := range got.killed {
+		if o := f.latest(r.ended); o.length() <= outlasted {
+			// No lease outlasts longestOutage, so an earlier stall has not ended this one.
+			fault(f.stalled(r.ended.Add(-longestOutage), r.ended), starved, fmt.Sprintf("a run was killed by %v: %v", o, r))
+		}
+	}
+	return broken, explained
+}
+
+func TestOnlyAStallAtItsOwnTimeExplainsAFault(t *testing.T) {
+	repeated := []run{finishedRun(90, 100), finishedRun(130, 140)}
+	for name, c := range map[string]struct {
+		runs      []run
+		from, to  int // the stall
+		explained bool
+	}{
+		"a result that had to wait":     {repeated, 99, 125, true},
+		"a repeat with a short stall":   {repeated, 110, 112, false},
+		"a repeat after an early stall": {repeated, 60, 101, false},
+		"a repeat before a stall":       {repeated, 129, 160, false},
+		"an overlap":                    {[]run{{began: second(90)}, finishedRun(130, 140)}, 0, 200, false},
+		"a kill in a stall":             {[]run{killedRun(90, 100)}, 95, 105, true},
+		"a kill long after a stall":     {[]run{killedRun(90, 100)}, 0, 30, false},
+	} {
+		f := fleet{runs: c.runs, stalls: []stall{{second(c.from), second(c.to)}}}
+		if broken, explained := f.faults(); len(broken)+len(explained) != 1 || (len(explained) == 1) != c.explained {
+			t.Errorf("%s: broken: %q, explained: %q", name, broken, explained)
+		}
+	}
 }
 
 type totals struct {
@@ -244,6 +274,24 @@ type totals struct {
 	repeated                           int
 	killedEarly, killedLate            int
 	overlapped                         int
+}
+
+func (s *totals) add(f *fleet) {
+	got := tallyOf(f.runs)
+	s.runs += len(f.runs)
+	s.finished += got.finished
+	s.overlapped += len(got.overlapped)
+	s.repeated += len(got.repeated)
+	for _, o := range f.outages {
+		s.addOutage(o, f.runs)
+	}
+	for _, r := range got.killed {
+		if f.latest(r.ended).length() > outlasted {
+			s.killedLate++
+		} else {
+			s.killedEarly++
+		}
+	}
 }
 
 func (s *totals) addOutage(o outage, runs []run) {

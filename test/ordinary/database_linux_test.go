@@ -82,35 +82,44 @@ func (d *database) mend() {
 	d.awaitStandby()
 }
 
-// timeAnswers connects to both servers each second, until the test ends or slowest is called. That function returns the longest wait.
-func (d *database) timeAnswers() (slowest func() time.Duration) {
+// starved is the time for an answer beyond which a database counts as short of processor time.
+const starved = time.Second
+
+// A stall is a wait for an answer that took longer than starved.
+type stall struct{ began, ended time.Time }
+
+// timeAnswers connects to both servers each second, until the test ends or stop is called.
+func (d *database) timeAnswers() (stop func() []stall) {
 	const askForTLS = "\x00\x00\x00\x08\x04\xd2\x16\x2f" // a new process of the server answers this with one byte
 	ctx, cancel := context.WithCancel(d.t.Context())
 	addresses := []string{d.primary.Addr(), d.standby.Addr()}
-	var longest time.Duration
+	var stalls []stall
 	var timing sync.WaitGroup
 	timing.Go(func() {
-		for ; ctx.Err() == nil; sleepUntil(ctx, time.Now().Add(time.Second)) {
+		for due := time.Now(); ctx.Err() == nil; sleepUntil(ctx, due) {
 			for _, address := range addresses {
-				began := time.Now()
 				conn, err := net.DialTimeout("tcp", address, testenv.Patience)
 				if err != nil {
 					continue // an outage
 				}
 				// Only the time counts. A server that shuts down may close the connection instead.
-				_ = conn.SetDeadline(began.Add(testenv.Patience))
+				_ = conn.SetDeadline(time.Now().Add(testenv.Patience))
 				_, _ = io.WriteString(conn, askForTLS)
 				_, _ = conn.Read(make([]byte, 1))
 				_ = conn.Close()
-				longest = max(longest, time.Since(began))
 			}
+			now := time.Now()
+			if now.Sub(due) > starved { // also if the whole machine stood still during the sleep
+				stalls = append(stalls, stall{due, now})
+			}
+			due = now.Add(time.Second)
 		}
 	})
 	d.t.Cleanup(timing.Wait)
-	return func() time.Duration {
+	return func() []stall {
 		cancel()
 		timing.Wait()
-		return longest
+		return stalls
 	}
 }
 

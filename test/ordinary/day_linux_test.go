@@ -190,6 +190,18 @@ func (d *day) pass(e event) (outcomes, error) {
 	return all, nil
 }
 
+// expectNoDoubleRun judges a day that has ended early, and so has no outcomes.
+func (d *day) expectNoDoubleRun() {
+	// The other jobs have several times, which only some schedulers tell apart.
+	got := tallyOf(slices.DeleteFunc(d.ledger.runs(), func(r run) bool { return !r.isFirst() && r.due.IsZero() }))
+	for _, r := range got.overlapped {
+		d.t.Errorf("this run began beside another one of its job: %v", r)
+	}
+	for _, r := range got.repeated {
+		d.t.Errorf("a finished run was repeated:\n%v\n%v", r.first, r.again)
+	}
+}
+
 // expectDifferenceShown checks that an operator can learn of an old crontab.
 func (d *day) expectDifferenceShown(r *release, s subject) {
 	if !slices.ContainsFunc(d.hosts, func(h *host) bool { return strings.Contains(h.out.String(), "can run twice") }) {

@@ -29,7 +29,7 @@ func TestOrdinaryDays(t *testing.T) {
 	testenv.Check(t, err)
 	rows := observe(t, newRelease(t, *command, source))
 	if len(rows) == 0 {
-		return
+		t.Skip("NOT TESTED: the comparison with the rivals: no row is complete")
 	}
 	v := judge(rows, prices)
 	text := fmt.Sprintf("%s\n*Each cell once.\n%s.*\n", v.Markdown(), measured.Origin(t))
@@ -57,6 +57,9 @@ func observe(t *testing.T, r *release) [][]cell {
 						d := newDay(t, r, e, s, column == s.name, scale)
 						started()
 						*result, err = d.pass(e)
+						if err != nil && column == s.name {
+							d.expectNoDoubleRun()
+						}
 						if err == nil && e.oldDelay > 0 && column == s.name && !s.leads {
 							d.expectDifferenceShown(r, s)
 						}
