@@ -85,16 +85,17 @@ func sendBurst(ctx context.Context, st store.Store, prefix string) error {
 	}, nil); err != nil {
 		return fmt.Errorf("%w: %w", errUnchecked, err)
 	}
+	var unchecked error // it must not hide a wrong result of a later call
 	for i, call := range calls {
 		e := l.Entry(key(i))
 		own := e != nil && string(e.Value) == strconv.Itoa(i)
 		switch {
 		case call.err != nil && i%3 != 0 && !errors.Is(call.err, store.ErrConflict):
-			return fmt.Errorf("%w: %w", errUnchecked, call.err)
+			unchecked = fmt.Errorf("%w: %w", errUnchecked, call.err)
 		case call.err != nil:
 		case e == nil, e.Created != e.Modified, call.Committed && (!own || e.Modified != call.Revision), !call.Committed && own && call.tries == 1:
 			return fmt.Errorf("%w: caller %d has %+v, and the store %+v", errWrongResult, i, call, e)
 		}
 	}
-	return nil
+	return unchecked
 }

@@ -127,17 +127,23 @@ func workerEvents(notes []note) (events []tenuretest.Event) {
 	return events
 }
 
-// checkElections needs the whole history, and all workers must have ended.
+// checkElections needs all workers to have ended. Without the whole history, it judges their reports and the known writes.
 func (g *pairCampaign) checkElections() error {
 	strict, interfered := tenuretest.NewHistory(), tenuretest.NewHistory()
 	for _, e := range append(g.storeEvents(), workerEvents(g.all())...) {
+		if g.partial && (e.Kind == tenuretest.WorkBegan || e.Kind == tenuretest.WorkReturned) {
+			continue // only the history shows whether a lease has ended during a drain
+		}
 		if e.Election == disturbed {
 			interfered.Record(e)
 		} else {
 			strict.Record(e)
 		}
 	}
-	return errors.Join(strict.Check(tenuretest.Expect{Finished: true}), interfered.Check(tenuretest.Expect{Finished: true, Interfered: true}))
+	return errors.Join(
+		strict.Check(tenuretest.Expect{Finished: true, Reduced: g.partial}),
+		interfered.Check(tenuretest.Expect{Finished: true, Reduced: g.partial, Interfered: true}),
+	)
 }
 
 // checkReplies compares the results of the workers' calls with the history.
@@ -154,7 +160,7 @@ func (g *pairCampaign) checkReplies() error {
 			return fmt.Errorf("%s: %s: %s", n.by.ID, n.Text, n.Error)
 		case n.Kind == wasRefused && written[n.Text]:
 			return fmt.Errorf("a refused write has taken effect: %s", n.Text)
-		case n.Kind == published && !written[n.Text]:
+		case n.Kind == published && !written[n.Text] && !g.partial:
 			return fmt.Errorf("an acknowledged Put of %s has not taken effect: %s", n.by.ID, n.Text)
 		case n.Event == tenuretest.Held && n.Seat == disturbed && ok && n.At.Sub(taken) > bounds.Trust:
 			return fmt.Errorf("%s holds token %d %v after the loss of its seat, want at most %v", n.by.ID, n.Token, n.At.Sub(taken), bounds.Trust)

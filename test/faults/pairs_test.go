@@ -125,6 +125,7 @@ type pairCampaign struct {
 
 	history  []change
 	revision store.Revision             // of the end of history
+	partial  bool                       // history lacks the last changes
 	taken    map[tenure.Token]time.Time // when another client had taken the seat of a term
 }
 
@@ -173,7 +174,7 @@ func (g *pairCampaign) request(what string, send func(context.Context) error) {
 	}
 }
 
-// run returns the broken rules, also after a miss.
+// run returns the broken rules, also after a miss, and also if etcd no longer answers.
 func (g *pairCampaign) run(strikes [][]timedFault) (missed, error) {
 	defer g.etcd.Kill()
 	miss := try(func() {
@@ -187,10 +188,11 @@ func (g *pairCampaign) run(strikes [][]timedFault) (missed, error) {
 	for _, m := range g.members {
 		m.process.Kill()
 	}
-	if unread := try(g.readHistory); unread != "" {
-		return cmp.Or(miss, unread), nil
+	unread := try(g.readHistory)
+	if g.partial = unread != ""; g.partial {
+		testenv.SkipPart(g.t, "the reports agree with the whole history", string(unread))
 	}
-	return miss, errors.Join(g.checkElections(), g.checkCluster(), g.checkReplies())
+	return cmp.Or(miss, unread), errors.Join(g.checkElections(), g.checkCluster(), g.checkReplies())
 }
 
 // strike begins each fault while the one before lasts. The server is etcd's leader in two of three cases.

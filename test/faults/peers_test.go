@@ -226,10 +226,11 @@ func (g *peerCampaign) successorOf(work note) note {
 // replaced checks that another member leads within so many peer timeouts.
 func (g *peerCampaign) replaced(timeouts float64) {
 	next := g.successorOf(g.work)
+	g.successions = append(g.successions, [2]note{g.work, next})
 	if g.gap = next.At.Sub(g.since); g.gap < 0 {
 		g.miss("%s has lost its term before the fault", g.leader.ID)
 	}
-	if g.successions = append(g.successions, [2]note{g.work, next}); g.gap > g.timeouts(timeouts) {
+	if g.gap > g.timeouts(timeouts) {
 		g.miss("the next leader works after %v, want at most %v", g.gap, g.timeouts(timeouts))
 	}
 }

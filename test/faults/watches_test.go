@@ -131,6 +131,9 @@ func (g *pairCampaign) checkCluster() error {
 		}
 	}
 	for id, events := range watches {
+		if i := slices.IndexFunc(events, func(e watchEvent) bool { return e.Revision > g.revision }); g.partial && i >= 0 {
+			events = events[:i]
+		}
 		if wrong := checkWatch(changes[id[0]], events); wrong != nil {
 			return errors.Join(err, fmt.Errorf("%s: %s: %w", ruleWatch, id, wrong))
 		}
