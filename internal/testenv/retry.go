@@ -40,6 +40,7 @@ func (e lateError) Unwrap() error { return e.error }
 // only after an error of [Latef], and only if the test has not failed: no load excuses a broken
 // rule. It logs each repeat with the mark "REPEATED", by which the summary of a run finds it.
 //
+// An attempt must judge safety on every way out, so defer those checks, and let them fail the test.
 // The cleanups of a test run only at its end, so a late attempt must stop anything that would
 // disturb the next one.
 func Retry(tb Reporter, attempt func(Scale) error) error {

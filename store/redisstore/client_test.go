@@ -170,7 +170,10 @@ func TestAMissingReplicaIsNamedWithAnyReadTimeout(t *testing.T) {
 			t.Parallel()
 			testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 				err := writeWithin(t.Context(), s, testenv.Patience)
-				if err != nil && strings.Contains(err.Error(), "0 replicas confirmed a write") {
+				if err == nil {
+					return errors.New("a write has succeeded that no replica has confirmed")
+				}
+				if strings.Contains(err.Error(), "0 replicas confirmed a write") {
 					return nil
 				}
 				return testenv.Latef("the server's answer has not come before the client gave up: %v", err)

@@ -32,7 +32,7 @@ const (
 )
 
 // TestOrdinaryDays lets each event happen to each recipe and to its original, as package test/ordinary does for schedulers.
-// With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some leaders, and judges nothing.
+// With -run 'TestOrdinaryDays/EVENT/COLUMN', it logs the outcomes of some leaders, and judges only overlaps.
 func TestOrdinaryDays(t *testing.T) {
 	if *command == "" {
 		t.Skip(`"make ordinary" runs it`)
@@ -44,6 +44,11 @@ func TestOrdinaryDays(t *testing.T) {
 	var v measured.Verdict
 	err := testenv.Retry(t, func(testenv.Scale) error { // a stalled server stops leaders of both sides at random
 		maps.Copy(outcomes, observe(t, trials))
+		for _, tr := range trials {
+			if outcomes[tr.cell(tr.tenure)].overlap {
+				t.Errorf("%s, %s: two work at once", tr.event.name, tr.tenure.name)
+			}
+		}
 		if slices.ContainsFunc(trials, func(tr trial) bool { return !tr.complete(outcomes) }) {
 			return errIncomplete
 		}
@@ -52,14 +57,10 @@ func TestOrdinaryDays(t *testing.T) {
 		if len(trials) == 0 {
 			return nil
 		}
-		faults := "Tenure is worse than its rival, and no promise explains it:\n" + strings.Join(v.Faults, "\n")
-		if slices.ContainsFunc(trials, func(tr trial) bool { return outcomes[tr.cell(tr.tenure)].overlap }) {
-			return errors.New(faults)
-		}
-		return testenv.Latef("%s", faults)
+		return testenv.Latef("Tenure is worse than its rival, and no promise explains it:\n%s", strings.Join(v.Faults, "\n"))
 	})
 	if errors.Is(err, errIncomplete) {
-		return
+		t.Skipf("NOT TESTED: the comparison with the rivals: %v", err)
 	}
 	text := fmt.Sprintf("%s\n*%d leaders in each cell.\n%s.*\n", v.Markdown(), len(phases), measured.Origin(t))
 	t.Log("\n" + text)

@@ -140,6 +140,7 @@ func (c crowdedRecipe) try(t *testing.T, scale testenv.Scale) error {
 		return strings.Count(out, loaded) >= 2 || strings.Contains(out, loaded) && strings.Contains(out, "waits to lead")
 	})
 
+	defer w.expectNoSecondRun() // also in a late attempt
 	for crowd := range slices.Chunk(jobs, crowdSize) {
 		due := crowd[0].due
 		if time.Until(due) < 3*downBefore {
@@ -157,10 +158,17 @@ func (c crowdedRecipe) try(t *testing.T, scale testenv.Scale) error {
 	for _, p := range replicas {
 		p.stop() // it waits for its calls, so no repeat can follow
 	}
-	if runs := w.runs(); len(runs) != len(jobs) {
-		t.Errorf("%d jobs have had %d runs:\n%s", len(jobs), len(runs), w.shell("cat runs.log"))
-	}
 	return nil
+}
+
+func (w *world) expectNoSecondRun() {
+	runs, jobs := w.runs(), map[string]bool{}
+	for _, r := range runs {
+		jobs[r.job] = true
+	}
+	if len(runs) != len(jobs) {
+		w.t.Errorf("%d jobs have had %d runs:\n%s", len(jobs), len(runs), w.shell("cat runs.log"))
+	}
 }
 
 // finished returns the jobs that have had a complete run.

@@ -94,7 +94,9 @@ func rollOut(t *testing.T) (lost int) {
 	}
 	calm := w.runsIn(once.Done) // the witness was never replaced, so it shows the seconds in which the machine kept up
 	calm = slices.DeleteFunc(calm, func(r once.Record) bool { return r.Ended.Sub(r.At) > 300*time.Millisecond })
-	for _, file := range []string{"kept", "named", "kept-twin", "before-edit", "after-edit", "removed"} {
+	files := []string{"kept", "named", "kept-twin", "before-edit", "after-edit", "removed"}
+	w.expectNoFalseSuccess(func(job string) bool { return job != "n" }, files...)
+	for _, file := range files {
 		times := w.timesIn(file)
 		twice, skipped, stalled := 0, 0, 0
 		for i := 1; i < len(times); i++ {
@@ -115,6 +117,37 @@ func rollOut(t *testing.T) (lost int) {
 		}
 	}
 	return lost
+}
+
+// expectNoFalseSuccess fails if the chosen jobs have more recorded successes for a time than their commands have noted in the files.
+// A stall can make a job skip a time, but then the store does not call that time done.
+func (w *world) expectNoFalseSuccess(chosen func(job string) bool, files ...string) {
+	w.t.Helper()
+	var jobs []once.Job
+	w.look(func(st store.Store) (err error) {
+		jobs, err = once.Jobs(w.t.Context(), st)
+		return err
+	})
+	jobs = slices.DeleteFunc(jobs, func(j once.Job) bool { return !chosen(j.Name) })
+	if len(jobs) != len(files) {
+		w.t.Fatalf("the store has %d jobs for the files %v", len(jobs), files)
+	}
+	noted := map[int64]int{}
+	for _, file := range files {
+		for _, at := range w.timesIn(file) {
+			noted[at.Unix()]++
+		}
+	}
+	for _, j := range jobs {
+		for _, r := range j.Runs {
+			if r.State != once.Done {
+				continue
+			}
+			if noted[r.At.Unix()]--; noted[r.At.Unix()] < 0 {
+				w.t.Errorf("a run for %v is recorded as done, and is missing in %v", r.At, files)
+			}
+		}
+	}
 }
 
 // timesIn returns the sorted times in a file, which may be missing.

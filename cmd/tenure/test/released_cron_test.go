@@ -4,6 +4,7 @@ package test
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"syscall"
@@ -95,10 +96,12 @@ func (u *upgrade) rollsCron(period time.Duration) (first, last time.Time) {
 	return first, last
 }
 
-// expectEachTimeOnce fails the test for a try or a hook too many. It returns an error for a missing one, which a stall can cause.
+// expectEachTimeOnce fails the test for a try or a hook too many, and for a false success.
+// It returns an error for a missing try or hook, which a stall can cause.
 func (u *upgrade) expectEachTimeOnce(first, last time.Time, period time.Duration) error {
 	var missing []string
 	for _, j := range upgradedJobs {
+		u.expectNoFalseSuccess(func(job string) bool { return path.Base(job) == j.name }, j.name+".successes")
 		var story []string
 		for at := first; !at.After(last); at = at.Add(period) {
 			noted := func(file string) int {
