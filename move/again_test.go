@@ -28,6 +28,11 @@ type pair struct {
 
 func inPair(t *testing.T, f func(t *testing.T, p *pair)) {
 	t.Parallel()
+	withPair(t, f)
+}
+
+// withPair is inPair for a test that needs several pairs in turn.
+func withPair(t *testing.T, f func(t *testing.T, p *pair)) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		p := &pair{seat: &seat{t: t}, from: open(t, regstore.NewMemory()), to: open(t, regstore.NewMemory()), ctx: ctx}

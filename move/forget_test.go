@@ -66,6 +66,15 @@ func (f *forgetful) move(from, to store.Store) {
 	time.Sleep(10 * time.Second) // virtual
 }
 
+// markWithoutReceipt moves the election as older releases do.
+func (f *forgetful) markWithoutReceipt() {
+	mark := store.Put(keyspace.PauseKey(election), []byte(`{"v":1,"move":"out"}`), store.NoLease)
+	_, err := f.from.Commit(f.t.Context(), store.Tx{Then: []store.Op{mark, store.Delete(keyspace.SeatKey(election))}})
+	f.must(err)
+	f.must(store.Raise(f.t.Context(), f.to, 1000))
+	time.Sleep(10 * time.Second) // virtual
+}
+
 // settles checks which store has the leader a minute later; "" means none.
 func (f *forgetful) settles(want string) {
 	f.t.Helper()
@@ -85,12 +94,8 @@ func TestAMemberKeepsAMoveThatTheOldStoreForgets(t *testing.T) {
 				if loss != "emptied" {
 					restore = f.backup()
 				}
-				if loss == "a mark without a receipt" { // as older releases write it
-					mark := store.Put(keyspace.PauseKey(election), []byte(`{"v":1,"move":"out"}`), store.NoLease)
-					_, err := f.from.Commit(t.Context(), store.Tx{Then: []store.Op{mark, store.Delete(keyspace.SeatKey(election))}})
-					f.must(err)
-					f.must(store.Raise(t.Context(), f.to, 1000))
-					time.Sleep(10 * time.Second) // virtual
+				if loss == "a mark without a receipt" {
+					f.markWithoutReceipt()
 				} else {
 					f.move(f.from, f.to)
 				}

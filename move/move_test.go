@@ -206,11 +206,6 @@ func TestSteps(t *testing.T) {
 
 func TestMovesAreRefused(t *testing.T) {
 	t.Parallel()
-	pause := func(t *testing.T, st store.Store) {
-		if err := tenure.NewView(st, election).Pause(t.Context(), tenure.Reason{By: "ops"}); err != nil {
-			t.Fatal(err)
-		}
-	}
 	lead := func(t *testing.T, st store.Store) {
 		m, err := tenure.Join(t.Context(), st, tenure.Options{})
 		if err != nil {
@@ -227,8 +222,8 @@ func TestMovesAreRefused(t *testing.T) {
 		same    bool
 		is      error
 	}{
-		"paused in the old store by ops; unpause it": {prepare: func(t *testing.T, from, _ store.Store) { pause(t, from) }, is: tenure.ErrPaused},
-		"paused in the new store by ops; unpause it": {prepare: func(t *testing.T, _, to store.Store) { pause(t, to) }, is: tenure.ErrPaused},
+		"paused in the old store by ops; unpause it": {prepare: func(t *testing.T, from, _ store.Store) { pauseAsOps(t, from) }, is: tenure.ErrPaused},
+		"paused in the new store by ops; unpause it": {prepare: func(t *testing.T, _, to store.Store) { pauseAsOps(t, to) }, is: tenure.ErrPaused},
 		"a leader in both stores":                    {prepare: func(t *testing.T, from, to store.Store) { lead(t, from); lead(t, to) }, is: move.ErrTwoLeaders},
 		"the old store and the new one are the same": {same: true, is: tenure.ErrInvalid},
 		"of 1025 bytes": {name: strings.Repeat("x", 1025), is: tenure.ErrInvalid},
