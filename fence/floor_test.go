@@ -94,6 +94,16 @@ func TestANewCountOvertakesAnOpenWriteOfAFile(t *testing.T) {
 	if !errors.Is(err, fence.ErrStale) {
 		t.Errorf("the old holder: %v", err)
 	}
+	err = fence.WriteFile(t.Context(), file, strings.NewReader("x"), 0o600, fence.Term{Election: "orders/2", Token: 12, Epoch: 10})
+	if !errors.Is(err, fence.ErrStale) {
+		t.Errorf("an old holder without a mark: %v", err)
+	}
+	// A program that knows no floors sees the folder as if the floor's mark were missing.
+	testenv.Check(t, os.Remove(filepath.Join(filepath.Dir(file), ".file.fence", "orders%2f=20")))
+	err = fence.WriteFile(t.Context(), file, strings.NewReader("x"), 0o600, fence.Term{Election: "orders/1", Token: 11})
+	if !errors.Is(err, fence.ErrStale) {
+		t.Errorf("the old holder, in a program that knows no floors: %v", err)
+	}
 }
 
 func TestANewCountEndsTheRequestsOfEarlierHolders(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence"
 	"github.com/tenure-go/tenure/fence/internal/paused"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 func nightly(token tenure.Token) fence.Term { return fence.Term{Election: "nightly", Token: token} }
@@ -102,19 +103,27 @@ func (a after) Raise(ctx context.Context, t fence.Term) error {
 	return err
 }
 
-func TestGateRefusesARequestThatWasOvertaken(t *testing.T) {
+// A request is paused when it has raised its last mark, and another one passes it.
+func TestGateRefusesARequestOnlyIfANewerOneHasOvertakenIt(t *testing.T) {
 	t.Parallel()
-	var g *fence.Gate
-	none := func(context.Context) error { return nil }
-	g = newGate(t, after{fence.FileMarks(paused.Folder(t)), func(term fence.Term) {
-		if term.Token == 3 { // it is paused here
-			if err := g.Do(t.Context(), nightly(5), none); err != nil {
-				t.Error(err)
+	slow := fence.Term{Election: "orders/1", Token: 12, Epoch: 10}
+	for other, want := range map[fence.Term]error{
+		slow: nil,
+		{Election: "orders/1", Token: 13, Epoch: 10}: fence.ErrStale,
+		{Election: "orders/0", Token: 13, Epoch: 10}: nil,
+		{Election: "orders/0", Token: 21, Epoch: 20}: fence.ErrStale,
+	} {
+		var g *fence.Gate
+		overtaken := false
+		g = groupGate(t, after{ownMarks{}, func(mark fence.Term) {
+			if mark.Election == "orders/" && !overtaken {
+				overtaken = true
+				testenv.Check(t, g.Do(t.Context(), other, nothing))
 			}
+		}})
+		if err := g.Do(t.Context(), slow, nothing); !errors.Is(err, want) {
+			t.Errorf("%v after %v: got %v, want %v", slow, other, err, want)
 		}
-	}}, fence.GateOptions{})
-	if err := g.Do(t.Context(), nightly(3), none); !errors.Is(err, fence.ErrStale) {
-		t.Errorf("got %v", err)
 	}
 }
 

@@ -83,7 +83,41 @@ func read(t testing.TB, root *os.Root) tenure.Token {
 
 // put has a leader write its token.
 func put(ctx context.Context, disk disk, token tenure.Token) error {
-	return trail{disk, "file", Term{Election: "x", Token: token}}.replace(ctx, strings.NewReader(fmt.Sprint(token)), 0o666)
+	return putAs(ctx, disk, Term{Election: "x", Token: token})
+}
+
+func putAs(ctx context.Context, disk disk, term Term) error {
+	return trail{disk, "file", term}.replace(ctx, strings.NewReader(fmt.Sprint(term.Token)), 0o666)
+}
+
+// A holder is paused before each of its calls to the disk, up to the rename, and another holder writes the file.
+func TestAWriteIsRefusedOnlyIfANewerOneHasOvertakenIt(t *testing.T) {
+	t.Parallel()
+	slow := Term{Election: "orders/1", Token: 12, Epoch: 10}
+	for _, c := range []struct {
+		other Term
+		want  error
+		stays tenure.Token
+	}{
+		{Term{Election: "orders/1", Token: 13, Epoch: 10}, ErrStale, 13},
+		{Term{Election: "orders/0", Token: 13, Epoch: 10}, nil, 12},
+		{Term{Election: "orders/0", Token: 21, Epoch: 20}, ErrStale, 21},
+	} {
+		for n, pausedAt := 1, ""; !strings.HasPrefix(pausedAt, "rename"); n++ {
+			root, calls := folder(t), 0
+			err := putAs(t.Context(), stepped{root, func(call string) error {
+				calls++
+				if calls == n {
+					pausedAt = call
+					testenv.Check(t, putAs(t.Context(), root, c.other))
+				}
+				return nil
+			}}, slow)
+			if got := read(t, root); !errors.Is(err, c.want) || got != c.stays || calls < n {
+				t.Fatalf("%v writes before %q: the paused holder gets %v, and the file has token %d", c.other, pausedAt, err, got)
+			}
+		}
+	}
 }
 
 func TestPausedLeadersDoNotReplaceFiles(t *testing.T) {

@@ -3,11 +3,13 @@ package sqlitestore_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"log"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/tenure-go/tenure"
@@ -29,6 +31,109 @@ func TestFencesHoldOverSQLite(t *testing.T) {
 	defer db.Close()
 	if err := fencetest.SQL(t.Context(), db); err != nil {
 		t.Error(err)
+	}
+}
+
+// withFences runs a test for both kinds of fence, each with a new database. The test may also open the database by its source name.
+func withFences(t *testing.T, test func(t *testing.T, db *sql.DB, source string, try func(*sql.DB, fence.Term) error)) {
+	for name, try := range map[string]func(*sql.DB, fence.Term) error{
+		"Tx":       func(db *sql.DB, term fence.Term) error { return set(t.Context(), db, term, 1) },
+		"SQLMarks": func(db *sql.DB, term fence.Term) error { return fence.SQLMarks(db).Raise(t.Context(), term) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := "file:" + filepath.Join(t.TempDir(), "app.db") + "?_pragma=synchronous(off)"
+			db, err := sql.Open("sqlite", source)
+			testenv.Check(t, err)
+			defer db.Close()
+			_, err = db.ExecContext(t.Context(), fence.CreateTable+"; CREATE TABLE prices (price INTEGER)")
+			testenv.Check(t, err)
+			test(t, db, source, try)
+		})
+	}
+}
+
+func fenceTerm(election string, token, epoch tenure.Token) fence.Term {
+	return fence.Term{Election: election, Token: token, Epoch: epoch}
+}
+
+func TestFencesRefuseOnlyOlderTerms(t *testing.T) {
+	t.Parallel()
+	withFences(t, func(t *testing.T, db *sql.DB, _ string, try func(*sql.DB, fence.Term) error) {
+		for _, step := range []struct {
+			term      fence.Term
+			refusedBy string // the token that the error names
+		}{
+			{fenceTerm("prices", 4, 0), ""},
+			{fenceTerm("prices", 7, 0), ""},
+			{fenceTerm("prices", 7, 0), ""},
+			{fenceTerm("prices", 4, 0), "7"},
+			{fenceTerm("orders/0", 12, 10), ""},
+			{fenceTerm("orders/1", 11, 10), ""},
+			{fenceTerm("orders/1", 13, 10), ""},
+			{fenceTerm("orders/1", 11, 10), "13"},
+			{fenceTerm("orders/0", 21, 20), ""},
+			{fenceTerm("orders/1", 13, 10), "20"},
+			{fenceTerm("orders/2", 14, 10), "20"}, // it has no mark
+		} {
+			err := try(db, step.term)
+			refused := errors.Is(err, fence.ErrStale) && strings.Contains(err.Error(), "token "+step.refusedBy)
+			if step.refusedBy == "" && err != nil || step.refusedBy != "" && !refused {
+				t.Errorf("%v: got %v; the token that must refuse it is %q", step.term, err, step.refusedBy)
+			}
+		}
+	})
+}
+
+// interleaved is a connection that calls before ahead of each statement. It commits each statement at once, because a transaction would
+// lock all of SQLite. So a rival can write in between, as it can in PostgreSQL to the rows that the transaction has not changed.
+type interleaved struct {
+	driver.Conn
+	before func(statement string)
+}
+
+func (c interleaved) Connect(context.Context) (driver.Conn, error) { return c, nil }
+func (interleaved) Driver() driver.Driver                          { return nil }
+func (c interleaved) Begin() (driver.Tx, error)                    { return c, nil }
+func (interleaved) Commit() error                                  { return nil }
+func (interleaved) Rollback() error                                { return nil }
+
+func (c interleaved) Prepare(statement string) (driver.Stmt, error) {
+	c.before(statement)
+	if strings.HasPrefix(statement, "SAVEPOINT") { // it would begin a transaction
+		statement = "SELECT 1"
+	}
+	return c.Conn.Prepare(statement)
+}
+
+func TestFencesKeepTheHighestTokenOfRivals(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		mine, rival, stale fence.Term
+		before             string // a part of the statement that the rival precedes
+	}{
+		"an older leader makes the row": {fenceTerm("prices", 7, 0), fenceTerm("prices", 4, 0), fenceTerm("prices", 4, 0), "SELECT"},
+		"a shard passes a rising floor": {fenceTerm("orders/0", 21, 20), fenceTerm("orders/1", 23, 0), fenceTerm("orders/1", 22, 20), " IN ("},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFences(t, func(t *testing.T, db *sql.DB, source string, try func(*sql.DB, fence.Term) error) {
+				testenv.Check(t, try(db, fenceTerm("orders/1", 11, 0)))
+				conn, err := db.Driver().Open(source)
+				testenv.Check(t, err)
+				raced := false
+				slow := sql.OpenDB(interleaved{conn, func(statement string) {
+					if !raced && strings.Contains(statement, c.before) {
+						raced = try(db, c.rival) == nil
+					}
+				}})
+				defer slow.Close()
+				if err := try(slow, c.mine); err != nil || !raced {
+					t.Errorf("%v: got %v; the rival has written: %v", c.mine, err, raced)
+				}
+				if err := try(db, c.stale); !errors.Is(err, fence.ErrStale) {
+					t.Errorf("%v afterwards: got %v, want ErrStale", c.stale, err)
+				}
+			})
+		})
 	}
 }
 
