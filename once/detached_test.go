@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 )
 
 func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
@@ -50,4 +52,27 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnOrderStopsDetachedWorkOnlyUpToItsRun(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var stopped journal
+		until(t, "30s")
+		defer a.schedule(t, "a", once.Task{Name: "n", Schedule: once.Every(time.Minute), Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
+			return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{
+				Stop: func(error) { stopped.add(r.At.Format("15:04")) },
+				Wait: func(shutdown context.Context) memberapi.End {
+					<-shutdown.Done()
+					return memberapi.End{Kind: memberapi.Ended}
+				},
+			}}
+		})})()
+		until(t, "1m30s")
+		order := keyspace.NewControl(keyspace.Order{})
+		order.Token, order.Stop = jobIn(t, b, "n").Runs[0].Token, true
+		_, err := b.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(keyspace.DataPrefix+keyspace.JobStopKey("n"), keyspace.Encode(order), store.NoLease)}})
+		noError(t, err)
+		until(t, "2m30s") // the order stays in the store
+		stopped.expect(t, "00:01")
+	})
 }

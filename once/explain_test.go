@@ -68,6 +68,16 @@ func TestAMissedTimeKeepsItsCauseWithoutAHook(t *testing.T) {
 		}},
 		"a pause":                 {harm: func(l *listeners) { pause(l, func() {}) }, want: "the job was paused by ann: migration"},
 		"a deployment in a pause": {harm: func(l *listeners) { pause(l, func() { l.downtime("33m30s", "34m30s") }) }, want: "paused by ann: migration"},
+		"replicas that cannot write": {want: "no cause is recorded", harm: func(l *listeners) { // new ones must not say that none was running
+			until(l.t, "32m30s")
+			for _, s := range l.all {
+				s.st.Inject(faultstore.Fault{Kind: faultstore.Partition, Ops: faultstore.OpCommit})
+				defer s.kill()
+			}
+			until(l.t, "35m10s")
+			l.add()
+			until(l.t, "37m30s")
+		}},
 		"a drain": {want: "was drained by ann: migration", harm: func(l *listeners) {
 			until(l.t, "32m30s")
 			noError(l.t, errors.Join(tenure.Drain(l.t.Context(), l.st, "host0", order), tenure.Drain(l.t.Context(), l.st, "host1", order)))

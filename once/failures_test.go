@@ -50,11 +50,11 @@ func (s *sickHost) expectOneFailure(t *testing.T, runs int) {
 }
 
 // schedule runs a scheduler with the default lease until stop is called.
-func (h *host) schedule(t *testing.T, name string, task once.Task) (stop func()) {
+func (h *host) schedule(t *testing.T, name string, tasks ...once.Task) (stop func()) {
 	t.Helper()
 	s, err := once.NewScheduler(h, once.SchedulerOptions{Host: name})
 	noError(t, err)
-	noError(t, s.Set([]once.Task{task}))
+	noError(t, s.Set(tasks))
 	ctx, cancel := context.WithCancel(t.Context())
 	stopped := make(chan error)
 	go func() { stopped <- s.Run(ctx) }()

@@ -3,6 +3,7 @@ package once_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -256,6 +257,48 @@ func TestTheJobHasNotBegunInTime(t *testing.T) {
 				t.Error(err)
 			}
 		})
+	})
+}
+
+func TestALeaderBeginsNoRunAfterItsWaitTimeout(t *testing.T) {
+	bubble(t, func(t *testing.T, a, _, _ *host) {
+		a.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: 2 * time.Second, Match: func(c faultstore.Call) bool {
+			return slices.Contains(c.Query.Prefixes, "data/once/nightly/")
+		}})
+		a.opts.WaitTimeout = time.Second
+		if r, err := a.do(t.Context(), nothing); !errors.Is(err, once.ErrMissed) {
+			t.Errorf("the job is %q after the wait timeout: %v", r.State, err)
+		}
+	})
+}
+
+// freezingError stops each goroutine that examines it, until a time. As the reply to a renewal, it stops the one that ends terms.
+type freezingError struct{ until time.Time }
+
+func (freezingError) Error() string { return "frozen" }
+
+func (e freezingError) Is(target error) bool {
+	pass(time.Until(e.until))
+	return target == store.ErrUnavailable
+}
+
+// After a freeze, the job can find its term over before the member has ended the context.
+func TestAThawedHostRepeatsARunThatHasNoticedTheLossFirst(t *testing.T) {
+	bubble(t, func(t *testing.T, a, _, _ *host) {
+		r, err := a.do(t.Context(), func(ctx context.Context, r once.Run) error {
+			if r.Try > 1 {
+				return nil
+			}
+			a.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Count: 1, Err: freezingError{time.Now().Add(3 * time.Second)}})
+			pass(2 * time.Second)
+			if r.Term.Held() || ctx.Err() != nil {
+				t.Error("the member is not frozen")
+			}
+			return once.ErrLost
+		})
+		if err != nil || r.State != once.Done {
+			t.Errorf("the job is %s, and the call has given up: %v", r.State, err)
+		}
 	})
 }
 

@@ -157,6 +157,8 @@ func TestDrains(t *testing.T) {
 				for range 2 { // without a run, and with a lost one
 					if _, err := a.do(t.Context(), nothing); !errors.Is(err, once.ErrMissed) || !strings.HasSuffix(err.Error(), "; "+name+" is drained: new disk") {
 						t.Error(err)
+					} else if strings.Contains(err.Error(), "has not ended") {
+						t.Errorf("the error blames a run that is over: %v", err)
 					}
 					_, _ = b.do(t.Context(), j.work("b", 0, once.ErrLost))
 				}

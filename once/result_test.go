@@ -223,3 +223,37 @@ func TestAResultThatAnotherTryHasOvertakenIsLogged(t *testing.T) {
 		expectRecord(t, b, once.Done, "b")
 	})
 }
+
+func TestAPauseDoesNotHoldBackTheHookOfALateResult(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var hooks journal
+		a.opts.Finished = hooks.hook
+		b.opts.Retries, b.opts.RetryDelay = 1, time.Minute
+		heal, ended := finishesCutOff(t, a, nil)
+		wait := b.call(t.Context(), nothing)
+		pass(10 * time.Second) // b records the loss
+		view := tenure.NewView(b, "nightly")
+		noError(t, view.Pause(t.Context(), tenure.Reason{}))
+		heal()
+		pass(10 * time.Second)
+		hooks.expect(t, "nightly:done:1")
+		noError(t, errors.Join(view.Unpause(t.Context()), wait(), <-ended))
+	})
+}
+
+func TestAHostThatHasFailedWaitsForTheResultOfTheNextTry(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var j journal
+		a.opts, b.opts = once.Options{Host: "a", Retries: 2}, once.Options{Host: "b", Retries: 2}
+		wait := a.call(t.Context(), j.work("a", 10*time.Second, errors.New("broken")))
+		pass(time.Second)
+		_, err := b.do(t.Context(), func(context.Context, once.Run) error { // it ends in an outage, and a is back first
+			time.AfterFunc(60*time.Second, a.Inject(faultstore.Fault{Kind: faultstore.Fail}))
+			time.AfterFunc(69*time.Second, b.Inject(faultstore.Fault{Kind: faultstore.Fail}))
+			return nil
+		})
+		err = errors.Join(err, wait())
+		j.expect(t, "a")
+		noError(t, err)
+	})
+}

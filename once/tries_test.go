@@ -260,3 +260,35 @@ func TestATaskNeedsNoPastOrNextTime(t *testing.T) {
 		}
 	})
 }
+
+func TestAHostReportsNothingIfAnotherHasMendedItsFailure(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var hooks journal
+		a.opts.Retries, a.opts.RetryDelay, a.opts.Finished = 1, time.Minute, hooks.hook
+		wait := a.call(t.Context(), exits(1, ""))
+		pass(time.Second)
+		b.makeUp(t, minute(0))
+		if err := wait(); err != nil {
+			t.Errorf("the job is done, but the call returns %v", err)
+		}
+		hooks.expect(t, "")
+	})
+}
+
+func TestTheRetryDelayAlsoFollowsATryThatTheHostHasNotSeenRunning(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		var minutes journal
+		fail := func(context.Context, once.Run) error {
+			minutes.add(time.Now().UTC().Format("15:04"))
+			return &once.ExitError{Code: 1}
+		}
+		a.opts = once.Options{Retries: 2, RetryDelay: time.Minute}
+		b.opts = a.opts
+		wait := a.call(t.Context(), fail)
+		pass(50 * time.Second)
+		time.AfterFunc(20*time.Second, a.Inject(faultstore.Fault{Kind: faultstore.Fail}))
+		_, _ = b.do(t.Context(), fail)
+		_ = wait()
+		minutes.expect(t, "00:00 00:01 00:02")
+	})
+}
