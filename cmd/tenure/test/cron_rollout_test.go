@@ -143,7 +143,8 @@ func (w *world) expectNoFalseSuccess(chosen func(job string) bool, files ...stri
 			if r.State != once.Done {
 				continue
 			}
-			if noted[r.At.Unix()]--; noted[r.At.Unix()] < 0 {
+			noted[r.At.Unix()]--
+			if noted[r.At.Unix()] < 0 {
 				w.t.Errorf("a run for %v is recorded as done, and is missing in %v", r.At, files)
 			}
 		}
