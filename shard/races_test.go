@@ -392,3 +392,20 @@ func TestAConfirmationCoversNoLaterSeat(t *testing.T) {
 		}
 	})
 }
+
+func TestASeatThatIsBeingGivenBackBeginsNoSecondTerm(t *testing.T) {
+	inMemory(t, 0, func(c *crew) {
+		c.opts.Names = []string{"0"}
+		a := c.add("a")
+		old := c.held(a)[0]
+		send := c.holdBack(a.st, writesTo("s/"))
+		defer send()
+		c.start(c.st, func(ctx context.Context, _ store.Store) error { return old.Resign(ctx) })
+		// After a new spec, the holder looks at all its seats again.
+		c.is(shard.Set(c.Context(), c.st, crewGroup, shard.Spec{Names: []string{"0", "1"}}), nil)
+		c.pass(crewTTL)
+		if slices.ContainsFunc(c.held(a), func(term *shard.Term) bool { return term.Name() == "0" }) {
+			c.Fatal("the member works on a shard while its release is under way")
+		}
+	})
+}
