@@ -111,8 +111,11 @@ func (t *tale) held(m *member, i int, held bool) {
 		return
 	}
 	kind := tenuretest.NotHeld
-	if held {
+	switch term := m.terms[i]; {
+	case held:
 		kind = tenuretest.Held
+	case !term.ended && m.s != nil && m.instant().Mono < min(m.deadline.Mono, term.until.Mono):
+		return // the wall clock can be set back; only a real reader, such as ask, makes its deadline final
 	}
 	t.record(kind, m.name, i, tenuretest.Event{Token: m.terms[i].token})
 }
