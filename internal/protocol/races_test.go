@@ -248,3 +248,21 @@ func TestAnUnrelatedCommitProvesNoTerm(t *testing.T) {
 		b.mustHold()
 	})
 }
+
+func TestALateTakeOfAVacancyUnseatsNobody(t *testing.T) {
+	t.Parallel()
+	story(t, "another candidate has taken it", setting{}, func(w *world, a, b, c *member) {
+		w.depose(0, false)
+		a.crash()
+		w.expire(a.lease)
+		b.deliverSeat(0)
+		b.exchange() // the look
+		b.cut = true // its take is under way
+		c.enter(1)
+		c.mustHold()
+		b.cut = false
+		b.exchange()
+		w.settle()
+		c.mustHold()
+	})
+}
