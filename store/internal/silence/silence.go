@@ -10,6 +10,9 @@
 //	an overdue call is answered             stay as they are         go on
 //
 // One call retires connections at most once, and never those that were opened after it began.
+//
+// If that call is answered after all, the retirement was needless. After two of those within a minute the detector backs off: a call
+// is overdue only after twice their time. Silence alone causes no backoff, because the next new connection may be the one that works.
 package silence
 
 import (
@@ -33,6 +36,7 @@ type Detector struct {
 	mu       sync.Mutex
 	calls    map[*call]struct{} // in flight, and begun since the last retirement
 	took     [3]time.Duration   // of the latest answers
+	needless [2]sample          // the latest calls that have retired connections, and were then answered
 	retiring chan struct{}      // closed when retire has returned; nil while it does not run
 	losses   int
 	lostAt   time.Time
@@ -40,7 +44,24 @@ type Detector struct {
 	lose     context.CancelFunc
 }
 
-type call struct{ began, due time.Time }
+type call struct {
+	began, due time.Time
+	retired    bool // it has caused a retirement
+}
+
+// sample is the duration of a call, and its end.
+type sample struct {
+	took time.Duration
+	at   time.Time
+}
+
+// recent returns the duration, or 0 after a minute.
+func (s sample) recent() time.Duration {
+	if time.Since(s.at) >= time.Minute {
+		return 0
+	}
+	return s.took
+}
 
 // New returns a detector. retire must make later calls use new connections, and leave the calls in flight alone.
 func New(retire func()) *Detector {
@@ -67,6 +88,7 @@ func (d *Detector) BeginAttempt(ctx context.Context) (end func(answered bool)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	usual := slices.Min(d.took[:]) // a new connection would make a slow network slower; one late answer says nothing
+	usual = max(usual, min(d.needless[0].recent(), d.needless[1].recent()))
 	c := &call{began: now, due: now.Add(max(wait, shortest, 2*usual))}
 	d.calls[c] = struct{}{}
 	return func(answered bool) { d.end(ctx, c, answered) }
@@ -88,10 +110,12 @@ func (d *Detector) prepare(ctx context.Context) {
 	d.mu.Lock()
 	now, overdue := time.Now(), false
 	for c := range d.calls {
-		overdue = overdue || !now.Before(c.due)
+		if !overdue && d.retiring == nil && !now.Before(c.due) {
+			overdue, c.retired = true, true
+		}
 	}
 	retiring := d.retiring
-	if overdue && retiring == nil {
+	if overdue {
 		d.retiring = make(chan struct{})
 		clear(d.calls)
 	}
@@ -123,6 +147,9 @@ func (d *Detector) end(ctx context.Context, c *call, answered bool) {
 	switch {
 	case answered && !expired && ctx.Err() == nil:
 		d.took = [...]time.Duration{took, d.took[0], d.took[1]}
+		if c.retired {
+			d.needless = [...]sample{{took, now}, d.needless[0]}
+		}
 	case expired && took >= shortest, !now.Before(c.due):
 		d.loss(c.began, current)
 	}
