@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -119,13 +120,54 @@ func (s *Store) mend(ctx context.Context, begun bool, err error) error {
 	return err
 }
 
-// query runs a statement once. begun is true if a row has arrived.
+// query runs a statement once. begun is true if a row has arrived, or may still arrive.
+//
+// pgx closes the connection of a cancelled statement. So a statement outlives its caller, until its connection is replaced or for
+// callTimeout. read never runs after query has returned.
 func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
 	conn, release, err := s.pools.acquire(ctx)
 	if err != nil {
 		return false, err
 	}
-	defer release()
+	if len(before) > 0 { // it must leave the queue for a fence's lock with its caller
+		defer release()
+		return s.queryOn(ctx, conn, read, sql, args, before...)
+	}
+	var result struct {
+		begun bool
+		err   error
+	}
+	var claimed atomic.Bool // by the answer, or by the caller when it gives up
+	g, done := generationOf(conn), make(chan struct{})
+	running, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+	s.pools.running.Go(func() {
+		defer close(done)
+		defer cancel()
+		defer release()
+		result.begun, result.err = s.queryOn(running, conn, func(rows pgx.Rows) error {
+			if claimed.Swap(true) {
+				return nil
+			}
+			return read(rows)
+		}, sql, args)
+	})
+	select {
+	case <-done:
+	case <-ctx.Done():
+		reading := claimed.Swap(true)
+		if !reading {
+			stop := context.AfterFunc(g.ctx, cancel)
+			context.AfterFunc(running, func() { stop() })
+			return true, ctx.Err()
+		}
+		cancel()
+		<-done
+	}
+	return result.begun, result.err
+}
+
+// queryOn is query on a given connection, which the end of ctx closes.
+func (s *Store) queryOn(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
 	if strict := s.tables.strict.Load() || len(before) > 0; strict || s.synchronous {
 		begun, err = s.queryBatch(ctx, conn, strict, read, s.sql(sql), args, before...)
 	} else {
@@ -191,9 +233,9 @@ func firstRow(into ...any) func(pgx.Rows) error {
 	}
 }
 
-// readAll reads and closes rows. begun is true if a row has arrived.
+// readAll reads and closes rows. It calls read only when the server has answered. begun is true if a row has arrived.
 func readAll(rows pgx.Rows, read func(pgx.Rows) error) (begun bool, err error) {
-	answer := &answer{Rows: rows}
+	answer := &answer{Rows: rows, begun: rows.Next()}
 	err = read(answer)
 	rows.Close()
 	return answer.begun, errors.Join(err, rows.Err())
@@ -203,7 +245,7 @@ func readAll(rows pgx.Rows, read func(pgx.Rows) error) (begun bool, err error) {
 // read the answer.
 func unsent(err error) bool { return pgconn.SafeToRetry(err) && !connClosed(err) }
 
-// turnTimeout is how long a call waits for other calls before it opens a second connection. Opening one
+// turnTimeout is how long a call waits for other calls before it asks for a second connection. Opening one
 // takes longer, and a server allows few connections.
 const turnTimeout = 5 * time.Millisecond
 
@@ -238,14 +280,17 @@ func (s *Store) await(ctx context.Context, patience time.Duration) (done func())
 // answer is the rows of a statement. Once it has begun, the statement may have taken effect.
 type answer struct {
 	pgx.Rows
-	begun bool
+	begun bool // the result of the first Rows.Next
+	asked bool // Next has returned that result
 }
 
 // Next implements pgx.Rows.
 func (a *answer) Next() bool {
-	more := a.Rows.Next()
-	a.begun = a.begun || more
-	return more
+	if a.asked {
+		return a.Rows.Next()
+	}
+	a.asked = true
+	return a.begun
 }
 
 // ended reports whether an administrator has ended the connection. A statement without an answer was then

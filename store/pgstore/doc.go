@@ -61,6 +61,8 @@
 // With Options.OneConnection, watches read over the connection for calls instead. A store does the same for some seconds if the server
 // refuses the connection for notifications as one too many. Calls then also share the connections that the store has.
 //
-// When a call is overdue, later calls use new connections, because the old ones may have fallen silent. Of several hosts
-// the store remembers the one that works. It searches for that host at the start and after a fault, which costs one more login.
+// When a call is overdue, the connections may have fallen silent, so the store logs in again. It keeps the old connections if they
+// answer first. A statement whose context has ended runs on until its connection is replaced, for at most a minute, so a write may
+// take effect late. Of several hosts the store remembers the one that works. It searches for that host at the start and after a
+// fault, which costs one more login.
 package pgstore

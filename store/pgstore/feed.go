@@ -24,7 +24,6 @@ type feedLoop struct {
 
 	started chan struct{} // closed when the tail is valid
 	news    chan struct{} // holds a token after a commit of this store
-	polls   bool          // the feed uses the connection for calls; only its goroutine uses this field
 
 	tail feed.Tail // only the feed's goroutine fills it
 
@@ -93,11 +92,7 @@ func (s *Store) run(f *feedLoop) {
 // read is page for the feed, which must not wait long on a silent connection. It returns the values of some keys, and outlines of
 // all other changes.
 func (s *Store) read(f *feedLoop, from store.Revision, keys []string) (p feed.Page, err error) {
-	ctx := f.ctx
-	if f.polls { // pgx closes the connection of a cancelled statement, and the server may have no room for another one
-		ctx = s.ctx
-	}
-	err = s.silence.Watch(ctx, func(ctx context.Context) error {
+	err = s.silence.Watch(f.ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, longIdle)
 		defer cancel()
 		p, err = s.page(ctx, from, valuesOf(keys))

@@ -4,9 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // listen opens a connection outside the pool, logs in as the pool would, and asks for notifications. It returns the interval of the feed.
@@ -69,6 +72,9 @@ func hangUp(ctx context.Context, conn *pgx.Conn) {
 	_ = conn.Close(ctx) // nothing was written
 }
 
+// pingGrace is how long a late ping may still take after the server has answered a later request.
+const pingGrace = 500 * time.Millisecond
+
 // pinger checks that the connection of a feed has not fallen silent.
 type pinger struct {
 	heard    time.Time     // when the connection last answered
@@ -77,18 +83,33 @@ type pinger struct {
 }
 
 // ping asks the server for an answer if a call has got none, a notification is missing, or the connection was idle for long.
+// The whole server may be slow, so a late ping fails only when a call on another connection has ended, or after longIdle.
 func (s *Store) ping(ctx context.Context, conn *pgx.Conn, last *pinger, interval time.Duration) error {
 	now := pinger{time.Now(), s.silence.Losses(), interval}
 	if now.losses == last.losses && interval == last.interval && now.heard.Sub(last.heard) < longIdle {
 		return nil
 	}
+	reported := now.losses != last.losses
 	*last = now
-	bounded, cancel := context.WithTimeout(ctx, pingTimeout)
+	var control sync.WaitGroup
+	defer control.Wait()
+	bounded, cancel := context.WithTimeout(ctx, longIdle)
 	defer cancel()
+	control.Go(func() {
+		defer cancel()
+		if !retry.Sleep(bounded, pingTimeout-pingGrace) {
+			return
+		}
+		if !reported { // the connections for calls may be silent, too
+			s.pools.doubt()
+		}
+		_ = s.silence.Watch(bounded, func(ctx context.Context) error { return s.look(ctx, nothing, "SELECT") }) // a refusal is an answer, too
+		retry.Sleep(bounded, pingGrace)
+	})
 	err := conn.Ping(bounded)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
 		s.silence.Lost(now.heard)
-		return fmt.Errorf("the connection for notifications has not answered within %v", pingTimeout)
+		return fmt.Errorf("the connection for notifications has not answered within %v", time.Since(now.heard).Round(time.Second))
 	}
 	return err
 }

@@ -176,7 +176,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	if err != nil {
 		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err))
 	}
-	s.pool, s.silence = s.pools.own, silence.New(s.pools.retire)
+	s.pool, s.silence = s.pools.own, silence.New(s.pools.doubt)
 	s.prepareBatches()
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.observer = expiry.New(leases{database{s}}, opts.ReadOnly)

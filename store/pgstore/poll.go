@@ -35,8 +35,6 @@ func (s *Store) follow(f *feedLoop) error {
 
 // poll reads the log over the connection for calls, until ctx ends or a read fails.
 func (s *Store) poll(ctx context.Context, f *feedLoop) error {
-	f.polls = true
-	defer func() { f.polls = false }()
 	next := time.NewTimer(sharedInterval)
 	defer next.Stop()
 	for {

@@ -3,7 +3,6 @@ package pgstore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"time"
@@ -11,8 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
-
-	"github.com/tenure-go/tenure/internal/retry"
 )
 
 const (
@@ -29,7 +26,7 @@ const (
 	loginTimeout = 10 * time.Second
 	// closeTimeout is how long Close waits for the server. pgx would wait for 15 s on a silent connection.
 	closeTimeout = 500 * time.Millisecond
-	// fullPause is about how long a store does with one connection less, after the server has refused one as too many.
+	// fullPause is about how long a store does with the connections that it has, after the server has refused one as too many.
 	fullPause = 2 * time.Second
 )
 
@@ -44,13 +41,22 @@ type pools struct {
 	polls    bool               // watches use it, too
 	cut      context.CancelFunc // closes all sockets of the own pool
 
-	mu    sync.Mutex
-	slots chan struct{} // holds a token for each call with a connection that is not retired
+	ctx     context.Context // ends when close begins
+	stop    context.CancelFunc
+	running sync.WaitGroup // logins, pings and statements
+	queue   chan struct{}  // holds the token of the first call that waits for a connection
+	changed chan struct{}  // wakes that call
+	fresh   chan loan      // gives it a new connection
+
+	mu      sync.Mutex
+	current *generation
+	logins  logins
 }
 
 // newPools makes the own pool from conf, which it changes. It opens no connection.
 func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, error) {
-	p := &pools{lender: opts.lender, single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection, slots: make(chan struct{}, connections)}
+	p := &pools{lender: opts.lender, single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection}
+	p.queue, p.changed, p.fresh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan loan)
 	open, cut := context.WithCancel(context.Background())
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1 // a store that ends the session of a dead process must not have to log in first
@@ -61,13 +67,14 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	}
 	conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, loginTimeout)
 
-	// The pool must not open its MinConns at once. The first call would not wait for that connection, so each start would cost
-	// the server two logins.
-	type atStart struct{}
 	before := conf.BeforeConnect
 	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
-		if ctx.Value(atStart{}) != nil {
-			return errors.New("the first call connects") // the pool drops this error
+		if ctx.Value(idleOnly{}) != nil {
+			return errNoIdle
+		}
+		if login, ok := ctx.Value(loginContext{}).(context.Context); ok {
+			ctx = login
+			defer func() { c.DialFunc = dialWhile(login, c.DialFunc) }() // last, because copies of c outlive the login
 		}
 		if before != nil {
 			if err := before(ctx, c); err != nil {
@@ -83,58 +90,17 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 		p.readOnly.apply(open, &c.Config)
 		return p.hosts.order(ctx, &c.Config)
 	}
-	own, err := pgxpool.NewWithConfig(context.WithValue(ctx, atStart{}, true), conf)
+	// The pool must not open its MinConns at once. The first call would not wait for that connection, so each start would cost
+	// the server two logins.
+	own, err := pgxpool.NewWithConfig(context.WithValue(ctx, idleOnly{}, true), conf)
 	if err != nil {
 		cut()
 		return nil, err
 	}
 	p.own, p.spares.pool, p.cut = own, own, cut
+	p.ctx, p.stop = context.WithCancel(open)
+	p.nextGeneration()
 	return p, nil
-}
-
-// acquire returns a connection for one statement. The caller calls release after it. If the server has no room for a further
-// connection, acquire waits for one that the store has.
-func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), err error) {
-	for {
-		p.mu.Lock()
-		slots := p.slots
-		p.mu.Unlock()
-		select {
-		case slots <- struct{}{}:
-		case <-ctx.Done():
-			return nil, nil, ctx.Err()
-		}
-		pooled, err := withAccount(ctx, p.lender, p.own.Acquire)
-		p.spares.note(len(slots))
-		if err == nil {
-			return pooled.Conn(), func() {
-				p.release(ctx, pooled)
-				<-slots
-			}, nil
-		}
-		if has := p.own.Stat(); !tooMany(err) || has.AcquiredConns()+has.IdleConns() == 0 {
-			<-slots
-			return nil, nil, err
-		}
-		time.AfterFunc(retry.Around(fullPause), func() { <-slots }) // until then, calls queue for the other slots instead of logging in
-	}
-}
-
-// release gives a connection back. If calls share one, it closes the connection if another one is idle.
-func (p *pools) release(ctx context.Context, pooled *pgxpool.Conn) {
-	if p.single && p.own.Stat().IdleConns() > 0 {
-		hangUp(ctx, pooled.Conn()) // the pool drops it
-	}
-	pooled.Release()
-}
-
-// retire makes later calls use new connections. Calls in flight go on.
-func (p *pools) retire() {
-	p.hosts.doubt()
-	p.own.Reset()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.slots = make(chan struct{}, connections)
 }
 
 // close closes the own pool.
@@ -142,12 +108,20 @@ func (p *pools) close() {
 	defer p.cut()
 	defer time.AfterFunc(closeTimeout, p.cut).Stop()
 	p.spares.stop()
+	p.stop()
+	p.mu.Lock()
+	p.logins.cancel()
+	p.mu.Unlock()
 	p.own.Close()
+	p.running.Wait() // only the holder of a connection could still start a goroutine
 }
 
 // dialWhile returns a dialer whose attempts and connections end with open. pgx also dials to cancel a statement.
 func dialWhile(open context.Context, dial pgconn.DialFunc) pgconn.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if err := open.Err(); err != nil {
+			return nil, err
+		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(open, cancel)()

@@ -101,6 +101,7 @@ func (s *Store) leaveIfStalled(ctx context.Context) (ended func()) {
 	look := func() {
 		for again := true; again && s.pools.hosts.standing().timeline == at.timeline; again = retry.Sleep(ctx, stallTime) {
 			if s.pools.hosts.advance(s.ctx) { // a login may take longer than the call has left
+				s.pools.retire()
 				s.silence.Lost(time.Now())
 			}
 		}

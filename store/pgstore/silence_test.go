@@ -143,7 +143,7 @@ func TestTheFeedEndsWhenTheDatabaseHasLostCommits(t *testing.T) {
 	}
 }
 
-// Each call without an answer closes its own connection, so a member may get through all silent ones by itself. This test has no
+// Each call without an answer occupies its own connection, so a member may get through all silent ones by itself. This test has no
 // other calls: the one after the first must use a new connection.
 func TestOneLostCallRetiresAllConnections(t *testing.T) {
 	t.Parallel()

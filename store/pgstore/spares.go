@@ -30,7 +30,7 @@ type spares struct {
 	running sync.WaitGroup // counts the timer
 }
 
-// note takes the number of calls that have a connection, or wait for their login.
+// note takes the number of calls that have a connection.
 func (s *spares) note(calls int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
