@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// loginMemory is how long a slow login makes calls wait longer for a busy connection.
+// loginMemory is how long the store remembers a slow login.
 const loginMemory = time.Minute
 
 // logins has the state of the logins for calls. acquire.go has their rules.
@@ -118,6 +118,7 @@ func (p *pools) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, er
 		lent = p.lendLocked(pooled)
 	case tooMany(err) && p.current.busy+int(p.own.Stat().IdleConns()) > 0:
 		ls.fullUntil = time.Now().Add(retry.Around(fullPause))
+	case p.limit.raisedSince(l.began): // the next one has more time
 	default:
 		ls.failed = login{began: l.began, err: err}
 	}

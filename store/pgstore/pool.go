@@ -36,6 +36,7 @@ type pools struct {
 	hosts    hosts
 	readOnly readOnlyServers
 	spares   spares
+	limit    loginLimit
 	lender   *lender            // nil without a DB of the program
 	single   bool               // calls share one connection, unless one is overdue
 	polls    bool               // watches use it, too
@@ -62,6 +63,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	conf.MinConns = 1 // a store that ends the session of a dead process must not have to log in first
 	// Heartbeats come sooner, and are repeated if a connection has died.
 	pingAfter(conf, longIdle, pingTimeout)
+	fixed := conf.ConnConfig.ConnectTimeout != 0
 	if severalHosts(&conf.ConnConfig.Config) {
 		conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, hostTimeout)
 	}
@@ -88,6 +90,9 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 			noteCancelledWaits(&c.Config)
 		}
 		p.readOnly.apply(open, &c.Config)
+		if !fixed {
+			p.limit.apply(&c.Config)
+		}
 		return p.hosts.order(ctx, &c.Config)
 	}
 	// The pool must not open its MinConns at once. The first call would not wait for that connection, so each start would cost

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
@@ -200,5 +201,25 @@ func TestTheConnectionForNotificationsOutlastsAStall(t *testing.T) {
 			return testenv.Latef("%w", err)
 		}
 		return nil
+	}))
+}
+
+func TestASlowLoginGetsMoreTime(t *testing.T) {
+	t.Parallel()
+	slow, silent := testenv.ProxyTo(t, server(t).Addr()), testenv.ProxyTo(t, "")
+	conf, err := parseConfig(strings.Replace(newDatabase(t), server(t).Addr(), slow.Addr+","+silent.Addr, 1))
+	must(t, err)
+	conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= hostTimeout {
+			slow.Silence()
+		}
+		return conn.Ping(ctx)
+	}
+	must(t, testenv.Retry(t, func(testenv.Scale) error {
+		st, err := newStore(t.Context(), conf.Copy(), Options{})
+		if err != nil {
+			return testenv.Latef("%w", err)
+		}
+		return st.Close()
 	}))
 }
