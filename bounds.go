@@ -33,9 +33,9 @@ type Bounds struct {
 	// One unanswered heartbeat costs nothing if the next one is answered within Trust - 2 x
 	// Round, which is at least TTL/12.
 	//
-	// Any other request (to enrol, to take a seat, to hand it over) must be answered within a
-	// Round, or within the shorter of 1 s and TTL/3 if that is more. With a slower store no member
-	// is elected.
+	// Any other request (to enrol, to take a seat, to hand it over) gets a Round, or the shorter of
+	// 3.3 s and TTL/3 if that is more. While the store is slow, it gets up to three times as long.
+	// With a still slower store no member is elected.
 	Round time.Duration
 	// Outage is how long the store may be out of reach, at any moment, without the loss of a term.
 	// Subtract the time that two heartbeats take.
@@ -128,13 +128,13 @@ func (o Options) round(ttl time.Duration) time.Duration {
 	return min(cmp.Or(o.Heartbeat, o.PeerTimeout, ttl), ttl/3)
 }
 
-// requestTimeout returns the time limit of a single request.
+// requestTimeout returns the time limit of a request while the store is quick.
 func (o Options) requestTimeout() time.Duration {
 	return protocol.RequestTimeout(o.TTL, o.round(o.TTL))
 }
 
-// joinTimeout returns the time limit for opening a session, and for handing over at the end: three
-// heartbeats, but no less than with the default options.
+// joinTimeout returns the time limit for each step of opening a session, and for handing over at the end:
+// three heartbeats, but no less than with the default options.
 func (o Options) joinTimeout() time.Duration {
 	return min(o.TTL, max(3*o.round(o.TTL), DefaultTTL))
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/keyspace"
@@ -87,10 +86,10 @@ func (l *Leadership) checkIf(ctx context.Context) error {
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
-	round := protocol.RequestTimeout(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL))
-	backoff := retry.Backoff{Min: reopenMin, Max: round, Jitter: retry.Around}
+	period := protocol.PollPeriod(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL))
+	backoff := retry.Backoff{Min: reopenMin, Max: period, Jitter: retry.Around}
 	for {
-		err := l.check(asking, round)
+		err := l.check(asking)
 		if err == nil || errors.Is(err, ErrConditionFailed) {
 			return err
 		}
@@ -106,9 +105,9 @@ func (l *Leadership) checkIf(ctx context.Context) error {
 }
 
 // check asks the store once.
-func (l *Leadership) check(ctx context.Context, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+func (l *Leadership) check(ctx context.Context) error {
+	ctx, end := l.s.commitLimit.Begin(ctx, protocol.RequestTimeout(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL)))
+	defer end()
 	tx := store.Tx{If: l.c.opts.If}
 	for _, c := range tx.If {
 		tx.Else = append(tx.Else, c.Key)

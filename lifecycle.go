@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -119,21 +121,26 @@ func (m *Member) openFirstSession(ctx context.Context) (s *session, err error) {
 	return m.openSession(ctx)
 }
 
-// openSession grants a lease and makes it the owner of the member's id.
+// openSession grants a lease and makes it the owner of the member's id. Its steps together take at most two TTLs, besides a wait
+// for another owner. A watchdog relies on that, because the member reports nothing meanwhile.
 func (m *Member) openSession(ctx context.Context) (*session, error) {
+	began, step := time.Now(), m.opts.joinTimeout()
 	if err := m.awaitID(ctx); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
+	ctx, cancel := context.WithTimeout(ctx, 2*m.opts.TTL-min(time.Since(began), step))
 	defer cancel()
 	c := clock.New()
 	sent := c.Now()
-	lease, err := m.st.Grant(ctx, m.opts.TTL)
+	granting, granted := context.WithTimeout(ctx, step)
+	lease, err := m.st.Grant(granting, m.opts.TTL)
+	granted()
 	if err != nil {
 		return nil, err
 	}
 	ctx, handle := handlestate.Ask(ctx, keyspace.MemberKey(m.opts.ID))
-	if err := m.register(ctx, lease); err != nil {
+	sent, err = m.registerRenewing(ctx, lease, c, sent)
+	if err != nil {
 		failedRegistrations.add(registration{m.instance, keyspace.SessionID(lease.ID)})
 		if errors.Is(ctx.Err(), context.Canceled) { // the caller has given up, so do not wait for a store that is away
 			m.absence.Do(m.cleanupCtx, func(ctx context.Context) { m.revoke(ctx, lease.ID) })
@@ -146,6 +153,33 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 		m.moves = handlestate.Value[moveMarks](handle)
 	}
 	return newSession(m, lease, c, sent), nil
+}
+
+// registerRenewing registers the member, and meanwhile renews the lease once per heartbeat. Over a slow store the session would
+// otherwise expire before its first heartbeat is answered. It returns sent, or the time before the last answered renewal.
+//
+// One renewal runs at a time. A failed registration cancels it. A successful one waits for it, because the session needs its time.
+func (m *Member) registerRenewing(ctx context.Context, lease store.Lease, c clock.Clock, sent protocol.Instant) (protocol.Instant, error) {
+	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
+	defer cancel()
+	registering, registered := context.WithCancel(ctx)
+	var renewals sync.WaitGroup
+	renewals.Go(func() {
+		for last := sent; retry.Sleep(registering, m.opts.round(lease.TTL)-lateness(c.Now(), last)) && registering.Err() == nil; {
+			last = c.Now()
+			// The first heartbeat reports a failure that lasts.
+			if ttl, err := m.st.Renew(ctx, lease.ID); err == nil && ttl >= lease.TTL {
+				sent = last
+			}
+		}
+	})
+	err := m.register(ctx, lease)
+	registered()
+	if err != nil {
+		cancel()
+	}
+	renewals.Wait()
+	return sent, err
 }
 
 // Step 2: the session runs.

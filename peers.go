@@ -103,15 +103,16 @@ func (p *peers) findSoon() {
 
 // findAll reads the records of all peers on demand.
 func (p *peers) findAll() {
+	var limit retry.Limit
 	for m := p.m; ; retry.Sleep(m.ctx, findInterval) {
 		select {
 		case <-p.find:
 		case <-m.ctx.Done():
 			return
 		}
-		ctx, cancel := context.WithTimeout(m.ctx, m.opts.requestTimeout())
+		ctx, end := limit.Begin(m.ctx, m.opts.requestTimeout())
 		l, err := m.st.List(ctx, store.Prefix(keyspace.PeersPrefix))
-		cancel()
+		end()
 		if err == nil {
 			all := p.endpoint.Learn(l)
 			rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/warn"
 )
 
@@ -71,8 +72,7 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 		m.sendLeaders(ctx, c.election, leaders)
 	}()
 	defer func() { <-observed }()
-	round := m.opts.requestTimeout()
-	ticker := time.NewTicker(round)
+	ticker := time.NewTicker(protocol.PollPeriod(m.opts.TTL, m.opts.round(m.opts.TTL)))
 	defer ticker.Stop()
 	p := policyState{m: m, c: c, policy: policy, self: m.identity()}
 	var changed <-chan struct{}

@@ -1,7 +1,6 @@
 package tenure
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"sync"
@@ -68,16 +67,15 @@ func (w *workers[T]) drop() {
 
 func (s *session) commit(one []protocol.Commit) {
 	a := one[0]
-	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
-	defer cancel()
+	ctx, end := s.commitLimit.Begin(s.ctx, a.Timeout)
 	sent := s.clock.Now()
 	res, err := s.m.st.Commit(failover.Unaffected(ctx, a.UnaffectedBy), a.Tx)
+	end()
 	s.inbox.Put(protocol.Committed{ID: a.ID, Election: a.Election, Sent: sent, Result: res, Err: err})
 }
 
 func (s *session) look(looks []protocol.Look) {
-	ctx, cancel := context.WithTimeout(s.ctx, looks[0].Timeout)
-	defer cancel()
+	ctx, end := s.readLimit.Begin(s.ctx, looks[0].Timeout)
 	var q store.Query
 	for _, a := range looks {
 		q.Keys = append(q.Keys, a.Query.Keys...)
@@ -86,15 +84,16 @@ func (s *session) look(looks []protocol.Look) {
 	q.Keys, q.Prefixes = distinct(q.Keys), distinct(q.Prefixes)
 	sent := s.clock.Now()
 	l, err := s.m.st.List(ctx, q)
+	end()
 	for _, a := range looks {
 		s.inbox.Put(protocol.Looked{ID: a.ID, Election: a.Election, Sent: sent, Listing: subListing(&l, a.Query), Err: err})
 	}
 }
 
 func (s *session) fetch(a protocol.Fetch) {
-	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
-	defer cancel()
+	ctx, end := s.readLimit.Begin(s.ctx, a.Timeout)
 	l, err := s.m.st.List(ctx, store.Keys(a.Keys...))
+	end()
 	s.inbox.Put(protocol.Fetched{Keys: a.Keys, Listing: l, Err: err})
 }
 

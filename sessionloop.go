@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/protocol"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
@@ -55,6 +56,8 @@ type session struct {
 	commits *workers[protocol.Commit]
 	looks   *workers[protocol.Look]
 
+	commitLimit, readLimit retry.Limit
+
 	// Protected by Member.mu.
 	handle *Session // what Member.Session returns; nil: not requested yet
 	over   bool
@@ -68,7 +71,7 @@ type roundStart struct {
 }
 
 // newSession makes the session of a lease that was just granted. sent is the time before the
-// request.
+// request that has granted or last renewed it.
 func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Instant) *session {
 	s := &session{
 		m:          m,

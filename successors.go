@@ -61,8 +61,8 @@ func (s *session) checkSuccessors() {
 	h.busy.Store(true)
 	s.wg.Go(func() {
 		defer h.busy.Store(false)
-		ctx, cancel := context.WithTimeout(s.ctx, s.m.opts.requestTimeout())
-		defer cancel()
+		ctx, end := s.readLimit.Begin(s.ctx, s.m.opts.requestTimeout())
+		defer end()
 		h.measurePulses(ctx, *read, heartbeats, max(s.m.opts.round(s.lease.TTL), minCheckInterval))
 		s.inbox.Put(protocol.Late{Leases: h.lateLeases(heartbeats)})
 	})

@@ -32,6 +32,7 @@ var errGroup = invalid("the name belongs to a group of shards; give the job anot
 type poller struct {
 	st          store.Store
 	heartbeat   time.Duration
+	timeout     time.Duration // of a write that is tried only once
 	storeUptime *storeUptime
 	gather      time.Duration   // see batchSizes
 	shared      store.Query     // a part of every request
@@ -77,14 +78,15 @@ func newPoller(st store.Store, member tenure.Options, shared store.Query, report
 	if ttl < tenure.MinTTL { // Join will refuse it
 		ttl = max(tenure.DefaultTTL, st.Capabilities().MinTTL)
 	}
-	heartbeat := ttl / 3
+	round := ttl / 3
 	member.TTL = ttl
 	if b, err := member.Bounds(); err == nil { // Join reports the error
-		heartbeat = protocol.RequestTimeout(ttl, b.Round)
+		round = b.Round
 	}
+	heartbeat := protocol.PollPeriod(ttl, round)
 	return &poller{
 		st: st, heartbeat: heartbeat, storeUptime: newStoreUptime(ttl, heartbeat), shared: shared, report: report,
-		wake: make(chan struct{}, 1), interests: map[*subscription]interest{},
+		timeout: protocol.RequestTimeout(ttl, round), wake: make(chan struct{}, 1), interests: map[*subscription]interest{},
 	}
 }
 

@@ -82,7 +82,7 @@ func (t *turn) mayRun(js jobState) bool {
 // show writes a note into the record of a run that goes on, and returns the record's entry. If the reply is lost, the write of
 // the outcome finds a changed record, and the turn reads it again.
 func (t *turn) show(ctx context.Context, r Record, note string, begun *store.Entry) *store.Entry {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.heartbeat, time.Second))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.timeout, time.Second))
 	defer cancel()
 	r.Note = shorten(note)
 	shown, err := t.write(ctx, begun, r.encodePadded(t.opts), store.Tx{})

@@ -123,7 +123,7 @@ func (t *turn) markCutOff(ctx context.Context, r Record, begun *store.Entry) {
 	if lost && t.callCtx.Err() == nil || r.Error == "" && !r.marks.Stopped {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.heartbeat, time.Second))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.timeout, time.Second))
 	defer cancel()
 	marked, err := t.write(ctx, begun, r.encode(), store.Tx{})
 	if errors.Is(err, store.ErrTooLarge) {

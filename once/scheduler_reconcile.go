@@ -159,7 +159,7 @@ func (g *reconciler) announcement(tasks map[string]Task) peer {
 
 // leave withdraws the announcement. A copy tells readers that the replica is stopping, until its lease ends.
 func (g *reconciler) leave(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.poller.heartbeat)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.poller.timeout)
 	defer cancel()
 	ops := []store.Op{store.Delete(g.infoKey()), store.Delete(g.jobsKey())}
 	if len(g.own.Jobs) > 0 {

@@ -53,6 +53,7 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	}
 	if c.limit != 0 { // a short wait must also see a seat that becomes free
 		c.poller.heartbeat = min(c.poller.heartbeat, max(c.limit/4, shortestPause))
+		c.poller.timeout = min(c.poller.timeout, max(c.limit/4, shortestPause))
 	}
 	live.Go(func() { c.poller.run(active) })
 	p := newProgress(c)

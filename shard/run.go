@@ -156,6 +156,8 @@ type runner struct {
 	work   func(context.Context, *Term) error
 	mirror *mirror
 
+	commitLimit, readLimit retry.Limit
+
 	done     chan struct{} // closed when the member has left the group
 	detached atomic.Bool   // Run has returned before that
 
@@ -337,28 +339,28 @@ func (r *runner) tell(err error) {
 }
 
 // heartbeat is the time between two checks of the mirror.
-func (r *runner) heartbeat() time.Duration { return protocol.RequestTimeout(r.TTL, r.Heartbeat) }
+func (r *runner) heartbeat() time.Duration { return protocol.PollPeriod(r.TTL, r.Heartbeat) }
 
 // pauses returns the pauses between the tries of a request.
 func (r *runner) pauses() retry.Backoff {
 	return retry.Backoff{Min: 20 * time.Millisecond, Max: min(r.heartbeat(), time.Second), Jitter: retry.Around}
 }
 
-// bounded returns the context of one request.
-func (r *runner) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, min(max(r.heartbeat(), time.Second), requestTimeout))
+// timeout returns the time limit of one request while the store is quick.
+func (r *runner) timeout() time.Duration {
+	return min(max(protocol.RequestTimeout(r.TTL, r.Heartbeat), time.Second), requestTimeout)
 }
 
 // commit and list send one request. Their keys are those of the store itself; see storeKey.
 func (r *runner) commit(ctx context.Context, tx store.Tx) (store.Result, error) {
-	ctx, cancel := r.bounded(ctx)
-	defer cancel()
+	ctx, end := r.commitLimit.Begin(ctx, r.timeout())
+	defer end()
 	return r.Store.Commit(ctx, tx)
 }
 
 func (r *runner) list(ctx context.Context, q store.Query) (store.Listing, error) {
-	ctx, cancel := r.bounded(ctx)
-	defer cancel()
+	ctx, end := r.readLimit.Begin(ctx, r.timeout())
+	defer end()
 	return r.Store.List(ctx, q)
 }
 

@@ -157,8 +157,8 @@ func (Lapsed) event()     {}
 func (Expire) event()     {}
 
 // Action is an output of the protocol. The shell carries out actions in order. Requests run
-// concurrently, each within its Timeout. Each is answered with exactly one event, a Round with
-// one or two.
+// concurrently, each within its Timeout; except for a Round, the shell extends that while the store is slow.
+// Each is answered with exactly one event, a Round with one or two.
 type Action interface{ action() }
 
 // Requests to the store.

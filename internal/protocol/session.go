@@ -219,9 +219,14 @@ func (s *Session) timeout(now Instant) time.Duration {
 	return max(min(RequestTimeout(s.cfg.TTL, s.cfg.Round), time.Duration(s.deadline.Mono-now.Mono)), minimumTimeout)
 }
 
-// RequestTimeout returns the time limit of a single request: a round, but a very short round must
-// not fail the requests of a healthy store.
+// RequestTimeout returns the time limit of a request while the store is quick: a round, but a short round must
+// not fail the requests of a healthy store. It is the base of a retry.Limit.
 func RequestTimeout(ttl, round time.Duration) time.Duration {
+	return max(round, min(ttl, 10*time.Second)/3)
+}
+
+// PollPeriod returns the time between two checks that make up for lost events: a round, unless that is very short.
+func PollPeriod(ttl, round time.Duration) time.Duration {
 	return max(round, min(time.Second, ttl/3))
 }
 

@@ -1,4 +1,4 @@
-// Package retry has the pauses between the attempts of an operation, and a limit for their number.
+// Package retry has the pauses between the attempts of an operation, and limits for their number and their time.
 package retry
 
 import (

@@ -28,7 +28,7 @@ var failures = map[string][]string{
 	"no member can reach the store":                               {"TestAStoreThatIsAwayForAllLeavesNobodyLeadingAndEndsNoCampaign"},
 	"the store renews, but cannot be read":                        {"TestATermThatCannotBeReadIsLostAlthoughItsLeaseIsRenewed", "TestNobodyIsElectedWhileASeatThatWasLostCannotBeRead"},
 	"the store refuses the member (password, rights)":             {"TestAMemberThatTheStoreRefusesIsToldAndComesBack"},
-	"the store takes longer than a `Round` to answer":             {"TestAStoreSlowerThanARoundElectsNobodyAndTermsLast"},
+	"the store takes longer than the time for a request":          {"TestAStoreSlowerThanTheLongestLimitElectsNobodyAndTermsLast"},
 	"the store is away at a clean end":                            {"TestACleanEndWhileTheStoreIsAwayIsBounded", "TestResignIsBoundedByItsContext", "TestCloseWhileTheStoreIsAway"},
 	"a watch is silent":                                           {"TestStalledWatchesDelayATakeoverByARound", "TestTheGapAfterACleanEndIsWithinItsBound"},
 	"a watch breaks":                                              {"TestBrokenWatchesDelayNothingForLong"},
@@ -185,12 +185,12 @@ func TestAMemberThatTheStoreRefusesIsToldAndComesBack(t *testing.T) {
 	})
 }
 
-func TestAStoreSlowerThanARoundElectsNobodyAndTermsLast(t *testing.T) {
+func TestAStoreSlowerThanTheLongestLimitElectsNobodyAndTermsLast(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		a := w.join("a")
 		l := a.campaign("x")
 		a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: round + 1, Ops: faultstore.OpRenew})
-		slow := a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: round + 1, Ops: faultstore.OpCommit})
+		slow := a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: ttl + 1, Ops: faultstore.OpCommit})
 		q := a.queue("y", 0)
 		w.pass(20 * ttl)
 		q.waits()
@@ -198,8 +198,8 @@ func TestAStoreSlowerThanARoundElectsNobodyAndTermsLast(t *testing.T) {
 			t.Errorf("lost: %v", l.Cause())
 		}
 		slow()
-		a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: round - 1, Ops: faultstore.OpCommit})
-		w.pass(5 * round)
+		a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: ttl / 2, Ops: faultstore.OpCommit})
+		w.pass(3 * ttl)
 		q.leads()
 	})
 }

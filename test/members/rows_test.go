@@ -52,6 +52,14 @@ var rows = []row{
 	{name: "wrapper, worker cut off", run: wrapped(cutOff), want: "works"},
 	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "warns"},
 
+	{name: "writes take 4 s", run: always(slowWrites), want: "works", except: []exception{
+		{"cluster", "ErrUnavailable", "A session begins only if two writes fit into its trust, and the default NodeTTL is 8 s."},
+	}},
+	{name: "round trip of 2 s", run: always(farAway), want: "works"},
+	{name: "late writes", run: lateWrites, want: "works"},
+	{name: "small server, 8 s stall", run: stalls(8 * time.Second), want: "works"},
+	{name: "small server, 30 s stall", run: stalls(30 * time.Second), want: "works"},
+
 	{name: "defaults, 20 s away", run: outlasts(away), want: "works", except: []exception{shortLease}},
 	{name: "defaults, 20 s silent", run: outlasts(silent), want: "works", except: []exception{shortLease}},
 	{name: "defaults, promotion", run: promotedAtAScheduledTime, want: "works"},

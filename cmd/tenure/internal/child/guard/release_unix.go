@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/tenure-go/tenure/internal/peer"
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -74,6 +75,7 @@ func (r *releaser) prepare() {
 
 func (c *connection) open(ctx context.Context, connect Connect) {
 	defer close(c.ready)
+	var limit retry.Limit
 	for pause, hurry := firstPause, c.hurry; ; pause = otherPause {
 		select {
 		case <-time.After(pause):
@@ -82,9 +84,9 @@ func (c *connection) open(ctx context.Context, connect Connect) {
 		case <-ctx.Done():
 			return
 		}
-		opening, cancel := context.WithTimeout(ctx, releaseTimeout)
+		opening, end := limit.Begin(ctx, releaseTimeout)
 		c.st, c.err = connect(opening, c.url)
-		cancel()
+		end()
 		if c.err == nil {
 			return
 		}

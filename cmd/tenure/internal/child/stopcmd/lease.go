@@ -27,7 +27,7 @@ const (
 )
 
 // LeastWatchdog returns the shortest watchdog time that a healthy member can satisfy. A member
-// without a session reports least often: each attempt to join again waits for two answers, and ends
+// without a session reports least often: each attempt to join again takes up to two TTLs, and ends
 // with a request and a pause.
 func LeastWatchdog(ttl time.Duration) time.Duration { return 2*ttl + 15*time.Second }
 
