@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"regexp"
 	"syscall"
 	"time"
@@ -17,28 +18,37 @@ import (
 )
 
 const (
-	// openTimeout limits one attempt to open a store.
+	// openTimeout limits the first attempt to open a store.
 	openTimeout = 10 * time.Second
-	// etcdTimeout is the limit for etcd. It is longer than etcdstore.Open can take, because an
+	// longestOpen is the highest limit. etcd gets it at once: it is longer than etcdstore.Open can take, and an
 	// abandoned login costs etcd as much as a successful one.
-	etcdTimeout = time.Minute
+	longestOpen = time.Minute
 )
 
 // OpenWithRetry is Open for a command that waits: it retries until ctx ends while the store does
 // not answer. It reports each attempt without an answer to trouble; use OnNews to drop repetitions.
 // It returns at once an error that waiting cannot fix, such as a wrong URL or password, or a server
-// that is too old.
+// that is too old. After an attempt that has used up its time, the next one gets twice as much.
 func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(error)) (st store.Store, url string, err error) {
 	limit := openTimeout
 	if _, err := storeurl.Spell(text, etcdstore.Driver()); err == nil { // the URL is one of etcd
-		limit = etcdTimeout
+		limit = longestOpen
 	}
 	err = Retry(ctx, func() (bool, error) {
-		opening, cancel := context.WithTimeout(ctx, limit)
+		began, allowed := time.Now(), limit
+		opening, cancel := context.WithTimeout(ctx, allowed)
 		defer cancel()
 		st, url, err = Open(opening, text, how)
+		took := min(time.Since(began), allowed) // a driver can have a shorter limit
+		if took == allowed {
+			limit = min(2*limit, longestOpen)
+		}
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			return true, fmt.Errorf("store %q has not answered within %v%s", storeurl.Redacted(url), limit, policyHint(err, url))
+			cause := ""
+			if lookup, ok := errors.AsType[*net.DNSError](err); ok {
+				cause = ": the lookup of " + lookup.Name + " has not ended"
+			}
+			return true, fmt.Errorf("store %q has not answered within %v%s%s", storeurl.Redacted(url), took.Round(time.Second), cause, policyHint(err, url))
 		}
 		return Away(err), err
 	}, trouble)
