@@ -16,7 +16,7 @@ func (m *master) apart(ctx context.Context, use func(*master) error) error {
 	conf.ReadTimeout, conf.MinIdleConns = -1, 0
 	dialing, cancel := context.WithTimeout(ctx, quiet+2*m.dialTime+requestTime)
 	defer cancel()
-	own, err := dialIf(dialing, conf, func(_ context.Context, own *master) error {
+	own, err := dialIf(dialing, conf, m.names, func(_ context.Context, own *master) error {
 		own.AddHook(hangUp{ctx})
 		return nil
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -84,10 +85,11 @@ func (t target) connection(ctx context.Context, opts Options, key string) (conne
 }
 
 func (t target) reachCluster(ctx context.Context, opts Options, key string) (_ connection, err error) {
-	c := &cluster{standalone: &standalone{replicas: newQuorum(opts, true)}, conf: *t.server, key: key}
+	c := &cluster{standalone: &standalone{replicas: newQuorum(opts, true), names: new(lookup.Resolver)}, conf: *t.server, key: key}
 	c.seeds, c.replicas.inCluster = append([]string{c.conf.Addr}, t.nodes...), true
 	c.link, err = redial.Open(ctx, c.dial)
 	if err != nil {
+		c.names.Close()
 		return nil, err
 	}
 	return c, nil
@@ -126,7 +128,7 @@ func (c *cluster) dial(ctx context.Context, try int) (*master, error) {
 // locate follows the redirections from a node to the one that has the slot.
 func (c *cluster) locate(ctx context.Context, address string) (m *master, err error) {
 	for range maxHops {
-		m, err = dialIf(ctx, c.options(address), c.hasSlot)
+		m, err = dialIf(ctx, c.options(address), c.names, c.hasSlot)
 		if !answered(err, moved) {
 			return m, explainCluster(err)
 		}
@@ -236,7 +238,7 @@ func (c *cluster) movedTo(address string) {
 // visit returns a sender that connects to a node for each command.
 func (c *cluster) visit(address string) sender {
 	return func(ctx context.Context, cmd invocation) (r reply, err error) {
-		node := master{conf: c.options(address)}
+		node := master{conf: c.options(address), names: c.names}
 		err = node.apart(ctx, func(m *master) error {
 			r, err = m.sender(c.replicas)(ctx, cmd)
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -58,22 +59,29 @@ type standalone struct {
 	sentinels *sentinels // nil without Sentinel
 	replicas  *quorum
 	database  int
+	names     *lookup.Resolver
 }
 
 // reach connects to a server, or to the master that sentinels name.
 func (t target) reach(ctx context.Context, opts Options) (s *standalone, err error) {
-	s = &standalone{replicas: newQuorum(opts, t.sentinels != nil || t.hidesSentinels())}
+	names := new(lookup.Resolver)
+	defer func() {
+		if err != nil {
+			names.Close()
+		}
+	}()
+	s = &standalone{names: names, replicas: newQuorum(opts, t.sentinels != nil || t.hidesSentinels())}
 	s.replicas.noCensus = t.hidesSentinels()
 	if t.sentinels == nil {
 		s.database = t.server.DB
 		conf := *t.server
-		s.link, err = redial.Open(ctx, func(ctx context.Context, _ int) (*master, error) { return dial(ctx, conf) })
+		s.link, err = redial.Open(ctx, func(ctx context.Context, _ int) (*master, error) { return dial(ctx, conf, names) })
 		return s, err
 	}
 	if c := t.sentinels; c.ReplicaOnly || c.RouteByLatency || c.RouteRandomly {
 		return nil, fmt.Errorf("%w: redis: all requests must go to the master: remove replica_only, route_by_latency and route_randomly", store.ErrInvalid)
 	}
-	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, client: t.client, replicas: s.replicas}
+	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, client: t.client, replicas: s.replicas, names: names}
 	s.link, err = redial.Open(ctx, s.sentinels.dial)
 	if err != nil {
 		s.sentinels.asking.Wait()
@@ -114,5 +122,6 @@ func (s *standalone) close() {
 		s.sentinels.stopWatch()
 	}
 	s.link.Close()
+	s.names.Close()
 	s.replicas.settings.Close()
 }

@@ -3,6 +3,7 @@ package redisstore
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"syscall"
@@ -11,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 const (
@@ -18,17 +20,20 @@ const (
 	readTime = 5 * time.Second
 	// oldReadTime is the default of go-redis before 9.22.
 	oldReadTime = 3 * time.Second
+	// connectTime is the default of DialTimeout. It allows for a first name server that is down, which costs 5 s. A silent server does
+	// not cost that time, because the link dials beside it.
+	connectTime = 8 * time.Second
 )
 
 // complete gives options the same timeouts with every version of go-redis, and a dialer whose failures go-redis does not log.
 //
 // The logger of go-redis belongs to the program, and gets a line for each failed dial, several in each second of an outage. So the
 // dialer reports no failure. It returns a connection that gives the error to its first request.
-func complete(conf *redis.Options) *redis.Options {
-	conf.ReadTimeout, conf.DialTimeout = cmp.Or(conf.ReadTimeout, readTime), cmp.Or(conf.DialTimeout, requestTime)
+func complete(conf *redis.Options, names *lookup.Resolver) *redis.Options {
+	conf.ReadTimeout, conf.DialTimeout = cmp.Or(conf.ReadTimeout, readTime), cmp.Or(conf.DialTimeout, connectTime)
 	dial, tries, pause := conf.Dialer, conf.DialerRetries, cmp.Or(conf.DialerRetryTimeout, 100*time.Millisecond)
 	if dial == nil {
-		dial = redis.NewDialer(conf)
+		dial = newDialer(conf, names)
 	}
 	conf.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
 		for try := 1; ; try++ { // once by default, because the link dials again
@@ -42,6 +47,29 @@ func complete(conf *redis.Options) *redis.Options {
 		}
 	}
 	return conf
+}
+
+// newDialer is redis.NewDialer with lookups that outlive a dial.
+func newDialer(conf *redis.Options, names *lookup.Resolver) lookup.DialFunc {
+	plain := names.Dial(redis.NewDialer(&redis.Options{}))
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, conf.DialTimeout)
+		defer cancel()
+		conn, err := plain(ctx, network, address)
+		if err != nil || conf.TLSConfig == nil {
+			return conn, err
+		}
+		named := conf.TLSConfig.Clone()
+		if named.ServerName == "" {
+			named.ServerName, _, _ = net.SplitHostPort(address) // without a name, the handshake fails
+		}
+		secure := tls.Client(conn, named)
+		if err := secure.HandshakeContext(ctx); err != nil {
+			_ = conn.Close() // it may be closed already
+			return nil, err
+		}
+		return secure, nil
+	}
 }
 
 // unconnected is the result of a failed dial. It implements net.Conn.

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 // The options of a Sentinel client have only a dialer that leads to the master. But a master forgets the replicas from which it is cut
@@ -103,7 +104,8 @@ func greet(ctx context.Context, client *redis.Options, address, name string) (*r
 	conf := &redis.FailoverOptions{
 		MasterName: name, SentinelAddrs: []string{address}, DB: client.DB, TLSConfig: client.TLSConfig, ClientName: client.ClientName,
 	}
-	s := &sentinels{conf: conf, replicas: newQuorum(Options{}, true)}
+	s := &sentinels{conf: conf, replicas: newQuorum(Options{}, true), names: new(lookup.Resolver)}
+	defer s.names.Close()
 	defer s.asking.Wait()
 	_, err := s.locate(ctx)
 	if errors.Is(err, store.ErrDenied) && client.Password != "" {

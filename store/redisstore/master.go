@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/newer"
 )
 
@@ -24,20 +25,21 @@ type master struct {
 	requests    requests
 	online      atomic.Int64  // the number of replicas in the last answer to ROLE
 	conf        redis.Options // as dial got them
+	names       *lookup.Resolver
 }
 
 // dial makes a client that repeats no requests, and waits until the server has said that it is the master.
-func dial(ctx context.Context, conf redis.Options) (*master, error) {
-	return dialIf(ctx, conf, func(context.Context, *master) error { return nil })
+func dial(ctx context.Context, conf redis.Options, names *lookup.Resolver) (*master, error) {
+	return dialIf(ctx, conf, names, func(context.Context, *master) error { return nil })
 }
 
 // dialIf is dial with a check that comes before the question for the role.
-func dialIf(ctx context.Context, conf redis.Options, suits func(context.Context, *master) error) (*master, error) {
-	m := &master{conf: conf}
+func dialIf(ctx context.Context, conf redis.Options, names *lookup.Resolver, suits func(context.Context, *master) error) (*master, error) {
+	m := &master{conf: conf, names: names}
 	conf.MaxRetries, conf.ContextTimeoutEnabled = -1, true
 	*newer.Field[int](&conf, "PipelinePoolSize") = -1 // all requests are pipelines, so one pool is enough
 	conf.Username = loginName(conf.Username, conf.Password)
-	m.Client = redis.NewClient(complete(&conf))
+	m.Client = redis.NewClient(complete(&conf, names))
 	m.AddHook(fullServer{})
 	m.AddHook(&m.requests)
 	began := time.Now()

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -77,6 +78,7 @@ type registers struct {
 	key       string
 	database  int
 	replicas  *quorum
+	names     *lookup.Resolver
 	writable  atomic.Bool // checkWrites has succeeded
 	// quiet says that the store has no pulse without a tag. Members that write those take the pulses of others from the messages.
 	// It is false without a subscription, because such a member could join unnoticed.
@@ -195,6 +197,7 @@ func (r *registers) Close() error {
 		r.sentinels.stopWatch()
 	}
 	r.link.Close()
+	r.names.Close()
 	r.replicas.settings.Close()
 	return nil
 }

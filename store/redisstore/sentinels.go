@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/newer"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
@@ -37,6 +38,7 @@ type sentinels struct {
 	conf      *redis.FailoverOptions
 	client    *redis.Options // see target
 	replicas  *quorum
+	names     *lookup.Resolver
 	asking    sync.WaitGroup // one goroutine for each open question
 	stopWatch func()
 
@@ -80,7 +82,7 @@ func (s *sentinels) dial(ctx context.Context, try int) (*master, error) {
 	if s.client != nil {
 		conf := loginOf(s.client)
 		conf.Addr, conf.Dialer = address, nil
-		return dial(ctx, *conf)
+		return dial(ctx, *conf, s.names)
 	}
 	c := s.conf
 	conf := s.options(address, c.Username, c.Password)
@@ -89,7 +91,7 @@ func (s *sentinels) dial(ctx context.Context, try int) (*master, error) {
 	conf.MinIdleConns, conf.MaxIdleConns, conf.MaxActiveConns = c.MinIdleConns, c.MaxIdleConns, c.MaxActiveConns
 	conf.ConnMaxIdleTime, conf.ConnMaxLifetime = c.ConnMaxIdleTime, c.ConnMaxLifetime
 	newer.Copy(conf, c, "MaxConcurrentDials", "ConnMaxLifetimeJitter")
-	return dial(ctx, *conf)
+	return dial(ctx, *conf, s.names)
 }
 
 // options returns the options that the master and the sentinels have in common.
@@ -113,7 +115,7 @@ func (s *sentinels) addresses() []string {
 
 func (s *sentinels) connect(addresses []string) (clients []*redis.SentinelClient) {
 	for _, address := range addresses {
-		clients = append(clients, redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword))))
+		clients = append(clients, redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword), s.names)))
 	}
 	return clients
 }
@@ -183,7 +185,7 @@ func (s *sentinels) unnamed(failures []error) error {
 
 // ask asks one sentinel. Only the address is needed: a user may lack the right to the other questions.
 func (s *sentinels) ask(ctx context.Context, c *redis.SentinelClient, want detail) (r report) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	name := s.conf.MasterName
 	var counted string        // the master whose replicas the census counts
