@@ -59,12 +59,19 @@ func namesOf(opts Options) names {
 	return n
 }
 
-// dial connects to one of the servers of an address. before is the connection that the new one replaces, or nil.
-func dial(ctx context.Context, address string, opts Options, before *connection) (*connection, error) {
+// slowLogin replaces the client's limit of 2 s after that has been too short. It is not the default, because the client holds its lock
+// for that long when it connects again to a silent server.
+const slowLogin = 7 * time.Second
+
+// connect connects to one of the servers of an address. before is the connection that the new one replaces, or nil.
+func (s *servers) connect(ctx context.Context, address string, before *connection) (*connection, error) {
 	life, abort := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, abort)()
 	all := []nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.PingInterval(requestTime)}
-	for _, option := range opts.Connect {
+	if s.slow.Load() {
+		all = append(all, nats.Timeout(slowLogin))
+	}
+	for _, option := range s.opts.Connect {
 		all = append(all, func(o *nats.Options) error {
 			if option == nil {
 				return nil
@@ -72,7 +79,7 @@ func dial(ctx context.Context, address string, opts Options, before *connection)
 			return invalid(option(o))
 		})
 	}
-	c := &connection{names: namesOf(opts), opts: opts, abort: abort}
+	c := &connection{names: namesOf(s.opts), opts: s.opts, abort: abort}
 	all = append(all, nats.ReconnectBufSize(-1), func(o *nats.Options) error { // a write must not wait for a server with another history
 		report := o.AsyncErrorCB
 		o.AsyncErrorCB = func(conn *nats.Conn, sub *nats.Subscription, err error) { // without one, the client prints the errors
@@ -86,7 +93,11 @@ func dial(ctx context.Context, address string, opts Options, before *connection)
 		}
 		return nil
 	})
+	began := time.Now()
 	conn, err := nats.Connect(address, all...)
+	if err == nil || timedOut(err) {
+		s.slow.Store(time.Since(began) >= nats.DefaultTimeout)
+	}
 	if err != nil {
 		abort()
 		return nil, fail(cmp.Or(ctx.Err(), err))
@@ -96,6 +107,11 @@ func dial(ctx context.Context, address string, opts Options, before *connection)
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
+}
+
+func timedOut(err error) bool {
+	failed, ok := errors.AsType[net.Error](err)
+	return ok && failed.Timeout()
 }
 
 // Close closes the connection, and does not wait for a silent server.

@@ -124,6 +124,8 @@ func (c *connection) checkRights(ctx context.Context) error {
 
 // refuses reports whether the server forbids one of the probes. The client has noted a refusal when the next flush returns.
 func (c *connection) refuses(ctx context.Context, probes ...probe) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
 	before := c.LastError()
 	for _, p := range probes {
 		if err := c.PublishMsg(p.Msg); err != nil {

@@ -20,6 +20,7 @@ type servers struct {
 	given []string
 	opts  Options
 	link  atomic.Pointer[redial.Link[*connection]] // nil until the store is open
+	slow  atomic.Bool                              // the last login needed more time than the client allows by default
 }
 
 // splitServers returns the servers of an address.
@@ -40,16 +41,21 @@ func splitServers(address string) (all []string) {
 func (s *servers) dial(ctx context.Context, try int) (*connection, error) {
 	link := s.link.Load()
 	if link == nil && try == 0 { // its error is that of Open, so it tries all servers
-		return dial(ctx, strings.Join(s.given, ","), s.opts, nil)
+		all := strings.Join(s.given, ",")
+		c, err := s.connect(ctx, all, nil)
+		if timedOut(err) && s.slow.Load() && ctx.Err() == nil {
+			return s.connect(ctx, all, nil)
+		}
+		return c, err
 	}
 	if link == nil {
-		return dial(ctx, s.given[try%len(s.given)], s.opts, nil)
+		return s.connect(ctx, s.given[try%len(s.given)], nil)
 	}
 	before, _ := link.Current()
 	all := s.known(before)
 	// Begin after the server that has failed.
 	failed := slices.IndexFunc(all, func(server string) bool { return hostOf(server) == hostOf(before.url) })
-	return dial(ctx, all[(failed+1+try)%len(all)], s.opts, before)
+	return s.connect(ctx, all[(failed+1+try)%len(all)], before)
 }
 
 // known returns the given servers, and those that the cluster has announced to a connection.

@@ -15,10 +15,8 @@ import (
 // streamBytes is the size of a new stream in an account that requires one. It holds the book, copies of it in flight, and the leases.
 const streamBytes = 8 * maxValue
 
-// open makes the stream, or takes the one that is there. before is the connection that c replaces, or nil.
+// open makes the stream, or takes the one that is there. before is the connection that c replaces, or nil. Each request has its own time limit.
 func (c *connection) open(ctx context.Context, before *connection) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
 	if c.opts.Domain == "" {
 		c.client, err = jetstream.New(c.Conn)
 	} else {
