@@ -22,6 +22,7 @@ const (
 	MaxPrefix = 1 << 10
 
 	defaultDialTimeout = 5 * time.Second
+	slowDialTimeout    = 10 * time.Second // of the second attempt of Open
 	defaultPort        = "2379"
 )
 
@@ -53,9 +54,9 @@ type Config struct {
 	// environment says.
 	Proxy func(*http.Request) (*url.URL, error) `json:"-"`
 	// DialTimeout limits Open, as its context does. One attempt to connect takes at most three
-	// fifths of it, or 3 s if that is longer. The default is 5 s. With a password, Open may
-	// then take up to 35 s more after an endpoint has answered: a server that gets many logins
-	// at once needs time to check the passwords.
+	// fifths of it, or 3 s if that is longer. By default an endpoint has 5 s to answer, and
+	// then 10 s more if one was silent. After the answer, Open may take 10 s more, or 35 s
+	// with a password: a server that gets many logins at once needs time to check them.
 	DialTimeout time.Duration
 	// ReadOnly opens the store for List and Watch only. Open then grants no lease and writes
 	// nothing, and the user needs only the right to read. So it works while etcd is full or has
@@ -66,8 +67,9 @@ type Config struct {
 	// be old. The error says why it may be. See "Reading" in the package's documentation.
 	Stale func(error) `json:"-"`
 
-	signing time.Duration                                            // how long Open may take once an endpoint has answered; 0: DialTimeout bounds all of it
-	lookup  func(ctx context.Context, host string) ([]string, error) // for tests; nil: the system's resolver
+	signing    time.Duration                                            // how long Open may take once an endpoint has answered; 0: DialTimeout bounds all of it
+	connecting time.Duration                                            // replaces connectTimeout if it is longer
+	lookup     func(ctx context.Context, host string) ([]string, error) // Open sets it, unless a test has
 }
 
 // String describes the configuration without its secrets.
@@ -98,7 +100,7 @@ func (c Config) complete() (Config, error) {
 		return c, fmt.Errorf("%w: etcd: a dial timeout of %v; it cannot be negative", store.ErrInvalid, c.DialTimeout)
 	}
 	if c.DialTimeout == 0 {
-		c.DialTimeout = defaultDialTimeout
+		c.DialTimeout, c.signing = defaultDialTimeout, callTimeout
 		if c.Username != "" {
 			c.signing = loginTimeout + defaultDialTimeout
 		}

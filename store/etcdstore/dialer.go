@@ -11,6 +11,8 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+
+	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 const (
@@ -29,8 +31,6 @@ const (
 	// says nothing costs that much time. A server with very many new clients needs it for their
 	// handshakes.
 	attemptTimeout = 3 * time.Second
-	// stagger is the time before the next address of a name is tried, too.
-	stagger = 250 * time.Millisecond
 )
 
 // connecting returns the options with which the clients of a complete configuration connect.
@@ -46,17 +46,14 @@ func connecting(conf Config) []grpc.DialOption {
 
 // dialer makes the connections of a handle.
 type dialer struct {
-	scheme string // of the endpoints
-	proxy  func(*http.Request) (*url.URL, error)
-	lookup func(ctx context.Context, host string) ([]string, error)
+	scheme  string // of the endpoints
+	proxy   func(*http.Request) (*url.URL, error)
+	lookup  func(ctx context.Context, host string) ([]string, error)
+	timeout time.Duration // of TCP's part
 }
 
 func newDialer(conf Config) *dialer {
-	d := &dialer{scheme: conf.scheme(), proxy: conf.Proxy, lookup: conf.lookup}
-	if d.lookup == nil {
-		d.lookup = net.DefaultResolver.LookupHost
-	}
-	return d
+	return &dialer{scheme: conf.scheme(), proxy: conf.Proxy, lookup: conf.lookup, timeout: max(connectTimeout, conf.connecting)}
 }
 
 // dial connects to "host:port", directly or through a proxy.
@@ -94,52 +91,8 @@ func (d *dialer) connect(ctx context.Context, address string) (net.Conn, error) 
 		}
 		rand.Shuffle(len(hosts), func(i, j int) { hosts[i], hosts[j] = hosts[j], hosts[i] })
 	}
-	return race(ctx, hosts, port)
-}
-
-// race tries each address, the next one when the one before has failed or takes long, and
-// returns the first connection. It has closed all others when it returns.
-func race(ctx context.Context, hosts []string, port string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, d.timeout)
 	defer cancel()
-	type result struct {
-		conn net.Conn
-		err  error
-	}
-	results := make(chan result)
-	next := time.NewTimer(0)
-	defer next.Stop()
-	var winner net.Conn
-	var errs []error
-	for begun, ended := 0, 0; ended < begun || winner == nil && begun < len(hosts); {
-		select {
-		case <-next.C:
-			if winner != nil || begun == len(hosts) {
-				continue
-			}
-			address := net.JoinHostPort(hosts[begun], port)
-			begun++
-			go func() {
-				conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-				results <- result{conn, err}
-			}()
-			next.Reset(stagger)
-		case r := <-results:
-			ended++
-			switch {
-			case r.err != nil:
-				errs = append(errs, r.err)
-				next.Reset(0)
-			case winner != nil:
-				_ = r.conn.Close() // it came too late, and nothing was written
-			default:
-				winner = r.conn
-				cancel()
-			}
-		}
-	}
-	if winner != nil {
-		return winner, nil
-	}
-	return nil, errors.Join(errs...)
+	conn, errs := lookup.Race(ctx, new(net.Dialer).DialContext, hosts, port)
+	return conn, errors.Join(errs...)
 }

@@ -2,7 +2,6 @@ package etcdstore
 
 import (
 	"context"
-	"net"
 	"net/url"
 	"strings"
 	"testing"
@@ -83,30 +82,5 @@ func TestEveryDeadAddressIsNamed(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), address) {
 			t.Errorf("got %v, which does not name %s", err, address)
 		}
-	}
-}
-
-// Only one connection of a race stays open. The others are closed, even if they connect a moment
-// too late.
-func TestARaceLeavesOneConnection(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, err := net.SplitHostPort(l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn, err := race(t.Context(), []string{"127.0.0.3", "127.0.0.1", "127.0.0.1"}, port)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := conn.RemoteAddr().String(); got != l.Addr().String() {
-		t.Errorf("connected to %s", got)
-	}
-	if err := conn.Close(); err != nil {
-		t.Error(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
@@ -21,11 +22,12 @@ type Store struct {
 	client  *clientv3.Client
 	conns   *connections
 	silence *silence.Detector
-	owned   bool      // Close closes the client
-	reader  *reader   // not nil: the store is read-only
-	login   *login    // nil: there is no user, or the client logs in
-	secure  *security // nil: the client's own
-	shared  *shared   // nil: the client is the store's own
+	owned   bool             // Close closes the client
+	reader  *reader          // not nil: the store is read-only
+	login   *login           // nil: there is no user, or the client logs in
+	secure  *security        // nil: the client's own
+	shared  *shared          // nil: the client is the store's own
+	names   *lookup.Resolver // nil: the client's own
 	servers *servers
 	prefix  string
 	minTTL  time.Duration
@@ -62,15 +64,27 @@ func Open(ctx context.Context, conf Config) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	mayGrow := conf.DialTimeout == 0
 	conf, err := conf.complete()
 	if err != nil {
 		return nil, err
 	}
 	secure := &security{plain: conf.scheme() == "http"}
+	names := new(lookup.Resolver)
+	if conf.lookup == nil {
+		conf.lookup = names.Host
+	}
 	s, err := open(ctx, conf, secure)
-	switch {
-	case err == nil:
+	if _, slow := errors.AsType[slowError](err); slow && mayGrow && ctx.Err() == nil {
+		conf.DialTimeout, conf.connecting = slowDialTimeout, slowDialTimeout/2
+		s, err = open(ctx, conf, secure)
+	}
+	if err == nil {
+		s.names = names
 		return s, nil
+	}
+	names.Close()
+	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded): // add the reason, as text only
 		return nil, fmt.Errorf("%w: %s", ctx.Err(), secure.explain(err).Error())
 	case ctx.Err() != nil:
@@ -196,6 +210,7 @@ func (s *Store) Close() error {
 		s.conns.close()
 		if s.owned {
 			err = s.client.Close()
+			s.names.Close()
 		}
 	})
 	return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -109,8 +110,21 @@ func askAll(ctx context.Context, client *clientv3.Client, otherwise func(endpoin
 	if 2*untrusted > len(endpoints) { // one bad server must not end a member while the others restart
 		return nil, fmt.Errorf("%w: etcd: no endpoint can be used: %s", store.ErrInvalid, strings.Join(silent, "; "))
 	}
-	return nil, unavailable("no endpoint answers: %s", strings.Join(silent, "; "))
+	err := unavailable("no endpoint answers: %s", strings.Join(silent, "; "))
+	if slices.ContainsFunc(silent, timedOut) {
+		return nil, slowError{err}
+	}
+	return nil, err
 }
+
+// slowError says that no endpoint has answered, but one may only need more time.
+type slowError struct{ error }
+
+func (e slowError) Unwrap() error { return e.error }
+
+// timedOut reports whether this side has ended an attempt. gRPC passes on only the text of the error, and ends a handshake by closing
+// its connection.
+var timedOut = regexp.MustCompile(`deadline exceeded|i/o timeout|no answer after|use of closed network connection`).MatchString
 
 // ask asks only the given endpoint.
 func ask(ctx context.Context, client *clientv3.Client, endpoint string, otherwise func(string) string) (server, error) {
