@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/clock"
 	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/handlestate"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/peer"
@@ -57,6 +58,7 @@ type session struct {
 	looks   *workers[protocol.Look]
 
 	commitLimit, readLimit retry.Limit
+	renewals, proofs       retry.Budget // for the two steps of a heartbeat
 
 	// Protected by Member.mu.
 	handle *Session // what Member.Session returns; nil: not requested yet
@@ -255,19 +257,33 @@ func (s *session) end(a protocol.End) {
 	}
 }
 
-// round sends one heartbeat: it renews the lease, and then reads the keys that prove the terms.
+// round sends one heartbeat: it renews the lease, and then reads the keys that prove the terms. It repeats a step that fails
+// quickly. If the store fails a share of all requests, two successes in a row would otherwise be too rare.
 func (s *session) round(a protocol.Round) {
 	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
 	defer cancel()
-	sent := s.clock.Now()
-	ttl, err := s.m.st.Renew(ctx, s.lease.ID)
+	transient := func(err error) bool {
+		news := errors.Is(err, store.ErrWentBack) || errors.Is(err, handlestate.ErrFailedOver) // a retry could hide it
+		return errors.Is(err, store.ErrUnavailable) && !news && ctx.Err() == nil
+	}
+	var sent protocol.Instant
+	var ttl time.Duration
+	err := s.renewals.Do(transient, func() (err error) {
+		sent = s.clock.Now()
+		ttl, err = s.m.st.Renew(ctx, s.lease.ID)
+		return err
+	})
 	s.inbox.Put(protocol.Renewed{Round: a.ID, Sent: sent, TTL: ttl, Err: err})
 	if err != nil {
 		return
 	}
 	query, began := s.renewedAt(sent, a.Query), sent
-	sent = s.clock.Now()
-	l, err := s.m.st.List(s.successors.ask(ctx), query)
+	var l store.Listing
+	err = s.proofs.Do(transient, func() (err error) {
+		sent = s.clock.Now()
+		l, err = s.m.st.List(s.successors.ask(ctx), query)
+		return err
+	})
 	if err == nil {
 		s.tellHolder(peer.Listed{Sent: began, Listing: l})
 	}

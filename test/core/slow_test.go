@@ -36,7 +36,9 @@ func TestOnlyAnAnsweredRenewalCountsWhileAMemberJoins(t *testing.T) {
 	for name, answered := range map[string]bool{"answered": true, "lost": false} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
-				a, end := w.prepare(), time.Now().Add(trust)
+				a, began, end := w.prepare(), time.Now(), time.Now().Add(trust)
+				afterTheFirst := func(faultstore.Call) bool { return time.Since(began) > round }
+				a.st.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Match: afterTheFirst})
 				a.delayCalls(faultstore.OpCommit, round+time.Millisecond)
 				a.delayCalls(faultstore.OpRenew, time.Second)
 				if answered {
@@ -44,11 +46,10 @@ func TestOnlyAnAnsweredRenewalCountsWhileAMemberJoins(t *testing.T) {
 				} else {
 					a.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpRenew})
 				}
-				time.AfterFunc(round+time.Second/2, func() { // only the first renewal gets through
-					a.delayCalls(faultstore.OpRenew, time.Hour)
-				})
 				w.must(a.join(tenure.Options{ID: "a"}))
-				s, err := a.Session(t.Context())
+				ctx, cancel := context.WithTimeout(t.Context(), ttl)
+				defer cancel()
+				s, err := a.Session(ctx)
 				w.must(err)
 				await(w, "end of the session", s.Context().Done())
 				w.about("the end", time.Since(end), 0, 0)
@@ -67,4 +68,30 @@ func TestAnAttemptToJoinTakesAtMostTwoTTLs(t *testing.T) {
 		}
 		w.about("the failure", time.Since(began), 2*ttl, 0)
 	})
+}
+
+func TestAHeartbeatRepeatsOnlyItsFailedStep(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		fault           faultstore.Fault
+		renewals, reads int
+	}{
+		"renewal":   {faultstore.Fault{Ops: faultstore.OpRenew, Count: 2}, 3, 1},
+		"read":      {faultstore.Fault{Ops: faultstore.OpList, Count: 2}, 1, 3},
+		"all reads": {faultstore.Fault{Ops: faultstore.OpList}, 2, 5 + 1}, // the second heartbeat has no retries left
+		"outage":    {faultstore.Fault{}, 5 + 1, 0},
+		"refusal":   {faultstore.Fault{Err: store.ErrDenied}, 2, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				a := w.join("a")
+				w.pass(round / 3)
+				before := a.st.Calls()
+				a.st.Inject(c.fault)
+				w.pass(round)
+				after := a.st.Calls()
+				equal(t, "renewals and reads", []int{after.Renew - before.Renew, after.List - before.List}, []int{c.renewals, c.reads})
+			})
+		})
+	}
 }
