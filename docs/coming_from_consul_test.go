@@ -84,7 +84,7 @@ func Example_renewalFails() {
 		log.Fatal(err)
 	}
 
-	faults.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRenew, Count: 1})
+	faults.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRenew, Count: 5}) // a heartbeat tries five times
 	for err == nil {
 		err = <-rounds
 	}

@@ -272,13 +272,15 @@ func TestALeaderBeginsNoRunAfterItsWaitTimeout(t *testing.T) {
 	})
 }
 
-// freezingError stops each goroutine that examines it, until a time. As the reply to a renewal, it stops the one that ends terms.
+// freezingError stops each goroutine that examines it for a lost lease, until a time. As the reply to a renewal, it stops the one that ends terms.
 type freezingError struct{ until time.Time }
 
 func (freezingError) Error() string { return "frozen" }
 
 func (e freezingError) Is(target error) bool {
-	pass(time.Until(e.until))
+	if errors.Is(target, store.ErrLeaseNotFound) {
+		pass(time.Until(e.until))
+	}
 	return target == store.ErrUnavailable
 }
 
@@ -289,7 +291,7 @@ func TestAThawedHostRepeatsARunThatHasNoticedTheLossFirst(t *testing.T) {
 			if r.Try > 1 {
 				return nil
 			}
-			a.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Count: 1, Err: freezingError{time.Now().Add(3 * time.Second)}})
+			a.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Count: 5, Err: freezingError{time.Now().Add(3 * time.Second)}}) // one heartbeat
 			pass(2 * time.Second)
 			if r.Term.Held() || ctx.Err() != nil {
 				t.Error("the member is not frozen")

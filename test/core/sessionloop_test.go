@@ -190,7 +190,7 @@ func TestRoundsAreTold(t *testing.T) {
 		w.pass(time.Second)
 		a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpRenew, Count: 1, Delay: time.Second})
 		w.pass(round)
-		a.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRenew, Count: 1})
+		a.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpRenew, Count: 5}) // a heartbeat tries five times
 		w.pass(round)
 		equal(t, "told", told.all(), []string{
 			"0s <nil> 8.9s",
