@@ -41,6 +41,7 @@ type Options struct {
 
 	oneIdle bool    // calls behave as with OneConnection, but watches keep their own connection
 	noHint  bool    // the URL says synchronous=off
+	lookUp  bool    // neither the program nor hostaddr says how to find addresses
 	lender  *lender // of FromDB
 }
 
@@ -94,7 +95,7 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, withoutPieces(fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err)), url)
 	}
-	conf.BeforeConnect = rereading(url)
+	conf.BeforeConnect, opts.lookUp = rereading(url), filesOf(url).hostaddr == ""
 	notePoolers(conf, !opts.ReadOnly)
 	s, err := newStore(ctx, conf, opts)
 	if err != nil {

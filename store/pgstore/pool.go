@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 const (
@@ -33,6 +35,7 @@ const (
 // pools has the connections for the calls of a store.
 type pools struct {
 	own      *pgxpool.Pool
+	names    lookup.Resolver
 	hosts    hosts
 	readOnly readOnlyServers
 	spares   spares
@@ -59,6 +62,9 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	p := &pools{lender: opts.lender, single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection}
 	p.queue, p.changed, p.fresh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan loan)
 	open, cut := context.WithCancel(context.Background())
+	if opts.lookUp {
+		conf.ConnConfig.LookupFunc = p.names.Host
+	}
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1 // a store that ends the session of a dead process must not have to log in first
 	// Heartbeats come sooner, and are repeated if a connection has died.
@@ -110,6 +116,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 
 // close closes the own pool.
 func (p *pools) close() {
+	defer p.names.Close()
 	defer p.cut()
 	defer time.AfterFunc(closeTimeout, p.cut).Stop()
 	p.spares.stop()
