@@ -61,7 +61,7 @@ func (r *registers) same(ctx context.Context, name string, version regstore.Vers
 	if r.unlisted.Load() {
 		return false, nil
 	}
-	ctx, cancel := bound(ctx, requestTime)
+	ctx, cancel := r.timeout.Bound(ctx, requestTime)
 	defer cancel()
 	defer r.silence.Begin(ctx)()
 	sent, how := time.Now(), &api.QueryOptions{RequireConsistent: true, Token: r.token()}

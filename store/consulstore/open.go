@@ -18,6 +18,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/handle"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -32,7 +33,9 @@ type Options struct {
 	// consul reads, such as CONSUL_HTTP_TOKEN.
 	Config api.Config
 
-	format int // from the URL
+	// From the URL.
+	format int
+	tls    *tls.Config
 }
 
 // Store is a store in Consul. It implements store.Store.
@@ -85,12 +88,14 @@ func connect(address string, opts Options) (*registers, error) {
 	if conf.HttpAuth == nil {
 		conf.HttpAuth = api.DefaultConfig().HttpAuth // the only variable that NewClient leaves out
 	}
+	names := &lookup.Resolver{}
 	if conf.Transport == nil && conf.HttpClient == nil {
 		var err error
-		conf.Transport, err = newTransport(conf.TLSConfig, &tls.Config{MinVersion: tls.VersionTLS12})
+		conf.Transport, err = newTransport(conf.TLSConfig, cmp.Or(opts.tls, &tls.Config{MinVersion: tls.VersionTLS12}))
 		if err != nil {
 			return nil, fmt.Errorf("%w: consul: %w", store.ErrInvalid, err)
 		}
+		conf.Transport.DialContext = names.Dial(conf.Transport.DialContext)
 	}
 	if conf.HttpClient != nil {
 		conf.HttpClient = new(*conf.HttpClient) // its transport is replaced below
@@ -105,7 +110,9 @@ func connect(address string, opts Options) (*registers, error) {
 		conns.Next = http.DefaultTransport
 	}
 	conf.HttpClient.Transport = conns
-	return &registers{client: client, silence: silence.New(conns.Retire), conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/", opened: time.Now()}, nil
+	return &registers{
+		client: client, names: names, silence: silence.New(conns.Retire), conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/", opened: time.Now(),
+	}, nil
 }
 
 // checkAddress refuses an address at which no agent can ever answer. Its errors do not quote the address, which may have a password.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -22,7 +23,7 @@ import (
 // limit is the largest value. By default a request may have 512 kB, and base64 makes a value a third longer.
 const limit = 380 << 10
 
-// requestTime limits each request: without a leader, the servers answer late.
+// requestTime is the usual limit of a request: without a leader, the servers answer late.
 const requestTime = 5 * time.Second
 
 // registers are the keys of a folder.
@@ -30,6 +31,8 @@ type registers struct {
 	settings  recheck.Settings
 	client    *api.Client
 	silence   *silence.Detector
+	timeout   silence.Limit
+	names     *lookup.Resolver
 	conf      api.Config
 	tokenFile string
 	folder    string // with the slash
@@ -59,10 +62,9 @@ func versionOf(p *api.KVPair) regstore.Version {
 	return regstore.Version(fmt.Sprintf("%d-%x", p.ModifyIndex, p.Flags))
 }
 
-var errSilent = errors.New("no answer in time: the agent hangs, or the servers have no leader")
-
-func bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, limit, errSilent)
+// boundWait limits a read that waits for a change. Its time says nothing about the speed of the servers.
+func boundWait(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer in time (%v)", limit.Round(time.Second)))
 }
 
 // Load implements regstore.Registers.
@@ -77,9 +79,9 @@ func (r *registers) Load(ctx context.Context, name string) (value []byte, versio
 // read returns a register, and the index from which to wait for a change. Unless after is 0, it first waits until the register
 // has changed after that index, or for waitTime and up to a sixteenth more.
 func (r *registers) read(ctx context.Context, name string, after uint64, waitTime time.Duration) (value []byte, version regstore.Version, index uint64, err error) {
-	most, begin := requestTime, r.silence.Begin
+	most, bound, begin := requestTime, r.timeout.Bound, r.silence.Begin
 	if after > 0 {
-		most, begin = requestTime+waitTime+waitTime/16, r.silence.BeginWait
+		most, bound, begin = requestTime+waitTime+waitTime/16, boundWait, r.silence.BeginWait
 	}
 	ctx, cancel := bound(ctx, most)
 	defer cancel()
@@ -109,7 +111,7 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	if value == nil {
 		op.Verb = api.KVDeleteCAS
 	}
-	ctx, cancel := bound(ctx, requestTime)
+	ctx, cancel := r.timeout.Bound(ctx, requestTime)
 	defer cancel()
 	defer r.silence.Begin(ctx)()
 	var done api.TxnResponse
@@ -133,5 +135,6 @@ func (r *registers) Limit() int { return limit }
 func (r *registers) Close() error {
 	r.settings.Close()
 	r.conf.HttpClient.CloseIdleConnections()
+	r.names.Close()
 	return nil
 }

@@ -58,11 +58,7 @@ func openURL(ctx context.Context, text string, _ storeurl.Options) (store.Store,
 		if err != nil {
 			return nil, err
 		}
-		opts.Config.Transport, err = newTransport(api.TLSConfig{}, given)
-		if err != nil {
-			return nil, fmt.Errorf("%w: consul: %w", store.ErrInvalid, err)
-		}
-		opts.Config.Scheme = "https"
+		opts.Config.Scheme, opts.tls = "https", given
 		u.address = cmp.Or(u.address, os.Getenv(api.HTTPAddrEnvName), "localhost:"+securePort)
 	}
 	st, err := Open(ctx, u.address, opts)
