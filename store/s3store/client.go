@@ -22,15 +22,14 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
 
 const (
-	requestTime = 5 * time.Second // limits each attempt
+	requestTime = 5 * time.Second // the usual limit of an attempt
 	attempts    = 5
 )
-
-var errSilent = errors.New("no answer in time")
 
 // client sends signed requests for the objects of one folder.
 type client struct {
@@ -42,6 +41,8 @@ type client struct {
 	signer     *v4.Signer
 	conns      *silence.Transport
 	silence    *silence.Detector
+	timeout    silence.Limit
+	names      lookup.Resolver
 
 	region atomic.Pointer[string]
 	skew   atomic.Int64 // how far the server's clock is ahead, as a time.Duration; only signatures use it
@@ -154,7 +155,7 @@ func (c *client) followRegion(a answer, used string) bool {
 
 // send makes one attempt. It follows no redirect.
 func (c *client) send(ctx context.Context, q request, keys aws.Credentials, region string) (answer, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, requestTime, errSilent)
+	ctx, cancel := c.timeout.Bound(ctx, requestTime)
 	defer cancel()
 	url := c.url(region, c.folder+q.name)
 	if q.path != "" {

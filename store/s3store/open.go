@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/handle"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
@@ -119,7 +120,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if err != nil {
 		return nil, err
 	}
-	c.conns.Next, err = transportOf(conf.HTTPClient, opts)
+	c.conns.Next, err = transportOf(conf.HTTPClient, opts, &c.names)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 }
 
 // transportOf returns a transport with the authorities and the proxy of a client.
-func transportOf(client aws.HTTPClient, opts Options) (http.RoundTripper, error) {
+func transportOf(client aws.HTTPClient, opts Options, names *lookup.Resolver) (http.RoundTripper, error) {
 	var t *http.Transport
 	switch c := client.(type) {
 	case nil:
@@ -149,6 +150,9 @@ func transportOf(client aws.HTTPClient, opts Options) (http.RoundTripper, error)
 	conf.RootCAs = cmp.Or(files.RootCAs, conf.RootCAs)
 	if files.GetClientCertificate != nil {
 		conf.GetClientCertificate = files.GetClientCertificate
+	}
+	if opts.Config == nil { // a dialer of the program may need the name
+		t.DialContext = names.Dial(t.DialContext)
 	}
 	// Without HTTP/2, a lost connection takes only one request with it.
 	t.ForceAttemptHTTP2, t.TLSNextProto = false, map[string]func(string, *tls.Conn) http.RoundTripper{}

@@ -264,5 +264,6 @@ func (r *registers) Limit() int { return limit }
 // Close implements regstore.Registers. A later request opens a new connection.
 func (r *registers) Close() error {
 	r.conns.CloseIdleConnections()
+	r.names.Close()
 	return nil
 }
