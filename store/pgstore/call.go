@@ -145,7 +145,8 @@ func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string
 		defer cancel()
 		defer release()
 		result.begun, result.err = s.queryOn(running, conn, func(rows pgx.Rows) error {
-			if claimed.Swap(true) {
+			abandoned := claimed.Swap(true)
+			if abandoned {
 				return nil
 			}
 			return read(rows)

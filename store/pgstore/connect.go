@@ -112,7 +112,8 @@ func (p *pools) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, er
 	case err == nil:
 		ls.cancel()
 		ls.took, ls.ended, p.current.urgent = time.Since(l.began), time.Now(), false
-		if replaces = p.current.suspects > 0; replaces {
+		replaces = p.current.suspects > 0
+		if replaces {
 			p.nextGeneration()
 		}
 		lent = p.lendLocked(pooled)
