@@ -77,7 +77,12 @@ func Open(ctx context.Context, conf Config) (*Store, error) {
 	s, err := open(ctx, conf, secure)
 	if _, slow := errors.AsType[slowError](err); slow && mayGrow && ctx.Err() == nil {
 		conf.DialTimeout, conf.connecting = slowDialTimeout, slowDialTimeout/2
+		first := err
 		s, err = open(ctx, conf, secure)
+		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // the first attempt had all its time
+			names.Close()
+			return nil, secure.explain(first)
+		}
 	}
 	if err == nil {
 		s.names = names
