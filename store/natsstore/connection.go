@@ -63,11 +63,15 @@ func namesOf(opts Options) names {
 // for that long when it connects again to a silent server.
 const slowLogin = 7 * time.Second
 
+// unansweredPings makes the client keep a silent connection for two minutes. The link replaces it much sooner, but only with one that works.
+const unansweredPings = int(2 * time.Minute / requestTime)
+
 // connect connects to one of the servers of an address. before is the connection that the new one replaces, or nil.
 func (s *servers) connect(ctx context.Context, address string, before *connection) (*connection, error) {
 	life, abort := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, abort)()
 	all := []nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.PingInterval(requestTime)}
+	all = append(all, nats.MaxPingsOutstanding(unansweredPings))
 	if s.slow.Load() {
 		all = append(all, nats.Timeout(slowLogin))
 	}
