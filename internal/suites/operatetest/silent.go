@@ -62,6 +62,7 @@ func outlivesSilence(ctx context.Context, st, other store.Store, silence func(),
 		return ctx.Err()
 	}
 	if !l.Held() {
+		<-l.Context().Done() // Held can notice the deadline before the term has its cause
 		return fmt.Errorf("the term has ended: %w", l.Cause())
 	}
 	return nil
