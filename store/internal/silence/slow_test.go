@@ -53,12 +53,12 @@ func TestALimitGrowsAndShrinksAgain(t *testing.T) {
 		timesOut(patient, new(Limit), 40*s)
 		timesOut(t.Context(), new(Limit), 10*s)
 		var l Limit
-		for _, want := range []time.Duration{5 * s, 10 * s, 20 * s, 20 * s} {
+		for _, want := range []time.Duration{5 * s, 10 * s, 15 * s, 15 * s} {
 			_, end := l.Bound(t.Context(), 5*s)
 			end() // a quick read between slow writes
 			timesOut(t.Context(), &l, want)
 		}
-		time.Sleep(time.Minute) // virtual
+		time.Sleep(2 * time.Minute) // virtual
 		timesOut(t.Context(), &l, 5*s)
 	})
 }
