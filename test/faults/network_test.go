@@ -84,7 +84,7 @@ func joinsSlowly(c *cell) {
 	c.harmed(g, 1)
 }
 
-// A write takes a little more than a Round.
+// A write takes a little more than its first time limit.
 func writesTooSlow(c *cell) {
 	g := c.store.Gateway()
 	work := c.lead(spec{ID: "a", URL: g.URL}).leads()

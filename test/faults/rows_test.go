@@ -64,7 +64,7 @@ var rows = []row{
 	{fails: "the store refuses the member (password, rights)", faults: []fault{
 		{name: "member-refused", run: memberRefused, needs: accounts},
 	}},
-	{fails: "the store takes longer than a `Round` to answer", faults: []fault{
+	{fails: "the store takes longer than the time for a request", faults: []fault{
 		{name: "writes-slow", run: writesSlow, needs: network, ttl: 4 * time.Second},
 		{name: "writes-slow-at-join", run: joinsSlowly, needs: network | quickGrant, ttl: 4 * time.Second, slow: true},
 		{name: "writes-too-slow", run: writesTooSlow, needs: network, ttl: 4 * time.Second, slow: true},
