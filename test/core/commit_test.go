@@ -246,3 +246,17 @@ func TestCommitAndVerifyProveTheTerm(t *testing.T) {
 		}
 	})
 }
+
+// The seat exists, but it is no longer at the token.
+func TestVerifyNoticesADepositionThatNoWatchHasShown(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		a := w.join("a")
+		l := a.campaign("x")
+		synctest.Wait() // until its watches have begun
+		a.st.Inject(faultstore.Fault{Kind: faultstore.Stall})
+		w.must(tenure.NewView(w.prepare().st, "x").Depose(t.Context(), l.Token(), tenure.Reason{}))
+		if err := l.Verify(t.Context()); !errors.Is(err, tenure.ErrDeposed) || l.Held() {
+			t.Errorf("Verify returns %v, and Held %v", err, l.Held())
+		}
+	})
+}
