@@ -189,7 +189,8 @@ func (g *pairCampaign) run(strikes [][]timedFault) (missed, error) {
 		m.process.Kill()
 	}
 	unread := try(g.readHistory)
-	if g.partial = unread != ""; g.partial {
+	g.partial = unread != ""
+	if g.partial {
 		testenv.SkipPart(g.t, "the reports agree with the whole history", string(unread))
 	}
 	return cmp.Or(miss, unread), errors.Join(g.checkElections(), g.checkCluster(), g.checkReplies())
