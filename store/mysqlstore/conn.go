@@ -14,9 +14,14 @@ import (
 // conn is a connection of the pool.
 type conn struct {
 	*sql.Conn
-	generation *generation
+	generation int
 	host       int64
 	settings   map[string]string // behind a proxy they may be those of a replica
+
+	state  connState       // guarded by the pool's mu
+	life   context.Context // of its login and its statements; nil for the connection of a survey
+	cancel context.CancelFunc
+	late   <-chan error // the result of a statement that its call has left
 }
 
 // The waits for locks are short, because a server does not notice that the client of a waiting statement has left. Such statements
@@ -126,4 +131,8 @@ func (c *conn) alive(ctx context.Context) bool {
 }
 
 // discard closes the connection. Close would return it to its DB, with the settings of the session.
-func (c *conn) discard() { _ = c.Raw(func(any) error { return driver.ErrBadConn }) }
+func (c *conn) discard() {
+	if c.Conn != nil {
+		_ = c.Raw(func(any) error { return driver.ErrBadConn })
+	}
+}

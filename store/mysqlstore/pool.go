@@ -4,19 +4,42 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
 
+// A slow server looks like a silent connection, and it may have no room or no time for a login. So the pool keeps a connection until
+// a newer one works. Each connection belongs to the generation in which its login began.
+//
+//	event                          effect
+//	a call finds nothing idle      it starts a login if there is room, and takes the first connection that becomes idle
+//	a call leaves its login        the login goes on, unless another one does so already
+//	a call leaves its statement    the connection is pending until the answer comes
+//	a call is overdue              a generation begins, and idle connections are pending until they answer a ping
+//	a login succeeds               all older generations are retired
+//	the server is not the primary  all generations are retired
+//
+// A retired connection is never lent. It closes at once, or when its call returns. Only its call or its goroutine uses a connection
+// that is not idle, and ends that use with put.
+
+// connections is the size of a generation.
+const connections = 2
+
+type connState int
+
 const (
-	// connections is the size of a generation.
-	connections = 2
-	// loginTime limits a login, if the URL has another host to try.
-	loginTime = 3 * time.Second
+	loggingIn connState = iota
+	idle
+	lent
+	pending
 )
 
 // pool lends connections whose sessions are set up. Package sql cannot do that: it has no hook for the sessions of a program's
@@ -24,68 +47,86 @@ const (
 type pool struct {
 	hosts    []*sql.DB
 	borrowed bool // the program owns hosts[0], because package sql has hidden its connector
+	names    lookup.Resolver
 	silence  *silence.Detector
-	first    atomic.Int64 // the index of the host for the next login
+	first    atomic.Int64   // the index of the host for the next login
+	running  sync.WaitGroup // goroutines start under mu, and only for one of conns
 
-	mu      sync.Mutex
-	current *generation // nil: the pool is closed
-}
-
-// generation is a set of connections that are retired together. Each is idle, in use, or a token in room.
-type generation struct {
-	idle    chan *conn
-	room    chan struct{}
-	retired chan struct{}
-}
-
-func newGeneration() *generation {
-	g := &generation{make(chan *conn, connections), make(chan struct{}, connections), make(chan struct{})}
-	for range connections {
-		g.room <- struct{}{}
-	}
-	return g
+	mu              sync.Mutex
+	conns           []*conn       // all that are not retired
+	oldest, current int           // the generations that are not retired
+	doubted         bool          // no connection has answered since the current generation began
+	orphan          *conn         // the latest login that has outlived its call
+	changed         chan struct{} // closed when waiting calls should look again
+	closed          bool
 }
 
 func newPool(hosts []*sql.DB, borrowed bool) *pool {
-	p := &pool{hosts: hosts, borrowed: borrowed, current: newGeneration()}
-	p.silence = silence.New(func() { p.retire(p.generation()) })
+	p := &pool{hosts: hosts, borrowed: borrowed, changed: make(chan struct{})}
+	p.silence = silence.New(p.doubt)
 	return p
 }
 
-func (p *pool) generation() *generation {
+// change runs f under mu, and wakes the waiting calls.
+func (p *pool) change(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f()
+	close(p.changed)
+	p.changed = make(chan struct{})
+}
+
+func (p *pool) generation() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.current
 }
 
-// retire makes later calls use new connections, unless g is retired already. Calls in flight go on.
-func (p *pool) retire(g *generation) { p.replace(g, newGeneration()) }
-
-func (p *pool) replace(g, next *generation) {
-	p.mu.Lock()
-	current := g != nil && p.current == g
-	if current {
-		p.current = next
-	}
-	p.mu.Unlock()
-	if !current {
-		return
-	}
-	close(g.retired)
-	for {
-		select {
-		case c := <-g.idle:
-			c.discard()
-		default:
-			return
+// doubt makes room for new connections, and keeps calls off the present ones until these have answered.
+func (p *pool) doubt() {
+	p.change(func() {
+		p.current, p.doubted = p.current+1, true
+		for _, c := range p.conns {
+			if c.state == idle {
+				c.state = pending
+				p.running.Go(func() { p.put(c, !broken(<-c.start(c.PingContext))) })
+			}
 		}
-	}
+	})
+}
+
+// retire makes later calls use new connections, unless the generation is retired already. Calls in flight go on.
+func (p *pool) retire(generation int) {
+	p.change(func() {
+		if generation >= p.oldest {
+			p.current++
+			p.retireBefore(p.current)
+		}
+	})
+}
+
+// retireBefore is called under mu.
+func (p *pool) retireBefore(generation int) {
+	p.oldest = generation
+	p.conns = slices.DeleteFunc(p.conns, func(c *conn) bool {
+		old := c.generation < generation
+		if old && c.state != lent {
+			c.cancel()
+		}
+		if old && c.state == idle {
+			p.running.Go(c.discard)
+		}
+		return old
+	})
 }
 
 func (p *pool) close() (err error) {
-	for g := p.generation(); g != nil; g = p.generation() {
-		p.replace(g, nil)
-	}
+	p.change(func() {
+		p.closed = true
+		p.retireBefore(p.current + 1)
+	})
+	p.running.Wait()
+	p.names.Close()
 	if !p.borrowed {
 		for _, db := range p.hosts {
 			err = errors.Join(err, db.Close())
@@ -118,95 +159,115 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 	}
 }
 
-// skip makes the next login begin after a host.
-func (p *pool) skip(host int64) { p.first.CompareAndSwap(host, (host+1)%int64(len(p.hosts))) }
+// pingTime is how long a call whose login has failed waits for another connection. A full server gets more time.
+const pingTime = 100 * time.Millisecond
 
 func (p *pool) acquire(ctx context.Context) (*conn, error) {
-	for full := false; ; {
-		g := p.generation()
-		if g == nil {
+	var (
+		own     login
+		refusal error            // of the last login
+		pause   <-chan time.Time // after it
+	)
+	defer func() { p.abandon(ctx, own) }()
+	pauses := retry.Backoff{Min: pingTime, Max: time.Second}
+	for ctx.Err() == nil {
+		p.mu.Lock()
+		c, closed, changed, empty := p.takeIdle(), p.closed, p.changed, len(p.conns) == 0
+		if c == nil && !closed && own.conn == nil && pause == nil && p.hasRoom() {
+			own = p.startLogin(ctx)
+		}
+		p.mu.Unlock()
+		switch {
+		case closed:
 			return nil, store.ErrClosed
-		}
-		room := g.room
-		if len(g.idle) > 0 || full {
-			room = nil
-		}
-		full = false
-		var again <-chan time.Time
-		if room == nil {
-			again = time.After(100 * time.Millisecond) // another call may take the idle connection, and keep it
+		case c != nil && c.alive(ctx):
+			return c, nil
+		case c != nil:
+			p.put(c, false)
+			continue
+		case empty && pause != nil:
+			return nil, refusal
 		}
 		select {
-		case c := <-g.idle:
-			if c.alive(ctx) {
-				return c, nil
+		case refusal = <-own.done:
+			own = login{}
+			if refusal != nil {
+				pause = time.After(pauses.Next())
 			}
-			p.release(c, false)
-		case <-room:
-			c, err := p.login(ctx, g)
-			if err == nil {
-				return c, nil
+		case <-pause:
+			if !tooMany(refusal) {
+				return nil, refusal
 			}
-			g.room <- struct{}{}
-			full = tooMany(err) && len(g.room) < connections
-			if !full { // one connection is enough
-				return nil, err
-			}
-		case <-again:
-		case <-g.retired:
+			pause = nil
+		case <-changed:
 		case <-ctx.Done():
-			return nil, ctx.Err()
 		}
 	}
+	switch {
+	case refusal != nil:
+		return nil, fmt.Errorf("%w: %w", ctx.Err(), refusal)
+	case own.conn != nil:
+		return nil, fmt.Errorf("no login after %v: %w", time.Since(own.began).Round(100*time.Millisecond), ctx.Err())
+	}
+	return nil, ctx.Err()
 }
 
+// takeIdle is called under mu. Connections take turns, so none reaches its wait_timeout.
+func (p *pool) takeIdle() *conn {
+	for i, c := range p.conns {
+		if c.state == idle {
+			c.state, p.conns = lent, append(slices.Delete(p.conns, i, i+1), c)
+			return c
+		}
+	}
+	return nil
+}
+
+// hasRoom is called under mu. Older generations count again once a connection has answered.
+func (p *pool) hasRoom() bool {
+	n := 0
+	for _, c := range p.conns {
+		if c.generation == p.current || !p.doubted {
+			n++
+		}
+	}
+	return n < connections
+}
+
+// release takes a connection back from its call.
 func (p *pool) release(c *conn, usable bool) {
+	late := c.late
+	if late == nil {
+		p.put(c, usable)
+		return
+	}
 	p.mu.Lock()
-	keep := usable && p.current == c.generation
+	c.late, c.state = nil, pending
+	keep := slices.Contains(p.conns, c)
 	if keep {
-		c.generation.idle <- c // it has room for all
+		p.running.Go(func() { p.put(c, !broken(<-late)) })
 	}
 	p.mu.Unlock()
 	if !keep {
+		c.cancel()
+		<-late
 		c.discard()
-		c.generation.room <- struct{}{}
 	}
 }
 
-// login returns a connection to the first host that accepts one.
-func (p *pool) login(ctx context.Context, g *generation) (c *conn, err error) {
-	first := p.first.Load()
-	for i := range int64(len(p.hosts)) {
-		c = &conn{generation: g, host: (first + i) % int64(len(p.hosts))}
-		failure := p.loginAt(ctx, c)
-		if failure == nil {
-			return c, nil
+// put makes a connection idle, or closes it.
+func (p *pool) put(c *conn, usable bool) {
+	p.change(func() {
+		usable = usable && c.life.Err() == nil && slices.Contains(p.conns, c)
+		if usable {
+			p.retireBefore(c.generation)
+			c.state, p.doubted = idle, false
+		} else {
+			p.conns = slices.DeleteFunc(p.conns, func(other *conn) bool { return other == c })
 		}
-		if number(err) == 0 { // a server's answer says more than the silence of another one
-			err = failure
-		}
-		if !errors.Is(ctx.Err(), context.Canceled) && !tooMany(failure) {
-			p.skip(c.host)
-		}
-		if ctx.Err() != nil || tooMany(failure) {
-			break
-		}
-	}
-	return nil, err
-}
-
-func (p *pool) loginAt(ctx context.Context, c *conn) (err error) {
-	if len(p.hosts) > 1 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, loginTime)
-		defer cancel()
-	}
-	c.Conn, err = p.hosts[c.host].Conn(ctx)
-	if err != nil {
-		return err
-	}
-	if err = c.setUp(ctx, p.borrowed); err != nil {
+	})
+	if !usable {
+		c.cancel()
 		c.discard()
 	}
-	return err
 }

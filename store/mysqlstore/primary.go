@@ -17,7 +17,7 @@ import (
 func (r *registers) ask(ctx context.Context, c *conn, columns string, into ...any) (server string, err error) {
 	var writable, intact bool
 	query := "SELECT " + c.server() + " AS s, " + c.writable() + " AS w, " + c.intact() + " AS i, " + columns + " FOR UPDATE"
-	err = c.QueryRowContext(ctx, query).Scan(append([]any{&server, &writable, &intact}, into...)...)
+	err = c.scan(ctx, query, append([]any{&server, &writable, &intact}, into...)...)
 	switch {
 	case err != nil:
 		return "", err
@@ -107,7 +107,7 @@ func (r *registers) primaries(ctx context.Context) []string {
 // primaryAt returns the name of the server at a host, if it is writable and shows no replication.
 func (r *registers) primaryAt(ctx context.Context, host int64) string {
 	c := &conn{host: host}
-	if r.pool.loginAt(ctx, c) != nil {
+	if r.pool.loginAt(ctx, c, loginTime) != nil {
 		return ""
 	}
 	defer c.discard()

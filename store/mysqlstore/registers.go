@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
+	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -59,13 +60,14 @@ const (
 	// limit is the largest value. In hexadecimal it fits into leastPacket.
 	limit       = 500 << 10
 	leastPacket = 1 << 20
-	// requestTime limits each request.
+	// requestTime is the usual limit of a request.
 	requestTime = 10 * time.Second
 )
 
 // registers are the rows of one store.
 type registers struct {
 	pool           *pool
+	timeout        silence.Limit
 	opts           Options
 	settings       recheck.Settings
 	table, account string // quoted; set before the registers are shared
@@ -108,7 +110,7 @@ func literal[T ~string | ~[]byte](data T) string { return fmt.Sprintf("X'%x'", d
 
 // do runs a request, and repeats it if the server has rolled it back because of another one.
 func (r *registers) do(ctx context.Context, request func(context.Context, *conn) error) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	ctx, cancel := r.timeout.Bound(ctx, requestTime)
 	defer cancel()
 	pauses := retry.Backoff{Min: time.Millisecond, Max: 50 * time.Millisecond}
 	var locked error
@@ -305,7 +307,7 @@ func (r *registers) writeSQL(c *conn, at row, name string, old, next regstore.Ve
 
 // affects runs a write, and reports whether it has changed a row. The new version makes each row that matches a changed one.
 func affects(ctx context.Context, c *conn, statement string) (bool, error) {
-	result, err := c.ExecContext(ctx, statement)
+	result, err := await(ctx, c, func(ctx context.Context) (sql.Result, error) { return c.ExecContext(ctx, statement) })
 	switch {
 	case number(err) == errDuplicate:
 		return false, regstore.ErrRefused

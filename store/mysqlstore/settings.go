@@ -47,7 +47,7 @@ func (r *registers) judge(settings map[string]string) (v recheck.Verdict) {
 // judgeAgain also warns of a setting for which the next login will refuse the server.
 func (r *registers) judgeAgain(ctx context.Context) (v recheck.Verdict, err error) {
 	err = r.do(ctx, func(ctx context.Context, c *conn) error {
-		now, err := c.readSettings(ctx, "GLOBAL")
+		now, err := await(ctx, c, func(ctx context.Context) (map[string]string, error) { return c.readSettings(ctx, "GLOBAL") })
 		v = r.judge(now)
 		if unfit := checkSettings(now); unfit != nil {
 			v.Warning = recheck.Join(v.Warning, unfit.Error())

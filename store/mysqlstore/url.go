@@ -227,6 +227,7 @@ func (u mysqlURL) pool() (*pool, error) {
 	if err != nil {
 		return nil, err
 	}
+	p := newPool(nil, false)
 	var connectors []driver.Connector
 	for _, address := range u.addresses {
 		conf := mysql.NewConfig()
@@ -234,6 +235,7 @@ func (u mysqlURL) pool() (*pool, error) {
 		if u.params["socket"] != "" {
 			conf.Net = "unix"
 		}
+		conf.DialFunc = p.names.Dial(new(net.Dialer).DialContext)
 		conf.AllowCleartextPasswords, _ = strconv.ParseBool(u.params["allowcleartextpasswords"]) // the login names the parameter if it is needed
 		if err := errors.Join(u.secure(conf), conf.Apply(mysql.BeforeConnect(u.identify))); err != nil {
 			return nil, err
@@ -244,7 +246,6 @@ func (u mysqlURL) pool() (*pool, error) {
 		}
 		connectors = append(connectors, connector)
 	}
-	p := newPool(nil, false)
 	for _, connector := range connectors {
 		p.hosts = append(p.hosts, sql.OpenDB(connector))
 	}

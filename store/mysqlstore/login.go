@@ -1,0 +1,102 @@
+package mysqlstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+const (
+	// loginTime is the first limit of a login at one host, if the URL has another host to try.
+	loginTime = 3 * time.Second
+	// longestLogin limits a login at all hosts.
+	longestLogin = time.Minute
+)
+
+// login is what a call knows of the login that it has started.
+type login struct {
+	conn  *conn
+	first int64 // host
+	began time.Time
+	done  chan error // gets nil also if the pool has cancelled the login
+}
+
+// startLogin is called under mu.
+func (p *pool) startLogin(ctx context.Context) login {
+	c := &conn{generation: p.current}
+	c.life, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	l := login{c, p.first.Load(), time.Now(), make(chan error, 1)}
+	p.conns = append(p.conns, c)
+	p.running.Go(func() {
+		err := p.login(c.life, c, l.first)
+		cancelled := c.life.Err() != nil
+		p.put(c, err == nil)
+		if !cancelled {
+			l.done <- err
+		}
+		close(l.done)
+	})
+	return l
+}
+
+// abandon lets one login at a time outlive its call. So a login succeeds even if it takes longer than each call.
+func (p *pool) abandon(ctx context.Context, l login) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	runs := func(c *conn) bool { return slices.Contains(p.conns, c) && c.state == loggingIn }
+	if !runs(l.conn) {
+		return
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		p.skip(l.first)
+	}
+	if runs(p.orphan) {
+		l.conn.cancel()
+	} else {
+		p.orphan = l.conn
+	}
+}
+
+// skip makes the next login begin after a host.
+func (p *pool) skip(host int64) { p.first.CompareAndSwap(host, (host+1)%int64(len(p.hosts))) }
+
+// login connects c to the first host that accepts it. If all hosts are too slow, it tries them again with twice the time.
+func (p *pool) login(ctx context.Context, c *conn, first int64) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, longestLogin)
+	defer cancel()
+	hosts, slow := int64(len(p.hosts)), true
+	for i := int64(0); i < hosts || slow && hosts > 1; i++ {
+		c.host = (first + i) % hosts
+		began, limit := time.Now(), loginTime<<(i/hosts)
+		failure := p.loginAt(ctx, c, limit)
+		if failure == nil {
+			return nil
+		}
+		if number(err) == 0 { // a server's answer says more than the silence of another one
+			err = failure
+		}
+		if ctx.Err() != nil || tooMany(failure) {
+			break
+		}
+		p.skip(c.host)
+		slow = slow && time.Since(began) >= limit
+	}
+	return err
+}
+
+func (p *pool) loginAt(ctx context.Context, c *conn, limit time.Duration) (err error) {
+	if len(p.hosts) > 1 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	c.Conn, err = p.hosts[c.host].Conn(ctx)
+	if err != nil {
+		return err
+	}
+	if err = c.setUp(ctx, p.borrowed); err != nil {
+		c.discard()
+	}
+	return err
+}
