@@ -51,7 +51,7 @@ func (p *pool) abandon(ctx context.Context, l login) {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		p.skip(l.first)
 	}
-	if runs(p.orphan) {
+	if p.orphan != l.conn && runs(p.orphan) {
 		l.conn.cancel()
 	} else {
 		p.orphan = l.conn

@@ -24,14 +24,21 @@ import (
 //	a call leaves its login        the login goes on, unless another one does so already
 //	a call leaves its statement    the connection is pending until the answer comes
 //	a call is overdue              a generation begins, and idle connections are pending until they answer a ping
+//	an older connection answers    only the newest login goes on; if the answer was slow, the pool backs off
 //	a login succeeds               all older generations are retired
 //	the server is not the primary  all generations are retired
+//
+// Logins can keep a small server overloaded. So during a backoff, a generation begins only at the second overdue call without an answer
+// in between.
 //
 // A retired connection is never lent. It closes at once, or when its call returns. Only its call or its goroutine uses a connection
 // that is not idle, and ends that use with put.
 
-// connections is the size of a generation.
-const connections = 2
+const (
+	connections = 2                      // the size of a generation
+	pingTime    = 100 * time.Millisecond // a healthy server answers within it
+	backoffTime = 30 * time.Second
+)
 
 type connState int
 
@@ -56,7 +63,9 @@ type pool struct {
 	conns           []*conn       // all that are not retired
 	oldest, current int           // the generations that are not retired
 	doubted         bool          // no connection has answered since the current generation began
-	orphan          *conn         // the latest login that has outlived its call
+	overdue         time.Time     // of the first overdue call since the last answer
+	backoff         time.Time     // its end
+	orphan          *conn         // the login that may outlive its call
 	changed         chan struct{} // closed when waiting calls should look again
 	closed          bool
 }
@@ -85,7 +94,12 @@ func (p *pool) generation() int {
 // doubt makes room for new connections, and keeps calls off the present ones until these have answered.
 func (p *pool) doubt() {
 	p.change(func() {
-		p.current, p.doubted = p.current+1, true
+		if !p.overdue.IsZero() || time.Now().After(p.backoff) {
+			p.current, p.doubted = p.current+1, true
+		}
+		if p.overdue.IsZero() {
+			p.overdue = time.Now()
+		}
 		for _, c := range p.conns {
 			if c.state == idle {
 				c.state = pending
@@ -159,9 +173,7 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 	}
 }
 
-// pingTime is how long a call whose login has failed waits for another connection. A full server gets more time.
-const pingTime = 100 * time.Millisecond
-
+// acquire lends a connection. If its login fails, it waits a moment for another connection, and on a full server until ctx ends.
 func (p *pool) acquire(ctx context.Context) (*conn, error) {
 	var (
 		own     login
@@ -255,13 +267,31 @@ func (p *pool) release(c *conn, usable bool) {
 	}
 }
 
+// spareServer is called under mu. One login goes on, because a former primary may answer pings while its writes hang.
+func (p *pool) spareServer() {
+	if time.Since(p.overdue) >= pingTime && time.Now().After(p.backoff) {
+		p.backoff = time.Now().Add(backoffTime)
+	}
+	p.orphan = nil
+	for _, c := range slices.Backward(p.conns) {
+		if c.state == loggingIn && p.orphan == nil {
+			p.orphan = c
+		} else if c.state == loggingIn {
+			c.cancel()
+		}
+	}
+}
+
 // put makes a connection idle, or closes it.
 func (p *pool) put(c *conn, usable bool) {
 	p.change(func() {
 		usable = usable && c.life.Err() == nil && slices.Contains(p.conns, c)
 		if usable {
 			p.retireBefore(c.generation)
-			c.state, p.doubted = idle, false
+			if c.state != loggingIn && !p.overdue.IsZero() {
+				p.spareServer()
+			}
+			c.state, p.doubted, p.overdue = idle, false, time.Time{}
 		} else {
 			p.conns = slices.DeleteFunc(p.conns, func(other *conn) bool { return other == c })
 		}

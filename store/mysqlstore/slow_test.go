@@ -183,3 +183,34 @@ func TestTheNextCallSkipsASilentHost(t *testing.T) {
 		testenv.Check(t, write(10*time.Millisecond))
 	}, &fakeServer{loginTakes: time.Hour}, &fakeServer{})
 }
+
+func TestAServerThatHasAnsweredLateIsSparedLogins(t *testing.T) {
+	t.Parallel()
+	s := &fakeServer{}
+	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
+		both := func(limit time.Duration) {
+			var calls sync.WaitGroup
+			for range connections {
+				calls.Go(func() { _ = write(limit) }) // only the logins count
+			}
+			calls.Wait()
+		}
+		stall := func() (logins int) {
+			s.with(func() { s.stalled = time.Now().Add(1500 * time.Millisecond) })
+			for range 3 {
+				both(time.Second)
+				time.Sleep(100 * time.Millisecond) // virtual
+			}
+			s.with(func() { logins = s.logins })
+			return logins
+		}
+		both(time.Second)
+		if first, second := stall(), stall(); second != first {
+			t.Errorf("the second stall has caused %d logins", second-first)
+		}
+		s.with(func() { s.silent = s.logins })
+		both(time.Second)
+		both(time.Second)
+		testenv.Check(t, write(time.Second))
+	}, s)
+}
