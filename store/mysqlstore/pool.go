@@ -262,8 +262,7 @@ func (p *pool) release(c *conn, usable bool) {
 	p.mu.Unlock()
 	if !keep {
 		c.cancel()
-		<-late
-		c.discard()
+		p.put(c, !broken(<-late)) // which closes it
 	}
 }
 
