@@ -26,6 +26,7 @@ type master struct {
 	online      atomic.Int64  // the number of replicas in the last answer to ROLE
 	conf        redis.Options // as dial got them
 	names       *lookup.Resolver
+	lingering   chan *redis.Client // has a client of the same pool while a request may linger
 }
 
 // dial makes a client that repeats no requests, and waits until the server has said that it is the master.
@@ -55,6 +56,10 @@ func dialIf(ctx context.Context, conf redis.Options, names *lookup.Resolver, sui
 		return nil, errors.Join(err, m.Close())
 	}
 	m.dialTime = time.Since(began)
+	if m.conf.ReadTimeout == 0 {
+		m.lingering = make(chan *redis.Client, 1)
+		m.lingering <- m.WithTimeout(lingerTime)
+	}
 	return m, nil
 }
 
@@ -89,11 +94,11 @@ func isGeneral(err error) bool { return answered(err, "ERR ") }
 // connections, and answers reads with old values. The caller checks the errors of its own commands.
 func (m *master) exec(ctx context.Context, p redis.Pipeliner) error {
 	if m.roleCommand == "" {
-		_, _ = p.Exec(ctx) // each command has its error
+		m.send(ctx, p)
 		return nil
 	}
 	role := p.Do(ctx, m.roleCommand)
-	results, _ := p.Exec(ctx) // each command has its error
+	results := m.send(ctx, p)
 	if first := results[0].Err(); first != nil && !errors.Is(first, redis.Nil) {
 		return fail(first)
 	}

@@ -3,10 +3,12 @@
 package redisstore
 
 import (
+	"context"
 	"errors"
 	"net"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -109,4 +111,28 @@ func command(t *testing.T, s *redistest.Server, args ...any) {
 	client := redis.NewClient(&redis.Options{Addr: s.Addr(), ReadTimeout: testenv.Patience})
 	defer client.Close()
 	testenv.Check(t, client.Do(t.Context(), args...).Err())
+}
+
+func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
+	t.Parallel()
+	gateway := testenv.ProxyTo(t, server(t).Addr())
+	r, err := connect(t.Context(), "redis://"+gateway.Addr, Options{Key: "stall"})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, r)
+	read := func(limit time.Duration) error {
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		_, _, err := r.Load(ctx, "k")
+		return err
+	}
+	testenv.Check(t, read(testenv.Patience))
+	gateway.Retarget("")
+	gateway.Cut()
+	for range 3 {
+		if read(300*time.Millisecond) == nil {
+			t.Fatal("an answer during the stall")
+		}
+	}
+	gateway.Heal()
+	testenv.Eventually(t, "an answer on the old connection", func() bool { return read(time.Second) == nil })
 }
