@@ -3,6 +3,7 @@ package etcdstore
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -20,6 +21,9 @@ type connections struct {
 	first *clientv3.Client
 	dial  func() (*clientv3.Client, error) // nil: the client is the program's, and stays in use
 
+	fallbacks atomic.Int32   // see retire
+	probing   sync.WaitGroup // one goroutine for each fallback
+
 	mu      sync.Mutex
 	current *clientv3.Client
 	asked   time.Time                // when the first renewal since the last answered one began; zero: none has
@@ -33,25 +37,25 @@ func newConnections(client *clientv3.Client) *connections {
 // The methods for the requests make a generated client each time, because those of etcd 3.5 take only a *grpc.ClientConn.
 
 func (c *connections) txn(ctx context.Context, req *pb.TxnRequest, opts ...grpc.CallOption) (*pb.TxnResponse, error) {
-	client := c.use()
+	client := c.choose(ctx)
 	defer c.release(client)
 	return pb.NewKVClient(client.ActiveConnection()).Txn(ctx, req, opts...)
 }
 
 func (c *connections) grant(ctx context.Context, req *pb.LeaseGrantRequest, opts ...grpc.CallOption) (*pb.LeaseGrantResponse, error) {
-	client := c.use()
+	client := c.choose(ctx)
 	defer c.release(client)
 	return pb.NewLeaseClient(client.ActiveConnection()).LeaseGrant(ctx, req, opts...)
 }
 
 func (c *connections) revoke(ctx context.Context, req *pb.LeaseRevokeRequest, opts ...grpc.CallOption) (*pb.LeaseRevokeResponse, error) {
-	client := c.use()
+	client := c.choose(ctx)
 	defer c.release(client)
 	return pb.NewLeaseClient(client.ActiveConnection()).LeaseRevoke(ctx, req, opts...)
 }
 
 func (c *connections) timeToLive(ctx context.Context, req *pb.LeaseTimeToLiveRequest, opts ...grpc.CallOption) (*pb.LeaseTimeToLiveResponse, error) {
-	client := c.use()
+	client := c.choose(ctx)
 	defer c.release(client)
 	return pb.NewLeaseClient(client.ActiveConnection()).LeaseTimeToLive(ctx, req, opts...)
 }
@@ -62,7 +66,7 @@ func (c *connections) keepAlive(ctx context.Context, opts ...grpc.CallOption) (p
 
 // forStream returns a connection that stays open until ctx ends. The store cancels the context of each stream at its end.
 func (c *connections) forStream(ctx context.Context) *grpc.ClientConn {
-	client := c.use()
+	client := c.choose(ctx)
 	context.AfterFunc(ctx, func() { c.release(client) })
 	return client.ActiveConnection()
 }
@@ -89,9 +93,6 @@ func (c *connections) release(client *clientv3.Client) {
 		c.closeUnlessFirst(client)
 	}
 }
-
-// retire makes later requests use new connections. Without a connection, gRPC dials by itself.
-func (c *connections) retire() { c.replaceIf(connected) }
 
 // redialAfter is how long renewals wait for a connection before the next one dials anew.
 const redialAfter = 500 * time.Millisecond
@@ -122,16 +123,16 @@ func connected(client *clientv3.Client) bool {
 	return client.ActiveConnection().GetState() == connectivity.Ready
 }
 
-// replaceIf makes a new client the current one.
-func (c *connections) replaceIf(unfit func(current *clientv3.Client) bool) {
+// replaceIf makes a new client the current one, and reports whether it has.
+func (c *connections) replaceIf(unfit func(current *clientv3.Client) bool) bool {
 	old := c.use()
 	defer c.release(old)
 	if c.dial == nil || !unfit(old) {
-		return
+		return false
 	}
 	next, err := c.dial()
 	if err != nil {
-		return // the old client is still there
+		return false // the old client is still there
 	}
 	c.mu.Lock()
 	needless := c.users == nil || c.current != old
@@ -143,6 +144,7 @@ func (c *connections) replaceIf(unfit func(current *clientv3.Client) bool) {
 	if needless {
 		c.closeUnlessFirst(next)
 	}
+	return !needless
 }
 
 // close closes all clients but the first.
@@ -154,6 +156,7 @@ func (c *connections) close() {
 	for client := range open {
 		c.closeUnlessFirst(client)
 	}
+	c.probing.Wait()
 }
 
 func (c *connections) closeUnlessFirst(client *clientv3.Client) {

@@ -20,7 +20,7 @@
 //
 // A request that writes is sent again only if the server has answered that it did not execute
 // it. After a request without an answer the outcome is unknown ([store.ErrUnavailable]). A call
-// ends with its context. Without a deadline it ends after 10 s, Open after Config.DialTimeout,
+// ends with its context. Without a deadline it ends after 10 s, Open as Config.DialTimeout says,
 // and New after 5 s.
 //
 // If a watch has received nothing for 5 s, it asks the server for a sign of life. If none comes
@@ -100,7 +100,8 @@
 // the moment at which the servers can be reached, because the pause between two attempts to
 // connect is at most 1.4 s. If a name has several addresses, one that does not answer costs 250
 // ms. Connections are direct, unless Config.Proxy names a proxy. When a request is overdue, later
-// requests use new connections, so a connection that has fallen silent costs no term. While there is
+// requests use new connections, so a connection that has fallen silent costs no term. If the old
+// connection answers before a new one works, requests return to it. While there is
 // no connection, each renewal makes an attempt of its own, at most two in a second.
 //
 // With New, elections share the connections of the caller's client. A burst of application

@@ -54,7 +54,7 @@ type etcd struct{ *Store }
 const quiet = 5 * time.Second
 
 // Open opens the store in an etcd cluster, with its own connections. At least one endpoint must
-// answer before ctx ends or Config.DialTimeout has passed, and the cluster must have a leader.
+// answer before ctx ends and within Config.DialTimeout, and the cluster must have a leader.
 //
 // Errors: [store.ErrInvalid] for conf, also if it does not trust the certificates of most servers;
 // [store.ErrDenied] for wrong credentials;
@@ -162,10 +162,11 @@ func connect(ctx context.Context, client *clientv3.Client, conf Config) (*Store,
 	// and buffer without limit.
 	conn := newConnections(client)
 	s := &Store{
-		client: client, conns: conn, silence: silence.New(conn.retire), login: login, servers: newServers(conf, found),
+		client: client, conns: conn, login: login, servers: newServers(conf, found),
 		prefix: conf.Prefix, timeout: callTimeout, quiet: quiet,
 	}
 	s.ctx, s.close = context.WithCancelCause(context.Background())
+	s.silence = silence.New(func() { conn.retire(s.ctx) })
 	s.revisionStore = revisions.New(etcd{s}, conf.ReadOnly)
 	if conf.ReadOnly {
 		s.reader = newReader(conf)

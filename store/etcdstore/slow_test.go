@@ -2,8 +2,12 @@ package etcdstore
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
 )
 
 func TestOpenTriesAgainWithLongerLimits(t *testing.T) {
@@ -19,4 +23,36 @@ func TestOpenTriesAgainWithLongerLimits(t *testing.T) {
 		return quick(ctx, host)
 	}
 	opened(t, conf)
+}
+
+func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
+	t.Parallel()
+	gateway, conf := door(t, plain.config(t))
+	s := opened(t, conf)
+	read := func(limit time.Duration) error {
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		_, err := s.List(ctx, store.Keys("k"))
+		return err
+	}
+	testenv.Check(t, read(testenv.Patience))
+	gateway.Retarget("")
+	gateway.Cut()
+	for range 3 {
+		if read(300*time.Millisecond) == nil {
+			t.Fatal("an answer during the stall")
+		}
+	}
+	gateway.Heal()
+	testenv.Eventually(t, "an answer on the old connection", func() bool { return read(time.Second) == nil })
+}
+
+func TestADeadlineDuringTheSecondAttemptKeepsTheFirstError(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), defaultDialTimeout+slowDialTimeout-time.Second)
+	defer cancel()
+	if _, err := Open(ctx, Config{Endpoints: []string{deaf(t)}}); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("got %v", err)
+	}
 }
