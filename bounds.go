@@ -28,7 +28,7 @@ type Bounds struct {
 	// Round is the time between two heartbeats of a session. Each renews the session and proves
 	// its terms with one read:
 	//
-	//	Options.Heartbeat, by default TTL / 3
+	//	Options.Heartbeat, by default TTL / 5, but at least 2 s, and at most TTL / 3
 	//
 	// One unanswered heartbeat costs nothing if the next one is answered within Trust - 2 x
 	// Round, which is at least TTL/12.
@@ -125,7 +125,8 @@ func (o Options) Bounds() (Bounds, error) {
 // round returns the time between two heartbeats of a session with the granted TTL. The options
 // have their defaults.
 func (o Options) round(ttl time.Duration) time.Duration {
-	return min(cmp.Or(o.Heartbeat, o.PeerTimeout, ttl), ttl/3)
+	usual := min(max(2*time.Second, ttl/5), cmp.Or(o.PeerTimeout, ttl))
+	return min(cmp.Or(o.Heartbeat, usual), ttl/3)
 }
 
 // requestTimeout returns the time limit of a request while the store is quick.

@@ -162,7 +162,7 @@ func TestRoundsKnowHowLateTheyAre(t *testing.T) {
 		"a wall clock set back":      func(i *protocol.Instant) { i.Mono -= int64(time.Minute); i.Wall += int64(time.Hour) },
 	} {
 		s, _ := newHeld(t, time.Hour)
-		s.m, s.rounds, s.lease.TTL, s.due = &Member{}, map[uint64]roundStart{}, 3*time.Hour, s.clock.Now()
+		s.m, s.rounds, s.lease.TTL, s.due = &Member{}, map[uint64]roundStart{}, 5*time.Hour, s.clock.Now()
 		s.roundBegan(1)
 		s.due = s.due.Add(-time.Hour) // so the round is due now
 		shift(&s.due)

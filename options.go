@@ -42,9 +42,8 @@ const (
 )
 
 const (
-	minHeartbeat       = 10 * time.Millisecond
-	minPeerTimeout     = 100 * time.Millisecond
-	defaultPeerTimeout = 3 * time.Second
+	minHeartbeat   = 10 * time.Millisecond
+	minPeerTimeout = 100 * time.Millisecond
 )
 
 // Options are the settings of a Member. The zero value works.
@@ -61,8 +60,8 @@ type Options struct {
 	TTL time.Duration
 	// Heartbeat is the time between two renewals of the session. With a long TTL and a short
 	// heartbeat, a leader keeps its term while the store is away for most of the TTL: see
-	// Bounds.Outage. At least 10 ms, at most TTL/3. Default TTL/3; with PeerListen, at most the
-	// PeerTimeout.
+	// Bounds.Outage. At least 10 ms, at most TTL/3. Default TTL/5, but at least 2 s if the TTL
+	// allows that; with PeerListen, at most the PeerTimeout.
 	Heartbeat time.Duration
 	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with
 	// other members: HOST:PORT, or an IP address for any free port. A leader whose host fails is
@@ -235,7 +234,7 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	o.Drift = cmp.Or(o.Drift, DefaultDrift)
 	o.Margin = cmp.Or(o.Margin, min(o.TTL/10, time.Second))
 	if o.PeerListen != "" {
-		o.PeerTimeout = cmp.Or(o.PeerTimeout, defaultPeerTimeout)
+		o.PeerTimeout = cmp.Or(o.PeerTimeout, peer.DefaultTimeout)
 	}
 	o.HealthGrace = cmp.Or(o.HealthGrace, o.TTL)
 	o.FlapLimit = cmp.Or(o.FlapLimit, DefaultFlapLimit)

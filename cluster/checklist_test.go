@@ -383,7 +383,7 @@ func TestAnIdleNodeRenewsItsSessionsAndAsksForNothingElse(t *testing.T) {
 	inLab(t, memstore.Options{}, func(t *testing.T, l *lab) {
 		idle := func(context.Context) error { return nil }
 		opts := cluster.Options{
-			TTL: 12 * time.Second, NodeTTL: 9 * time.Second, // renewals every 4 s and every 3 s
+			TTL: 20 * time.Second, NodeTTL: 15 * time.Second, // renewals every 4 s and every 3 s
 			Follower: idle, Leader: func(ctx context.Context, _ tenure.Term) error { return idle(ctx) },
 		}
 		var nodes []*subject

@@ -71,8 +71,8 @@ type Options struct {
 	// With the default of 4/5, a new leader usually no longer finds the dead one among the
 	// nodes.
 	NodeTTL time.Duration
-	// Heartbeat is the time between two renewals of the leadership and of the node's record. Default: a
-	// third of each TTL. See tenure.Options.
+	// Heartbeat is the time between two renewals of the leadership and of the node's record. The default
+	// follows from each TTL. See tenure.Options.
 	Heartbeat time.Duration
 	// PeerListen, PeerAdvertise and PeerTimeout are as in tenure.Options, and apply to the leadership. A failed node
 	// stays among the nodes for the NodeTTL.

@@ -230,7 +230,7 @@ func TestAStandbyRemovesTheLabelOfItsPod(t *testing.T) {
 	p.end(a)
 }
 
-// The lease lasts for an hour, so the default heartbeat would come after 20 minutes.
+// The lease lasts for an hour, so the default heartbeat would come after 12 minutes.
 func TestALeaderRenewsOnceInARetryPeriod(t *testing.T) {
 	t.Parallel()
 	p := &program{T: t, id: "heartbeat"}

@@ -53,7 +53,10 @@ func (s *seat) setTimes(options manager.Options) error {
 	if err != nil {
 		return fmt.Errorf("%w: the options of the member: %w", store.ErrInvalid, err)
 	}
-	s.member.Heartbeat = min(heartbeat, bounds.Round)
+	s.member.Heartbeat = min(heartbeat, s.member.TTL/3)
+	if s.member.PeerListen != "" {
+		s.member.Heartbeat = min(heartbeat, bounds.Round)
+	}
 	if chosen {
 		s.old.Outage = bounds.Trust - s.member.Heartbeat
 	}

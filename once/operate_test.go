@@ -217,8 +217,8 @@ func TestAHostThatWaitsOnlyReads(t *testing.T) {
 		runner := j.runs[0]
 		j.mu.Unlock()
 		for _, h := range hosts {
-			if all, lists := h.Hits("all"), h.Hits("lists"); h.opts.Member.ID != runner && (all != 20 || lists != 20) {
-				t.Errorf("%d requests in 20 heartbeats, of which %d are lists", all, lists)
+			if all, lists := h.Hits("all"), h.Hits("lists"); h.opts.Member.ID != runner && (all != 30 || lists != 30) {
+				t.Errorf("%d requests in 30 heartbeats, of which %d are lists", all, lists)
 			}
 		}
 		live.Wait()

@@ -83,7 +83,7 @@ func TestAMemberThatLeadsAndIsCutOff(t *testing.T) {
 			tenure_terms_total{election="n",member="a"} 0
 			!tenure_session_remaining_seconds`)
 		st := faultstore.New(memstore.New())
-		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", TTL: 12 * time.Second, Trace: metrics.Trace()})
+		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a", TTL: 12 * time.Second, Heartbeat: 4 * time.Second, Trace: metrics.Trace()})
 		if err != nil {
 			t.Fatal(err)
 		}

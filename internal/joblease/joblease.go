@@ -13,8 +13,7 @@ import (
 const (
 	// TTL is the default TTL. A run outlasts an outage of 22 s.
 	TTL = 30 * time.Second
-	// Heartbeat is the default heartbeat with that TTL, unless peers need a shorter one. It is that of an election, so the longer
-	// TTL costs the store nothing.
+	// Heartbeat is the default heartbeat with that TTL, unless peers need a shorter one.
 	Heartbeat = 10 * time.Second / 3
 )
 

@@ -11,6 +11,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
+// DefaultTimeout is the peer timeout of a member that has set none.
+const DefaultTimeout = 3 * time.Second
+
 const (
 	maxProbes = 3               // peers that are tried at once
 	maxWrites = 4               // in flight: a dismissal that hangs must not delay the next

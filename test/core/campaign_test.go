@@ -116,6 +116,7 @@ func TestOneCommitTakesOverFromACrash(t *testing.T) {
 		const candidates = 50
 		a := w.join("a")
 		a.campaign("x")
+		w.pass(round / 2) // or the heartbeats of all candidates would fall into the vacancy
 		var nodes []*node
 		var line []*queued
 		for i := range candidates {

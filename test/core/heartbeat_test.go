@@ -116,7 +116,7 @@ func TestAVeryShortHeartbeatFailsNoRequestAndNoHealthCheck(t *testing.T) {
 
 func TestRenewalsAndHealthChecksFollowTheHeartbeat(t *testing.T) {
 	t.Parallel()
-	for heartbeat, want := range map[time.Duration]int{0: 3, shortBeat: 40} {
+	for heartbeat, want := range map[time.Duration]int{0: 5, shortBeat: 40} {
 		t.Run(heartbeat.String(), func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
 				var checks atomic.Int64
@@ -170,6 +170,16 @@ func TestBadHeartbeatsAreRefused(t *testing.T) {
 	for _, heartbeat := range []time.Duration{-time.Second, 3, ttl/3 + 1} {
 		if _, err := (tenure.Options{Heartbeat: heartbeat}).Bounds(); !errors.Is(err, tenure.ErrInvalid) {
 			t.Errorf("heartbeat of %v: %v", heartbeat, err)
+		}
+	}
+}
+
+func TestTheDefaultHeartbeatFollowsTheTTL(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	for given, want := range map[time.Duration]time.Duration{3 * s: s, 6 * s: 2 * s, 8 * s: 2 * s, 0: 2 * s, 30 * s: 6 * s} {
+		if b, err := (tenure.Options{TTL: given}).Bounds(); err != nil || b.Round != want {
+			t.Errorf("TTL %v: got %v, %v; want %v", given, b.Round, err, want)
 		}
 	}
 }

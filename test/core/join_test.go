@@ -262,13 +262,13 @@ func TestARestartAfterACrashWaitsAndJoins(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		a := w.join("a")
 		a.campaign("x")
-		w.pass(2 * time.Second)
+		w.pass(round - 1)
 		a.crash()
 		other := w.join("ab") // another member's end must not be mistaken for that of a
 		time.AfterFunc(time.Second, func() { _ = other.Close() })
 		started := time.Now()
 		b := w.join("a")
-		w.about("joined", time.Since(started), ttl-2*time.Second, time.Second)
+		w.about("joined", time.Since(started), ttl-round, time.Second)
 		b.campaign("x")
 	})
 }

@@ -37,7 +37,7 @@ func TestALeaderThatIsCutOffStepsDownBeforeAnotherIsElected(t *testing.T) {
 		led := a.lead("x", tenure.LeadOptions{}, nil)
 		term := led.term()
 		next := b.queue("x", 0)
-		w.pass(5 * time.Second)
+		w.pass(round * 3 / 2)
 		renewed = renewed.Add(round)
 		heal := a.cut()
 		time.Sleep(time.Until(renewed.Add(trust - 1))) // virtual time: until just before the deadline

@@ -16,7 +16,7 @@ import (
 
 // A session makes one renewal and one read per round, however many elections its member leads
 // or waits for, and no other requests.
-func TestAnIdleSessionMakesOneRoundPerThirdOfItsTTL(t *testing.T) {
+func TestAnIdleSessionMakesOneRoundPerHeartbeat(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		leader, waiting, both := w.join("leader"), w.join("waiting"), w.join("both")
 		for i := range 20 {
@@ -196,7 +196,7 @@ func TestRoundsAreTold(t *testing.T) {
 			"0s <nil> 8.9s",
 			"1s <nil> 7.9s", // the trust counts from before the renewal was sent
 			`"" renew: store: unavailable`,
-			"0s store: unavailable 5.567s",
+			"0s store: unavailable 6.9s",
 			"0s <nil> 8.9s", // a failed round is repeated soon
 		})
 	})

@@ -181,7 +181,7 @@ func TestTryLeadWithAFailingStore(t *testing.T) {
 				w.pass(time.Millisecond)
 				heal := a.st.Inject(c.fault)
 				_, took := a.tries(c.want...)
-				w.about("returned", took, 0, tryLimit+round)
+				w.about("returned", took, 0, tryLimit+ttl/3) // and one request to clean up
 				heal()
 				w.pass(2 * ttl)
 				w.mustBeClean()

@@ -24,7 +24,7 @@ import (
 
 const (
 	ttl   = tenure.DefaultTTL
-	round = ttl / 3
+	round = ttl / 5
 	// trust is how long a renewal counts, with the default margin and drift.
 	trust = ttl - time.Second - ttl/100
 )

@@ -119,7 +119,7 @@ func TestALeaderOutlastsAnOutage(t *testing.T) {
 	var control sync.WaitGroup
 	defer control.Wait()
 	control.Go(func() {
-		t.Run("control", func(t *testing.T) { // the default heartbeat of a third of the TTL, with all times halved
+		t.Run("control", func(t *testing.T) { // a heartbeat of a third of the TTL, with all times halved
 			err := storeOutages[0].outlast(t, storeenv.Own(t, storeenv.RedisFull), ttl/2, ttl/6, length/2)
 			if !errors.Is(err, tenure.ErrLost) {
 				t.Errorf("got %v, want a lost term", err)

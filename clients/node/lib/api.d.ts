@@ -41,7 +41,7 @@ export interface Options {
   endpoint?: string;
   /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 10000, and 30000 for a job. */
   ttlMs?: number;
-  /** The time between two renewals of the lease, in milliseconds. Default: a third of the TTL, but 3333 for a job without a TTL. */
+  /** The time between two renewals of the lease, in milliseconds. Default: 2000, or 3333 for a job; it follows a given TTL. */
   heartbeatMs?: number;
   /** The UDP address for heartbeats between members. A bare IP address takes any free port. */
   peerListen?: string;

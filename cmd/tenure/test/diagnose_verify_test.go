@@ -188,7 +188,7 @@ func TestVerifyPassesOnEtcd(t *testing.T) {
 func TestVerifyTellsWhatItHasFound(t *testing.T) {
 	t.Parallel()
 	w := newWorldOver(t, t.TempDir(), "broken:none")
-	p := w.start("verify", "--outage", "3s", "--details")
+	p := w.start("verify", "--outage", "4.1s", "--details")
 	if code := p.endWithin(t, trialTime); code != 0 {
 		t.Fatalf("exit code %d: %s", code, p.stderr.String())
 	}
@@ -197,7 +197,7 @@ func TestVerifyTellsWhatItHasFound(t *testing.T) {
 		"Lost in a power failure: everything.", "docs/guide/risks.md",
 		"2 rules not exercised:\n  watch/compacted: Watch ends with ErrCompacted",
 		"MEDIAN", "renewal ", "round: renewal and read ", "hand-over: function returned to next called ",
-		"Flags for members: ", "The shortest TTL is 10s.", "at least 3s + 2 x ", "PATIENCE", "default   10s  3.33s",
+		"Flags for members: ", "The shortest TTL is 10s.", "at least 4.1s + 2 x ", "PATIENCE", "default   10s  2s",
 	} {
 		if !strings.Contains(p.stdout.String(), text) {
 			t.Errorf("does not say %q:\n%s", text, p.stdout.String())

@@ -224,7 +224,7 @@ func TestBadStopCommandsAreRefused(t *testing.T) {
 		"--stop-timeout=1s":                      "needs --stop-cmd",
 		"--stop-cmd=x --stop-timeout=0s":         "want 100ms to 10m",
 		"--stop-cmd=x --stop-timeout=15s":        "with --ttl 23s --heartbeat 3s",
-		"--stop-cmd=x --peer-listen=127.0.0.1:0": "with --ttl 10s --heartbeat 3s --peer-timeout 8s",
+		"--stop-cmd=x --peer-listen=127.0.0.1:0": "with --ttl 10s --peer-timeout 8s",
 	} {
 		p := w.refuse(strings.Fields("run n " + flags + " -- true")...).expect(cli.ExitRunFailed)
 		p.printed(&p.stderr, want)

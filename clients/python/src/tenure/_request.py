@@ -29,7 +29,7 @@ class _AgentOptions(LeaderOptions, total=False):
     ttl: float
     """The lease's time to live, in seconds. Default: the agent's --ttl, or 10; for a job, 30."""
     heartbeat: float
-    """The seconds between two renewals. Default: a third of the TTL; for a job without one, 3.3."""
+    """The seconds between two renewals. Default: 2, or 3.3 for a job; it follows a given TTL."""
     peer_listen: str
     """The UDP address for heartbeats between members. A bare IP address takes any free port."""
     peer_advertise: str

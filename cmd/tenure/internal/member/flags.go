@@ -62,9 +62,9 @@ func ElectionFlags() FlagSet {
 func (f *Flags) Add(cmd *cobra.Command, set FlagSet) {
 	flags := cmd.Flags()
 	f.cmd, f.runsJobs, f.unwatched = cmd, set.Jobs, set.Unwatched
-	ttl, heartbeat := tenure.DefaultTTL, "time between renewals (default a third of --ttl, at most --peer-timeout)"
+	ttl, heartbeat := tenure.DefaultTTL, "time between renewals (default 2s; it follows --ttl and --peer-timeout)"
 	if set.Jobs {
-		ttl, heartbeat = joblease.TTL, "time between renewals (default 3.3s, or a third of a given --ttl)"
+		ttl, heartbeat = joblease.TTL, "time between renewals (default 3.3s, or it follows a given --ttl)"
 	}
 	flags.DurationVar(&f.TTL, "ttl", ttl, cmp.Or(set.TTL, "time after which a silent member is replaced"))
 	flags.DurationVar(&f.Heartbeat, "heartbeat", 0, heartbeat)

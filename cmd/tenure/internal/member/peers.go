@@ -19,7 +19,7 @@ type Peers struct {
 func (p *Peers) add(flags *pflag.FlagSet) {
 	flags.StringVar(&p.Listen, "peer-listen", "", "`IP[:PORT]` for heartbeats between members, over UDP")
 	flags.StringVar(&p.Advertise, "peer-advertise", "", "`IP[:PORT]` at which other members reach --peer-listen, if it differs")
-	flags.DurationVar(&p.Timeout, "peer-timeout", 3*time.Second, "like --ttl, for a member with --peer-listen")
+	flags.DurationVar(&p.Timeout, "peer-timeout", peer.DefaultTimeout, "like --ttl, for a member with --peer-listen")
 }
 
 // check refuses empty values too: an unset shell variable must not leave a member with its long TTL alone.

@@ -78,7 +78,7 @@ func TestARefusalNamesALeaseThatFits(t *testing.T) {
 		remedy      string
 	}{
 		{0, Lease{TTL: 3 * s}, Lease{TTL: 5 * s, Heartbeat: s}, "with --ttl 5s --heartbeat 1s"},
-		{15 * s, Lease{TTL: 49 * s}, Lease{TTL: 49 * s, Heartbeat: 3 * s}, "with --ttl 49s --heartbeat 3s"},
+		{15 * s, Lease{TTL: 25 * s}, Lease{TTL: 25 * s, Heartbeat: 3 * s}, "with --ttl 25s --heartbeat 3s"},
 		{100 * s, Lease{TTL: 10 * s}, Lease{TTL: 109 * s, Heartbeat: 3 * s}, "with --ttl 1m49s --heartbeat 3s"},
 		{100 * s, Lease{TTL: 10 * s, Watchdog: 40 * s}, Lease{TTL: 109 * s, Heartbeat: 3 * s}, "with --ttl 1m49s --heartbeat 3s, and set WatchdogSec=233s"},
 		{15 * s, Lease{TTL: 10 * s, Heartbeat: s}, Lease{TTL: 19 * s, Heartbeat: s}, "with --ttl 19s --heartbeat 1s"},

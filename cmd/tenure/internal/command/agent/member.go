@@ -18,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	peers "github.com/tenure-go/tenure/internal/peer"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -72,15 +73,16 @@ func (c *client) usesDefaultJobTTL(r Request) bool {
 	return r.Job != "" && r.TTL == 0 && c.flags.TTL == 0
 }
 
-// firstAskWithin checks the options, and returns the time for a term's first ask. That is the default heartbeat: a third of the TTL,
+// firstAskWithin checks the options, and returns the time for a term's first ask. That is a third of the TTL,
 // and at most the peer timeout. A shorter heartbeat must not hurry the client.
 func firstAskWithin(opts tenure.Options) (time.Duration, error) {
 	if _, err := opts.Bounds(); err != nil {
 		return 0, err
 	}
-	opts.Heartbeat = 0
-	bounds, err := opts.Bounds()
-	return bounds.Round, err
+	if opts.PeerListen == "" {
+		return opts.TTL / 3, nil
+	}
+	return min(opts.TTL/3, cmp.Or(opts.PeerTimeout, peers.DefaultTimeout)), nil
 }
 
 // participate joins, and campaigns until ctx ends or an error occurs. It never returns nil.

@@ -13,7 +13,7 @@ import (
 // because a store is sometimes slower than during the measurement.
 const SafetyFactor = 10
 
-// leastHeartbeat is the shortest heartbeat to recommend. It costs about as much as the default options.
+// leastHeartbeat is the shortest heartbeat to recommend. It costs less than the default options.
 const leastHeartbeat = 3 * time.Second
 
 // LeastOutage is the shortest outage that any store should be expected to have. A disk that
@@ -27,7 +27,7 @@ func Outage(shortest time.Duration) time.Duration { return max(shortest, LeastOu
 // Need is one condition on a TTL: the named field of its Options.Bounds, or the TTL itself, must
 // be at least Least.
 type Need struct {
-	What  string // "TTL", "Patience", "Round"
+	What  string // "TTL", "Patience", "Outage"
 	Least time.Duration
 	Sum   string // how Least is computed, with the numbers filled in
 	Why   string
@@ -38,8 +38,8 @@ func (n Need) met(ttl time.Duration, b tenure.Bounds) bool {
 	switch n.What {
 	case "Patience":
 		return b.Patience >= n.Least
-	case "Round":
-		return b.Outage >= n.Least // a Round, unless the heartbeat is shorter than its default
+	case "Outage":
+		return b.Outage >= n.Least
 	}
 	return ttl >= n.Least
 }
@@ -63,8 +63,8 @@ func Advise(shortest, slowest, outage time.Duration) (Advice, error) {
 			"a round may take so long, every time, without a loss",
 		},
 		{
-			"Round", outage + 2*slowest, fmt.Sprintf("%v + 2 x %v", outage, slowest),
-			"the store may be away for a Round, less two rounds of requests",
+			"Outage", outage + 2*slowest, fmt.Sprintf("%v + 2 x %v", outage, slowest),
+			"the store may be away for so long, less two rounds of requests",
 		},
 	}}
 	a.TTL = shortestTTL(a.Needs, 0)
