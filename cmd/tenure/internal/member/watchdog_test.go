@@ -18,7 +18,7 @@ func TestTheLeaseOfJobs(t *testing.T) {
 		"default":            {ttl: 30 * time.Second, heartbeat: usual},
 		"long watchdog":      {watchdog: "75000000", ttl: 30 * time.Second, heartbeat: usual},
 		"short watchdog":     {watchdog: "60000000", ttl: 22 * time.Second, heartbeat: usual},
-		"too short watchdog": {watchdog: "15000000", ttl: 10 * time.Second, heartbeat: usual},
+		"too short watchdog": {watchdog: "15000000", ttl: 10 * time.Second, heartbeat: 2 * time.Second},
 		"given TTL":          {watchdog: "60000000", args: []string{"--ttl=30s"}, ttl: 30 * time.Second},
 		"given heartbeat":    {args: []string{"--heartbeat=1s"}, ttl: 30 * time.Second, heartbeat: time.Second},
 		"peers":              {args: []string{"--peer-listen=127.0.0.1"}, ttl: 30 * time.Second, heartbeat: 3 * time.Second},
