@@ -137,6 +137,9 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 		}
 		l.Pulse, l.asked = p, sent
 		l.next, l.timed = p.nextRead(sent)
+		if due := p.Written.Add(l.pace); l.timed && l.pace > 0 && due.After(sent) && due.Add(renewalSlack).Before(l.next) {
+			l.next = due.Add(renewalSlack)
+		}
 		if end := l.since.Add(p.TTL); end.Before(l.next.Add(p.TTL / (2 * readsPerTTL))) {
 			l.next = end
 		}

@@ -29,8 +29,8 @@
 // only after its TTL.
 //
 // So an idle handle reads about two pulses, however many members there are. A lease ends less than a second after its TTL
-// if the wall clocks agree, and otherwise up to a third of the TTL after it. If holder and observer have the same shorter
-// heartbeat, it ends up to one heartbeat after its TTL. If its observer also dies, it takes up to 2 TTLs.
+// if the wall clocks agree, and otherwise up to a third of the TTL after it. If holder and observer have different
+// heartbeats, it ends up to one of the observer's after its TTL. If its observer also dies, it takes up to 2 TTLs.
 //
 // # States of a lease in a handle
 //

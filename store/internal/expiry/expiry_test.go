@@ -313,3 +313,22 @@ func TestALateReadDoesNotProlongAnOwnLease(t *testing.T) {
 		}
 	})
 }
+
+func TestWithTheDefaultHeartbeatADeadProcessEndsWithinASecondAfterItsTTL(t *testing.T) {
+	t.Parallel()
+	k := kind{ttl: 10 * time.Second, beat: 2 * time.Second}
+	for phase := range 12 {
+		inWorld(t, func(t *testing.T, w *world) {
+			t.Helper()
+			victim := w.start(k)
+			time.Sleep(time.Duration(phase) * k.beat / 12) // virtual
+			w.start(k)
+			time.Sleep(3*k.ttl + time.Duration(phase)*time.Second) // virtual
+			victim.die()
+			time.Sleep(3 * k.ttl) // virtual
+			if late := (w.outlived(victim) - 1) * k.ttl.Seconds(); late < 0 || late > 0.5 {
+				t.Errorf("phase %d: the lease has ended %.2f s after its TTL", phase, late)
+			}
+		})
+	}
+}

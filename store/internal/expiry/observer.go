@@ -68,6 +68,7 @@ type lease struct {
 	next      time.Time // the time of the next read
 	timed     bool      // that read follows an expected renewal, so an earlier one would not replace it
 	ending    bool
+	pace      time.Duration // the assumed time between two renewals, if they are frequent; see keepPace
 	endPauses time.Duration // the last pause after a failure to end the lease
 }
 
@@ -122,6 +123,10 @@ func (o *Observer) Renewed(p Pulse) {
 func (o *Observer) keepPace(now time.Time, interval, ttl time.Duration) {
 	for _, l := range o.ring {
 		often := interval < ttl/readsPerTTL || interval < l.TTL/readsPerTTL && l.recent(l.wanted, now)
+		l.pace = 0
+		if often {
+			l.pace = interval
+		}
 		if next := l.asked.Add(interval); often && !l.own && !l.asked.IsZero() && next.Before(l.next) {
 			l.next = next
 			o.replan()
