@@ -142,7 +142,7 @@ func passed(t *testing.T, p *proc) diagnose.VerificationJSON {
 			t.Errorf("%s: %+v", what, f)
 		}
 	}
-	if v.Advice == nil || len(v.Advice.Needs) != 3 || v.Advice.TTL == "" || v.Advice.Patience == "" || v.Default.TTL != "10s" {
+	if v.Advice == nil || len(v.Advice.Needs) != 3 || v.Advice.Needs[2].What != "Round" || v.Advice.TTL == "" || v.Advice.Patience == "" || v.Default.TTL != "10s" {
 		t.Errorf("advice: %+v, default: %+v", v.Advice, v.Default)
 	}
 	if v.Requests == 0 || v.Requests > diagnose.VerifyRequests || v.Handles == 0 {

@@ -98,6 +98,9 @@ func (v *verification) json() VerificationJSON {
 			out.Advice.WithHeartbeat = new(newBoundsJSON(*o, v.rounds))
 		}
 		for _, n := range v.advice.Needs {
+			if n.What == "Outage" {
+				n.What = "Round" // the released name, which programs may look for
+			}
 			out.Advice.Needs = append(out.Advice.Needs, needJSON{n.What, n.Least.String(), n.Why})
 		}
 	}
