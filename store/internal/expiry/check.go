@@ -63,7 +63,7 @@ func (o *Observer) sleep(d time.Duration) {
 func (o *Observer) request(ctx context.Context) (context.Context, context.CancelFunc) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return context.WithTimeout(ctx, min(max(o.shortest()/3, time.Second), 10*time.Second))
+	return o.readLimit.Begin(ctx, min(max(o.shortest()/3, time.Second), 10*time.Second))
 }
 
 // plan starts to end the leases that are over. It returns the next request, or else how long to wait.
@@ -189,7 +189,7 @@ func (o *Observer) startToEnd(l *lease) {
 
 // end ends a lease that is over, and reports a failure. That may take a whole TTL, because it can need several writes.
 func (o *Observer) end(ctx context.Context, p Pulse) (ended bool, err error) {
-	bounded, cancel := context.WithTimeout(ctx, max(p.TTL, time.Second))
+	bounded, cancel := o.endLimit.Begin(ctx, max(p.TTL, time.Second))
 	defer cancel()
 	if ended, err = o.driver.End(bounded, p); ended {
 		o.Ended(p.ID)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -39,6 +40,8 @@ type Observer struct {
 	first    store.LeaseID // the handle's place in the ring
 	granted  atomic.Uint32 // the low bits of the last ID
 	wake     chan struct{}
+
+	readLimit, endLimit retry.Limit
 
 	ctx     context.Context
 	stop    context.CancelFunc
