@@ -20,6 +20,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/handle"
 	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
+	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -89,7 +90,8 @@ func connect(address string, opts Options) (*registers, error) {
 		conf.HttpAuth = api.DefaultConfig().HttpAuth // the only variable that NewClient leaves out
 	}
 	names := &lookup.Resolver{}
-	if conf.Transport == nil && conf.HttpClient == nil {
+	own := conf.Transport == nil && conf.HttpClient == nil
+	if own {
 		var err error
 		conf.Transport, err = newTransport(conf.TLSConfig, cmp.Or(opts.tls, &tls.Config{MinVersion: tls.VersionTLS12}))
 		if err != nil {
@@ -105,13 +107,17 @@ func connect(address string, opts Options) (*registers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: consul: %w", store.ErrInvalid, err)
 	}
-	conns := &silence.Transport{Next: handle.Transport(renewing(conf.HttpClient.Transport, conf.TLSConfig))}
-	if conns.Next == nil {
-		conns.Next = http.DefaultTransport
-	}
+	conns := &redial.Transport{}
+	conns.Next = cmp.Or(handle.Transport(renewing(conf.HttpClient.Transport, conf.TLSConfig)), http.DefaultTransport)
 	conf.HttpClient.Transport = conns
+	retire := conns.Retire
+	if t, ok := conns.Next.(*http.Transport); ok && own {
+		waits := t.Clone()
+		conns.Next, conf.HttpClient.Transport = &redial.Lingering{Transport: t}, pools{conns, waits}
+		retire = func() { conns.Retire(); waits.CloseIdleConnections() }
+	}
 	return &registers{
-		client: client, names: names, silence: silence.New(conns.Retire), conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/", opened: time.Now(),
+		client: client, names: names, silence: silence.New(retire), conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/", opened: time.Now(),
 	}, nil
 }
 

@@ -1,12 +1,15 @@
 package consulstore
 
 import (
+	"context"
+	"crypto/rand"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/consul/api"
 
@@ -48,4 +51,22 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 			}))
 		})
 	}
+}
+
+func TestAWaitDoesNotTakeTheLastConnection(t *testing.T) {
+	t.Parallel()
+	gateway := testenv.ProxyTo(t, address(t))
+	r, err := connect(gateway.Addr, Options{Name: rand.Text()})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, r)
+	version, err := r.Swap(t.Context(), "k", "", []byte("v"))
+	testenv.Check(t, err)
+	gateway.Retarget("")
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if r.Changed(ctx, "k", version) == nil {
+		t.Error("the wait had a connection")
+	}
+	_, _, err = r.Load(t.Context(), "k")
+	testenv.Check(t, err)
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -36,7 +37,7 @@ const limit = 190_000
 type objects struct {
 	client    rest.Interface
 	silence   *silence.Detector
-	conns     *silence.Transport
+	conns     *redial.Transport
 	namespace string
 	store     string
 	metadata  Metadata

@@ -19,6 +19,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
+	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -112,7 +113,7 @@ func newObjects(conf *rest.Config, opts Options) (*objects, error) {
 }
 
 // newClient returns a client for Leases, without a limit for its requests, and the transport with its connections.
-func newClient(conf *rest.Config) (rest.Interface, *silence.Transport, error) {
+func newClient(conf *rest.Config) (rest.Interface, *redial.Transport, error) {
 	scheme := runtime.NewScheme()
 	if err := coordination.AddToScheme(scheme); err != nil {
 		return nil, nil, err
@@ -136,7 +137,7 @@ func newClient(conf *rest.Config) (rest.Interface, *silence.Transport, error) {
 		}
 		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedTokenSource(tokens)))
 	}
-	conns := &silence.Transport{}
+	conns := &redial.Transport{}
 	conf.WrapTransport = transport.Wrappers(func(next http.RoundTripper) http.RoundTripper { // below the wrappers of the program
 		conns.Next = next
 		return conns

@@ -23,6 +23,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store/internal/lookup"
+	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/silence"
 )
 
@@ -39,7 +40,7 @@ type client struct {
 	kmsKey     string
 	keys       *keys
 	signer     *v4.Signer
-	conns      *silence.Transport
+	conns      *redial.Transport
 	silence    *silence.Detector
 	timeout    silence.Limit
 	names      lookup.Resolver

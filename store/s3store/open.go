@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/handle"
 	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
+	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -112,7 +113,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if err := checkNames(bucket, opts); err != nil {
 		return nil, err
 	}
-	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, signer: v4.NewSigner(), conns: &silence.Transport{}}
+	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, signer: v4.NewSigner(), conns: &redial.Transport{}}
 	if opts.KMSKeyID != "" {
 		c.encryption, c.kmsKey = withKMS, opts.KMSKeyID
 	}
@@ -158,7 +159,7 @@ func transportOf(client aws.HTTPClient, opts Options, names *lookup.Resolver) (h
 	t.ForceAttemptHTTP2, t.TLSNextProto = false, map[string]func(string, *tls.Conn) http.RoundTripper{}
 	t.TLSClientConfig, conf.NextProtos = conf, nil
 	t.DisableKeepAlives, t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.IdleConnTimeout = false, 0, 4, 15*time.Second
-	return t, nil
+	return &redial.Lingering{Transport: t}, nil
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

@@ -1,0 +1,104 @@
+package redial
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tenure-go/tenure/store/internal/silence"
+)
+
+// Transport is a silence.Transport that keeps its connections until a new one works. Retire only puts them in doubt:
+//
+//	a request begins                                 it starts a probe on a new connection, and waits
+//	a probe succeeds                                 the old connections are retired, and the doubt ends
+//	any request is answered                          the doubt ends
+//	its probe fails, or a quarter of its time is up  the request uses the old connections
+//
+// A probe ends with its request. No request is sent twice.
+type Transport struct {
+	silence.Transport
+	doubt atomic.Pointer[doubt] // nil: there is none
+}
+
+type doubt struct {
+	once    sync.Once
+	ended   chan struct{}
+	probing atomic.Pointer[time.Time] // since when the newest probe runs; requests that begin together share it
+}
+
+// Retire makes later requests use new connections, if those work.
+func (t *Transport) Retire() { t.doubt.CompareAndSwap(nil, &doubt{ended: make(chan struct{})}) }
+
+// RoundTrip implements http.RoundTripper.
+func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if d := t.doubt.Load(); d != nil {
+		defer t.await(req, d)()
+	}
+	res, err := t.Transport.RoundTrip(req)
+	if d := t.doubt.Load(); d != nil && err == nil {
+		t.settle(d, func() {})
+	}
+	return res, err
+}
+
+// await returns when a request may be sent. stop ends its probe.
+func (t *Transport) await(req *http.Request, d *doubt) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background()) // without the trace of the request
+	var probe sync.WaitGroup
+	now, last := time.Now(), d.probing.Load()
+	if (last == nil || now.Sub(*last) >= shortestPause) && d.probing.CompareAndSwap(last, &now) {
+		probe.Go(func() {
+			defer cancel()
+			defer d.probing.CompareAndSwap(&now, nil)
+			if t.connects(ctx, req.URL) {
+				t.settle(d, t.Transport.Retire)
+			}
+		})
+	}
+	wait := slowestPause
+	if deadline, ok := req.Context().Deadline(); ok {
+		wait = min(wait, deadline.Sub(now)/4)
+	}
+	select {
+	case <-d.ended:
+	case <-ctx.Done():
+	case <-req.Context().Done():
+	case <-time.After(wait):
+	}
+	return func() { cancel(); probe.Wait() }
+}
+
+// settle calls act and ends a doubt, unless that has ended.
+func (t *Transport) settle(d *doubt, act func()) {
+	d.once.Do(func() {
+		act()
+		t.doubt.Store(nil)
+		close(d.ended)
+	})
+}
+
+// connects reports whether a new connection works. Package http keeps the connections for WebSockets apart, so the headers make it
+// dial, also behind a wrapper. "OPTIONS *" has no effect on a server.
+func (t *Transport) connects(ctx context.Context, to *url.URL) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var secured atomic.Bool
+	if to.Scheme == "https" { // the handshake is an answer
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { secured.Store(true); cancel() }})
+	}
+	req := &http.Request{
+		Method: http.MethodOptions, URL: &url.URL{Scheme: to.Scheme, Host: to.Host, Path: "*"}, Close: true,
+		Header: http.Header{"Connection": {"upgrade"}, "Upgrade": {"websocket"}},
+	}
+	res, err := t.Next.RoundTrip(req.WithContext(ctx))
+	if err != nil {
+		return secured.Load()
+	}
+	_ = res.Body.Close()
+	return res.StatusCode != http.StatusTooManyRequests // Consul has no free slot
+}

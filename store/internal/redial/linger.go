@@ -1,0 +1,88 @@
+package redial
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Lingering is a transport for short requests over HTTP/1, where a cancelled request closes its connection. A stall would so take all
+// connections from a leader. So a request that has a connection waits for its answer after its caller has left:
+//
+//   - At most one request lingers, for at most a minute.
+//   - CloseIdleConnections ends it, and waits for it. No request that began earlier lingers afterwards.
+type Lingering struct {
+	*http.Transport
+
+	closes atomic.Int64
+	mu     sync.Mutex
+	end    func() // of the request that lingers, or nil
+}
+
+// RoundTrip implements http.RoundTripper.
+func (l *Lingering) RoundTrip(req *http.Request) (*http.Response, error) {
+	caller, closes := req.Context(), l.closes.Load()
+	if caller.Err() != nil {
+		return l.Transport.RoundTrip(req) // it sends nothing
+	}
+	var connected atomic.Bool
+	ctx, cancel := context.WithCancelCause(httptrace.WithClientTrace(context.WithoutCancel(caller), &httptrace.ClientTrace{
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	}))
+	answers, copied := make(chan answer[*http.Response], 1), req.Clone(ctx)
+	go func() {
+		res, err := l.Transport.RoundTrip(copied) //nolint:bodyclose // the receiver does
+		answers <- answer[*http.Response]{res, err}
+	}()
+	var a answer[*http.Response]
+	select {
+	case a = <-answers:
+		context.AfterFunc(caller, func() { cancel(context.Cause(caller)) }) // for the body
+	case <-caller.Done():
+		if connected.Load() && l.adopt(closes, answers, func() { cancel(nil) }) {
+			return nil, context.Cause(caller)
+		}
+		cancel(context.Cause(caller))
+		a = <-answers
+	}
+	return a.value, a.err
+}
+
+// adopt lets a request linger, and reports whether the rules allow that.
+func (l *Lingering) adopt(closes int64, answers <-chan answer[*http.Response], cancel func()) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.end != nil || l.closes.Load() != closes {
+		return false
+	}
+	var waiting sync.WaitGroup
+	l.end = func() { cancel(); waiting.Wait() }
+	waiting.Go(func() {
+		defer cancel()
+		defer time.AfterFunc(time.Minute, cancel).Stop()
+		if a := <-answers; a.err == nil {
+			_, _ = io.Copy(io.Discard, a.value.Body) // that frees the connection
+			_ = a.value.Body.Close()
+		}
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.end = nil
+	})
+	return true
+}
+
+// CloseIdleConnections closes the connections for which no caller waits.
+func (l *Lingering) CloseIdleConnections() {
+	l.closes.Add(1)
+	l.mu.Lock()
+	end := l.end
+	l.mu.Unlock()
+	if end != nil {
+		end()
+	}
+	l.Transport.CloseIdleConnections()
+}
