@@ -15,13 +15,15 @@ import (
 type conn struct {
 	*sql.Conn
 	generation int
+	first      int64 // the host at which its login began
 	host       int64
 	settings   map[string]string // behind a proxy they may be those of a replica
 
-	state  connState       // guarded by the pool's mu
-	life   context.Context // of its login and its statements; nil for the connection of a survey
-	cancel context.CancelFunc
-	late   <-chan error // the result of a statement that its call has left
+	state    connState       // guarded by the pool's mu
+	answered bool            // since the last overdue call; also guarded by mu
+	life     context.Context // of its login and its statements; nil for the connection of a survey
+	cancel   context.CancelFunc
+	late     <-chan error // the result of a statement that its call has left
 }
 
 // The waits for locks are short, because a server does not notice that the client of a waiting statement has left. Such statements

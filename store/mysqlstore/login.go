@@ -2,8 +2,6 @@ package mysqlstore
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 )
 
@@ -16,20 +14,19 @@ const (
 
 // login is what a call knows of the login that it has started.
 type login struct {
-	conn  *conn
-	first int64 // host
-	began time.Time
+	first int64      // host
 	done  chan error // gets nil also if the pool has cancelled the login
 }
 
 // startLogin is called under mu.
 func (p *pool) startLogin(ctx context.Context) login {
-	c := &conn{generation: p.current}
+	p.cancelLogins(1)
+	c := &conn{generation: p.current, first: p.first.Load()}
 	c.life, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	l := login{c, p.first.Load(), time.Now(), make(chan error, 1)}
+	l := login{c.first, make(chan error, 1)}
 	p.conns = append(p.conns, c)
 	p.running.Go(func() {
-		err := p.login(c.life, c, l.first)
+		err := p.login(c.life, c)
 		cancelled := c.life.Err() != nil
 		p.put(c, err == nil)
 		if !cancelled {
@@ -40,21 +37,16 @@ func (p *pool) startLogin(ctx context.Context) login {
 	return l
 }
 
-// abandon lets one login at a time outlive its call. So a login succeeds even if it takes longer than each call.
-func (p *pool) abandon(ctx context.Context, l login) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	runs := func(c *conn) bool { return slices.Contains(p.conns, c) && c.state == loggingIn }
-	if !runs(l.conn) {
-		return
-	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		p.skip(l.first)
-	}
-	if p.orphan != l.conn && runs(p.orphan) {
-		l.conn.cancel()
-	} else {
-		p.orphan = l.conn
+// cancelLogins ends all logins but the oldest ones. It is called under mu.
+func (p *pool) cancelLogins(keep int) {
+	for _, c := range p.conns {
+		switch {
+		case c.state != loggingIn, c.life.Err() != nil:
+		case keep > 0:
+			keep--
+		default:
+			c.cancel()
+		}
 	}
 }
 
@@ -62,12 +54,12 @@ func (p *pool) abandon(ctx context.Context, l login) {
 func (p *pool) skip(host int64) { p.first.CompareAndSwap(host, (host+1)%int64(len(p.hosts))) }
 
 // login connects c to the first host that accepts it. If all hosts are too slow, it tries them again with twice the time.
-func (p *pool) login(ctx context.Context, c *conn, first int64) (err error) {
+func (p *pool) login(ctx context.Context, c *conn) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, longestLogin)
 	defer cancel()
 	hosts, slow := int64(len(p.hosts)), true
 	for i := int64(0); i < hosts || slow && hosts > 1; i++ {
-		c.host = (first + i) % hosts
+		c.host = (c.first + i) % hosts
 		began, limit := time.Now(), loginTime<<(i/hosts)
 		failure := p.loginAt(ctx, c, limit)
 		if failure == nil {

@@ -32,6 +32,15 @@ func (r *registers) pause(quiet time.Duration) time.Duration {
 	return cmp.Or(r.opts.poll, min(max(quiet/4, busyPoll), idlePoll))
 }
 
+// relief returns the shortest pause after a stall. Polls are most of a small server's load, and it needs that time for the members that
+// join again. A server that is quick again is polled as usual.
+func (r *registers) relief() time.Duration {
+	if !r.pool.backsOff() {
+		return 0
+	}
+	return min(16*time.Duration(r.pollTook.Load()), 2*time.Second)
+}
+
 // Watch implements store.Store. It sees the changes of other handles within 250 ms. Leaders and the first candidates in line watch
 // all seats, and their handles poll every 25 to 125 ms. The URL's parameter poll sets another interval.
 func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
@@ -55,12 +64,15 @@ func (r *registers) Changed(ctx context.Context, name string, version regstore.V
 	return r.pool.silence.Watch(ctx, func(ctx context.Context) error {
 		for began := time.Now(); ; {
 			select {
-			case <-time.After(r.pause(time.Since(began))):
+			case <-time.After(max(r.pause(time.Since(began)), r.relief())):
 			case <-r.hurry:
 			case <-ctx.Done():
 				return ctx.Err()
 			}
-			if got, err := r.load(ctx, name, noValue); err != nil || got.version != version {
+			sent := time.Now()
+			got, err := r.load(ctx, name, noValue)
+			r.pollTook.Store(int64(time.Since(sent)))
+			if err != nil || got.version != version {
 				return err
 			}
 		}

@@ -21,15 +21,16 @@ import (
 //
 //	event                          effect
 //	a call finds nothing idle      it starts a login if there is room, and takes the first connection that becomes idle
-//	a call leaves its login        the login goes on, unless another one does so already
+//	a call leaves its login        the login goes on; of three, the oldest and the newest do
 //	a call leaves its statement    the connection is pending until the answer comes
 //	a call is overdue              a generation begins, and idle connections are pending until they answer a ping
-//	an older connection answers    only the newest login goes on; if the answer was slow, the pool backs off
+//	an older connection answers    if the answer was slow, the pool backs off
 //	a login succeeds               all older generations are retired
 //	the server is not the primary  all generations are retired
 //
 // Logins can keep a small server overloaded. So during a backoff, a generation begins only at the second overdue call without an answer
-// in between.
+// in between, and the logins end as soon as enough connections have answered. One is not enough, because a former primary may answer
+// pings while its writes hang.
 //
 // A retired connection is never lent. It closes at once, or when its call returns. Only its call or its goroutine uses a connection
 // that is not idle, and ends that use with put.
@@ -65,7 +66,6 @@ type pool struct {
 	doubted         bool          // no connection has answered since the current generation began
 	overdue         time.Time     // of the first overdue call since the last answer
 	backoff         time.Time     // its end
-	orphan          *conn         // the login that may outlive its call
 	changed         chan struct{} // closed when waiting calls should look again
 	closed          bool
 }
@@ -101,6 +101,7 @@ func (p *pool) doubt() {
 			p.overdue = time.Now()
 		}
 		for _, c := range p.conns {
+			c.answered = false
 			if c.state == idle {
 				c.state = pending
 				p.running.Go(func() { p.put(c, !broken(<-c.start(c.PingContext))) })
@@ -180,12 +181,11 @@ func (p *pool) acquire(ctx context.Context) (*conn, error) {
 		refusal error            // of the last login
 		pause   <-chan time.Time // after it
 	)
-	defer func() { p.abandon(ctx, own) }()
 	pauses := retry.Backoff{Min: pingTime, Max: time.Second}
 	for ctx.Err() == nil {
 		p.mu.Lock()
 		c, closed, changed, empty := p.takeIdle(), p.closed, p.changed, len(p.conns) == 0
-		if c == nil && !closed && own.conn == nil && pause == nil && p.hasRoom() {
+		if c == nil && !closed && own.done == nil && pause == nil && p.hasRoom() {
 			own = p.startLogin(ctx)
 		}
 		p.mu.Unlock()
@@ -215,11 +215,14 @@ func (p *pool) acquire(ctx context.Context) (*conn, error) {
 		case <-ctx.Done():
 		}
 	}
+	if own.done != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		p.skip(own.first)
+	}
 	switch {
 	case refusal != nil:
 		return nil, fmt.Errorf("%w: %w", ctx.Err(), refusal)
-	case own.conn != nil:
-		return nil, fmt.Errorf("no login after %v: %w", time.Since(own.began).Round(100*time.Millisecond), ctx.Err())
+	case own.done != nil:
+		return nil, fmt.Errorf("a login has not ended: %w", ctx.Err()) // with a duration, logs would not drop its repetitions
 	}
 	return nil, ctx.Err()
 }
@@ -235,10 +238,14 @@ func (p *pool) takeIdle() *conn {
 	return nil
 }
 
-// hasRoom is called under mu. Older generations count again once a connection has answered.
+// hasRoom is called under mu. Older generations count again once a connection has answered. Until then, a generation
+// begins one login at a host.
 func (p *pool) hasRoom() bool {
 	n := 0
 	for _, c := range p.conns {
+		if p.doubted && c.generation == p.current && c.state == loggingIn && c.first == p.first.Load() {
+			return false
+		}
 		if c.generation == p.current || !p.doubted {
 			n++
 		}
@@ -266,18 +273,28 @@ func (p *pool) release(c *conn, usable bool) {
 	}
 }
 
-// spareServer is called under mu. One login goes on, because a former primary may answer pings while its writes hang.
-func (p *pool) spareServer() {
-	if time.Since(p.overdue) >= pingTime && time.Now().After(p.backoff) {
-		p.backoff = time.Now().Add(backoffTime)
+// backsOff reports whether the server has been slow lately.
+func (p *pool) backsOff() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Now().Before(p.backoff)
+}
+
+// noteAnswer makes c idle. It is called under mu.
+func (p *pool) noteAnswer(c *conn) {
+	now := time.Now()
+	if c.state != loggingIn && !p.overdue.IsZero() && now.Sub(p.overdue) >= pingTime && now.After(p.backoff) {
+		p.backoff = now.Add(backoffTime)
 	}
-	p.orphan = nil
-	for _, c := range slices.Backward(p.conns) {
-		if c.state == loggingIn && p.orphan == nil {
-			p.orphan = c
-		} else if c.state == loggingIn {
-			c.cancel()
+	c.state, c.answered, p.doubted, p.overdue = idle, true, false, time.Time{}
+	working := 0
+	for _, c := range p.conns {
+		if c.answered {
+			working++
 		}
+	}
+	if working >= connections && now.Before(p.backoff) {
+		p.cancelLogins(0)
 	}
 }
 
@@ -287,10 +304,7 @@ func (p *pool) put(c *conn, usable bool) {
 		usable = usable && c.life.Err() == nil && slices.Contains(p.conns, c)
 		if usable {
 			p.retireBefore(c.generation)
-			if c.state != loggingIn && !p.overdue.IsZero() {
-				p.spareServer()
-			}
-			c.state, p.doubted, p.overdue = idle, false, time.Time{}
+			p.noteAnswer(c)
 		} else {
 			p.conns = slices.DeleteFunc(p.conns, func(other *conn) bool { return other == c })
 		}

@@ -74,6 +74,7 @@ type registers struct {
 	takesCompound  bool   // set at the same time; see tryCompound
 
 	seatWatches atomic.Int64
+	pollTook    atomic.Int64  // the time.Duration of the last poll
 	hurry       chan struct{} // wakes the poll when a watch of the seats begins
 
 	reads atomic.Int64               // counts the requests of Refresh

@@ -214,3 +214,29 @@ func TestAServerThatHasAnsweredLateIsSparedLogins(t *testing.T) {
 		testenv.Check(t, write(time.Second))
 	}, s)
 }
+
+func TestAStallCostsFewLoginsAndNoConnection(t *testing.T) {
+	t.Parallel()
+	s := &fakeServer{}
+	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
+		var calls sync.WaitGroup
+		for range connections {
+			calls.Go(func() { _ = write(time.Second) }) // each logs in
+		}
+		calls.Wait()
+		s.with(func() { s.stalled, s.loginTakes = time.Now().Add(7*time.Second), 6*time.Second })
+		for range 4 {
+			for range 3 {
+				calls.Go(func() { _ = write(8 * time.Second) }) // only the logins count
+			}
+			time.Sleep(2 * time.Second) // virtual
+		}
+		calls.Wait()
+		time.Sleep(time.Minute) // virtual
+		s.with(func() {
+			if s.logins > connections+3 || s.open != connections {
+				t.Errorf("three overdue heartbeats have caused %d logins, and left %d connections", s.logins-connections, s.open)
+			}
+		})
+	}, s)
+}

@@ -29,22 +29,23 @@ func await[T any](ctx context.Context, c *conn, statement func(context.Context) 
 		return statement(ctx)
 	}
 	var result, none T
-	expired := ctx.Err() != nil
-	done := c.start(func(ctx context.Context) (err error) {
-		if !expired { // otherwise nothing is sent, and the connection stays usable
-			result, err = statement(ctx)
+	if ctx.Err() != nil { // nothing is sent, and the connection stays usable
+		if c.late == nil {
+			c.late = c.start(func(context.Context) error { return nil })
 		}
+		return none, ctx.Err()
+	}
+	done := c.start(func(ctx context.Context) (err error) {
+		result, err = statement(ctx)
 		return err
 	})
-	if !expired {
-		select {
-		case err := <-done:
-			return result, err
-		case <-ctx.Done():
-		}
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		c.late = done
+		return none, ctx.Err()
 	}
-	c.late = done
-	return none, ctx.Err()
 }
 
 // scan awaits a query for one row.
