@@ -17,7 +17,11 @@ func (m *master) Close() error {
 	for end := time.Now().Add(closePatience); m.requests.open.Load() > 0 && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
-	return m.Client.Close()
+	err := m.Client.Close()
+	if m.lingering != nil {
+		m.lingering <- <-m.lingering // waits for the request that lingers
+	}
+	return err
 }
 
 // requests counts the requests in flight, and refuses new ones during Close.

@@ -128,8 +128,8 @@ func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
 	testenv.Check(t, read(testenv.Patience))
 	gateway.Retarget("")
 	gateway.Cut()
-	for range 3 {
-		if read(300*time.Millisecond) == nil {
+	for _, limit := range []time.Duration{time.Hour, 300 * time.Millisecond} { // readTime ends the first
+		if read(limit) == nil {
 			t.Fatal("an answer during the stall")
 		}
 	}
