@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -30,6 +30,7 @@ type server struct {
 	endpoint string
 	version  string // "" if unknown
 	refused  bool   // it does not report its version to this user
+	slow     bool   // if it has not answered: more time may help
 }
 
 // survey asks all endpoints for their versions, and returns those that answer. It fails if none
@@ -82,6 +83,7 @@ func askAll(ctx context.Context, client *clientv3.Client, otherwise func(endpoin
 	var refused error
 	var silent []string
 	var untrusted int
+	var slow bool
 	for range endpoints { // all of them, so that no goroutine is left
 		a := <-answers
 		if a.err != nil {
@@ -91,6 +93,7 @@ func askAll(ctx context.Context, client *clientv3.Client, otherwise func(endpoin
 			if distrusted(reason(a.err)) {
 				untrusted++
 			}
+			slow = slow || a.slow
 			silent = append(silent, a.endpoint+": "+reason(a.err))
 			continue
 		}
@@ -111,7 +114,7 @@ func askAll(ctx context.Context, client *clientv3.Client, otherwise func(endpoin
 		return nil, fmt.Errorf("%w: etcd: no endpoint can be used: %s", store.ErrInvalid, strings.Join(silent, "; "))
 	}
 	err := unavailable("no endpoint answers: %s", strings.Join(silent, "; "))
-	if slices.ContainsFunc(silent, timedOut) {
+	if slow && ctx.Err() != nil {
 		return nil, slowError{err}
 	}
 	return nil, err
@@ -122,9 +125,15 @@ type slowError struct{ error }
 
 func (e slowError) Unwrap() error { return e.error }
 
-// timedOut reports whether this side has ended an attempt. gRPC passes on only the text of the error, and ends a handshake by closing
-// its connection.
-var timedOut = regexp.MustCompile(`deadline exceeded|i/o timeout|no answer after|use of closed network connection`).MatchString
+// failsQuickly waits for the first attempt to connect, and reports whether it has failed before any time limit. The error would not
+// tell, because gRPC passes on only its text.
+func failsQuickly(ctx context.Context, conn *grpc.ClientConn) bool {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout*3/4)
+	defer cancel()
+	conn.Connect()
+	return conn.WaitForStateChange(ctx, connectivity.Idle) && conn.WaitForStateChange(ctx, connectivity.Connecting) &&
+		conn.GetState() == connectivity.TransientFailure && ctx.Err() == nil
+}
 
 // ask asks only the given endpoint.
 func ask(ctx context.Context, client *clientv3.Client, endpoint string, otherwise func(string) string) (server, error) {
@@ -134,6 +143,7 @@ func ask(ctx context.Context, client *clientv3.Client, endpoint string, otherwis
 		return s, err
 	}
 	defer func() { _ = conn.Close() }() // nothing was written
+	s.slow = !failsQuickly(ctx, conn)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	res, err := pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true), once(cancel))
