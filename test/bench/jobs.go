@@ -29,7 +29,7 @@ type schedulers struct {
 	stop func()
 }
 
-// schedule starts a scheduler on each handle, with a clock that is ahead. The heartbeat is that of the plan's TTL.
+// schedule starts a scheduler on each handle, with a clock that is ahead. In the full plan, it has the default heartbeat of jobs.
 func (b *bench) schedule(t *testing.T, stores []store.Store, scope string, jobs int, ttl, ahead time.Duration) *schedulers {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

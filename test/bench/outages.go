@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
@@ -40,14 +41,16 @@ type exposed struct {
 
 // outages compares the longest outage of the store that a leader survives, and the takeover after a host's failure.
 func (b *bench) outages(t *testing.T) *table {
+	usual, err := tenure.Options{TTL: b.ttl}.Bounds()
+	testenv.Check(t, err)
 	long, beat := 12*b.ttl, b.ttl*3/10
 	rivals := []rival{
-		b.members(storeenv.Etcd, b.ttl, b.ttl/3, 0),
+		b.members(storeenv.Etcd, b.ttl, usual.Round, 0),
 		b.members(storeenv.Etcd, long, beat, beat),
 		b.members(storeenv.Etcd, long, time.Second, time.Second),
 		etcdsPackage(b.ttl),
 		etcdsPackage(long),
-		b.members(storeenv.Kube, b.ttl, b.ttl/3, 0),
+		b.members(storeenv.Kube, b.ttl, usual.Round, 0),
 		b.members(storeenv.Kube, long, time.Second, time.Second),
 		clientGo(clientGoTimes{b.ttl, b.ttl * 2 / 3, b.ttl * 2 / 15}), // Tenure's TTL, in the proportions of the next row
 		clientGo(b.clientGoTimes()),
