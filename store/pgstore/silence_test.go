@@ -30,8 +30,8 @@ func inPool(t *testing.T, url string, opts Options) *Store {
 	return st
 }
 
+// The leader has about a second for its login. So the test runs alone: others keep the server busy with dozens of logins and writers.
 func TestSilentConnectionsAreLeft(t *testing.T) {
-	t.Parallel()
 	for _, name := range []string{"Open", "New"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
