@@ -19,8 +19,10 @@ import (
 //	a call finds no connection at all              logs in
 //	a call has waited as long as the last login    logs in, up to the limit of connections
 //	a call is overdue                              suspects all connections, pings the idle ones, and logs in
-//	the last suspect answers                       cancels the logins
+//	the last suspect answers                       cancels the logins, and backs off
 //	a login succeeds before that                   begins a new generation
+//	a call waits during a backoff                  logs in only after the time of the cancelled login, or if the answers stop
+//	the last suspect answers during a backoff      lets the logins go on, to add a connection
 //	a server turns out not to be the primary       begins a new generation at once
 //	a login fails                                  fails the calls that are older, unless they can wait for a busy connection to a full server
 //
@@ -50,6 +52,8 @@ type generation struct {
 	doubts   int  // counts the calls of doubt
 	suspects int  // connections that have not answered since the last doubt
 	urgent   bool // no login has begun since the last doubt
+
+	quiet time.Time // since then, some connection has been busy and none has answered
 }
 
 // loan is a connection that counts as busy until release.
@@ -143,6 +147,9 @@ func (p *pools) lendLocked(pooled *pgxpool.Conn) loan {
 	conn := pooled.Conn()
 	g := cmp.Or(generationOf(conn), p.current)
 	conn.PgConn().CustomData()[generationKey] = g
+	if g.busy == 0 {
+		g.quiet = time.Now()
+	}
 	g.busy++
 	p.spares.note(g.busy)
 	doubts := g.doubts
@@ -156,11 +163,14 @@ func (p *pools) lendLocked(pooled *pgxpool.Conn) loan {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		g.busy--
+		if answered {
+			g.quiet = time.Now()
+		}
 		if answered && doubts != g.doubts && g == p.current {
 			g.suspects--
 			if g.suspects == 0 {
 				g.urgent = false
-				p.logins.cancel()
+				p.logins.backOff()
 			}
 		}
 	}}

@@ -11,8 +11,10 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// loginMemory is how long the store remembers a slow login.
-const loginMemory = time.Minute
+const (
+	slowLogin   = time.Second // a healthy server needs less
+	loginMemory = time.Minute // how long the store remembers a slow login
+)
 
 // logins has the state of the logins for calls. acquire.go has their rules.
 type logins struct {
@@ -20,6 +22,7 @@ type logins struct {
 	failed       login         // the latest one whose error calls get
 	began, ended time.Time     // the latest of each
 	took         time.Duration // by the latest success, or by a longer one that was cancelled since
+	backoff      time.Duration // the age of the login that an answer has cancelled; a success resets it
 	fullUntil    time.Time
 }
 
@@ -27,6 +30,7 @@ type login struct {
 	began  time.Time
 	cancel context.CancelFunc // never called after a success, because it would close the connection
 	err    error
+	adds   bool // all connections have answered since it began, so it replaces none
 }
 
 // cancel ends all logins.
@@ -38,17 +42,51 @@ func (ls *logins) cancel() {
 	ls.running = nil
 }
 
+// backOff is called when all connections have answered. A cancelled login stays in the server's queue and delays the next one,
+// so a store that always cancelled would never get another connection from a slow server.
+func (ls *logins) backOff() {
+	if ls.recentBackoff() < slowLogin {
+		ls.backoff = ls.age()
+		ls.cancel()
+	}
+	for _, l := range ls.running {
+		l.adds = true
+	}
+}
+
+// age returns how long the oldest login has run.
+func (ls *logins) age() time.Duration {
+	if len(ls.running) == 0 {
+		return 0
+	}
+	return time.Since(ls.running[0].began)
+}
+
+func (ls *logins) recentBackoff() time.Duration {
+	if time.Since(ls.ended) > loginMemory {
+		return 0
+	}
+	return ls.backoff
+}
+
+// slow reports whether a login hangs, or has just done so while the connections worked.
+func (p *pools) slow() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.logins.recentBackoff(), p.logins.age()) >= slowLogin
+}
+
 // startLogin starts a login for a waiting call, if one is due. It returns an error if the call should give up.
 func (p *pools) startLogin(ctx context.Context, arrived time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	g, ls, now := p.current, &p.logins, time.Now()
 	if now.Sub(ls.ended) > loginMemory {
-		ls.took = 0
+		ls.took, ls.backoff = 0, 0
 	}
-	patience := ls.took
+	patience, silence := ls.took, queueTimeout
 	if deadline, bounded := ctx.Deadline(); bounded {
-		patience = min(patience, deadline.Sub(arrived)/4)
+		patience, silence = min(patience, deadline.Sub(arrived)/4), min(silence, deadline.Sub(arrived)/2)
 	}
 	switch {
 	case p.ctx.Err() != nil:
@@ -57,6 +95,8 @@ func (p *pools) startLogin(ctx context.Context, arrived time.Time) error {
 		return nil
 	case !ls.failed.began.Before(arrived):
 		return ls.failed.err
+	case g.busy > 0 && (len(ls.running) > 0 || now.Sub(arrived) < ls.backoff) && min(now.Sub(g.quiet), now.Sub(ls.began)) < min(ls.backoff, silence):
+		return nil
 	case g.urgent:
 	case len(ls.running) > 0, g.busy > 0 && now.Before(ls.fullUntil):
 		return nil
@@ -111,8 +151,8 @@ func (p *pools) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, er
 	case ctx.Err() != nil:
 	case err == nil:
 		ls.cancel()
-		ls.took, ls.ended, p.current.urgent = time.Since(l.began), time.Now(), false
-		replaces = p.current.suspects > 0
+		ls.took, ls.backoff, ls.ended, p.current.urgent = time.Since(l.began), 0, time.Now(), false
+		replaces = p.current.suspects > 0 && !l.adds
 		if replaces {
 			p.nextGeneration()
 		}

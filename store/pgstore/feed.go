@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/feed"
 )
@@ -44,6 +45,21 @@ func (s *Store) join() *feedLoop {
 			s.running.Go(func() { s.run(f) })
 		}
 		return f
+	})
+}
+
+// leave ends a watch. If the server is slow, the feed goes on for a while. A member that has lost its session then needs no login for the next one.
+func (s *Store) leave(f *feedLoop) {
+	slow := s.pools.slow()
+	s.mu.Lock() // prevents a new goroutine during Close
+	defer s.mu.Unlock()
+	if !slow || s.ctx.Err() != nil {
+		s.feed.Leave(f)
+		return
+	}
+	s.running.Go(func() {
+		retry.Sleep(f.ctx, longIdle)
+		s.feed.Leave(f)
 	})
 }
 
@@ -174,10 +190,10 @@ func (s *Store) onTimeout(f *feedLoop, interval time.Duration) (time.Duration, e
 	s.mu.Lock()
 	missed := f.hinted > f.tail.Upto() && time.Since(f.hintedAt) >= checkInterval
 	s.mu.Unlock()
-	if missed {
+	if missed && !s.pools.slow() { // a slow server may only be late, and polls would keep it slow
 		interval = pollInterval
 	}
-	if interval == pollInterval {
+	if missed || interval == pollInterval {
 		return interval, s.catchUp(f)
 	}
 	return interval, nil

@@ -104,7 +104,9 @@ func (s *Store) ping(ctx context.Context, conn *pgx.Conn, last *pinger, interval
 			s.pools.doubt()
 		}
 		_ = s.silence.Watch(bounded, func(ctx context.Context) error { return s.look(ctx, nothing, "SELECT") }) // a refusal is an answer, too
-		retry.Sleep(bounded, pingGrace)
+		if retry.Sleep(bounded, pingGrace) && s.pools.slow() {
+			retry.Sleep(bounded, queueTimeout)
+		}
 	})
 	err := conn.Ping(bounded)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {

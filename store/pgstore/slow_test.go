@@ -223,3 +223,68 @@ func TestASlowLoginGetsMoreTime(t *testing.T) {
 		return st.Close()
 	}))
 }
+
+// afterAStall returns a store whose connection has answered after a stall, and has so cancelled a slow login. New logins hang.
+func afterAStall(t *testing.T) (*Store, *testenv.Proxy) {
+	t.Helper()
+	st, proxy := behindProxy(t, newDatabase(t))
+	proxy.Retarget("")
+	proxy.Cut()
+	testenv.Eventually(t, "a slow login", func() bool {
+		expire(t, st, "SELECT")
+		return st.pools.slow()
+	})
+	proxy.Heal()
+	testenv.Eventually(t, "no login", func() bool { return st.pool.Stat().ConstructingConns() == 0 })
+	return st, proxy
+}
+
+func TestAServerThatHasAnsweredLateIsSparedLogins(t *testing.T) {
+	t.Parallel()
+	st, proxy := afterAStall(t)
+	began, clients := time.Now(), proxy.Clients()
+	_, release, err := st.pools.acquire(t.Context())
+	must(t, err)
+	defer release()
+	st.pools.doubt()
+	ended := make(chan error, 1)
+	proxy.Retarget(server(t).Addr())
+	go func() { ended <- st.call(t.Context(), nothing, "SELECT") }()
+	testenv.Eventually(t, "a login", func() bool { return proxy.Clients() > clients })
+	if took := time.Since(began); took < slowLogin {
+		t.Errorf("the store has logged in after %v", took)
+	}
+	must(t, <-ended) // it still leaves a connection that does not answer
+}
+
+func TestAnswersCancelASlowLoginOnlyOnce(t *testing.T) {
+	t.Parallel()
+	var ls logins
+	for _, want := range []bool{true, false} {
+		cancelled := false
+		ls.running = []*login{{began: time.Now().Add(-slowLogin), cancel: func() { cancelled = true }}}
+		ls.backOff()
+		if cancelled != want {
+			t.Errorf("cancelled is %v, want %v", cancelled, want)
+		}
+	}
+}
+
+func TestTheFeedOfASlowServerOutlivesItsWatchAndDoesNotPoll(t *testing.T) {
+	t.Parallel()
+	st, proxy := afterAStall(t)
+	proxy.Retarget(server(t).Addr())
+	began := time.Now()
+	for _, err := range (database{st}).Watch(t.Context(), "k", 0) {
+		must(t, err)
+		break
+	}
+	if st.feed.Reader() == nil && st.pools.slow() && time.Since(began) < longIdle {
+		t.Error("the next watch has to log in")
+	}
+	interval, err := st.onTimeout(&feedLoop{ctx: t.Context(), hinted: 1}, checkInterval)
+	must(t, err)
+	if interval != checkInterval && st.pools.slow() {
+		t.Errorf("after a late notification the feed polls every %v", interval)
+	}
+}

@@ -13,7 +13,7 @@ import (
 func (s database) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
 	return changes.Sequence(func(tell func(store.Changes) error) error {
 		f := s.join()
-		defer s.feed.Leave(f)
+		defer s.leave(f)
 		if err := s.awaitFeed(ctx, f); err != nil {
 			return err
 		}
