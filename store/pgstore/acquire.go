@@ -18,7 +18,7 @@ import (
 //	event                                          the store
 //	a call finds no connection at all              logs in
 //	a call has waited as long as the last login    logs in, up to the limit of connections
-//	a call is overdue                              suspects all connections, pings the idle ones, and logs in
+//	a call or a ping is overdue                    suspects all connections, pings the idle ones, and logs in
 //	the last suspect answers                       cancels the logins, and backs off
 //	a login succeeds before that                   begins a new generation
 //	a call waits during a backoff                  logs in only after the time of the cancelled login, or if the answers stop
@@ -42,6 +42,8 @@ const (
 	headStart = 100 * time.Millisecond
 	// generationKey is the key of the generation in the custom data of a connection.
 	generationKey = "tenure: generation"
+	// uncheckedKey marks a connection that needs a ping before its use.
+	uncheckedKey = "tenure: unchecked"
 )
 
 // generation is the connections that are replaced together. pools.mu guards its counts.
@@ -93,6 +95,13 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 		case l.conn == nil:
 		case generationOf(l.conn).ctx.Err() != nil, ctx.Err() != nil:
 			l.release()
+		case l.conn.PgConn().CustomData()[uncheckedKey] != nil:
+			select {
+			case <-p.ping(l, 0):
+			case <-time.After(pingTimeout):
+				p.doubt()
+			case <-ctx.Done():
+			}
 		default:
 			return l.conn, l.release, nil
 		}
@@ -188,18 +197,26 @@ func (p *pools) doubt() {
 		delay = headStart
 	}
 	for _, pooled := range idle {
-		l := p.lendLocked(pooled)
-		p.running.Go(func() {
-			defer l.release()
-			ctx, cancel := context.WithTimeout(generationOf(l.conn).ctx, callTimeout)
-			defer cancel()
-			if retry.Sleep(ctx, delay) {
-				_ = l.conn.Ping(ctx) // without an answer, pgx closes the connection
-			}
-		})
+		p.ping(p.lendLocked(pooled), delay)
 	}
 	g.doubts++
 	g.suspects, g.urgent = g.busy, true
+}
+
+// ping releases a connection when it has answered, and then closes the channel.
+func (p *pools) ping(l loan, delay time.Duration) <-chan struct{} {
+	delete(l.conn.PgConn().CustomData(), uncheckedKey)
+	done := make(chan struct{})
+	p.running.Go(func() {
+		defer close(done)
+		defer l.release()
+		ctx, cancel := context.WithTimeout(generationOf(l.conn).ctx, callTimeout)
+		defer cancel()
+		if retry.Sleep(ctx, delay) {
+			_ = l.conn.Ping(ctx) // without an answer, pgx closes the connection
+		}
+	})
+	return done
 }
 
 // retire makes later calls use new connections, because the present ones lead to the wrong server. Calls in flight go on.

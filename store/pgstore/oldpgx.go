@@ -1,14 +1,11 @@
 package pgstore
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -47,20 +44,6 @@ func parsePool(address string) (*pgxpool.Config, error) {
 		params.Set(splitParam(param))
 	}
 	return pgxpool.ParseConfig(parts[1] + strings.NewReplacer("#", "%23", "?", "%3F").Replace(parts[2]+parts[3]) + "?" + params.Encode())
-}
-
-// pingAfter makes a pool check a connection that has been idle for so long. The check takes at most limit, unless conf has its own.
-func pingAfter(conf *pgxpool.Config, idle, limit time.Duration) {
-	timeout, limited := newer.Field[time.Duration](conf, "PingTimeout"), newer.Has(conf, "PingTimeout") // since 5.8
-	*timeout = cmp.Or(*timeout, limit)
-	conf.ShouldPing = func(ctx context.Context, p pgxpool.ShouldPingParams) bool {
-		if due := p.IdleDuration > idle; !due || limited {
-			return due
-		}
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		return p.Conn.Ping(ctx) != nil // a timeout closes the connection, so the pool's own ping fails at once
-	}
 }
 
 // closeOnce keeps pgx from closing a connection twice, which panics before 5.9. PgBouncer can send two fatal errors together.

@@ -22,7 +22,7 @@ const (
 	poolSize = 256
 	// longIdle is the idle time after which a connection is checked before its use.
 	longIdle = 15 * time.Second
-	// pingTimeout limits that check.
+	// pingTimeout is when that check is overdue.
 	pingTimeout = 2 * time.Second
 	// loginTimeout limits a login, unless the URL has connect_timeout. The pool would wait for two minutes.
 	loginTimeout = 10 * time.Second
@@ -67,8 +67,12 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	}
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1 // a store that ends the session of a dead process must not have to log in first
-	// Heartbeats come sooner, and are repeated if a connection has died.
-	pingAfter(conf, longIdle, pingTimeout)
+	conf.ShouldPing = func(_ context.Context, c pgxpool.ShouldPingParams) bool {
+		if c.IdleDuration > longIdle { // heartbeats come sooner, and are repeated if a connection has died
+			c.Conn.PgConn().CustomData()[uncheckedKey] = true
+		}
+		return false // the pool would close a connection whose ping is slow
+	}
 	fixed := conf.ConnConfig.ConnectTimeout != 0
 	if severalHosts(&conf.ConnConfig.Config) {
 		conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, hostTimeout)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
@@ -287,4 +288,23 @@ func TestTheFeedOfASlowServerOutlivesItsWatchAndDoesNotPoll(t *testing.T) {
 	if interval != checkInterval && st.pools.slow() {
 		t.Errorf("after a late notification the feed polls every %v", interval)
 	}
+}
+
+func TestAnIdleConnectionOutlastsASlowPing(t *testing.T) {
+	t.Parallel()
+	st, proxy := behindProxy(t, newDatabase(t))
+	conn, release, err := st.pools.acquire(t.Context())
+	must(t, err)
+	closes := st.pool.Config().ShouldPing(t.Context(), pgxpool.ShouldPingParams{Conn: conn, IdleDuration: time.Hour})
+	release()
+	if closes {
+		t.Fatal("the pool sends the ping, and closes a slow connection")
+	}
+	proxy.Retarget("")
+	proxy.Cut()
+	clients, ended := proxy.Clients(), make(chan error, 1)
+	go func() { ended <- st.call(t.Context(), nothing, "SELECT") }()
+	testenv.Eventually(t, "a login", func() bool { return proxy.Clients() > clients })
+	proxy.Heal()
+	must(t, <-ended)
 }
