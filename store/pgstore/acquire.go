@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -85,7 +86,7 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 	case p.queue <- struct{}{}:
 		defer func() { <-p.queue }()
 	case <-ctx.Done():
-		return nil, nil, ctx.Err()
+		return nil, nil, p.expired(ctx)
 	}
 	for first := time.Now(); ctx.Err() == nil; {
 		l, err := p.next(ctx, arrived, first)
@@ -106,7 +107,20 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 			return l.conn, l.release, nil
 		}
 	}
-	return nil, nil, ctx.Err()
+	return nil, nil, p.expired(ctx)
+}
+
+// errNoLogin names no duration, because logs drop only errors that repeat exactly.
+var errNoLogin = fmt.Errorf("%w: postgres: no connection was free, and a login has not ended", context.DeadlineExceeded)
+
+// expired returns the error of a call that has got no connection.
+func (p *pools) expired(ctx context.Context) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.logins.running) > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return errNoLogin
+	}
+	return ctx.Err()
 }
 
 // next is one attempt of the first call in the queue. It may return neither a connection nor an error.

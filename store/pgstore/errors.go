@@ -62,6 +62,8 @@ func (s *Store) fail(ctx context.Context, err error) error {
 		return nil
 	case s.errClosed() != nil:
 		return store.ErrClosed
+	case errors.Is(err, errNoLogin) && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return errNoLogin
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case isContract(err):

@@ -308,3 +308,15 @@ func TestAnIdleConnectionOutlastsASlowPing(t *testing.T) {
 	proxy.Heal()
 	must(t, <-ended)
 }
+
+func TestATimeoutNamesTheLogin(t *testing.T) {
+	t.Parallel()
+	st, proxy := behindProxy(t, newDatabase(t))
+	proxy.Swallow()
+	testenv.Eventually(t, "an error that names the login", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		_, err := st.Renew(ctx, 1)
+		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "login")
+	})
+}
