@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/errclass"
@@ -31,6 +32,8 @@ const (
 	runDelay        = time.Second
 	// slowStop is the shortest stop of work that is worth another commit, to correct the end of its term.
 	slowStop = time.Second
+	// slowCommit is the time of a commit that shows an overloaded store.
+	slowCommit = 500 * time.Millisecond
 )
 
 // historyWriter records the terms of a member, apart from the protocol: it never delays the
@@ -41,6 +44,9 @@ type historyWriter struct {
 	events  *inbox.Inbox[termEvent]
 	pending map[string]*pendingTerms // by election
 	queue   []string                 // the elections of pending, in turn
+
+	recovery time.Time   // two TTLs after the last lost term; see giveWay
+	slow     atomic.Bool // the last commit of this session was slow
 }
 
 // pendingTerms are the terms of an election that are still to be written.
@@ -198,6 +204,9 @@ func (h *historyWriter) take() (urgent bool) {
 				cause += "; " + n.frozen
 			}
 			t = t.End(n.ended, cause)
+			if errors.Is(l.Cause(), ErrLost) {
+				h.recovery = n.ended.Add(2 * min(h.m.opts.TTL, DefaultTTL))
+			}
 		}
 		election := l.c.election
 		if h.pending[election] == nil {
@@ -274,15 +283,34 @@ func (h *historyWriter) write(ctx context.Context, election string) error {
 			}
 			cond = store.ModifiedAt(key, stored.Modified)
 		}
+		h.giveWay()
+		sent := time.Now()
 		res, err := commit(ctx, h.m.st, store.Tx{
 			If: []store.Cond{cond}, Then: append(pages, store.Put(key, value, store.NoLease)), Else: []string{key},
 		})
+		h.slow.Store(time.Since(sent) >= slowCommit)
 		if err != nil || res.Committed {
 			return err
 		}
 		stored = res.Entry(key)
 	}
 	return fmt.Errorf("%w: others write, too", store.ErrConflict)
+}
+
+// giveWay waits after a lost term, while the member has no session or the store is slow. After a stall all members join again at
+// once, and their histories would be half of all commits. Close ends the wait.
+func (h *historyWriter) giveWay() {
+	for time.Now().Before(h.recovery) {
+		h.m.mu.Lock()
+		joining := h.m.session == nil && h.m.err == nil
+		h.m.mu.Unlock()
+		if joining {
+			h.slow.Store(false)
+		}
+		if !joining && !h.slow.Load() || !retry.Sleep(h.m.ctx, reopenMin) {
+			return
+		}
+	}
 }
 
 // turnPage shortens the record of a job when that is due, and returns the writes of its pages. stored is the entry that the record replaces.
