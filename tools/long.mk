@@ -71,9 +71,10 @@ mutants: #: remove each guard of safety, and expect a quick test to fail
 	TENURE_SCALE=1000 $(gotest) -count=1 -v -timeout 60m -run 'TestGuards/$(ONLY)' ./test/mutants $(FLAGS)
 
 # One table, by the name in its marker: make benchmarks ONLY=stores
+# With the logs of the slow days: make benchmarks ONLY=slow FLAGS='-artifacts -outputdir /tmp'
 # Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'
 .PHONY: benchmarks
-benchmarks: build etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs an idle Linux
+benchmarks: build etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs root on an idle Linux
 	cd test/bench && GOWORK=off $(gotest) -count=1 -v -timeout 120m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
 ifeq ($(ONLY),) # these two only print their tables
 	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 30m -parallel 4 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test

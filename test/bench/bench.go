@@ -36,6 +36,7 @@ type plan struct {
 	hosting    hosting
 	sharding   sharding
 	restarting restarting
+	slowing    slowing
 }
 
 var (
@@ -47,6 +48,7 @@ var (
 		hosting:    hosting{services: []int{3, 10, 30}, jobs: 10, rounds: 3},
 		sharding:   sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
 		restarting: restarting{members: 6, shards: 48, apart: 200 * time.Millisecond, settle: 3 * time.Second},
+		slowing:    slowing{trials: 3, length: 40 * time.Second, atOnce: 1},
 	}
 	short = plan{
 		samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, others: []int{10},
@@ -56,6 +58,7 @@ var (
 		hosting:    hosting{services: []int{2}, jobs: 2, rounds: 1},
 		sharding:   sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
 		restarting: restarting{members: 2, shards: 4, settle: 100 * time.Millisecond},
+		slowing:    slowing{trials: 1, length: 20 * time.Second, atOnce: 3},
 	}
 )
 
@@ -101,6 +104,7 @@ var parts = []part{
 	{"nodes", (*bench).nodes, false},
 	{"raft", (*bench).raft, false},
 	{"serve", (*bench).serve, false},
+	{"slow", (*bench).slow, false},
 	{"shards", (*bench).shards, false}, // this one and the next three are the last, because they leave shared servers running
 	{"stores", (*bench).stores, false},
 	{"costs", (*bench).costs, false},
@@ -112,7 +116,7 @@ var parts = []part{
 
 // needsCommand reports whether the measurement may run the command tenure.
 func (p part) needsCommand() bool {
-	return !slices.Contains([]string{"shards", "restarts", "services", "neighbours", "many", "requests", "costs"}, p.name)
+	return !slices.Contains([]string{"shards", "restarts", "services", "neighbours", "many", "requests", "costs", "slow"}, p.name)
 }
 
 // newName returns a name that nothing else on a server has.

@@ -1,0 +1,247 @@
+package bench
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/consultest"
+	"github.com/tenure-go/tenure/internal/testenv/s3test"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
+)
+
+// slowing says how much of the slow days to measure.
+type slowing struct {
+	trials int // of each contender in a cell
+	length time.Duration
+	atOnce int // days on all stores; one day of HTTP runs beside them
+}
+
+// The table of slow days compares today's code with this release, the last one with fixed time limits.
+const oldRelease = "0.7.0"
+
+// slowStore is a column of that table.
+type slowStore struct {
+	kind   storeenv.Kind
+	http   bool
+	rivals []string // systems of the command candidates
+}
+
+var slowStores = []slowStore{
+	{storeenv.Postgres, false, []string{"advisory-lock"}},
+	{storeenv.RedisFull, false, []string{"redislock"}},
+	{storeenv.Etcd, false, []string{"concurrency"}},
+	{storeenv.Kube, true, []string{"client-go", "client-go-defaults"}},
+	{storeenv.Consul, true, []string{"consul-lock"}},
+	{storeenv.NATS, false, nil},
+	{storeenv.MySQL, false, []string{"get-lock"}},
+	{storeenv.S3, true, nil},
+}
+
+// slow compares leaders and new candidates whose way to the store is slow. The flag -artifacts keeps their logs.
+func (b *bench) slow(t *testing.T) *table {
+	p, old, today := b.slowing, buildOld(t), build(t, ".", nil, "./candidates")
+	columns, servers := []string{"day"}, map[storeenv.Kind]*storeenv.Store{}
+	for _, s := range slowStores {
+		columns = append(columns, titles[s.kind])
+		if s.kind == storeenv.Consul { // all candidates come from one address
+			servers[s.kind] = &storeenv.Store{Kind: s.kind, Server: consultest.New(t, 1, "-hcl", "limits { http_max_conns_per_client = 5000 }")[0]}
+		} else {
+			servers[s.kind] = storeenv.Own(t, s.kind)
+		}
+	}
+	var jobs []job
+	lanes := map[bool]chan struct{}{false: make(chan struct{}, p.atOnce), true: make(chan struct{}, 1)}
+	for _, day := range slowDays {
+		jobs = append(jobs, job{day.name, func(t *testing.T) []any {
+			slots := lanes[day.needsHTTP()]
+			slots <- struct{}{}
+			t.Cleanup(func() { <-slots })
+			h := newSlowHost(t, day)
+			return b.slowRow(t, servers, h.start(t, old, "old"), h.start(t, today, "today"))
+		}})
+	}
+	method := fmt.Sprintf("%s / today / the rival. First line: the leaders, of %d, that lost their term in %s, with any overlaps in brackets.\n"+
+		"Second line: the median seconds until a new member leads; a dash means not within that time.", oldRelease, p.trials, asSetting(p.length))
+	return newTable(method, columns...).fill(t, true, jobs)
+}
+
+// buildOld builds the command candidates in the tree of the old release. That has a fixed path, so that Go's cache serves later runs.
+func buildOld(t *testing.T) string {
+	tree := filepath.Join(os.TempDir(), "tenure-bench-"+oldRelease)
+	testenv.Check(t, os.RemoveAll(tree))
+	testenv.Check(t, os.Mkdir(tree, 0o700))
+	defer func() { testenv.Check(t, os.RemoveAll(tree)) }()
+	commit, err := testenv.Command("../../tools/released/commit", oldRelease).Output()
+	testenv.Check(t, err)
+	if out, err := testenv.Command("../../tools/released/unpack", strings.TrimSpace(string(commit)), tree).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	testenv.Check(t, os.CopyFS(tree+"/test/bench/candidates", os.DirFS("candidates")))
+	return build(t, tree+"/test/bench", nil, "./candidates")
+}
+
+func (b *bench) slowRow(t *testing.T, servers map[storeenv.Kind]*storeenv.Store, old, today *crowd) []any {
+	row, day := []any{today.host.title}, today.host.slowDay
+	var all []func()
+	for column, s := range slowStores {
+		if day.needsHTTP() && !s.http {
+			row = append(row, "")
+			continue
+		}
+		cell := slowCell{{crowd: old, system: "tenure"}, {crowd: today, system: "tenure"}}
+		for _, rival := range s.rivals {
+			cell = append(cell, &tally{crowd: today, system: rival})
+		}
+		row = append(row, cell)
+		for _, c := range cell {
+			for i := range b.slowing.trials {
+				all = append(all, func() {
+					t.Run(fmt.Sprint(s.kind, "/", c.name, "-", c.system, "/", i), func(t *testing.T) {
+						drain(t.Context(), time.Duration(i*len(slowStores)+column)*time.Second/4) // or the starts take all processors
+						b.slowTrial(t, c, servers[s.kind].Neighbour(t), i)
+					})
+				})
+			}
+		}
+	}
+	runAll(true, all...)
+	return row
+}
+
+// slowTrial lets the day meet a leader, and a new candidate for a free election. The leader's competitor stays healthy, so it takes
+// over as early as its system allows. Trials with the same number have the same seeds.
+func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
+	h, election := c.host, newName()
+	leader, next, newcomer := h.newWay(t, s, 2*i), h.newWay(t, s, 0), h.newWay(t, s, 2*i+1)
+	t.Cleanup(func() { time.Sleep(time.Second) }) // the candidates leave before their ways close
+	enrol := func(role, election string, w *way) {
+		_, err := fmt.Fprintln(c.input, t.Name()+"/"+role, c.system, election, w.url)
+		testenv.Check(t, err)
+		t.Cleanup(func() { _, _ = fmt.Fprintln(c.input, t.Name()+"/"+role) }) // fails if the process has crashed
+	}
+	event := func(text string) chan time.Time { return c.event(t.Name() + "/" + text) }
+	isLost := func() bool { return len(event("leader stops"))+len(event("next leads")) > 0 }
+
+	enrol("leader", election, leader)
+	receive(t, event("leader leads"), "the first candidate leads")
+	enrol("next", election, next)
+	receive(t, event("next waits"), "the second candidate waits")
+	const spread = tenure.DefaultTTL / 3 // the trials begin at different points of a heartbeat
+	drain(t.Context(), spread+spread*time.Duration(i)/time.Duration(b.slowing.trials))
+	if b.timed && isLost() {
+		t.Error("the first term has ended without a fault; is the machine busy?")
+	}
+	h.spoil(t, leader)
+	h.spoil(t, newcomer)
+	drain(t.Context(), 100*time.Millisecond) // until the proxies are disturbed
+	began := time.Now()
+	if h.admitsNew() {
+		enrol("new", newName(), newcomer)
+	}
+	drain(t.Context(), b.slowing.length)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if isLost() {
+		c.lost++
+	}
+	if len(event("next overlaps")) > 0 {
+		c.overlaps++
+		if c.system == "tenure" {
+			t.Error("the next leader has begun while the first one held its term")
+		}
+	}
+	select {
+	case at := <-event("new leads"):
+		c.elected.add(at.Sub(began))
+	default:
+		c.elected.add(notElected)
+	}
+}
+
+const notElected = time.Hour
+
+// tally has the results of one contender in a cell.
+type tally struct {
+	*crowd
+	system string
+
+	mu             sync.Mutex
+	lost, overlaps int
+	elected        sample
+}
+
+type slowCell []*tally
+
+func (cell slowCell) String() string {
+	var terms, times []string
+	for _, c := range cell {
+		if len(c.elected) == 0 {
+			return noSample
+		}
+		lost, took := fmt.Sprint(c.lost), "–"
+		if c.overlaps > 0 {
+			lost += fmt.Sprintf("(%d)", c.overlaps)
+		}
+		if median := c.elected.p(50); median != notElected {
+			took = fmt.Sprintf("%.0f", median.Seconds())
+		}
+		terms, times = append(terms, lost), append(times, took)
+	}
+	if !cell[0].host.admitsNew() {
+		return strings.Join(terms, "/")
+	}
+	return strings.Join(terms, "/") + "<br>" + strings.Join(times, "/") + " s"
+}
+
+// crowd is a process of the command candidates.
+type crowd struct {
+	name   string
+	host   *slowHost
+	input  io.Writer
+	events sync.Map
+}
+
+// event returns a channel that gets the time at which the process has printed a line.
+func (c *crowd) event(line string) chan time.Time {
+	at, _ := c.events.LoadOrStore(line, make(chan time.Time, 1))
+	return at.(chan time.Time)
+}
+
+// start runs a program on the host. Only that process sees the host's name servers in /etc/resolv.conf.
+func (h *slowHost) start(t *testing.T, program, name string) *crowd {
+	c, conf := &crowd{name: name, host: h}, filepath.Join(t.TempDir(), "resolv.conf")
+	testenv.Check(t, os.WriteFile(conf, []byte("nameserver "+strings.Join(nameServers, "\nnameserver ")+"\n"), 0o600))
+	cmd := testenv.Command(append(h.Before(), "unshare", "--mount", "--propagation", "private",
+		"sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$1"`, conf, program)...)
+	log, err := os.Create(filepath.Join(t.ArtifactDir(), name+".log"))
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, log)
+	cmd.Stderr, cmd.Env = log, append(s3test.Env(), "PATH="+os.Getenv("PATH"), "GODEBUG=netdns=go", "GOGC=400")
+	c.input, err = cmd.StdinPipe()
+	testenv.Check(t, err)
+	output, err := cmd.StdoutPipe()
+	testenv.Check(t, err)
+	background(t, func() {
+		for lines := bufio.NewScanner(output); lines.Scan(); {
+			if at := c.event(lines.Text()); len(at) == 0 {
+				at <- time.Now()
+			}
+		}
+		if t.Context().Err() == nil {
+			text, _ := os.ReadFile(log.Name()) // only explains the failure
+			t.Errorf("the process %q has ended:\n%s", name, text[max(len(text)-8000, 0):])
+		}
+	})
+	testenv.Run(t, cmd)
+	return c
+}
