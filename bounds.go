@@ -51,7 +51,7 @@ type Bounds struct {
 	Trust time.Duration
 	// Patience is how long every heartbeat may take without the loss of a term:
 	//
-	//	Trust - Round; if that exceeds 3 Rounds, half of it, but at least 3 Rounds
+	//	Trust - Round; if that exceeds 4 Rounds, half of it, but at least 3 Rounds
 	//
 	// A RoundInfo.Took close to it is a warning. If the store falls silent after quick answers,
 	// terms end after Trust - Round at the earliest, and after Trust at the latest.

@@ -33,6 +33,7 @@ type Config struct {
 const (
 	never           = math.MaxInt64
 	maxRounds       = 3                      // in flight at once: a round that hangs must not delay the next
+	maxFrequent     = maxRounds + 2          // the same for frequent rounds: also the long one, and one whose timeout is just passing
 	maxLines        = 8                      // lines that a session watches; for its other terms, a look shows the line
 	maxFar          = 50                     // elections up to which a session uses midpoints; with more, it watches the seats
 	steady          = 100 * time.Millisecond // see Session.steady
@@ -303,14 +304,14 @@ func (s *Session) runDue(now Instant) {
 // startRound starts a round, unless too many are in flight.
 //
 // A round's timeout is the whole trust, not the time until the deadline, because an earlier round may
-// still move the deadline. But only one round at a time, the long one, waits that long: it serves
-// a store that is merely slow. The others time out after maxRounds heartbeats. Otherwise frequent rounds
-// that hang would reach the limit, and for most of the TTL no new round could notice that the store is back.
+// still move the deadline. But with a short heartbeat, rounds that hang would then reach the limit, and for most
+// of the TTL no new round could notice that the store is back. In that case only one round at a time, the long one,
+// waits that long: it serves a store that is merely slow. The others time out after maxRounds heartbeats.
 func (s *Session) startRound(now Instant) {
 	limit, timeout := maxRounds, s.trust(s.cfg.TTL)
 	_, waits := s.rounds[s.longRound]
 	if s.frequent() {
-		limit += 2 // the long round, and one whose timeout is just passing
+		limit = maxFrequent
 	}
 	if len(s.rounds) >= limit {
 		return
@@ -319,11 +320,19 @@ func (s *Session) startRound(now Instant) {
 	pauses := s.closedElections()
 	s.rounds[id] = pendingRound{now, pauses}
 	if waits {
-		timeout = min(timeout, maxRounds*s.cfg.Round)
+		timeout = roundTimeout(timeout, s.cfg.Round)
 	} else {
 		s.longRound = id
 	}
 	s.do(Round{ID: id, Query: s.roundQuery(id, pauses), Timeout: timeout})
+}
+
+// roundTimeout returns the timeout of a round beside the long one.
+func roundTimeout(trust, round time.Duration) time.Duration {
+	if trust <= maxFrequent*round {
+		return trust
+	}
+	return maxRounds * round
 }
 
 // frequent reports whether more than maxRounds rounds begin within the trust of one renewal.
@@ -332,7 +341,7 @@ func (s *Session) frequent() bool { return maxRounds*s.cfg.Round < s.trust(s.cfg
 // Patience returns how long every round may take without the loss of a term. A round that takes longer
 // than the short timeout succeeds only as the long one, and those run one after the other.
 func Patience(trust, round time.Duration) time.Duration {
-	return min(trust-round, max(maxRounds*round, (trust-round)/2))
+	return min(trust-round, max(roundTimeout(trust, round), (trust-round)/2))
 }
 
 // roundQuery returns the read of a round. It has the session's own copies, which show every

@@ -61,7 +61,7 @@ func TestAdviceIsTheShortestThatMeetsEveryNeed(t *testing.T) {
 		{10 * time.Millisecond, time.Millisecond, time.Second, 4 * time.Second},     // a file
 		{2 * time.Second, 10 * time.Millisecond, 2 * time.Second, 7 * time.Second},  // etcd
 		{2 * time.Second, 300 * time.Millisecond, 2 * time.Second, 8 * time.Second}, // far away
-		{2 * time.Second, 2 * time.Second, 0, 34 * time.Second},                     // slow: Patience decides
+		{2 * time.Second, 2 * time.Second, 0, 27 * time.Second},                     // slow: Patience decides
 		{30 * time.Second, time.Millisecond, time.Second, 30 * time.Second},         // the store decides
 		{0, 0, 0, time.Second}, // whole seconds
 		{time.Second, 10 * time.Millisecond, 20 * time.Second, 36 * time.Second},        // the user decides
