@@ -1,6 +1,7 @@
 package regstore
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/store"
@@ -84,7 +86,7 @@ func writtenAt(pulse string) time.Time {
 func (s *Store) renewed(l store.Lease, value string, version Version) {
 	s.mu.Lock()
 	s.pulses[l.ID] = version
-	if s.renewing[l.ID] > 1 { // see swapUnlessOvertaken
+	if flight := s.renewing[l.ID]; flight != nil && flight.open > 1 { // see unlessOvertaken
 		close(s.news)
 		s.news = make(chan struct{})
 	}
@@ -110,6 +112,9 @@ func (s *Store) pulseOf(ctx context.Context, id store.LeaseID) (value string, ve
 //
 // If writes are slow, the next renewal begins before this one has ended, and both swap the same version. So the later one reads
 // the pulse first. A pulse that replaces this reading was written after the call began, and serves as its renewal, too.
+//
+// If reads are slow as well, the earlier renewal succeeds during that read. The later one then drops the read, and swaps the new version.
+// A successful swap serves all calls that began before it was sent, so renewals do not pile up.
 func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
 	if err := s.checkOpen(ctx); err != nil {
 		return 0, err
@@ -117,30 +122,46 @@ func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error)
 	s.mu.Lock()
 	at, known := s.pulses[id]
 	ttl, listed := s.cached.book.leases[id]
-	s.renewing[id]++
-	read := !known || !listed || s.renewing[id] > 1
+	flight := cmp.Or(s.renewing[id], &renewals{})
+	s.renewing[id] = flight
+	flight.open++
+	call, read := flight.begun.Add(1), !known || !listed || flight.open > 1
 	s.mu.Unlock()
 	defer s.renewalEnded(id)
 	for readBefore := false; ; read = true {
 		var err error
 		last, _ := s.lastRenewal(id)
+		if listed && flight.served.Load() >= call {
+			return ttl, nil
+		}
 		if read {
-			before := at
-			if ttl, at, err = s.readLease(ctx, id); err != nil {
+			var now Version
+			err = s.unlessOvertaken(ctx, listed && !readBefore, id, last, last, func(ctx context.Context) (err error) {
+				granted, version, err := s.readLease(ctx, id)
+				ttl, now = cmp.Or(granted, ttl), version
+				return err
+			})
+			switch {
+			case errors.Is(err, errOvertaken):
+				now, _ = s.lastRenewal(id)
+				if now == "" || flight.served.Load() >= call {
+					continue
+				}
+			case err != nil:
 				return 0, err
-			}
-			if readBefore && at != before && s.acknowledged(id, at) {
+			case readBefore && now != at && s.acknowledged(id, now):
 				return ttl, nil
+			default:
+				readBefore = true
 			}
-			readBefore = true
+			at = now
 		}
-		value := nextPulse()
+		value, serves := nextPulse(), flight.begun.Load()
 		var next Version
-		if read {
-			next, err = s.swapUnlessOvertaken(ctx, id, last, at, []byte(value))
-		} else {
+		err = s.unlessOvertaken(ctx, read, id, last, at, func(ctx context.Context) (err error) {
 			next, err = s.swapPulse(ctx, id, at, []byte(value))
-		}
+			return err
+		})
 		if errors.Is(err, ErrRefused) || errors.Is(err, errOvertaken) {
 			continue // renewed elsewhere, or by a swap whose reply was lost, or ended
 		}
@@ -148,17 +169,28 @@ func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error)
 			s.forgetRenewal(id)
 			return 0, err
 		}
+		flight.served.Store(serves)
 		s.renewed(store.Lease{ID: id, TTL: ttl}, value, next)
 		return ttl, nil
 	}
 }
 
-// errOvertaken ends a swap whose outcome is unknown and no longer matters.
+// renewals are the overlapping calls of Renew for one lease, numbered from 1.
+type renewals struct {
+	open   int // guarded by Store.mu
+	begun  atomic.Int64
+	served atomic.Int64 // the calls up to this one began before a successful swap was sent
+}
+
+// errOvertaken ends a request whose outcome is unknown and no longer matters.
 var errOvertaken = errors.New("another renewal has succeeded")
 
-// swapUnlessOvertaken is swapPulse, but gives up when this handle has written a pulse other than last and at. A refusal can take
+// unlessOvertaken sends a request. With watch, it gives up when this handle has written a pulse other than last and at. A refusal can take
 // much longer than a write: a driver that has sent copies of a slow request must wait for all of them.
-func (s *Store) swapUnlessOvertaken(ctx context.Context, id store.LeaseID, last, at Version, value []byte) (Version, error) {
+func (s *Store) unlessOvertaken(ctx context.Context, watch bool, id store.LeaseID, last, at Version, request func(context.Context) error) error {
+	if !watch {
+		return request(ctx)
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -175,11 +207,11 @@ func (s *Store) swapUnlessOvertaken(ctx context.Context, id store.LeaseID, last,
 			}
 		}
 	})
-	version, err := s.swapPulse(ctx, id, at, value)
+	err := request(ctx)
 	if err != nil && errors.Is(context.Cause(ctx), errOvertaken) {
-		return "", errOvertaken
+		return errOvertaken
 	}
-	return version, err
+	return err
 }
 
 // lastRenewal returns the version of the last pulse that this handle has written, and a channel that is closed when one of several
@@ -216,8 +248,8 @@ func (s *Store) acknowledged(id store.LeaseID, at Version) bool {
 func (s *Store) renewalEnded(id store.LeaseID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.renewing[id]--
-	if s.renewing[id] == 0 {
+	s.renewing[id].open--
+	if s.renewing[id].open == 0 {
 		delete(s.renewing, id)
 	}
 }

@@ -86,12 +86,12 @@ type Store struct {
 	changes   queue
 	format    formatState
 	cached    cached
-	news      chan struct{}             // closed and replaced when cached changes, and when one of several renewals succeeds
-	doubts    int64                     // counts the failures and refusals
-	settled   int64                     // the doubts before the last read of the whole book
-	following bool                      // a goroutine reads the book when it changes
-	pulses    map[store.LeaseID]Version // after the last renewal of each lease that this handle renews
-	renewing  map[store.LeaseID]int     // the number of renewals in flight
+	news      chan struct{}               // closed and replaced when cached changes, and when one of several renewals succeeds
+	doubts    int64                       // counts the failures and refusals
+	settled   int64                       // the doubts before the last read of the whole book
+	following bool                        // a goroutine reads the book when it changes
+	pulses    map[store.LeaseID]Version   // after the last renewal of each lease that this handle renews
+	renewing  map[store.LeaseID]*renewals // in flight
 }
 
 // cached is the newest book that the handle has seen.
@@ -116,7 +116,7 @@ func New(registers Registers, opts Options) *Store {
 	if opts.MinTTL == 0 {
 		opts.MinTTL = time.Second
 	}
-	s := &Store{registers: registers, opts: opts, news: make(chan struct{}), pulses: map[store.LeaseID]Version{}, renewing: map[store.LeaseID]int{}}
+	s := &Store{registers: registers, opts: opts, news: make(chan struct{}), pulses: map[store.LeaseID]Version{}, renewing: map[store.LeaseID]*renewals{}}
 	s.expiry = expiry.New(leases{s}, false)
 	s.reads, s.changes = queue{store: s, serve: s.serveReads}, queue{store: s, serve: s.serveChanges}
 	s.cached.book, _ = decode(nil) // an empty book has no error
