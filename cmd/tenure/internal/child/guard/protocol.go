@@ -42,13 +42,14 @@ type releaseCommand struct {
 	First   *runCommand   `json:"first,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
 	Lazy    time.Duration `json:"lazy,omitempty"`
+	Delay   time.Duration `json:"delay,omitempty"`
 }
 
 func packRelease(r *Release) *releaseCommand {
 	if r == nil {
 		return nil
 	}
-	packed := &releaseCommand{Store: []byte(r.Store), Lease: r.Lease, Timeout: r.Timeout, Lazy: r.Lazy}
+	packed := &releaseCommand{Store: []byte(r.Store), Lease: r.Lease, Timeout: r.Timeout, Lazy: r.Lazy, Delay: r.delay}
 	if r.First != nil {
 		packed.First = pack(*r.First, false)
 	}

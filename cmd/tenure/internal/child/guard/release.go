@@ -20,6 +20,8 @@ type Release struct {
 	// Lazy, if positive, makes the guard connect to the store only after the parent's death. The
 	// guard then retries for this long.
 	Lazy time.Duration
+
+	delay time.Duration // before a guard connects while the parent lives
 }
 
 // Revoker ends a lease. Every store.Store is a Revoker.

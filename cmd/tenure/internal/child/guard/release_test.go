@@ -206,3 +206,19 @@ func TestAGuardEndsAlthoughItsLogIsFull(t *testing.T) {
 	kill(t, parent.pid, syscall.SIGKILL)
 	st.endsSilently()
 }
+
+// After a stall, the guards of all members would log in at once.
+func TestAfterALostSessionTheGuardConnectsOnlyWhenItMust(t *testing.T) {
+	s, parent, _ := heir(t)
+	parent.ask("session 8")
+	parent.ask("run 3600000 %s %s", os.Args[0], cmdArg)
+	s.accept()
+	testenv.Check(t, s.listener.SetDeadline(time.Now().Add(10*firstPause)))
+	if _, err := s.listener.Accept(); err == nil {
+		t.Fatal("the guard has connected at once")
+	}
+	kill(t, parent.pid, syscall.SIGKILL)
+	st := s.accept()
+	parent.expect(st, "open url", "ok")
+	parent.expect(st, "revoke 8", "ok")
+}

@@ -70,13 +70,13 @@ func (r *releaser) prepare() {
 	r.conn = c
 	// This goroutine ends when it has connected, when prepare replaces the connection, or with the
 	// guard process.
-	go c.open(ctx, r.connect)
+	go c.open(ctx, r.connect, max(firstPause, r.what.Delay))
 }
 
-func (c *connection) open(ctx context.Context, connect Connect) {
+func (c *connection) open(ctx context.Context, connect Connect, pause time.Duration) {
 	defer close(c.ready)
 	var limit retry.Limit
-	for pause, hurry := firstPause, c.hurry; ; pause = otherPause {
+	for hurry := c.hurry; ; pause = otherPause {
 		select {
 		case <-time.After(pause):
 		case <-hurry:

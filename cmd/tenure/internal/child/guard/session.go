@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -16,9 +17,15 @@ type Session struct {
 	kept    bool
 }
 
-// Started records the member's new session.
+// Started records the member's new session. After a stall all members join again at once, and the logins of their guards would
+// keep the store slow. So from the second session on, a new guard connects only after about a minute, or when it must.
 func (s *Session) Started(url string, lease store.LeaseID) {
-	s.update(func() { s.release.Store, s.release.Lease = url, lease })
+	s.update(func() {
+		if s.release.Lease != store.NoLease {
+			s.release.delay = retry.Around(time.Minute)
+		}
+		s.release.Store, s.release.Lease = url, lease
+	})
 }
 
 // Lazy makes guards connect to the store only when they must release the session, and retry for
