@@ -3,6 +3,8 @@ package tenure
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,6 +61,7 @@ type session struct {
 
 	commitLimit, readLimit retry.Limit
 	renewals, proofs       retry.Budget // for the two steps of a heartbeat
+	untraced               bool         // a heartbeat in flight has moved the deadline
 
 	// Protected by Member.mu.
 	handle *Session // what Member.Session returns; nil: not requested yet
@@ -158,6 +161,7 @@ func (s *session) loop() {
 			for _, action := range s.core.Step(s.clock.Now(), ev) {
 				if over, ok := action.(protocol.Over); ok {
 					s.cause = over.Cause
+					s.traceLastRound()
 					s.m.sessionOver(s, over.Cause)
 					return
 				}
@@ -197,6 +201,7 @@ func (s *session) do(action protocol.Action) {
 		s.m.markRestored(a.Election)
 	case protocol.Trusted:
 		s.trust.Set(a.Until)
+		s.untraced = true
 	case protocol.RoundDone:
 		s.roundDone(a)
 	case protocol.Begin:
@@ -302,6 +307,7 @@ func (s *session) roundBegan(id uint64) {
 func (s *session) roundDone(a protocol.RoundDone) {
 	r := s.rounds[a.ID]
 	delete(s.rounds, a.ID)
+	s.untraced = false
 	if a.Err == nil {
 		s.checkSuccessors()
 	}
@@ -312,6 +318,13 @@ func (s *session) roundDone(a protocol.RoundDone) {
 		Until: now.Add(s.trust.Left(s.clock.Instant(now))),
 		Err:   a.Err,
 	})
+}
+
+// traceLastRound fails the oldest heartbeat in flight, if the trace would otherwise miss the session's last deadline.
+func (s *session) traceLastRound() {
+	if ids := slices.Sorted(maps.Keys(s.rounds)); s.untraced && len(ids) > 0 {
+		s.roundDone(protocol.RoundDone{ID: ids[0], Err: s.cause})
+	}
 }
 
 // lateness returns how long after due now is. It takes the larger result of the monotonic clock and the wall clock.

@@ -183,3 +183,23 @@ func TestTheDefaultHeartbeatFollowsTheTTL(t *testing.T) {
 		}
 	}
 }
+
+// With an older deadline, the command's log would say that the process was frozen.
+func TestTheTraceHasTheDeadlineAtWhichASessionEnds(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		var until time.Time
+		late := make(chan time.Duration, 1)
+		a := w.prepare()
+		w.must(a.join(tenure.Options{Trace: &tenure.Trace{
+			Round:       func(r tenure.RoundInfo) { until = r.Until },
+			SessionLost: func(tenure.SessionInfo, error) { late <- time.Since(until) },
+		}}))
+		w.pass(time.Second)
+		defer a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpList, Delay: time.Hour})()
+		w.pass(2 * time.Second)
+		defer a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpRenew, Delay: time.Hour})()
+		if d := <-late; d != 0 {
+			t.Errorf("the session has ended %v after its last reported deadline", d)
+		}
+	})
+}
