@@ -152,6 +152,7 @@ func (p *pools) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, er
 	case err == nil:
 		ls.cancel()
 		ls.took, ls.backoff, ls.ended, p.current.urgent = time.Since(l.began), 0, time.Now(), false
+		p.spares.loggedIn(ls.took)
 		replaces = p.current.suspects > 0 && !l.adds
 		if replaces {
 			p.nextGeneration()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -33,15 +34,16 @@ func (l *loginLimit) apply(conf *pgconn.Config) {
 		if err != nil {
 			return nil, err
 		}
-		return &limitedSocket{Conn: conn, limit: l, login: ctx}, nil
+		deadline, _ := ctx.Deadline() // ctx itself may end with the dial
+		return &limitedSocket{Conn: conn, limit: l, deadline: deadline}, nil
 	}
 }
 
 type limitedSocket struct {
 	net.Conn
-	limit *loginLimit
-	login context.Context // has the deadline; pgx cancels it after a success
-	heard atomic.Bool
+	limit    *loginLimit
+	deadline time.Time // of the login; a timeout at another time is that of a statement
+	heard    atomic.Bool
 }
 
 // Read implements net.Conn.
@@ -49,7 +51,7 @@ func (s *limitedSocket) Read(b []byte) (int, error) {
 	n, err := s.Conn.Read(b)
 	if err == nil {
 		s.heard.Store(true)
-	} else if s.heard.Load() && errors.Is(s.login.Err(), context.DeadlineExceeded) {
+	} else if s.heard.Load() && errors.Is(err, os.ErrDeadlineExceeded) && time.Since(s.deadline).Abs() < time.Second {
 		s.limit.raised.Store(new(time.Now()))
 	}
 	return n, err

@@ -207,11 +207,17 @@ func TestTheConnectionForNotificationsOutlastsAStall(t *testing.T) {
 
 func TestASlowLoginGetsMoreTime(t *testing.T) {
 	t.Parallel()
-	slow, silent := testenv.ProxyTo(t, server(t).Addr()), testenv.ProxyTo(t, "")
-	conf, err := parseConfig(strings.Replace(newDatabase(t), server(t).Addr(), slow.Addr+","+silent.Addr, 1))
+	t.Run("one host", func(t *testing.T) { slowLoginGetsMoreTime(t, "", loginTimeout) })
+	t.Run("two hosts", func(t *testing.T) { slowLoginGetsMoreTime(t, ","+testenv.ProxyTo(t, "").Addr, hostTimeout) })
+}
+
+func slowLoginGetsMoreTime(t *testing.T, otherHosts string, tooShort time.Duration) {
+	t.Helper()
+	slow := testenv.ProxyTo(t, server(t).Addr())
+	conf, err := parseConfig(strings.Replace(newDatabase(t), server(t).Addr(), slow.Addr+otherHosts, 1))
 	must(t, err)
 	conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= hostTimeout {
+		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= tooShort {
 			slow.Silence()
 		}
 		return conn.Ping(ctx)

@@ -8,7 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// spareRound is the time after which a store closes the connections that it has not needed.
+// spareRound is the time after which a store closes the connections that it has not needed. After a slow login it waits ten
+// times as long as that took, for up to loginMemory.
 const spareRound = time.Second
 
 // spares closes the extra connections of a pool after a busy time. The pool's own check would take a minute or two, and a
@@ -24,8 +25,9 @@ type spares struct {
 	pool *pgxpool.Pool
 
 	mu      sync.Mutex
-	round   *time.Timer // nil between rounds
-	peak    int         // the most calls at once in this round
+	round   *time.Timer   // nil between rounds
+	peak    int           // the most calls at once in this round
+	login   time.Duration // of the newest connection
 	stopped bool
 	running sync.WaitGroup // counts the timer
 }
@@ -36,9 +38,16 @@ func (s *spares) note(calls int) {
 	defer s.mu.Unlock()
 	if s.round == nil && !s.stopped && s.pool.Stat().TotalConns() > 1 {
 		s.running.Add(1)
-		s.round, s.peak = time.AfterFunc(spareRound, s.endRound), 0
+		s.round, s.peak = time.AfterFunc(min(max(spareRound, 10*s.login), loginMemory), s.endRound), 0
 	}
 	s.peak = max(s.peak, calls)
+}
+
+// loggedIn takes the time that a new connection has cost.
+func (s *spares) loggedIn(took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.login = took
 }
 
 func (s *spares) endRound() {
