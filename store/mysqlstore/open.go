@@ -130,12 +130,14 @@ func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings
 			return nil, nil, errors.Join(err, p.close())
 		}
 	}
+	// Two requests, so that the time of the first lengthens the limit of the second.
+	err = r.do(ctx, r.locate)
+	if err != nil {
+		return nil, nil, errors.Join(atStart(err), p.close())
+	}
 	var first row
 	err = r.do(ctx, func(ctx context.Context, c *conn) (err error) {
 		settings = c.settings
-		if err := r.locate(ctx, c); err != nil {
-			return err
-		}
 		if first, err = r.read(ctx, c, regstore.Book, noValue); err != nil || opts.ReadOnly {
 			return err
 		}
