@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// connections carries the requests of a store. gRPC keeps a silent connection for 13 s, and cannot leave one without ending its
+// connections carries the requests of a store. gRPC keeps a silent connection for 20 s, and cannot leave one without ending its
 // requests. So after retire a new client takes the later requests.
 //
 // The first client stays open, because the login and the checks of the servers use it. Any other is closed when it is retired and

@@ -10,7 +10,7 @@ import (
 const (
 	// The times after which a connection to a silent server is given up.
 	keepAliveTime    = 10 * time.Second // the shortest that gRPC accepts
-	keepAliveTimeout = 3 * time.Second
+	keepAliveTimeout = 10 * time.Second // gRPC also makes it the limit for lost packets
 )
 
 // dial makes a client, and waits for nothing. The client has no user, because it would log in
