@@ -70,7 +70,7 @@ func (b *bench) slow(t *testing.T) *table {
 		}})
 	}
 	method := fmt.Sprintf("%s / today / the rival. First line: the leaders, of %d, that lost their term in %s, with any overlaps in brackets.\n"+
-		"Second line: the median seconds until a new member leads; a dash means not within that time.", oldRelease, p.trials, asSetting(p.length))
+		"Second line: the median seconds until a new member leads; a dash means not within that time, or within 120 s under delays.", oldRelease, p.trials, asSetting(p.length))
 	return newTable(method, columns...).fill(t, true, jobs)
 }
 
@@ -148,10 +148,14 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 		enrol("new", newName(), newcomer)
 	}
 	drain(t.Context(), b.slowing.length)
+	lost := isLost()
+	if b.timed {
+		drain(t.Context(), h.extra)
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if isLost() {
+	if lost {
 		c.lost++
 	}
 	if len(event("next overlaps")) > 0 {

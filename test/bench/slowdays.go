@@ -19,6 +19,7 @@ type slowDay struct {
 	disturb func(ctx context.Context, p *testenv.Proxy, dice *rand.Rand)
 	status  int           // the answer to half of the requests of HTTP
 	write   time.Duration // the delay of each write of HTTP
+	extra   time.Duration // more time for the new candidate
 }
 
 func (d slowDay) needsHTTP() bool { return d.status != 0 || d.write != 0 }
@@ -29,7 +30,7 @@ func (d slowDay) admitsNew() bool { return d.silent < len(nameServers) }
 var slowDays = []slowDay{
 	{name: "loss10", title: "10 % loss", loss: 10},
 	{name: "loss30", title: "30 % loss", loss: 30},
-	{name: "far", title: "a round trip of 2 s", delay: time.Second},
+	{name: "far", title: "a round trip of 2 s", delay: time.Second, extra: 80 * time.Second},
 	{name: "stalls", title: "stalls of 4 to 8 s", disturb: stalls(4*time.Second, 8*time.Second)},
 	{name: "hole", title: "open connections become black holes", disturb: blackHoles(0)},
 	{name: "address", title: "the same, and for 3 s the address accepts and stays silent", disturb: blackHoles(3 * time.Second)},
@@ -37,7 +38,7 @@ var slowDays = []slowDay{
 	{name: "all-names", title: "all name servers are silent; stalls of 3 to 4 s", silent: 2, disturb: stalls(3*time.Second, 4*time.Second)},
 	{name: "500", title: "half of the answers are 500", status: http.StatusInternalServerError},
 	{name: "429", title: "half of the answers are 429", status: http.StatusTooManyRequests},
-	{name: "writes", title: "writes take 2.5 s", write: 2500 * time.Millisecond},
+	{name: "writes", title: "writes take 2.5 s", write: 2500 * time.Millisecond, extra: 80 * time.Second},
 }
 
 // stalls hold all data back, with 10 to 20 s between them.
