@@ -45,7 +45,7 @@ type historyWriter struct {
 	pending map[string]*pendingTerms // by election
 	queue   []string                 // the elections of pending, in turn
 
-	recovery time.Time   // two TTLs after the last lost term; see giveWay
+	recovery time.Time   // six TTLs after the last lost term; see giveWay
 	slow     atomic.Bool // the last commit of this session was slow
 }
 
@@ -205,7 +205,7 @@ func (h *historyWriter) take() (urgent bool) {
 			}
 			t = t.End(n.ended, cause)
 			if errors.Is(l.Cause(), ErrLost) {
-				h.recovery = n.ended.Add(2 * min(h.m.opts.TTL, DefaultTTL))
+				h.recovery = n.ended.Add(6 * min(h.m.opts.TTL, DefaultTTL))
 			}
 		}
 		election := l.c.election

@@ -29,7 +29,7 @@ func TestTheHistoryOfALostTermGivesWayOnASlowStore(t *testing.T) {
 				if waits := w.history("x")[0].To.IsZero(); waits != c.waits {
 					t.Errorf("the end of the term waits: %v, want %v", waits, c.waits)
 				}
-				w.pass(2 * ttl)
+				w.pass(6 * ttl)
 				if w.history("x")[0].To.IsZero() {
 					t.Error("the end of the term is missing")
 				}
