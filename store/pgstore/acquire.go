@@ -24,6 +24,7 @@ import (
 //	a login succeeds before that                   begins a new generation
 //	a call waits during a backoff                  logs in only after the time of the cancelled login, or if the answers stop
 //	the last suspect answers during a backoff      lets the logins go on, to add a connection
+//	an answer and a login both take seconds        rests; see type rest
 //	a server turns out not to be the primary       begins a new generation at once
 //	a login fails                                  fails the calls that are older, unless they can wait for a busy connection to a full server
 //
@@ -175,7 +176,7 @@ func (p *pools) lendLocked(pooled *pgxpool.Conn) loan {
 	}
 	g.busy++
 	p.spares.note(g.busy)
-	doubts := g.doubts
+	doubts, lent := g.doubts, time.Now()
 	return loan{conn, func() {
 		answered := !conn.IsClosed()
 		if g.ctx.Err() != nil || p.single && p.own.Stat().IdleConns() > 0 {
@@ -188,6 +189,7 @@ func (p *pools) lendLocked(pooled *pgxpool.Conn) loan {
 		g.busy--
 		if answered {
 			g.quiet = time.Now()
+			p.rest.answered(g.quiet.Sub(lent), p.logins.age())
 		}
 		if answered && doubts != g.doubts && g == p.current {
 			g.suspects--

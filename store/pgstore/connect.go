@@ -97,6 +97,8 @@ func (p *pools) startLogin(ctx context.Context, arrived time.Time) error {
 		return ls.failed.err
 	case g.busy > 0 && (len(ls.running) > 0 || now.Sub(arrived) < ls.backoff) && min(now.Sub(g.quiet), now.Sub(ls.began)) < min(ls.backoff, silence):
 		return nil
+	case p.rest.holds(g):
+		return nil
 	case g.urgent:
 	case len(ls.running) > 0, g.busy > 0 && now.Before(ls.fullUntil):
 		return nil

@@ -55,6 +55,7 @@ type pools struct {
 	mu      sync.Mutex
 	current *generation
 	logins  logins
+	rest    rest
 }
 
 // newPools makes the own pool from conf, which it changes. It opens no connection.
