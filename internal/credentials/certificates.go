@@ -1,11 +1,13 @@
 package credentials
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 // Authorities returns a pool of the certificates in a file, for use as trusted authorities.
@@ -15,6 +17,25 @@ func Authorities(file string) (*x509.CertPool, error) {
 		return nil, err
 	}
 	return Pool(certs), nil
+}
+
+// Trusting returns a function that copies conf for one connection, with the authorities that the file has then. While the file is
+// half-written or cannot be read, the last good ones stay. conf has the first ones, and keeps them if the name is empty or that of a pipe.
+//
+// A callback in conf could not replace the copy: crypto/tls does not tell it the server's IP address, which the certificate must have.
+func Trusting(conf *tls.Config, file string) func() *tls.Config {
+	var good atomic.Pointer[x509.CertPool]
+	good.Store(conf.RootCAs)
+	return func() *tls.Config {
+		if regular(file) {
+			if pool, err := Authorities(file); err == nil {
+				good.Store(pool)
+			}
+		}
+		now := conf.Clone()
+		now.RootCAs = good.Load()
+		return now
+	}
 }
 
 // Pool returns a pool of certificates.
