@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/retry"
@@ -114,12 +116,22 @@ func (p *pools) acquire(ctx context.Context) (conn *pgx.Conn, release func(), er
 // errNoLogin names no duration, because logs drop only errors that repeat exactly.
 var errNoLogin = fmt.Errorf("%w: postgres: no connection was free, and a login has not ended", context.DeadlineExceeded)
 
+// noLoginAt adds the hosts to errNoLogin.
+func noLoginAt(conf *pgconn.Config) error {
+	var addresses []string
+	for _, s := range namedHosts(conf) {
+		_, address := pgconn.NetworkAddress(s.Host, s.Port)
+		addresses = append(addresses, address)
+	}
+	return fmt.Errorf("%w at %s", errNoLogin, strings.Join(addresses, " or "))
+}
+
 // expired returns the error of a call that has got no connection.
 func (p *pools) expired(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.logins.running) > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return errNoLogin
+		return noLoginAt(&p.own.Config().ConnConfig.Config)
 	}
 	return ctx.Err()
 }

@@ -63,7 +63,7 @@ func (s *Store) fail(ctx context.Context, err error) error {
 	case s.errClosed() != nil:
 		return store.ErrClosed
 	case errors.Is(err, errNoLogin) && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return errNoLogin
+		return err
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case isContract(err):

@@ -35,7 +35,7 @@ func withoutPieces(err error, address string) error {
 	if !ambiguousAt.MatchString(address) || atInHost.MatchString(address) {
 		return err
 	}
-	for _, kind := range []error{store.ErrInvalid, store.ErrDenied, store.ErrUnsupported, store.ErrUnavailable} {
+	for _, kind := range []error{store.ErrInvalid, store.ErrDenied, store.ErrUnsupported, store.ErrUnavailable, errNoLogin} {
 		if errors.Is(err, kind) {
 			return fmt.Errorf("%w: postgres: the cause is not shown, because %s", kind, escapeAdvice)
 		}

@@ -323,6 +323,6 @@ func TestATimeoutNamesTheLogin(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		_, err := st.Renew(ctx, 1)
-		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "login")
+		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "login has not ended at "+proxy.Addr)
 	})
 }
