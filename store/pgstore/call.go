@@ -169,9 +169,13 @@ func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string
 
 // queryOn is query on a given connection, which the end of ctx closes.
 func (s *Store) queryOn(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
-	if strict := s.tables.strict.Load() || len(before) > 0; strict || s.synchronous {
+	starting := !s.tables.opened.Load() // these statements only read, and run once
+	switch strict := s.tables.strict.Load() || len(before) > 0; {
+	case strict, s.synchronous && !starting:
 		begun, err = s.queryBatch(ctx, conn, strict, read, s.sql(sql), args, before...)
-	} else {
+	case starting && conn.Config().DefaultQueryExecMode != pgx.QueryExecModeSimpleProtocol: // preparing takes a round trip
+		begun, err = queryPlain(ctx, conn, read, s.sql(sql), append([]any{pgx.QueryExecModeExec}, args...))
+	default:
 		begun, err = queryPlain(ctx, conn, read, s.sql(sql), args)
 	}
 	if hasCode(err, readOnlyServer) { // a demoted primary keeps its connections; a new one finds the new primary

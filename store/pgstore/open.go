@@ -198,6 +198,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		s.pools.close()
 		return nil, err
 	}
+	s.tables.opened.Store(true)
 	return s, nil
 }
 

@@ -65,6 +65,18 @@ func TestDirectConnectionsPrepareTheirStatements(t *testing.T) {
 	}
 }
 
+func TestTheStartPreparesNoStatement(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	for _, opts := range []Options{{}, {Synchronous: true}} {
+		var prepared int
+		must(t, open(t, url, opts).pool.QueryRow(t.Context(), "SELECT count(*) FROM pg_prepared_statements", pgx.QueryExecModeExec).Scan(&prepared))
+		if prepared > 0 {
+			t.Errorf("%+v: %d statements have each cost a further round trip", opts, prepared)
+		}
+	}
+}
+
 // A session pooler looks like a transaction pooler at the login, but notifications pass it.
 func TestWatchesListenBehindASessionPooler(t *testing.T) {
 	t.Parallel()

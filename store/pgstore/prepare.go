@@ -43,7 +43,6 @@ func (s *Store) prepare(ctx context.Context) error {
 		warning, err = s.checkSignals(bounded)
 		s.tables.warning = s.tables.addWarning(warning)
 	}
-	s.tables.opened.Store(err == nil)
 	return s.fail(ctx, err)
 }
 
