@@ -55,7 +55,7 @@ func (r record) encode() []byte {
 
 func decode(value []byte) (record, error) {
 	var r record
-	if err := json.Unmarshal(value, &r); err != nil {
+	if err := json.Unmarshal(value, &r); err != nil && r.Format <= format { // a newer format may have other types
 		return r, fmt.Errorf("%w: key %q is corrupt: %w; restore or delete it", store.ErrUnavailable, RecordKey, err)
 	}
 	switch {

@@ -256,7 +256,7 @@ func TestKeysOfThisPackageAreOutOfReach(t *testing.T) {
 func TestARecordThatCannotBeReadIsNotIgnored(t *testing.T) {
 	for value, want := range map[string]error{
 		``: store.ErrUnavailable, `{}`: store.ErrUnavailable, `{"v":1,"base":-1}`: store.ErrUnavailable,
-		`{"v":2}`: store.ErrUnsupported,
+		`{"v":2}`: store.ErrUnsupported, `{"base":"1","v":2}`: store.ErrUnsupported,
 	} {
 		mem := memstore.New()
 		if _, err := mem.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(revisions.RecordKey, []byte(value), store.NoLease)}}); err != nil {
