@@ -65,6 +65,8 @@
 //	    out. Otherwise its members would take their old seats for offers, because all revisions have been raised. Then F1 applies.
 //	F13 A loss under F6 begins no hold if the timer has run for longer than every TTL that the handle remembers, and no session of
 //	    the handle has survived. Hidden holders have stopped by then, and tokens have risen.
+//	F14 A handle that may have arrived after the loss, and less than a TTL ago, ends its leases at their next renewal, if the store
+//	    has them. Its members may lead beside hidden holders. All other terms last until their deadlines.
 //
 // F2 and F7 are in internal/protocol, F9 is in internal/peer, and the handle keeps the others. keyspace.RoleOf tells the handle which
 // election a key belongs to.

@@ -37,7 +37,7 @@
 // has had, so it disappears by itself, even if the handle that wrote it has died.
 //
 // A handle first answers no requests of members. Later it admits the commits of each election whose
-// own TTL has passed. Package internal/failover has the rules, F1 to F13. Older releases obey the
+// own TTL has passed. Package internal/failover has the rules, F1 to F14. Older releases obey the
 // whole hold.
 //
 // # Failovers
@@ -87,7 +87,7 @@
 // # Limits
 //
 // A process that has seen nothing of the store's past can take a seat that looks free, with a
-// low token, until a process that remembers the past reaches the store. If no process
+// low token, until a process that remembers the past reaches the store. It then gives way (F14). If no process
 // remembers, tokens start again from the beginning. A loss stays unnoticed if new commits have
 // passed the remembered revision, and have also written or deleted each remembered key that
 // differed. Tokens are above the remembered ones again by then.

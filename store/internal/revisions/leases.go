@@ -184,7 +184,7 @@ func (s *Store) Grant(ctx context.Context, ttl time.Duration) (store.Lease, erro
 func (s *Store) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
 	k, err := s.steady(ctx)
 	if err != nil {
-		return 0, err
+		return 0, s.giveWay(ctx, id, err)
 	}
 	ttl, err := s.raw.Renew(ctx, id)
 	if err == nil {

@@ -112,6 +112,9 @@ func (s *Store) adopt(k known, rev store.Revision) {
 
 // noteReply notes that a caller may see the state at rev. The caller holds s.mu.
 func (s *Store) noteReply(rev store.Revision) {
+	if s.high == 0 {
+		s.arrived = time.Now()
+	}
 	s.high, s.requestFailed = max(s.high, rev), false
 	s.leases.replies.Add(1)
 }
@@ -207,6 +210,9 @@ func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 	case !proven && res.Revision+k.Base >= high:
 		return errOlder
 	}
+	s.mu.Lock()
+	s.witness = true
+	s.mu.Unlock()
 	var hold []store.Op
 	if next.TTL > 0 {
 		lease, err := s.raw.Grant(ctx, next.TTL)

@@ -38,6 +38,9 @@ type Store struct {
 	admittedIn     waitID               // the hold that no longer locks this handle out
 	refreshedAfter waitID               // the failover after which it has renewed its leases
 
+	arrived time.Time // when the handle first saw data of the store
+	witness bool      // it has proved a loss, so it knew the store before that
+
 	memory    memory
 	forked    store.Revision // a base below this belongs to a history that contradicts the memory
 	heard     time.Time      // when the last listing or commit began
