@@ -103,6 +103,7 @@ func (c *client) answered(answer warn.Answer) {
 func (c *client) trace() *tenure.Trace {
 	waits := memberlog.WatchWaits(func(text string) { c.trouble("warning", text) }) // each failed request shows a store outage earlier
 	var renewRefused, noDeputy bool                                                 // callbacks come one at a time
+	var deadline time.Time
 	return tenure.MultiTrace(waits, &tenure.Trace{
 		Trouble: func(_, request string, err error) {
 			noDeputy = noDeputy || request == warn.RequestFindDeputy
@@ -118,7 +119,14 @@ func (c *client) trace() *tenure.Trace {
 			}
 		},
 		SessionStarted: func(tenure.SessionInfo) { c.answered(warn.Written) },
+		SessionLost: func(tenure.SessionInfo, error) { // in a stall, a session expires before any of its requests
+			if !deadline.IsZero() && time.Until(deadline) <= 0 && warn.Frozen(deadline) == "" {
+				c.trouble("unreachable", "the store has not answered the heartbeats in time, and the agent joins again")
+			}
+			deadline = time.Time{}
+		},
 		Round: func(r tenure.RoundInfo) {
+			deadline = r.Until
 			switch {
 			case r.Err != nil:
 			case renewRefused:

@@ -38,6 +38,22 @@ func TestAClientHearsOfAnOutageOnceAMinute(t *testing.T) {
 	})
 }
 
+func TestAClientHearsOfAStallThatOnlyJustEndsItsSession(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		a.leader("leader")
+		p := a.join("p")
+		time.Sleep(ttl) // virtual
+		heal := a.faults.Inject(faultstore.Fault{Kind: faultstore.Partition})
+		time.Sleep(ttl) // virtual
+		heal()
+		time.Sleep(ttl) // virtual
+		if got := p.troubleCodes(); !slices.Equal(got, []string{"unreachable", "back"}) {
+			w.Errorf("got %v", got)
+		}
+	})
+}
+
 func TestAWaitingJobHearsOfALostPauseOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		server, a := regstore.NewMemory(), w.unopened(defaultMaxClients)
