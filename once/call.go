@@ -3,6 +3,7 @@ package once
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"time"
 
@@ -281,6 +282,9 @@ func troubleOf(member tenure.Options, job, request string) *trouble {
 }
 
 func (t *trouble) failed(err error) {
+	if e, ok := errors.AsType[*tenure.Error](err); ok && e.Op == t.request { // logs name the request themselves
+		err = e.Err
+	}
 	t.failures.Add(t.member.ID, t.request, err)
 	if trace := t.member.Trace; trace != nil && trace.Trouble != nil {
 		trace.Trouble(t.job, t.request, err)

@@ -51,9 +51,10 @@ type Troubles struct {
 	other    func(error) // logs a trouble outside the streak, unless it is no news
 	noDeputy func(error) // nil while the log has no such warning
 	deputy   string
-	answered time.Time // the last heartbeat
-	until    time.Time // the deadline of the session, after its last heartbeat
-	lost     time.Time // of the session; zero while the member has one
+	answered time.Time     // the last heartbeat
+	took     time.Duration // by that heartbeat
+	until    time.Time     // the deadline of the session, after its last heartbeat
+	lost     time.Time     // of the session; zero while the member has one
 }
 
 // Troubles returns the troubles of a new member.
@@ -165,7 +166,7 @@ func (t *Troubles) noteRound(r tenure.RoundInfo) {
 	defer t.mu.Unlock()
 	t.until = r.Until
 	if r.Err == nil {
-		t.answered = time.Now()
+		t.answered, t.took = time.Now(), r.Took
 	}
 }
 
@@ -178,6 +179,9 @@ func (t *Troubles) sessionLost(cause error) {
 		t.lost, cause = t.until, fmt.Errorf("%w; %s", cause, why)
 	case !t.until.IsZero() && !t.lost.Before(t.until):
 		cause = fmt.Errorf("%w; the store has answered no heartbeat for %v", cause, warn.Rounded(t.lost.Sub(t.answered)))
+		if t.took >= time.Second { // the deadline counts from before the request
+			cause = fmt.Errorf("%w, and the last one took %v", cause, warn.Rounded(t.took))
+		}
 	}
 	t.log.at(t.sessionLevel(), "session", "%v; joining again", cause)
 }
@@ -189,7 +193,8 @@ func (t *Troubles) sessionStarted() {
 	if !t.lost.IsZero() {
 		t.log.at(t.sessionLevel(), "recovered", "has joined again after %v without a session", warn.Rounded(time.Since(t.lost)))
 	}
-	t.lost, t.until, t.answered = time.Time{}, time.Time{}, time.Now()
+	t.lost, t.until = time.Time{}, time.Time{}
+	t.answered, t.took = time.Now(), 0
 }
 
 func (t *Troubles) peer(p tenure.PeerInfo) {
