@@ -28,7 +28,7 @@ const (
 // OpenWithRetry is Open for a command that waits: it retries until ctx ends while the store does
 // not answer. It reports each attempt without an answer to trouble; use OnNews to drop repetitions.
 // It returns at once an error that waiting cannot fix, such as a wrong URL or password, or a server
-// that is too old. After an attempt that has used up its time, the next one gets twice as much.
+// that is too old. After an attempt that has used up its time, the next one gets three times as much.
 func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(error)) (st store.Store, url string, err error) {
 	limit := openTimeout
 	if _, err := storeurl.Spell(text, etcdstore.Driver()); err == nil { // the URL is one of etcd
@@ -41,7 +41,7 @@ func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(er
 		st, url, err = Open(opening, text, how)
 		took := min(time.Since(began), allowed) // a driver can have a shorter limit
 		if took == allowed {
-			limit = min(2*limit, longestOpen)
+			limit = min(3*limit, longestOpen)
 		}
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			cause := ""
