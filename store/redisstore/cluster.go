@@ -87,6 +87,7 @@ func (t target) connection(ctx context.Context, opts Options, key string) (conne
 func (t target) reachCluster(ctx context.Context, opts Options, key string) (_ connection, err error) {
 	c := &cluster{standalone: &standalone{replicas: newQuorum(opts, true), names: new(lookup.Resolver)}, conf: *t.server, key: key}
 	c.seeds, c.replicas.inCluster = append([]string{c.conf.Addr}, t.nodes...), true
+	c.conf.Dialer = t.dialer(c.names)
 	c.link, err = redial.Open(ctx, c.dial)
 	if err != nil {
 		c.names.Close()
@@ -112,17 +113,15 @@ func (c *cluster) dial(ctx context.Context, try int) (*master, error) {
 	if known[0] == "" {
 		known = known[1:]
 	}
-	var worst error
+	var failures []error
 	for i := range min(len(known), max(nodesPerDial, len(c.seeds))) {
 		m, err := c.locate(ctx, known[(try+i)%len(known)])
 		if err == nil {
 			return m, nil
 		}
-		if !lasting(worst) { // a refusal counts for more than a node that is away
-			worst = err
-		}
+		failures = append(failures, err)
 	}
-	return nil, worst
+	return nil, ofAll(failures)
 }
 
 // locate follows the redirections from a node to the one that has the slot.

@@ -75,13 +75,14 @@ func (t target) reach(ctx context.Context, opts Options) (s *standalone, err err
 	if t.sentinels == nil {
 		s.database = t.server.DB
 		conf := *t.server
+		conf.Dialer = t.dialer(names)
 		s.link, err = redial.Open(ctx, func(ctx context.Context, _ int) (*master, error) { return dial(ctx, conf, names) })
 		return s, err
 	}
 	if c := t.sentinels; c.ReplicaOnly || c.RouteByLatency || c.RouteRandomly {
 		return nil, fmt.Errorf("%w: redis: all requests must go to the master: remove replica_only, route_by_latency and route_randomly", store.ErrInvalid)
 	}
-	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, client: t.client, replicas: s.replicas, names: names}
+	s.database, s.sentinels = t.sentinels.DB, &sentinels{conf: t.sentinels, client: t.client, replicas: s.replicas, names: names, dialer: t.dialer(names)}
 	s.link, err = redial.Open(ctx, s.sentinels.dial)
 	if err != nil {
 		s.sentinels.asking.Wait()

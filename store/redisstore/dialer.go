@@ -49,6 +49,21 @@ func complete(conf *redis.Options, names *lookup.Resolver) *redis.Options {
 	return conf
 }
 
+// dialer returns the Dialer for all servers of a target, or nil for the default. It reads cacert= for each connection.
+func (t target) dialer(names *lookup.Resolver) lookup.DialFunc {
+	given := t.server
+	if t.sentinels != nil {
+		given = &redis.Options{DialTimeout: t.sentinels.DialTimeout}
+	}
+	if t.trusting == nil {
+		return given.Dialer
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conf := &redis.Options{DialTimeout: cmp.Or(given.DialTimeout, connectTime), TLSConfig: tlsFor(t.trusting(), address)}
+		return newDialer(conf, names)(ctx, network, address)
+	}
+}
+
 // newDialer is redis.NewDialer with lookups that outlive a dial.
 func newDialer(conf *redis.Options, names *lookup.Resolver) lookup.DialFunc {
 	plain := names.Dial(redis.NewDialer(&redis.Options{}))

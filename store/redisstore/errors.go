@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -41,7 +42,8 @@ var answers = []struct {
 	kind   error
 	remedy string
 }{
-	{"NOAUTH", store.ErrDenied, "the server wants a password: put it into the URL; the command also reads " + passwordEnv},
+	{"NOAUTH", store.ErrDenied, noPassword},
+	{"ERR Protocol error: unauthenticated", store.ErrDenied, noPassword}, // NOAUTH for a long command
 	{"WRONGPASS", store.ErrDenied, "check the user and the password"},
 	{"ERR invalid password", store.ErrDenied, "check the password"},
 	{"ERR Client sent AUTH", store.ErrDenied, "the server has no password: remove it from the URL and from " + passwordEnv},
@@ -60,6 +62,7 @@ var answers = []struct {
 }
 
 const (
+	noPassword  = "the server wants a password: put it into the URL; the command also reads " + passwordEnv
 	foreignKey  = "another program uses the key of the store: choose another with key=NAME or Options.Key, or another database"
 	inCluster   = "the server belongs to a Redis Cluster, which needs a full store: add name=NAME to the URL, or set Options.Name"
 	withoutWait = "writes cannot wait for replicas: allow this command, or set replicas=0 and accept that two members may lead after a failover"
@@ -93,7 +96,7 @@ func kindOf(err error) (remedy string, kind error) {
 		}
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "the certificate of the server cannot be trusted: name its authority with cacert=FILE, and use a host name that it lists", store.ErrInvalid
+		return "the certificate of the server cannot be trusted: name its authority with cacert=FILE, and use a host name that it lists", store.ErrDenied
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return "the server does not use TLS on this port: use its port for TLS, or redis://", store.ErrInvalid
@@ -116,3 +119,20 @@ func kindOf(err error) (remedy string, kind error) {
 
 // lasting reports whether no waiting mends an error that fail has returned.
 func lasting(err error) bool { return err != nil && !errors.Is(err, store.ErrUnavailable) }
+
+// lastingOutage needs a person, but is no store.ErrDenied, because the request may have taken effect.
+type lastingOutage struct{ error }
+
+func (e lastingOutage) Unwrap() error { return e.error }
+func (lastingOutage) Lasting() bool   { return true }
+
+// ofAll returns the error of several servers that have all failed. It is lasting only if each one is: a server that is away may accept
+// the client when it is back.
+func ofAll(failures []error) error {
+	refused := slices.IndexFunc(failures, lasting)
+	away := slices.IndexFunc(failures, func(err error) bool { return !lasting(err) })
+	if refused < 0 || away < 0 {
+		return failures[len(failures)-1]
+	}
+	return fmt.Errorf("%w; another server: %s", failures[away], failures[refused].Error())
+}

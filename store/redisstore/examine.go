@@ -72,11 +72,7 @@ func (r *registers) checkWrites(ctx context.Context) error {
 		if r.replicas.waits() {
 			p.Do(ctx, "WAIT", 0, 1)
 		}
-		results, err := p.Exec(ctx)
-		if err != nil && answerIn(err) == "" {
-			return none, fail(err)
-		}
-		for _, result := range results {
+		for _, result := range execute(ctx, p) {
 			if err := result.Err(); err != nil && (!isGeneral(err) || lasting(fail(err))) {
 				return none, fail(err)
 			}

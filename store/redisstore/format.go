@@ -39,6 +39,9 @@ func keysOf(name string) keys {
 	return keys{data: tagged + "data", index: tagged + "index", log: tagged + "log"}
 }
 
+// errNoAnswer is the error for a reply that the script cannot have given. It says nothing about the data.
+var errNoAnswer = fmt.Errorf("%w: redis: the reply to a script has an unexpected form: check the server, and any proxy before it", store.ErrUnavailable)
+
 // errGarbled is the error for data that no member has written.
 var errGarbled = fmt.Errorf("%w: redis: the store has data in an unknown form: restore its keys from a backup, or delete them", store.ErrUnavailable)
 
@@ -77,13 +80,13 @@ func texts(values []any) (all []string, ok bool) {
 func parseAnswer(value any) (answer, error) {
 	parts, _ := value.([]any)
 	if len(parts) != 4 {
-		return answer{}, errGarbled
+		return answer{}, errNoAnswer
 	}
 	first, firstOK := texts(parts[:3])
 	list, _ := parts[3].([]any)
 	rest, restOK := texts(list)
 	if !firstOK || !restOK {
-		return answer{}, errGarbled
+		return answer{}, errNoAnswer
 	}
 	revision, err := parseRevision(first[1])
 	return answer{outcome: first[0], point: point{revision, first[2]}, rest: rest}, err

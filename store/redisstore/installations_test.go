@@ -194,7 +194,7 @@ func TestTLS(t *testing.T) {
 		fmt.Sprintf("rediss://localhost:%d/?master_name=main", sentinel.TLSPort),
 	} {
 		testenv.Check(t, try(url+"&cacert="+certs.CA+client))
-		wantError(t, try(url+client), store.ErrInvalid, "cacert=FILE")
+		wantError(t, try(url+client), store.ErrDenied, "cacert=FILE")
 		wantError(t, try(url+"&cacert="+certs.CA), store.ErrDenied, "certkey=FILE")
 		wantError(t, try(url+"&cacert="+certs.CA+"&cert="+certs.Expired+"&certkey="+certs.ExpiredKey), store.ErrDenied, "certkey=FILE")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -24,7 +25,19 @@ func (m *master) send(ctx context.Context, p redis.Pipeliner) []redis.Cmder {
 	case client := <-m.lingering:
 		m.linger(noDeadline{ctx}, client, cmds)
 	default:
-		_, _ = p.Exec(ctx)
+		execute(ctx, p)
+	}
+	return cmds
+}
+
+// execute sends a pipeline, and returns its commands with their errors. If the server refuses the login, go-redis gives the commands
+// no error, so they would seem to have empty answers.
+func execute(ctx context.Context, p redis.Pipeliner) []redis.Cmder {
+	cmds, err := p.Exec(ctx)
+	if err != nil && !slices.ContainsFunc(cmds, func(cmd redis.Cmder) bool { return cmd.Err() != nil }) {
+		for _, cmd := range cmds {
+			cmd.SetErr(err)
+		}
 	}
 	return cmds
 }
@@ -38,7 +51,7 @@ func (m *master) linger(ctx context.Context, client *redis.Client, cmds []redis.
 		_ = p.Process(ctx, copied.Interface().(redis.Cmder)) // it only queues the command
 	}
 	go func() {
-		copies, _ := p.Exec(ctx)
+		copies := execute(ctx, p)
 		m.lingering <- client
 		answered <- copies
 	}()

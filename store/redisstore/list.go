@@ -61,11 +61,11 @@ func (k *rawStore) pages(ctx context.Context, q store.Query) (entries []store.En
 			return nil, nil, err
 		}
 		if len(a.rest) < 2 {
-			return nil, nil, errGarbled
+			return nil, nil, errNoAnswer
 		}
 		done, err := strconv.Atoi(a.rest[0])
 		if err != nil || done < 0 || 2*done > len(asked) {
-			return nil, nil, errGarbled
+			return nil, nil, errNoAnswer
 		}
 		if entries, err = appendEntries(entries, a.rest[2:]); err != nil {
 			return nil, nil, err

@@ -3,6 +3,7 @@ package redisstore
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
@@ -88,7 +89,8 @@ type target struct {
 	nodes     []string // more nodes of the Redis Cluster of server
 	server    *redis.Options
 	sentinels *redis.FailoverOptions
-	client    *redis.Options // of the program's client, if that has led to the sentinels
+	client    *redis.Options     // of the program's client, if that has led to the sentinels
+	trusting  func() *tls.Config // has the present authorities of cacert=; nil without files for TLS
 }
 
 // open opens the form that opts choose.

@@ -127,7 +127,7 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 		n, err := copies.Int()
 		switch {
 		case answered(err, unknownCommand), answered(err, noPermission):
-			return fmt.Errorf("%w: redis: the server refuses WAIT, so %s", store.ErrUnavailable, withoutWait)
+			return lastingOutage{fmt.Errorf("%w: redis: the server refuses WAIT, so %s", store.ErrUnavailable, withoutWait)}
 		case err != nil:
 			return fmt.Errorf("%w: redis: no replica has confirmed a write: %w", store.ErrUnavailable, err)
 		case n < needed:

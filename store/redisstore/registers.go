@@ -183,6 +183,9 @@ func (r *registers) swap(ctx context.Context, name string, old regstore.Version,
 		}
 		return regstore.Version(version), confirmed()
 	})
+	if isGeneral(err) { // a script reports a withdrawn right that way; the check of the next write names it
+		r.writable.Store(false)
+	}
 	return version, r.explain(err)
 }
 

@@ -39,7 +39,8 @@ type sentinels struct {
 	client    *redis.Options // see target
 	replicas  *quorum
 	names     *lookup.Resolver
-	asking    sync.WaitGroup // one goroutine for each open question
+	dialer    lookup.DialFunc // nil: the default
+	asking    sync.WaitGroup  // one goroutine for each open question
 	stopWatch func()
 
 	mu    sync.Mutex
@@ -100,7 +101,7 @@ func (s *sentinels) options(address, user, password string) *redis.Options {
 	return &redis.Options{
 		Addr: address, Username: loginName(user, password), Password: password, TLSConfig: tlsFor(c.TLSConfig, address),
 		ClientName: c.ClientName, DisableIdentity: c.DisableIdentity, IdentitySuffix: c.IdentitySuffix,
-		DialTimeout: c.DialTimeout, ReadTimeout: c.ReadTimeout, WriteTimeout: c.WriteTimeout,
+		Dialer: s.dialer, DialTimeout: c.DialTimeout, ReadTimeout: c.ReadTimeout, WriteTimeout: c.WriteTimeout,
 		DialerRetries: max(*newer.Field[int](c, "DialerRetries"), 1), DialerRetryTimeout: *newer.Field[time.Duration](c, "DialerRetryTimeout"),
 		MaxRetries: -1, ContextTimeoutEnabled: true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
@@ -141,7 +142,7 @@ collect:
 		case r := <-reports:
 			switch {
 			case r.err != nil:
-				failures = append(failures, r.err)
+				failures = append(failures, s.unnamed(r.err))
 			case best.master == "":
 				best, enough = r, time.After(stragglerTime)
 			case r.epoch > best.epoch:
@@ -156,7 +157,7 @@ collect:
 		}
 	}
 	if best.master == "" {
-		return "", s.unnamed(failures)
+		return "", ofAll(failures)
 	}
 	if want >= withReplicas {
 		s.replicas.learn(best.master, best.census)
@@ -166,21 +167,19 @@ collect:
 
 var errNoMaster = errors.New("no such master")
 
-// unnamed explains why no sentinel has named the master. A refusal counts for more than a sentinel that is away.
-func (s *sentinels) unnamed(failures []error) error {
-	for _, err := range failures {
-		switch {
-		case errors.Is(err, errNoMaster):
-			return fmt.Errorf("%w: redis: a sentinel knows no master %q: check master_name", store.ErrInvalid, s.conf.MasterName)
-		case answered(err, unknownCommand):
-			return fmt.Errorf("%w: redis: the server is no sentinel: give the addresses of the sentinels, or remove master_name", store.ErrInvalid)
-		case answered(err, noPermission):
-			return fmt.Errorf("%w; add the missing rules with ACL SETUSER at each sentinel: a member needs %s", fail(err), sentinelCommands)
-		case lasting(fail(err)):
-			return fmt.Errorf("a sentinel: %w", fail(err))
-		}
+// unnamed explains why a sentinel has not named the master.
+func (s *sentinels) unnamed(err error) error {
+	switch {
+	case errors.Is(err, errNoMaster):
+		return fmt.Errorf("%w: redis: a sentinel knows no master %q: check master_name", store.ErrInvalid, s.conf.MasterName)
+	case answered(err, unknownCommand):
+		return fmt.Errorf("%w: redis: the server is no sentinel: give the addresses of the sentinels, or remove master_name", store.ErrInvalid)
+	case answered(err, noPermission):
+		return fmt.Errorf("%w; add the missing rules with ACL SETUSER at each sentinel: a member needs %s", fail(err), sentinelCommands)
+	case lasting(fail(err)):
+		return fmt.Errorf("a sentinel: %w", fail(err))
 	}
-	return fail(fmt.Errorf("no sentinel has named the master: %w", errors.Join(failures...)))
+	return fail(fmt.Errorf("no sentinel has named the master: %w", err))
 }
 
 // ask asks one sentinel. Only the address is needed: a user may lack the right to the other questions.

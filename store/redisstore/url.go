@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 	"github.com/tenure-go/tenure/store/storeurl"
@@ -141,6 +142,7 @@ func parseURL(text string) (t target, opts Options, err error) {
 	if err != nil {
 		return target{}, opts, err
 	}
+	cacert := params.Get(urlparams.CACert)
 	for _, name := range ownParams {
 		params.Del(name)
 	}
@@ -158,6 +160,7 @@ func parseURL(text string) (t target, opts Options, err error) {
 	if t, err = newTarget(u); err == nil && files != nil {
 		conf := t.tls()
 		conf.RootCAs, conf.GetClientCertificate = files.RootCAs, files.GetClientCertificate
+		t.trusting = credentials.Trusting(conf, cacert)
 	}
 	return t, opts, err
 }
