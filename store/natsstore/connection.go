@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -13,7 +14,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/internal/retry"
-	"github.com/tenure-go/tenure/store"
 )
 
 // connection is a client that has found the stream. It connects again by itself when its socket is closed.
@@ -30,6 +30,7 @@ type connection struct {
 	abort     context.CancelFunc     // closes the socket
 	announced []string               // the other servers of the cluster, as of the dial
 	refusals  refusals
+	logins    *logins
 	filters   atomic.Bool               // the server has accepted a consumer of the book alone
 	bookFound atomic.Pointer[time.Time] // when hasBook last asked with success
 
@@ -83,7 +84,7 @@ func (s *servers) connect(ctx context.Context, address string, before *connectio
 			return invalid(option(o))
 		})
 	}
-	c := &connection{names: namesOf(s.opts), opts: s.opts, abort: abort}
+	c := &connection{names: namesOf(s.opts), opts: s.opts, abort: abort, logins: &s.logins}
 	all = append(all, nats.ReconnectBufSize(-1), func(o *nats.Options) error { // a write must not wait for a server with another history
 		report := o.AsyncErrorCB
 		o.AsyncErrorCB = func(conn *nats.Conn, sub *nats.Subscription, err error) { // without one, the client prints the errors
@@ -126,15 +127,15 @@ func (c *connection) Close() error {
 	return nil
 }
 
-// ready waits until the client is connected, and returns the history of this connection. It returns store.ErrDenied if the server
-// refuses the login.
+// ready waits until the client is connected, and returns the history of this connection. It returns store.ErrDenied if all servers
+// refuse the login.
 func (c *connection) ready(ctx context.Context) (*history, error) {
 	for began := time.Now(); !c.IsConnected(); retry.Sleep(ctx, 10*time.Millisecond) {
-		if last := c.LastError(); last != nil && errors.Is(fail(last), store.ErrDenied) {
-			return nil, fail(last)
+		if err := c.logins.refusal(); err != nil {
+			return nil, err
 		}
 		if ctx.Err() != nil || c.IsClosed() || time.Since(began) > requestTime {
-			return nil, fail(cmp.Or(ctx.Err(), nats.ErrNoServers))
+			return nil, c.unconnected(ctx)
 		}
 	}
 	reconnects := c.Stats().Reconnects
@@ -144,6 +145,15 @@ func (c *connection) ready(ctx context.Context) (*history, error) {
 		c.history = &history{reconnects: reconnects}
 	}
 	return c.history, nil
+}
+
+// unconnected returns the error of a request that has found no server. It names the refusal of a single one.
+func (c *connection) unconnected(ctx context.Context) error {
+	err := fail(cmp.Or(ctx.Err(), nats.ErrNoServers))
+	if last := fail(c.LastError()); lasting(last) {
+		return fmt.Errorf("%w; one server: %s", err, last.Error())
+	}
+	return err
 }
 
 // dialer opens sockets that close when life ends. The client takes no context, and holds its lock while it waits for a server.

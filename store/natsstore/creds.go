@@ -1,20 +1,42 @@
 package natsstore
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"path/filepath"
+	"strings"
+
 	"github.com/nats-io/nats.go"
 
 	"github.com/tenure-go/tenure/internal/credentials"
 )
 
-// natsCredentials is nats.UserCredentials, but also reads UTF-16. The client finds no JWT in such a
-// file, and takes the whole file for one. Each login reads the file again.
+// natsTLS is nats.Secure, but each handshake reads the file of the authorities again.
+func natsTLS(conf *tls.Config, cacert string) nats.Option {
+	trusting := credentials.Trusting(conf, cacert)
+	return func(o *nats.Options) error {
+		o.RootCAsCB = func() (*x509.CertPool, error) { return trusting().RootCAs, nil }
+		return nats.Secure(conf)(o)
+	}
+}
+
+// expand replaces variables and a leading "~" in the name of a file, as the client does.
+func expand(file string) string {
+	file = os.ExpandEnv(file)
+	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(file, "~") {
+		return filepath.Join(home, file[1:])
+	}
+	return file
+}
+
+// natsCredentials is nats.UserCredentials, but limits the size of the file, and also reads UTF-16. Each login reads the file again.
 func natsCredentials(file string) nats.Option {
 	read := func() (login nats.Options, err error) {
-		option := nats.UserCredentials(file)
-		if text, converted := credentials.MendText(file); converted {
-			option = nats.UserCredentialBytes(text)
+		text, err := credentials.Token(expand(file))
+		if err == nil {
+			err = nats.UserCredentialBytes([]byte(text + "\n"))(&login)
 		}
-		err = option(&login)
 		return login, invalid(err)
 	}
 	jwt := func() (string, error) {

@@ -17,10 +17,11 @@ import (
 
 // servers chooses the server for each dial. The client tries one server after the other, so a silent one would delay the rest.
 type servers struct {
-	given []string
-	opts  Options
-	link  atomic.Pointer[redial.Link[*connection]] // nil until the store is open
-	slow  atomic.Bool                              // the last login needed more time than the client allows by default
+	given  []string
+	opts   Options
+	link   atomic.Pointer[redial.Link[*connection]] // nil until the store is open
+	logins logins
+	slow   atomic.Bool // the last login needed more time than the client allows by default
 }
 
 // splitServers returns the servers of an address.
@@ -55,7 +56,15 @@ func (s *servers) dial(ctx context.Context, try int) (*connection, error) {
 	all := s.known(before)
 	// Begin after the server that has failed.
 	failed := slices.IndexFunc(all, func(server string) bool { return hostOf(server) == hostOf(before.url) })
-	return s.connect(ctx, all[(failed+1+try)%len(all)], before)
+	server := all[(failed+1+try)%len(all)]
+	c, err := s.connect(ctx, server, before)
+	if ctx.Err() == nil {
+		s.logins.note(s.given, server, err)
+	}
+	if err != nil {
+		return nil, cmp.Or(s.logins.refusal(), fail(nats.ErrNoServers))
+	}
+	return c, nil
 }
 
 // known returns the given servers, and those that the cluster has announced to a connection.

@@ -169,7 +169,7 @@ func splitNATS(rest string) (servers string, opts Options, err error) {
 		if err != nil {
 			return "", opts, err
 		}
-		opts.Connect = append(opts.Connect, nats.Secure(conf))
+		opts.Connect = append(opts.Connect, natsTLS(conf, ca))
 	}
 	return u.servers, opts, nil
 }
