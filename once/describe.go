@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // Describe returns the text of a schedule of [Parse] or [Every], and the name of its time zone. For
@@ -82,7 +84,7 @@ func nameOf(zone *time.Location) string {
 	names := []string{zone.String()}
 	if zone == time.Local {
 		link, _ := os.Readlink("/etc/localtime") // each name is checked below
-		file, _ := os.ReadFile("/etc/timezone")
+		file, _ := smallfile.Read("/etc/timezone")
 		names = append(names, link, strings.TrimSpace(string(file)))
 	}
 	for _, name := range append(names, "UTC") {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // Arg is the argument that selects Main.
@@ -73,7 +75,7 @@ func (l List) has(e entry) bool {
 }
 
 func read(file string) (list List, err error) {
-	text, err := os.ReadFile(file)
+	text, err := smallfile.Read(file)
 	if err != nil {
 		return nil, err
 	}

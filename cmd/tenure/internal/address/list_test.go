@@ -1,12 +1,14 @@
 package address
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/smallfile"
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -80,5 +82,12 @@ func TestAMissingList(t *testing.T) {
 		if _, err := Of(dir, election, true, allActive); err == nil || !strings.Contains(err.Error(), "is missing; write a line") {
 			t.Errorf("%s, required: %v", election, err)
 		}
+	}
+}
+
+func TestAHugeListIsRefused(t *testing.T) {
+	dir := folderWith(t, fileName, "192.0.2.10 eth0 "+strings.Repeat("#", smallfile.Max))
+	if _, err := Of(dir, "web", false, allActive); !errors.Is(err, smallfile.ErrTooLarge) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/smallfile"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -112,7 +113,7 @@ func storeRemedy(dir string) string {
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 			return true
 		}
-		text, err := os.ReadFile(file)
+		text, err := smallfile.Read(file)
 		return err == nil && !setsStore().Match(text)
 	})
 	remedy := "give --store or set " + stores.StoreEnv

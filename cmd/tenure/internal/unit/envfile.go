@@ -3,6 +3,7 @@ package unit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // flagsVariable holds more flags for the packaged unit.
@@ -21,7 +23,10 @@ type lineCheck func(text string) (line int, why string)
 // checkFiles returns the first finding of a check.
 func checkFiles(check lineCheck, files ...string) error {
 	for _, file := range files {
-		text, _ := os.ReadFile(file) // the unit names it, and it is optional
+		text, err := smallfile.Read(file)
+		if errors.Is(err, smallfile.ErrTooLarge) { // other errors do not count, because the file is optional
+			return err
+		}
 		if line, why := check(string(text)); why != "" {
 			return fmt.Errorf("%s, line %d: %s", file, line, why)
 		}

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // The files of a folder. Releases that follow each other on a host share them.
@@ -110,7 +112,7 @@ func (f folder) save(file string, value any) error {
 }
 
 func (f folder) load(file string, value any) error {
-	text, err := os.ReadFile(f.path(file))
+	text, err := smallfile.Read(f.path(file))
 	if err != nil {
 		return err
 	}

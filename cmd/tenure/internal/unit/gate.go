@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // dropInPrefix sorts last, because a later drop-in could reset all conditions.
@@ -74,7 +76,7 @@ func (f folder) installGate(ctx context.Context, sel *selection, s set) error {
 		return err
 	}
 	script := f.script(sel.Own, s.units)
-	if old, _ := os.ReadFile(f.generator()); string(old) == script && len(f.ungated(s)) == 0 { // a missing file differs
+	if old, _ := smallfile.Read(f.generator()); string(old) == script && len(f.ungated(s)) == 0 { // a missing file differs
 		return nil
 	}
 	if err := installFile(f.generator(), script, 0o755); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // overrideVariable names a containers.conf that Podman reads after all others.
@@ -69,7 +70,7 @@ func (s set) noOverride(ctx context.Context, f folder) string {
 		settings += u.get("Environment")
 		for _, file := range u.environmentFiles() {
 			if file != f.path(envFile) {
-				text, _ := os.ReadFile(file) // the unit names it, and it may be optional
+				text, _ := smallfile.Read(file) // the unit names it, and it may be optional
 				settings += string(text)
 			}
 		}

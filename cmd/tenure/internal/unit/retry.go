@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // systemd has no order that repeats a stop, but it runs ExecStopPost= after a start that fails. With this drop-in, each start passes the
@@ -65,7 +67,7 @@ func (f folder) retry(ctx context.Context, u unit) error {
 	}
 	bound := u.get("BindsTo") != "" && u.get("FragmentPath") != f.unboundFile(u)
 	if bound {
-		text, err := os.ReadFile(u.get("FragmentPath"))
+		text, err := smallfile.Read(u.get("FragmentPath"))
 		if err == nil {
 			err = installFile(f.unboundFile(u), unbound(string(text)), 0o600) // the original may have secrets
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 const (
@@ -75,7 +76,7 @@ func cutOff(t *crontab.Table) bool {
 		if i > 0 && j.File == t.Jobs[i-1].File {
 			continue
 		}
-		if text, err := os.ReadFile(j.File); err != nil || !bytes.HasSuffix(text, []byte("\n")) {
+		if text, err := smallfile.Read(j.File); err != nil || !bytes.HasSuffix(text, []byte("\n")) {
 			return true
 		}
 	}

@@ -3,7 +3,6 @@ package crontab
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // source is a file and its content.
@@ -54,7 +54,7 @@ var leftover = lazyRegexp(`(?i)^#|(~|,v|\.(bak|backup|old|orig|rej|save|swp|tmp|
 // load returns a file, or the crontabs of a folder in the order of their names.
 func load(path string) (files []source, err error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		data, err := readAtMost(path, MaxSize+1)
+		data, err := smallfile.Head(path, MaxSize+1)
 		return []source{{name: path, data: data}}, unreadable(path, err)
 	}
 	// Kubernetes updates a ConfigMap by replacing this link. Following it once gives the files of one version.
@@ -85,7 +85,7 @@ func load(path string) (files []source, err error) {
 		case err == nil && !info.Mode().IsRegular():
 			f.skipped = "it is no regular file; put each crontab directly into the folder"
 		default:
-			f.data, err = readAtMost(entries[name], left+1)
+			f.data, err = smallfile.Head(entries[name], left+1)
 			if err != nil {
 				return nil, unreadable(f.name, err)
 			}
@@ -100,15 +100,6 @@ func load(path string) (files []source, err error) {
 		_, err = os.Stat(folder) // an old version may have lost files before it was listed
 	}
 	return files, unreadable(path, err)
-}
-
-func readAtMost(file string, limit int) ([]byte, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // it was only read
-	return io.ReadAll(io.LimitReader(f, int64(limit)))
 }
 
 // unreadable adds the file to an error, if there is one.

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	_ "time/tzdata" // containers often have no zone files
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // LoadZone returns the time zone with this name. from says where the name comes from, for the error.
@@ -29,7 +31,7 @@ func SystemZone() *time.Location {
 }
 
 func readZone(file string) (*time.Location, error) {
-	data, err := os.ReadFile(file)
+	data, err := smallfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
