@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/internal/retry"
 )
@@ -41,7 +42,7 @@ func Main(args []string) int {
 		}
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "tenure:", err)
+		fmt.Fprintln(os.Stderr, "tenure:", logline.OneLine(err.Error()))
 		return 1
 	}
 	return 0

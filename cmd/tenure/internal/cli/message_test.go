@@ -24,6 +24,7 @@ func TestTheFormOfErrors(t *testing.T) {
 		{errors.Join(tenure.ErrClosed, tenure.ErrPaused), "member closed; the election is paused"},
 		{fmt.Errorf("%w: %w", store.ErrUnavailable, store.ErrWentBack), "store: unavailable: went back to an older state"},
 		{errors.New("stat /usr/bin/tenure: permission denied"), "stat /usr/bin/tenure: permission denied"},
+		{errors.New("proxy: \x1b[2J\r\nelected"), `proxy: \x1b[2J; elected`},
 		{errors.New("hook: connection refused"), "hook: connection refused"},
 		{
 			unavailable("etcd://h:1", "etcd: no endpoint answers: http://h:1: dial tcp h:1: connect: connection refused"),

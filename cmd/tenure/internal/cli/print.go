@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 )
 
 // PrintElected prints the leader after a command has taken effect. The JSON extends that of "tenure watch".
@@ -39,17 +40,8 @@ func PrintJSON(w io.Writer, v any) error {
 	return enc.Encode(v)
 }
 
-// OneLine joins the lines of a message, as log collectors expect. Joined errors and the answers of proxies have several.
-func OneLine(text string) string {
-	var lines []string
-	for _, line := range strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
-		line = strings.TrimSpace(line)
-		if line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return strings.Join(lines, "; ")
-}
+// OneLine makes a message safe to print as one line. See logline.OneLine.
+func OneLine(text string) string { return logline.OneLine(text) }
 
 // Plain makes text safe to print within a line. It quotes text that is empty, is not UTF-8, or has
 // control or other invisible characters. It also quotes text that begins with a quotation mark,

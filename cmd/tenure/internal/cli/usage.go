@@ -26,7 +26,7 @@ func Usage(cmd *cobra.Command, format string, args ...any) error {
 	return ExitWith(code, &UsageError{err, cmd.CommandPath()})
 }
 
-// UsageError is a mistake in a command line. It is for a person, so its text may have several lines.
+// UsageError is a mistake in a command line.
 type UsageError struct {
 	err     error
 	command string

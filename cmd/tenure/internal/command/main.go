@@ -58,9 +58,7 @@ func Perform(ctx context.Context, root *cobra.Command, args []string) int {
 	if exit, ok := errors.AsType[*cli.ExitError](err); ok {
 		code, err = exit.Code, exit.Err
 	}
-	if _, usage := errors.AsType[*cli.UsageError](err); usage {
-		root.PrintErrln("tenure:", cli.Message(cli.WithoutSecrets(err.Error(), args)))
-	} else if err != nil {
+	if err != nil {
 		root.PrintErrln("tenure:", cli.ErrorLine(failover.WithEnd(err), args))
 	}
 	return code

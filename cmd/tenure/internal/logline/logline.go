@@ -42,13 +42,14 @@ func (l Line) JSON() string {
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	_ = enc.Encode(l) // strings and numbers always encode
-	return b.String()
+	// The encoder leaves DEL and the controls above it. Visible spells all but DEL as JSON does.
+	return Visible(strings.ReplaceAll(strings.TrimSpace(b.String()), "\x7f", `\u007f`)) + "\n"
 }
 
-// Text returns the line for standard error, with a newline. Its fields must have no line breaks. The line begins with "tenure: ",
-// which tells it from the output of the user's command.
+// Text returns the line for standard error, with a newline. The line begins with "tenure: ", which tells it from the
+// output of the user's command.
 func (l Line) Text() string {
-	text := l.Message + "\n"
+	text := OneLine(l.Message) + "\n"
 	if l.Election != "" {
 		text = l.Election + ": " + text
 	}
@@ -75,7 +76,7 @@ func IsJSON() bool {
 	return p != nil && p.JSON
 }
 
-// Print writes a message of one line to standard error. Before SetProcess, it has neither a time nor a name.
+// Print writes a message as one line to standard error. Before SetProcess, it has neither a time nor a name.
 func Print(level, event, message string) {
 	text := Line{Message: message}.Text()
 	if p := process.Load(); p != nil && p.JSON {

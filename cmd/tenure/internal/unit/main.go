@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 )
 
@@ -30,7 +31,7 @@ func Main(args []string) int {
 	}
 	log.Election = flags.Arg(0)
 	f := folder{root: "/", key: keyOf(log.Election)}
-	report := func(text string) { fmt.Fprintln(os.Stderr, text) } // the guard reports the last line
+	report := func(text string) { fmt.Fprintln(os.Stderr, logline.OneLine(text)) } // the guard reports the last line
 	var err error
 	switch {
 	case args[0] == "lead" && flags.NArg() > 1:

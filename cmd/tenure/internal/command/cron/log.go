@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
@@ -92,24 +90,10 @@ func (l *log) output(stream, job, lines string) {
 				entry.Message = line
 				_, _ = fmt.Fprint(to, entry.JSON())
 			default:
-				_, _ = fmt.Fprintf(to, "%s | %s\n", cli.Plain(job), visible(line))
+				_, _ = fmt.Fprintf(to, "%s | %s\n", cli.Plain(job), logline.Visible(line))
 			}
 		}
 	})
-}
-
-// visible escapes control characters, with which a line could overwrite the name of its job. Unlike
-// cli.Plain it leaves tabs and quotation marks, which are common in output.
-func visible(line string) string {
-	var b strings.Builder
-	for _, r := range line {
-		if r != '\t' && unicode.IsControl(r) {
-			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
 }
 
 // trace logs the events of the session. The ends of runs are logged by ended.

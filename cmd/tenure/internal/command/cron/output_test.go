@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -46,7 +47,7 @@ func TestLinesDoNotDependOnHowTheyArrive(t *testing.T) {
 
 func TestOutputCannotOverwriteTheNameOfItsJob(t *testing.T) {
 	t.Parallel()
-	if got, want := visible("\"a\"\tü\rb\x1b[2K\u009b"), `"a"`+"\tü"+`\rb\x1b[2K\u009b`; got != want {
+	if got, want := logline.Visible("\"a\"\tü\rb\x1b[2K\u009b"), `"a"`+"\tü"+`\rb\x1b[2K\u009b`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -79,7 +79,7 @@ func (v *verification) riskLines() (lines []string) {
 		if r.isNote() {
 			head = "Note: "
 		}
-		lines = append(lines, cli.Wrap(head, fmt.Sprintf("%s (%s). Remedy: %s.", r.Why, r.Name, r.Remedy))...)
+		lines = append(lines, cli.Wrap(head, fmt.Sprintf("%s (%s). Remedy: %s.", cli.OneLine(r.Why), r.Name, r.Remedy))...)
 	}
 	if v.powerLoss != "" {
 		lines = append(lines, cli.Wrap("", "Lost in a power failure: "+v.powerLoss+".")...)

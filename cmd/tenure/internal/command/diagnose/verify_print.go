@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 )
 
 // JSON forms of a verification. Measured times are in seconds.
@@ -168,7 +169,11 @@ func (v *verification) putHolding(s *strings.Builder) {
 
 // indented returns a text with every line indented.
 func indented(text string) string {
-	return "      " + strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n      ")
+	var lines []string
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
+		lines = append(lines, "      "+logline.Visible(line))
+	}
+	return strings.Join(lines, "\n")
 }
 
 func (v *verification) putAdvice(s *strings.Builder) {

@@ -122,7 +122,7 @@ func (f *jobsFlags) printOutcome(cmd *cobra.Command, st store.Store, job string,
 		if i := slices.IndexFunc(left, func(w unstopped.Work) bool { return w.Election == job }); i >= 0 {
 			outcome, doubt = jobstop.Unconfirmed, unstoppedNotes(left[i:i+1], 1)[0]
 		} else if err != nil {
-			outcome, doubt = jobstop.Unconfirmed, "the reports of its stop command cannot be read: "+err.Error()
+			outcome, doubt = jobstop.Unconfirmed, "the reports of its stop command cannot be read: "+cli.OneLine(err.Error())
 		}
 	}
 	var text string

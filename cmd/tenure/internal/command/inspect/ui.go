@@ -78,7 +78,7 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
-	site := f.listen.ServeSite(l, uiPages(st, name), func(trouble string) { cmd.PrintErrf("tenure: HTTP: %s\n", trouble) })
+	site := f.listen.ServeSite(l, uiPages(st, name), func(trouble string) { cmd.PrintErrf("tenure: HTTP: %s\n", cli.OneLine(trouble)) })
 	defer site.Close()
 	if err := f.print(cmd, site.URL()+"/"); err != nil {
 		return err

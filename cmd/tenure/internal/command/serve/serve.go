@@ -197,7 +197,7 @@ func serve(c *cli.Flags, cmd *cobra.Command, f *serveFlags, conf embedded.Config
 // serveUntil reports that the server serves. It returns when ctx ends or the server has stopped.
 func serveUntil(ctx context.Context, c *cli.Flags, cmd *cobra.Command, s *embedded.Server, conf embedded.Config, site *serverSite, notify *systemd.Notifier) error {
 	site.started(s)
-	if awaitProof(ctx, s, conf, func(err error) { notify.Status("does not serve: " + err.Error()) }) {
+	if awaitProof(ctx, s, conf, func(err error) { notify.Status("does not serve: " + cli.OneLine(err.Error())) }) {
 		err := site.serves(ctx, s)
 		if err == nil {
 			err = printServing(c, cmd, s, conf.ClientTLS, site)

@@ -64,7 +64,6 @@ func (l Log) format(level, event, format string, args ...any) string {
 	line := logline.New(level, event, l.Election, cli.Message(fmt.Sprintf(format, args...)))
 	if !l.JSON {
 		line.Election = cli.Plain(l.Election)
-		line.Message = cli.OneLine(line.Message)
 		return line.Text()
 	}
 	line.Token = int64(l.Token)
