@@ -80,3 +80,21 @@ func TestErrorsOfStoresNameTheCauseOnceAndThenTheRemedy(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAnHTTPCheckMayHaveALogin(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]string{
+		"http://u:secret@127.0.0.1:1/":     "--release", // the next mistake in the line
+		"http://u:a@secret/b@127.0.0.1:1/": "escaped",
+		"http://u:secret%@127.0.0.1:1/":    "escaped",
+		"https://u:secret@127.0.0.1:1/":    "curl",
+		"redis://u:secret@127.0.0.1:1":     "only an http:// URL",
+	} {
+		for _, flag := range []string{"--check-cmd", "--health-cmd"} {
+			_, _, stderr := typed(t, "run", "n", flag, url, "--release=", "--", "true")
+			if !strings.Contains(stderr, want) || strings.Contains(stderr, "secret") {
+				t.Errorf("%s %s: got %q, want %q", flag, url, stderr, want)
+			}
+		}
+	}
+}

@@ -74,6 +74,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command or URL that succeeds while this member is fit to lead")
 	flags.DurationVar(&f.healthGrace, "health-grace", 0, "how long a check may fail before a hand-over (default --ttl)")
 	flags.StringVar(&f.checkCmd, "check-cmd", "", "shell command or URL that succeeds while the service works; only the leader runs it")
+	cli.AllowLogin(flags, "health-cmd", "check-cmd") // shellcmd.ParseProbe refuses a login that could become public
 	flags.DurationVar(&f.checkStart, "check-start", time.Minute, "time for the first success of --check-cmd in a term")
 	flags.DurationVar(&f.failback, "failback", 0, "take over from a leader with a lower --priority after waiting for this time")
 	flags.StringVar(&f.release, "release", "", "`name` of CMD's release; /readyz fails until that release has led")
