@@ -13,6 +13,8 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
 // The files in a data directory besides etcd's folder.
@@ -38,7 +40,7 @@ const markerVersion = 1
 // cannot be read, which [Start] reports.
 func NameIn(dir string) string {
 	var m marker
-	if text, err := os.ReadFile(filepath.Join(dir, markerFile)); err != nil || json.Unmarshal(text, &m) != nil {
+	if text, err := smallfile.Read(filepath.Join(dir, markerFile)); err != nil || json.Unmarshal(text, &m) != nil {
 		return ""
 	}
 	return m.Name
@@ -123,8 +125,11 @@ func lockDir(ctx context.Context, path string) (*fileutil.LockedFile, error) {
 
 // claim checks that the directory belongs to this server, or marks a new one.
 func (d *dir) claim(name string, adopt bool) error {
+	if _, err := os.ReadDir(d.wal()); err != nil && !errors.Is(err, fs.ErrNotExist) { // wal.Exist would take it for a missing log
+		return d.damaged(err)
+	}
 	d.fresh = !wal.Exist(d.wal())
-	text, err := os.ReadFile(filepath.Join(d.path, markerFile))
+	text, err := smallfile.Read(filepath.Join(d.path, markerFile))
 	_, noDatabase := os.Stat(d.database())
 	switch unmarked := errors.Is(err, fs.ErrNotExist); {
 	case d.fresh && unmarked && noDatabase == nil:

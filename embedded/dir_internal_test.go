@@ -2,10 +2,15 @@ package embedded
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
+	"syscall"
 	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // A directory can be opened again as soon as it is closed, even if the program is starting other
@@ -34,5 +39,25 @@ func TestAClosedDirectoryIsFree(t *testing.T) {
 		if err := d.close(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// A link to itself stands for each fault of the host, because it also stops root.
+func TestDataThatTheHostCannotOpenAreNotCalledDamagedOrLost(t *testing.T) {
+	t.Parallel()
+	d := &dir{path: t.TempDir()}
+	testenv.Check(t, os.MkdirAll(filepath.Dir(d.database()), 0o700))
+	for _, path := range []string{d.database(), d.wal()} {
+		testenv.Check(t, os.Symlink(path, path))
+	}
+	for part, err := range map[string]error{"database": d.checkWhole(), "log": d.claim("a", false)} {
+		if !errors.Is(err, syscall.ELOOP) || errors.Is(err, ErrDamaged) {
+			t.Errorf("the %s: got %v", part, err)
+		}
+	}
+	testenv.Check(t, os.Remove(d.database()))
+	testenv.Check(t, os.WriteFile(d.database(), nil, 0o600))
+	if err := d.checkWhole(); !errors.Is(err, ErrDamaged) {
+		t.Errorf("an empty database: got %v", err)
 	}
 }

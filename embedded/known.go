@@ -172,13 +172,19 @@ func (d *dir) view(read func(*bbolt.Tx) error) (err error) {
 	return nil
 }
 
-// damaged returns the error for data that cannot be read. A full disk and a lack of rights are no damage.
+// damaged returns the error for data that cannot be read. Faults of the host are no damage, such as a full disk, or a lack of rights,
+// memory or descriptors.
 func (d *dir) damaged(reason error) error {
+	errno, ofHost := errors.AsType[syscall.Errno](reason)
 	switch {
 	case errors.Is(reason, syscall.ENOSPC):
 		return fmt.Errorf("%w; make room on the disk of %s, and start the server again", reason, d.path)
 	case errors.Is(reason, fs.ErrPermission):
 		return d.denied()
+	case ofHost && !errors.Is(errno, fs.ErrNotExist) && errno != syscall.EBADF: // bbolt gets EBADF for an empty file
+		return fmt.Errorf("data directory %s: %w; check the directory, its disk and the limits of this process, and try again", d.path, reason)
+	case strings.Contains(reason.Error(), "invalid downgrade"): // etcd has no error value for it
+		return fmt.Errorf("data directory %s: %w; upgrade this program", d.path, reason)
 	}
 	return fmt.Errorf("%w: %s: %w; if the cluster has a majority, move the data away, and start this server with --replaces and its own name; otherwise restore a backup", ErrDamaged, d.path, reason)
 }

@@ -164,7 +164,11 @@ func decode(job string, e store.Entry) (Record, error) {
 	}
 	at, v, err := jobrecord.Decode(strings.TrimPrefix(e.Key, prefix), e.Value)
 	if err != nil {
-		return Record{}, fmt.Errorf("%w: the run under the key %q cannot be read: %w; delete the key, unless a newer version has written it", tenure.ErrCorrupt, keyspace.DataPrefix+e.Key, err)
+		remedy := "delete the key, unless a newer version has written it"
+		if v.Format > jobrecord.Format {
+			remedy = "upgrade this program"
+		}
+		return Record{}, fmt.Errorf("%w: the run under the key %q cannot be read: %w; %s", tenure.ErrCorrupt, keyspace.DataPrefix+e.Key, err, remedy)
 	}
 	return Record{at, State(v.State), v.Member, v.Token, v.Began.UTC(), v.Ended.UTC(), v.Error, v.Host, v.ExitCode, "", v.ByHand, v.TimedOut, v.Tries, v.Note, "", v.Marks, packStarts(v.Earlier)}, nil
 }

@@ -100,3 +100,11 @@ func TestRecordsIgnoreTheOtherKeysOfAJob(t *testing.T) {
 		t.Errorf("%+v, %v", records, err)
 	}
 }
+
+func TestARecordOfANewerFormatIsNotToBeDeleted(t *testing.T) {
+	t.Parallel()
+	_, err := decode("n", store.Entry{Key: keyspace.RunsOf("n") + "2026-12-21T03:00:00Z", Value: []byte(`{"v":2}`)})
+	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.Contains(err.Error(), "delete") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -3,6 +3,7 @@ package shard
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -156,6 +157,9 @@ func decodeMember(b []byte) (memberRecord, error) {
 	})
 }
 
+// errNewer is in the error for a record of a newer format.
+var errNewer = errors.New("upgrade this program")
+
 // decode reads a record. With an error it returns an empty one, because callers would trust a half of it.
 func decode[T any](b []byte, check func(*T) error) (T, error) {
 	var record, nothing T
@@ -165,6 +169,9 @@ func decode[T any](b []byte, check func(*T) error) (T, error) {
 	err := json.Unmarshal(b, &version)
 	if err == nil && version.Format != format {
 		err = fmt.Errorf("format %d, and this program reads %d", version.Format, format)
+		if version.Format > format {
+			err = fmt.Errorf("%w; %w", err, errNewer)
+		}
 	}
 	if err == nil {
 		err = json.Unmarshal(b, &record)

@@ -120,7 +120,10 @@ func readGroup(ctx context.Context, st store.Store, group string, whole bool) (r
 		}
 	}
 	if err := s.corrupt[specKey(group)]; err != nil {
-		return reading{}, fmt.Errorf("%w; upgrade this program, or delete the group", err)
+		if !errors.Is(err, errNewer) {
+			err = fmt.Errorf("%w; delete the group, unless a newer version has written it", err)
+		}
+		return reading{}, err
 	}
 	return reading{s, l}, nil
 }

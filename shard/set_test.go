@@ -151,6 +151,9 @@ func TestAnUnreadableSpecCanOnlyBeDeleted(t *testing.T) {
 		s.want(Set(s.Context(), s.st, "g", Spec{Count: 1}), tenure.ErrCorrupt)
 		_, err := starter(s.st).enter(s.Context())
 		s.want(err, tenure.ErrCorrupt)
+		if text := err.Error(); !strings.Contains(text, "upgrade") || strings.Contains(text, "delete") {
+			t.Errorf("the advice for a newer format: %s", text)
+		}
 		s.must(Delete(s.Context(), s.st, "g"))
 	})
 }

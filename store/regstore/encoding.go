@@ -38,7 +38,18 @@ func markable(ttl time.Duration) time.Duration {
 	return (min(ttl, math.MaxInt64-time.Millisecond) + time.Millisecond - 1).Truncate(time.Millisecond)
 }
 
-var errCorrupt = fmt.Errorf("%w: the book of the store is corrupt, or another program wrote it; restore or delete it", store.ErrUnavailable)
+// bookError is for a value that is no book. It is a store.ErrUnavailable.
+type bookError string
+
+// Only a value that begins with the magic is certainly ours to delete.
+const (
+	errCorrupt bookError = "the store is corrupt; restore or delete it, or choose another name"
+	errForeign bookError = "the store is corrupt, or belongs to another program; check its address, or choose another name"
+)
+
+func (e bookError) Error() string { return store.ErrUnavailable.Error() + ": " + string(e) }
+
+func (e bookError) Unwrap() error { return store.ErrUnavailable }
 
 // encode returns the book in format 1.
 func (b *book) encode() []byte {
@@ -156,7 +167,9 @@ func unpack(value []byte) (fields []byte, compressed bool, err error) {
 	rest, ours := bytes.CutPrefix(value, []byte(magic))
 	r := reader{rest: rest}
 	switch format := r.number(); {
-	case !ours || r.failed:
+	case !ours:
+		return nil, false, errForeign
+	case r.failed:
 		return nil, false, errCorrupt
 	case format == plainFormat:
 		return r.rest, false, nil

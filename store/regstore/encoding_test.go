@@ -58,8 +58,9 @@ func TestABadBookIsRefused(t *testing.T) {
 	huge := &book{entries: map[string]store.Entry{"k": {Value: make([]byte, maxExpanded)}}}
 	bad = append(bad, string(compress(huge.encode())), formatTwo[:len(formatTwo)-1]+"?", formatTwo+"\x00")
 	for _, value := range bad {
-		if _, err := decode([]byte(value)); !errors.Is(err, errCorrupt) {
-			t.Errorf("%q: got %v, want %v", value, err, errCorrupt)
+		_, err := decode([]byte(value))
+		if !errors.Is(err, store.ErrUnavailable) || strings.Contains(err.Error(), "delete") != strings.HasPrefix(value, magic) {
+			t.Errorf("%q: got %v; want the advice to delete it only if it is ours", value, err)
 		}
 	}
 	if _, err := decode([]byte("tenure\x03")); !errors.Is(err, store.ErrUnsupported) || !strings.Contains(err.Error(), "format 3") {

@@ -284,9 +284,8 @@ func (s *Store) Reach(ctx context.Context) error {
 		return err
 	}
 	_, err := s.load(ctx)
-	if errors.Is(err, errCorrupt) { // no outage: a member that starts would wait for ever
-		return fmt.Errorf("%w: %s: the store is corrupt, or belongs to another program; restore or delete it, or choose another name",
-			store.ErrInvalid, s.opts.Name)
+	if bad, ok := errors.AsType[bookError](err); ok { // no outage: a member that starts would wait for ever
+		return fmt.Errorf("%w: %s: %s", store.ErrInvalid, s.opts.Name, string(bad))
 	}
 	return err
 }

@@ -102,7 +102,7 @@ func remedy(err error) string {
 		return "is corrupt; stop its users and set it aside together with its -wal and -shm files, " +
 			"or restore a copy (revisions and tokens then start over or go back): "
 	case sqlite3.SQLITE_NOTADB:
-		return "is not a SQLite database; choose another path or remove the file: "
+		return "is not a SQLite database; choose another path: "
 	case sqlite3.SQLITE_IOERR:
 		return "its disk gave an error: "
 	default:

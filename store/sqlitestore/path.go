@@ -99,7 +99,7 @@ func settle(path string) (string, error) {
 		return "", fmt.Errorf("%w: sqlite file %s: cannot be reached; let this user enter its folder: %w", kindOf(err), path, err)
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w: sqlite file %s: leads nowhere; correct or remove the link: %w", store.ErrInvalid, path, err)
+		return "", fmt.Errorf("%w: sqlite file %s: leads nowhere; check the path, its links and its mounts: %w", store.ErrInvalid, path, err)
 	}
 	info, err := os.Stat(file)
 	switch {
