@@ -27,7 +27,7 @@ func Trusting(conf *tls.Config, file string) func() *tls.Config {
 	var good atomic.Pointer[x509.CertPool]
 	good.Store(conf.RootCAs)
 	return func() *tls.Config {
-		if regular(file) {
+		if Regular(file) {
 			if pool, err := Authorities(file); err == nil {
 				good.Store(pool)
 			}

@@ -5,35 +5,27 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"unicode/utf16"
+
+	"github.com/tenure-go/tenure/internal/smallfile"
 )
 
-// MaxFile is the maximum size of a file in bytes. A file with all authorities of an operating
-// system has about 200 KiB.
-const MaxFile = 4 << 20
+// MaxFile is the maximum size of a file in bytes.
+const MaxFile = smallfile.Max
 
-// read returns the content of a file. It fails if the file is empty.
+// read returns the content of a file. It fails if the file is empty, or larger than MaxFile.
 func read(file string) ([]byte, error) {
-	f, err := os.Open(file)
-	if errors.Is(err, fs.ErrPermission) {
-		return nil, fmt.Errorf("%w; let this user read it", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	if info, err := f.Stat(); err == nil && info.IsDir() {
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		return nil, fmt.Errorf("%s is a folder; name a file in it", file)
 	}
-	data, err := io.ReadAll(io.LimitReader(f, MaxFile+1))
+	data, err := smallfile.Read(file)
 	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return nil, fmt.Errorf("%w; let this user read it", err)
 	case err != nil:
 		return nil, err
-	case len(data) > MaxFile:
-		return nil, fmt.Errorf("%s has more than %d bytes; name another file", file, MaxFile)
 	case len(bytes.TrimSpace(text(data))) == 0:
 		return nil, fmt.Errorf("%s is empty", file)
 	}

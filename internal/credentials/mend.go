@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"os"
 )
 
 // The clients of some stores read files themselves, and understand only plain PEM and UTF-8. The
@@ -14,7 +13,7 @@ import (
 
 // MendAuthorities returns the certificates of a file as plain PEM, or nil if it needs no conversion.
 func MendAuthorities(file string) ([]byte, error) {
-	if !regular(file) {
+	if !Regular(file) {
 		return nil, nil
 	}
 	certs, err := Certificates(file)
@@ -22,7 +21,7 @@ func MendAuthorities(file string) ([]byte, error) {
 		return nil, err
 	}
 	plain := x509.NewCertPool()
-	if data, err := os.ReadFile(file); err == nil && plain.AppendCertsFromPEM(data) && plain.Equal(Pool(certs)) {
+	if data, err := read(file); err == nil && plain.AppendCertsFromPEM(data) && plain.Equal(Pool(certs)) {
 		return nil, nil
 	}
 	var text []byte
@@ -34,7 +33,7 @@ func MendAuthorities(file string) ([]byte, error) {
 
 // MendPair returns a certificate and its key as plain PEM, or nil if their files need no conversion.
 func MendPair(certFile, keyFile string) (cert, key []byte, err error) {
-	if !regular(certFile) || !regular(keyFile) {
+	if !Regular(certFile) || !Regular(keyFile) {
 		return nil, nil, nil
 	}
 	pair, err := Pair(certFile, keyFile)
@@ -56,7 +55,7 @@ func MendPair(certFile, keyFile string) (cert, key []byte, err error) {
 
 // MendText returns the content of a file in UTF-8 without byte-order marks, and whether that took a conversion.
 func MendText(file string) (content []byte, converted bool) {
-	if !regular(file) {
+	if !Regular(file) {
 		return nil, false
 	}
 	data, _ := read(file) // the client reports an error, if it needs the file

@@ -132,7 +132,7 @@ func Renew(certFile, keyFile string) (*Renewed, error) {
 // Get returns the pair that is on disk. While the files are half-written or cannot be read, it
 // returns the last good pair.
 func (r *Renewed) Get() *tls.Certificate {
-	if regular(r.certFile) && regular(r.keyFile) {
+	if Regular(r.certFile) && Regular(r.keyFile) {
 		if pair, err := Pair(r.certFile, r.keyFile); err == nil {
 			r.good.Store(&pair)
 		}
@@ -140,8 +140,8 @@ func (r *Renewed) Get() *tls.Certificate {
 	return r.good.Load()
 }
 
-// regular reports whether a file can be read again. A read from a pipe would block.
-func regular(file string) bool {
+// Regular reports whether a file can be read again. A read from a pipe would block.
+func Regular(file string) bool {
 	info, err := os.Stat(file)
 	return err == nil && info.Mode().IsRegular()
 }

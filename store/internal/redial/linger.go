@@ -23,6 +23,9 @@ type Lingering struct {
 	end    func() // of the request that lingers, or nil
 }
 
+// Linger returns a Lingering over a transport.
+func Linger(t *http.Transport) http.RoundTripper { return &Lingering{Transport: t} }
+
 // RoundTrip implements http.RoundTripper.
 func (l *Lingering) RoundTrip(req *http.Request) (*http.Response, error) {
 	caller, closes := req.Context(), l.closes.Load()

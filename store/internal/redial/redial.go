@@ -1,4 +1,4 @@
-// Package redial replaces a connection that has fallen silent, or that leads to the wrong server.
+// Package redial replaces a connection that has fallen silent, leads to the wrong server, or has old credentials.
 //
 // A slow server and a silent connection look alike. So a request that is overdue is not given up: the link dials beside
 // it, and sends it again on the first new connection that works. The first success counts. While answers are slow, the link

@@ -20,6 +20,7 @@ const (
 )
 
 // TLS reads the files that a URL names. Each new connection reads cert and certkey again. Empty names are left out.
+// To read cacert again, too, pass the result to [credentials.Trusting].
 func TLS(cacert, cert, certkey string) (conf *tls.Config, err error) {
 	conf = &tls.Config{MinVersion: tls.VersionTLS12}
 	if cacert != "" {
