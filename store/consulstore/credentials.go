@@ -5,35 +5,28 @@ import (
 	"cmp"
 	"crypto/tls"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/consul/api"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/smallfile"
+	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
 // Tokens and certificates are replaced while members run. The client of Consul reads their files once; this package reads them again.
 
-// tokenFile returns the file from which the client has its token, if it has it from a file.
-func tokenFile(conf api.Config) string {
-	if !isRegular(conf.TokenFile) {
-		return ""
+// withToken makes each request read the token again, if the client has it from a file.
+func withToken(next http.RoundTripper, conf api.Config) http.RoundTripper {
+	if !credentials.Regular(conf.TokenFile) {
+		return next
 	}
-	if text, err := os.ReadFile(conf.TokenFile); err != nil || strings.TrimSpace(string(text)) != conf.Token {
-		return ""
+	if text, _ := smallfile.Read(conf.TokenFile); strings.TrimSpace(string(text)) != conf.Token {
+		return next
 	}
-	return conf.TokenFile
-}
-
-// token returns the token in the file. If it is "", the client uses the one that it began with.
-func (r *registers) token() string {
-	if r.tokenFile == "" {
-		return ""
-	}
-	text, _ := credentials.Password(r.tokenFile) // "" if it is away for a moment
-	return strings.TrimSpace(text)
+	first, _ := credentials.Token(conf.TokenFile) // the file may still be empty
+	return redial.Token(next, conf.TokenFile, first, func(h http.Header, token string) { h.Set("X-Consul-Token", token) })
 }
 
 // renewing returns a transport of the program, such as that of api.DefaultConfig. If that has the client certificate of the files,
@@ -43,7 +36,7 @@ func renewing(given http.RoundTripper, files api.TLSConfig) http.RoundTripper {
 	if !ok || t.TLSClientConfig == nil || t.TLSClientConfig.GetClientCertificate != nil || len(t.TLSClientConfig.Certificates) != 1 {
 		return given
 	}
-	if !isRegular(files.CertFile) || !isRegular(files.KeyFile) {
+	if !credentials.Regular(files.CertFile) || !credentials.Regular(files.KeyFile) {
 		return given
 	}
 	pair, err := credentials.Renew(files.CertFile, files.KeyFile)
@@ -53,12 +46,6 @@ func renewing(given http.RoundTripper, files api.TLSConfig) http.RoundTripper {
 	t = t.Clone()
 	t.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.Get(), nil }
 	return t
-}
-
-// isRegular reports whether a file can be read again. A second read of a pipe would block.
-func isRegular(file string) bool {
-	info, err := os.Stat(file)
-	return err == nil && info.Mode().IsRegular()
 }
 
 // newTransport returns the transport that the client would make, but keeps fewer connections. It reads certificate

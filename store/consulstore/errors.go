@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -28,7 +28,8 @@ func (r *registers) fail(err error) error {
 		answer.Body = undone.Errors[0].What
 		err = errors.New(answer.Body)
 	}
-	kind, help := store.ErrUnavailable, ""
+	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
+	kind, help, setting := store.ErrUnavailable, "", right
 	switch {
 	case strings.Contains(answer.Body, "index is stale"):
 		return regstore.ErrRefused
@@ -42,7 +43,14 @@ func (r *registers) fail(err error) error {
 		kind, help = store.ErrDenied, "; a proxy before the agent wants a login: put USER:PASSWORD into CONSUL_HTTP_AUTH"
 	case answer.Code == http.StatusTooManyRequests:
 		help = "; raise http_max_conns_per_client or request_limits in the agent's limits, or close other connections"
-	case refusesCertificate(err):
+	case untrusted != nil:
+		setting, help = wrong, "; "+distrust(untrusted)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		setting, help = wrong, "; the port speaks plain HTTP: name the agent's port for HTTPS, or connect with consul:// and without CONSUL_HTTP_SSL"
+	case strings.Contains(answer.Body, "No path to datacenter"):
+		setting = doubtful // a server that has just restarted knows no other datacenter
+		help = fmt.Sprintf("; the servers know no datacenter %q: check that \"consul catalog datacenters\" lists it", r.conf.Datacenter)
+	case credentials.RefusesCertificate(err):
 		kind, help = store.ErrDenied, "; the agent wants a valid client certificate of an authority that it trusts: "+
 			"give one with cert= and certkey=, or in CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY"
 	case strings.Contains(answer.Body, "HTTP request to an HTTPS server"):
@@ -52,14 +60,27 @@ func (r *registers) fail(err error) error {
 	case answer.Code == http.StatusRequestEntityTooLarge:
 		kind = store.ErrTooLarge
 	}
-	return &failure{kind, err, help}
+	return &failure{kind, err, help, setting}
 }
 
 // failure is an error of a request.
 type failure struct {
 	kind, cause error
 	help        string
+	setting     verdict
 }
+
+// verdict is what an outage says about the settings.
+type verdict int
+
+const (
+	right verdict = iota
+	doubtful
+	wrong
+)
+
+// Lasting tells a member that this outage needs a person.
+func (f *failure) Lasting() bool { return f.setting == wrong }
 
 func (f *failure) Error() string   { return fmt.Sprintf("%v: consul: %v%s", f.kind, f.cause, f.help) }
 func (f *failure) Unwrap() []error { return []error{f.kind, f.cause} }
@@ -70,33 +91,12 @@ func transient(err error) bool {
 	return answer.Code >= http.StatusInternalServerError
 }
 
-// refusesCertificate reports whether the agent has ended the handshake because of the client's certificate. Package tls has no
-// values for the alerts that it receives.
-func refusesCertificate(err error) bool {
-	alert, ok := errors.AsType[*net.OpError](err)
-	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
-}
-
-// atStart turns an outage into store.ErrInvalid if its cause is a wrong setting. Once the store has worked, the same causes are
-// outages: a server that has just restarted knows no other datacenter, and an agent may show a wrong certificate for a while.
-func (r *registers) atStart(err error) error {
-	f, ok := errors.AsType[*failure](err)
-	if !ok || !errors.Is(err, store.ErrUnavailable) {
-		return err
+// atStart turns an outage into store.ErrInvalid if a wrong setting can cause it. Once the store has worked, it stays worth a retry.
+func atStart(err error) error {
+	if f, ok := errors.AsType[*failure](err); ok && f.setting != right {
+		return &failure{store.ErrInvalid, f.cause, f.help, f.setting}
 	}
-	answer, _ := errors.AsType[api.StatusError](f.cause)
-	var help string
-	switch untrusted, _ := errors.AsType[*tls.CertificateVerificationError](f.cause); {
-	case untrusted != nil:
-		help = distrust(untrusted)
-	case errors.Is(f.cause, http.ErrSchemeMismatch):
-		help = "the port speaks plain HTTP: name the agent's port for HTTPS, or connect with consul:// and without CONSUL_HTTP_SSL"
-	case strings.Contains(answer.Body, "No path to datacenter"):
-		help = fmt.Sprintf("the servers know no datacenter %q: name one that \"consul catalog datacenters\" lists", r.conf.Datacenter)
-	default:
-		return err
-	}
-	return &failure{store.ErrInvalid, f.cause, "; " + help}
+	return err
 }
 
 // distrust says what to do about an agent's certificate that this side does not trust.

@@ -64,7 +64,7 @@ func (r *registers) same(ctx context.Context, name string, version regstore.Vers
 	ctx, cancel := r.timeout.Bound(ctx, requestTime)
 	defer cancel()
 	defer r.silence.Begin(ctx)()
-	sent, how := time.Now(), &api.QueryOptions{RequireConsistent: true, Token: r.token()}
+	sent, how := time.Now(), &api.QueryOptions{RequireConsistent: true}
 	keys, about, err := r.client.KV().Keys(r.folder+name, "/", how.WithContext(ctx))
 	if err != nil {
 		if err = r.fail(err); errors.Is(err, store.ErrDenied) { // Load reports a lack of the right to read
@@ -122,12 +122,16 @@ func (r *registers) wait(ctx context.Context, name string, version regstore.Vers
 		}
 	})
 	// Package http repeats a read whose connection was lost. The store must learn of the loss, because the server may have been restored.
-	var sent atomic.Bool
-	traced := httptrace.WithClientTrace(waiting, &httptrace.ClientTrace{GetConn: func(string) {
-		if sent.Swap(true) {
-			end(r.fail(errReconnected))
-		}
-	}})
+	var unanswered atomic.Bool
+	traced := httptrace.WithClientTrace(waiting, &httptrace.ClientTrace{
+		GetConn: func(string) {
+			if unanswered.Load() {
+				end(r.fail(errReconnected))
+			}
+		},
+		GotConn:              func(httptrace.GotConnInfo) { unanswered.Store(true) },
+		GotFirstResponseByte: func() { unanswered.Store(false) }, // the read may be repeated with another token
+	})
 	value, now, index, err := r.read(traced, name, after, length+time.Second)
 	if err != nil && ctx.Err() == nil && waiting.Err() != nil {
 		err = context.Cause(waiting)

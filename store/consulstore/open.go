@@ -37,6 +37,7 @@ type Options struct {
 	// From the URL.
 	format int
 	tls    *tls.Config
+	cacert string
 }
 
 // Store is a store in Consul. It implements store.Store.
@@ -62,7 +63,7 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 		Name: "consul", Format: opts.format, PowerLoss: "nothing that was acknowledged, while a majority of the servers keep their disks",
 	})}
 	if err := s.Reach(ctx); err != nil {
-		return nil, errors.Join(r.atStart(err), s.Close())
+		return nil, errors.Join(atStart(err), s.Close())
 	}
 	if first, err := r.judge(ctx); err == nil { // the agent would log each request that the token has no right to
 		r.settings.Start(first, r.judge)
@@ -111,14 +112,17 @@ func connect(address string, opts Options) (*registers, error) {
 	conns.Next = cmp.Or(handle.Transport(renewing(conf.HttpClient.Transport, conf.TLSConfig)), http.DefaultTransport)
 	conf.HttpClient.Transport = conns
 	retire := conns.Retire
-	if t, ok := conns.Next.(*http.Transport); ok && own {
-		waits := t.Clone()
-		conns.Next, conf.HttpClient.Transport = &redial.Lingering{Transport: t}, pools{conns, waits}
+	cacert, asItIs := cmp.Or(opts.cacert, conf.TLSConfig.CAFile), func(t *http.Transport) http.RoundTripper { return t }
+	switch t, ok := conns.Next.(*http.Transport); {
+	case ok && own:
+		waits := &silence.Transport{Next: redial.Trusting(t.Clone(), cacert, asItIs)}
+		conns.Next, conf.HttpClient.Transport = redial.Trusting(t, cacert, redial.Linger), pools{conns, waits}
 		retire = func() { conns.Retire(); waits.CloseIdleConnections() }
+	case ok:
+		conns.Next = redial.Trusting(t, cacert, asItIs)
 	}
-	return &registers{
-		client: client, names: names, silence: silence.New(retire), conf: conf, tokenFile: tokenFile(conf), folder: opts.Name + "/", opened: time.Now(),
-	}, nil
+	conf.HttpClient.Transport = withToken(conf.HttpClient.Transport, conf)
+	return &registers{client: client, names: names, silence: silence.New(retire), conf: conf, folder: opts.Name + "/", opened: time.Now()}, nil
 }
 
 // checkAddress refuses an address at which no agent can ever answer. Its errors do not quote the address, which may have a password.

@@ -23,7 +23,7 @@ func TestATokenFromANamedPipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := <-written; err != nil || r.conf.Token != "secret" || r.token() != "" {
+	if err := <-written; err != nil || r.conf.Token != "secret" {
 		t.Errorf("the token is %q, %v", r.conf.Token, err)
 	}
 }

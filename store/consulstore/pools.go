@@ -4,13 +4,14 @@ import (
 	"net/http"
 
 	"github.com/tenure-go/tenure/store/internal/redial"
+	"github.com/tenure-go/tenure/store/internal/silence"
 )
 
 // pools gives the reads that wait for a change their own connections. Most of them end by closing theirs, so the next one would take
 // that of the heartbeats.
 type pools struct {
 	requests *redial.Transport
-	waits    *http.Transport
+	waits    *silence.Transport
 }
 
 // RoundTrip implements http.RoundTripper.

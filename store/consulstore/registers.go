@@ -28,16 +28,15 @@ const requestTime = 5 * time.Second
 
 // registers are the keys of a folder.
 type registers struct {
-	settings  recheck.Settings
-	client    *api.Client
-	silence   *silence.Detector
-	timeout   silence.Limit
-	names     *lookup.Resolver
-	conf      api.Config
-	tokenFile string
-	folder    string // with the slash
-	opened    time.Time
-	reads     retry.Budget // after a failed write, a heartbeat needs three reads
+	settings recheck.Settings
+	client   *api.Client
+	silence  *silence.Detector
+	timeout  silence.Limit
+	names    *lookup.Resolver
+	conf     api.Config
+	folder   string // with the slash
+	opened   time.Time
+	reads    retry.Budget // after a failed write, a heartbeat needs three reads
 
 	confirmed atomic.Pointer[confirmation] // the latest one
 	unlisted  atomic.Bool                  // the token may read keys, but not list them
@@ -86,7 +85,7 @@ func (r *registers) read(ctx context.Context, name string, after uint64, waitTim
 	ctx, cancel := bound(ctx, most)
 	defer cancel()
 	defer begin(ctx)()
-	how := &api.QueryOptions{RequireConsistent: true, WaitIndex: after, WaitTime: waitTime, Token: r.token()}
+	how := &api.QueryOptions{RequireConsistent: true, WaitIndex: after, WaitTime: waitTime}
 	pair, about, err := r.client.KV().Get(r.folder+name, how.WithContext(ctx))
 	switch {
 	case err != nil:
@@ -116,7 +115,7 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	defer r.silence.Begin(ctx)()
 	var done api.TxnResponse
 	// Client.Txn would hide the status of an error.
-	_, err := r.client.Raw().Write("/v1/txn", api.TxnOps{{KV: op}}, &done, (&api.WriteOptions{Token: r.token()}).WithContext(ctx))
+	_, err := r.client.Raw().Write("/v1/txn", api.TxnOps{{KV: op}}, &done, new(api.WriteOptions).WithContext(ctx))
 	switch {
 	case err != nil:
 		return "", r.fail(err)

@@ -28,7 +28,7 @@ type agentSettings struct {
 func (r *registers) readAgent(ctx context.Context) (agent agentSettings, err error) {
 	ctx, cancel := r.timeout.Bound(ctx, requestTime)
 	defer cancel()
-	_, err = r.client.Raw().Query("/v1/agent/self", &agent, (&api.QueryOptions{Token: r.token()}).WithContext(ctx))
+	_, err = r.client.Raw().Query("/v1/agent/self", &agent, new(api.QueryOptions).WithContext(ctx))
 	return agent, err
 }
 

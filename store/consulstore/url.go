@@ -58,7 +58,7 @@ func openURL(ctx context.Context, text string, _ storeurl.Options) (store.Store,
 		if err != nil {
 			return nil, err
 		}
-		opts.Config.Scheme, opts.tls = "https", given
+		opts.Config.Scheme, opts.tls, opts.cacert = "https", given, u.params.Get(urlparams.CACert)
 		u.address = cmp.Or(u.address, os.Getenv(api.HTTPAddrEnvName), "localhost:"+securePort)
 	}
 	st, err := Open(ctx, u.address, opts)

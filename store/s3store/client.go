@@ -118,7 +118,7 @@ func (c *client) do(ctx context.Context, q request) (answer, error) {
 			again = true
 		case a.is("RequestTimeTooSkewed"):
 			again = c.followClock(a)
-		case a.badKeys():
+		case a.badKeys(), a.is("AccessDenied") && c.keys.inProfile: // the profile may name another user by now
 			again = c.keys.refused(ctx, keys)
 		default:
 			again = c.followRegion(a, region)

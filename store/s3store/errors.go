@@ -5,10 +5,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -17,9 +17,13 @@ type requestError struct {
 	kind, cause error
 	help        string
 	// atStart, if not nil, replaces kind until the store has worked. A wrong setting then needs a person. Later the same cause is an
-	// outage: a server may lack its bucket or show a wrong certificate for a while.
+	// outage: a server may lack its bucket for a while.
 	atStart error
+	lasting bool // that outage needs a person, too
 }
+
+// Lasting makes a member end if the error does not pass.
+func (e *requestError) Lasting() bool { return e.lasting }
 
 func (e *requestError) Error() string {
 	if e.help == "" {
@@ -44,9 +48,10 @@ func noAnswer(err error) error {
 		e.atStart, e.help = store.ErrInvalid, "use a name that the certificate has, and give its authority with cacert= or in AWS_CA_BUNDLE"
 	} else if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		e.atStart, e.help = store.ErrInvalid, "the port speaks no TLS: name the port for HTTPS, or use endpoint=http://HOST:PORT"
-	} else if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
+	} else if credentials.RefusesCertificate(err) {
 		e.atStart, e.help = store.ErrDenied, "the server wants a valid client certificate: give one with cert= and certkey="
 	}
+	e.lasting = e.atStart != nil
 	return e
 }
 
@@ -83,6 +88,7 @@ func (c *client) explain(q request, a answer) error {
 		e.help += c.encryptionHelp(q)
 	case strings.HasPrefix(a.Code, "KMS."):
 		e.atStart, e.help = store.ErrInvalid, "kms_key_id= or the bucket must name a key that is enabled, and in the bucket's region"
+		e.lasting = a.is("KMS.DisabledException", "KMS.NotFoundException", "KMS.KMSInvalidStateException")
 	case a.status == http.StatusRequestEntityTooLarge, a.is("EntityTooLarge"):
 		e.kind, e.help = store.ErrTooLarge, fmt.Sprintf("let the server and its proxies accept %d bytes", headerSize+limit)
 	case a.Code == "":

@@ -32,7 +32,8 @@ const giveKeys = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFIL
 
 // keys are the credentials of a client. An outage of their provider does not matter while the server accepts the former ones.
 type keys struct {
-	search func(context.Context) (aws.Config, error) // nil if the program has given the provider
+	search    func(context.Context) (aws.Config, error) // nil if the program has given the provider
+	inProfile bool                                      // the search has found a profile that gives credentials
 
 	mu              sync.Mutex
 	provider        aws.CredentialsProvider
@@ -60,8 +61,19 @@ func findKeys(ctx context.Context, opts Options) (aws.Config, *keys, error) {
 	if err != nil {
 		return conf, nil, fmt.Errorf("the configuration of AWS: %w", err)
 	}
-	k.provider = conf.Credentials
+	profile := sourceOf[config.SharedConfig](conf)
+	k.provider, k.inProfile = conf.Credentials, profile.Credentials.HasKeys() || profile.CredentialProcess != "" || profile.RoleARN != ""
 	return conf, k, nil
+}
+
+// sourceOf returns the variables or the profile from which a configuration was made, or the zero value.
+func sourceOf[S config.EnvConfig | config.SharedConfig](conf aws.Config) (none S) {
+	for _, source := range conf.ConfigSources {
+		if s, ok := source.(S); ok {
+			return s
+		}
+	}
+	return none
 }
 
 // get returns credentials for one request.

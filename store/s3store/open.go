@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/handle"
@@ -121,7 +122,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if err != nil {
 		return nil, err
 	}
-	c.conns.Next, err = transportOf(conf.HTTPClient, opts, &c.names)
+	c.conns.Next, err = transportOf(conf, opts, &c.names)
 	if err != nil {
 		return nil, err
 	}
@@ -130,10 +131,10 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	return &registers{client: c, bookFormat: opts.format}, nil
 }
 
-// transportOf returns a transport with the authorities and the proxy of a client.
-func transportOf(client aws.HTTPClient, opts Options, names *lookup.Resolver) (http.RoundTripper, error) {
+// transportOf returns a transport with the authorities and the proxy of a configuration's client.
+func transportOf(given aws.Config, opts Options, names *lookup.Resolver) (http.RoundTripper, error) {
 	var t *http.Transport
-	switch c := client.(type) {
+	switch c := given.HTTPClient.(type) {
 	case nil:
 		t = awshttp.NewBuildableClient().GetTransport()
 	case *awshttp.BuildableClient:
@@ -159,7 +160,8 @@ func transportOf(client aws.HTTPClient, opts Options, names *lookup.Resolver) (h
 	t.ForceAttemptHTTP2, t.TLSNextProto = false, map[string]func(string, *tls.Conn) http.RoundTripper{}
 	t.TLSClientConfig, conf.NextProtos = conf, nil
 	t.DisableKeepAlives, t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.IdleConnTimeout = false, 0, 4, 15*time.Second
-	return &redial.Lingering{Transport: t}, nil
+	cacert := cmp.Or(opts.cacert, sourceOf[config.EnvConfig](given).CustomCABundle, sourceOf[config.SharedConfig](given).CustomCABundle)
+	return redial.Trusting(t, cacert, redial.Linger), nil
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

@@ -92,7 +92,7 @@ func unwrap(key string, object []byte) ([]byte, error) {
 	case !ours || len(object) < headerSize || len(object) > headerSize+limit:
 		return nil, &requestError{
 			kind: store.ErrUnavailable, atStart: store.ErrInvalid, cause: fmt.Errorf("the object %s is corrupt, or belongs to another program", key),
-			help: "check endpoint=, restore or delete the object, or choose another name",
+			help: "check that endpoint= and any proxy lead to the bucket, and look at the object there",
 		}
 	}
 	return object[headerSize:], nil
@@ -158,12 +158,11 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	if old == "" && errors.Is(err, regstore.ErrRefused) {
 		// Some servers take a delete marker for an object. The store would read and write without end.
 		if _, now, failed := r.get(ctx, name, ""); failed == nil && now == "" {
-			kind := store.ErrUnavailable // another member may just have removed a lease
-			if name == regstore.Book {   // only a person deletes it
-				kind = store.ErrDenied
+			kind, help := store.ErrUnavailable, "" // another member may just have removed a lease
+			if name == regstore.Book {             // only a person deletes it
+				kind, help = store.ErrDenied, "; if that lasts, delete all its versions and delete markers, or choose another name"
 			}
-			return "", fmt.Errorf("%w: s3: the server refuses to create %s%s, which does not exist; if that lasts, delete all its versions "+
-				"and delete markers, or choose another name", kind, r.folder, name)
+			return "", fmt.Errorf("%w: s3: the server refuses to create %s%s, which does not exist%s", kind, r.folder, name, help)
 		}
 	}
 	return version, err
