@@ -3,42 +3,16 @@ package kubestore
 import (
 	"bytes"
 	"crypto/tls"
-	"net"
 	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/transport"
 	"k8s.io/client-go/util/connrotation"
 
 	"github.com/tenure-go/tenure/internal/credentials"
 )
-
-// newHTTPClient is rest.HTTPClientFor, but also reads certificate files that are not plain PEM.
-func newHTTPClient(conf *rest.Config) (*http.Client, error) {
-	tc, err := conf.TransportConfig()
-	if err != nil {
-		return nil, err
-	}
-	if len(tc.TLS.CAData) == 0 {
-		tc.TLS.CAData, err = credentials.MendAuthorities(tc.TLS.CAFile)
-		if err != nil {
-			return nil, err
-		}
-	}
-	if tc.TLS.CertFile != "" && tc.TLS.KeyFile != "" && len(tc.TLS.CertData)+len(tc.TLS.KeyData) == 0 {
-		if err := followCertificate(tc); err != nil {
-			return nil, err
-		}
-	}
-	rt, err := transport.New(tc)
-	if err != nil {
-		return nil, err
-	}
-	return &http.Client{Transport: delayReader{rt}, Timeout: conf.Timeout}, nil
-}
 
 // rereadAfter is the shortest time between two reads of the client certificate.
 const rereadAfter = time.Second
@@ -58,11 +32,7 @@ func followCertificate(tc *transport.Config) error {
 	if err != nil {
 		return err
 	}
-	dial := (&net.Dialer{Timeout: 30 * time.Second, KeepAlive: 30 * time.Second}).DialContext // as in client-go
-	if tc.DialHolder != nil {
-		dial = tc.DialHolder.Dial
-	}
-	c := &clientCertificate{files: files, conns: connrotation.NewDialer(dial)}
+	c := &clientCertificate{files: files, conns: connrotation.NewDialer(tc.DialHolder.Dial)}
 	c.current.Store(files.Get())
 	c.read.Store(new(time.Now()))
 

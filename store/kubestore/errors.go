@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -147,6 +148,8 @@ func (o *objects) explain(err error) (cause, remedy string, kind error) {
 	case errors.As(err, &untrusted):
 		return "the certificate of the API server is not trusted: ",
 			"; check the server's name, and name its authority in the kubeconfig or with cacert=FILE", store.ErrDenied
+	case credentials.RefusesCertificate(err):
+		return "the API server, or a proxy before it, refuses the client certificate: ", "; give a valid one of an authority that it trusts", store.ErrDenied
 	case errors.Is(err, http.ErrSchemeMismatch), apierrors.IsBadRequest(err) && says(err, "HTTP request to an HTTPS server"):
 		return "", "; correct the scheme of the server's address", store.ErrInvalid
 	case strings.Contains(err.Error(), "getting credentials: exec: executable") && strings.Contains(err.Error(), " not found"):

@@ -109,17 +109,18 @@ func TestATokenIsRenewedOnDisk(t *testing.T) {
 	}
 	renew("first")
 	conf.BearerTokenFile = file
-	var refused atomic.Int64
+	var renewed atomic.Int64
 	over(conf, func(r *http.Request) *http.Response {
+		if r.Header.Get("Authorization") == "Bearer second" {
+			renewed.Add(1)
+		}
 		if r.Header.Get("Authorization") == "Bearer "+valid.Load().(string) {
 			r.Header.Set("Authorization", "Bearer "+kubetest.Member)
-		} else {
-			refused.Add(1)
 		}
 		return nil
 	})
 	takeTurns(t, 8, conf, opts, 0, func() { renew("second") })
-	if refused.Load() == 0 {
-		t.Error("the old token was never refused")
+	if renewed.Load() == 0 {
+		t.Error("the new token was never sent")
 	}
 }

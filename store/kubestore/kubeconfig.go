@@ -3,12 +3,12 @@ package kubestore
 import (
 	"fmt"
 	"os"
-	"strings"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 )
@@ -18,9 +18,7 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 	if _, err := urlparams.TLS(u.cacert, u.cert, u.certkey); err != nil { // for the same errors as with other stores
 		return nil, "", err
 	}
-	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	rules.ExplicitPath, rules.WarnIfAllMissing = u.file, false
-	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(overridden{rules, u}, &clientcmd.ConfigOverrides{CurrentContext: u.context})
+	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(overridden{u.rules(), u}, &clientcmd.ConfigOverrides{CurrentContext: u.context})
 	conf, err = loader.ClientConfig()
 	if clientcmd.IsEmptyConfig(err) && inPod() {
 		return nil, "", fmt.Errorf("%w: kubernetes: this pod has no token of a service account in %s: "+
@@ -46,6 +44,13 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 	return conf, namespace, nil
 }
 
+// rules say which files are the kubeconfig.
+func (u *kubeURL) rules() *clientcmd.ClientConfigLoadingRules {
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath, rules.WarnIfAllMissing = u.file, false
+	return rules
+}
+
 // accountDir is where the kubelet puts the files of a pod's service account.
 const accountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
@@ -56,11 +61,15 @@ func inPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }
 // counts only in a pod without a token.
 func podConfig() (conf *rest.Config, namespace string, err error) {
 	conf, err = rest.InClusterConfig()
-	text, missing := os.ReadFile(accountDir + "/namespace")
-	if err != nil || missing != nil {
-		return new(kubeURL).config()
+	namespace, missing := credentials.Token(accountDir + "/namespace")
+	if err == nil && missing == nil {
+		return conf, namespace, nil
 	}
-	return conf, strings.TrimSpace(string(text)), nil
+	var u kubeURL
+	if conf, namespace, err = u.config(); err == nil {
+		conf, err = u.reloading(conf)
+	}
+	return conf, namespace, err
 }
 
 // strayed returns a warning if a pod's kubeconfig, which is usually that of its application, has chosen another server than the pod's.

@@ -128,25 +128,16 @@ func newClient(conf *rest.Config) (rest.Interface, *redial.Transport, error) {
 	if conf.WarningHandler == nil && conf.WarningHandlerWithContext == nil {
 		conf.WarningHandlerWithContext = rest.NoWarnings{} // the default would log one for each renewal
 	}
-	if file := conf.BearerTokenFile; file != "" {
-		// By itself, the client reads the file once a minute, even if the API server does not accept the token any more.
-		conf.BearerTokenFile, conf.BearerToken = "", ""
-		tokens := &lastToken{file: tokenFile(file)}
-		if _, err := tokens.Token(); err != nil {
-			return nil, nil, fmt.Errorf("%w: kubernetes: the file with the token: %w", store.ErrInvalid, err)
-		}
-		conf.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedTokenSource(tokens)))
-	}
 	conns := &redial.Transport{}
 	conf.WrapTransport = transport.Wrappers(func(next http.RoundTripper) http.RoundTripper { // below the wrappers of the program
 		conns.Next = next
 		return conns
 	}, conf.WrapTransport)
-	httpClient, err := newHTTPClient(conf)
+	rt, err := newTransport(*conf)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
 	}
-	client, err := rest.RESTClientForConfigAndClient(conf, httpClient)
+	client, err := rest.RESTClientForConfigAndClient(conf, &http.Client{Transport: delayReader{rt}, Timeout: conf.Timeout})
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
 	}

@@ -31,7 +31,7 @@ const (
 // do sends a request about a subject, and decodes the answer if into is not nil. It repeats the request only if that certainly
 // had no effect:
 //
-//   - once after 401, because the kubelet may have written a new token;
+//   - once after 401, because a credential plugin or a file may have a new token;
 //   - after 429 with Retry-After, when that time is over;
 //   - after 429 without it, with backoff. A caller that started again would need several requests in a row to pass the rate limit.
 //

@@ -150,8 +150,11 @@ func openURL(ctx context.Context, url string, opts storeurl.Options) (store.Stor
 	if err != nil {
 		return nil, err
 	}
-	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format})
 	strayed := u.strayed(conf)
+	if conf, err = u.reloading(conf); err != nil {
+		return nil, err
+	}
+	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format})
 	if err != nil && strayed != "" {
 		err = fmt.Errorf("%w; %s", err, strayed)
 	}
