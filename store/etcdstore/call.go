@@ -111,9 +111,9 @@ const (
 	learnerTries = 10
 )
 
-// signed sends a request in the user's name. If the server refuses it because of the token, or
-// because the server is a learner, it was not executed. It is then sent again, with a new token
-// or to another server.
+// signed sends a request in the user's name. If the server refuses it because of the token or an
+// old certificate, or because the server is a learner, it was not executed. It is then sent again,
+// with new credentials or to another server.
 func (s *Store) signed(ctx context.Context, request func(context.Context, []grpc.CallOption, *token) error) error {
 	for try := 1; ; try++ {
 		t, err := s.try(ctx, request)
@@ -122,6 +122,9 @@ func (s *Store) signed(ctx context.Context, request func(context.Context, []grpc
 			limit = tries
 		} else if errors.Is(rpctypes.Error(err), errLearner) {
 			limit = learnerTries * len(s.client.Endpoints())
+		} else if errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) && s.secure.renewed() {
+			s.conns.replaceIf(connected) // etcd takes the user from the certificate of the connection
+			limit = tries
 		}
 		if try >= limit {
 			return err

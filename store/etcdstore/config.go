@@ -70,6 +70,15 @@ type Config struct {
 	signing    time.Duration                                            // how long Open may take once an endpoint has answered; 0: DialTimeout bounds all of it
 	connecting time.Duration                                            // replaces connectTimeout if it is longer
 	lookup     func(ctx context.Context, host string) ([]string, error) // Open sets it, unless a test has
+	trusting   func() *tls.Config                                       // TLS with the authorities that the file of a URL has now; nil without a URL
+}
+
+// presentTLS returns the configuration for one connection, or nil for the default.
+func (c Config) presentTLS() *tls.Config {
+	if c.trusting != nil {
+		return c.trusting()
+	}
+	return c.TLS.Clone()
 }
 
 // String describes the configuration without its secrets.

@@ -5,6 +5,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 )
 
 const (
@@ -16,12 +18,15 @@ const (
 // dial makes a client, and waits for nothing. The client has no user, because it would log in
 // for every stream; see login.
 func dial(conf Config, secure *security) (*clientv3.Client, error) {
+	options := connecting(conf)
+	if !secure.plain { // the client applies these options after its own
+		options = append(options, grpc.WithTransportCredentials(handshaker{credentials.NewTLS(conf.TLS), secure, conf.presentTLS}))
+	}
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:            conf.Endpoints,
-		TLS:                  secure.config(conf.TLS),
 		DialKeepAliveTime:    keepAliveTime,
 		DialKeepAliveTimeout: keepAliveTimeout,
-		DialOptions:          connecting(conf),
+		DialOptions:          options,
 		MaxUnaryRetries:      1,            // see Store.signed
 		Logger:               zap.NewNop(), // errors are returned
 	})

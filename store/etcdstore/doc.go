@@ -115,7 +115,8 @@
 // # Certificates
 //
 // Each new connection makes a whole TLS handshake. So if TLS.GetClientCertificate returns a
-// renewed certificate, all new connections use it. Open connections stay open. If the servers
+// renewed certificate, all new connections use it. Open connections stay until etcd denies their user
+// a right. With [OpenURL], each new connection also reads the authorities again. If the servers
 // refuse a client certificate, for example because it has expired, the error is [store.ErrDenied]
 // as well as [store.ErrUnavailable], and names the certificate. If the refusal is certain, the error
 // is also [ErrCertificate].

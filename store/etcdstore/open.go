@@ -69,7 +69,7 @@ func Open(ctx context.Context, conf Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := &security{plain: conf.scheme() == "http"}
+	secure := &security{plain: conf.scheme() == "http", endpoints: len(conf.Endpoints), handshakes: map[string]handshake{}}
 	names := new(lookup.Resolver)
 	if conf.lookup == nil {
 		conf.lookup = names.Host
@@ -177,7 +177,7 @@ func connect(ctx context.Context, client *clientv3.Client, conf Config) (*Store,
 	if err != nil {
 		s.close(err)
 		if errors.Is(err, context.DeadlineExceeded) {
-			err = unavailable("no lease was granted in time; the cluster may have no leader")
+			err = unavailable("a server has answered, but no lease was granted in time")
 		}
 		if errors.Is(err, rpctypes.ErrGRPCNoSpace) || errors.Is(err, rpctypes.ErrNoSpace) {
 			err = fmt.Errorf("%w: etcd: the database has reached its quota: compact and defragment etcd, then disarm its alarm, or with \"tenure serve\" run \"tenure servers\"", store.ErrTooLarge)

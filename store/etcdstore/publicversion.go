@@ -28,7 +28,7 @@ func publicPage(ctx context.Context, url string, conf Config, limit int64) strin
 	client := &http.Client{
 		Transport: &http.Transport{
 			DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return dialer.dial(ctx, address) },
-			TLSClientConfig:   conf.TLS.Clone(),
+			TLSClientConfig:   conf.presentTLS(),
 			DisableKeepAlives: true,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

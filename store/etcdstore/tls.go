@@ -1,6 +1,7 @@
 package etcdstore
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -17,18 +18,20 @@ import (
 // security is the TLS configuration of a handle, and what is known about why servers refuse it.
 // They seldom give a reason, and gRPC passes on only a text.
 type security struct {
-	plain bool // http
+	plain     bool // http
+	endpoints int
 
-	mu    sync.Mutex
-	asked bool     // a server has asked for a certificate
-	shown [][]byte // the certificate chain sent to it; empty: none
+	mu     sync.Mutex
+	asked  bool                             // a server has asked for a certificate
+	shown  [][]byte                         // the certificate chain sent to it; empty: none
+	oldest [][]byte                         // the oldest chain that a connection for requests may have
+	choose func() (*tls.Certificate, error) // repeats the last choice of a certificate
+
+	handshakes map[string]handshake // by endpoint
 }
 
-// config returns the configuration of a handle's connections.
+// config returns the configuration of one connection.
 func (s *security) config(conf *tls.Config) *tls.Config {
-	if s.plain {
-		return nil
-	}
 	if conf == nil {
 		conf = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
@@ -42,13 +45,39 @@ func (s *security) config(conf *tls.Config) *tls.Config {
 		cert, err := choose(req)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.asked, s.shown = true, nil
+		s.shown = nil
 		if cert != nil {
 			s.shown = cert.Certificate
 		}
+		if !s.asked {
+			s.oldest = s.shown
+		}
+		s.asked, s.choose = true, func() (*tls.Certificate, error) { return choose(req) }
 		return cert, err
 	}
 	return conf
+}
+
+// renewed reports, once for each change, whether a new connection would show another certificate.
+func (s *security) renewed() bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	choose := s.choose
+	s.mu.Unlock()
+	if choose == nil {
+		return false
+	}
+	cert, err := choose()
+	if err != nil || cert == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old := s.oldest
+	s.oldest = cert.Certificate
+	return !slices.EqualFunc(old, cert.Certificate, bytes.Equal)
 }
 
 // firstOf chooses a certificate in the same way as crypto/tls.
@@ -93,6 +122,10 @@ func (s *security) explain(err error) error {
 		return err
 	}
 	text := err.Error()
+	reached, untrusted := s.ofMostServers()
+	if untrusted && distrusted(text) {
+		err = untrustedError{err}
+	}
 	for _, r := range tlsRemedies {
 		if strings.Contains(text, r.text) {
 			return fmt.Errorf("%w; %s", err, r.remedy)
@@ -107,7 +140,7 @@ func (s *security) explain(err error) error {
 	case s.plain:
 		return fmt.Errorf("%w; the server hung up at once: if it speaks TLS, connect with https", err)
 	case why != "":
-		return &unwelcome{fmt.Errorf("%w; %s", err, why), expired || strings.Contains(text, "remote error: tls: ")}
+		return &unwelcome{fmt.Errorf("%w; %s", err, why), expired || reached && strings.Contains(text, "remote error: tls: ")}
 	case !strings.Contains(text, "preface"): // the preface comes after the handshake
 		return fmt.Errorf("%w; the server hung up during the TLS handshake: if it speaks plain text, connect with http", err)
 	}
@@ -145,8 +178,16 @@ func (s *security) complaint() (why string, expired bool) {
 		chain[0].Subject, chain[0].Issuer), false
 }
 
+// untrustedError is the error of a client that distrusts most servers.
+type untrustedError struct{ error }
+
+func (e untrustedError) Unwrap() error { return e.error }
+
+// Lasting tells a member that this error needs a person.
+func (untrustedError) Lasting() bool { return true }
+
 // ErrCertificate means that the client certificate has expired, or that a server has said that it refuses it. It comes with
-// [store.ErrDenied]. An error after a server has only closed the connection lacks it.
+// [store.ErrDenied]. An error after a server has only closed the connection lacks it, and so does a refusal while most servers are away.
 var ErrCertificate = errors.New("etcd: the client certificate is refused")
 
 // unwelcome is the error of a client whose certificate the servers refuse. It is also a

@@ -110,7 +110,7 @@ func askAll(ctx context.Context, client *clientv3.Client, otherwise func(endpoin
 		return nil, refused
 	}
 	slices.Sort(silent)
-	if 2*untrusted > len(endpoints) { // one bad server must not end a member while the others restart
+	if most(untrusted, len(endpoints)) {
 		return nil, fmt.Errorf("%w: etcd: no endpoint can be used: %s", store.ErrInvalid, strings.Join(silent, "; "))
 	}
 	err := unavailable("no endpoint answers: %s", strings.Join(silent, "; "))

@@ -1,0 +1,60 @@
+package etcdstore
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"time"
+
+	"google.golang.org/grpc/credentials"
+)
+
+// handshaker gives each connection the present authorities, and notes how its handshake has ended.
+type handshaker struct {
+	credentials.TransportCredentials
+	secure  *security
+	present func() *tls.Config
+}
+
+// ClientHandshake implements credentials.TransportCredentials.
+func (h handshaker) ClientHandshake(ctx context.Context, endpoint string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	conn, info, err := credentials.NewTLS(h.secure.config(h.present())).ClientHandshake(ctx, endpoint, raw)
+	if ctx.Err() == nil {
+		h.secure.mu.Lock()
+		defer h.secure.mu.Unlock()
+		h.secure.handshakes[endpoint] = handshake{time.Now(), err != nil && distrusted(err.Error())}
+	}
+	return conn, info, err
+}
+
+// Clone implements credentials.TransportCredentials.
+func (h handshaker) Clone() credentials.TransportCredentials { return h }
+
+// handshake is the last one with an endpoint.
+type handshake struct {
+	at         time.Time
+	distrusted bool
+}
+
+// handshakeCounts is how long a handshake says something about its server. Without a connection, gRPC dials far more often.
+const handshakeCounts = 10 * time.Second
+
+// most reports whether a fault of so many endpoints needs a person. One bad server must not end a member while the others restart.
+func most(faulty, endpoints int) bool { return 2*faulty > endpoints }
+
+// ofMostServers reports whether most endpoints have just answered a handshake, and whether this side distrusts most. The error of gRPC
+// tells of only one endpoint.
+func (s *security) ofMostServers() (reached, untrusted bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var recent, bad int
+	for _, h := range s.handshakes {
+		if time.Since(h.at) < handshakeCounts {
+			recent++
+			if h.distrusted {
+				bad++
+			}
+		}
+	}
+	return most(recent, s.endpoints), most(bad, s.endpoints)
+}
