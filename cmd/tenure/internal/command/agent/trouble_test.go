@@ -43,8 +43,8 @@ func TestAClientHearsOfAStallThatOnlyJustEndsItsSession(t *testing.T) {
 		a := w.agent()
 		a.leader("leader")
 		p := a.join("p")
-		time.Sleep(ttl) // virtual
-		heal := a.faults.Inject(faultstore.Fault{Kind: faultstore.Partition})
+		time.Sleep(ttl + ttl/100) // virtual; just after a heartbeat
+		heal := a.faults.Inject(faultstore.Fault{Kind: faultstore.Partition, Ops: faultstore.OpRenew})
 		time.Sleep(ttl) // virtual
 		heal()
 		time.Sleep(ttl) // virtual
