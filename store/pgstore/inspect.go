@@ -119,7 +119,7 @@ func (s *Store) checkNames(c catalog) error {
 			"give Tenure a schema of its own, with schema=NAME in the URL or with Options.Schema", store.ErrInvalid, s.schema, strings.Join(c.taken, ", "))
 	}
 	if gone := lacking(tableNames, c.taken); c.ours && len(gone) > 0 {
-		return fmt.Errorf("%w: postgres: schema %q lacks some tables of its store: %s; restore them, or drop the other tables of Tenure to begin again",
+		return fmt.Errorf("%w: postgres: schema %q lacks some tables of its store: %s; check whether a restore still runs, or somebody has dropped them",
 			store.ErrInvalid, s.schema, strings.Join(gone, ", "))
 	}
 	return nil

@@ -138,8 +138,8 @@ func (s *Store) check(ctx context.Context, c catalog) error {
 
 // noState describes a table state that shows no row.
 func (s *Store) noState() string {
-	return fmt.Sprintf("postgres: the table state in schema %q shows no row; if it has row-level security, switch that off; "+
-		"if it was emptied, drop the tables of Tenure to begin again", s.schema)
+	return fmt.Sprintf("postgres: the table state in schema %q shows no row; "+
+		"check whether a restore still runs, row-level security hides the row, or somebody has emptied the table", s.schema)
 }
 
 // install makes or upgrades the tables and functions.
