@@ -71,6 +71,7 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 		s.tables.absent.Store(false)
 	}
 	for attempt := 0; ; attempt++ {
+		sent := time.Now()
 		begun, err := s.query(bounded, read, sql, args, before...)
 		_, noLogin := errors.AsType[*pgconn.ConnectError](err)
 		answered = !noLogin
@@ -80,7 +81,7 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 		if attempt > connections || err == nil || bounded.Err() != nil {
 			return s.fail(ctx, err)
 		}
-		if err := s.mend(bounded, begun, err); err != nil {
+		if err := s.mend(bounded, sent, begun, err); err != nil {
 			return s.fail(ctx, err)
 		}
 	}
@@ -88,7 +89,7 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 
 // mend returns nil if a failed statement had no effect and may succeed now. It removes the cause if it can. Otherwise it returns
 // err, or an error that says more.
-func (s *Store) mend(ctx context.Context, begun bool, err error) error {
+func (s *Store) mend(ctx context.Context, sent time.Time, begun bool, err error) error {
 	switch {
 	case hasCode(err, notSerializable): // the default isolation has changed since the start
 		s.tables.strict.Store(true)
@@ -111,6 +112,9 @@ func (s *Store) mend(ctx context.Context, begun bool, err error) error {
 			return nil
 		}
 	case hasCode(err, noRight):
+		if s.pools.relogin(ctx, sent) {
+			return nil
+		}
 		if c, failure := s.inspect(ctx); failure == nil && c.ours {
 			return cmp.Or(s.checkRights(c), err) // it names the one GRANT
 		}

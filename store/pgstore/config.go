@@ -24,6 +24,9 @@ func parseConfig(address string) (*pgxpool.Config, error) {
 		return nil, err
 	}
 	c := conversion{address: address, files: filesOf(address)}
+	if err := c.files.checkSizes(); err != nil {
+		return nil, err
+	}
 	if c.files.hostaddr != "" && c.files.host == "" && !urlWithHost.MatchString(address) {
 		c.set("host", c.files.hostaddr) // pgx would choose a Unix socket, and no TLS
 	}

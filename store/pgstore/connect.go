@@ -120,7 +120,7 @@ func (p *pools) startLogin(ctx context.Context, arrived time.Time) error {
 // connect runs a login. It passes the connection straight to the first call, because a hook of the pool may drop each released one.
 func (p *pools) connect(ctx context.Context, l *login) {
 	defer p.wake()
-	pooled, err := withAccount(ctx, p.lender, func(ctx context.Context) (*pgxpool.Conn, error) {
+	pooled, err := withAccount(ctx, p, func(ctx context.Context) (*pgxpool.Conn, error) {
 		return p.own.Acquire(context.WithValue(context.WithoutCancel(ctx), loginContext{}, ctx)) // or the pool would keep a closed socket
 	})
 	lent, replaces := p.endLogin(ctx, l, pooled, err)

@@ -167,9 +167,8 @@ func TestAFullPoolerIsAnOutage(t *testing.T) {
 	t.Parallel()
 	for _, message := range []string{"no more connections allowed (max_client_conn)", "client connections exceeded (max_db_client_connections)"} {
 		e := &pgconn.PgError{Severity: "FATAL", Code: "08P01", Message: message}
-		_, refusal := lasting(e)
-		if remedy, kind := explain(e, DefaultSchema); refusal != nil || !tooMany(e) || !errors.Is(kind, store.ErrUnavailable) || remedy == "" {
-			t.Errorf("%s: %v, %v%s", message, refusal, kind, remedy)
+		if remedy, kind := explainLogin(e); !tooMany(e) || !errors.Is(kind, store.ErrUnavailable) || remedy == "" {
+			t.Errorf("%s: %v%s", message, kind, remedy)
 		}
 	}
 }

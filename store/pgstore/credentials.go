@@ -11,12 +11,13 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// rereading returns a hook that reads the password and the certificates again for each connection, as
+// rereading returns a hook that reads the user, the password and the certificates again for each connection, as
 // libpq does. It keeps those of the start if a file cannot be read, or if the settings now mean another database.
 func rereading(url string) func(context.Context, *pgx.ConnConfig) error {
 	return func(_ context.Context, conf *pgx.ConnConfig) error {
 		if now := reread(url, conf); now != nil {
-			conf.Password, conf.TLSConfig, conf.Fallbacks = cmp.Or(now.Password, conf.Password), now.TLSConfig, now.Fallbacks
+			conf.User, conf.Password = now.User, cmp.Or(now.Password, conf.Password)
+			conf.TLSConfig, conf.Fallbacks = now.TLSConfig, now.Fallbacks
 		}
 		return nil
 	}
@@ -33,7 +34,7 @@ func reread(url string, conf *pgx.ConnConfig) *pgx.ConnConfig {
 	return nil
 }
 
-// following is rereading for settings that a program has parsed, and may have changed since. Its result renews only the password,
+// following is rereading for settings that a program has parsed, and may have changed since. Its result renews only the identity,
 // the client certificate and the authorities, and each only if start has it from the address. So the program's own checks stay.
 // It takes a copy of start.
 func following(start *pgx.ConnConfig) func(*pgx.ConnConfig) {
@@ -47,8 +48,8 @@ func following(start *pgx.ConnConfig) func(*pgx.ConnConfig) {
 		if now == nil {
 			return
 		}
-		if conf.Password == parsed.Password {
-			conf.Password = cmp.Or(now.Password, conf.Password)
+		if identityOf(&conf.Config) == identityOf(&parsed.Config) {
+			conf.User, conf.Password = now.User, cmp.Or(now.Password, conf.Password)
 		}
 		before, after := servers(&parsed.Config), servers(&now.Config)
 		for i, s := range servers(&conf.Config) {
@@ -73,7 +74,8 @@ func sameCertificates(a, b *tls.Config) bool {
 
 // sameDatabase reports whether two configurations log in to the same servers, and trust them in the same way.
 func sameDatabase(a, b *pgx.ConnConfig) bool {
-	return a.User == b.User && a.Database == b.Database && slices.EqualFunc(servers(&a.Config), servers(&b.Config), func(a, b *pgconn.FallbackConfig) bool {
+	sameName := cmp.Or(a.Database, a.User) == cmp.Or(b.Database, b.User) // the default is the name of the user
+	return sameName && slices.EqualFunc(servers(&a.Config), servers(&b.Config), func(a, b *pgconn.FallbackConfig) bool {
 		return a.Host == b.Host && a.Port == b.Port && sameChecks(a.TLSConfig, b.TLSConfig)
 	})
 }

@@ -75,8 +75,8 @@ func TestCertificates(t *testing.T) {
 		t.Errorf("with a key for an authority: %v", err)
 	}
 
-	if reconnect(t.Context(), st) == nil {
-		t.Error("the old certificates still work")
+	if err := reconnect(t.Context(), st); !errors.Is(err, store.ErrDenied) {
+		t.Errorf("with the old certificates: %v", err)
 	}
 	must(t, errors.Join(os.Rename(renewed.CA, certs.CA), os.Rename(renewed.Client, certs.Client), os.Rename(renewed.ClientKey, certs.ClientKey)))
 	if err := reconnect(t.Context(), st); err != nil {
@@ -175,7 +175,9 @@ func TestAChangedServiceDoesNotMoveOrWeakenAStore(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "services")
 	url := "postgres://?service=s&servicefile=" + file
 	const service = "[s]\nhost=a,b\nsslmode=verify-full\npassword=old\n"
-	for change, want := range map[string]string{"": "new", "host=a,c": "old", "dbname=other": "old", "sslmode=require": "old", "sslmode=disable": "old"} {
+	for change, want := range map[string]string{
+		"": "new", "host=a,c": "old", "dbname=other": "old", "user=other": "old", "sslmode=require": "old", "sslmode=disable": "old",
+	} {
 		must(t, os.WriteFile(file, []byte(service), 0o600))
 		conf, err := parseConfig(url)
 		must(t, errors.Join(err, os.WriteFile(file, []byte(service+"password=new\n"+change), 0o600)))

@@ -15,6 +15,7 @@ import (
 // Codes of the server's errors.
 const (
 	readOnlyServer  = "25006"
+	wrongPassword   = "28P01"
 	noDatabase      = "3D000"
 	noSchema        = "3F000"
 	notSerializable = "40001"
@@ -50,9 +51,13 @@ func tooMany(err error) bool {
 	return ok && (e.Code == noConnection || poolerIsFull(e))
 }
 
-// poolerIsFull reads the text, because PgBouncer has one code for all its errors.
 func poolerIsFull(e *pgconn.PgError) bool {
-	return e.Code == "08P01" && (strings.Contains(e.Message, "no more connections allowed") || strings.Contains(e.Message, "connections exceeded"))
+	return poolerSays(e, "no more connections allowed", "connections exceeded")
+}
+
+// poolerSays reads the text, because PgBouncer has one code for all its errors, and for the server's refusals that it passes on.
+func poolerSays(e *pgconn.PgError, texts ...string) bool {
+	return e.Code == "08P01" && slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(e.Message, text) })
 }
 
 // fail maps an error to those of the contract.
@@ -68,18 +73,24 @@ func (s *Store) fail(ctx context.Context, err error) error {
 		return ctx.Err()
 	case isContract(err):
 		return err
+	case has[*pgconn.ConnectError](err):
+		return s.failLogin(err)
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		remedy, kind := explain(e, s.schema)
 		switch {
-		case e.Code == noDatabase && s.tables.opened.Load(): // a restore drops the database, and makes it again
-			kind = store.ErrUnavailable
+		case e.Code == noDatabase && s.tables.opened.Load(): // a pooler passes on the failure of its own login; see failLogin
+			return serverError(store.ErrUnavailable, e, "")
 		case e.Code == "23502" && slices.Contains([]string{"created", "modified", "revision"}, e.ColumnName): // a restore fills the state last
 			return fmt.Errorf("%w: %s", store.ErrUnavailable, s.noState())
 		}
-		return fmt.Errorf("%w: postgres: %s (SQLSTATE %s)%s", kind, e.Message, e.Code, remedy)
+		remedy, kind := explain(e, s.schema)
+		return serverError(kind, e, remedy)
 	}
 	return fmt.Errorf("%w: postgres: %s", store.ErrUnavailable, withoutSecrets(err))
+}
+
+func serverError(kind error, e *pgconn.PgError, remedy string) error {
+	return fmt.Errorf("%w: postgres: %s (SQLSTATE %s)%s", kind, e.Message, e.Code, remedy)
 }
 
 func isContract(err error) bool {
@@ -112,8 +123,16 @@ func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 		return "; create the database, or name another one", store.ErrInvalid
 	case login && e.Code == noRight:
 		return "; the user needs the right CONNECT on the database, and the right to change each setting in the URL", store.ErrDenied
-	case login && (class == "22" || class == "42" || e.Code == "55P02"):
+	case login && (class == "22" || class == "42" || e.Code == "55P02"), poolerSays(e, "unsupported startup parameter"):
 		return "; correct this parameter of the URL, or remove it", store.ErrInvalid
+	case poolerSays(e, "no such database"):
+		return "; add the database to the pooler, or name another one", store.ErrInvalid
+	case poolerSays(e, "authentication failed", "no such user", "login rejected", "SSL required", "certificate required", "certificate name mismatch",
+		"wrong password type", "not permitted to log in", "permission denied for database", "pg_hba.conf"),
+		poolerSays(e, `role "`) && poolerSays(e, "does not exist"):
+		return "; check the user, the password, sslmode and the pooler's list of users", store.ErrDenied
+	case poolerSays(e, "server_login_retry"):
+		return "; the pooler's log says whether the server is down or refuses the user", store.ErrUnavailable
 	case poolerIsFull(e):
 		return "; raise the pooler's limit of client connections, or close other connections", store.ErrUnavailable
 	case lacksIdentity(e):
@@ -144,7 +163,7 @@ func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	case "54": // program limit exceeded
 		return "; write fewer or smaller values in one commit", store.ErrTooLarge
 	case "09", "20", "21", "22", "23", "27", "2B", "2F", "38", "39", "42", "44", "P0": // data, constraints, triggers, routines and syntax
-		return fmt.Sprintf("; remove any trigger, constraint or other change that affects the tables in schema %q", schema), store.ErrInvalid
+		return fmt.Sprintf("; check whether a trigger, a constraint or another change affects the tables in schema %q", schema), store.ErrInvalid
 	}
 	return "", store.ErrUnavailable // connections, transactions, resources, locks, shutdowns, faults of the server, and unknown codes
 }

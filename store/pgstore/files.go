@@ -3,6 +3,7 @@ package pgstore
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -76,9 +77,23 @@ func defaultFiles() map[string]string {
 	}
 }
 
+func (f files) all() []string {
+	return []string{f.authorities, f.cert, f.key, f.passwords, f.services}
+}
+
+// checkSizes is needed because pgx reads files without a limit.
+func (f files) checkSizes() error {
+	for _, name := range f.all() {
+		if info, err := os.Stat(name); err == nil && info.Size() > credentials.MaxFile {
+			return fmt.Errorf("%s has more than %d bytes; name another file", name, credentials.MaxFile)
+		}
+	}
+	return nil
+}
+
 // anyPipe reports whether a second read of a file could block.
 func (f files) anyPipe() bool {
-	return slices.ContainsFunc([]string{f.authorities, f.cert, f.key, f.passwords, f.services}, func(name string) bool {
+	return slices.ContainsFunc(f.all(), func(name string) bool {
 		info, err := os.Stat(name)
 		return err == nil && !info.Mode().IsRegular() && name != os.DevNull
 	})

@@ -17,7 +17,7 @@ import (
 func (s *Store) listen(ctx context.Context) (*pgx.Conn, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	conn, err := withAccount(ctx, s.pools.lender, func(ctx context.Context) (*pgx.Conn, error) {
+	conn, err := withAccount(ctx, s.pools, func(ctx context.Context) (*pgx.Conn, error) {
 		conf := s.pools.own.Config() // a copy
 		if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package pgstore
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -23,14 +24,6 @@ func (s *Store) login(ctx context.Context) error {
 		release()
 		return nil
 	}
-	return s.failLogin(ctx, err)
-}
-
-// failLogin is fail for a first login.
-func (s *Store) failLogin(ctx context.Context, err error) error {
-	if remedy, kind := lasting(err); kind != nil && ctx.Err() == nil {
-		return fmt.Errorf("%w: postgres: %s; %s", kind, withoutSecrets(err), remedy)
-	}
 	if errors.Is(err, errNotPrimary) && ctx.Err() == nil {
 		return standbyError{s.fail(ctx, err)}
 	}
@@ -42,67 +35,92 @@ type standbyError struct{ error }
 
 func (e standbyError) Unwrap() error { return e.error }
 
-// lasting returns the remedy and the kind of a failed login that needs a person. It returns a nil kind for other errors, and for
-// those that the server also gives to statements.
-func lasting(err error) (remedy string, kind error) {
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return refusedLogin(e)
+// lastingError marks an outage that needs a person; see package errclass.
+type lastingError struct{ error }
+
+func (e lastingError) Unwrap() error { return e.error }
+func (lastingError) Lasting() bool   { return true }
+
+// failLogin is the part of fail for logins, the first one and all later ones.
+func (s *Store) failLogin(err error) error {
+	remedy, kind := explainLogin(err)
+	login, _ := errors.AsType[*pgconn.ConnectError](err)
+	switch {
+	case !s.tables.opened.Load():
+	case hasCode(err, noDatabase): // a restore drops the database, and makes it again
+		kind = store.ErrUnavailable
+	case severalHosts(login.Config) && !sameOnAllHosts(err): // the next login searches, and gets an error for each host
+		kind = store.ErrUnavailable
+	case errors.Is(kind, store.ErrInvalid), errors.Is(kind, store.ErrUnsupported): // the settings have worked, so the server may be changed back
+		kind = lastingError{store.ErrUnavailable}
 	}
-	if each, ok := err.(interface{ Unwrap() []error }); ok { // of several hosts, one that is down may come back and work
-		for _, err := range each.Unwrap() {
-			remedy, kind = lasting(err)
-			if kind == nil {
-				break
-			}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && len(ofEachHost(err)) == 1 {
+		return serverError(kind, e, remedy)
+	}
+	return fmt.Errorf("%w: postgres: %s%s", kind, withoutSecrets(err), remedy)
+}
+
+// sameOnAllHosts reports whether a refusal comes from the catalog, which standbys copy. pgx tries no further host then.
+func sameOnAllHosts(err error) bool { return hasCode(err, wrongPassword, noDatabase, noRight) }
+
+// ofEachHost splits an error of search.
+func ofEachHost(err error) []error {
+	if each, ok := err.(interface{ Unwrap() []error }); ok {
+		return each.Unwrap()
+	}
+	return []error{err}
+}
+
+// explainLogin is explain for a failed login. It is an outage while one host is down, which may come back and work.
+func explainLogin(err error) (remedy string, kind error) {
+	down := false
+	for _, err := range ofEachHost(err) {
+		switch hostRemedy, hostKind := explainHost(err); {
+		case sameOnAllHosts(err):
+			return hostRemedy, hostKind
+		case !errors.Is(hostKind, store.ErrUnavailable):
+			remedy, kind = hostRemedy, hostKind
+		case !strings.Contains(err.Error(), "read only connection"): // a standby does not excuse the refusal of its primary
+			remedy, down = cmp.Or(remedy, hostRemedy), true
 		}
-		return remedy, kind
+	}
+	if down || kind == nil {
+		kind = store.ErrUnavailable
+	}
+	return remedy, kind
+}
+
+// explainHost is explainLogin for one host.
+func explainHost(err error) (remedy string, kind error) {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return explain(e, DefaultSchema) // a login uses no tables
 	}
 	e, ok := errors.AsType[*pgconn.ConnectError](err)
 	if !ok {
-		return "", nil
+		return "", store.ErrUnavailable
 	}
 	says := func(text string) bool { return strings.Contains(e.Error(), text) } // pgx has no values for these errors
 	switch {
 	case says("channel binding required"):
-		return "channel_binding=require needs TLS and a password with SCRAM", store.ErrDenied
+		return "; channel_binding=require needs TLS and a password with SCRAM", store.ErrDenied
 	case says("require_auth check failed"), says("sslcertmode check failed"):
-		return "make pg_hba.conf and the URL ask for the same kind of login", store.ErrDenied
+		return "; make pg_hba.conf and the URL ask for the same kind of login", store.ErrDenied
 	case says("no GSSAPI provider"):
-		return "let pg_hba.conf accept a password or a client certificate", store.ErrUnsupported
+		return "; let pg_hba.conf accept a password or a client certificate", store.ErrUnsupported
 	case says("server protocol version too low"):
-		return "remove min_protocol_version", store.ErrUnsupported
+		return "; remove min_protocol_version", store.ErrUnsupported
 	case allowsPlainText(e.Config): // so TLS is not the reason
-		return "", nil
 	case has[*tls.CertificateVerificationError](e), has[x509.UnknownAuthorityError](e), has[x509.CertificateInvalidError](e):
-		return "name the server's authority with cacert=FILE, and use a host name that its certificate has", store.ErrDenied
+		return "; the server's certificate must be valid, have the URL's host name, and come from an authority in cacert=FILE", store.ErrDenied
 	case says("server refused TLS"):
-		return "set ssl=on in the server, or change sslmode", store.ErrUnsupported
+		return "; set ssl=on in the server, or change sslmode", store.ErrUnsupported
 	case has[*net.OpError](e) && says("remote error: tls:") && !says("tls: internal error"):
-		return "check the client certificate (cert=FILE and certkey=FILE) and the versions of TLS", store.ErrDenied
+		return "; check the client certificate (cert=FILE and certkey=FILE) and the versions of TLS", store.ErrDenied
 	}
-	return "", nil
+	return "", store.ErrUnavailable
 }
 
 func has[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
-}
-
-// refusedLogin is lasting for an answer of the server, or of a pooler.
-func refusedLogin(e *pgconn.PgError) (remedy string, kind error) {
-	const parameter = "correct that parameter of the URL, or remove it"
-	switch e.Code {
-	case "42704", "42602", "42601", "22023", "55P02": // unknown setting; bad name; bad options; bad value; fixed setting
-		return parameter, store.ErrInvalid
-	case "08P01": // PgBouncer has one code for all its errors
-		switch says := func(text string) bool { return strings.Contains(e.Message, text) }; {
-		case says("unsupported startup parameter"):
-			return parameter, store.ErrInvalid
-		case says("no such database"):
-			return "add the database to the pooler, or name another one", store.ErrInvalid
-		case says("authentication failed"), says("no such user"), says("login rejected"), says("SSL required"):
-			return "check the user, the password, sslmode and the pooler's list of users", store.ErrDenied
-		}
-	}
-	return "", nil
 }

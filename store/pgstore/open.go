@@ -84,7 +84,7 @@ type database struct{ *Store }
 
 // Open opens the store in a database. url is a URL or a list of settings as libpq understands them; what
 // it leaves out comes from the variables PGHOST, PGUSER and so on, and from the password and service
-// files. Each new connection reads the password and the certificates again. The schema is made if it does
+// files. Each new connection reads the user, the password and the certificates again. The schema is made if it does
 // not exist. For a URL with schema=, synchronous= or one_connection=, call [OpenURL].
 //
 // Errors: [store.ErrInvalid] for url and opts; [store.ErrDenied] for a wrong password, a certificate that is not trusted, and missing

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -40,10 +41,11 @@ type pools struct {
 	readOnly readOnlyServers
 	spares   spares
 	limit    loginLimit
-	lender   *lender            // nil without a DB of the program
-	single   bool               // calls share one connection, unless one is overdue
-	polls    bool               // watches use it, too
-	cut      context.CancelFunc // closes all sockets of the own pool
+	accepted atomic.Pointer[identity] // by the latest login
+	lender   *lender                  // nil without a DB of the program
+	single   bool                     // calls share one connection, unless one is overdue
+	polls    bool                     // watches use it, too
+	cut      context.CancelFunc       // closes all sockets of the own pool
 
 	ctx     context.Context // ends when close begins
 	stop    context.CancelFunc
@@ -56,6 +58,8 @@ type pools struct {
 	current *generation
 	logins  logins
 	rest    rest
+
+	reloggedIn time.Time // see relogin
 }
 
 // newPools makes the own pool from conf, which it changes. It opens no connection.
@@ -94,6 +98,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 				return err
 			}
 		}
+		p.identify(ctx, &c.Config)
 		c.DialFunc = dialWhile(open, c.DialFunc)
 		c.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {} // pgx would keep those that a pooler passes on
 		closeOnce(&c.Config)

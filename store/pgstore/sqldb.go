@@ -6,7 +6,6 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -21,8 +20,8 @@ import (
 // the driver github.com/jackc/pgx/v5/stdlib; another one is refused with [store.ErrInvalid].
 //
 // The store borrows a connection for a moment, and opens connections of its own with the same settings and role. So a heartbeat
-// never waits for the program's queries. It follows renewed files as [New] does. Whenever a password or a certificate is refused, it
-// logs in as db does, and takes those that the hook BeforeConnect has set. Close leaves db open.
+// never waits for the program's queries. It follows renewed files as [New] does. Whenever a login or a right is refused, it
+// logs in as db does, and takes the credentials that the hook BeforeConnect has set. Close leaves db open.
 //
 // If db comes from stdlib.OpenDBFromPool, the hooks belong to that pool: give it to [New].
 func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
@@ -140,27 +139,5 @@ func failDB(ctx context.Context, db *sql.DB, err error) error {
 			store.ErrUnavailable, err)
 	}
 	unopened := Store{ctx: ctx, schema: DefaultSchema}
-	return unopened.failLogin(ctx, err)
-}
-
-// withAccount calls login, and again with a new account if the credentials or the certificates are refused. l may be nil.
-func withAccount[C any](ctx context.Context, l *lender, login func(context.Context) (C, error)) (C, error) {
-	conn, err := login(ctx)
-	if l == nil || !badCredentials(err) {
-		return conn, err
-	}
-	if failure := l.renew(ctx); errors.Is(failure, store.ErrDenied) {
-		return conn, err
-	} else if failure != nil {
-		return conn, failure
-	}
-	return login(ctx)
-}
-
-func badCredentials(err error) bool {
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && strings.HasPrefix(e.Code, "28") {
-		return true
-	}
-	_, kind := lasting(err)
-	return errors.Is(kind, store.ErrDenied)
+	return unopened.fail(ctx, err)
 }

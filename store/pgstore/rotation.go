@@ -1,0 +1,86 @@
+package pgstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// The settings and the server never change at the same moment. This file has the second attempts that bridge the gap.
+
+// identity is what a login presents. As the key of a context, it has an *identity that replaces that of the settings.
+type identity struct{ user, password string }
+
+func identityOf(conf *pgconn.Config) identity { return identity{conf.User, conf.Password} }
+
+// identify gives one login the identity of ctx, if that has one. It remembers the identity that the server accepts.
+func (p *pools) identify(ctx context.Context, conf *pgconn.Config) {
+	if id, ok := ctx.Value(identity{}).(*identity); ok {
+		conf.User, conf.Password = id.user, id.password
+	}
+	id, after := identityOf(conf), conf.AfterConnect
+	conf.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		p.accepted.Store(&id)
+		if after == nil {
+			return nil
+		}
+		return after(ctx, conn)
+	}
+}
+
+// withAccount calls login. After a refusal it tries the last accepted identity, because a file may have changed before the server.
+// Then it tries a new account of the program's DB.
+func withAccount[C any](ctx context.Context, p *pools, login func(context.Context) (C, error)) (C, error) {
+	conn, err := login(ctx)
+	refused, ok := errors.AsType[*pgconn.ConnectError](err)
+	if !ok || !slices.ContainsFunc(ofEachHost(err), badCredentials) {
+		return conn, err
+	}
+	if last := p.accepted.Load(); last != nil && *last != identityOf(refused.Config) {
+		if conn, err := login(context.WithValue(ctx, identity{}, last)); err == nil {
+			return conn, nil
+		}
+	}
+	if p.lender == nil {
+		return conn, err
+	}
+	if failure := p.lender.renew(ctx); errors.Is(failure, store.ErrDenied) {
+		return conn, err
+	} else if failure != nil {
+		return conn, failure
+	}
+	return login(ctx)
+}
+
+func badCredentials(err error) bool {
+	_, kind := explainHost(err)
+	return errors.Is(kind, store.ErrDenied)
+}
+
+// reloginPause limits the logins of a user that lacks a right.
+const reloginPause = 2 * time.Second
+
+// relogin replaces the connections after a statement has lacked a right. They outlive the rights of their user, and even the user,
+// while the settings may name another one. It reports whether they were replaced after the statement was sent.
+func (p *pools) relogin(ctx context.Context, sent time.Time) bool {
+	p.mu.Lock()
+	last := p.reloggedIn
+	due := sent.Sub(last) > reloginPause
+	if due {
+		p.reloggedIn = time.Now()
+	}
+	p.mu.Unlock()
+	if !due {
+		return last.After(sent)
+	}
+	if p.lender != nil {
+		_ = p.lender.renew(ctx) // the last account stays
+	}
+	p.retire()
+	return true
+}
