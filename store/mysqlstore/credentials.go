@@ -2,7 +2,6 @@ package mysqlstore
 
 import (
 	"cmp"
-	"context"
 	"crypto/aes"
 	"encoding/binary"
 	"maps"
@@ -18,13 +17,14 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/smallfile"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 )
 
 // identify gives a new connection its user and password. What the URL leaves out comes from where the client mysql finds it. Each
 // login looks again, so a changed password takes effect.
-func (u mysqlURL) identify(_ context.Context, conf *mysql.Config) error {
+func (u mysqlURL) identify(conf *mysql.Config) {
 	found := clientOptions{"password": os.Getenv("MYSQL_PWD")}
 	if u.readsOptions() {
 		found.readAll()
@@ -35,7 +35,6 @@ func (u mysqlURL) identify(_ context.Context, conf *mysql.Config) error {
 			conf.User = me.Username
 		}
 	}
-	return nil
 }
 
 func (u mysqlURL) readsOptions() bool { return u.user == "" || u.password == "" }
@@ -75,6 +74,16 @@ func (u mysqlURL) withClientTLS() (mysqlURL, error) {
 	return u, nil
 }
 
+// followClientTLS gives a new connection the TLS settings that the option files have now. A file may be away or half-written, so those
+// of the start stay if the new ones are weaker.
+func (u mysqlURL) followClientTLS(start mysqlURL, conf *mysql.Config) {
+	now, err := u.withClientTLS()
+	weaker := now.mode < start.mode || now.params[urlparams.CACert] == "" && start.params[urlparams.CACert] != ""
+	if err == nil && !weaker && !maps.Equal(now.params, start.params) {
+		_ = now.secure(conf) // they also stay if a certificate cannot be read
+	}
+}
+
 // clientOptions are the options in the client's groups of option files, by paramKey. A later one replaces an earlier one.
 type clientOptions map[string]string
 
@@ -89,7 +98,7 @@ func (o clientOptions) readAll() {
 	if home, err := os.UserHomeDir(); err == nil {
 		o.read(filepath.Join(home, ".my.cnf"), 0)
 		if file := filepath.Join(home, ".mylogin.cnf"); trusted(file) {
-			data, _ := os.ReadFile(file) // the client skips a file that it cannot read
+			data, _ := smallfile.Read(file) // the client skips a file that it cannot read
 			o.parse(loginPaths(data), 0)
 		}
 	}

@@ -58,6 +58,10 @@ func oneOf(err error, numbers ...uint16) bool { return slices.Contains(numbers, 
 // rolledBack reports whether a statement has lost against another one. On Galera that is the usual end of a race.
 func rolledBack(err error) bool { return oneOf(err, errDeadlock, errRecordChanged, errLockTimeout) }
 
+func lacksRight(err error) bool {
+	return oneOf(err, errTableDenied, errColumnDenied, errDatabaseDenied)
+}
+
 func tooMany(err error) bool { return oneOf(err, errConnections, errUserConnections, errUserLimit) }
 
 // notPrimaryError says that a request has reached the wrong server, and has had no effect.
@@ -93,6 +97,9 @@ type requestError struct {
 func (e *requestError) Error() string   { return fmt.Sprintf("%v: mysql: %v%s", e.kind, e.cause, e.help) }
 func (e *requestError) Unwrap() []error { return []error{e.kind, e.cause} }
 
+// Lasting marks the outages that need a person; see package errclass.
+func (e *requestError) Lasting() bool { return untrusted(e.cause) }
+
 func refusal(kind error, format string, args ...any) error {
 	return &requestError{kind: kind, cause: fmt.Errorf(format, args...)}
 }
@@ -107,7 +114,7 @@ func (r *registers) fail(err error) error {
 	}
 	kind, help := store.ErrUnavailable, ""
 	switch {
-	case oneOf(err, errTableDenied, errColumnDenied, errDatabaseDenied):
+	case lacksRight(err):
 		kind, help = store.ErrDenied, r.grant(err)
 	case oneOf(err, errLoginDenied, errSocketLogin):
 		kind, help = store.ErrDenied, "; check the user, and the password in the URL, ~/.my.cnf or MYSQL_PWD, of which the first counts; the account may also require TLS or a certificate"
@@ -121,8 +128,10 @@ func (r *registers) fail(err error) error {
 		kind, help = store.ErrInvalid, "; Tenure has not made the table "+r.table+": rename it, or use another database"
 	case tooMany(err):
 		help = "; " + r.limitHelp(err)
-	case certificateHelp(err) != "":
-		help = "; " + certificateHelp(err)
+	case refusedHandshake(err):
+		kind, help = store.ErrDenied, "; check the client certificate (cert=FILE and certkey=FILE) and the versions of TLS"
+	case untrusted(err):
+		help, _ = trustHelp(err)
 	case oneOf(err, errLockTimeout):
 		help = "; a backup or an open transaction locks the table, or this node of Galera is cut off"
 	case oneOf(err, errOptionPrevents, errReadOnlyTx, errReadOnlyMode):
@@ -151,25 +160,27 @@ func (r *registers) limitHelp(err error) string {
 		return "a member needs two connections: raise max_connections or the account's MAX_USER_CONNECTIONS"
 	}
 	return fmt.Sprintf("the account has used up its hourly quota of %s, also for other programs: %s; or an administrator must run: ALTER USER %s WITH MAX_%s_PER_HOUR 0",
-		quota, fewer, cmp.Or(r.account, limitedAccount(err)), strings.ToUpper(quota))
+		quota, fewer, r.accountIn(err), strings.ToUpper(quota))
 }
 
-// limitedAccount returns the account in a server's error about a quota, which names the user but not the host.
-func limitedAccount(err error) string {
-	_, rest, _ := strings.Cut(err.Error(), "User ")
-	if user, _, ok := strings.Cut(rest, " has exceeded"); ok {
-		return user + "@'HOST'"
+var namedUser = regexp.MustCompile(`[Uu]ser '([^']*)'`)
+
+// accountIn returns the account that a server's error is about. The error names the user, which may have changed since the start,
+// but not the host of the account.
+func (r *registers) accountIn(err error) string {
+	if m := namedUser.FindStringSubmatch(err.Error()); m != nil && !strings.HasPrefix(r.account, quote(m[1])+"@") {
+		return "'" + m[1] + "'@'HOST'"
 	}
-	return "'NAME'@'HOST'"
+	return cmp.Or(r.account, "'NAME'@'HOST'")
 }
 
 // grant names the statement that gives the missing right.
 func (r *registers) grant(err error) string {
-	table, account := r.table, r.account
+	table, account := r.table, r.accountIn(err)
 	if m := deniedDatabase.FindStringSubmatch(err.Error()); table == "" && m != nil {
 		table, account = quote(m[2])+"."+quote(tableName), m[1]
 	}
-	target := " ON " + cmp.Or(table, tableName) + " TO " + cmp.Or(account, "USER")
+	target := " ON " + cmp.Or(table, tableName) + " TO " + account
 	exists := r.latest().server != "" && !strings.Contains(err.Error(), "CREATE command")
 	switch {
 	case r.opts.ReadOnly:
@@ -183,19 +194,12 @@ func (r *registers) grant(err error) string {
 // atStart turns an outage into store.ErrInvalid if its cause is a wrong setting. Once the store has worked, the same causes are
 // outages: a restore drops the database, and a server may show a wrong certificate for a while.
 func atStart(err error) error {
-	f, ok := errors.AsType[*requestError](err)
-	if !ok {
-		return err
+	switch f, ok := errors.AsType[*requestError](err); {
+	case ok && f.Lasting():
+		_, weaker := trustHelp(err) // bad advice once the stricter mode has worked
+		return &requestError{store.ErrInvalid, f.cause, f.help + weaker}
+	case ok && oneOf(err, errNoDatabase):
+		return &requestError{store.ErrInvalid, f.cause, "; correct its name, or make it with CREATE DATABASE"}
 	}
-	help := certificateHelp(err)
-	switch {
-	case help != "":
-	case errors.Is(err, mysql.ErrNoTLS):
-		help = "give the server a certificate, or take the parameters for TLS out of the URL"
-	case oneOf(err, errNoDatabase):
-		help = "correct its name, or make it with CREATE DATABASE"
-	default:
-		return err
-	}
-	return &requestError{store.ErrInvalid, f.cause, "; " + help}
+	return err
 }

@@ -1,7 +1,9 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 )
 
@@ -57,15 +59,18 @@ func (p *pool) skip(host int64) { p.first.CompareAndSwap(host, (host+1)%int64(le
 func (p *pool) login(ctx context.Context, c *conn) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, longestLogin)
 	defer cancel()
+	var unfit error // a refusal because of the settings of one host; it counts only if all hosts have one
 	hosts, slow := int64(len(p.hosts)), true
 	for i := int64(0); i < hosts || slow && hosts > 1; i++ {
 		c.host = (c.first + i) % hosts
 		began, limit := time.Now(), loginTime<<(i/hosts)
 		failure := p.loginAt(ctx, c, limit)
-		if failure == nil {
+		switch {
+		case failure == nil:
 			return nil
-		}
-		if number(err) == 0 { // a server's answer says more than the silence of another one
+		case untrusted(failure), refusedHandshake(failure), oneOf(failure, errNeedsTLS, errHostDenied):
+			unfit = failure
+		case number(err) == 0: // a server's answer says more than the silence of another one
 			err = failure
 		}
 		if ctx.Err() != nil || tooMany(failure) {
@@ -74,7 +79,10 @@ func (p *pool) login(ctx context.Context, c *conn) (err error) {
 		p.skip(c.host)
 		slow = slow && time.Since(began) >= limit
 	}
-	return err
+	if err != nil && unfit != nil {
+		return fmt.Errorf("%w; at another host: %s", err, unfit.Error())
+	}
+	return cmp.Or(err, unfit)
 }
 
 func (p *pool) loginAt(ctx context.Context, c *conn, limit time.Duration) (err error) {

@@ -62,8 +62,8 @@ func Open(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 	if db == nil {
 		return nil, fmt.Errorf("%w: mysql: db is nil: pass the result of sql.Open, or call OpenURL", store.ErrInvalid)
 	}
-	if connector, ok := handle.Connector(db); ok {
-		return open(ctx, newPool([]*sql.DB{handle.OpenDB(forStore(connector))}, false), opts)
+	if given, ok := handle.Connector(db); ok {
+		return open(ctx, newPool([]*sql.DB{handle.OpenDB(forStore(given))}, false), opts)
 	}
 	if most := db.Stats().MaxOpenConnections; most > 0 && most <= connections {
 		return nil, fmt.Errorf("%w: mysql: SetMaxOpenConns is %d, and the store keeps %d connections for itself: allow more", store.ErrInvalid, most, connections)
@@ -79,12 +79,11 @@ func forStore(given driver.Connector) driver.Connector {
 		return given
 	}
 	conf = conf.Clone()
-	conf.Logger, conf.ReadTimeout, conf.WriteTimeout = &mysql.NopLogger{}, 0, 0
-	own, err := mysql.NewConnector(conf)
-	if err != nil { // the program has deregistered a key since
+	conf.ReadTimeout, conf.WriteTimeout = 0, 0
+	if _, err := mysql.NewConnector(conf); err != nil { // the program has deregistered a key since
 		return given
 	}
-	return own
+	return &connector{conf: conf}
 }
 
 const (

@@ -27,6 +27,7 @@ import (
 //	an older connection answers    if the answer was slow, the pool backs off
 //	a login succeeds               all older generations are retired
 //	the server is not the primary  all generations are retired
+//	a right is missing             the same, at most once in reloginPause
 //
 // Logins can keep a small server overloaded. So during a backoff, a generation begins only at the second overdue call without an answer
 // in between, and the logins end as soon as enough connections have answered. One is not enough, because a former primary may answer
@@ -36,9 +37,10 @@ import (
 // that is not idle, and ends that use with put.
 
 const (
-	connections = 2                      // the size of a generation
-	pingTime    = 100 * time.Millisecond // a healthy server answers within it
-	backoffTime = 30 * time.Second
+	connections  = 2                      // the size of a generation
+	pingTime     = 100 * time.Millisecond // a healthy server answers within it
+	backoffTime  = 30 * time.Second
+	reloginPause = 2 * time.Second
 )
 
 type connState int
@@ -66,6 +68,7 @@ type pool struct {
 	doubted         bool          // no connection has answered since the current generation began
 	overdue         time.Time     // of the first overdue call since the last answer
 	backoff         time.Time     // its end
+	reloggedIn      time.Time     // see relogin
 	changed         chan struct{} // closed when waiting calls should look again
 	closed          bool
 }
@@ -120,6 +123,19 @@ func (p *pool) retire(generation int) {
 	})
 }
 
+// relogin retires the connections after one has lacked a right, and reports whether that one is retired. A session keeps its user and
+// its rights on the database, while a new one may get others.
+func (p *pool) relogin(generation int) (retired bool) {
+	p.change(func() {
+		if generation >= p.oldest && time.Since(p.reloggedIn) > reloginPause {
+			p.current, p.reloggedIn = p.current+1, time.Now()
+			p.retireBefore(p.current)
+		}
+		retired = generation < p.oldest
+	})
+	return retired
+}
+
 // retireBefore is called under mu.
 func (p *pool) retireBefore(generation int) {
 	p.oldest = generation
@@ -150,8 +166,8 @@ func (p *pool) close() (err error) {
 	return err
 }
 
-// use calls f with a connection. If that leads to no primary, it calls f again on a new connection to each host. f must return
-// such an error only if it has had no effect.
+// use calls f with a connection. If that leads to no primary, it calls f again on a new connection to each host. It also tries
+// a new connection if a right is missing. f must return such an error only if it has had no effect.
 func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 	answered, end := false, p.silence.BeginAttempt(ctx)
 	defer func() { end(answered) }()
@@ -166,6 +182,8 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 		if leave {
 			p.skip(c.host)
 			p.retire(c.generation)
+		} else if lacksRight(err) {
+			leave = p.relogin(c.generation)
 		}
 		p.release(c, answered)
 		if !leave || try == len(p.hosts) {

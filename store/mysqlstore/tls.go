@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
 )
 
@@ -119,15 +120,17 @@ func (u mysqlURL) secure(conf *mysql.Config) error {
 	if u.mode == disabled || u.mode == preferred && conf.Net == "unix" {
 		return nil
 	}
-	t, err := urlparams.TLS(certificates(u.params))
+	ca, cert, key := certificates(u.params)
+	t, err := urlparams.TLS(ca, cert, key)
 	if err != nil {
 		return err
 	}
 	host, _, _ := net.SplitHostPort(conf.Addr)                           // a socket has none
 	t.ServerName, t.InsecureSkipVerify = cmp.Or(host, "localhost"), true // verify takes the place of the usual check
 	if u.mode >= verifyCA {
+		trusting := credentials.Trusting(t, ca)
 		t.VerifyConnection = func(s tls.ConnectionState) error {
-			if err := verify(s.PeerCertificates, t, u.mode); err != nil {
+			if err := verify(s.PeerCertificates, trusting(), u.mode); err != nil {
 				return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
 			}
 			return nil
@@ -157,21 +160,31 @@ func verify(chain []*x509.Certificate, t *tls.Config, mode tlsMode) error {
 	return nil
 }
 
-// certificateHelp names the remedy for a failed check of a certificate, and the strictest mode that would accept it. It returns "" for
-// other errors.
-func certificateHelp(err error) string {
+// refusedHandshake reports whether the server has refused this client's TLS. Package tls has no public type for the alerts of a peer.
+func refusedHandshake(err error) bool {
+	alert, ok := errors.AsType[*net.OpError](err)
+	return ok && alert.Op == "remote error" && !strings.Contains(alert.Error(), "internal error")
+}
+
+// untrusted reports whether this client has refused the server's TLS.
+func untrusted(err error) bool {
+	_, failed := errors.AsType[*tls.CertificateVerificationError](err)
+	return failed || errors.Is(err, mysql.ErrNoTLS)
+}
+
+// trustHelp names the remedy for an untrusted server, and the strictest mode that would accept it.
+func trustHelp(err error) (help, weaker string) {
 	const (
 		orMode    = "; or replace the URL's mode of TLS with ssl-mode="
 		unchecked = orMode + "REQUIRED, which encrypts but accepts any server"
 	)
-	if _, failed := errors.AsType[*tls.CertificateVerificationError](err); !failed {
-		return ""
+	switch invalid, ok := errors.AsType[x509.CertificateInvalidError](err); {
+	case errors.Is(err, mysql.ErrNoTLS):
+		return "; give the server a certificate", ", or take the parameters for TLS out of the URL"
+	case errors.Is(err, errOnlyTheName):
+		return "; connect to a name that the certificate has", orMode + "VERIFY_CA, which checks only the authority"
+	case ok && invalid.Reason == x509.Expired:
+		return "; renew the certificate, and check this host's clock", unchecked
 	}
-	if errors.Is(err, errOnlyTheName) {
-		return "connect to a name that the certificate has" + orMode + "VERIFY_CA, which checks only the authority"
-	}
-	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		return "renew the certificate, and check this host's clock" + unchecked
-	}
-	return "give the server's authority with cacert=FILE, and connect to a name that its certificate has" + unchecked
+	return "; the server's certificate must come from an authority in cacert=FILE, and have the URL's host name", unchecked
 }

@@ -223,7 +223,7 @@ func optionsOf(params map[string]string) (opts Options, err error) {
 
 // pool sends no request.
 func (u mysqlURL) pool() (*pool, error) {
-	u, err := u.withClientTLS()
+	start, err := u.withClientTLS()
 	if err != nil {
 		return nil, err
 	}
@@ -231,23 +231,22 @@ func (u mysqlURL) pool() (*pool, error) {
 	var connectors []driver.Connector
 	for _, address := range u.addresses {
 		conf := mysql.NewConfig()
-		conf.Net, conf.Addr, conf.DBName, conf.Logger = "tcp", address, u.database, &mysql.NopLogger{}
+		conf.Net, conf.Addr, conf.DBName = "tcp", address, u.database
 		if u.params["socket"] != "" {
 			conf.Net = "unix"
 		}
 		conf.DialFunc = p.names.Dial(new(net.Dialer).DialContext)
 		conf.AllowCleartextPasswords, _ = strconv.ParseBool(u.params["allowcleartextpasswords"]) // the login names the parameter if it is needed
-		if err := errors.Join(u.secure(conf), conf.Apply(mysql.BeforeConnect(u.identify))); err != nil {
+		if err := start.secure(conf); err != nil {
 			return nil, err
 		}
-		connector, err := mysql.NewConnector(conf)
-		if err != nil {
-			return nil, err
-		}
-		connectors = append(connectors, connector)
+		connectors = append(connectors, &connector{conf: conf, renew: func(conf *mysql.Config) {
+			u.identify(conf)
+			u.followClientTLS(start, conf)
+		}})
 	}
-	for _, connector := range connectors {
-		p.hosts = append(p.hosts, sql.OpenDB(connector))
+	for _, c := range connectors {
+		p.hosts = append(p.hosts, sql.OpenDB(c))
 	}
 	return p, nil
 }

@@ -186,14 +186,16 @@ func TestPasswordIsFoundAsByTheClient(t *testing.T) {
 		write(".my.cnf", c.file, c.mode)
 		var conf mysql.Config
 		u, err := parseURL("mysql://" + c.url + "db/shop")
-		if err = errors.Join(err, u.identify(t.Context(), &conf)); err != nil || conf.User+":"+conf.Passwd != c.want {
+		u.identify(&conf)
+		if err != nil || conf.User+":"+conf.Passwd != c.want {
 			t.Errorf("%q: %s:%s, %v; want %s", c.file, conf.User, conf.Passwd, err, c.want)
 		}
 	}
 	login, _ := base64.StdEncoding.DecodeString("AAAAAAECAwQFBgcICQoLDA0ODxAREhMUEAAAAPLWSompM8/5lG+pGWuUQScgAAAAiSfIVpTICYk6/dmM1EH+BgF6biahWYM93zO/3mJhHl0=")
 	write(".mylogin.cnf", string(login), 0o600)
 	var conf mysql.Config
-	if err := (mysqlURL{}).identify(t.Context(), &conf); err != nil || conf.Passwd != "of the login path" {
-		t.Errorf("with a login path: %q, %v", conf.Passwd, err)
+	mysqlURL{}.identify(&conf)
+	if conf.Passwd != "of the login path" {
+		t.Errorf("with a login path: %q", conf.Passwd)
 	}
 }

@@ -1,0 +1,68 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"database/sql/driver"
+	"sync/atomic"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+// connector logs in at one host.
+type connector struct {
+	conf     *mysql.Config
+	renew    func(*mysql.Config)          // reads the files again for a copy of conf; may be nil
+	accepted atomic.Pointer[mysql.Config] // by the latest login
+}
+
+// Driver implements driver.Connector.
+func (*connector) Driver() driver.Driver { return &mysql.MySQLDriver{} }
+
+// Connect implements driver.Connector. After a refusal it tries the last accepted user and password, because a file may have changed
+// before the server.
+func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	conf := c.conf.Clone()
+	if c.renew != nil {
+		c.renew(conf)
+	}
+	conn, err := connectWith(ctx, conf)
+	switch last := c.accepted.Load(); {
+	case err == nil:
+		c.accepted.Store(conf)
+	case number(err) != 0 && last != nil && (last.User != conf.User || last.Passwd != conf.Passwd):
+		conf.User, conf.Passwd = last.User, last.Passwd
+		if conn, err := connectWith(ctx, conf); err == nil {
+			return conn, nil
+		}
+	}
+	return conn, err
+}
+
+// connectWith logs in once. It replaces the logger of conf.
+func connectWith(ctx context.Context, conf *mysql.Config) (driver.Conn, error) {
+	var log alertLog
+	conf.Logger = &log
+	once, err := mysql.NewConnector(conf)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := once.Connect(ctx)
+	if err != nil {
+		return nil, cmp.Or(log.alert, err)
+	}
+	return conn, nil
+}
+
+// alertLog keeps the server's refusal of a client certificate. In TLS 1.3 that comes after the handshake, so the driver only logs it,
+// and returns "invalid connection".
+type alertLog struct{ alert error }
+
+// Print implements mysql.Logger.
+func (l *alertLog) Print(values ...any) {
+	for _, v := range values {
+		if err, ok := v.(error); ok && refusedHandshake(err) {
+			l.alert = err
+		}
+	}
+}
