@@ -49,6 +49,22 @@ class LeaderTest(Case):
             """)
         self.assertRegex(output, r"^version leader\(\).*v0.6.0.*upgrade.*\ninvalid ")
 
+    def test_an_agent_that_the_store_refuses_is_replaced(self) -> None:
+        output = self.python("""
+            def ask():
+                try:
+                    tenure.leader("job", store="nonsense:")
+                except tenure.Error as err:
+                    assert err.code == "store", err
+                return set(agents())
+            first = ask()
+            print(ask() == first)
+            tenure._agent._REFUSAL_LASTS = 0
+            ask()
+            print(len(ask() - first))
+            """)
+        self.assertEqual(output, "True\n1\n")
+
     def test_a_nested_lead_says_what_it_waits_for(self) -> None:
         output = self.python("""
             async def inner():

@@ -192,6 +192,10 @@ class Shared:
         """Give later calls another agent. The present ones keep this one."""
         self._replace_at = 0
 
+    def refused(self) -> None:
+        """Retire it in a while: a new agent reads all settings again, also the environment."""
+        self._replace_at = min(self._replace_at, time.monotonic() + _REFUSAL_LASTS)
+
     def path(self) -> str | None:
         """Return the socket, or None while the agent starts.
 

@@ -376,6 +376,7 @@ class Link(Generic[T]):
                 self._socket.shutdown(how)
 
     def _close(self) -> None:
+        session, failure = self.session, self.session.failure
         with _agent.lock:
             if self._process:
                 self._process.stop()
@@ -383,8 +384,9 @@ class Link(Generic[T]):
             elif self._socket:
                 self._socket.close()
             self._socket = self._process = None
+            if self._shared and failure and failure.code == "store":
+                self._shared.refused()
         self._shut = time.monotonic()
-        session, failure = self.session, self.session.failure
         if session.answer:
             self.leaving = True
             if isinstance(session.answer, Taken):
