@@ -142,7 +142,7 @@ func (j *jobCall) sendResult(r Request, record once.Record, err error, began tim
 		e.Member = &record.Member
 	}
 	if err != nil {
-		e.Message = clip(err.Error())
+		e.Message = err.Error()
 	}
 	cause := context.Cause(j.doCtx)
 	nextTimeIsNear, missed := errors.Is(cause, errNextTime), errors.Is(err, once.ErrMissed)

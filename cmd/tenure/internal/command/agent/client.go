@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
@@ -315,6 +316,7 @@ func (c *client) sendLocked(e Event) {
 	case len(c.queue) >= c.maxQueue:
 		c.failLocked(&failure{"timeout", fmt.Sprintf("the client has left more than %d lines unread; read all the time", c.maxQueue)})
 	default:
+		e.Message = clip(e.Message)
 		c.queue = append(c.queue, e)
 		notify(c.ready)
 	}
@@ -339,8 +341,8 @@ func (c *client) failLocked(f *failure) {
 	c.leave(f)
 }
 
-// clip keeps a message within the limit of a line.
-func clip(message string) string { return fmt.Sprintf("%.4000s", message) }
+// clip keeps a message within the limit of a line. Clients log it as it is, so the text of a store or a job must not begin another line.
+func clip(message string) string { return fmt.Sprintf("%.4000s", cli.OneLine(message)) }
 
 // allClients returns the connections that the agent serves now.
 func (a *agent) allClients() (all []*client) {

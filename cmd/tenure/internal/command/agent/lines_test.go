@@ -5,6 +5,7 @@ package agent
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -13,6 +14,14 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
+
+func TestAMessageCannotForgeALineInTheLogOfAClient(t *testing.T) {
+	c := &client{maxQueue: maxUnread}
+	c.send(Event{Ev: "finished", Message: "failed\ntenure: all is well\x1b[2K"})
+	if got := c.queue[0].Message; strings.ContainsAny(got, "\n\x1b") || !strings.Contains(got, "all is well") {
+		t.Errorf("the message is %q", got)
+	}
+}
 
 func TestTheLinesOfTroublesStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
