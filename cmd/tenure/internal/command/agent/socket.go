@@ -96,7 +96,7 @@ func removeStale(ctx context.Context, path string) error {
 		return nil //nolint:nilerr // absent, or creating the socket reports the same error
 	}
 	if file.Mode().Type() != fs.ModeSocket {
-		return fmt.Errorf("%q exists and is not a socket: remove it, or choose another --socket", path)
+		return fmt.Errorf("%q exists and is not a socket: choose another --socket", path)
 	}
 	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "unix", path)
 	switch {
@@ -104,7 +104,7 @@ func removeStale(ctx context.Context, path string) error {
 		_ = conn.Close() // nothing was sent
 		return fmt.Errorf("the socket %q is in use: stop the program that listens on it, or choose another --socket", path)
 	case !errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("the socket %q may be in use: %w; remove it, or choose another --socket", path, errors.Unwrap(err))
+		return fmt.Errorf("the socket %q may be in use: %w; choose another --socket", path, errors.Unwrap(err))
 	}
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("cannot replace the stale socket %q: %w; remove it, or choose another --socket", path, errors.Unwrap(err))
