@@ -23,7 +23,7 @@ import (
 //	a call has waited as long as the last login    logs in, up to the limit of connections
 //	a call or a ping is overdue                    suspects all connections, pings the idle ones, and logs in
 //	the last suspect answers                       cancels the logins, and backs off
-//	a login succeeds before that                   begins a new generation
+//	a login succeeds before that                   begins a new generation, unless it was about as slow as the suspects
 //	a call waits during a backoff                  logs in only after the time of the cancelled login, or if the answers stop
 //	the last suspect answers during a backoff      lets the logins go on, to add a connection
 //	an answer and a login both take seconds        rests; see type rest
@@ -60,6 +60,12 @@ type generation struct {
 	urgent   bool // no login has begun since the last doubt
 
 	quiet time.Time // since then, some connection has been busy and none has answered
+}
+
+// mayBeSlow reports whether a login that took this long explains the silence of the suspects. At a busy pooler a login waits in the
+// queue once, and the first statements of each connection wait twice. So replacing them would make the next ones overdue, too.
+func (g *generation) mayBeSlow(login time.Duration) bool {
+	return login >= slowLogin/2 && time.Since(g.quiet) < 3*login && g.busy < 2*connections
 }
 
 // loan is a connection that counts as busy until release.

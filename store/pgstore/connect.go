@@ -155,7 +155,7 @@ func (p *pools) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, er
 		ls.cancel()
 		ls.took, ls.backoff, ls.ended, p.current.urgent = time.Since(l.began), 0, time.Now(), false
 		p.spares.loggedIn(ls.took)
-		replaces = p.current.suspects > 0 && !l.adds
+		replaces = p.current.suspects > 0 && !l.adds && !p.current.mayBeSlow(ls.took)
 		if replaces {
 			p.nextGeneration()
 		}

@@ -326,3 +326,31 @@ func TestATimeoutNamesTheLogin(t *testing.T) {
 		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "login has not ended at "+proxy.Addr)
 	})
 }
+
+func TestASlowLoginDoesNotReplaceAConnectionThatIsAsSlow(t *testing.T) {
+	t.Parallel()
+	db := newLimited(t, -1)
+	conf, err := pgxpool.ParseConfig(db.url)
+	must(t, err)
+	var delay atomic.Int64
+	conf.BeforeConnect = func(context.Context, *pgx.ConnConfig) error {
+		time.Sleep(time.Duration(delay.Load())) // as in the queue of a pooler
+		return nil
+	}
+	pool, err := pgxpool.NewWithConfig(t.Context(), conf)
+	must(t, err)
+	t.Cleanup(pool.Close)
+	st, err := New(t.Context(), pool, Options{})
+	must(t, err)
+	testenv.CloseAtEnd(t, st)
+	delay.Store(int64(2 * time.Second))
+
+	old, release, err := st.pools.acquire(t.Context())
+	must(t, err)
+	defer release()
+	st.pools.doubt()
+	backendOf(t, st)
+	if generationOf(old).ctx.Err() != nil {
+		t.Error("the new connection has replaced the busy one")
+	}
+}
