@@ -39,7 +39,6 @@ type client struct {
 	encryption string
 	kmsKey     string
 	keys       *keys
-	signer     *v4.Signer
 	conns      *redial.Transport
 	silence    *silence.Detector
 	timeout    silence.Limit
@@ -183,7 +182,8 @@ func (c *client) send(ctx context.Context, q request, keys aws.Credentials, regi
 	sum := sha256.Sum256(q.body)
 	hash := hex.EncodeToString(sum[:])
 	req.Header.Set("X-Amz-Content-Sha256", hash)
-	if err := c.signer.SignHTTP(ctx, keys, req, hash, "s3", region, time.Now().Add(time.Duration(c.skew.Load()))); err != nil {
+	signer := v4.NewSigner() // a used one keeps the former secret of an access key until the next day
+	if err := signer.SignHTTP(ctx, keys, req, hash, "s3", region, time.Now().Add(time.Duration(c.skew.Load()))); err != nil {
 		return answer{}, err
 	}
 	// Proxies change these headers, so they are not signed. A proxy that compresses also changes the ETag.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 
@@ -114,7 +113,7 @@ func connect(ctx context.Context, bucket string, opts Options) (r *registers, er
 	if err := checkNames(bucket, opts); err != nil {
 		return nil, err
 	}
-	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, signer: v4.NewSigner(), conns: &redial.Transport{}}
+	c := &client{folder: opts.Name + "/", encryption: opts.Encryption, keys: keys, conns: &redial.Transport{}}
 	if opts.KMSKeyID != "" {
 		c.encryption, c.kmsKey = withKMS, opts.KMSKeyID
 	}
