@@ -28,6 +28,8 @@ const (
 	longestPause  = 500 * time.Millisecond
 	// slowestPause limits that time while the server answers slowly.
 	slowestPause = 3 * time.Second
+	// hangPause is the least pause for each dial that still hangs. After a stall, each of them costs the server a handshake.
+	hangPause = 100 * time.Millisecond
 )
 
 // Dial returns a connection on which the server has answered. try counts the dials of a search from 0; they may overlap.
@@ -175,11 +177,13 @@ func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bo
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	won, failed := make(chan C), make(chan error, 1)
-	next := time.NewTicker(pause)
-	defer next.Stop()
+	var hanging atomic.Int32
 	for try := 0; ; try++ {
+		wait := max(pause, time.Duration(hanging.Load())*hangPause)
+		hanging.Add(1)
 		l.running.Go(func() {
 			conn, err := l.dial(ctx, try)
+			hanging.Add(-1)
 			if err != nil {
 				if try == 0 && firstDecides {
 					failed <- err
@@ -199,7 +203,7 @@ func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bo
 			return none, err
 		case <-ctx.Done():
 			return none, unanswered(ctx)
-		case <-next.C:
+		case <-time.After(wait):
 		}
 	}
 }

@@ -126,3 +126,25 @@ func pass(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+func TestDialsThatHangBecomeRarer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var dials, open atomic.Int32
+		l, err := Open(t.Context(), func(ctx context.Context, _ int) (conn, error) {
+			if dials.Add(1) > 1 {
+				<-ctx.Done()
+			}
+			return conn{open: &open}, ctx.Err()
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		l.Redial()
+		time.Sleep(searchTime) // virtual time
+		if n := dials.Load(); n < 10 || n > 16 {
+			t.Errorf("%d dials in one search", n)
+		}
+	})
+}
