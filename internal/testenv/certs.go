@@ -23,12 +23,15 @@ type Certs struct {
 }
 
 // NewCerts creates the files in a folder.
-func NewCerts(dir string) (*Certs, error) {
+func NewCerts(dir string) (*Certs, error) { return NewCertsOf("tenure test authority", dir) }
+
+// NewCertsOf is NewCerts with a name for the authority. OpenSSL needs it to tell two authorities of one file apart.
+func NewCertsOf(authority, dir string) (*Certs, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	ca := template(1, "tenure test authority")
+	ca := template(1, authority)
 	ca.IsCA, ca.BasicConstraintsValid, ca.KeyUsage = true, true, x509.KeyUsageCertSign
 	c := &Certs{
 		CA:     filepath.Join(dir, "ca.pem"),

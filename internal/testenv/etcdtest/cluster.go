@@ -51,6 +51,8 @@ type Options struct {
 	// ElectionTimeout is the timeout of etcd's own elections. The default of 500 ms makes the
 	// shortest TTL of a lease 1 s. Etcd's default of 1 s makes it 2 s.
 	ElectionTimeout time.Duration
+	// Flags are further flags of etcd. They override the other options.
+	Flags []string
 }
 
 // Cluster is a number of etcd processes on this host.
@@ -206,7 +208,7 @@ func (c *Cluster) args(m *Member, peers string) []string {
 	if c.opts.TokenTTL > 0 {
 		args = append(args, fmt.Sprintf("--auth-token-ttl=%d", c.opts.TokenTTL/time.Second))
 	}
-	return args
+	return append(args, c.opts.Flags...)
 }
 
 // Endpoints returns the URLs of all members.

@@ -76,7 +76,7 @@ func startCluster(ctx context.Context, size int, conf, name, domain string) (all
 			return all, err
 		}
 		all = append(all, s)
-		if err := s.configure(conf); err != nil {
+		if err := s.Configure(conf); err != nil {
 			return all, err
 		}
 		if err := s.launch(); err != nil {
@@ -108,14 +108,15 @@ func (c Cluster) URL() string {
 	return strings.Join(all, ",")
 }
 
-func (s *Server) configure(conf string) error {
+// Configure replaces the conf of StartCluster for the next Run.
+func (s *Server) Configure(conf string) error {
 	return os.WriteFile(s.File("nats.conf"), fmt.Appendf(nil, "server_name: %s\nlisten: %q\nhttp: %q\njetstream {store_dir: %q, domain: %q}\n%s\n%s\n",
 		s.Name, s.Addr(), testenv.Address(s.monitor), s.Data(), s.domain, s.cluster, conf), 0o600)
 }
 
 // Reload replaces the conf of StartCluster, and tells the server to read it. It does not wait for that.
 func (s *Server) Reload(conf string) error {
-	if err := s.configure(conf); err != nil {
+	if err := s.Configure(conf); err != nil {
 		return err
 	}
 	return s.Process().Signal(syscall.SIGHUP)

@@ -18,15 +18,30 @@ import (
 type Pooler struct {
 	*testenv.Server
 	Addr string
+
+	command []string
+	cred    *syscall.Credential
 }
 
+// asSuperuser makes a pooler log in as the superuser for all its clients.
+const asSuperuser = "user=" + User + " password=" + Password
+
 // Pool starts a pooler in transaction mode before the server.
-func (s *Server) Pool(ctx context.Context) (*Pooler, error) { return s.pool(ctx, "transaction") }
+func (s *Server) Pool(ctx context.Context) (*Pooler, error) {
+	return s.pool(ctx, asSuperuser, "pool_mode = transaction\nauth_type = any")
+}
 
 // PoolSessions starts a pooler in session mode before the server.
-func (s *Server) PoolSessions(ctx context.Context) (*Pooler, error) { return s.pool(ctx, "session") }
+func (s *Server) PoolSessions(ctx context.Context) (*Pooler, error) {
+	return s.pool(ctx, asSuperuser, "pool_mode = session\nauth_type = any")
+}
 
-func (s *Server) pool(ctx context.Context, mode string) (*Pooler, error) {
+// PoolUsers is Pool for clients that log in as themselves. settings are lines of pgbouncer.ini, and must name an auth_file.
+func (s *Server) PoolUsers(ctx context.Context, settings string) (*Pooler, error) {
+	return s.pool(ctx, "", "pool_mode = transaction\nauth_type = scram-sha-256\n"+settings)
+}
+
+func (s *Server) pool(ctx context.Context, login, settings string) (*Pooler, error) {
 	binary, err := exec.LookPath("pgbouncer")
 	if err != nil {
 		return nil, testenv.NotInstalled("pgbouncer", "pgbouncer")
@@ -37,31 +52,35 @@ func (s *Server) pool(ctx context.Context, mode string) (*Pooler, error) {
 	}
 	conf := s.File(fmt.Sprintf("pgbouncer-%d.ini", ports[0])) // the server's user can read this folder
 	if err := os.WriteFile(conf, fmt.Appendf(nil, `[databases]
-* = host=127.0.0.1 port=%d user=%s password=%s
+* = host=127.0.0.1 port=%d %s
 [pgbouncer]
 listen_addr = 127.0.0.1
 listen_port = %d
 unix_socket_dir =
-auth_type = any
-pool_mode = %s
+%s
 ignore_startup_parameters = extra_float_digits
-`, s.Port, User, Password, ports[0], mode), 0o644); err != nil {
+`, s.Port, login, ports[0], settings), 0o644); err != nil {
 		return nil, err
 	}
-	p := &Pooler{Addr: testenv.Address(ports[0])}
+	p := &Pooler{Addr: testenv.Address(ports[0]), command: []string{binary, conf}, cred: s.cred}
 	p.Server, err = testenv.NewServer("pgbouncer")
 	if err != nil {
 		return nil, err
 	}
-	cmd := testenv.Command(binary, conf)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.cred} // it does not run as root
-	if err = p.Launch(cmd); err == nil {
-		err = p.Await(ctx, p.listens)
-	}
-	if err != nil {
+	if err := p.Run(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
+}
+
+// Run starts the process again after Kill, and waits until it listens.
+func (p *Pooler) Run(ctx context.Context) error {
+	cmd := testenv.Command(p.command...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.cred} // it does not run as root
+	if err := p.Launch(cmd); err != nil {
+		return err
+	}
+	return p.Await(ctx, p.listens)
 }
 
 func (p *Pooler) listens(ctx context.Context) error {
