@@ -73,3 +73,14 @@ func TestOnlyARefusalByAllServersNeedsAPerson(t *testing.T) {
 	testenv.Check(t, second.Run(t.Context()))
 	testenv.Eventually(t, "a refusal", func() bool { return errors.Is(read(), store.ErrDenied) })
 }
+
+func TestAWithdrawnInboxNeedsAPerson(t *testing.T) {
+	t.Parallel()
+	const rights = "authorization {timeout: 60, users: [{user: u, password: p, permissions: {subscribe: %q}}]}"
+	srv := natstest.New(t, 1, fmt.Sprintf(rights, ">"))[0]
+	await := reader(t, "nats://u:p@"+srv.Addr())
+	testenv.Check(t, srv.Reload(fmt.Sprintf(rights, "other")))
+	await("subscribe to _INBOX", true)
+	testenv.Check(t, srv.Reload(fmt.Sprintf(rights, ">")))
+	await("<nil>", false)
+}

@@ -120,12 +120,6 @@ func kindOf(err error) (remedy string, kind error) {
 // lasting reports whether no waiting mends an error that fail has returned.
 func lasting(err error) bool { return err != nil && !errors.Is(err, store.ErrUnavailable) }
 
-// lastingOutage needs a person, but is no store.ErrDenied, because the request may have taken effect.
-type lastingOutage struct{ error }
-
-func (e lastingOutage) Unwrap() error { return e.error }
-func (lastingOutage) Lasting() bool   { return true }
-
 // ofAll returns the error of several servers that have all failed. It is lasting only if each one is: a server that is away may accept
 // the client when it is back.
 func ofAll(failures []error) error {

@@ -125,3 +125,13 @@ func secureMaster(t *testing.T, kind string, certs *testenv.Certs) (*redistest.S
 	sentinel := testenv.Own(t, func(ctx context.Context) (redistest.Secure, error) { return master.WatchSecure(ctx, certs) })
 	return master.Server, url(sentinel.TLSPort) + "&master_name=main"
 }
+
+func TestALostMasterDoesNotHideTheRefusalOfTheSentinels(t *testing.T) {
+	t.Parallel()
+	master := redistest.New(t)
+	sentinel := watchedBy(t, master)
+	write := writer(t, "redis://"+sentinel.Addr()+"?name=app&master_name=main")
+	do(t, sentinel, "ACL SETUSER default >s3cret")
+	master.Kill()
+	awaitRefusal(t, write, "NOAUTH")
+}

@@ -47,6 +47,7 @@ func Do[C io.Closer, T any](ctx context.Context, l *Link[C], request func(contex
 		return none, store.ErrClosed
 	}
 	defer c.end()
+	defer func() { err = l.withRefusal(err) }()
 	wait := l.patience(ctx)
 	overdue := time.NewTimer(wait)
 	defer overdue.Stop()
@@ -81,7 +82,7 @@ func Do[C io.Closer, T any](ctx context.Context, l *Link[C], request func(contex
 			return none, store.ErrClosed
 		}
 	}
-	if errors.Is(err, store.ErrUnavailable) && !errors.Is(ctx.Err(), context.Canceled) {
+	if errors.Is(err, store.ErrUnavailable) && !errors.Is(ctx.Err(), context.Canceled) || c.newest().outdated(err) {
 		c.suspect(wait)
 	} else {
 		c.withdraw()
@@ -123,6 +124,7 @@ func (c *call[C, T]) send(ctx context.Context) bool {
 		value, err := c.request(ctx, h.conn)
 		if err == nil {
 			l.lastAnswer.Store(int64(time.Since(sent)))
+			l.lastDial.Store(nil)
 		}
 		select {
 		case c.answers <- answer[T]{value, err}:

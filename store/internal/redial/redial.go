@@ -33,6 +33,7 @@ const (
 )
 
 // Dial returns a connection on which the server has answered. try counts the dials of a search from 0; they may overlap.
+// Its error may need a person only if no other server could accept the client.
 type Dial[C io.Closer] func(ctx context.Context, try int) (C, error)
 
 // Link is the current connection to a store. All methods may be called from many goroutines.
@@ -43,6 +44,8 @@ type Link[C io.Closer] struct {
 	running sync.WaitGroup
 	// lastAnswer is the duration of the last request that has succeeded.
 	lastAnswer atomic.Int64
+	// lastDial is the result of the last dial, until a request succeeds.
+	lastDial atomic.Pointer[error]
 
 	mu      sync.Mutex
 	current *held[C]
@@ -52,6 +55,7 @@ type Link[C io.Closer] struct {
 // held is a connection with its users. The link is one of them while the connection is current.
 type held[C io.Closer] struct {
 	conn     C
+	since    time.Time
 	users    int
 	replaced context.Context // also ends with the link
 	replace  context.CancelFunc
@@ -77,7 +81,7 @@ func Open[C io.Closer](ctx context.Context, dial Dial[C]) (*Link[C], error) {
 }
 
 func (l *Link[C]) hold(conn C) *held[C] {
-	h := &held[C]{conn: conn, users: 1}
+	h := &held[C]{conn: conn, since: time.Now(), users: 1}
 	h.replaced, h.replace = context.WithCancel(l.ctx)
 	return h
 }
@@ -184,6 +188,9 @@ func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bo
 		l.running.Go(func() {
 			conn, err := l.dial(ctx, try)
 			hanging.Add(-1)
+			if ctx.Err() == nil {
+				l.lastDial.Store(&err)
+			}
 			if err != nil {
 				if try == 0 && firstDecides {
 					failed <- err

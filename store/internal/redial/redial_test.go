@@ -148,3 +148,22 @@ func TestDialsThatHangBecomeRarer(t *testing.T) {
 		}
 	})
 }
+
+func TestARefusalReplacesOnlyAnOldConnection(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var dials, open atomic.Int32
+		l, err := Open(t.Context(), func(context.Context, int) (conn, error) { return conn{int(dials.Add(1)), &open}, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		for _, want := range []int{1, 1, 2, 2, 3} {
+			_, err := Do(t.Context(), l, func(context.Context, conn) (int, error) { return 0, store.ErrDenied })
+			time.Sleep(refusedAge / 2) // virtual
+			if c, _ := l.Current(); c.number != want || !errors.Is(err, store.ErrDenied) {
+				t.Errorf("connection %d, want %d: %v", c.number, want, err)
+			}
+		}
+	})
+}

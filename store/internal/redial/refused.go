@@ -1,0 +1,37 @@
+package redial
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/errclass"
+)
+
+// A link fares as a new process would. If its connection is refused, it tries a new one, which may have other credentials or another
+// server. If its connection is lost and new ones are refused, its errors say so, and need a person.
+
+// refusedAge is the age from which a refusal replaces a connection. Otherwise each refused request would cost a login.
+const refusedAge = 3 * time.Second
+
+// LastingError is an outage that needs a person. It is no store.ErrDenied, because the request may have taken effect.
+type LastingError struct{ Err error }
+
+func (e LastingError) Error() string { return e.Err.Error() }
+func (e LastingError) Unwrap() error { return e.Err }
+
+// Lasting tells package errclass that the error needs a person.
+func (LastingError) Lasting() bool { return true }
+
+// withRefusal adds the refusal of the last dial to the error of an outage.
+func (l *Link[C]) withRefusal(err error) error {
+	dial := l.lastDial.Load()
+	if dial == nil || !errclass.Of(*dial).NeedsPerson || !errclass.Of(err).Outage {
+		return err
+	}
+	return LastingError{fmt.Errorf("%w; a new connection: %s", err, (*dial).Error())}
+}
+
+// outdated reports whether a new connection may be spared a refusal.
+func (h *held[C]) outdated(err error) bool {
+	return errclass.Of(err).NeedsPerson && time.Since(h.since) >= refusedAge
+}
