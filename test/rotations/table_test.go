@@ -36,6 +36,12 @@ var setups = map[setup]func(*testing.T, *testenv.Certs) server{
 
 type setup struct{ store, secretIn string }
 
+// row has a server of its own. On a busy machine, the handshakes of more members overload the one thread of Redis.
+type row struct {
+	setup
+	program string
+}
+
 // The other columns of the table.
 const (
 	newSecret      = "new secret"
@@ -63,20 +69,20 @@ func TestRotations(t *testing.T) {
 	}
 	starting := make(chan struct{}, 2) // more servers would starve each other on two cores
 	var all sync.WaitGroup
-	for setup, cells := range readTable(t) {
+	for r, cells := range readTable(t) {
 		all.Go(func() {
-			t.Run(setup.store+","+path.Base(setup.secretIn), func(t *testing.T) {
+			t.Run(r.store+","+path.Base(r.secretIn)+","+r.program, func(t *testing.T) {
 				starting <- struct{}{}
 				started := sync.OnceFunc(func() { <-starting })
 				defer started()
 				certs := newAuthorities(t)
-				s := setups[setup](t, certs.served)
+				s := setups[r.setup](t, certs.served)
 				rotate(t, s, certs, cells)
 				started()
 
 				var judges sync.WaitGroup
 				for _, c := range cells {
-					judges.Go(func() { t.Run(c.program+","+c.rotation, c.judge) })
+					judges.Go(func() { t.Run(c.rotation, c.judge) })
 				}
 				judges.Wait()
 			})
@@ -110,34 +116,34 @@ func rotate(t *testing.T, s server, certs authorities, cells []*cell) {
 func TestTheManualHasARowForEachSetup(t *testing.T) {
 	table := readTable(t)
 	for setup := range setups {
-		if len(table[setup]) == 0 {
+		if len(table[row{setup, tenureRun}]) == 0 {
 			t.Errorf("the table has no row for %q", setup)
 		}
 	}
 }
 
 // readTable returns the cells of the manual.
-func readTable(t *testing.T) map[setup][]*cell {
+func readTable(t *testing.T) map[row][]*cell {
 	head := "| store | secret in | " + strings.Join(rotations, " | ") + " |\n"
 	_, text, found := strings.Cut(read(t, "../../docs/guide/stores.md"), head)
 	if !found {
 		t.Fatalf("the manual has no table with the head %q", head)
 	}
 	text, _, _ = strings.Cut(strings.ReplaceAll(text, "`", ""), "\n\n")
-	table := map[setup][]*cell{}
-	for _, row := range strings.Split(text, "\n")[1:] {
-		columns := strings.Split(strings.Trim(row, "| "), " | ")
+	table := map[row][]*cell{}
+	for _, line := range strings.Split(text, "\n")[1:] {
+		columns := strings.Split(strings.Trim(line, "| "), " | ")
 		if len(columns) != 2+len(rotations) {
-			t.Fatalf("the row %q has %d columns", row, len(columns))
+			t.Fatalf("the row %q has %d columns", line, len(columns))
 		}
 		store, program, _ := strings.Cut(columns[0], ": ")
-		key, program := setup{store, columns[1]}, cmp.Or(program, tenureRun)
-		if setups[key] == nil || programs[program] == nil {
-			t.Fatalf("nothing tests the row %q", row)
+		r := row{setup{store, columns[1]}, cmp.Or(program, tenureRun)}
+		if setups[r.setup] == nil || programs[r.program] == nil {
+			t.Fatalf("nothing tests the row %q", line)
 		}
 		for i, want := range columns[2:] {
 			if want != none {
-				table[key] = append(table[key], &cell{program: program, rotation: rotations[i], want: want})
+				table[r] = append(table[r], &cell{program: r.program, rotation: rotations[i], want: want})
 			}
 		}
 	}
