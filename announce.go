@@ -35,6 +35,8 @@ func (l *Leadership) announce(ctx context.Context, data []byte) error {
 		return l.lossCause()
 	}
 	record := keyspace.Encode(keyspace.NewAnnouncement(l.Member(), l.token, data))
+	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
+	defer cancel()
 	_, err := l.commit(ctx, store.Tx{Then: []store.Op{store.Put(keyspace.AnnounceKey(l.c.election), record, l.s.lease.ID)}})
 	return err
 }

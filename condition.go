@@ -104,7 +104,7 @@ func (l *Leadership) checkIf(ctx context.Context) error {
 	}
 }
 
-// check asks the store once.
+// check asks the store once. It may wait past the present deadline of the session, which is always near while renewals are slow.
 func (l *Leadership) check(ctx context.Context) error {
 	ctx, end := l.s.commitLimit.Begin(ctx, protocol.RequestTimeout(l.s.lease.TTL, l.s.m.opts.round(l.s.lease.TTL)))
 	defer end()

@@ -118,6 +118,8 @@ func Data(st store.Store) store.Store { return store.Sub(st, keyspace.DataPrefix
 // or the cause of the term's end, nothing was written. Any other error comes from the store.
 // After [store.ErrUnavailable] and after a context's error the outcome is unknown.
 func (l *Leadership) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
+	defer cancel()
 	res, err := l.apply(ctx, tx)
 	if err != nil {
 		return store.Result{}, l.fail("commit", err)
@@ -129,6 +131,8 @@ func (l *Leadership) checkpoint(ctx context.Context, tx store.Tx) (store.Result,
 	if err := l.checkSeatKept(); err != nil {
 		return store.Result{}, l.fail("checkpoint", err)
 	}
+	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
+	defer cancel()
 	res, err := l.commitData(ctx, tx)
 	if err != nil {
 		return store.Result{}, l.fail("checkpoint", err)
@@ -151,7 +155,7 @@ func (l *Leadership) checkSeatKept() error {
 	return nil
 }
 
-// apply is Commit without its wrapping of errors.
+// apply is Commit without its time limit and its wrapping of errors.
 func (l *Leadership) apply(ctx context.Context, tx store.Tx) (store.Result, error) {
 	if !l.Held() {
 		return store.Result{}, l.lossCause()
@@ -180,13 +184,11 @@ func (l *Leadership) commitData(ctx context.Context, tx store.Tx) (store.Result,
 	return res, nil
 }
 
-// commit applies a transaction under the term's guard.
+// commit applies a transaction under the term's guard. The caller limits its time.
 func (l *Leadership) commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	seat := keyspace.SeatKey(l.c.election)
 	tx.If = append(tx.If, store.ModifiedAt(seat, l.token))
 	tx.Else = append(tx.Else, seat)
-	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
-	defer cancel()
 	sent := l.s.clock.Now()
 	res, err := l.s.m.st.Commit(ctx, tx)
 	if err != nil {

@@ -22,7 +22,7 @@ func TestSlowWritesElectAMemberInItsFirstSession(t *testing.T) {
 		a.delayCalls(faultstore.OpGrant|faultstore.OpRenew|faultstore.OpCommit, 4*time.Second)
 		a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 3 * time.Second, Count: 1}) // the registration
 		w.must(a.join(tenure.Options{ID: "a"}))
-		ctx, cancel := context.WithTimeout(t.Context(), 6*ttl)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*ttl)
 		defer cancel()
 		_, err := a.Campaign(ctx, "job", tenure.CampaignOptions{If: []store.Cond{store.Absent("stop")}})
 		w.must(err)
