@@ -188,7 +188,7 @@ func TestOnlyTheFirstInLineWatchTheSeats(t *testing.T) {
 		var line []*queued
 		for i := range 12 {
 			nodes = append(nodes, w.join(fmt.Sprint("candidate ", i)))
-			synctest.Wait() // until it watches its own terms
+			w.pass(time.Millisecond) // it watches its own terms, and has its heartbeats before those of the next
 			line = append(line, nodes[i].queue("x", 0))
 		}
 		w.pass(ttl)
