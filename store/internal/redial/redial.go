@@ -184,6 +184,9 @@ func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bo
 	var hanging atomic.Int32
 	for try := 0; ; try++ {
 		wait := max(pause, time.Duration(hanging.Load())*hangPause)
+		if l.refusal() != nil {
+			wait = max(wait, refusedPause)
+		}
 		hanging.Add(1)
 		l.running.Go(func() {
 			conn, err := l.dial(ctx, try)

@@ -127,26 +127,29 @@ func pass(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-func TestDialsThatHangBecomeRarer(t *testing.T) {
+func TestDialsThatHangOrAreRefusedBecomeRarer(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		var dials, open atomic.Int32
-		l, err := Open(t.Context(), func(ctx context.Context, _ int) (conn, error) {
-			if dials.Add(1) > 1 {
-				<-ctx.Done()
+	for _, takes := range []time.Duration{0, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			var dials, open atomic.Int32
+			l, err := Open(t.Context(), func(ctx context.Context, _ int) (conn, error) {
+				if dials.Add(1) == 1 {
+					return conn{open: &open}, nil
+				}
+				pass(ctx, takes)
+				return conn{}, store.ErrDenied
+			})
+			if err != nil {
+				t.Fatal(err)
 			}
-			return conn{open: &open}, ctx.Err()
+			defer l.Close()
+			l.Redial()
+			time.Sleep(searchTime) // virtual time
+			if n := dials.Load(); n < 10 || n > 16 {
+				t.Errorf("%d dials of %v in one search", n, takes)
+			}
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		l.Redial()
-		time.Sleep(searchTime) // virtual time
-		if n := dials.Load(); n < 10 || n > 16 {
-			t.Errorf("%d dials in one search", n)
-		}
-	})
+	}
 }
 
 func TestARefusalReplacesOnlyAnOldConnection(t *testing.T) {

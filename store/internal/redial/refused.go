@@ -13,6 +13,9 @@ import (
 // refusedAge is the age from which a refusal replaces a connection. Otherwise each refused request would cost a login.
 const refusedAge = 3 * time.Second
 
+// refusedPause is the least time between dials that the server refuses.
+const refusedPause = time.Second
+
 // LastingError is an outage that needs a person. It is no store.ErrDenied, because the request may have taken effect.
 type LastingError struct{ Err error }
 
@@ -22,13 +25,21 @@ func (e LastingError) Unwrap() error { return e.Err }
 // Lasting tells package errclass that the error needs a person.
 func (LastingError) Lasting() bool { return true }
 
+// refusal returns the error of the last dial, if that needs a person.
+func (l *Link[C]) refusal() error {
+	if err := l.lastDial.Load(); err != nil && errclass.Of(*err).NeedsPerson {
+		return *err
+	}
+	return nil
+}
+
 // withRefusal adds the refusal of the last dial to the error of an outage.
 func (l *Link[C]) withRefusal(err error) error {
-	dial := l.lastDial.Load()
-	if dial == nil || !errclass.Of(*dial).NeedsPerson || !errclass.Of(err).Outage {
+	refusal := l.refusal()
+	if refusal == nil || !errclass.Of(err).Outage {
 		return err
 	}
-	return LastingError{fmt.Errorf("%w; a new connection: %s", err, (*dial).Error())}
+	return LastingError{fmt.Errorf("%w; a new connection: %s", err, refusal.Error())}
 }
 
 // outdated reports whether a new connection may be spared a refusal.
