@@ -111,7 +111,7 @@ func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error)
 	case failover.DelayOf(err) != nil:
 		l.endWaiting(Record{}, l.missedError(jobState{}, briefError{err, causeFailover}))
 	case err != nil:
-		l.endWaiting(Record{}, l.missedError(jobState{}, briefError{fmt.Errorf("the store does not answer: %w", err), causeOutage}))
+		l.endWaiting(Record{}, l.missedError(jobState{}, briefError{fmt.Errorf("the store is not available: %w", err), causeOutage}))
 	case l.isTakenOver(js):
 		l.end(nil)
 	case l.isFinal(js): // the poller has not shown it yet

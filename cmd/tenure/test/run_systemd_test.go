@@ -164,7 +164,7 @@ func TestWatchdogFollowsTheRenewals(t *testing.T) {
 	}
 	proxy.Cut()
 	m.await("STATUS=no longer leads n, token")
-	m.await("; the store does not answer: ")
+	m.await("; the store is not available: ")
 	for range 2 {
 		m.forget()
 		m.await("WATCHDOG=1")

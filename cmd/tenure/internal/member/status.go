@@ -117,7 +117,7 @@ func (s *Status) trace() *tenure.Trace {
 		Round: func(r tenure.RoundInfo) {
 			s.Alive()
 			if r.Err != nil {
-				s.setTrouble(fmt.Sprintf("the store does not answer: %v", r.Err))
+				s.setTrouble(fmt.Sprintf("the store is not available: %v", r.Err))
 				return
 			}
 			s.setTrouble("")
@@ -135,7 +135,7 @@ func (s *Status) trace() *tenure.Trace {
 			case warn.RequestOpenStore, warn.RequestJoin:
 				s.awaitsStore(err.Error()) // the error names the store
 			case warn.RequestOpenSession:
-				s.awaitsStore(fmt.Sprintf("the store does not answer: %v", err))
+				s.awaitsStore(fmt.Sprintf("the store is not available: %v", err))
 			}
 		},
 		DuplicateWait: func(_, _ string, atMost time.Duration) { s.extend(atMost + LeastWatchdog(s.ttl)) },
