@@ -14,6 +14,7 @@ package redial
 
 import (
 	"context"
+	"errors"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,8 @@ const (
 	slowestPause = 3 * time.Second
 	// hangPause is the least pause for each dial that still hangs. After a stall, each of them costs the server a handshake.
 	hangPause = 100 * time.Millisecond
+	// sparingPause replaces it, for up to two dials, at the start and after a failed search. Redis serves nobody while handshakes queue.
+	sparingPause = time.Second
 )
 
 // Dial returns a connection on which the server has answered. try counts the dials of a search from 0; they may overlap.
@@ -44,6 +47,8 @@ type Link[C io.Closer] struct {
 	running sync.WaitGroup
 	// lastAnswer is the duration of the last request that has succeeded.
 	lastAnswer atomic.Int64
+	// failing says that the last search has used up its time.
+	failing atomic.Bool
 	// lastDial is the result of the last dial, until a request succeeds.
 	lastDial atomic.Pointer[error]
 
@@ -134,6 +139,7 @@ func (l *Link[C]) suspect(h *held[C], pause time.Duration) *search {
 		l.running.Go(func() {
 			defer cancel()
 			conn, err := l.race(ctx, max(min(pause, longestPause), shortestPause, l.slowness()), false)
+			l.failing.Store(errors.Is(ctx.Err(), context.DeadlineExceeded))
 			l.finish(s, conn, err == nil)
 		})
 	}
@@ -176,6 +182,17 @@ func (l *Link[C]) withdraw(s *search) {
 	}
 }
 
+// backoff returns the least pause after a dial that begins while others hang.
+func (l *Link[C]) backoff(hanging int32, atStart bool) time.Duration {
+	switch {
+	case l.refusal() != nil:
+		return refusedPause
+	case atStart, l.failing.Load():
+		return time.Duration(min(hanging, 2)) * sparingPause
+	}
+	return time.Duration(hanging) * hangPause
+}
+
 // race dials after each pause, and returns the first connection that works.
 func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bool) (none C, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -183,10 +200,7 @@ func (l *Link[C]) race(ctx context.Context, pause time.Duration, firstDecides bo
 	won, failed := make(chan C), make(chan error, 1)
 	var hanging atomic.Int32
 	for try := 0; ; try++ {
-		wait := max(pause, time.Duration(hanging.Load())*hangPause)
-		if l.refusal() != nil {
-			wait = max(wait, refusedPause)
-		}
+		wait := max(pause, l.backoff(hanging.Load(), firstDecides))
 		hanging.Add(1)
 		l.running.Go(func() {
 			conn, err := l.dial(ctx, try)

@@ -143,10 +143,13 @@ func TestDialsThatHangOrAreRefusedBecomeRarer(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer l.Close()
-			l.Redial()
-			time.Sleep(searchTime) // virtual time
-			if n := dials.Load(); n < 10 || n > 16 {
-				t.Errorf("%d dials of %v in one search", n, takes)
+			for search, most := range []int32{16, 11} {
+				before := dials.Load()
+				l.Redial()
+				time.Sleep(searchTime + time.Second) // virtual time
+				if n := dials.Load() - before; n < 5 || n > most {
+					t.Errorf("%d dials of %v in search %d", n, takes, search)
+				}
 			}
 		})
 	}
