@@ -15,7 +15,7 @@ import (
 func TestTheTimeToOpenGrows(t *testing.T) {
 	defer func(all []storeurl.Driver) { Drivers = all }(Drivers)
 	synctest.Test(t, func(t *testing.T) {
-		want := []float64{10, 20, 40, 60, 60}
+		want := []float64{10, 30, 60, 60}
 		var got []float64
 		Drivers = []storeurl.Driver{{Schemes: []string{"slow"}, Open: func(ctx context.Context, _ string, _ storeurl.Options) (store.Store, error) {
 			if len(got) == len(want) {
