@@ -26,7 +26,7 @@ type Transport struct {
 }
 
 type doubt struct {
-	once    sync.Once
+	settled atomic.Bool
 	ended   chan struct{}
 	probing atomic.Pointer[time.Time] // since when the newest probe runs; requests that begin together share it
 }
@@ -75,11 +75,13 @@ func (t *Transport) await(req *http.Request, d *doubt) (stop func()) {
 
 // settle calls act and ends a doubt, unless that has ended.
 func (t *Transport) settle(d *doubt, act func()) {
-	d.once.Do(func() {
-		act()
-		t.doubt.Store(nil)
-		close(d.ended)
-	})
+	late := d.settled.Swap(true) // no lock, because act takes time
+	if late {
+		return
+	}
+	act()
+	t.doubt.Store(nil)
+	close(d.ended)
 }
 
 // connects reports whether a new connection works. Package http keeps the connections for WebSockets apart, so the headers make it
