@@ -118,11 +118,12 @@ func (s *Store) signed(ctx context.Context, request func(context.Context, []grpc
 	for try := 1; ; try++ {
 		t, err := s.try(ctx, request)
 		limit := 1
-		if s.login.refused(t, err) {
+		switch {
+		case s.login.refused(t, err):
 			limit = tries
-		} else if errors.Is(rpctypes.Error(err), errLearner) {
+		case errors.Is(rpctypes.Error(err), errLearner):
 			limit = learnerTries * len(s.client.Endpoints())
-		} else if errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) && s.secure.renewed() {
+		case errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) && s.secure.renewed():
 			s.conns.replaceIf(connected) // etcd takes the user from the certificate of the connection
 			limit = tries
 		}

@@ -28,9 +28,9 @@ func TestAServerIsSparedLoginsOnlyWhileItRecoversFromAStall(t *testing.T) {
 			for range c.quick {
 				r.answered(time.Millisecond, 0)
 			}
-			time.Sleep(c.later)
+			time.Sleep(c.later) // virtual time
 			g := &generation{busy: 1, quiet: time.Now()}
-			time.Sleep(c.silent)
+			time.Sleep(c.silent) // virtual time
 			if got := r.holds(g); got != c.rests {
 				t.Errorf("%s: rests is %v", name, got)
 			}
