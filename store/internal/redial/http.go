@@ -22,8 +22,12 @@ import (
 // A probe ends with its request. No request is sent twice.
 type Transport struct {
 	silence.Transport
-	doubt atomic.Pointer[doubt] // nil: there is none
+	doubt atomic.Pointer[doubt]     // nil: there is none
+	heard atomic.Pointer[time.Time] // of the last slow answer
 }
+
+// freshAnswer is how long a slow answer spares requests the probe. On a slow server, the second step of a heartbeat has no time for one.
+const freshAnswer = 50 * time.Millisecond
 
 type doubt struct {
 	settled atomic.Bool
@@ -36,14 +40,26 @@ func (t *Transport) Retire() { t.doubt.CompareAndSwap(nil, &doubt{ended: make(ch
 
 // RoundTrip implements http.RoundTripper.
 func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if d := t.doubt.Load(); d != nil {
+	if d := t.doubt.Load(); d != nil && !t.justAnswered() {
 		defer t.await(req, d)()
 	}
+	sent := time.Now()
 	res, err := t.Transport.RoundTrip(req)
-	if d := t.doubt.Load(); d != nil && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	if time.Since(sent) >= longestPause {
+		t.heard.Store(new(time.Now()))
+	}
+	if d := t.doubt.Load(); d != nil {
 		t.settle(d, func() {})
 	}
-	return res, err
+	return res, nil
+}
+
+func (t *Transport) justAnswered() bool {
+	heard := t.heard.Load()
+	return heard != nil && time.Since(*heard) < freshAnswer
 }
 
 // await returns when a request may be sent. stop ends its probe.
