@@ -3,7 +3,11 @@ package etcdstore
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
+	"strings"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -24,7 +28,38 @@ func (h handshaker) ClientHandshake(ctx context.Context, endpoint string, raw ne
 		defer h.secure.mu.Unlock()
 		h.secure.handshakes[endpoint] = handshake{time.Now(), err != nil && distrusted(err.Error())}
 	}
-	return conn, info, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return &alerted{Conn: conn}, info, nil
+}
+
+// alerted reports why a server has hung up before its first answer. In TLS 1.3 a server refuses a certificate after the client's
+// handshake, so the first write often fails before a read has found the alert.
+type alerted struct {
+	net.Conn
+	answered atomic.Bool
+}
+
+// Read implements net.Conn.
+func (c *alerted) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.answered.Store(true)
+	}
+	return n, err
+}
+
+// Write implements net.Conn.
+func (c *alerted) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	hungUp := errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) // so a read cannot block
+	if hungUp && !c.answered.Load() {
+		if _, alert := c.Conn.Read(make([]byte, 1)); alert != nil && strings.Contains(alert.Error(), tlsAlert) {
+			return n, alert
+		}
+	}
+	return n, err
 }
 
 // Clone implements credentials.TransportCredentials.

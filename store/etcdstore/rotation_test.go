@@ -3,6 +3,7 @@ package etcdstore
 import (
 	"crypto/tls"
 	"errors"
+	"net"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -69,4 +70,25 @@ func TestTheUserOfANewCertificateReplacesOneWithoutRights(t *testing.T) {
 	testenv.Check(t, err)
 	onDisk.Store(&next)
 	put(t, s, "a", "1", store.NoLease)
+}
+
+// In TLS 1.3, the client's handshake ends before the server has seen its certificate.
+func TestAWriteAfterARefusedCertificateReportsTheRefusal(t *testing.T) {
+	t.Parallel()
+	opts := etcdtest.Options{ClientCerts: true}
+	conf := configOf(t, etcdtest.New(t, opts), opts)
+	anonymous, address := &tls.Config{RootCAs: conf.TLS.RootCAs, MinVersion: tls.VersionTLS13}, strings.TrimPrefix(conf.Endpoints[0], "https://")
+	raw, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, raw)
+	h := handshaker{secure: &security{handshakes: map[string]handshake{}}, present: func() *tls.Config { return anonymous }}
+	conn, _, err := h.ClientHandshake(t.Context(), address, raw)
+	testenv.Check(t, err)
+	testenv.Eventually(t, "a failed write", func() bool {
+		_, err = conn.Write([]byte{0})
+		return err != nil
+	})
+	if !strings.Contains(err.Error(), "remote error: tls: ") {
+		t.Error(err)
+	}
 }

@@ -105,6 +105,7 @@ var tlsRemedies = []struct{ text, remedy string }{
 
 const (
 	notTLS    = "tls: first record does not look like a TLS handshake"
+	tlsAlert  = "remote error: tls: "
 	wrongName = "connect to a name that the server's certificate has, or have it issued for this one, too"
 )
 
@@ -140,7 +141,7 @@ func (s *security) explain(err error) error {
 	case s.plain:
 		return fmt.Errorf("%w; the server hung up at once: if it speaks TLS, connect with https", err)
 	case why != "":
-		return &unwelcome{fmt.Errorf("%w; %s", err, why), expired || reached && strings.Contains(text, "remote error: tls: ")}
+		return &unwelcome{fmt.Errorf("%w; %s", err, why), expired || reached && strings.Contains(text, tlsAlert)}
 	case !strings.Contains(text, "preface"): // the preface comes after the handshake
 		return fmt.Errorf("%w; the server hung up during the TLS handshake: if it speaks plain text, connect with http", err)
 	}
