@@ -158,11 +158,12 @@ func (m *Member) refusalTrace() *Trace {
 			elections.Reset()
 		},
 		Trouble: func(election, request string, err error) {
-			if warn.OptionalRequest(request) {
+			blocksTakeover := request == warn.RequestEndDeadLease
+			if warn.OptionalRequest(request) && !blocksTakeover {
 				return
 			}
 			streak := &session
-			if election != "" {
+			if election != "" || blocksTakeover {
 				streak = &elections
 			}
 			if err := streak.Add(request, err); err != nil {

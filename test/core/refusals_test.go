@@ -141,3 +141,33 @@ func TestALeaseThatHasEndedIsNoTrouble(t *testing.T) {
 		}
 	})
 }
+
+// reporting is a store that has to end dead leases itself. The channel gets the function for its failures.
+type reporting struct {
+	store.Store
+	reports chan func(error)
+}
+
+func (r reporting) OnTrouble(report func(error)) func() {
+	r.reports <- report
+	return func() {}
+}
+
+func TestAMemberEndsIfItMayNotEndTheLeaseOfADeadLeader(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		st := reporting{w.prepare().st, make(chan func(error), 1)}
+		m, err := tenure.Join(t.Context(), st, tenure.Options{RefusalLimit: time.Minute})
+		w.must(err)
+		defer func() { w.must(m.Close()) }()
+		report := <-st.reports
+		for _, failure := range []error{store.ErrUnavailable, errPassword} {
+			for range 8 {
+				report(failure)
+				w.pass(ttl)
+			}
+			if err := m.Healthy(); errors.Is(err, tenure.ErrRefused) != errors.Is(failure, errPassword) {
+				t.Errorf("after %v: %v", failure, err)
+			}
+		}
+	})
+}
