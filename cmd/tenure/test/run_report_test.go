@@ -36,6 +36,16 @@ func TestMembersSayWhatTheyWaitFor(t *testing.T) {
 	c.stderr.await(c, " n: stopped by a signal; gave up the leadership\n")
 }
 
+func TestAStopWithoutTheStoreClaimsNoHandOver(t *testing.T) {
+	t.Parallel()
+	w, proxy := newWorldBehindProxy(t)
+	a := w.member("a", append([]string{"n", "--ttl", "1m"}, forever...)...)
+	a.stdout.await(a, "works")
+	proxy.Cut()
+	a.signal(syscall.SIGINT)
+	a.stderr.await(a, " n: stopped by a signal; the store has not ended its lease")
+}
+
 // TestUnknownElectionsAreReported checks that a wrong election name or store does not look like an
 // idle election.
 func TestUnknownElectionsAreReported(t *testing.T) {

@@ -56,6 +56,7 @@ type Process struct {
 	unwatch func() bool
 
 	unstopped       unstopped.Reporter
+	leaseStays      atomic.Bool // a revocation has failed since the last heartbeat
 	warnedOfHidden  atomic.Bool
 	warnedOfForeign sync.Map                     // by job
 	attention       atomic.Pointer[tenure.Trace] // nil until the store is open
@@ -142,6 +143,12 @@ func (p *Process) reportAs(id string) *tenure.Trace {
 	return &tenure.Trace{
 		SessionStarted: func(s tenure.SessionInfo) { use(s.Lease) },
 		SessionLost:    func(tenure.SessionInfo, error) { use(store.NoLease) },
+		Round:          func(tenure.RoundInfo) { p.leaseStays.Store(false) },
+		Trouble: func(_, request string, _ error) {
+			if request == warn.RequestRevoke {
+				p.leaseStays.Store(true)
+			}
+		},
 	}
 }
 
@@ -193,9 +200,12 @@ func (p *Process) Failed(ctx context.Context, err error) (int, error) {
 
 // LogStop logs the last line of a candidate that a signal has stopped.
 func (p *Process) LogStop(led bool) {
-	if led {
+	switch {
+	case led && p.leaseStays.Load():
+		p.Log.Info("ended", "stopped by a signal; the store has not ended its lease, so the next leader may have to wait for the TTL")
+	case led:
 		p.Log.Info("ended", "stopped by a signal; gave up the leadership")
-	} else {
+	default:
 		p.Log.Info("ended", "stopped by a signal; no longer waits to lead")
 	}
 }
