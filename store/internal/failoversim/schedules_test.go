@@ -195,6 +195,9 @@ func lostRenewals(w *world) {
 	w.after(time.Second/2+w.upTo(pick(w, time.Second/2, heartbeat)), func() { victim.cut(forever) })
 	w.cut(observer, w.upTo(heartbeat))
 	if w.chance(0.5) { // it hangs between the two steps that end a lease
+		if victim == leader.holder {
+			w.cut(w.live()[1], heartbeat) // or it would take the second step
+		}
 		w.cut(observer, 0)
 		w.trap(time.Second, func(l *link, name string) bool { return l == observer.link && name == pulse })
 		w.cut(observer, heartbeat)
