@@ -30,7 +30,7 @@ func (e *RefusedError) Is(target error) bool {
 func (e *RefusedError) As(target any) bool { return errors.As(e.Cause, target) }
 
 // refusalGap is longer than the pause between two attempts of a client without a session. A member with a session sends a request
-// within its TTL.
+// after about a TTL at the latest.
 const refusalGap = 20 * time.Second
 
 // Refusals is a streak of refusals without a long pause. It is not safe for concurrent use.
@@ -41,7 +41,7 @@ type Refusals struct {
 
 // NewRefusals returns an empty streak that may last for limit, or for three TTLs if that is longer.
 func NewRefusals(limit, ttl time.Duration) Refusals {
-	return Refusals{limit: max(limit, 3*ttl), gap: max(refusalGap, ttl)}
+	return Refusals{limit: max(limit, 3*ttl), gap: max(refusalGap, ttl*5/4)}
 }
 
 // Reset ends the streak, because the store has accepted a request.
