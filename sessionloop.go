@@ -34,6 +34,7 @@ type session struct {
 	core       *protocol.Session
 	inbox      *inbox.Inbox[protocol.Event]
 	trust      clock.Deadline // until when the last renewal is relied on
+	beganLate  bool           // a slow join has used up the first deadline
 	successors successors
 
 	holder    *peer.Holder // nil: the member has no peers; only run steps it
@@ -112,6 +113,7 @@ func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Insta
 		VisibleEarly: m.st.Capabilities().VisibleEarly,
 	})
 	s.trust.Set(s.core.Deadline())
+	s.beganLate = s.trust.Left(c.Now()) <= 0
 	s.startHolder()
 	for election, mark := range m.moves.all() {
 		s.inbox.Put(protocol.Moved{Election: election, Mark: mark})

@@ -3,6 +3,8 @@ package core_test
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +30,33 @@ func TestSlowWritesElectAMemberInItsFirstSession(t *testing.T) {
 		w.must(err)
 		w.pass(3 * ttl)
 		equal(t, "the trace", a.told.all(), []string{"session of 10s", "elected job"})
+	})
+}
+
+func TestALeaderOutlastsRenewalsThatTakeMoreThanThreeHeartbeats(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		a := w.join("a")
+		l := a.campaign("job")
+		a.delayCalls(faultstore.OpRenew, 3*round+round/4)
+		w.pass(3 * ttl)
+		if !l.Held() {
+			t.Error(l.Cause())
+		}
+	})
+}
+
+func TestASlowJoinIsNotTakenForAFrozenProcess(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		var log strings.Builder
+		a := w.prepare()
+		a.st.Inject(faultstore.Fault{Ops: faultstore.OpRenew})
+		a.delayCalls(faultstore.OpGrant|faultstore.OpCommit, 8*time.Second)
+		w.must(a.join(tenure.Options{ID: "a", Logger: slog.New(slog.NewTextHandler(&log, nil))}))
+		w.pass(time.Second)
+		w.must(a.Close())
+		if got := log.String(); !strings.Contains(got, "session lost") || strings.Contains(got, "frozen") {
+			t.Error(got)
+		}
 	})
 }
 
