@@ -76,7 +76,8 @@ func read(text string) (r reading) {
 	case colon >= 0:
 		r.shown += place[:colon+1]
 		r.hideUnknown(place[colon+1:] + params)
-	case scheme == "" && at < 0 && !placeAlone().MatchString(place):
+	case scheme == "" && at < 0 && !placeAlone().MatchString(place),
+		scheme == "" && strings.Contains(place, "://") && strings.Contains(params, "@"): // a mistyped scheme hides the login
 		r.hideUnknown(rest)
 	default:
 		r.shown += place

@@ -92,6 +92,7 @@ func FuzzRedacted(f *testing.F) {
 	f.Add("etcd", "app", "s3cret", "etcd-1:2379/p")
 	f.Add("etcds", "a@b", "p:a@s/s?w#d", "h?cacert=x")
 	f.Add("zk", "", "://@", "")
+	f.Add("0", "app", " pass=", "h")
 	f.Add("redis", "app", "a?password=b", "h")
 	f.Add("redis", "who?", "a&password=b", "h")
 	f.Add("redis", "[app]", "a&password=b", "h")
