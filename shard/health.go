@@ -48,7 +48,7 @@ func (f failure) pause() time.Duration {
 // probation is how long a call must last until the shard counts as healthy. It grows with the length of the
 // last failed call, so a slow crash loop stays visible.
 func (f failure) probation() time.Duration {
-	return max(2*min(f.Lasted, afterFailureMax/2), minProbation)
+	return 2 * max(min(f.Lasted, afterFailureMax/2), minProbation/2)
 }
 
 // after returns the record after one more error.

@@ -42,6 +42,7 @@ func TestTheLongestIDsHaveElectionsOfTheirOwn(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
+	f.Add([]byte(`{"v":1,"setbacks":1,"failures":1,"lasted":-9023372036854775808}`))
 	for _, seed := range []string{
 		``, `null`, `{"v":2,"count":1}`, `{"v":1,"count":3}`, `{"v":1,"count":3,"names":[]}`, `{"v":1,"names":["a","a"]}`, `{"v":1,"names":["0","b"]}`,
 		`{"v":1,"quotas":{"1":2}}`, `{"v":1,"quotas":{"1":-2}}`, `{"v":1,"id":"a","weight":0}`, `{"v":1,"id":"a","weight":1000,"max":9223372036854775807}`,
