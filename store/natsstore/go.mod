@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/nats-io/nats.go v1.46.1
 	github.com/nats-io/nkeys v0.4.11
-	github.com/tenure-go/tenure v0.0.0-20270101205443-3b92905277a4
+	github.com/tenure-go/tenure v0.0.0-20270101214007-4ecbff0302e7
 )
 
 require (

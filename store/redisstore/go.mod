@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.17.2
-	github.com/tenure-go/tenure v0.0.0-20270101205443-3b92905277a4
+	github.com/tenure-go/tenure v0.0.0-20270101214007-4ecbff0302e7
 )
 
 require (
