@@ -39,11 +39,11 @@ func TestMembersSayWhatTheyWaitFor(t *testing.T) {
 func TestAStopWithoutTheStoreClaimsNoHandOver(t *testing.T) {
 	t.Parallel()
 	w, proxy := newWorldBehindProxy(t)
-	a := w.member("a", append([]string{"n", "--ttl", "1m"}, forever...)...)
+	a := w.member("a", append([]string{"n", "--ttl", "15s"}, forever...)...)
 	a.stdout.await(a, "works")
 	proxy.Cut()
 	a.signal(syscall.SIGINT)
-	a.stderr.await(a, " n: stopped by a signal; the store has not ended its lease")
+	a.stderr.await(a, " n: stopped by a signal; the store has not confirmed the end of its lease")
 }
 
 // TestUnknownElectionsAreReported checks that a wrong election name or store does not look like an

@@ -56,7 +56,7 @@ type Process struct {
 	unwatch func() bool
 
 	unstopped       unstopped.Reporter
-	leaseStays      atomic.Bool // a revocation has failed since the last heartbeat
+	leaseStays      atomic.Bool // since the last heartbeat, the session was lost or a revocation has failed
 	warnedOfHidden  atomic.Bool
 	warnedOfForeign sync.Map                     // by job
 	attention       atomic.Pointer[tenure.Trace] // nil until the store is open
@@ -142,8 +142,11 @@ func (p *Process) reportAs(id string) *tenure.Trace {
 	use(store.NoLease)
 	return &tenure.Trace{
 		SessionStarted: func(s tenure.SessionInfo) { use(s.Lease) },
-		SessionLost:    func(tenure.SessionInfo, error) { use(store.NoLease) },
-		Round:          func(tenure.RoundInfo) { p.leaseStays.Store(false) },
+		SessionLost: func(tenure.SessionInfo, error) {
+			use(store.NoLease)
+			p.leaseStays.Store(true)
+		},
+		Round: func(tenure.RoundInfo) { p.leaseStays.Store(false) },
 		Trouble: func(_, request string, _ error) {
 			if request == warn.RequestRevoke {
 				p.leaseStays.Store(true)
@@ -202,7 +205,7 @@ func (p *Process) Failed(ctx context.Context, err error) (int, error) {
 func (p *Process) LogStop(led bool) {
 	switch {
 	case led && p.leaseStays.Load():
-		p.Log.Info("ended", "stopped by a signal; the store has not ended its lease, so the next leader may have to wait for the TTL")
+		p.Log.Info("ended", "stopped by a signal; the store has not confirmed the end of its lease, so the next leader may have to wait for the TTL")
 	case led:
 		p.Log.Info("ended", "stopped by a signal; gave up the leadership")
 	default:
