@@ -53,7 +53,7 @@ const (
 
 var rotations = []string{newSecret, newUser, newCertificate, newAuthority, withdrawnRight}
 
-// What a cell can say.
+// These are the results of a cell.
 const (
 	termKept   = "term kept"
 	worksAgain = "works again"
@@ -65,7 +65,7 @@ const (
 func TestRotations(t *testing.T) {
 	round.Only(t, "failovers")
 	if *command == "" {
-		t.Skip("name the command with -tenure")
+		t.Fatal("name the command with -tenure")
 	}
 	starting := make(chan struct{}, 2) // more servers would starve each other on two cores
 	var all sync.WaitGroup
