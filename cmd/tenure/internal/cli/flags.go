@@ -16,9 +16,10 @@ import (
 
 // Flags holds the flags that every command has.
 type Flags struct {
-	Store  storeFlag
-	access stores.Access
-	JSON   bool
+	Store   storeFlag
+	access  stores.Access
+	JSON    bool
+	Drivers []storeurl.Driver // besides stores.Drivers; tests put a store in memory behind a URL
 }
 
 // storeFlag is the value of --store. It distinguishes an empty value from a missing flag.

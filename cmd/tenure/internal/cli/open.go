@@ -13,7 +13,7 @@ func (c *Flags) Open(ctx context.Context) (store.Store, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return stores.Open(ctx, url, c.access)
+	return stores.Open(ctx, url, c.access, c.Drivers...)
 }
 
 // OpenWithRetry is Open for a command that waits until the store answers.
@@ -22,7 +22,7 @@ func (c *Flags) OpenWithRetry(ctx context.Context, trouble func(error)) (store.S
 	if err != nil {
 		return nil, "", err
 	}
-	return stores.OpenWithRetry(ctx, url, c.access, trouble)
+	return stores.OpenWithRetry(ctx, url, c.access, trouble, c.Drivers...)
 }
 
 // Reading returns a copy of c for commands that only read.

@@ -23,8 +23,9 @@ const rootHelp = `Tenure elects one leader among processes, runs each scheduled 
 const rootExample = `  tenure run nightly -- ./backup.sh      # start it several times: one member runs it`
 
 // NewRoot returns the command "tenure" with all commands below it.
-func NewRoot() *cobra.Command {
-	var c cli.Flags
+func NewRoot() *cobra.Command { return newRoot(&cli.Flags{}) }
+
+func newRoot(c *cli.Flags) *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
 		Use:           "tenure",
@@ -39,7 +40,7 @@ func NewRoot() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if showVersion && len(args) == 0 {
-				return diagnose.PrintVersion(&c, cmd)
+				return diagnose.PrintVersion(c, cmd)
 			}
 			return cli.CommandNeeded(cmd, args)
 		},
@@ -50,24 +51,24 @@ func NewRoot() *cobra.Command {
 	root.PersistentFlags().BoolVar(&c.JSON, "json", false, "print JSON, one value a line")
 	root.SetFlagErrorFunc(cli.FlagError)
 	addGroups(root,
-		commandGroup{"run", "Run programs", []*cobra.Command{run.New(&c), once.New(&c), cron.New(&c), campaign.New(&c), agent.New(&c)}},
+		commandGroup{"run", "Run programs", []*cobra.Command{run.New(c), once.New(c), cron.New(c), campaign.New(c), agent.New(c)}},
 		commandGroup{"look", "See who leads", []*cobra.Command{
-			inspect.NewStatus(&c), inspect.NewLeader(&c), inspect.NewWatch(&c), inspect.NewWait(&c), inspect.NewNodes(&c), inspect.NewUI(&c),
+			inspect.NewStatus(c), inspect.NewLeader(c), inspect.NewWatch(c), inspect.NewWait(c), inspect.NewNodes(c), inspect.NewUI(c),
 		}},
 		commandGroup{"operate", "Change who leads", []*cobra.Command{
-			operate.NewTransfer(&c), operate.NewResign(&c), operate.NewDepose(&c),
-			operate.NewDrain(&c), operate.NewUndrain(&c), operate.NewPause(&c), operate.NewUnpause(&c),
+			operate.NewTransfer(c), operate.NewResign(c), operate.NewDepose(c),
+			operate.NewDrain(c), operate.NewUndrain(c), operate.NewPause(c), operate.NewUnpause(c),
 		}},
 		commandGroup{"records", "See and change records", []*cobra.Command{
-			inspect.NewJobs(&c), inspect.NewShards(&c), inspect.NewHistory(&c), inspect.NewState(&c),
+			inspect.NewJobs(c), inspect.NewShards(c), inspect.NewHistory(c), inspect.NewState(c),
 		}},
 		commandGroup{"more", "Set up stores and this program", []*cobra.Command{
-			serve.NewServe(&c), serve.NewServers(&c), serve.NewSchema(),
-			diagnose.NewVerify(&c), diagnose.NewBench(&c), operate.NewMove(&c), install.New(&c), diagnose.NewVersion(&c),
+			serve.NewServe(c), serve.NewServers(c), serve.NewSchema(),
+			diagnose.NewVerify(c), diagnose.NewBench(c), operate.NewMove(c), install.New(c), diagnose.NewVersion(c),
 		}},
 	)
-	root.AddCommand(diagnose.NewVictim(&c), newStores(), newHTTP(), newEnvironment(), newExitCodes())
-	addCompletion(root, &c)
+	root.AddCommand(diagnose.NewVictim(c), newStores(), newHTTP(), newEnvironment(), newExitCodes())
+	addCompletion(root, c)
 	useOurHelp(root)
 	return root
 }

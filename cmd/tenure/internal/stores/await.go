@@ -29,7 +29,7 @@ const (
 // not answer. It reports each attempt without an answer to trouble; use OnNews to drop repetitions.
 // It returns at once an error that waiting cannot fix, such as a wrong URL or password, or a server
 // that is too old. After an attempt that has used up its time, the next one gets three times as much.
-func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(error)) (st store.Store, url string, err error) {
+func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(error), extra ...storeurl.Driver) (st store.Store, url string, err error) {
 	limit := openTimeout
 	if _, err := storeurl.Spell(text, etcdstore.Driver()); err == nil { // the URL is one of etcd
 		limit = longestOpen
@@ -38,7 +38,7 @@ func OpenWithRetry(ctx context.Context, text string, how Access, trouble func(er
 		began, allowed := time.Now(), limit
 		opening, cancel := context.WithTimeout(ctx, allowed)
 		defer cancel()
-		st, url, err = Open(opening, text, how)
+		st, url, err = Open(opening, text, how, extra...)
 		took := min(time.Since(began), allowed) // a driver can have a shorter limit
 		if took == allowed {
 			limit = min(3*limit, longestOpen)

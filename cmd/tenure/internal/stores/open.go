@@ -79,15 +79,15 @@ func OpenToWrite(ctx context.Context, text string) (store.Store, error) {
 	return st, err
 }
 
-// Open opens the store that a user's text names, and returns its absolute URL.
-func Open(ctx context.Context, text string, how Access) (store.Store, string, error) {
+// Open opens the store that a user's text names, and returns its absolute URL. The extra drivers come before Drivers.
+func Open(ctx context.Context, text string, how Access, extra ...storeurl.Driver) (store.Store, string, error) {
 	quietClients()
 	report := Throttle(func(err error) { logline.Print(logline.Warn, "warning", err.Error()) })
 	opts := storeurl.Options{ReadOnly: how == ToRead, Frugal: how == Frugally, OneIdle: how == Sparingly, Notify: func(message string) { report(errors.New(message)) }}
 	if err := admitComment(ctx, text, func(message string) { logline.Print(logline.Warn, "warning", message) }); err != nil {
 		return nil, Absolute(text), err
 	}
-	st, url, err := opts.Open(ctx, text, Drivers...)
+	st, url, err := opts.Open(ctx, text, slices.Concat(extra, Drivers)...)
 	if hint := policyHint(err, url); hint != "" {
 		err = fmt.Errorf("%w%s", err, hint)
 	}
