@@ -8,20 +8,11 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // GuardArg is the argument that starts this program as a guard process.
 const GuardArg = "__guard"
-
-// GuardCommand returns the command line that starts this program as a guard.
-func GuardCommand() []string {
-	if logline.IsJSON() {
-		return []string{os.Args[0], GuardArg, guard.JSONArg}
-	}
-	return []string{os.Args[0], GuardArg}
-}
 
 // startAttempts is how many guards Start tries. A guard may be killed while it waits, or start too slowly on a busy host.
 const startAttempts = 3
@@ -72,10 +63,10 @@ func Unstartable(err error) bool {
 
 // Launcher starts one child at a time, each under a guard of its own. Only Session is safe for concurrent use.
 type Launcher struct {
-	Guard   []string      // the command line that makes this program call guard.Main
+	Guard   Guards
 	Session guard.Session // the latest guard ends it if this process dies
 
-	standby *guard.Guard
+	standby Guard
 }
 
 // Prepare starts the guard of the next child in advance, so that Start costs only one write and one fork. The child gets these
@@ -91,17 +82,14 @@ func (l *Launcher) Prepare(ctx context.Context, s guard.Streams) (err error) {
 		}
 		defer func() { _ = s.In.Close() }() // the guard has its own copy
 	}
-	l.standby, err = guard.StartWith(ctx, s, l.Guard...)
-	if err == nil {
-		l.Session.Watch(l.standby)
-	}
+	l.standby, err = l.Guard.Start(ctx, s, &l.Session)
 	return err
 }
 
 // Start starts c under the prepared guard, or under a new one with the streams s. The caller closes the guard.
-func (l *Launcher) Start(ctx context.Context, c guard.Command, s guard.Streams, r Rules) (*guard.Guard, error) {
+func (l *Launcher) Start(ctx context.Context, c guard.Command, s guard.Streams, r Rules) (Guard, error) {
 	defer l.Discard() // after an error, the next child may have other streams
-	return Start(ctx, r.Term, c, func() error { return l.Prepare(ctx, s) }, func() (*guard.Guard, error) {
+	return Start(ctx, r.Term, c, func() error { return l.Prepare(ctx, s) }, func() (Guard, error) {
 		g := l.standby
 		l.standby = nil
 		if _, err := g.Run(c, guard.DeadlineAt(r.Until())); err != nil {

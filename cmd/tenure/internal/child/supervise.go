@@ -11,14 +11,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 )
 
-// Process is a running child with its process group: a *guard.Guard or a *guard.Process.
-type Process interface {
-	Extend(guard.Deadline) error
-	Kill()
-	Done() <-chan struct{}
-	Wait() guard.Exit
-}
-
 // Rules say how long a child may run, and how it is stopped.
 type Rules struct {
 	Term     tenure.Term      // the child ends with it; nil if the child needs no term

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"os"
 	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
@@ -35,11 +37,19 @@ type Flags struct {
 	Quiet     bool
 	Listen    listen.Flags
 	Peers     Peers
+	System    System
 	// SetsWatchdog says that the process raises the service manager's watchdog itself. Then no check or advice concerns WatchdogSec=.
 	SetsWatchdog bool
 
 	cmd                 *cobra.Command
 	runsJobs, unwatched bool
+}
+
+// System replaces parts of the operating system, for tests in virtual time. A nil field stands for the real part.
+type System struct {
+	Guards  child.Guards
+	Signals chan os.Signal
+	Log     memberlog.Sink
 }
 
 // FlagSet selects the optional flags of a command, and holds the help texts that differ between commands.
@@ -151,5 +161,5 @@ func (f *Flags) Lease() stopcmd.Lease {
 
 // Log returns the log that the flags ask for.
 func (f *Flags) Log(name string, unattended bool) memberlog.Log {
-	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended, Through: memberlog.Stderr}
+	return memberlog.Log{Election: name, JSON: f.JSON, Quiet: f.Quiet, Unattended: unattended, Through: cmp.Or[memberlog.Sink](f.System.Log, memberlog.Stderr)}
 }

@@ -32,7 +32,7 @@ type Foreground struct {
 
 // NewForeground returns a Foreground. The process must have Config.Forward.
 func (p *Process) NewForeground() *Foreground {
-	return &Foreground{process: p, launcher: child.Launcher{Guard: child.GuardCommand()}}
+	return &Foreground{process: p, launcher: child.Launcher{Guard: p.Guards}}
 }
 
 // ConnectLate makes the guard connect to the store only after this process has died. Call it before the member joins.

@@ -25,7 +25,7 @@ const lockPause = time.Second
 func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.Command]) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	var pool *guard.Pool
+	var pool child.Pool
 	var stops, waits sync.WaitGroup
 	turns := make(chan struct{}, parallelStops)
 	for work, cmd := range all {
@@ -34,7 +34,7 @@ func (p *Process) StopLeftovers(ctx context.Context, all iter.Seq2[Work, guard.C
 			break
 		}
 		if pool == nil {
-			if pool, err = guard.StartPool(ctx, child.GuardCommand()...); err != nil {
+			if pool, err = p.Guards.StartPool(ctx, &guard.Session{}); err != nil {
 				return err
 			}
 		}

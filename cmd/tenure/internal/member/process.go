@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
@@ -45,6 +46,7 @@ type Config struct {
 // Process is this process as a member.
 type Process struct {
 	Log       memberlog.Log
+	Guards    child.Guards
 	Signals   *Signals
 	Status    *Status
 	Readiness Readiness
@@ -81,7 +83,8 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 		f.cmd.Root().SetErr(p.Log.Errors(f.cmd.Root().ErrOrStderr()))
 	}
 	ctx = memberapi.WithAbout(ctx, keyspace.About{Version: cli.Version().Version, Release: c.Release, Checks: c.Checks})
-	p.ctx, p.Signals = catchSignals(ctx, c)
+	p.Guards = cmp.Or(f.System.Guards, child.GuardCommand()) // after SetProcess, because guards log in the same form
+	p.ctx, p.Signals = catchSignals(ctx, c, f.System.Signals)
 	p.Status = &Status{notifier: notifier, ttl: f.TTL}
 	p.Status.Set("joins the members of %s", c.Name)
 	p.unwatch = context.AfterFunc(p.ctx, notifier.Stopping)

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 )
 
@@ -34,7 +34,7 @@ type Signals struct {
 	wg         sync.WaitGroup
 
 	mu        sync.Mutex
-	cmd       *guard.Guard    // nil while CMD does not run
+	cmd       child.Guard     // nil while CMD does not run
 	all       func(os.Signal) // instead of cmd: sends a signal to the commands of all shards
 	starting  bool            // CMD is being started, and its signals are collected in pending
 	pending   []syscall.Signal
@@ -45,10 +45,20 @@ type Signals struct {
 	onForce   func()
 }
 
-// catchSignals starts to handle signals, and returns a context that ends when one stops the process.
-func catchSignals(ctx context.Context, c Config) (context.Context, *Signals) {
-	s := &Signals{forwards: c.Forward, stopSignal: c.StopSignal, nohup: signal.Ignored(syscall.SIGHUP), ch: make(chan os.Signal, 64), quit: make(chan struct{})}
+// catchSignals starts to handle signals, and returns a context that ends when one stops the process. from is System.Signals.
+func catchSignals(ctx context.Context, c Config, from chan os.Signal) (context.Context, *Signals) {
+	s := &Signals{forwards: c.Forward, stopSignal: c.StopSignal, ch: from, quit: make(chan struct{})}
 	ctx, s.cancel = context.WithCancelCause(ctx)
+	if from == nil {
+		s.subscribe(c)
+	}
+	s.wg.Go(func() { s.serve(c) })
+	return ctx, s
+}
+
+// subscribe asks the operating system for the signals of this process.
+func (s *Signals) subscribe(c Config) {
+	s.nohup, s.ch = signal.Ignored(syscall.SIGHUP), make(chan os.Signal, 64)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // children would inherit signal.Ignore
 	if c.Forward {
 		signal.Notify(s.ch)
@@ -61,8 +71,6 @@ func catchSignals(ctx context.Context, c Config) (context.Context, *Signals) {
 	if c.Reload != nil {
 		signal.Notify(s.ch, syscall.SIGUSR2)
 	}
-	s.wg.Go(func() { s.serve(c) })
-	return ctx, s
 }
 
 func (s *Signals) close() {
@@ -195,7 +203,7 @@ func (s *Signals) hold() {
 }
 
 // forwardTo makes g the receiver of forwarded signals. With nil there is no receiver.
-func (s *Signals) forwardTo(g *guard.Guard) {
+func (s *Signals) forwardTo(g child.Guard) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	pending := s.pending
@@ -206,7 +214,7 @@ func (s *Signals) forwardTo(g *guard.Guard) {
 }
 
 // stopCommand sends CMD its stop signal, or else the signal that has stopped the process, or else TERM. It kills CMD when the grace is over.
-func (s *Signals) stopCommand(g *guard.Guard, grace time.Duration) {
+func (s *Signals) stopCommand(g child.Guard, grace time.Duration) {
 	s.mu.Lock()
 	sig := s.first
 	s.signalled = true

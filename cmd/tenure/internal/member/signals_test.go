@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
@@ -54,7 +55,7 @@ func TestSignalWhileTheCommandStarts(t *testing.T) {
 			if s.Stopping() {
 				t.Fatal("it has stopped the process")
 			}
-			var g *guard.Guard
+			var g child.Guard
 			if c.begins {
 				g = &guard.Guard{} // it has no command, and drops signals
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 )
 
@@ -31,7 +32,7 @@ type suspension struct {
 }
 
 // watchSuspensions handles the suspensions of CMD until CMD has ended.
-func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g *guard.Guard) {
+func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g child.Guard) {
 	var s suspension
 	for {
 		select {
@@ -71,7 +72,7 @@ func (f *Foreground) suspendedBy(sig syscall.Signal) suspension {
 
 // resume continues CMD if its terminal is gone and nobody else can continue it, or if the terminal is
 // now free for it.
-func (f *Foreground) resume(g *guard.Guard, s *suspension) {
+func (f *Foreground) resume(g child.Guard, s *suspension) {
 	switch {
 	case s.hadTerminal && !guard.HasTerminal():
 		s.hadTerminal = false // send the signals only once

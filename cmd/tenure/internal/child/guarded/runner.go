@@ -18,7 +18,7 @@ var errClosed = errors.New("no command can start, because tenure is stopping")
 
 // Runner runs the commands of one member. All methods are safe for concurrent use.
 type Runner struct {
-	args      []string
+	guards    child.Guards
 	connected bool // the guard connects to the store in advance
 	session   guard.Session
 	renewals  child.Renewals
@@ -27,23 +27,23 @@ type Runner struct {
 	starts    sync.WaitGroup // guards that start ahead of their first command
 
 	turn chan struct{} // full while pool is read or replaced
-	pool *guard.Pool
+	pool child.Pool
 
 	mu        sync.Mutex
 	receivers map[*receiver]struct{}
 }
 
-// New returns a Runner. guardArgs is the command line that makes this program call guard.Main.
-func New(guardArgs []string) *Runner {
-	r := &Runner{args: guardArgs, turn: make(chan struct{}, 1), receivers: map[*receiver]struct{}{}}
+// New returns a Runner.
+func New(guards child.Guards) *Runner {
+	r := &Runner{guards: guards, turn: make(chan struct{}, 1), receivers: map[*receiver]struct{}{}}
 	r.life, r.end = context.WithCancel(context.Background())
 	return r
 }
 
 // NewConnected is New for a guard that connects to the store in advance. That costs a connection, and
 // lets other members take over within milliseconds when this process dies.
-func NewConnected(guardArgs []string) *Runner {
-	r := New(guardArgs)
+func NewConnected(guards child.Guards) *Runner {
+	r := New(guards)
 	r.connected = true
 	return r
 }
@@ -141,22 +141,22 @@ func (r *Runner) RunLimited(ctx context.Context, c guard.Command, s guard.Stream
 
 // receiver is a command that gets the signals of Signal. Runner.mu guards it.
 type receiver struct {
-	process *guard.Process // nil while the command starts
-	pending []os.Signal    // came during the start
+	process child.Pooled // nil while the command starts
+	pending []os.Signal  // came during the start
 }
 
 // start starts c, and makes it a receiver of Signal until forget is called. A command runs before the guard reports that, so signals
 // that come during the start are sent afterwards.
-func (r *Runner) start(ctx context.Context, t tenure.Term, until func() time.Time, c guard.Command, s guard.Streams) (_ *guard.Process, forget func(), _ error) {
+func (r *Runner) start(ctx context.Context, t tenure.Term, until func() time.Time, c guard.Command, s guard.Streams) (_ child.Pooled, forget func(), _ error) {
 	to := &receiver{}
 	r.mu.Lock()
 	r.receivers[to] = struct{}{}
 	r.mu.Unlock()
-	var pool *guard.Pool
+	var pool child.Pool
 	p, err := child.Start(ctx, t, c, func() (err error) {
 		pool, err = r.guard(ctx)
 		return err
-	}, func() (*guard.Process, error) { return pool.Run(ctx, c, s, guard.DeadlineAt(until())) })
+	}, func() (child.Pooled, error) { return pool.Run(ctx, c, s, guard.DeadlineAt(until())) })
 	if err == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -191,7 +191,7 @@ func (r *Runner) Prepare(ctx context.Context) {
 }
 
 // guard returns the live guard, and starts one if necessary.
-func (r *Runner) guard(ctx context.Context) (*guard.Pool, error) {
+func (r *Runner) guard(ctx context.Context) (child.Pool, error) {
 	select {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
@@ -211,11 +211,10 @@ func (r *Runner) guard(ctx context.Context) (*guard.Pool, error) {
 		return nil, errClosed
 	}
 	if r.pool == nil {
-		pool, err := guard.StartPool(ctx, r.args...)
+		pool, err := r.guards.StartPool(ctx, &r.session)
 		if err != nil {
 			return nil, err
 		}
-		r.session.WatchPool(pool)
 		r.pool = pool
 	}
 	return r.pool, nil

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/reaper"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -53,7 +54,7 @@ func (m *term) Cause() error             { return context.Cause(m.ctx) }
 func (m *term) Until() time.Time         { return *m.until.Load() }
 
 func newRunner(t *testing.T) *Runner {
-	r := New([]string{os.Args[0], guardArg})
+	r := New(child.GuardLine{os.Args[0], guardArg})
 	t.Cleanup(r.Close)
 	return r
 }

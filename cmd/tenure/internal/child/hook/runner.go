@@ -17,7 +17,7 @@ import (
 type Config struct {
 	Commands map[Kind]string // for /bin/sh -c; kinds without a command are allowed
 	Timeout  time.Duration   // of one hook
-	Guard    []string        // the command line that makes this program call guard.Main
+	Guard    child.Guards
 
 	Election, Member, Endpoint, Store string // passed to hooks; Member may still be empty
 	Observer                          bool   // this process is not a member

@@ -18,8 +18,8 @@ import (
 // with the first check, and again after it was lost. All methods are safe for concurrent use.
 type Checker struct{ runner *guarded.Runner }
 
-// NewChecker returns a Checker. guardArgs is the command line that makes this program a guard.
-func NewChecker(guardArgs []string) *Checker { return &Checker{guarded.New(guardArgs)} }
+// NewChecker returns a Checker.
+func NewChecker(guards child.Guards) *Checker { return &Checker{guarded.New(guards)} }
 
 // Prepare starts the guard ahead of the first check, unless the line is a URL.
 func (c *Checker) Prepare(ctx context.Context, line string) {

@@ -20,8 +20,8 @@ import (
 
 // Command is a command line for the shell, which runs under a guard of its own. Its standard input is empty.
 type Command struct {
-	Guard []string // the command line that makes this program a guard
-	Line  string   // for /bin/sh -c
+	Guard child.Guards
+	Line  string // for /bin/sh -c
 	Env   []string
 	Out   *os.File // receives standard output and standard error
 }

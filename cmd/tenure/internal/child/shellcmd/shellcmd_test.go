@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 const never = time.Hour
 
 func newChecker(t *testing.T, args ...string) *Checker {
-	c := NewChecker(append([]string{os.Args[0], guardArg}, args...))
+	c := NewChecker(append(child.GuardLine{os.Args[0], guardArg}, args...))
 	t.Cleanup(c.Close)
 	return c
 }
@@ -153,7 +153,7 @@ func TestADeadlineThatMovesLetsACommandGoOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer end.Close()
-	c := Command{Guard: []string{os.Args[0], guardArg}, Line: "read x <" + fifo, Out: os.Stderr}
+	c := Command{Guard: child.GuardLine{os.Args[0], guardArg}, Line: "read x <" + fifo, Out: os.Stderr}
 	var renewals child.Renewals
 	running, passed := make(chan struct{}), make(chan struct{})
 	result := make(chan error, 1)
@@ -193,7 +193,7 @@ func TestACommandThatCannotStartInTimeHasOverrun(t *testing.T) {
 	if err := run(t, ctx, "true", never); !errors.Is(err, ErrOverrun) {
 		t.Errorf("got %v, want %v", err, ErrOverrun)
 	}
-	c := Command{Guard: []string{os.Args[0], guardArg}, Line: "true", Out: os.Stderr}
+	c := Command{Guard: child.GuardLine{os.Args[0], guardArg}, Line: "true", Out: os.Stderr}
 	if err := c.Run(t.Context(), func() time.Time { return time.Now().Add(-time.Second) }, nil); !errors.Is(err, ErrOverrun) {
 		t.Errorf("got %v, want %v", err, ErrOverrun)
 	}

@@ -99,7 +99,8 @@ func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check fun
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	var last error
-	for pause := firstPause; ; pause = min(2*pause, startPause) {
+	pauses := retry.Backoff{Min: firstPause, Max: min(startPause, m.Heartbeat)}
+	for {
 		err := check(ctx)
 		if err == nil {
 			return nil
@@ -108,7 +109,7 @@ func (r *runner) awaitService(ctx context.Context, m memberapi.Member, check fun
 		if last == nil || time.Now().Before(end) { // an attempt that was cut short says less than the one before it
 			last = err
 		}
-		if !retry.Sleep(ctx, min(pause, m.Heartbeat)) {
+		if !retry.Sleep(ctx, pauses.Next()) {
 			return fmt.Errorf("--check-cmd has not succeeded within the --check-start of %v: %w", r.flags.checkStart, last)
 		}
 	}

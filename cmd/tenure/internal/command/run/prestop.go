@@ -21,7 +21,7 @@ const stopReserve = 2 * time.Second
 func (r *runner) preStop(ctx context.Context, t tenure.Term, end time.Time, renewals *child.Renewals) {
 	ctx, cancel := context.WithDeadline(ctx, end.Add(-min(stopReserve, r.flags.grace/2)))
 	defer cancel()
-	cmd := shellcmd.Command{Guard: child.GuardCommand(), Line: r.flags.preStop, Env: r.termEnvironment(t), Out: os.Stderr}
+	cmd := shellcmd.Command{Guard: r.Guards, Line: r.flags.preStop, Env: r.termEnvironment(t), Out: os.Stderr}
 	if err := cmd.Run(ctx, t.Until, renewals); err != nil {
 		r.Log.Info("pre-stop", "pre-stop command: %v", err)
 	}

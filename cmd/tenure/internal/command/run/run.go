@@ -147,7 +147,11 @@ func (f *runFlags) split(cmd *cobra.Command, args []string) (election string, ar
 
 // New returns the command "tenure run".
 func New(c *cli.Flags) *cobra.Command {
-	f := runFlags{Flags: member.Flags{Flags: c}, restart: restartNo}
+	return newCommand(runFlags{Flags: member.Flags{Flags: c}})
+}
+
+func newCommand(f runFlags) *cobra.Command {
+	f.restart = restartNo
 	cmd := &cobra.Command{
 		Use:   "run NAME [flags] -- CMD [ARG...]",
 		Short: "Run a command on one member at a time",

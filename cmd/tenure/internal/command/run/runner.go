@@ -151,7 +151,7 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	r.url, r.view, r.foreground = url, tenure.NewView(st, r.election), r.newForeground()
 	lead, trace := r.lead, r.foreground.Trace(url)
 	if r.flags.group.sharded() {
-		r.commands = guarded.NewConnected(child.GuardCommand())
+		r.commands = guarded.NewConnected(r.Guards)
 		defer r.commands.Close()
 		lead, trace = r.runShards, r.commands.Trace(url)
 	}
@@ -162,7 +162,7 @@ func (r *runner) run(ctx context.Context) (int, error) {
 	if err != nil {
 		return r.Failed(ctx, err)
 	}
-	r.checker = shellcmd.NewChecker(child.GuardCommand())
+	r.checker = shellcmd.NewChecker(r.Guards)
 	defer r.checker.Close()
 	checking, endChecks := context.WithCancel(context.WithoutCancel(ctx)) // they go on while CMD stops
 	defer r.startHealth(checking)()
