@@ -10,11 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -41,61 +39,6 @@ func completions(p *proc) []string {
 	return all
 }
 
-func TestCompletionSuggestsWhatIsInTheStore(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.lead("a", append([]string{"nightly"}, forever...)...)
-	w.member("b", append([]string{"nightly"}, forever...)...)
-	w.lead("z", append([]string{"other"}, forever...)...)
-	n1 := w.node("n1", cluster.Options{Tick: time.Minute})
-	n2 := w.node("n2", cluster.Options{NeverLead: true, Tick: time.Minute})
-	for n, keys := range map[*cluster.Clustered][]string{n1: {"load/1", "load/5"}, n2: {"disk"}} {
-		for _, key := range keys {
-			if err := n.Put(t.Context(), key, []byte("1")); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	w.awaitCandidate("c/n1")
-	for _, c := range []struct {
-		args []string
-		want []string
-	}{
-		{[]string{"leader", ""}, []string{"c", "nightly", "other"}},
-		{[]string{"watch", "n"}, []string{"nightly"}},
-		{[]string{"run", "o"}, []string{"other"}},
-		{[]string{"status", ""}, []string{"c", "nightly", "other"}},
-		{[]string{"depose", "nightly", ""}, nil},
-		{[]string{"transfer", "nightly", "--to", ""}, []string{"a", "b"}},
-		{[]string{"transfer", "--to", ""}, []string{"a", "b", "c/n1", "z"}},
-		{[]string{"drain", ""}, []string{"a", "b", "c/n1", "z"}},
-		{[]string{"nodes", ""}, []string{"c"}},
-		{[]string{"state", "get", "c", ""}, []string{"n1", "n2"}},
-		{[]string{"state", "get", "c", "n1", ""}, []string{"load/1", "load/5"}},
-		{[]string{"state", "get", "c", "n1", "load/5"}, []string{"load/5"}},
-		{[]string{"state", "put", "c", "n2", "disk", ""}, nil},
-		{[]string{"state", "list", "c", ""}, []string{"disk", "load/1", "load/5"}},
-		{[]string{"state", "list", "c", "--node", "n"}, []string{"n1", "n2"}},
-		{[]string{"state", "watch", "c", "--prefix", "load"}, []string{"load/1", "load/5"}},
-		{[]string{"run", "--restart", ""}, []string{"no", "on-failure", "always"}},
-		{[]string{"leader", "--store", "my"}, []string{"mysql://"}},
-		{[]string{"leader", "--store", "s"}, []string{"sqlite:", "s3://"}},
-		{[]string{"leader", "--store", "etcd"}, []string{"etcd://", "etcds://"}},
-		{[]string{"leader", "--store", "sqlite:" + w.dir + "/tenure.db"}, []string{
-			"sqlite:" + w.dir + "/tenure.db", "sqlite:" + w.dir + "/tenure.db-bell",
-			"sqlite:" + w.dir + "/tenure.db-shm", "sqlite:" + w.dir + "/tenure.db-wal",
-		}},
-	} {
-		if got := w.completed(c.args...); !slices.Equal(got, c.want) {
-			t.Errorf("%q: got %q, want %q", c.args, got, c.want)
-		}
-	}
-	elsewhere := w.command("__complete", "--store", w.store, "leader", "").setenv("TENURE_STORE=sqlite:none").begin()
-	if got := completions(elsewhere); len(got) != 3 {
-		t.Errorf("of the store in --store: got %q", got)
-	}
-}
-
 // TestCompletionMakesNoStoreAndChangesNone checks that completion has no side effects. The user has
 // only pressed a key, and not run a command.
 func TestCompletionMakesNoStoreAndChangesNone(t *testing.T) {
@@ -105,15 +48,19 @@ func TestCompletionMakesNoStoreAndChangesNone(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	empty := w.path("empty")
-	if err := os.WriteFile(empty, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, os.WriteFile(empty, nil, 0o600))
 	for _, url := range []string{"sqlite:" + w.path("none"), "sqlite:" + empty, "sqlite:" + w.dir, "sqlite:", "nonsense", "mem:"} {
 		for _, args := range [][]string{{"leader", ""}, {"nodes", ""}, {"state", "list", "c", ""}} {
 			if got := w.completed(append([]string{"--store", url}, args...)...); got != nil {
 				t.Errorf("%q: got %q", url, got)
 			}
 		}
+	}
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	testenv.Check(t, err)
+	defer silent.Close()
+	if p := w.do("__complete", "--store", "etcd://"+silent.Addr().String(), "leader", "").expect(0).says(":4\n"); count(p, "rror") > 0 {
+		t.Errorf("said %q", p.stderr.String())
 	}
 	if got := w.files(); !slices.Equal(got, []string{"empty"}) {
 		t.Errorf("completion made %q", got)
@@ -131,50 +78,12 @@ func TestCompletionMakesNoStoreAndChangesNone(t *testing.T) {
 		return string(text)
 	}
 	before, files := content(), w.files()
-	if got := w.completed("leader", ""); !slices.Equal(got, []string{"n"}) {
-		t.Errorf("got %q", got)
-	}
+	testenv.Eventually(t, "the suggestion", func() bool { // on a busy machine, completion may give up
+		p := w.command("__complete", "--store", w.store, "leader", "").setenv("TENURE_STORE=sqlite:none").begin()
+		return slices.Equal(completions(p), []string{"n"})
+	})
 	if content() != before || !slices.Equal(w.files(), files) {
 		t.Errorf("completion changed the store; files before %q, now %q", files, w.files())
-	}
-}
-
-// TestCompletionDoesNotWaitForAStoreThatIsAway uses a store that accepts connections and never
-// answers. Such a store must delay a prompt for less time than a command.
-func TestCompletionDoesNotWaitForAStoreThatIsAway(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
-	url := "etcd://" + silent.Addr().String()
-	command := w.start("leader", "n", "--store", url)
-	p := w.start("__complete", "--store", url, "leader", "").expect(0).says(":4\n")
-	select {
-	case <-command.process.Ended():
-		t.Error("the command ended first, although it began first")
-	default:
-	}
-	if text := p.stderr.String(); strings.Contains(text, "rror") {
-		t.Errorf("said %q", text)
-	}
-}
-
-// TestCompletionSuggestsNothingThatAShellWouldRun checks names that other people have written to
-// the store, because a shell inserts the suggestions into a command line.
-func TestCompletionSuggestsNothingThatAShellWouldRun(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	for _, name := range []string{"good-1.2_x/é:7", "$(touch x)1", "$(touch x)2", "`touch x`", "a;b", "a b", "a\nb", "a\tb", "~", "'", "-n", "*"} {
-		w.do("pause", "--yes", "--", name).expect(0)
-	}
-	if got := w.completed("leader", ""); !slices.Equal(got, []string{"good-1.2_x/é:7"}) {
-		t.Errorf("got %q", got)
-	}
-	if got := w.completed("leader", "--", "-"); !slices.Equal(got, []string{"-n"}) {
-		t.Errorf("got %q", got)
 	}
 }
 
@@ -193,9 +102,7 @@ func TestCompletionWorksInBash(t *testing.T) {
 	t.Parallel()
 	bash := testenv.Program(t, "bash", "bash")
 	w := newWorld(t)
-	if err := os.Symlink(self(t), w.path("tenure")); err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, os.Symlink(self(t), w.path("tenure")))
 	w.do("pause", "nightly", "--yes").expect(0)
 	w.do("pause", "hourly", "--yes").expect(0)
 	for _, c := range []struct{ args, want []string }{

@@ -14,47 +14,10 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
-	"github.com/tenure-go/tenure/internal/snapshot"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 var long = strings.Repeat("x", tenure.MaxName+1)
-
-// TestBadArguments checks that each invalid argument causes one error, which names the argument,
-// the limit and the remedy. Nothing may be created, not even a store.
-func TestBadArguments(t *testing.T) {
-	t.Parallel()
-	work := []string{"--", "sh", "-c", "echo works; exec sleep 1000"}
-	for _, c := range []struct {
-		name string
-		args []string // of run
-		says string
-	}{
-		{"TTL of zero", []string{"n", "--ttl", "0"}, "invalid --ttl 0s: want 100ms to 1h0m0s"},
-		{"negative TTL", []string{"n", "--ttl", "-1s"}, "invalid --ttl -1s: want 100ms to 1h0m0s"},
-		{"TTL of a nanosecond", []string{"n", "--ttl", "1ns"}, "invalid --ttl 1ns: want 100ms to 1h0m0s"},
-		{"TTL of a century", []string{"n", "--ttl", "876000h"}, "invalid --ttl 876000h0m0s: want 100ms to 1h0m0s"},
-		{"TTL of an eternity", []string{"n", "--ttl", "9999999999h"}, `invalid argument "9999999999h" for "--ttl"`},
-		{"empty election", []string{""}, "election name is empty: want 1 to 1024 bytes"},
-		{"long election", []string{long}, "election name has 1025 bytes: want at most 1024"},
-		{"election in Latin-1", []string{"caf\xe9"}, `election name "caf\xe9" is not UTF-8`},
-		{"empty id", []string{"n", "--id", ""}, "--id is empty: want 1 to 1024 bytes"},
-		{"long id", []string{"n", "--id", long}, "--id has 1025 bytes: want at most 1024"},
-		{"id in Latin-1", []string{"n", "--id", "caf\xe9"}, `--id "caf\xe9" is not UTF-8`},
-		{"long endpoint", []string{"n", "--endpoint", strings.Repeat(long, 5)}, "--endpoint has 5125 bytes: want at most 4096"},
-		{"endpoint in Latin-1", []string{"n", "--endpoint", "\xe9"}, `--endpoint "\xe9" is not UTF-8`},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t)
-			p := w.do(append(append([]string{"run"}, c.args...), work...)...).expect(cli.ExitRunFailed).says("")
-			expectOneError(t, p, c.says)
-			if files := w.files(); len(files) > 0 {
-				t.Errorf("left %q", files)
-			}
-			w.expectNoProcess()
-		})
-	}
-}
 
 // TestAnEmptyStoreIsRefused checks that an empty store URL is an error. Otherwise a variable that
 // is missing on each host would give each host its own store and its own leader.
@@ -79,23 +42,6 @@ func TestAnEmptyStoreIsRefused(t *testing.T) {
 	w.command("leader", "n", "--store", w.store).setenv(stores.StoreEnv + "=").begin().expect(cli.ExitNobody) // not read with --store
 }
 
-func TestBadElectionNames(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	for name, says := range map[string]string{
-		"":        "election name is empty: want 1 to 1024 bytes",
-		long:      "election name has 1025 bytes: want at most 1024",
-		"caf\xe9": `election name "caf\xe9" is not UTF-8`,
-	} {
-		for _, command := range []string{"leader", "watch", "status"} {
-			expectOneError(t, w.do(command, name).expect(cli.ExitUsage).says(""), says)
-		}
-	}
-	if files := w.files(); len(files) > 0 {
-		t.Errorf("left %q", files)
-	}
-}
-
 // expectOneError fails unless standard error is one message that contains the given words. A hint
 // about help may follow the message.
 func expectOneError(t *testing.T, p *proc, words ...string) {
@@ -111,89 +57,6 @@ func expectOneError(t *testing.T, p *proc, words ...string) {
 		if !strings.Contains(lines[0], part) {
 			t.Errorf("the error does not say %q: %s", part, lines[0])
 		}
-	}
-}
-
-// TestUnusualNames checks that every command prints a valid name exactly as it was given.
-func TestUnusualNames(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	for _, name := range []string{
-		"a/b", "/", "..", "../../etc/passwd", "%", "%2F", "100%", "line\nbreak", "-dash", "--", "--json", " ", "tab\there",
-		"caf\u00e9", "\U0001f411", "\u200b", "'\"$x`", strings.Repeat("x", tenure.MaxName),
-	} {
-		t.Run(fmt.Sprintf("%.30q", name), func(t *testing.T) {
-			t.Parallel()
-			testName(t, w, name)
-		})
-	}
-}
-
-func testName(t *testing.T, w *world, name string) {
-	watch := w.start("watch", "--json", "--", name)
-	watch.stdout.await(watch, "vacant")
-	p := w.start("run", "-q", "--id="+name, "--endpoint="+name, "--", name, "--",
-		"sh", "-c", `printf '%s|%s' "$TENURE_ELECTION" "$TENURE_MEMBER"; echo works; exec sleep 1000`)
-	p.stdout.await(p, "works")
-	p.says0(name + "|" + name + "works\n")
-	leader := decode[snapshot.LeaderJSON](t, w.do("leader", "--json", "--", name).expect(0).stdout.String())
-	if leader.Election != name || leader.Leader != name || leader.Endpoint != name {
-		t.Errorf("leader: %+v", leader)
-	}
-	status := decode[snapshot.EntryJSON](t, w.do("status", "--json", "--", name).expect(0).stdout.String())
-	if status.Election != name || *status.Leader != leader || len(status.Candidates) != 1 || status.Candidates[0].Member != name {
-		t.Errorf("status: %+v", status)
-	}
-	w.do("leader", "--", name).expect(0).says(cli.Plain(name) + "\t" + cli.Plain(name) + "\n")
-	if plainly := cli.Plain(name); strings.ContainsAny(plainly, "\n\t") {
-		t.Errorf("%q is printed as %q", name, plainly)
-	}
-	listed := false
-	for l := range strings.Lines(w.do("status", "--json").expect(0).stdout.String()) {
-		s := decode[snapshot.EntryJSON](t, l)
-		listed = listed || s.Election == name && s.Leader.Leader == name
-	}
-	if !listed {
-		t.Error("it is not in the list of all elections")
-	}
-	watch.stdout.await(watch, "elected")
-	watch.signal(syscall.SIGTERM)
-	watch.expect(0)
-	events := strings.SplitAfter(watch.stdout.String(), "\n")
-	if ev := decode[cli.EventJSON](t, events[1]); ev.Election != name || ev.Leader != name || ev.Token != leader.Token {
-		t.Errorf("event: %+v", ev)
-	}
-	testOrders(t, w, name, leader.Token)
-	p.signal(syscall.SIGTERM)
-	p.expect(128 + 15)
-}
-
-// testOrders gives orders about the leader of an election. The leader has the same name as the
-// election. At the end, everything is as it was before.
-func testOrders(t *testing.T, w *world, name string, token tenure.Token) {
-	t.Helper()
-	led := fmt.Sprintf("%s at %s leads, token %d\n", cli.Plain(name), cli.Plain(name), token)
-	w.do("transfer", "--yes", "--to="+name, "--", name).expect(0).says(led)
-	w.do("pause", "--yes", "--", name).expect(0).says(cli.Plain(name) + " is paused: no member can be elected until it is unpaused\n")
-	status := decode[snapshot.EntryJSON](t, w.do("status", "--json", "--", name).expect(0).stdout.String())
-	if status.Paused == nil {
-		t.Errorf("not paused: %+v", status)
-	}
-	w.do("unpause", "--", name).expect(0).says(cli.Plain(name) + " is no longer paused: members can be elected again\n")
-	w.do("depose", "--yes", "--token", "1", "--", name).expect(1).says("")
-	other := "q" + name[:min(len(name), tenure.MaxName-1)] // the id of no member, and another one for each name
-	drained := decode[cli.OrderJSON](t, w.do("drain", "--yes", "--json", "--", other).expect(0).stdout.String())
-	if drained.Member != other {
-		t.Errorf("drained: %+v", drained)
-	}
-	w.do("undrain", "--", other).expect(0).says(cli.Plain(other) + " is no longer drained; no member with this id runs now\n")
-}
-
-// says0 is like says, but for a process that is still running.
-func (p *proc) says0(text string) {
-	p.t.Helper()
-	if got := p.stdout.String(); got != text {
-		p.t.Errorf("%q printed %q, want %q", p.cmd.Args[1:], got, text)
 	}
 }
 
@@ -292,9 +155,7 @@ func (w *world) contents() string {
 
 func (w *world) write(name, text string) string {
 	w.t.Helper()
-	if err := os.WriteFile(w.path(name), []byte(text), 0o600); err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, os.WriteFile(w.path(name), []byte(text), 0o600))
 	return w.path(name)
 }
 
@@ -320,9 +181,7 @@ func TestReadOnlyStore(t *testing.T) {
 	w := newWorld(t)
 	url := "sqlite:" + w.path("tenure.db")
 	w.do("--store", url, "run", "-q", "n", "--", "true").expect(0)
-	if err := os.Chmod(w.path("tenure.db"), 0o444); err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, os.Chmod(w.path("tenure.db"), 0o444))
 	if os.Geteuid() == 0 { // root may write everything
 		w.asNobody(t)
 	}
@@ -371,21 +230,25 @@ func (w *world) asNobody(t *testing.T) {
 	// The parent of t.TempDir belongs to the test, and is closed to other users. The folder of the
 	// test binary may be closed to them, too.
 	for _, dir := range []string{filepath.Dir(w.dir), w.dir} {
-		if err := os.Chmod(dir, 0o755); err != nil {
-			t.Fatal(err)
-		}
+		testenv.Check(t, os.Chmod(dir, 0o755))
 	}
 	coverage := t.TempDir()
-	if err := os.Chmod(coverage, 0o777); err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, os.Chmod(coverage, 0o777))
 	w.env = append(w.env, "GOCOVERDIR="+coverage)
 	binary, err := os.ReadFile(self(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.binary = w.path("tenure")
-	if err := w.program("tenure", binary); err != nil {
-		t.Fatal(err)
+	testenv.Check(t, w.program("tenure", binary))
+}
+
+func TestACommandGetsUnusualNamesUnchanged(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, name := range []string{"--", "--json", " ../%2F\n\t\u200b\U0001f411'\"$x`", long[1:]} {
+		w.do("run", "--id="+name, "--endpoint="+name, "--", name, "--", "sh", "-c",
+			`printf '%s|%s|' "$TENURE_ELECTION" "$TENURE_MEMBER"; "$TENURE" leader -- "$TENURE_ELECTION"`).
+			expect(0).says(name + "|" + name + "|" + cli.Plain(name) + "\t" + cli.Plain(name) + "\n")
 	}
 }

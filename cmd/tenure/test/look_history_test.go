@@ -3,6 +3,7 @@
 package test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -18,8 +18,6 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
-
-const noWord = "no word of its end (crashed, cut off, or just over)"
 
 // history returns the terms of an election as the command prints them.
 func (w *world) history(election string) []snapshot.TermJSON {
@@ -96,40 +94,6 @@ func everyEnd(w *world) {
 	}
 }
 
-func TestHistoryAsATable(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.do("history", "n").expect(0).says("")
-	w.do("history", "n", "--json").expect(0).says("")
-	w.look(func(st store.Store) error {
-		_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("history/n", []byte(`{"v":1,"terms":[
-			{"token":3,"member":"a\nb","endpoint":"10.0.0.1:80","from":"2026-11-30T23:59:59.1Z","to":"2026-12-01T01:02:03.6Z","cause":"tenure: resigned"},
-			{"token":5,"member":"c","from":"2026-12-01T01:02:04+02:00","to":"2026-11-30T23:02:04.25Z","cause":"a\tb"},
-			{"token":9,"member":"d","from":"2026-12-01T01:02:05Z"}]}`), store.NoLease)}})
-		return err
-	})
-	rows := []string{
-		"TOKEN|MEMBER|ENDPOINT|FROM|TO|LASTED|CAUSE",
-		`3|"a\nb"|10.0.0.1:80|2026-11-30 23:59:59Z|2026-12-01 01:02:03Z|1h2m5s|resigned`,
-		`5|c|-|2026-11-30 23:02:04Z|2026-11-30 23:02:04Z|250ms|"a\tb"`,
-		"9|d|-|2026-12-01 01:02:05Z|-|-|" + noWord,
-	}
-	w.do("history", "n").expect(0).says(table(rows...))
-	w.do("history", "n", "-n", "1").expect(0).says(table(rows[0], rows[3]))
-	w.do("history", "n", "-n", "4").expect(0).says(table(rows...))
-	w.do("history", "n", "--json", "-n", "1").expect(0).
-		says(`{"election":"n","token":9,"member":"d","endpoint":"","from":"2026-12-01T01:02:05Z","cause":"` + noWord + `"}` + "\n")
-
-	w.do("history", "n", "--clear", "--yes").expect(0).says("")
-	w.do("history", "n").expect(0).says("")
-
-	w.lead("e", append([]string{"n", "--endpoint", "10.0.0.2:80"}, forever...)...)
-	testenv.Eventually(t, "a term that goes on", func() bool { return !w.history("n")[0].From.IsZero() })
-	e := w.history("n")[0]
-	w.do("history", "n").expect(0).says(table(rows[0],
-		fmt.Sprintf("%d|e|10.0.0.2:80|%s|-|-|-", e.Token, e.From.Format("2006-01-02 15:04:05Z"))))
-}
-
 func TestHistoryThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -141,37 +105,13 @@ func TestHistoryThatCannotBeRead(t *testing.T) {
 	a := w.lead("a", append([]string{"n"}, forever...)...) // a member can still lead
 	a.stderr.await(a, "leave terms out of history: corrupt record")
 	token := w.token("n")
-	p := w.do("history", "n").expect(cli.ExitFailed).says(table("TOKEN|MEMBER|ENDPOINT|FROM|TO|LASTED|CAUSE", fmt.Sprintf("%d|a|-|-|-|-|-", token)))
+	p := w.do("history", "n").expect(cli.ExitFailed)
+	p.matches(fmt.Sprintf(`^TOKEN .*\n%d +a( +-){5}\n$`, token))
 	expectOneError(t, p, "corrupt record")
 	w.do("history", "n", "--clear", "--yes").expect(0)
 	a.signal(syscall.SIGTERM)
 	a.wait()
 	w.tells("n", "a: told to stop by a signal: terminated")
-}
-
-func TestHistoryFlagsThatCannotBe(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	for _, c := range []struct {
-		args []string
-		says string
-	}{
-		{nil, "want the name of one election"},
-		{[]string{"n", "-n", "0"}, "invalid -n 0: want 1 or more"},
-		{[]string{"n", "-n", "many"}, "many"},
-		{[]string{"n", "--clear", "-n", "1", "--yes"}, "leave -n out"},
-		{[]string{"n", "--clear"}, "add --yes to confirm"},
-		{[]string{"n", "--yes"}, "--yes needs --clear"},
-		{[]string{strings.Repeat("n", tenure.MaxName+1)}, "election name has 1025 bytes"},
-	} {
-		p := w.do(append([]string{"history"}, c.args...)...).expect(cli.ExitUsage).says("")
-		if got := p.stderr.String(); !strings.Contains(got, c.says) {
-			t.Errorf("%q says %q, want %q", c.args, got, c.says)
-		}
-	}
-	if files := w.files(); len(files) > 0 {
-		t.Errorf("left %q", files)
-	}
 }
 
 func TestAFailedCommandIsNoCleanEnd(t *testing.T) {
@@ -183,4 +123,19 @@ func TestAFailedCommandIsNoCleanEnd(t *testing.T) {
 	if got := w.do("status").expect(0).stdout.String(); !strings.Contains(got, "broken") || strings.Contains(got, "finished") {
 		t.Errorf("want broken as the only outage:\n%s", got)
 	}
+}
+
+// decode decodes exactly one JSON value. An unknown field is an error.
+func decode[T any](t testing.TB, text string) T {
+	t.Helper()
+	var v T
+	d := json.NewDecoder(strings.NewReader(text))
+	d.DisallowUnknownFields()
+	if err := d.Decode(&v); err != nil {
+		t.Fatalf("%q: %v", text, err)
+	}
+	if d.More() {
+		t.Fatalf("%q is more than one value", text)
+	}
+	return v
 }

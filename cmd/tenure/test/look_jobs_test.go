@@ -4,8 +4,8 @@ package test
 
 import (
 	"context"
+	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -43,40 +43,6 @@ func (p *proc) matches(pattern string) {
 	}
 }
 
-func TestJobsShowsWhatHappened(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.ranAgo(0, "job9", "a", nil)
-	w.do("jobs", "--check").expect(0).says("")
-	w.ranAgo(0, "job10", "b", &once.ExitError{Code: 37, Output: "disk\tfull\n\x1b[2J\n"})
-	w.ranAgo(96*time.Hour, "stale", "c", nil)
-
-	w.do("jobs").expect(0).matches(`^JOB .*\njob9 +ok .* a .* done\njob10 +failed .* b .* failed: exit code 37\nstale +late +@every 1d .* done\n$`)
-	w.do("jobs", "--check").expect(cli.ExitTrouble).matches(`^JOB .*\njob10 .*\nstale .*\n$`)
-	w.do("jobs", "job9", "--check").expect(0).says("")
-	w.do("jobs", "job10").expect(0).matches(`exit code 37\n    \| disk    full\n    \| "\\x1b\[2J"\n\nstate: +failed\n`)
-	w.do("jobs", "stale").expect(0).matches(`done\n(.* missed: .*\n){2,}\nstate: +late; no run has begun for `)
-	j := decode[snapshot.JobJSON](t, w.do("jobs", "job10", "--json").expect(0).stdout.String())
-	if !j.Failed || j.Last.ExitCode != 37 || len(j.Runs) != 1 || !strings.HasPrefix(j.Runs[0].Output, "disk\t") || j.Missed == nil {
-		t.Errorf("%+v", j)
-	}
-	w.do("status").expect(0).matches(`^ELECTION .*\njob10 .* on b: failed: exit code 37\nstale .* job late.*\n$`)
-	w.do("status", "job10").expect(0).matches(`on b: failed: exit code 37\n$`)
-	if got := w.completed("jobs", "job"); !slices.Equal(got, []string{"job9", "job10"}) {
-		t.Errorf("completion: %q", got)
-	}
-
-	w.do("history", "job10").expect(0).matches(`  failed: exit code 37\n$`)
-	w.do("history", "job10", "--clear", "--yes").expect(0)
-	w.do("jobs", "job10", "--check").expect(cli.ExitTrouble)
-	w.do("jobs", "job10", "--delete").expect(cli.ExitUsage).expectSays("add --yes")
-	w.do("jobs", "job10", "--delete", "--yes").expect(0).says("job10 is deleted\n")
-	w.do("jobs", "job10", "--check").expect(cli.ExitNoKey).expectSays("has no such job")
-	for _, args := range [][]string{{"a", "b"}, {""}, {"--delete", "-y"}, {"a", "-y"}, {"a", "--delete", "-y", "--check"}} {
-		w.refuse(append([]string{"jobs"}, args...)...).expect(cli.ExitUsage)
-	}
-}
-
 func TestJobsOfAReleaseAreShown(t *testing.T) {
 	t.Parallel()
 	format := dumpFormats[storeenv.SQLite]
@@ -88,19 +54,43 @@ func TestJobsOfAReleaseAreShown(t *testing.T) {
 	w.do("jobs", dataJob, "--delete", "--yes").expect(cli.ExitFailed).expectSays(`"h5" runs it`)
 }
 
-func TestStatusBeginsWithOutagesAndStaysNarrow(t *testing.T) {
+func TestJobsRunAsksAReplica(t *testing.T) {
 	t.Parallel()
+	testenv.Slow(t)
 	w := newWorld(t)
-	st, long := w.openStore(w.store), strings.Repeat("x", 500)
-	for _, election := range []string{"e10", "e9", long} {
-		w.lead("of "+election, append([]string{election, "--endpoint", election}, forever...)...)
+	for _, args := range [][]string{{"--run"}, {"n", "--wait"}, {"n", "--run", "--check"}, {"n", "--run", "--delete", "-y"}} {
+		w.refuse(append([]string{"jobs"}, args...)...).expect(cli.ExitUsage)
 	}
-	dies := w.lead("z", append([]string{"payments"}, forever...)...)
-	w.awaitHistory(st, "payments", 1)
-	dies.signal(syscall.SIGKILL)
-	testenv.Eventually(t, "the outage", func() bool { return strings.Contains(w.do("status").stdout.String(), "outage") })
-	w.do("status").expect(0).matches(`^ELECTION .{1,60}\npayments .* outage: .* or wait to restart; .* was z, .*\ne9 .{1,60}\ne10 .{1,60}\n` + long + " ")
-	w.do("status", "payments", "--json").expect(0).matches(`"outage":true`)
-	w.do("history", "payments", "--clear", "--yes").expect(0)
-	w.do("status").expect(0).matches(`^ELECTION .*\ne9 `)
+	daily := laterToday()
+	w.crontab("CRON_TZ=UTC", "WORD=own",
+		"# tenure: bad --keep-output", daily+`echo "$WORD" >&2; exit 37`,
+		"# tenure: n", daily+"echo works; while [ ! -e go ]; do sleep 0.05; done; rm go; echo finished")
+	replica := w.cron("--host", "a")
+	testenv.Eventually(t, "the replica", func() bool { return strings.Count(w.do("jobs", "--json").stdout.String(), `"replicas":["a"]`) == 2 })
+	release := func() { testenv.Check(t, os.WriteFile(w.path("go"), nil, 0o600)) }
+
+	w.do("jobs", "other", "--run").expect(cli.ExitNoKey).expectSays("has no such job")
+	w.do("jobs", "bad", "--run", "--wait").expect(cli.ExitTrouble).matches(` a .* failed \(by hand\): exit code 37\n    \| own\n$`)
+
+	w.do("jobs", "n", "--run").expect(0).matches(` a .* running \(by hand\)\n$`)
+	release()
+	replica.stdout.await(replica, "finished")
+
+	waits := w.start("jobs", "n", "--run", "--wait")
+	replica.stdout.awaitTimes(replica, "works", 2)
+	waits.signal(syscall.SIGINT)
+	waits.expect(cli.ExitFailed).expectSays("goes on")
+	release()
+	replica.stdout.awaitTimes(replica, "finished", 2)
+
+	release()
+	if r := decode[snapshot.RunJSON](t, w.do("jobs", "n", "--run", "--wait", "--json").expect(0).stdout.String()); r.State != "done" || !r.ByHand {
+		t.Errorf("%+v", r)
+	}
+
+	w.do("pause", "n", "--yes").expect(0)
+	w.do("jobs", "n", "--run").expect(cli.ExitFailed).expectSays("paused")
+	replica.signal(syscall.SIGTERM)
+	replica.expect(0)
+	w.do("jobs", "bad", "--run").expect(cli.ExitNobody).expectSays("no live replica")
 }

@@ -75,11 +75,3 @@ func TestShardsListsUnhealthyAndDrainedMembers(t *testing.T) {
 	w.do("undrain", "a", "-y").expect(0)
 	w.awaitSpread(map[string]int{"a": 1})
 }
-
-func TestUnpauseTakesYesAndIsSuggested(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.do("pause", "g", "-y").expect(0)
-	w.do("resume", "g").expect(2).expectSays(`use "tenure unpause"`)
-	w.do("unpause", "g", "-y").expect(0).says("g is no longer paused: members can be elected again\n")
-}

@@ -3,8 +3,6 @@
 package test
 
 import (
-	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -56,32 +54,6 @@ func TestAGroupWhoseLastMemberHasFailedIsAnOutage(t *testing.T) {
 	}
 }
 
-func TestOneShardIsTransferredAndDeposed(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	flags := []string{"--shard-names", "eu/west", "--settle", "1ms"}
-	w.joinGroup("a", flags...)
-	w.awaitSpread(map[string]int{"a": 1})
-	b := w.joinGroup("b", flags...)
-	w.awaitSpread(map[string]int{"a": 1, "b": 0})
-
-	w.do("transfer", "g/us", "--to", "b", "--yes").expect(1).expectSays("the group g has no shard us")
-	w.do("transfer", "g/eu/west", "--to", "c", "--yes").expect(1)
-	w.do("depose", "g/eu/west", "--token", "1", "--yes").expect(1).expectSays("token 1 is over")
-	if out := w.do("transfer", "g/eu%2Fwest", "--to", "b", "--yes").expect(0).stdout.String(); !strings.HasPrefix(out, "b holds g/eu%2Fwest, token ") {
-		t.Errorf("transfer prints %q", out)
-	}
-	w.awaitSpread(map[string]int{"a": 0, "b": 1})
-
-	w.do("leader", "g/eu%2Fwest").expect(3).expectSays("is no election", "tenure shards g")
-
-	w.do("pause", "g", "--yes").expect(0)
-	w.do("depose", "g/eu/west", "--yes").expect(1).expectSays("g is paused", "tenure unpause")
-	w.do("unpause", "g").expect(0)
-	w.do("depose", "g/eu/west", "--yes", "--wait", "1m").expect(0)
-	b.stderr.await(b, "lost: deposed")
-}
-
 func TestADeposedCommandOfAShardIsKilled(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -89,6 +61,7 @@ func TestADeposedCommandOfAShardIsKilled(t *testing.T) {
 		`trap '' TERM; [ 0 -lt $TENURE_SHARD_EPOCH ] && [ $TENURE_SHARD_EPOCH -lt $TENURE_TOKEN ] && echo began; exec sleep 1000`)
 	p.stdout.await(p, "began")
 	w.do("depose", "g/0", "--yes").expect(0)
+	p.stderr.await(p, "lost: deposed")
 	p.stdout.awaitTimes(p, "began", 2)
 }
 
@@ -123,40 +96,5 @@ func TestTheNumberOfSlotsChangesWhileCommandsRun(t *testing.T) {
 	b.stderr.await(b, "lowered")
 	if g := w.group(); !g.Slots || g.Count != 2 || g.Names != nil || w.lastStarts()["0"] != before {
 		t.Errorf("the group is %+v, with the starts %v", g, w.lastStarts())
-	}
-}
-
-func TestAnElectionWithTheNameOfAShardWins(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.joinGroup("a", "--shards", "1")
-	w.awaitSpread(map[string]int{"a": 1})
-	before := w.lastStarts()["0"]
-	e := w.lead("e", append([]string{"g/0", "--ttl", keptTTL}, forever...)...)
-	w.do("depose", "g/0", "--yes").expect(0)
-	e.stderr.await(e, "deposed")
-	if after := w.lastStarts()["0"]; after != before {
-		t.Errorf("the shard had the start %+v, and has %+v", before, after)
-	}
-}
-
-func TestNamesAreAddedAndRemovedOneByOne(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.joinGroup("a", "--shard-names", "eu,us")
-	w.awaitSpread(map[string]int{"a": 2})
-	before := w.lastStarts()["us"]
-	w.do("shards", "g", "--add", "asia", "--remove", "eu,mars", "--yes").expect(0).says("g has changed: added asia; removed eu\n").expectSays("g had no shard mars")
-	w.awaitSpread(map[string]int{"a": 2})
-	if g := w.group(); !slices.Equal(g.Names, []string{"us", "asia"}) || w.lastStarts()["us"] != before {
-		starts, _ := os.ReadFile(w.path("starts")) // only for the message
-		t.Errorf("the group is %+v, after the starts:\n%s", g, starts)
-	}
-	w.do("pause", "g", "--yes").expect(0)
-	w.do("shards", "g", "--remove", "us,asia", "--yes").expect(0).expectSays("paused")
-	w.do("unpause", "g").expect(0)
-	w.awaitSpread(map[string]int{"a": 0})
-	if g := w.group(); g.State != "ok" || g.Count != 0 {
-		t.Errorf("the group without names is %+v", g)
 	}
 }

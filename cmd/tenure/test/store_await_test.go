@@ -3,51 +3,17 @@
 package test
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/suites/troubletest"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
-	"github.com/tenure-go/tenure/store"
 )
-
-// TestAStoreThatIsAwayIsAskedAgainWithinASecond checks that a store gets a request within a second
-// of its return, whenever that is. There must be pauses between the attempts.
-func TestAStoreThatIsAwayIsAskedAgainWithinASecond(t *testing.T) {
-	t.Parallel()
-	for _, gone := range []time.Duration{0, time.Second, time.Hour} {
-		synctest.Test(t, func(t *testing.T) {
-			back, tries := time.Now().Add(gone), 0
-			err := stores.Retry(t.Context(), func() (bool, error) {
-				tries++
-				return time.Now().Before(back), store.ErrUnavailable
-			}, func(error) {})
-			if late := time.Since(back); !errors.Is(err, store.ErrUnavailable) || late > time.Second || tries > 10+2*int(gone/time.Second) {
-				t.Errorf("after %v: %v, %v late, %d attempts", gone, err, late, tries)
-			}
-		})
-	}
-}
-
-func TestPatienceEndsWithItsContext(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		err := stores.Retry(ctx, func() (bool, error) { return true, store.ErrUnavailable }, func(error) {})
-		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v", err)
-		}
-	})
-}
 
 // worldWithoutEtcd is a world whose etcd has not been started yet.
 func worldWithoutEtcd(t *testing.T) (w *world, start func()) {
@@ -60,9 +26,7 @@ func worldWithoutEtcd(t *testing.T) (w *world, start func()) {
 	server.Kill()
 	return newWorldOver(t, t.TempDir(), "etcd://"+hosts), func() {
 		t.Helper()
-		if err := server.Start(); err != nil {
-			t.Fatal(err)
-		}
+		testenv.Check(t, server.Start())
 	}
 }
 

@@ -3,7 +3,9 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once"
@@ -47,5 +49,18 @@ func TestTheFormOfErrors(t *testing.T) {
 		if got := ErrorLine(c.err, nil); got != c.want {
 			t.Errorf("%v:\n got %s\nwant %s", c.err, got, c.want)
 		}
+	}
+}
+
+// Plain prints different texts differently, and each on one line.
+func TestPlain(t *testing.T) {
+	t.Parallel()
+	seen := map[string]string{}
+	for _, text := range []string{"", `""`, "a", `"a"`, `\"a\"`, "a\tb", `"a\tb"`, `a\tb`, "\xff", "\ufffd", `"\xff"`, `\xff`, `a "b"`, " ", "-"} {
+		got := Plain(text)
+		if other, ok := seen[got]; ok || got == "" || strings.ContainsAny(got, "\t\n") || !utf8.ValidString(got) {
+			t.Errorf("%q is printed as %s, as is %q", text, got, other)
+		}
+		seen[got] = text
 	}
 }

@@ -194,7 +194,7 @@ func openExisting(ctx context.Context, c *cli.Flags) (store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	st, _, err := stores.Open(ctx, url, stores.ToRead)
+	st, _, err := stores.Open(ctx, url, stores.ToRead, c.Drivers...)
 	return st, err
 }
 

@@ -1,9 +1,11 @@
 package command
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -134,4 +136,20 @@ func TestDetailsAreShown(t *testing.T) {
 			t.Errorf("no command shows %s", file)
 		}
 	}
+}
+
+func TestVersion(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		got := value[cli.VersionJSON](w.do("version --json").expect(0))
+		if got.Version == "" || got.Go != runtime.Version() || got.System != runtime.GOOS+"/"+runtime.GOARCH {
+			t.Errorf("got %+v", got)
+		}
+		want := strings.Join(strings.Fields(fmt.Sprintln("tenure", got.Version, got.Commit, got.Go, got.System)), " ") + "\n"
+		w.do("version").expect(0).says(want)
+		w.do("--version").expect(0).says(want)
+		if flag := value[cli.VersionJSON](w.do("--version --json").expect(0)); flag != got {
+			t.Errorf("--version says %+v, want %+v", flag, got)
+		}
+		w.expectNoStore()
+	})
 }

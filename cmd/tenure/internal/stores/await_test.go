@@ -3,12 +3,15 @@
 package stores
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/tenure-go/tenure/store"
 )
 
 func TestTroubleIsToldOnce(t *testing.T) {
@@ -28,6 +31,36 @@ func TestTroubleIsToldOnce(t *testing.T) {
 		time.Sleep(quietFor) // of virtual time
 		if tell(errors.New("connection refused")); len(told) != 3 {
 			t.Errorf("another outage was not told: %q", told)
+		}
+	})
+}
+
+// TestAStoreThatIsAwayIsAskedAgainWithinASecond checks that a store gets a request within a second
+// of its return, whenever that is. There must be pauses between the attempts.
+func TestAStoreThatIsAwayIsAskedAgainWithinASecond(t *testing.T) {
+	t.Parallel()
+	for _, gone := range []time.Duration{0, time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			back, tries := time.Now().Add(gone), 0
+			err := Retry(t.Context(), func() (bool, error) {
+				tries++
+				return time.Now().Before(back), store.ErrUnavailable
+			}, func(error) {})
+			if late := time.Since(back); !errors.Is(err, store.ErrUnavailable) || late > time.Second || tries > 10+2*int(gone/time.Second) {
+				t.Errorf("after %v: %v, %v late, %d attempts", gone, err, late, tries)
+			}
+		})
+	}
+}
+
+func TestPatienceEndsWithItsContext(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		err := Retry(ctx, func() (bool, error) { return true, store.ErrUnavailable }, func(error) {})
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v", err)
 		}
 	})
 }

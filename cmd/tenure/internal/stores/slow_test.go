@@ -11,13 +11,12 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-// The test replaces Drivers, so it is not parallel.
 func TestTheTimeToOpenGrows(t *testing.T) {
-	defer func(all []storeurl.Driver) { Drivers = all }(Drivers)
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		want := []float64{10, 30, 60, 60}
 		var got []float64
-		Drivers = []storeurl.Driver{{Schemes: []string{"slow"}, Open: func(ctx context.Context, _ string, _ storeurl.Options) (store.Store, error) {
+		slow := storeurl.Driver{Schemes: []string{"slow"}, Open: func(ctx context.Context, _ string, _ storeurl.Options) (store.Store, error) {
 			if len(got) == len(want) {
 				return nil, store.ErrDenied
 			}
@@ -25,8 +24,8 @@ func TestTheTimeToOpenGrows(t *testing.T) {
 			<-ctx.Done()
 			got = append(got, time.Since(began).Seconds())
 			return nil, ctx.Err()
-		}}}
-		if _, _, err := OpenWithRetry(t.Context(), "slow://h", ToWrite, func(error) {}); !slices.Equal(got, want) {
+		}}
+		if _, _, err := OpenWithRetry(t.Context(), "slow://h", ToWrite, func(error) {}, slow); !slices.Equal(got, want) {
 			t.Errorf("the attempts had %v s; want %v: %v", got, want, err)
 		}
 	})

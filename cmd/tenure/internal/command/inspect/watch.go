@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"os"
 	"os/signal"
 	"syscall"
 
@@ -83,7 +82,7 @@ func untilInterrupted[T any](cmd *cobra.Command, c *cli.Flags, tell func(context
 // awaitStore opens the store for reading, and retries for as long as the store is unavailable. It
 // returns nil if ctx ends first.
 func awaitStore(ctx context.Context, c *cli.Flags, cmd *cobra.Command) (store.Store, error) {
-	trouble := stores.OnNews(func(err error) { fmt.Fprintf(os.Stderr, "tenure: %s; waiting for it\n", cli.OneLine(err.Error())) })
+	trouble := stores.OnNews(func(err error) { cmd.PrintErrf("tenure: %s; waiting for it\n", cli.OneLine(err.Error())) })
 	st, _, err := c.Reading().OpenWithRetry(ctx, trouble)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil, nil // the user has interrupted the command: there is nothing to report

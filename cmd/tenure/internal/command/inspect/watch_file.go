@@ -73,7 +73,7 @@ func (f *leaderFile) keep(cmd *cobra.Command) error {
 	latest := make(chan []byte, 1)
 	ended := make(chan error, 1)
 	go func() { ended <- f.observe(ctx, tenure.NewView(st, f.election), latest) }()
-	err = f.write(ctx, latest)
+	err = f.write(ctx, cmd, latest)
 	stop()
 	return errors.Join(err, <-ended)
 }
@@ -125,7 +125,7 @@ func (f *leaderFile) text(ev tenure.Event) ([]byte, error) {
 
 // write writes the file whenever its content changes, and retries writes that fail. Only the first
 // write is not retried: write returns its error.
-func (f *leaderFile) write(ctx context.Context, latest <-chan []byte) error {
+func (f *leaderFile) write(ctx context.Context, cmd *cobra.Command, latest <-chan []byte) error {
 	text, ok := <-latest
 	if !ok {
 		return nil // observe returns the reason
@@ -147,7 +147,7 @@ func (f *leaderFile) write(ctx context.Context, latest <-chan []byte) error {
 		}
 		again = nil
 		if err := replaceFile(f.path, text); err != nil {
-			f.trouble(err)
+			f.trouble(cmd, err)
 			again = time.After(pauses.Next())
 			continue
 		}
@@ -157,9 +157,9 @@ func (f *leaderFile) write(ctx context.Context, latest <-chan []byte) error {
 }
 
 // trouble reports why the file cannot be written, but does not repeat the last report.
-func (f *leaderFile) trouble(err error) {
+func (f *leaderFile) trouble(cmd *cobra.Command, err error) {
 	if text := err.Error(); text != f.told {
 		f.told = text
-		fmt.Fprintf(os.Stderr, "tenure: %s: --write: %s; trying again\n", cli.Plain(f.election), text)
+		cmd.PrintErrf("tenure: %s: --write: %s; trying again\n", cli.Plain(f.election), text)
 	}
 }

@@ -94,7 +94,7 @@ func (f *moveFlags) move(cmd *cobra.Command, names []string) error {
 		return err
 	}
 	defer func() { _ = from.Close() }() // every write is acknowledged already
-	to, toURL, err := stores.Open(ctx, f.to, stores.ToWrite)
+	to, toURL, err := stores.Open(ctx, f.to, stores.ToWrite, f.Drivers...)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (f *moveFlags) move(cmd *cobra.Command, names []string) error {
 // old opens the old store.
 func (f *moveFlags) old(ctx context.Context, cmd *cobra.Command) (store.Store, string, error) {
 	if f.from != "" {
-		return stores.Open(ctx, f.from, stores.ToWrite)
+		return stores.Open(ctx, f.from, stores.ToWrite, f.Drivers...)
 	}
 	cmd.SetContext(ctx) // a signal or --timeout also ends the opening
 	return f.OpenForOrder(cmd, cli.ExitFailed)
