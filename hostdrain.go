@@ -1,11 +1,9 @@
 package tenure
 
 import (
-	"context"
 	"os"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
-	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -16,10 +14,10 @@ import (
 //   - A member has registered before that key was written, and is in the list, or it registers together with its drain.
 //   - After that key was deleted, no member drains itself. So a later list has all drains that must end.
 
-// hostOfMember returns the host whose drain applies to a member that joins with ctx, or "".
-func hostOfMember(ctx context.Context) string {
+// hostOfMember returns the host whose drain applies to a member, or "".
+func hostOfMember(forJobs bool) string {
 	host, err := os.Hostname()
-	if err != nil || checkName("host name", host) != nil || memberapi.IsForJobs(ctx) {
+	if err != nil || checkName("host name", host) != nil || forJobs {
 		return ""
 	}
 	return host

@@ -71,7 +71,7 @@ type Member struct {
 // [ErrRefused]; and those of the store and of ctx. [ErrDuplicateMember] can be wrong if the store
 // has prolonged the old session, as etcd does when it elects a leader. Then try again.
 func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
-	m, err := join(ctx, st, opts)
+	m, err := join(ctx, st, opts, memberapi.JoinIn(ctx))
 	refused := errclass.Of(err).NeedsPerson && !errors.Is(err, ErrInvalid)
 	if refused && opts.RefusalLimit > 0 {
 		return nil, &Error{Op: "join", Err: &warn.RefusedError{Cause: err}}
@@ -86,7 +86,7 @@ func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	return m, nil
 }
 
-func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
+func join(ctx context.Context, st store.Store, opts Options, private memberapi.Join) (*Member, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 		return nil, err
 	}
 	m := newMember(st, opts)
-	m.host, m.about = hostOfMember(ctx), memberapi.AboutIn(ctx)
+	m.host, m.about = hostOfMember(private.ForJobs), private.About
 	if err := m.start(ctx); err != nil {
 		return nil, err
 	}

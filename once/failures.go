@@ -9,7 +9,7 @@ import (
 )
 
 // A host can be alive and unable to do a job, for example with a full disk. So each try goes first to the hosts on which the job has
-// not failed, and then to the one on which it has failed longest ago. A job that fails everywhere rotates.
+// not failed, and then to the one on which it has failed longest ago. A job that fails everywhere rotates. failures.order decides that.
 //
 // Invariants:
 //   - The order only delays a campaign. It adds no try, and the election still decides who runs.
@@ -68,13 +68,23 @@ func (all failures) with(f failure) failures {
 	return all
 }
 
+// contender could run a job. A call of Do goes by its host alone.
+type contender struct{ host, member string }
+
+// order is negative if a gets a try before b, positive if it gets one after b, and 0 if the failures do not decide.
+func (all failures) order(a, b contender) int {
+	aHost, aMember := all.recency(a)
+	bHost, bMember := all.recency(b)
+	return cmp.Or(aHost-bHost, aMember-bMember)
+}
+
 // recency returns the places of the last failures of a host and of a member. A later failure has a higher place, and none has 0.
-func (all failures) recency(host, member string) (ofHost, ofMember int) {
+func (all failures) recency(c contender) (ofHost, ofMember int) {
 	for i, f := range all {
-		if f.Host == host {
+		if f.Host == c.host {
 			ofHost = i + 1
 		}
-		if f.Host == host && f.member == member {
+		if f.Host == c.host && f.member == c.member {
 			ofMember = i + 1
 		}
 	}

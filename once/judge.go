@@ -6,13 +6,8 @@ import (
 
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
-	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/store"
 )
-
-func init() { //nolint:gochecknoinits // package memberapi cannot import this one
-	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
-}
 
 // judge returns a stored record as all readers get it. The listing must have the job's seat and the members. Retries go by the
 // stored state instead, as they do in earlier releases.

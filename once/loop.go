@@ -230,7 +230,9 @@ func (l *loop) noteWhetherDue(js jobState) {
 	notBegun := js.entry == nil
 	takenByOther := js.taken() && !js.takenBy(l.opts.Member.ID)
 	blocked := js.pause != nil || js.drain != nil || takenByOther
-	memberapi.ReportDue(l.ctx, notBegun && !blocked)
+	if f := l.opts.private.Due; f != nil {
+		f(notBegun && !blocked)
+	}
 	l.heldBy = nil
 	if notBegun && blocked {
 		l.heldBy = &js

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -109,6 +110,14 @@ type Options struct {
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time
+
+	private memberapi.Call // only the command sets it
+}
+
+func init() { //nolint:gochecknoinits // package memberapi cannot import this one
+	memberapi.SetCall = func(opts any, c memberapi.Call) { opts.(*Options).private = c }
+	memberapi.SetScheduler = func(opts any, s memberapi.Scheduler) { opts.(*SchedulerOptions).private = s }
+	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
 }
 
 // Do calls work if the job has not run yet for the present scheduled time. Call it at each

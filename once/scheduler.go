@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/store"
 )
@@ -71,6 +72,8 @@ type SchedulerOptions struct {
 	Warn func(job string, err error)
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time
+
+	private memberapi.Scheduler // only the command sets it
 }
 
 // Scheduler runs many jobs at their scheduled times. Give the same tasks to a scheduler in each replica of

@@ -212,16 +212,9 @@ const schedulerStopped = "the scheduler has stopped: "
 // withGrace returns a context that ends a grace after the scheduler has stopped.
 func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context.Context, release func()) {
 	ctx, abort := context.WithCancelCause(ctx)
-	endGrace := func() { abort(fmt.Errorf(schedulerStopped+"%w", context.Cause(r.stop))) }
-	unhookStop := context.AfterFunc(r.stop, func() {
-		if retry.Sleep(ctx, grace) {
-			endGrace()
-		}
-	})
-	unhookHurry := context.AfterFunc(memberapi.Hurry(r.stop), endGrace)
+	unhook := r.shutdown.AfterGrace(ctx, grace, func(cause error) { abort(fmt.Errorf(schedulerStopped+"%w", cause)) })
 	return ctx, func() {
-		unhookStop()
-		unhookHurry()
+		unhook()
 		abort(nil)
 	}
 }

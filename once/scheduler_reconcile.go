@@ -353,7 +353,9 @@ func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease s
 		}
 		old.next = g.taskTable
 		close(old.replaced)
-		memberapi.ReportJobNames(g.stop, slices.Sorted(maps.Keys(tasks)))
+		if f := g.opts.private.JobNames; f != nil {
+			f(slices.Sorted(maps.Keys(tasks)))
+		}
 	}
 	if g.lease == lease {
 		return

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
@@ -39,6 +40,7 @@ const maxAuditReads = 2
 type replica struct {
 	*Scheduler
 	stop              context.Context // ends when the scheduler stops
+	shutdown          memberapi.Shutdown
 	poller            *poller
 	trouble           *readTrouble
 	reads             batch.Queue[store.Query, store.Listing]
@@ -66,7 +68,7 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	poller.persistent, poller.gather = true, w.gather
 	poller.listed = func(*store.Listing) { trouble.direct.answered() }
 	r := &replica{
-		Scheduler: s, stop: stop, poller: poller, trouble: trouble,
+		Scheduler: s, stop: stop, shutdown: memberapi.NewShutdown(stop, s.opts.private.Hurry), poller: poller, trouble: trouble,
 		starts: make(chan struct{}, w.starts), registers: make(chan struct{}, w.registers),
 		taskTables: make(chan *taskTable), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}
@@ -117,8 +119,7 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		return sum[:]
 	}
 	own, peers := weight(r.opts.Member.ID), *r.peers.Load()
-	failed := r.failures.of(job, r.opts.Clock())
-	ownHost, ownMember := failed.recency(r.opts.Host, r.opts.Member.ID)
+	failed, self := r.failures.of(job, r.opts.Clock()), contender{r.opts.Host, r.opts.Member.ID}
 	for _, e := range l.Entries {
 		var p replicaInfo
 		if !strings.HasPrefix(e.Key, keyspace.ReplicasPrefix) || json.Unmarshal(e.Value, &p) != nil {
@@ -127,8 +128,7 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		if known, ok := peers[p.Member]; ok && !known.has(job) {
 			continue
 		}
-		host, member := failed.recency(p.Host, p.Member)
-		if !p.isDrained(l) && cmp.Or(ownHost-host, ownMember-member, bytes.Compare(weight(p.Member), own)) > 0 {
+		if !p.isDrained(l) && cmp.Or(failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
 			before++
 		}
 	}

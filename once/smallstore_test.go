@@ -150,11 +150,11 @@ func TestProcessesThatStartTogetherDoNotSwampASmallStore(t *testing.T) {
 			live.Go(func() {
 				st := b.open(1)
 				defer st.Close()
-				_, err := once.Do(memberapi.Alone(t.Context()), st, job, once.Every(time.Hour), func(context.Context, once.Run) error {
+				_, err := once.Do(t.Context(), st, job, once.Every(time.Hour), func(context.Context, once.Run) error {
 					runs.Add(1)
 					pass(2 * time.Second)
 					return nil
-				}, once.Options{})
+				}, alone())
 				if err != nil {
 					t.Error(err)
 				}
@@ -178,16 +178,21 @@ func TestALoneProcessBeginsAtOnceInASmallStore(t *testing.T) {
 		defer b.live.Wait()
 		for _, job := range jobNames(5) {
 			st, began := b.open(1), time.Now()
-			_, err := once.Do(memberapi.Alone(t.Context()), st, job, once.Every(time.Hour), func(context.Context, once.Run) error {
+			_, err := once.Do(t.Context(), st, job, once.Every(time.Hour), func(context.Context, once.Run) error {
 				took := time.Since(began)
 				t.Logf("%s has begun after %v", job, took)
 				if took > 500*time.Millisecond {
 					t.Error("that is too late")
 				}
 				return nil
-			}, once.Options{})
+			}, alone())
 			noError(t, err)
 			noError(t, st.Close())
 		}
 	})
+}
+
+func alone() (opts once.Options) {
+	memberapi.SetCall(&opts, memberapi.Call{Alone: true})
+	return opts
 }

@@ -43,12 +43,14 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	c.env = s
 	reads, orders := troubleOf(c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(append(c.controlKeys(), c.standbyKey())...), reads.failed)
-	if c.mayStagger(ctx) {
+	if c.mayStagger() {
 		c.poller.shared.Keys = append(c.poller.shared.Keys, fastPathKey)
 	}
 	c.poller.listed = func(l *store.Listing) {
 		reads.answered()
-		memberapi.Polled(ctx, l)
+		if f := c.opts.private.Polled; f != nil {
+			f(l)
+		}
 		orders.note(l)
 	}
 	if c.limit != 0 { // a short wait must also see a seat that becomes free
@@ -64,16 +66,16 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	return p.last, err
 }
 
-// mayStagger reports whether the call has a process of its own, and a small store.
-func (c *call) mayStagger(ctx context.Context) bool {
-	return memberapi.IsAlone(ctx) && c.st.Capabilities().MaxTotal != 0
+// mayStagger reports whether the call is scheduled, and has a process of its own and a small store.
+func (c *call) mayStagger() bool {
+	return !c.byHand && c.opts.private.Alone && c.st.Capabilities().MaxTotal != 0
 }
 
 func (s *standalone) admit(js jobState, final bool, spec *store.Entry) bool {
 	if !s.c.byHand {
 		allowed := js.pause == nil && js.drain == nil
 		open := allowed && js.entry == nil && js.seat == nil
-		staggered := open && s.c.mayStagger(s.active)
+		staggered := open && s.c.mayStagger()
 		if staggered {
 			s.stagger = newStagger(s.c.limit)
 		}

@@ -51,21 +51,20 @@ func (s standby) withFailures(r Record) standby {
 
 // withHost adds a host, unless enough others are listed.
 func (s standby) withHost(host string) standby {
-	healthy := slices.DeleteFunc(slices.Clone(s.Hosts), func(h string) bool { return s.recency(h) > 0 })
+	healthy := slices.DeleteFunc(slices.Clone(s.Hosts), s.hasFailed)
 	if len(healthy) < spareHosts && !slices.Contains(s.Hosts, host) {
 		s.Hosts = last(slices.Concat(s.Hosts, []string{host}), maxStandby)
 	}
 	return s
 }
 
-func (s standby) recency(host string) int {
-	place, _ := s.Failures.recency(host, "")
-	return place
+func (s standby) hasFailed(host string) bool {
+	return slices.ContainsFunc(s.Failures, func(f failure) bool { return f.Host == host })
 }
 
 // before returns the listed hosts that come before a host.
 func (s standby) before(host string) []string {
-	return slices.DeleteFunc(slices.Clone(s.Hosts), func(h string) bool { return s.recency(h) >= s.recency(host) })
+	return slices.DeleteFunc(slices.Clone(s.Hosts), func(h string) bool { return s.Failures.order(contender{host: h}, contender{host: host}) >= 0 })
 }
 
 func (c *call) standbyKey() string { return keyspace.DataPrefix + keyspace.JobStandbyKey(c.job) }

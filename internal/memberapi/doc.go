@@ -3,7 +3,7 @@
 // # Private channels
 //
 // This table has every way in which Tenure's packages talk to each other past their public API. A test in test/repo refuses a context
-// key or a function variable that it lacks. Prefer a parameter to a new row.
+// key or a function variable that it lacks. Prefer a parameter, or a field of [Join], [Call] or [Scheduler], to a new row.
 //
 // A context carries most of them, because users' wrappers and released drivers would not pass on a new method. The last column says
 // what happens if a wrapper replaces the context.
@@ -17,13 +17,7 @@
 //	leasetime.key            a term                    pgstore; a shard          a fenced write gets the shorter deadline of peers
 //	overdue.key              "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
 //	termctx.key              route; managerlead        route.TermOf              it returns false
-//	memberapi.forJobsKey     once, for Join            the member                nothing: no wrapper lies between
-//	memberapi.aboutKey       the command, for Join     the member                the same
-//	memberapi.jobNamesKey    "tenure cron"             once.Scheduler            the same
-//	memberapi.hurryKey       "tenure cron"             once.Scheduler; job       the same
-//	memberapi.aloneKey       "tenure once"             once.Do                   the same
-//	memberapi.pollsKey       "tenure once"             once.Do                   the same
-//	memberapi.dueKey         the agent                 once.Do                   the same
+//	memberapi.joinKey        the command; once         tenure.Join               nothing: no wrapper lies between
 //	memberapi.runInfoKey     once, for a run           the agent; the executor   the same
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
@@ -34,6 +28,8 @@
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
 //	memberapi.SessionOf      once; shard                         the session of a term
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
+//	memberapi.SetCall        "once"; the agent                   the private settings of once.Options
+//	memberapi.SetScheduler   "cron"                              those of once.SchedulerOptions
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member
 //	memberapi.MarksOf        "jobs"; "drain"                     the private part of a run's record
 //	podlabel.Open            "run"                               the parts of LabelPod, for --pod-label

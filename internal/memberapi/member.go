@@ -65,12 +65,3 @@ var (
 // SetPlanner takes a *tenure.LeadOptions, and makes them those of a group's planner. Other
 // campaigns for the name of a group are refused.
 var SetPlanner func(options any)
-
-type forJobsKey struct{}
-
-// ForJobs returns the context for the Join of a member that runs jobs. The drain of its host does not drain such a member,
-// because that would cut off its runs. Package once obeys that drain itself.
-func ForJobs(ctx context.Context) context.Context { return context.WithValue(ctx, forJobsKey{}, true) }
-
-// IsForJobs reports whether ctx comes from ForJobs.
-func IsForJobs(ctx context.Context) bool { return ctx.Value(forJobsKey{}) != nil }

@@ -23,22 +23,19 @@ var errTooMany = fmt.Errorf("%d later runs have background processes, which is t
 
 // Background owns the processes that runs with --background or --overlap have left. They hold no term, so they may overlap with later runs.
 type Background struct {
-	runner  *guarded.Runner
-	stop    context.Context
-	cancel  context.CancelCauseFunc // ends stop
-	stopped func() time.Time        // when stop has ended
-	all     sync.WaitGroup
+	runner   *guarded.Runner
+	shutdown memberapi.Shutdown
+	cancel   context.CancelCauseFunc // begins the shutdown
+	all      sync.WaitGroup
 
 	mu   sync.Mutex
 	jobs map[string][]*context.CancelCauseFunc // the oldest run first
 }
 
-// NewBackground returns a Background. After stop has ended, the processes of each job have its grace to finish.
-func NewBackground(stop context.Context, r *guarded.Runner) *Background {
+// NewBackground returns a Background. After stop has ended, the processes of each job have its grace to finish, until hurry is closed.
+func NewBackground(stop context.Context, hurry <-chan struct{}, r *guarded.Runner) *Background {
 	stop, cancel := context.WithCancelCause(stop)
-	b := &Background{runner: r, stop: stop, cancel: cancel, stopped: sync.OnceValue(time.Now), jobs: map[string][]*context.CancelCauseFunc{}}
-	context.AfterFunc(stop, func() { b.stopped() })
-	return b
+	return &Background{runner: r, shutdown: memberapi.NewShutdown(stop, hurry), cancel: cancel, jobs: map[string][]*context.CancelCauseFunc{}}
 }
 
 // Jobs returns the sorted names of the jobs that have processes.
@@ -55,7 +52,7 @@ func (b *Background) Wait() { b.all.Wait() }
 // call to make room.
 func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) memberapi.End) (_ *memberapi.Detached, full bool) {
 	end := make(chan memberapi.End, 1)
-	ctx, stop := context.WithCancelCause(context.WithoutCancel(b.stop))
+	ctx, stop := context.WithCancelCause(context.Background())
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	full = len(b.jobs[job]) == maxBackground
@@ -66,10 +63,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 	b.jobs[job] = append(b.jobs[job], &stop)
 	b.all.Go(func() {
 		defer stop(nil)
-		defer context.AfterFunc(b.stop, func() {
-			time.AfterFunc(grace-time.Since(b.stopped()), func() { stop(context.Cause(b.stop)) })
-		})()
-		defer context.AfterFunc(memberapi.Hurry(b.stop), func() { stop(context.Cause(b.stop)) })()
+		defer b.shutdown.AfterGrace(ctx, grace, stop)()
 		end <- wait(ctx)
 		b.mu.Lock()
 		defer b.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/memberapi"
 )
@@ -14,7 +15,7 @@ import (
 func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		life, end := context.WithCancel(t.Context())
-		b, stopped := NewBackground(life, nil), make(chan int, 2*maxBackground)
+		b, stopped := NewBackground(life, nil, nil), make(chan int, 2*maxBackground)
 		adopt := func(job string, run int) bool {
 			_, full := b.adopt(job, 0, func(ctx context.Context) memberapi.End {
 				if <-ctx.Done(); errors.Is(context.Cause(ctx), errTooMany) {
@@ -37,6 +38,23 @@ func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
 		end()
 		if b.Wait(); len(stopped) != 1 || <-stopped != 0 || len(b.jobs) != 0 {
 			t.Errorf("want only the oldest run stopped, and no job left; %d are left", len(b.jobs))
+		}
+	})
+}
+
+func TestTheGraceCountsFromTheStopAndEndsInAHurry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		life, end := context.WithCancel(t.Context())
+		hurry, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		b, began := NewBackground(life, hurry.Done(), nil), time.Now()
+		end()
+		for _, grace := range []time.Duration{time.Second, 3 * time.Second, time.Hour} {
+			b.adopt("a", grace, func(ctx context.Context) memberapi.End { <-ctx.Done(); return memberapi.End{} })
+			b.Wait()
+			if got, want := time.Since(began), min(grace, time.Minute); got != want {
+				t.Errorf("a grace of %v has ended %v after the stop, want %v", grace, got, want)
+			}
 		}
 	})
 }

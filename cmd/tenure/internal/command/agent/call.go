@@ -128,8 +128,8 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if c.program.keepsAgent.Load() { // a stop signal then does not end the agent, so the call must end itself
 		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	setDue := delay.due.Store // after each read, once.Do reports whether only the store holds the run back
-	record, err := once.Do(memberapi.WithDue(j.doCtx, setDue), c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
+	memberapi.SetCall(&opts, memberapi.Call{Due: delay.due.Store}) // after each read, once.Do reports whether only the store holds the run back
+	record, err := once.Do(j.doCtx, c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.nextTime, record)
 	return j.sendResult(r, record, err, began)
 }

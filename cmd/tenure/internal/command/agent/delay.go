@@ -17,7 +17,7 @@ const longestDelay = time.Minute
 // time, and the new processes make none.
 type storeDelay struct {
 	until time.Time   // zero unless the call is patient
-	due   atomic.Bool // see memberapi.WithDue; true before the first read
+	due   atomic.Bool // see memberapi.Call.Due; true before the first read
 }
 
 func newStoreDelay(r Request) *storeDelay {

@@ -88,13 +88,15 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	defer runner.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ctx, release := d.superviseStop(ctx, p)
+	hurry, release := d.superviseStop(ctx, p)
 	defer release()
 	d.url, d.executor = url, job.Executor{
-		Process: p, Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, runner),
+		Process: p, Runner: runner, Hooks: runner, Background: job.NewBackground(ctx, hurry, runner),
 		Member: d.member, Info: d.log.Info, Warn: d.log.Warn, Throttle: d.log.awaitRoom,
 	}
-	d.scheduler, err = once.NewScheduler(st, once.SchedulerOptions{
+	reasons := &memberlog.Reasons{Log: d.log.own, Member: d.member}
+	obey := func(jobs []string) { reasons.SetOrders(memberlog.JobOrders(d.member, d.ID, jobs...)) }
+	opts := once.SchedulerOptions{
 		Member: p.Options(d.member, runner.Trace(url), d.site.trace(), d.log.trace(d.member)),
 		Host:   d.ID,
 		Scope:  d.name,
@@ -104,7 +106,9 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 			d.log.ended(d.member, name, r, err)
 		},
 		Warn: func(name string, err error) { d.log.Warn("warning", cmp.Or(name, self), "%v", err) },
-	})
+	}
+	memberapi.SetScheduler(&opts, memberapi.Scheduler{Hurry: hurry, JobNames: obey})
+	d.scheduler, err = once.NewScheduler(st, opts)
 	if err == nil {
 		err = d.set(table)
 	}
@@ -113,8 +117,6 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	}
 	var helpers sync.WaitGroup
 	helpers.Go(func() { d.follow(ctx, hangUp) })
-	reasons := &memberlog.Reasons{Log: d.log.own, Member: d.member}
-	obey := func(jobs []string) { reasons.SetOrders(memberlog.JobOrders(d.member, d.ID, jobs...)) }
 	obey(nil)
 	helpers.Go(func() {
 		defer reasons.Follow(ctx, st, "")()
@@ -123,7 +125,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	helpers.Go(func() { footprint.Keep(ctx) })
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
 	helpers.Go(func() { d.explainStop(running, ctx) })
-	err = d.scheduler.Run(memberapi.WithJobNames(ctx, obey))
+	err = d.scheduler.Run(ctx)
 	ended()
 	cancel()
 	helpers.Wait()

@@ -11,7 +11,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/unit"
-	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
@@ -25,14 +24,14 @@ const (
 // superviseStop keeps systemd from killing the jobs after stop has ended, as in a restart of the unit. A shutdown must not wait for hours,
 // so it cuts their grace short. With --grace, the unit's author has chosen the times, and nothing changes.
 //
-// Run the jobs under the returned context, and call release after the last one.
-func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ context.Context, release func()) {
+// It closes the returned channel to end the grace. Call release after the last job.
+func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ <-chan struct{}, release func()) {
 	if !systemd.Managed() || d.defaults.Finish != jobopt.MaxGrace {
-		return stop, func() {}
+		return nil, func() {}
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(stop))
 	extending, stopExtending := context.WithCancel(ctx)
-	hurry, cutShort := context.WithCancel(context.WithoutCancel(stop))
+	hurry := make(chan struct{})
 	var helpers sync.WaitGroup
 	helpers.Go(func() { p.ExtendStop(extending) })
 	helpers.Go(func() {
@@ -42,13 +41,12 @@ func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ conte
 		}
 		d.log.Info("stopping", self, "the host shuts down, so running jobs have at most %v to finish", shutdownGrace)
 		if retry.Sleep(ctx, shutdownGrace) {
-			cutShort()
+			close(hurry)
 		}
 	})
-	return memberapi.WithHurry(stop, hurry), func() {
+	return hurry, func() {
 		cancel()
 		helpers.Wait()
-		cutShort()
 	}
 }
 

@@ -124,10 +124,6 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 		Log: log, Member: r.id, Orders: func() []warn.Order { return orders }, Seat: r.name, Leads: "member %s waits, because %s has the job",
 	}
 	defer reasons.Stop()
-	ctx = memberapi.OnPoll(ctx, func(l *store.Listing) {
-		troubles.Answered(warn.Read)
-		reasons.See(l)
-	})
 	opts := once.Options{
 		Retry: r.f.job.Retry.After, Retries: r.f.job.Retries, RetryDelay: r.f.job.RetryDelay, Timeout: r.f.job.Timeout, Host: r.f.ID,
 		Warn: func(err error) {
@@ -138,6 +134,10 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 		Waiting: func() { r.Log.Info("waiting", "member %s waits for its turn", r.id) },
 		Member:  r.Options(r.id, troubles.Trace(), log.TermTrace(), foreground.Trace(url), refusals),
 	}
+	memberapi.SetCall(&opts, memberapi.Call{Alone: true, Polled: func(l *store.Listing) {
+		troubles.Answered(warn.Read)
+		reasons.See(l)
+	}})
 	if r.f.job.OnFailure != "" || r.f.job.OnSuccess != "" {
 		opts.Finished = func(ctx context.Context, record once.Record) { r.executor.Finish(ctx, r.job(), record) }
 	}
@@ -183,7 +183,7 @@ func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (o
 		}
 		return once.Again(ctx, st, r.name, at, work, opts)
 	}
-	return once.Do(memberapi.Alone(ctx), st, r.name, r.plan.schedule, work, opts)
+	return once.Do(ctx, st, r.name, r.plan.schedule, work, opts)
 }
 
 // reportWaiting tells the service manager that this process is ready, and that it is alive while CMD
