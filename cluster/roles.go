@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/panics"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // maxBackoff is the longest pause after routines that failed, unless the tick is longer.
@@ -141,7 +141,8 @@ func (s *roles) tick(ctx context.Context, role Role, routine func(context.Contex
 	tick := s.r.n.opts.Tick
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for failures := 0; ; {
+	pauses := retry.Backoff{Min: max(tick, 2*tick), Max: max(tick, maxBackoff), Jitter: retry.Below} // 2*tick can overflow
+	for {
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -158,11 +159,10 @@ func (s *roles) tick(ctx context.Context, role Role, routine func(context.Contex
 		}
 		s.r.notes.routine(RoutineInfo{Role: role, Took: took, Over: max(took-tick, 0), Err: err})
 		pause := tick
-		failures++
 		if err == nil {
-			failures = 0
+			pauses.Reset()
 		} else {
-			pause = backoff(tick, failures)
+			pause = pauses.Next()
 		}
 		timer.Reset(max(pause-took, 0))
 	}
@@ -256,16 +256,6 @@ func (s *roles) drain(release func() error) error {
 	close(s.abandoned)
 	<-drained
 	return err
-}
-
-// backoff returns the pause after a number of failures in a row.
-func backoff(tick time.Duration, failures int) time.Duration {
-	limit := max(tick, maxBackoff)
-	pause := limit
-	if failures < 16 {
-		pause = min(limit, tick<<failures)
-	}
-	return pause/2 + rand.N(pause/2+1)
 }
 
 // guarded calls a function of the user, and turns a panic into an error.
