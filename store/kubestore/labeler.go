@@ -29,7 +29,7 @@ var (
 	errChanged = fmt.Errorf("%w: kubernetes: the pod has changed meanwhile", store.ErrUnavailable)
 )
 
-// labeler sends the requests about one label, for LabelPod and for the command.
+// labeler sends the requests about one label.
 type labeler struct {
 	label   PodLabel
 	client  rest.Interface

@@ -19,15 +19,15 @@ import (
 
 func init() { podlabel.Open = openOwnPod } //nolint:gochecknoinits // only the command needs this, so it is no API
 
-// ownPod implements podlabel.Pod.
+// ownPod moves a label, for LabelPod and for the command. It implements podlabel.Pod.
 type ownPod struct {
 	*labeler
-	claim    claim
+	claim    claim  // that of LabelPod names no election
 	workload string // see workloadOf
 	checked  bool   // the label is not that of the pod's template
 }
 
-// claim says that the command manages a label of a pod. It is the annotation with the label's key, and stays when the label goes.
+// claim says that Tenure manages a label of a pod. It is the annotation with the label's key, and stays when the label goes.
 type claim struct {
 	Election string `json:"election"`
 	Store    string `json:"store"`
@@ -62,6 +62,12 @@ func (p *ownPod) Clear(ctx context.Context) error {
 		}
 		p.workload, p.checked = workloadOf(self), true
 	}
+	return p.unlabel(ctx)
+}
+
+// unlabel is Clear without the check of the template. LabelPod cannot make that check: its labels need no claim.
+func (p *ownPod) unlabel(ctx context.Context) error {
+	key := p.label.Key
 	p.claim.Write = rand.Text()[:8]
 	text, _ := json.Marshal(p.claim) // strings cannot fail
 	return p.patch(ctx, p.label.Pod, change{Labels: map[string]*string{key: nil}, Annotations: map[string]string{key: string(text)}})
@@ -124,8 +130,11 @@ func (p *ownPod) claimOf(pod meta.ObjectMeta) (c claim) {
 }
 
 // isRival reports whether a pod is a member of the same election. Pods of one workload may spell their store differently, for example with
-// the address of their node.
+// the address of their node. For LabelPod each pod is one, because no other election may share its label.
 func (p *ownPod) isRival(pod meta.ObjectMeta) bool {
+	if p.claim.Election == "" {
+		return true
+	}
 	c := p.claimOf(pod)
 	return c.Election == p.claim.Election && (c.Store == p.claim.Store || p.workload != "" && workloadOf(pod) == p.workload)
 }

@@ -21,8 +21,6 @@ func startedIn(t *testing.T, space, pod string, c claim) *ownPod {
 	return p
 }
 
-func always() bool { return true }
-
 // frozenFor is the function held of a leader that freezes after its first call, while something else happens.
 func frozenFor(meanwhile func()) func() bool {
 	frozen := false

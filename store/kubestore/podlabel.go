@@ -26,7 +26,7 @@ type PodLabel struct {
 
 // LabeledPod is a pod that has the label of the leader.
 type LabeledPod struct {
-	*labeler
+	pod  *ownPod
 	ctx  context.Context
 	stop context.CancelFunc
 	done chan struct{} // closed when keep has returned
@@ -43,6 +43,9 @@ type LabeledPod struct {
 //
 // A Service that selects the label follows the leader. It may do so some time late, so it does not replace a token.
 //
+// LabelPod changes a pod only if that has not changed since it was read. Remove also writes an annotation with the label's key, so a
+// late request cannot bring the label back.
+//
 // The role needs one more rule:
 //
 //   - apiGroups: [""]
@@ -55,8 +58,9 @@ func LabelPod(ctx context.Context, conf *rest.Config, label PodLabel) (*LabeledP
 	if err != nil {
 		return nil, err
 	}
-	p := &LabeledPod{labeler: labels, done: make(chan struct{})}
-	if err := p.move(ctx); err != nil {
+	p := &LabeledPod{pod: &ownPod{labeler: labels}, done: make(chan struct{})}
+	if err := p.pod.Move(ctx, true, always); err != nil {
+		_ = p.pod.unlabel(context.WithoutCancel(ctx)) // it may have the label; if this fails too, the next leader takes it
 		return nil, err
 	}
 	p.ctx, p.stop = context.WithCancel(ctx)
@@ -68,42 +72,18 @@ func LabelPod(ctx context.Context, conf *rest.Config, label PodLabel) (*LabeledP
 func (p *LabeledPod) keep() {
 	defer close(p.done)
 	for retry.Sleep(p.ctx, labelPause) {
-		_ = p.move(p.ctx) // tried again
+		_ = p.pod.Move(p.ctx, true, always) // tried again
 	}
 }
 
-// move has this pod alone have the label.
-func (p *LabeledPod) move(ctx context.Context) error {
-	labeled, err := p.labeled(ctx)
-	if err != nil {
-		return err
-	}
-	found := false
-	for _, pod := range labeled {
-		if pod.Name == p.label.Pod {
-			found = true
-			continue
-		}
-		if err := p.set(ctx, pod.Name, nil); err != nil && !errors.Is(err, errNoPod) {
-			return err
-		}
-	}
-	if found {
-		return nil
-	}
-	return p.set(ctx, p.label.Pod, &p.label.Value)
-}
-
-// set changes the label of a pod. Without a value it removes the label.
-func (p *LabeledPod) set(ctx context.Context, pod string, value *string) error {
-	return p.patch(ctx, pod, change{Labels: map[string]*string{p.label.Key: value}})
-}
+// always stands in for Term.Held. LabelPod knows only the context of the term, whose end stops its requests.
+func always() bool { return true }
 
 // Remove takes the label from the pod.
 func (p *LabeledPod) Remove() error {
 	p.stop()
 	<-p.done
-	if err := p.set(context.WithoutCancel(p.ctx), p.label.Pod, nil); err != nil && !errors.Is(err, errNoPod) {
+	if err := p.pod.unlabel(context.WithoutCancel(p.ctx)); !errors.Is(err, errNoPod) {
 		return err
 	}
 	return nil

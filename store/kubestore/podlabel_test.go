@@ -3,11 +3,15 @@
 package kubestore
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"strings"
 	"testing"
 
+	"k8s.io/client-go/rest"
+
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 	"github.com/tenure-go/tenure/store"
 )
@@ -29,30 +33,62 @@ func pods(t *testing.T, names ...string) (space string) {
 	return space
 }
 
+// leadIn calls LabelPod, whose checks end at once, as if the process was killed.
+func leadIn(t *testing.T, conf *rest.Config, space, pod string) *LabeledPod {
+	t.Helper()
+	p, err := LabelPod(t.Context(), conf, PodLabel{Namespace: space, Pod: pod, Key: "leader", Value: "yes"})
+	testenv.Check(t, err)
+	p.stop()
+	<-p.done
+	expectLabelOn(t, p.pod, pod)
+	return p
+}
+
 func TestTheLabelFollowsTheLeader(t *testing.T) {
 	t.Parallel()
-	space := pods(t, "a", "b")
-	label := PodLabel{Namespace: space, Key: "jobs/leader", Value: "yes"}
-	var now *LabeledPod
-	for _, leader := range []string{"a", "b"} { // a is killed, and removes nothing
-		label.Pod = leader
-		next, err := LabelPod(t.Context(), config(t, kubetest.Admin), label)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if now != nil {
-			now.stop()
-		}
-		now = next
-		if names, err := now.labeled(t.Context()); err != nil || len(names) != 1 || names[0].Name != leader {
-			t.Errorf("%s leads, and the label is on %v, %v", leader, names, err)
-		}
+	space, conf := pods(t, "a", "b", "command"), config(t, kubetest.Admin)
+	testenv.Check(t, startedIn(t, space, "command", claim{Election: "e"}).Move(t.Context(), true, always))
+	leadIn(t, conf, space, "a")
+	leadIn(t, conf, space, "a") // it restarts, and has a label without a claim
+	b := leadIn(t, conf, space, "b")
+	testenv.Check(t, b.Remove())
+	expectLabelOn(t, b.pod)
+}
+
+// delaying answers the first patch with a timeout, and keeps it for later.
+type delaying struct {
+	next http.RoundTripper
+	send func() (*http.Response, error)
+}
+
+func (d *delaying) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.Method != http.MethodPatch || d.send != nil {
+		return d.next.RoundTrip(req)
 	}
-	if err := now.Remove(); err != nil {
-		t.Error(err)
-	}
-	if names, err := now.labeled(t.Context()); err != nil || len(names) != 0 {
-		t.Errorf("after the last term the label is on %v, %v", names, err)
+	late := req.Clone(context.WithoutCancel(req.Context()))
+	d.send = func() (*http.Response, error) { return d.next.RoundTrip(late) }
+	return nil, context.DeadlineExceeded
+}
+
+func TestALateRequestOfLabelPodChangesNothing(t *testing.T) {
+	t.Parallel()
+	for _, unlabelsB := range []bool{false, true} { // otherwise the request labels a
+		space, direct, slow := pods(t, "a", "b"), config(t, kubetest.Admin), config(t, kubetest.Admin)
+		var first delaying
+		slow.Wrap(func(next http.RoundTripper) http.RoundTripper { first.next = next; return &first })
+		endTermOfB := func() error { return nil }
+		if unlabelsB {
+			endTermOfB = leadIn(t, direct, space, "b").Remove
+		}
+		if _, err := LabelPod(t.Context(), slow, PodLabel{Namespace: space, Pod: "a", Key: "leader", Value: "yes"}); err == nil || first.send == nil {
+			t.Fatalf("got %v, want the timeout of a patch", err)
+		}
+		testenv.Check(t, endTermOfB())
+		b := leadIn(t, direct, space, "b")
+		res, err := first.send()
+		testenv.Check(t, err)
+		testenv.Check(t, res.Body.Close())
+		expectLabelOn(t, b.pod, "b")
 	}
 }
 

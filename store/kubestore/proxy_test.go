@@ -54,7 +54,11 @@ func TestA404OfAProxyIsNoMissingPod(t *testing.T) {
 				return
 			}
 			w.Header().Set("Content-Type", "application/json")
-			_, _ = w.Write([]byte(`{"items": ` + pods + `}`)) // the client checks it
+			items := pods
+			if r.URL.Query().Has("fieldSelector") {
+				items = `[{"metadata": {"name": "a"}}]`
+			}
+			_, _ = w.Write([]byte(`{"items": ` + items + `}`)) // the client checks it
 		}))
 		t.Cleanup(proxy.Close)
 		_, err := LabelPod(t.Context(), &rest.Config{Host: proxy.URL}, PodLabel{Pod: "a", Key: "leader", Value: "yes"})
