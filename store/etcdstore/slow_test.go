@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -29,22 +30,8 @@ func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
 	t.Parallel()
 	gateway, conf := door(t, plain.config(t))
 	s := opened(t, conf)
-	read := func(limit time.Duration) error {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
-		_, err := s.List(ctx, store.Keys("k"))
-		return err
-	}
-	testenv.Check(t, read(testenv.Patience))
-	gateway.Retarget("")
-	gateway.Cut()
-	for range 3 {
-		if read(300*time.Millisecond) == nil {
-			t.Fatal("an answer during the stall")
-		}
-	}
-	gateway.Heal()
-	testenv.Eventually(t, "an answer on the old connection", func() bool { return read(time.Second) == nil })
+	read := func(ctx context.Context) error { return second(s.List(ctx, store.Keys("k"))) }
+	testenv.Check(t, operatetest.OutlastsStall(t.Context(), gateway, read, 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond))
 }
 
 func TestADeadlineDuringTheSecondAttemptKeepsTheFirstError(t *testing.T) {

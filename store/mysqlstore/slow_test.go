@@ -115,6 +115,15 @@ func overFakes(t *testing.T, test func(t *testing.T, write func(limit time.Durat
 	})
 }
 
+// together makes one write for each connection, all at once.
+func together(write func(time.Duration) error) {
+	var calls sync.WaitGroup
+	for range connections {
+		calls.Go(func() { _ = write(time.Second) }) // only the logins count
+	}
+	calls.Wait()
+}
+
 func TestAStallCostsNoConnectionThatCannotBeReplaced(t *testing.T) {
 	t.Parallel()
 	for _, refusal := range []error{&mysql.MySQLError{Number: errConnections}, errors.New("no name server")} {
@@ -137,11 +146,7 @@ func TestSilentConnectionsAreClosedOnceANewOneWorks(t *testing.T) {
 	t.Parallel()
 	s := &fakeServer{}
 	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
-		var both sync.WaitGroup
-		for range connections {
-			both.Go(func() { _ = write(time.Second) }) // each logs in
-		}
-		both.Wait()
+		together(write) // each logs in
 		s.with(func() { s.silent, s.loginTakes = s.logins, time.Hour })
 		for range 5 {
 			_ = write(time.Second) // logins are swallowed, too
@@ -188,29 +193,22 @@ func TestAServerThatHasAnsweredLateIsSparedLogins(t *testing.T) {
 	t.Parallel()
 	s := &fakeServer{}
 	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
-		both := func(limit time.Duration) {
-			var calls sync.WaitGroup
-			for range connections {
-				calls.Go(func() { _ = write(limit) }) // only the logins count
-			}
-			calls.Wait()
-		}
 		stall := func() (logins int) {
 			s.with(func() { s.stalled = time.Now().Add(1500 * time.Millisecond) })
 			for range 3 {
-				both(time.Second)
+				together(write)
 				time.Sleep(100 * time.Millisecond) // virtual
 			}
 			s.with(func() { logins = s.logins })
 			return logins
 		}
-		both(time.Second)
+		together(write)
 		if first, second := stall(), stall(); second != first {
 			t.Errorf("the second stall has caused %d logins", second-first)
 		}
 		s.with(func() { s.silent = s.logins })
-		both(time.Second)
-		both(time.Second)
+		together(write)
+		together(write)
 		testenv.Check(t, write(time.Second))
 	}, s)
 }
@@ -219,11 +217,8 @@ func TestAStallCostsFewLoginsAndNoConnection(t *testing.T) {
 	t.Parallel()
 	s := &fakeServer{}
 	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
+		together(write) // each logs in
 		var calls sync.WaitGroup
-		for range connections {
-			calls.Go(func() { _ = write(time.Second) }) // each logs in
-		}
-		calls.Wait()
 		s.with(func() { s.stalled, s.loginTakes = time.Now().Add(7*time.Second), 6*time.Second })
 		for range 4 {
 			for range 3 {

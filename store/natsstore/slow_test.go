@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -25,20 +26,6 @@ func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
 	r, err := connect(t.Context(), gateway.Addr, Options{Name: "stall", Connect: []nats.Option{nats.PingInterval(time.Second)}})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, r)
-	read := func(limit time.Duration) error {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
-		_, _, err := r.Load(ctx, "k")
-		return err
-	}
-	testenv.Check(t, read(testenv.Patience))
-	gateway.Retarget("")
-	gateway.Cut()
-	for range 3 {
-		if read(1200*time.Millisecond) == nil {
-			t.Fatal("an answer during the stall")
-		}
-	}
-	gateway.Heal()
-	testenv.Eventually(t, "an answer on the old connection", func() bool { return read(time.Second) == nil })
+	read := func(ctx context.Context) error { _, _, err := r.Load(ctx, "k"); return err }
+	testenv.Check(t, operatetest.OutlastsStall(t.Context(), gateway, read, 1200*time.Millisecond, 1200*time.Millisecond, 1200*time.Millisecond))
 }

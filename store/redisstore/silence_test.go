@@ -119,20 +119,6 @@ func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
 	r, err := connect(t.Context(), "redis://"+gateway.Addr, Options{Key: "stall"})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, r)
-	read := func(limit time.Duration) error {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
-		_, _, err := r.Load(ctx, "k")
-		return err
-	}
-	testenv.Check(t, read(testenv.Patience))
-	gateway.Retarget("")
-	gateway.Cut()
-	for _, limit := range []time.Duration{time.Hour, 300 * time.Millisecond} { // readTime ends the first
-		if read(limit) == nil {
-			t.Fatal("an answer during the stall")
-		}
-	}
-	gateway.Heal()
-	testenv.Eventually(t, "an answer on the old connection", func() bool { return read(time.Second) == nil })
+	read := func(ctx context.Context) error { _, _, err := r.Load(ctx, "k"); return err }
+	testenv.Check(t, operatetest.OutlastsStall(t.Context(), gateway, read, time.Hour, 300*time.Millisecond)) // readTime ends the first
 }

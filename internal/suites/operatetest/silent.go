@@ -67,3 +67,28 @@ func outlivesSilence(ctx context.Context, st, other store.Store, silence func(),
 	}
 	return nil
 }
+
+// OutlastsStall checks that a driver keeps its connection through a stall of gateway, while new connections fail. During the stall it
+// calls read once with each time limit.
+func OutlastsStall(ctx context.Context, gateway *testenv.Proxy, read func(context.Context) error, limits ...time.Duration) error {
+	within := func(limit time.Duration) error {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return read(ctx)
+	}
+	if err := within(testenv.Patience); err != nil {
+		return err
+	}
+	gateway.Retarget("")
+	gateway.Cut()
+	for _, limit := range limits {
+		if within(limit) == nil {
+			return errors.New("an answer during the stall")
+		}
+	}
+	gateway.Heal()
+	if err := testenv.Poll(ctx, func() (bool, error) { return within(time.Second) == nil, nil }); err != nil {
+		return fmt.Errorf("no answer on the old connection: %w", err)
+	}
+	return nil
+}
