@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
 // security is the TLS configuration of a handle, and what is known about why servers refuse it.
@@ -125,7 +126,7 @@ func (s *security) explain(err error) error {
 	text := err.Error()
 	reached, untrusted := s.ofMostServers()
 	if untrusted && distrusted(text) {
-		err = untrustedError{err}
+		err = redial.LastingError{Err: err}
 	}
 	for _, r := range tlsRemedies {
 		if strings.Contains(text, r.text) {
@@ -178,14 +179,6 @@ func (s *security) complaint() (why string, expired bool) {
 	return fmt.Sprintf("the server does not accept the client certificate %s, issued by %s: give one of an authority that it trusts",
 		chain[0].Subject, chain[0].Issuer), false
 }
-
-// untrustedError is the error of a client that distrusts most servers.
-type untrustedError struct{ error }
-
-func (e untrustedError) Unwrap() error { return e.error }
-
-// Lasting tells a member that this error needs a person.
-func (untrustedError) Lasting() bool { return true }
 
 // ErrCertificate means that the client certificate has expired, or that a server has said that it refuses it. It comes with
 // [store.ErrDenied]. An error after a server has only closed the connection lacks it, and so does a refusal while most servers are away.

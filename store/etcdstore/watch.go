@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/changes"
 )
 
 // errLeft means that the consumer of a watch has stopped.
@@ -25,17 +26,7 @@ var errLeft = errors.New("left")
 // as the consumer asks for more. So a slow consumer makes the server wait, and needs no memory
 // here.
 func (s etcd) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
-	return func(yield func(store.Changes, error) bool) {
-		err := s.watch(ctx, prefix, max(after, 0), func(ch store.Changes) error {
-			if !yield(ch, nil) {
-				return errLeft
-			}
-			return nil
-		})
-		if !errors.Is(err, errLeft) {
-			yield(store.Changes{}, err)
-		}
-	}
+	return changes.Sequence(func(tell func(store.Changes) error) error { return s.watch(ctx, prefix, max(after, 0), tell) })
 }
 
 func (s *Store) watch(caller context.Context, prefix string, after store.Revision, tell func(store.Changes) error) error {

@@ -4,13 +4,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -112,7 +112,6 @@ func judge(err error) (kind error, remedy string) { //nolint:revive,staticcheck 
 		}
 	}
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	alert, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case code == codeNoPeers:
 		return store.ErrUnavailable, "a new stream needs as many running servers as replicas: start them, or set replicas=1"
@@ -122,7 +121,7 @@ func judge(err error) (kind error, remedy string) { //nolint:revive,staticcheck 
 		return store.ErrDenied, "check the user, the password and the credentials file"
 	case untrusted:
 		return store.ErrDenied, "check the host's name, and name the server's authority with cacert=FILE"
-	case alert != nil && alert.Op == "remote error" && strings.Contains(alert.Error(), "certificate"):
+	case credentials.RefusesCertificate(err):
 		return store.ErrDenied, "name a client certificate that the server trusts with cert=FILE and certkey=FILE"
 	case errors.Is(err, nats.ErrSecureConnWanted):
 		return store.ErrInvalid, "the server has no TLS: enable it there, or use nats:// without certificates"

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
 // login opens the first connection. Its error says whether waiting can help.
@@ -35,12 +36,6 @@ type standbyError struct{ error }
 
 func (e standbyError) Unwrap() error { return e.error }
 
-// lastingError marks an outage that needs a person; see package errclass.
-type lastingError struct{ error }
-
-func (e lastingError) Unwrap() error { return e.error }
-func (lastingError) Lasting() bool   { return true }
-
 // failLogin is the part of fail for logins, the first one and all later ones.
 func (s *Store) failLogin(err error) error {
 	remedy, kind := explainLogin(err)
@@ -52,7 +47,7 @@ func (s *Store) failLogin(err error) error {
 	case severalHosts(login.Config) && !sameOnAllHosts(err): // the next login searches, and gets an error for each host
 		kind = store.ErrUnavailable
 	case errors.Is(kind, store.ErrInvalid), errors.Is(kind, store.ErrUnsupported): // the settings have worked, so the server may be changed back
-		kind = lastingError{store.ErrUnavailable}
+		kind = redial.LastingError{Err: store.ErrUnavailable}
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && len(ofEachHost(err)) == 1 {
 		return serverError(kind, e, remedy)

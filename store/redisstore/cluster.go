@@ -21,8 +21,6 @@ const (
 	maxHops = 4
 	// nodesPerDial is how many nodes one dial asks, unless the URL names more.
 	nodesPerDial = 3
-	// The time between two attempts at a command that the cluster has put off.
-	firstRetry, lastRetry = 5 * time.Millisecond, 200 * time.Millisecond
 )
 
 var errNoCluster = fmt.Errorf("%w: redis: addr= names more nodes of a Redis Cluster, and the server belongs to none: "+
@@ -193,8 +191,8 @@ func (c *cluster) following(first sender) sender {
 		if deadline, ok := ctx.Deadline(); ok && deadline.Before(limit) {
 			limit = deadline
 		}
-		send := first
-		for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+		send, pauses := first, retry.Backoff{Min: 5 * time.Millisecond, Max: 200 * time.Millisecond}
+		for {
 			r, err := send(ctx, cmd)
 			for hop := 0; hop < maxHops && (answered(err, moved) || answered(err, ask)); hop++ {
 				address := redirection(err, c.address())
@@ -206,6 +204,7 @@ func (c *cluster) following(first sender) sender {
 				}
 				r, err = c.visit(address)(ctx, redirected)
 			}
+			pause := pauses.Next()
 			if !putOff(err) || ctx.Err() != nil || time.Until(limit) < 2*pause {
 				return r, explainCluster(err)
 			}

@@ -121,7 +121,7 @@ func (t target) connect(ctx context.Context, opts Options) (*registers, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &registers{link: s.link, names: s.names, sentinels: s.sentinels, replicas: s.replicas, database: s.database, key: cmp.Or(opts.Key, "tenure"), format: opts.format}
+	r := &registers{standalone: s, key: cmp.Or(opts.Key, "tenure"), format: opts.format}
 	r.BookMirror = regstore.NewBookMirror(number, r.Load, r.same, r.follow)
 	return r, nil
 }

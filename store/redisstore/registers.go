@@ -13,7 +13,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -72,14 +71,10 @@ return version`
 
 // registers are the fields of a hash.
 type registers struct {
-	link      *redial.Link[*master]
-	sentinels *sentinels // nil without Sentinel
-	format    int        // see regstore.Options
-	key       string
-	database  int
-	replicas  *quorum
-	names     *lookup.Resolver
-	writable  atomic.Bool // checkWrites has succeeded
+	*standalone
+	format   int // see regstore.Options
+	key      string
+	writable atomic.Bool // checkWrites has succeeded
 	// quiet says that the store has no pulse without a tag. Members that write those take the pulses of others from the messages.
 	// It is false without a subscription, because such a member could join unnoticed.
 	quiet atomic.Bool
@@ -195,12 +190,6 @@ func (r *registers) Limit() int { return limit }
 // Close implements regstore.Registers.
 func (r *registers) Close() error {
 	r.Stop()
-	if r.sentinels != nil {
-		defer r.sentinels.asking.Wait()
-		r.sentinels.stopWatch()
-	}
-	r.link.Close()
-	r.names.Close()
-	r.replicas.settings.Close()
+	r.close()
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 // term is how long each function works between two hand-overs. A leader needs up to 100 ms to
@@ -120,11 +121,7 @@ func (r *relay) lead(ctx context.Context, member string) error {
 	if first && r.skip > fewTurns {
 		r.awaitOthers(ctx, member)
 	}
-	work := time.NewTimer(term)
-	defer work.Stop()
-	select {
-	case <-work.C:
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, term) {
 		return nil // the term was lost, so the next election is not a hand-over
 	}
 	r.mu.Lock()
