@@ -256,7 +256,11 @@ func (w *world) printed() []byte {
 
 func (w *world) prints(args []string) (values []json.RawMessage) {
 	w.t.Helper()
-	for line := range strings.Lines(w.do(append(args, "--json")...).expect(0).stdout.String()) {
+	do := w.do
+	if w.binary == "" {
+		do = w.refuse // in this process, because the data sets need more than a thousand command lines
+	}
+	for line := range strings.Lines(do(append(args, "--json")...).expect(0).stdout.String()) {
 		values = append(values, json.RawMessage(line))
 	}
 	return values

@@ -4,9 +4,9 @@ package test
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,8 +35,8 @@ func TestEtcd(t *testing.T) {
 	w.do("leader", "n").expect(cli.ExitNobody).says("")
 	watch := w.start("watch", "n")
 	watch.stdout.await(watch, "vacant\n")
-	a := w.lead("a", append([]string{"n", "--ttl", "2s", "--endpoint", "10.0.0.1:80"}, forever...)...)
-	b := w.member("b", append([]string{"n", "--ttl", "2s"}, forever...)...)
+	a := w.lead("a", append([]string{"n", "--endpoint", "10.0.0.1:80"}, forever...)...)
+	b := w.member("b", append([]string{"n"}, forever...)...)
 	w.do("leader", "n").expect(0).says("a\t10.0.0.1:80\n")
 	for _, key := range w.keys() { // under the prefix
 		if !strings.HasPrefix(key, "leaders/") && !strings.HasPrefix(key, "candidates/") &&
@@ -46,21 +46,24 @@ func TestEtcd(t *testing.T) {
 	}
 	other := w.start("leader", "n", "--store", "etcd://"+hosts)
 	other.expect(cli.ExitNobody)
+	watch.stdout.await(watch, "elected a") // a watch that lags may skip a leader
 	a.signal(syscall.SIGTERM)
 	b.stdout.await(b, "works")
+	watch.stdout.await(watch, "elected b")
 	a.expect(128 + 15)
 	server, err := c.Leader(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	server.Kill()
-	again := w.member("a", append([]string{"n", "--ttl", "2s"}, forever...)...)
+	again := w.member("a", append([]string{"n"}, forever...)...)
 	b.signal(syscall.SIGKILL)
 	again.stdout.await(again, "works")
 	s := decode[snapshot.StatusJSON](t, w.do("status", "n", "--json").expect(0).stdout.String())
 	if s.Leader == nil || s.Leader.Leader != "a" {
 		t.Errorf("status: %+v", s)
 	}
+	watch.stdout.awaitTimes(watch, "elected a", 2)
 	again.signal(syscall.SIGTERM)
 	again.wait()
 	watch.stdout.awaitTimes(watch, "\n", 6)
@@ -97,7 +100,7 @@ func TestEtcdWithCertificatesAndPassword(t *testing.T) {
 	w.env = append(w.env, stores.PasswordEnv+"="+etcdPassword)
 	watch := w.start("watch", "n")
 	watch.stdout.await(watch, "vacant\n")
-	run := w.do("run", "n", "--id", "a", "--ttl", "2s", "--", "sh", "-c", `cd / && "$TENURE" leader n && echo "$TENURE_STORE"`)
+	run := w.do("run", "n", "--id", "a", "--", "sh", "-c", `cd / && "$TENURE" leader n && echo "$TENURE_STORE"`)
 	run.expect(0).says(fmt.Sprintf("a\netcds://root@%s/p?cacert=%s&cert=%s&key=%s\n", hosts,
 		escaped(dir, "ca.pem"), escaped(dir, "cert.pem"), escaped(dir, "key.pem")))
 	w.do("status").expect(0)
@@ -165,7 +168,11 @@ func TestBadEtcdStores(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			w.expectRefused(t, c.url, c.says...)
+			commands := [][]string{{"status"}, {"unpause", "n"}, {"run", "n", "--", "echo", "works"}} // one for each way to open a store
+			if c.name == "a password" {
+				commands = slices.Concat(readers, writers)
+			}
+			w.expectRefusal(t, commands, c.url, c.says...)
 			for _, p := range w.procs {
 				if strings.Contains(p.stderr.String(), "s3cr") {
 					t.Errorf("the password is shown: %s", p.stderr.String())
@@ -177,14 +184,7 @@ func TestBadEtcdStores(t *testing.T) {
 
 func TestEtcdThatDoesNotAnswer(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nobody := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	nobody := testenv.Addresses(t, 1)[0]
 	w := newWorldOver(t, t.TempDir(), "etcd://"+nobody)
 	expectOneError(t, w.do("status").expect(cli.ExitFailed).says(""), nobody, "no endpoint answers", "connection refused")
 }
@@ -207,8 +207,9 @@ func TestOrdersOverEtcd(t *testing.T) {
 	t.Parallel()
 	_, hosts := startEtcd(t, etcdtest.Options{Members: 1})
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts+"/orders")
-	args := append([]string{"n", "--ttl", "2s"}, forever...)
+	args := append([]string{"n"}, forever...)
 	a := w.lead("a", args...)
+	a.stdout.await(a, "works")
 	b := w.member("b", args...)
 	w.do("transfer", "n", "--to", "b", "--yes").expect(0).says(fmt.Sprintf("b leads, token %d\n", w.token("n")))
 	b.stdout.await(b, "works")
