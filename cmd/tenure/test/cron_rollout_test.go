@@ -92,8 +92,7 @@ func rollOut(t *testing.T) (lost int) {
 	for _, p := range append(replicas, witness) {
 		stop(p)
 	}
-	calm := w.runsIn(once.Done) // the witness was never replaced, so it shows the seconds in which the machine kept up
-	calm = slices.DeleteFunc(calm, func(r once.Record) bool { return r.Ended.Sub(r.At) > 300*time.Millisecond })
+	jobs := w.storedJobs()
 	files := []string{"kept", "named", "kept-twin", "before-edit", "after-edit", "removed"}
 	w.expectNoFalseSuccess(func(job string) bool { return job != "n" }, files...)
 	for _, file := range files {
@@ -104,7 +103,7 @@ func rollOut(t *testing.T) (lost int) {
 				twice++
 			}
 			for at := times[i-1].Add(time.Second); at.Before(times[i]); at = at.Add(time.Second) {
-				if slices.ContainsFunc(calm, func(r once.Record) bool { return r.At.Equal(at) }) {
+				if keptUp(jobs, at) {
 					skipped++
 				} else {
 					stalled++
@@ -119,16 +118,36 @@ func rollOut(t *testing.T) (lost int) {
 	return lost
 }
 
-// expectNoFalseSuccess fails if the chosen jobs have more recorded successes for a time than their commands have noted in the files.
-// A stall can make a job skip a time, but then the store does not call that time done.
-func (w *world) expectNoFalseSuccess(chosen func(job string) bool, files ...string) {
+// keptUp reports whether the machine has kept up in a second. The witness, which was never replaced, must have been prompt. That says
+// nothing about the other processes: none of their runs may have lasted into that second, or have been slow in it or just before.
+func keptUp(jobs []once.Job, at time.Time) (witnessed bool) {
+	const prompt = 300 * time.Millisecond
+	for _, j := range jobs {
+		for _, r := range j.Runs {
+			near := r.Began.Before(at.Add(time.Second)) && r.Ended.After(at.Add(-time.Second))
+			if near && r.Ended.Sub(r.Began) > prompt || r.At.Before(at) && r.Ended.After(at) {
+				return false
+			}
+			witnessed = witnessed || j.Name == "n" && r.At.Equal(at) && r.State == once.Done && r.Ended.Sub(at) <= prompt
+		}
+	}
+	return witnessed
+}
+
+func (w *world) storedJobs() (jobs []once.Job) {
 	w.t.Helper()
-	var jobs []once.Job
 	w.look(func(st store.Store) (err error) {
 		jobs, err = once.Jobs(w.t.Context(), st)
 		return err
 	})
-	jobs = slices.DeleteFunc(jobs, func(j once.Job) bool { return !chosen(j.Name) })
+	return jobs
+}
+
+// expectNoFalseSuccess fails if the chosen jobs have more recorded successes for a time than their commands have noted in the files.
+// A stall can make a job skip a time, but then the store does not call that time done.
+func (w *world) expectNoFalseSuccess(chosen func(job string) bool, files ...string) {
+	w.t.Helper()
+	jobs := slices.DeleteFunc(w.storedJobs(), func(j once.Job) bool { return !chosen(j.Name) })
 	if len(jobs) != len(files) {
 		w.t.Fatalf("the store has %d jobs for the files %v", len(jobs), files)
 	}
