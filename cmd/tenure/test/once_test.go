@@ -115,56 +115,22 @@ func TestOnceRunsOnOneHost(t *testing.T) {
 	}
 }
 
-func TestOnceWhenAHostDies(t *testing.T) {
-	t.Parallel()
-	t.Run("another runs the command", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		first := w.once(patientJob, "--ttl", lastingTTL.String()) // its guard may be too busy to end the session
-		first.stdout.await(first, "works")
-		b, c := w.once(patientJob), w.once(patientJob)
-		b.waits()
-		c.waits()
-		first.signal(syscall.SIGKILL)
-		works, others := either(t, b, c)
-		w.letGo()
-		works.expect(0)
-		others[0].expect(0).expectSays("Z was done by " + works.waits())
-		expectRuns(t, w, 1)
-	})
-	t.Run("nobody runs it again", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		first := w.once(patientJob, "--retry", "never", "--ttl", lastingTTL.String()) // as above
-		first.stdout.await(first, "works")
-		id := first.waits()
-		b, c := w.once("echo again", "--retry", "never"), w.once("echo again", "--retry", "never")
-		b.waits()
-		c.waits()
-		first.signal(syscall.SIGKILL)
-		if b.wait() == 0 {
-			b, c = c, b
-		}
-		b.expect(cli.ExitRunFailed).says("").expectSays("the run was lost on "+id, "may have done its work")
-		c.expect(0).says("").expectSays("Z was lost on " + id)
-	})
-}
-
-// TestOnceWhenAHostIsStopped checks a host that is stopped during the job. When it continues, another
-// one has done the job.
-func TestOnceWhenAHostIsStopped(t *testing.T) {
+func TestOnceWithoutRetriesWhenAHostDies(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	first := w.start("once", "n", "--schedule", "@yearly", "--ttl", shortTTL.String(), "--", "sh", "-c", patientJob)
+	flags := []string{"--retry", "never", "--ttl", lastingTTL.String()} // a busy guard may not end the session of a killed host
+	first := w.once(patientJob, flags...)
 	first.stdout.await(first, "works")
-	b := w.once(patientJob)
+	id := first.waits()
+	b, c := w.once("echo again", flags...), w.once("echo again", flags...)
 	b.waits()
-	w.stop(first, b)
-	w.letGo()
-	b.expect(0)
-	first.signal(syscall.SIGCONT)
-	first.expect(0).expectSays("Z was done by " + b.waits())
-	expectRuns(t, w, 1)
+	c.waits()
+	first.signal(syscall.SIGKILL)
+	if b.wait() == 0 {
+		b, c = c, b
+	}
+	b.expect(cli.ExitRunFailed).says("").expectSays("the run was lost on "+id, "may have done its work")
+	c.expect(0).says("").expectSays("Z was lost on " + id)
 }
 
 func TestOnceWhenTheCommandFails(t *testing.T) {
@@ -232,20 +198,24 @@ func TestOnceAtManyTimes(t *testing.T) {
 			hosts = append(hosts, w.start("once", "n", "--schedule", schedule, "--time-zone", "UTC", "--ttl", ttl, "--", "sh", "-c", patientJob))
 		}
 		works, others := either(t, hosts...)
+		for _, p := range others {
+			p.waits()
+		}
+		first := works
 		switch fault {
 		case syscall.SIGKILL:
-			works.signal(fault)
-			either(t, others...)
+			first.signal(fault)
+			works, others = either(t, others...)
 		case syscall.SIGSTOP:
-			w.stop(works, others...)
+			w.stop(first, others...)
+			works, others = either(t, others...)
+			others = append(others, first)
 		}
 		w.letGo()
+		works.expect(0)
+		first.signal(syscall.SIGCONT)
 		for _, p := range others {
-			p.expect(0)
-		}
-		works.signal(syscall.SIGCONT)
-		if works.wait(); fault != syscall.SIGKILL {
-			works.expect(0)
+			p.expect(0).expectSays("Z was done by " + works.waits())
 		}
 		if err := os.Remove(w.path("overlaps")); err == nil && fault != syscall.SIGSTOP { // see stop
 			t.Errorf("day %d: two hosts ran the command at a time", i+1)
