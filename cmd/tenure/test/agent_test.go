@@ -71,10 +71,7 @@ func dialAgent(t *testing.T, agent *proc, path string) (agentClient, *net.UnixCo
 func TestAgentHandsOverWhenItsClientHasClosed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	dir, err := os.MkdirTemp("", "agent") //nolint:usetesting // t.TempDir can be too long for a socket
-	testenv.Check(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	path := filepath.Join(dir, "sock")
+	path := socketPath(t)
 	server := w.start("agent", "--socket", path, "--ttl", keptTTL)
 	server.stderr.await(server, "listens on")
 	if file, err := os.Stat(path); err != nil || file.Mode().Perm() != 0o600 {

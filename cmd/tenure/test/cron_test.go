@@ -187,13 +187,8 @@ func TestCronGoesOnWhileNobodyReadsItsOutput(t *testing.T) {
 	p.cmd.Stdout, p.cmd.Stderr = pipe, pipe
 	w.records() // creates the store
 	p.begin()
-	w.look(func(st store.Store) (err error) {
-		testenv.Eventually(t, "a run after the pipe is full", func() bool {
-			var runs []once.Record
-			runs, err = once.Records(t.Context(), st, "n")
-			return err != nil || len(runs) > 1 && runs[0].State == once.Done && runs[1].State == once.Done
-		})
-		return err
+	w.awaitJob("n", "a run after the pipe is full", func(j once.Job) bool {
+		return len(j.Runs) > 1 && j.Runs[0].State == once.Done && j.Runs[1].State == once.Done
 	})
 	testenv.Check(t, r.Close())
 	p.signal(syscall.SIGTERM)
@@ -223,11 +218,5 @@ func TestCronKeepsTheOutputOfAJobThatEndsCleanlyAtItsTimeLimit(t *testing.T) {
 	w := newWorld(t)
 	w.crontab("# tenure: n --timeout 500ms --keep-output", "@every 1s trap 'exit 0' TERM; echo stuck >&2; sleep 1000 & wait")
 	w.cron()
-	w.look(func(st store.Store) error {
-		testenv.Eventually(t, "a run that has timed out, with its output", func() bool {
-			job, _ := once.ReadJob(t.Context(), st, "n") // it may not exist yet
-			return slices.ContainsFunc(job.Runs, func(r once.Record) bool { return r.TimedOut && r.Output == "stuck\n" })
-		})
-		return nil
-	})
+	w.awaitRecord("a timeout, with its output", func(r once.Record) bool { return r.TimedOut && r.Output == "stuck\n" })
 }

@@ -113,7 +113,7 @@ func TestBenchThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			w.inUse()
-			args := []string{"bench", "-n", "2", "--ttl", "500ms"}
+			args := []string{"bench", "-n", "100", "--ttl", lastingTTL.String()}
 			if strings.HasPrefix(phase, "fail") {
 				args[2] = "0"
 			}

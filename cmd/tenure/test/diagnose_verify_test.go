@@ -172,7 +172,11 @@ func TestVerifyPassesOnEtcd(t *testing.T) {
 	if v.Kind != "etcd" || v.Store != w.store {
 		t.Errorf("%+v", v)
 	}
-	for line := range strings.Lines(p.stderr.String()) { // one value a line
+	log := p.stderr.String()
+	if !v.OK { // passed has checked the error
+		log = strings.TrimSuffix(log, lastLine(log))
+	}
+	for line := range strings.Lines(log) { // one value a line
 		ev := decode[struct {
 			Event, Phase string
 			Done, Of     int
@@ -403,22 +407,15 @@ func TestVerifyOfAStoreThatHangsComesToAnEnd(t *testing.T) {
 // verify ends at its timeout, and does not report the remaining rules as broken.
 func TestVerifyKeepsItsTime(t *testing.T) {
 	t.Parallel()
-	testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
-		w, timeout := newWorld(t), scale.Of(time.Second)
-		w.inUse()
-		p := w.start("verify", "--ttl", (2 * timeout).String(), "--timeout", timeout.String(), "--quiet")
-		p.expect(cli.ExitFailed)
-		out, says := p.stdout.String(), "not done within "+timeout.String()+"; see --timeout"
-		expectOneError(t, p, says)
-		if out == "" {
-			return testenv.Latef("verify has not begun its tests within %v", timeout)
-		}
-		if !strings.Contains(out, says) || !strings.HasPrefix(out, "UNKNOWN: ") {
-			t.Errorf("stdout:\n%s", out)
-		}
-		w.expectAsBefore(w.sqliteLeases)
-		return nil
-	}))
+	w := newWorld(t)
+	w.inUse()
+	p := w.start("verify", "--ttl", (2 * lastingTTL).String(), "--timeout", lastingTTL.String(), "--quiet").expect(cli.ExitFailed)
+	out, says := p.stdout.String(), "not done within "+lastingTTL.String()+"; see --timeout"
+	expectOneError(t, p, says)
+	if !strings.Contains(out, says) || !strings.HasPrefix(out, "UNKNOWN: ") {
+		t.Errorf("stdout:\n%s", out)
+	}
+	w.expectAsBefore(w.sqliteLeases)
 }
 
 func TestVerifyOfAStoreThatDoesNotAnswer(t *testing.T) {
@@ -428,9 +425,9 @@ func TestVerifyOfAStoreThatDoesNotAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	for _, command := range []string{"verify", "bench"} {
-		w := newWorldOver(t, t.TempDir(), "etcd://"+l.Addr().String())
-		expectOneError(t, w.do(command, "--quiet").expect(cli.ExitFailed).says(""), l.Addr().String(), "no endpoint answers")
+	w := newWorldOver(t, t.TempDir(), "etcd://"+l.Addr().String())
+	for _, p := range []*proc{w.start("verify", "--quiet"), w.start("bench", "--quiet")} {
+		expectOneError(t, p.expect(cli.ExitFailed).says(""), l.Addr().String(), "no endpoint answers")
 	}
 }
 

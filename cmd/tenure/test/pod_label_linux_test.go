@@ -96,7 +96,7 @@ func labelLeavesALostLeader(_ *testing.T, s *podSpace) {
 	s.awaitLabelOn("a")
 	b := podB.labeling("--check-cmd=false", "--check-start=1h", "--", "sleep", "1000")
 	s.awaitCandidate("b")
-	a.signal(syscall.SIGSTOP)
+	stopUnlocked(a)
 	s.expire("a")
 	s.awaitLabelOn() // although b never serves
 	a.signal(syscall.SIGCONT)

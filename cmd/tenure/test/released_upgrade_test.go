@@ -3,7 +3,9 @@
 package test
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"syscall"
@@ -211,7 +213,11 @@ func (u *upgrade) readEachOther() {
 	u.as("old").do("pause", "later", "--yes", "--reason", "by old").expect(0)
 	u.as("new").do("drain", "y", "--yes", "--reason", "by new").expect(0)
 	for _, args := range [][]string{{"leader", "n"}, {"status"}, {"history", "n"}, {"nodes", "c"}, {"state", "list", "c"}} {
-		then, now := u.as("old").prints(args), u.as("new").prints(args)
+		var then, now []json.RawMessage
+		testenv.Eventually(u.t, "the store rests", func() bool { // members write their histories and their places in line with a delay
+			then, now = u.as("old").prints(args), u.as("new").prints(args)
+			return reflect.DeepEqual(then, u.as("old").prints(args))
+		})
 		if len(then) != len(now) || len(then) == 0 {
 			u.t.Errorf("tenure %q: the earlier release prints %s, this one %s", args, then, now)
 			continue
@@ -265,7 +271,7 @@ func (u *upgrade) replacesFrozenPeer(leader, deputy string) {
 	first := u.as(leader).lead(leader, args("n", withPeers, forever)...)
 	next := u.as(deputy).member(deputy, args("n", withPeers, forever)...)
 	u.awaitDeputy(deputy)
-	first.signal(syscall.SIGSTOP)
+	stopUnlocked(first)
 	if before, after := first.token(), next.token(); after <= before {
 		u.t.Errorf("token %d comes after %d; want it to rise", after, before)
 	}

@@ -93,7 +93,7 @@ func TestServeOnAFullDisk(t *testing.T) {
 // freshToken runs a term of an election, and returns its token.
 func (w *world) freshToken(election string) int64 {
 	w.t.Helper()
-	p := w.do("run", election, "--ttl", "1s", "--", "sh", "-c", `echo "{\"Token\": $TENURE_TOKEN}"`).expect(0)
+	p := w.do("run", election, "--", "sh", "-c", `echo "{\"Token\": $TENURE_TOKEN}"`).expect(0)
 	return decode[struct{ Token int64 }](w.t, p.stdout.String()).Token
 }
 

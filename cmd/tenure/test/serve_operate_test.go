@@ -37,16 +37,12 @@ func TestServersSuitsAMonitor(t *testing.T) {
 
 	s.kill("c")
 	s.awaitServers(cli.ExitTrouble, `\nc +follower +down .*\n\n2 of 3 servers work. The next loss.*\nserver c does not answer: .*refused; .*--replaces c\n$`)
+	for _, line := range []string{`tenure_server_reaches_peer{peer="c",server="a"} 0`, `tenure_server_quota_bytes{server="a"} 2.147483648e+09`} {
+		awaitServerPage(t, "http://"+site+"/metrics", http.StatusOK, line)
+	}
 	lines := strings.Split(s.w.do("servers", "--json").stdout.String(), "\n")
 	if a, c := decode[serve.ServerJSON](t, lines[0]), decode[serve.ServerJSON](t, lines[2]); a.Size == 0 || len(a.Unreachable) == 0 || c.Health != "down" {
 		t.Errorf("%+v; %+v", a, c)
-	}
-	metrics, err := testenv.Request{Method: http.MethodGet, URL: "http://" + site + "/metrics"}.Do(t.Context())
-	testenv.Check(t, err)
-	for _, line := range []string{`tenure_server_reaches_peer{peer="c",server="a"} 0`, `tenure_server_quota_bytes{server="a"} 2.147483648e+09`} {
-		if !strings.Contains(metrics.Body, line) {
-			t.Errorf("the metrics lack %s", line)
-		}
 	}
 	expectOneError(t, s.w.do("servers", "remove", "b", "--yes").expect(cli.ExitFailed), "no majority", "remove c")
 
@@ -114,7 +110,7 @@ func (r release) upgradesServer(t *testing.T) {
 	w.binary = releasedCommand(t, r.commit)
 	s.start("a")
 	token := func() string {
-		return w.do("run", "n", "--ttl", "2s", "--", "sh", "-c", `printf %020d "$TENURE_TOKEN"`).expect(0).stdout.String()
+		return w.do("run", "n", "--ttl", lastingTTL.String(), "--", "sh", "-c", `printf %020d "$TENURE_TOKEN"`).expect(0).stdout.String()
 	}
 	first := token()
 	w.do("pause", "other", "--yes", "--reason", "kept").expect(0)

@@ -122,7 +122,7 @@ func TestServe(t *testing.T) {
 	w := s.w
 	journal := &journal{t: t, path: w.path("journal")}
 	var lines []line
-	work := []string{"jobs", "--ttl", "1s", "--", workerPath, "work", journal.path}
+	work := []string{"jobs", "--ttl", lastingTTL.String(), "--", workerPath, "work", journal.path}
 	w.lead("m1", work...)
 	w.member("m2", work...)
 	worksOn := func(what string) {
@@ -147,7 +147,7 @@ func TestServe(t *testing.T) {
 		lines = append(lines, more...)
 		return len(more) == 0 && time.Since(time.Unix(0, lines[len(lines)-1].at)) > time.Second
 	})
-	t.Logf("with one server of three, and a TTL of 1s, the last work was done %v after the second had died", expectOrder(t, lines).Sub(killed))
+	t.Logf("with one server of three, the last work was done %v after the second had died", expectOrder(t, lines).Sub(killed))
 	expectOneError(t, w.do("leader", "jobs").expect(0), "may be old")
 	w.do("pause", "jobs", "--yes").expect(cli.ExitFailed)
 	s.start("a", "b")

@@ -18,13 +18,13 @@ func TestTheLastMemberDiesWithItsHost(t *testing.T) {
 	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
-	const ttl = 3 * time.Second
+	almostTTL := (lastingTTL - 500*time.Millisecond).String()
 	for name, after := range map[string]func(w *world){
 		"leader": func(w *world) { w.start("leader", "job").expect(cli.ExitNobody).says("") },
 		"status": func(w *world) { w.start("status", "--json").expect(0).says("") },
-		"run":    func(w *world) { w.start("run", "job", "--wait-timeout", "2500ms", "--", "true").expect(0) },
+		"run":    func(w *world) { w.start("run", "job", "--wait-timeout", almostTTL, "--", "true").expect(0) },
 		"once": func(w *world) {
-			w.start("once", "job", "--every", "8760h", "--wait-timeout", "2500ms", "--", "echo", "ran").expect(0).says("ran\n")
+			w.start("once", "job", "--every", "8760h", "--wait-timeout", almostTTL, "--", "echo", "ran").expect(0).says("ran\n")
 		},
 	} {
 		for _, kind := range []storeenv.Kind{storeenv.Postgres, storeenv.Redis} { // the others share their code with Redis
@@ -32,8 +32,10 @@ func TestTheLastMemberDiesWithItsHost(t *testing.T) {
 				testenv.Representative(t, kind == storeenv.Redis || name == "run")
 				t.Parallel()
 				w := newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL)
-				w.lead("gone", "job", "--ttl", ttl.String(), "--", "sleep", "3").vanish()
-				time.Sleep(ttl) // the last heartbeat becomes overdue
+				gone := w.lead("gone", args("job", "--ttl", lastingTTL.String(), forever)...)
+				gone.stdout.await(gone, "works")
+				gone.vanish()
+				time.Sleep(lastingTTL) // the last heartbeat becomes overdue
 				after(w)
 			})
 		}
@@ -46,10 +48,10 @@ func TestANewMemberEndsTheWaitAfterALoss(t *testing.T) {
 	testenv.Slow(t)
 	s := storeenv.Own(t, storeenv.Redis)
 	w := newWorldOver(t, t.TempDir(), s.URL)
-	a := w.lead("a", "job", "--ttl", "3s", "--", "sleep", "60")
+	a := w.lead("a", "job", "--ttl", lastingTTL.String(), "--", "sleep", "60")
 	s.Empty()
 	a.stderr.await(a, "has lost data")
 	a.signal(syscall.SIGKILL)
 	a.wait()
-	w.start("run", "job", "--ttl", "3s", "--", "true").expect(0)
+	w.start("run", "job", "--ttl", lastingTTL.String(), "--", "true").expect(0)
 }

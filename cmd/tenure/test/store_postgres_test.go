@@ -24,6 +24,7 @@ func TestMembersOverPostgres(t *testing.T) {
 	w := newWorldOver(t, t.TempDir(), srv.URL("postgres")+"&schema=jobs")
 	args := append([]string{"n", "--ttl", "1h"}, forever...)
 	a := w.lead("a", args...)
+	a.stdout.await(a, "works") // so its guard runs, and can end the session
 	b := w.member("b", args...)
 	a.signal(syscall.SIGKILL)
 	b.stdout.await(b, "works")
