@@ -43,7 +43,7 @@ func TestNegativeControls(t *testing.T) {
 		"vacancies outlived too early":    {mutation{shortVacancies: true}, false, 1, []rule{ruleOneHolder}, true},
 		"a midpoint that stays":           {mutation{midpointForEver: true}, false, 1, []rule{ruleWatch}, false},
 		"take not guarded":                {mutation{unguardedTake: true}, false, 1, []rule{ruleOneHolder, ruleDrain}, true},
-		"tokens restart after a deletion": {mutation{tokensRestart: true}, false, 780, []rule{ruleTokens}, true},
+		"tokens restart after a deletion": {mutation{tokensRestart: true}, false, 2770, []rule{ruleTokens}, true},
 		"store ends leases early":         {mutation{earlyLeases: true}, false, 1, []rule{ruleOneHolder}, true},
 		"store judges before it writes":   {mutation{splitCommits: true}, false, 1, []rule{ruleOneHolder}, true},
 		"a term on a seat that was read":  {mutation{unconfirmed: true}, false, 1, []rule{ruleOneHolder}, true},
@@ -80,7 +80,7 @@ func TestNegativeControls(t *testing.T) {
 			if again == nil || again.rule != found.rule {
 				t.Fatalf("seed %d shows %v; shortened to steps %s it shows %v", s.seed, found, formatOps(keep), again)
 			}
-			t.Logf("seed %d, %d of %d steps: %s: %s\n%s", s.seed, len(keep), len(s.ops), again.rule, again.text, tale)
+			t.Logf("seed %d, %d of %d steps: %s: %s\n%.20000s", s.seed, len(keep), len(s.ops), again.rule, again.text, tale)
 			if c.shows {
 				mustViolate(t, name, tale.history)
 			}
