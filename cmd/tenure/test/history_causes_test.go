@@ -26,7 +26,7 @@ func TestTheHistorySaysThatALeaderWasFrozen(t *testing.T) {
 		return strings.Contains(w.do("history", "n", "--json").stdout.String(), `"from"`)
 	})
 	b := member("b")
-	a.signal(syscall.SIGSTOP)
+	stopUnlocked(a)
 	b.stderr.await(b, "elected")
 	time.Sleep(2 * time.Second) // the freeze goes on
 	a.signal(syscall.SIGCONT)

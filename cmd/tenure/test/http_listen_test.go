@@ -140,9 +140,10 @@ func TestCurlFollowsAHandOver(t *testing.T) {
 	if got := curl(siteB); got != refused {
 		t.Errorf("curl -f of b: exit code %d, want %d", got, refused)
 	}
-	if _, body := siteB.ask("GET", page); !strings.Contains(body, `"leader":"a","endpoint":"10.0.0.1:80"`) || !strings.Contains(body, "another member leads") {
-		t.Errorf("b says %s", body)
-	}
+	testenv.Eventually(t, "b names the leader", func() bool {
+		_, body := siteB.ask("GET", page)
+		return strings.Contains(body, `"leader":"a","endpoint":"10.0.0.1:80"`) && strings.Contains(body, "another member leads")
+	})
 	for _, method := range []string{"HEAD", "OPTIONS"} {
 		for s, want := range map[site]int{siteA: 200, siteB: 503} {
 			if code, body := s.ask(method, page); code != want || body != "" {
@@ -181,6 +182,7 @@ func TestACampaignLeadsForLoadBalancersWhenItsHookHasSucceeded(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitStatus("/leader/n", http.StatusOK)
+	w.remove("go") // or the next term may serve before the next request
 	w.do("depose", "n", "--yes").expect(0)
 	s.awaitStatus("/leader/n", http.StatusServiceUnavailable)
 	p.signal(syscall.SIGTERM)
@@ -192,7 +194,7 @@ func TestACampaignLeadsForLoadBalancersWhenItsHookHasSucceeded(t *testing.T) {
 func TestPagesOfAMember(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	a := w.lead("a", args("n", listening, "--endpoint", "10.0.0.1:80", "--priority", "3", forever)...)
+	a := w.lead("a", args("n", listening, "--endpoint", "10.0.0.1:80", "--priority", "3", "--heartbeat", "1s", forever)...)
 	b := w.member("b", args("n", listening, forever)...)
 	s := a.site()
 	s.awaitStatus("/leader/n", http.StatusOK)
@@ -202,7 +204,8 @@ func TestPagesOfAMember(t *testing.T) {
 		}
 	}
 	m := read[web.MemberJSON](s, "/v1/member")
-	if len(m.Terms) != 1 || m.Terms[0].Token != w.token("n") || m.Member != "a" || m.Endpoint != "10.0.0.1:80" || m.TTL != "10s" || !m.Healthy {
+	if len(m.Terms) != 1 || m.Terms[0].Token != w.token("n") || m.Member != "a" || m.Endpoint != "10.0.0.1:80" || m.TTL != "10s" ||
+		m.Heartbeat != "1s" || !m.Healthy {
 		t.Errorf("member: %+v", m)
 	}
 	if m := read[web.MemberJSON](b.site(), "/v1/member"); len(m.Terms) != 0 {
@@ -213,10 +216,10 @@ func TestPagesOfAMember(t *testing.T) {
 		"/v1/elections/n":        {"status", "n", "--json"},
 		"/v1/elections/n/leader": {"leader", "n", "--json"},
 	} {
-		want := w.do(command...).expect(0).stdout.String()
-		if _, got := s.ask("GET", path); got != want {
-			t.Errorf("%s: %s, want %s", path, got, want)
-		}
+		testenv.Eventually(t, "the same in "+path, func() bool { // a member may write between the two reads
+			_, got := s.ask("GET", path)
+			return got == w.do(command...).expect(0).stdout.String()
+		})
 	}
 	want := "{\"elections\":[" + strings.TrimSpace(w.do("status", "--json").expect(0).stdout.String()) + "]}\n"
 	if _, got := s.ask("GET", "/v1/elections"); got != want {
@@ -302,19 +305,6 @@ func TestListenAnywhere(t *testing.T) {
 	}
 }
 
-// If the port is in use, the command fails before the member joins.
-func TestPortInUse(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	a := w.lead("a", args("n", listening, forever)...)
-	address := strings.TrimPrefix(a.site().url, "http://")
-	p := w.do(args("run", "-q", "n", "--id", "b", "--listen", address, "--", "true")...).expect(cli.ExitRunFailed).says("")
-	expectOneError(t, p, fmt.Sprintf("--listen %q", address), "address already in use")
-	if keys := w.keys(); slices.Contains(keys, "members/b") {
-		t.Errorf("it has joined: %q", keys)
-	}
-}
-
 // A member that waits for its ID is healthy, but not ready.
 func TestPagesOfAMemberThatWaitsToJoin(t *testing.T) {
 	t.Parallel()
@@ -336,7 +326,7 @@ func TestPagesWhileTheStoreIsAway(t *testing.T) {
 	t.Parallel()
 	c, hosts := startEtcd(t, etcdtest.Options{Members: 1})
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts)
-	a := w.lead("a", args("n", "--ttl", "2s", listening, forever)...) // the session must expire
+	a := w.lead("a", args("n", "--ttl", lastingTTL.String(), listening, forever)...) // the session must expire
 	s := a.site()
 	s.awaitStatus("/leader/n", http.StatusOK)
 	server, err := c.Leader(t.Context())

@@ -36,12 +36,6 @@ func TestEachLineOfAMemberHasATime(t *testing.T) {
 	}
 }
 
-func TestJSONLinesHaveALevelAndTheToken(t *testing.T) {
-	t.Parallel()
-	p := newWorld(t).do("run", "n", "--json", "--", "sh", "-c", "echo $TENURE_TOKEN").expect(0)
-	p.expectSays(`"level":"INFO","event":"elected","election":"n","token":` + strings.TrimSpace(p.stdout.String()) + ",")
-}
-
 func TestAWaitingMemberNamesEachOrderAndItsEnd(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -64,4 +58,19 @@ func TestAWaitingMemberNamesEachOrderAndItsEnd(t *testing.T) {
 		p.signal(syscall.SIGTERM)
 		p.wait()
 	}
+}
+
+func TestCampaignAndCronLogTheirWaitsAndEnds(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.hooked("a", "--on-elected", "echo works")
+	a.stdout.await(a, "works")
+	b := w.hooked("b")
+	b.stderr.await(b, " n: member b waits to lead; a leads\n")
+	b.stop(syscall.SIGINT).expectSays(" n: uses the store "+w.store+"\n", "no longer waits to lead\n")
+	a.stop(syscall.SIGINT).expectSays(" n: stopped by a signal; gave up the leadership\n")
+	w.crontab("@every 1h true")
+	p := w.cron()
+	p.stderr.await(p, "waits for scheduled times")
+	p.stop(syscall.SIGTERM).expectSays("cron: has stopped")
 }

@@ -36,10 +36,8 @@ const patience = testenv.Patience
 const (
 	// keptTTL is for a lease that must not expire: only its holder ends it.
 	keptTTL = "1h"
-	// lastingTTL is for a lease that a test sees renewed, or waits out while its holder lives.
+	// lastingTTL is for a lease that a test sees renewed, or waits out.
 	lastingTTL = 6 * time.Second
-	// shortTTL is for a lease that expires because its holder is suspended or cut off.
-	shortTTL = 500 * time.Millisecond
 )
 
 // world is a separate store, and the processes that use it.
@@ -286,8 +284,7 @@ func (w *world) do(args ...string) *proc {
 	return p
 }
 
-// refuse runs a command line that has invalid arguments. It runs in this process, and uses no
-// store.
+// refuse runs a command line in this process. It suits invalid arguments, and commands that only read.
 func (w *world) refuse(args ...string) *proc {
 	w.t.Helper()
 	p := &proc{t: w.t, cmd: &exec.Cmd{Args: append([]string{"tenure"}, args...)}, inside: true}

@@ -24,7 +24,7 @@ func TestStoreAwayForTenSeconds(t *testing.T) {
 		for _, c := range []struct {
 			ttl   time.Duration
 			lasts bool
-		}{{30 * time.Second, true}, {3 * time.Second, false}} {
+		}{{30 * time.Second, true}, {lastingTTL, false}} {
 			t.Run(fmt.Sprintf("%s with a TTL of %v", kind, c.ttl), func(t *testing.T) {
 				testenv.Representative(t, c.lasts == (kind == storeenv.Etcd)) // each store, and each TTL
 				t.Parallel()

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 )
@@ -26,15 +27,16 @@ func TestCampaign(t *testing.T) {
 	round.Also(t, "faults/leaders")
 	t.Parallel()
 	for _, fault := range []fault{
-		{name: "TERM of run", strike: term, ttl: 20 * shortTTL}, // no lease has to expire
-		{name: "KILL of run", strike: kill, ttl: 20 * shortTTL}, // the guard ends the session
-		{name: "KILL of the guard", strike: killGuard, ttl: 20 * shortTTL},
-		{name: "KILL of run and guard", strike: killBoth, atLeast: shortTTL / 2}, // work may continue
+		{name: "TERM of run", strike: term, ttl: tenure.DefaultTTL}, // no lease has to expire
+		{name: "KILL of run", strike: kill, ttl: tenure.DefaultTTL}, // the guard ends the session
+		{name: "KILL of the guard", strike: killGuard, ttl: tenure.DefaultTTL},
+		{name: "KILL of run and guard", strike: killBoth, atLeast: time.Second}, // work may continue
 		{name: "STOP of run", strike: stop},
 		{name: "STOP of run, guard and worker", strike: stopAll, stale: true},
 	} {
 		t.Run(fault.name, func(t *testing.T) {
-			c := beginCampaign(t, campaignSize, "work", cmp.Or(fault.ttl, shortTTL))
+			t.Parallel()
+			c := beginCampaign(t, cmp.Or(fault.ttl, lastingTTL))
 			for range round.Size(3, 25) {
 				c.round(fault)
 			}
@@ -51,7 +53,7 @@ type fault struct {
 	// stale means that an old worker may continue for a moment. Its lines are counted, but a writer
 	// that checks the token must refuse them.
 	stale bool
-	ttl   time.Duration // 0: shortTTL
+	ttl   time.Duration // 0: lastingTTL
 	// atLeast is the minimum time for which the session must survive the fault, because nobody can
 	// know which processes are still running.
 	atLeast time.Duration
@@ -61,7 +63,6 @@ type fault struct {
 type campaign struct {
 	*world
 	t       *testing.T // the test of the fault
-	role    string
 	ttl     time.Duration
 	members map[string]*proc
 	journal *journal
@@ -69,7 +70,6 @@ type campaign struct {
 
 	last    line            // with the highest token
 	begun   map[int64]line  // the first line of each token
-	exits   map[int64]line  // the last lines of workers with the role stamp
 	stale   []line          // written after a line with a higher token
 	passed  int             // rounds in which the current leader was struck
 	blocked int             // rounds in which nobody was elected before the victim continued
@@ -79,15 +79,15 @@ type campaign struct {
 	refused int
 }
 
-func beginCampaign(t *testing.T, size int, role string, ttl time.Duration) *campaign {
+func beginCampaign(t *testing.T, ttl time.Duration) *campaign {
 	w := newWorld(t)
 	c := &campaign{
-		world: w, t: t, role: role, ttl: ttl, members: map[string]*proc{},
+		world: w, t: t, ttl: ttl, members: map[string]*proc{},
 		journal: &journal{t: t, path: w.path("journal")},
 		checked: &journal{t: t, path: w.path("checked")},
-		begun:   map[int64]line{}, exits: map[int64]line{},
+		begun:   map[int64]line{},
 	}
-	for i := range size {
+	for i := range campaignSize {
 		c.join(fmt.Sprintf("member-%d", i))
 	}
 	for _, p := range c.members {
@@ -99,7 +99,7 @@ func beginCampaign(t *testing.T, size int, role string, ttl time.Duration) *camp
 // join starts or restarts a member.
 func (c *campaign) join(id string) *proc {
 	p := c.start("run", "campaign", "--ttl", c.ttl.String(), "--id", id, "--",
-		workerPath, c.role, c.journal.path, c.checked.path)
+		workerPath, "work", c.journal.path, c.checked.path)
 	c.members[id] = p
 	return p
 }
@@ -122,17 +122,12 @@ func (c *campaign) round(f fault) {
 	c.gaps = append(c.gaps, gap)
 }
 
-// inOffice returns a line that the current leader has written since the call. A worker with the
-// role stamp writes only one line at its start. For such a worker, inOffice returns that line if
-// the worker has not ended.
+// inOffice returns a line that the current leader has written since the call.
 func (c *campaign) inOffice() line {
 	c.t.Helper()
 	now := time.Now().UnixNano()
 	testenv.Eventually(c.t, "a line of the leader in office", func() bool {
 		c.take()
-		if c.role == "stamp" {
-			return c.last.token > 0 && c.exits[c.last.token].token == 0
-		}
 		return c.last.at > now
 	})
 	return c.last
@@ -166,8 +161,6 @@ func (c *campaign) take() {
 		case l.token < c.last.token:
 			c.stale = append(c.stale, l)
 			continue
-		case l.what == "exit":
-			c.exits[l.token] = l
 		case c.begun[l.token].token == 0:
 			c.begun[l.token] = l
 		}
@@ -183,11 +176,7 @@ func term(c *campaign, leader line) {
 	p := c.members[leader.member]
 	p.signal(syscall.SIGTERM)
 	c.successor(leader)
-	code := 128 + int(syscall.SIGTERM)
-	if c.role == "stamp" {
-		code = 0
-	}
-	p.expect(code)
+	p.expect(128 + 15)
 	again := c.join(leader.member)
 	again.stderr.await(again, "waits to lead")
 	c.awaitCandidate(leader.member) // so that the next round does not include its start
@@ -247,7 +236,7 @@ func (c *campaign) pause(leader line, pids ...int) {
 		}
 	}
 	// A victim that was suspended while it had the store locked blocks everybody.
-	for c.last.token == leader.token && time.Since(began) < 4*shortTTL {
+	for c.last.token == leader.token && time.Since(began) < 2*c.ttl {
 		time.Sleep(time.Millisecond) // between two checks
 		c.take()
 	}
@@ -257,7 +246,7 @@ func (c *campaign) pause(leader line, pids ...int) {
 			c.locked++
 		}
 	}
-	time.Sleep(time.Until(began.Add(shortTTL))) // the next leader may be elected slightly early
+	time.Sleep(time.Until(began.Add(c.ttl))) // the next leader may be elected slightly early
 	for _, pid := range pids {
 		_ = syscall.Kill(pid, syscall.SIGCONT) // fails if the guard has killed the worker
 	}

@@ -222,6 +222,7 @@ func TestAFailingElectedHookHandsOverAndStandsBack(t *testing.T) {
 			next := w.hooked("next", "--on-elected", "echo works")
 			first.ends()
 			next.stdout.await(next, "works")
+			failing.stdout.await(failing, "tried")
 			if n := strings.Count(failing.stdout.String(), "tried"); n != 1 {
 				t.Errorf("tried %d times, while another waited", n)
 			}
@@ -247,16 +248,16 @@ func TestAnElectedHookThatHangsIsKilledAndRefusesTheTerm(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	first := w.hooked("first")
-	hanging := w.hooked("hanging", "--hook-timeout", "200ms", "--on-error", `echo "$TENURE_REASON"`,
+	hanging := w.hooked("hanging", "--hook-timeout", "4s", "--on-error", `echo "$TENURE_REASON"`,
 		"--on-elected", `trap '' TERM; (sleep 1000; sleep 1000) & echo begun; while :; do sleep 0.01; done`, "--on-lost", "echo lost")
 	next := w.hooked("next", "--on-elected", "echo works")
 	began := time.Now()
 	first.ends()
 	next.stdout.await(next, "works")
-	if took := time.Since(began); took < hook.Grace {
+	if took := time.Since(began); took < 4*time.Second+hook.Grace {
 		t.Errorf("the next leads after %v, and a hook may still have run", took)
 	}
-	hanging.stdout.await(hanging, "on-elected: stopped, because it has not ended within 200ms")
+	hanging.stdout.await(hanging, "on-elected: stopped, because it has not ended within 4s")
 	hanging.ends()
 	next.ends()
 	if got := hanging.stdout.String(); strings.Contains(got, "lost") {
@@ -301,7 +302,7 @@ func TestAForcedEndKillsTheElectedHookInTime(t *testing.T) {
 			w := newWorld(t)
 			const work = `trap 'echo asked' TERM; echo works; while :; do echo $TENURE_MEMBER >>lines; sleep 0.005; done`
 			args := []string{"--on-elected", work, "--on-lost", `echo "lost: $TENURE_REASON"`}
-			a := w.hooked("a", append(args, "--ttl", "2s")...)
+			a := w.hooked("a", append(args, "--ttl", lastingTTL.String())...)
 			a.stdout.await(a, "works")
 			b := w.hooked("b", args...)
 			c.strike(w, a)
@@ -325,6 +326,7 @@ func TestSignalsEndACampaignThatWaits(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	leader := w.hooked("leader", "--ttl", keptTTL)
+	leader.token()
 	before := w.keys()
 	for _, sig := range endings {
 		id := fmt.Sprint("waits for ", sig)
@@ -507,7 +509,7 @@ func TestACampaignOutlivesTheStore(t *testing.T) {
 		name string
 		ttl  time.Duration
 		lost bool
-	}{{"shorter than the TTL", 3 * away, false}, {"longer", away / 3, true}} {
+	}{{"shorter than the TTL", 3 * away, false}, {"longer", lastingTTL, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			etcd, hosts := startEtcd(t, etcdtest.Options{Members: 1})

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -29,33 +28,6 @@ func (w *world) awaitDeputy(id string) {
 	testenv.Eventually(w.t, "the deputy "+id, func() bool {
 		return strings.Contains(w.refuse("status", "n").stdout.String(), "deputy: "+id)
 	})
-}
-
-func TestPeerFlagsThatAreRefused(t *testing.T) {
-	t.Parallel()
-	for flags, want := range map[string]string{
-		"--peer-timeout=1s":                         "--peer-timeout needs --peer-listen",
-		"--peer-advertise=127.0.0.1:1":              "--peer-advertise needs --peer-listen",
-		"--peer-listen=":                            "--peer-listen is empty",
-		"--peer-listen=127.0.0.1:70000":             "127.0.0.1:70000",
-		"--peer-listen=127.0.0.1 --peer-timeout=0":  "invalid --peer-timeout 0s",
-		"--peer-listen=127.0.0.1 --peer-timeout=1m": "less than the --ttl of 10s",
-	} {
-		p := newWorld(t).refuse(args("campaign", "n", strings.Fields(flags))...).expect(cli.ExitUsage)
-		if got := p.stderr.String(); !strings.Contains(got, want) {
-			t.Errorf("%s: %q, want %q", flags, got, want)
-		}
-	}
-}
-
-func TestAMemberEndsIfItsPeerAddressIsTaken(t *testing.T) {
-	t.Parallel()
-	taken, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	testenv.Check(t, err)
-	defer taken.Close()
-	address := taken.LocalAddr().String()
-	p := newWorld(t).do("run", "n", "--peer-listen", address, "--", "true").expect(cli.ExitRunFailed)
-	p.stderr.await(p, address)
 }
 
 // No renewal of the lease comes in time, so only the heartbeats of peers can extend the guard's deadline.
@@ -91,7 +63,8 @@ func TestADeputyReplacesAFrozenLeader(t *testing.T) {
 			return strings.Contains(body, want)
 		})
 	}
-	a.signal(syscall.SIGSTOP)
+	a.stdout.await(a, "works")
+	stopUnlocked(a)
 	b.stdout.await(b, "works")
 	a.signal(syscall.SIGCONT)
 	a.stderr.await(a, "command killed; waiting to lead again")

@@ -23,16 +23,16 @@ func TestAChangedPasswordEndsAMember(t *testing.T) {
 	etcd, hosts := startEtcd(t, etcdtest.Options{Members: 1, Password: etcdPassword})
 	w := newWorldOver(t, t.TempDir(), "etcd://root@"+hosts)
 	w.env = append(w.env, stores.PasswordEnv+"="+etcdPassword, refusedEnv+"=5s")
-	leader := w.lead("leader", append([]string{"n", "--ttl", "2s"}, forever...)...)
-	waits := w.start(append([]string{"run", "n", "--ttl", "2s"}, forever...)...)
-	campaign := w.start("campaign", "n", "--ttl", "2s", "--on-elected", "true")
+	leader := w.lead("leader", append([]string{"n", "--ttl", lastingTTL.String()}, forever...)...)
+	waits := w.start(append([]string{"run", "n", "--ttl", lastingTTL.String()}, forever...)...)
+	campaign := w.start("campaign", "n", "--ttl", lastingTTL.String(), "--on-elected", "true")
 	for _, p := range []*proc{waits, campaign} {
 		p.stderr.await(p, "waits to lead")
 	}
-	unhealthy := w.start(append([]string{"run", "n", "--ttl", "2s", "--health-cmd", "false"}, forever...)...)
+	unhealthy := w.start(append([]string{"run", "n", "--ttl", lastingTTL.String(), "--health-cmd", "false"}, forever...)...)
 	unhealthy.stderr.await(unhealthy, "waits for its health command")
 	job := func(id string) *proc {
-		return w.start(append([]string{"once", "j", "--every", "24h", "--ttl", "2s", "--id", id}, forever...)...)
+		return w.start(append([]string{"once", "j", "--every", "24h", "--ttl", lastingTTL.String(), "--id", id}, forever...)...)
 	}
 	first := job("a")
 	first.stderr.await(first, "runs the command")
@@ -42,7 +42,7 @@ func TestAChangedPasswordEndsAMember(t *testing.T) {
 	if err := os.WriteFile(table, []byte("0 0 29 2 * true\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cron := w.start("cron", table, "--ttl", "2s")
+	cron := w.start("cron", table, "--ttl", lastingTTL.String())
 	cron.stderr.await(cron, "waits for scheduled times")
 	changePassword(t, etcd, etcdPassword, "another")
 	server, err := etcd.Leader(t.Context())
@@ -54,13 +54,13 @@ func TestAChangedPasswordEndsAMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	for p, code := range map[*proc]int{leader: cli.ExitRunFailed, waits: cli.ExitRunFailed, unhealthy: cli.ExitRunFailed, campaign: cli.ExitFailed} {
-		p.expect(code).expectSays(" n: the store has refused this member for 6s", ": denied")
+		p.expect(code).expectSays(" n: the store has refused this member for 18s", ": denied")
 		if strings.Contains(p.stderr.String(), etcdPassword) {
 			t.Errorf("it shows the password:\n%s", p.stderr.String())
 		}
 	}
-	second.expect(cli.ExitRunFailed).expectSays(" j: the store has refused this member for 6s", ": denied")
-	cron.expect(cli.ExitFailed).expectSays(" cron: the store has refused this member for 6s", ": denied")
+	second.expect(cli.ExitRunFailed).expectSays(" j: the store has refused this member for 18s", ": denied")
+	cron.expect(cli.ExitFailed).expectSays(" cron: the store has refused this member for 18s", ": denied")
 	first.expect(cli.ExitRunFailed)
 	w.expectNoProcess()
 }

@@ -4,47 +4,10 @@ package test
 
 import (
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
-
-// TestMembersSayWhatTheyWaitFor checks what a member logs: its store, the leader that it waits for,
-// and how it ended.
-func TestMembersSayWhatTheyWaitFor(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	a := w.member("a", append([]string{"n"}, forever...)...)
-	a.stdout.await(a, "works")
-	for _, args := range [][]string{
-		append([]string{"run", "n", "--id", "b", "--"}, "true"),
-		{"campaign", "n", "--id", "b"},
-	} {
-		b := w.start(args...)
-		b.stderr.await(b, " n: uses the store "+w.store+"\n")
-		b.stderr.await(b, " n: member b waits to lead; a leads\n")
-		b.signal(syscall.SIGINT)
-		b.stderr.await(b, " n: stopped by a signal; no longer waits to lead\n")
-		b.wait()
-	}
-	a.signal(syscall.SIGINT)
-	a.stderr.await(a, " n: stopped by a signal; gave up the leadership\n")
-	c := w.start("campaign", "n", "--id", "c", "--on-elected", "echo works")
-	c.stdout.await(c, "works")
-	c.signal(syscall.SIGINT)
-	c.stderr.await(c, " n: stopped by a signal; gave up the leadership\n")
-}
-
-func TestAStopWithoutTheStoreClaimsNoHandOver(t *testing.T) {
-	t.Parallel()
-	w, proxy := newWorldBehindProxy(t)
-	a := w.member("a", append([]string{"n", "--ttl", "15s"}, forever...)...)
-	a.stdout.await(a, "works")
-	proxy.Cut()
-	a.signal(syscall.SIGINT)
-	a.stderr.await(a, " n: stopped by a signal; the store has not confirmed the end of its lease")
-}
 
 // TestUnknownElectionsAreReported checks that a wrong election name or store does not look like an
 // idle election.

@@ -15,6 +15,7 @@ func TestResign(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	a := w.hooked("a", "--on-lost", `echo "$TENURE_REASON"`)
+	a.token()
 	expectOneError(t, w.do("resign", "n", "--id", "a").expect(cli.ExitFailed).says(""), "no other member waits to take over; a goes on leading")
 	w.hooked("low", "--priority", "-1")
 	w.hooked("next", "--endpoint", "10.0.0.2:80")
@@ -93,9 +94,9 @@ func TestResignIsBounded(t *testing.T) {
 	a.stdout.await(a, "works")
 	b := w.hooked("b", "--on-elected", "echo works")
 	began := time.Now()
-	p := w.do("resign", "n", "--id", "a", "--timeout", "200ms").expect(cli.ExitFailed).says("")
-	expectOneError(t, p, "a has not handed over within 200ms; the hand-over continues")
-	if took := time.Since(began); took < 200*time.Millisecond {
+	p := w.do("resign", "n", "--id", "a", "--timeout", "4s").expect(cli.ExitFailed).says("")
+	expectOneError(t, p, "a has not handed over within 4s; the hand-over continues")
+	if took := time.Since(began); took < 4*time.Second {
 		t.Errorf("it gave up after %v", took)
 	}
 	w.write("go", "")

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/command/inspect"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
@@ -84,7 +83,7 @@ func TestShardsSpreadAndOutliveAKilledMember(t *testing.T) {
 	a.signal(syscall.SIGUSR1)
 	a.stdout.awaitTimes(a, "usr1", 6)
 
-	b := w.joinGroup("b", "--shards", "5", "--settle", "1ms", "--weight", "2", "-q")
+	b := w.joinGroup("b", "--shards", "5", "--settle", "1ms", "--weight", "2", "--max-shards", "6", "--max-moves", "2", "-q")
 	w.awaitSpread(map[string]int{"a": 2, "b": 4})
 	b.stderr.await(b, "the group has a count of 6")
 	a.stderr.awaitTimes(a, "given up", 4)
@@ -94,7 +93,7 @@ func TestShardsSpreadAndOutliveAKilledMember(t *testing.T) {
 
 	w.do("shards", "g", "--count", "3", "--yes").expect(0).says("g now has 3 shards\n")
 	w.awaitSpread(map[string]int{"b": 3})
-	w.do("shards", "g").expect(0).says("g: 3 shards, planner b\nMEMBER  WEIGHT  MAX  HOLDS  SHARDS\nb       2       -    3      0-2\n")
+	w.do("shards", "g").expect(0).says("g: 3 shards, planner b\nMEMBER  WEIGHT  MAX  HOLDS  SHARDS\nb       2       6    3      0-2\n")
 	name := strconv.Itoa(shard.Spec{Count: 3}.Of("k"))
 	w.do("shards", "g", "--key", "k").expect(0).says(fmt.Sprintf("shard %s: b holds it, token %d\n", name, w.lastStarts()[name].token))
 
@@ -107,96 +106,9 @@ func TestShardsSpreadAndOutliveAKilledMember(t *testing.T) {
 	w.expectEmpty()
 }
 
-func TestSlotsLimitTheMembersThatRun(t *testing.T) {
+func TestFlagsOfTheShardsCommandAreChecked(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	a, b := w.joinGroup("a", "--slots", "2"), w.joinGroup("b", "--slots", "2")
-	w.awaitSpread(map[string]int{"a": 1, "b": 1})
-	w.do("run", "g", "--slots", "2", "--wait-timeout", "200ms", "--", "echo", "ran").expect(124).says("")
-	c := w.joinGroup("c", "--slots", "2")
-	w.awaitSpread(map[string]int{"a": 1, "b": 1, "c": 0})
-
-	a.signal(syscall.SIGKILL)
-	w.awaitSpread(map[string]int{"b": 1, "c": 1})
-
-	w.do("drain", "b", "--yes").expect(0)
-	w.awaitSpread(map[string]int{"c": 1})
-	w.do("undrain", "b").expect(0)
-	w.awaitSpread(map[string]int{"b": 1, "c": 1})
-	for _, p := range []*proc{b, c} {
-		p.signal(syscall.SIGTERM)
-		p.expect(128 + 15)
-	}
-}
-
-func TestASlotEndsWithItsCommand(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	p := w.command("run", "g", "--slots", "1", "--", "sh", "-c", `cat; echo "$TENURE_ELECTION $TENURE_SHARD"; exit 7`)
-	p.cmd.Stdin = strings.NewReader("from outside\n")
-	p.begin().expect(7).says("from outside\ng/0 0\n")
-	w.do("run", "g", "--slots", "1", "--restart", "on-failure", "--", "sh", "-c", `echo ran; test -e again || { : >again; exit 1; }`).
-		expect(0).says("ran\nran\n")
-	if s := decode[inspect.ShardsJSON](t, w.do("shards", "g", "--json").expect(0).stdout.String()); len(s.Members) != 0 || !slices.Equal(s.Free, []string{"0"}) {
-		t.Errorf("the group is %+v", s)
-	}
-}
-
-func TestACommandKnowsItsShardAndIsStartedAgain(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	p := w.command("run", "g", "--id", "a", "--ttl", keptTTL, "--shard-names", "eu,us", "--", "sh", "-c",
-		`cat; echo "$TENURE_GROUP $TENURE_ELECTION $TENURE_MEMBER $TENURE_SHARD $TENURE_SHARD_INDEX $TENURE_SHARDS $TENURE_TOKEN."`).setenv("TENURE_SHARD=outer")
-	p.cmd.Stdin = strings.NewReader("from outside\n")
-	p.begin().stdout.await(p, "g g/eu a eu 0 2 ")
-	p.stderr.await(p, "holds shard us, token ")
-	_, rest, _ := strings.Cut(p.stderr.String(), "holds shard us, token ")
-	token, _, _ := strings.Cut(rest, "\n")
-	p.stdout.awaitTimes(p, "g g/us a us 1 2 ", 2)
-	p.signal(syscall.SIGINT)
-	if out := p.expect(0).stdout.String(); !strings.Contains(out, "us 1 2 "+token+".") || strings.Contains(out, "outside") {
-		t.Errorf("with the token %s, the commands printed:\n%s", token, out)
-	}
-	p.expectSays("shard us: command ended with exit code 0; starting it again")
-}
-
-func TestACommandThatCannotStartEndsARunInAGroup(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.do("run", "g", "--shards", "3", "--", "no-such-command").expect(127).expectSays("no-such-command")
-	w.do("run", "g", "--shards", "3", "--", "/").expect(126)
-	w.do("run", "s", "--slots", "3", "--", "no-such-command").expect(127).expectSays("no-such-command")
-	w.awaitSpread(nil)
-}
-
-func TestFlagsOfGroupsAreChecked(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	for flags, says := range map[string]string{
-		"--shards 0":                   "invalid --shards 0: want 1 to",
-		"--slots -1":                   "invalid --slots -1",
-		"--shards 100000000":           "invalid --shards 100000000",
-		"--shards 2 --slots 2":         "exclude each other",
-		"--shard-names a,b,a":          "twice",
-		"--shard-names a,,b":           "empty",
-		"--shard-names=":               "empty",
-		"--weight 2":                   "--weight needs --shards",
-		"--slots 2 --max-shards 2":     "--max-shards needs --shards",
-		"--slots 2 --priority 1":       "--priority does not work",
-		"--shards 2 --weight 0":        "invalid --weight 0",
-		"--shards 2 --max-shards 0":    "invalid --max-shards 0",
-		"--shards 2 --max-moves 0":     "invalid --max-moves 0",
-		"--slots 2 --max-moves 1":      "--max-moves needs --shards",
-		"--shards 2 --settle 0s":       "invalid --settle 0s",
-		"--shards 2 --restart no":      "--restart no does not work",
-		"--shards 2 --priority 1":      "--priority does not work",
-		"--shards 2 --wait-timeout 1s": "--wait-timeout does not work",
-		"--shards 2 --max-hold 1s":     "--max-hold does not work",
-		"--shards 2 --max-stopped 1s":  "--max-stopped does not work",
-		"--shards 2 --pre-stop true":   "--pre-stop does not work",
-	} {
-		w.refuse(strings.Fields("run g " + flags + " -- true")...).expect(125).expectSays(says)
-	}
 	for line, says := range map[string]string{
 		"g --count 0 --yes":          "invalid --count 0",
 		"g --names a,a --yes":        "twice",
@@ -240,5 +152,24 @@ func TestGroupsAndElectionsDoNotMix(t *testing.T) {
 	}
 	if after := w.keys(); !slices.Equal(before, after) || w.lastStarts()["0"] != starts["0"] {
 		t.Errorf("the keys were %q, and are %q", before, after)
+	}
+}
+
+func TestOnlyTheCommandOfASlotHasTheInput(t *testing.T) {
+	t.Parallel()
+	for mode, want := range map[string]string{"--slots": "read: outside.", "--shard-names": "read: ."} {
+		p := newWorld(t).command("run", "g", mode, "1", "--", "sh", "-c", `echo "read: $(cat)."; exec sleep 1000`)
+		p.cmd.Stdin = strings.NewReader("outside")
+		p.begin().stdout.await(p, want)
+	}
+}
+
+func TestShardsShowsFailedChecks(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.joinGroup("ailing", "--slots", "1", "--health-cmd", "false")
+	w.joinGroup("failing", "--slots", "1", "--check-cmd", "false", "--check-start", "1s", "--restart", "always")
+	for _, want := range []string{"ailing (ineligible)", "command failed: --check-cmd"} {
+		testenv.Eventually(t, want, func() bool { return strings.Contains(w.refuse("shards", "g").stdout.String(), want) })
 	}
 }

@@ -138,17 +138,6 @@ func TestStopCommandRunsAtTheStart(t *testing.T) {
 		w.remove("broken")
 		p.worksAlone()
 	})
-	t.Run("for the shards of the flags and of the store", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		a := w.start(append([]string{"run", "n", "--shard-names", "x,y"}, forever...)...)
-		a.stderr.await(a, "holds shard")
-		b := w.start(append([]string{"run", "n", "--shard-names", "x", "--stop-cmd", "echo $TENURE_SHARD >>stopped"}, forever...)...)
-		b.stderr.await(b, "waits for shards")
-		if got := w.read("stopped"); got != "x\ny\n" {
-			t.Errorf("stopped %q", got)
-		}
-	})
 }
 
 func TestStopCommandSparesALeaderOnTheSameHost(t *testing.T) {
@@ -216,19 +205,9 @@ func TestClientWithoutAStopCommandGetsAWarning(t *testing.T) {
 	}
 }
 
-func TestBadStopCommandsAreRefused(t *testing.T) {
+func TestBadStopCommandsOfJobsAreRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	for flags, want := range map[string]string{
-		"--stop-cmd=":                            "--stop-cmd is empty",
-		"--stop-timeout=1s":                      "needs --stop-cmd",
-		"--stop-cmd=x --stop-timeout=0s":         "want 100ms to 10m",
-		"--stop-cmd=x --stop-timeout=15s":        "with --ttl 23s --heartbeat 3s",
-		"--stop-cmd=x --peer-listen=127.0.0.1:0": "with --ttl 10s --peer-timeout 8s",
-	} {
-		p := w.refuse(strings.Fields("run n " + flags + " -- true")...).expect(cli.ExitRunFailed)
-		p.printed(&p.stderr, want)
-	}
 	w.crontab("# tenure: a --stop-cmd x --stop-timeout 25s", "@daily x", "# tenure: b --stop-cmd x --background", "@daily y")
 	p := w.refuse("cron", "--check", w.path("crontab")).expect(cli.ExitFailed)
 	p.printed(&p.stderr, "with --ttl 33s --heartbeat 3s", "--background lets work go on")

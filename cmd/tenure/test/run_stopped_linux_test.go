@@ -114,12 +114,12 @@ func TestACommandThatSomebodyHasStopped(t *testing.T) {
 		p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // no terminal at all
 		p.begin()
 		pid := w.pid()
-		for range 2 {
+		for i := range 2 {
 			w.send(pid, syscall.SIGSTOP)
-			p.stderr.await(p, "the command is suspended by a signal")
+			p.stderr.awaitTimes(p, "the command is suspended by a signal", i+1)
 			w.expectLeader("n")
 			w.send(pid, syscall.SIGCONT)
-			p.stderr.await(p, "the command continues")
+			p.stderr.awaitTimes(p, "the command continues", i+1)
 		}
 		p.signal(syscall.SIGTERM)
 		p.expect(128 + 15)

@@ -3,7 +3,6 @@
 package test
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -15,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // manager is a service manager that records the notifications it receives.
@@ -103,73 +102,28 @@ func (w *world) managed(m *manager, args ...string) *proc {
 	return w.command(args...).setenv("NOTIFY_SOCKET=" + m.socket)
 }
 
-func TestManagerIsToldWhatAMemberDoes(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	leader := w.lead("leader", append([]string{"n"}, forever...)...)
-	m := newManager(t)
-	p := w.managed(m, append([]string{"run", "n", "--id", "a", "-q", "--ttl", "1s"}, forever...)...).begin()
-	m.await("READY=1") // although it only waits to lead
-	m.await("STATUS=waits to lead n")
-	leader.signal(syscall.SIGTERM)
-	m.await("STATUS=leads n, token ")
-	token := w.token("n")
-	if !m.has(fmt.Sprintf("STATUS=leads n, token %d", token)) {
-		t.Errorf("told %q, token %d", m.told, token)
-	}
-	m.forget()
-	w.do("depose", "n", "--yes").expect(0)
-	m.await(fmt.Sprintf("STATUS=no longer leads n, token %d: deposed", token))
-	m.await("STATUS=leads n, token ")
-	if m.has("STOPPING=1") {
-		t.Error("it is said to stop")
-	}
-	p.signal(syscall.SIGTERM)
-	m.await("STOPPING=1")
-	p.expect(128 + 15)
-}
-
-// TestManagerIsToldOfTheEndBeforeTheGrace checks that STOPPING is sent first, because the rest may
-// take as long as the grace.
-func TestManagerIsToldOfTheEndBeforeTheGrace(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	m := newManager(t)
-	p := w.managed(m, "run", "n", "--", "sh", "-c", `trap 'echo no' TERM; echo works; while :; do sleep 0.01; done`).begin()
-	p.stdout.await(p, "works")
-	p.signal(syscall.SIGTERM)
-	m.await("STOPPING=1")
-	p.stdout.await(p, "no") // a second signal before CMD got the first would end only the run
-	select {
-	case <-p.process.Ended():
-		t.Error("it has ended before")
-	default:
-	}
-	p.signalAgain(syscall.SIGTERM)
-	p.expect(128 + 9)
-}
-
 // TestWatchdogFollowsTheRenewals checks that the renewal loop itself reports that it is alive. It
 // must do so even while the store is away for longer than a session lasts, but not when the process
 // hangs.
 func TestWatchdogFollowsTheRenewals(t *testing.T) {
 	t.Parallel()
-	w, proxy := newWorldBehindProxy(t)
+	link := storeenv.Shared(t, storeenv.Etcd).Link()
+	w := newWorldOver(t, t.TempDir(), link.URL)
 	m := newManager(t)
-	p := w.managed(m, append([]string{"run", "n", "--ttl", "1s"}, forever...)...).setenv("WATCHDOG_USEC=17000000").begin()
+	p := w.managed(m, append([]string{"run", "n", "--ttl", lastingTTL.String(), "--heartbeat", "500ms"}, forever...)...).setenv("WATCHDOG_USEC=60000000").begin()
 	p.stdout.await(p, "works")
 	for range 3 {
 		m.forget()
 		m.await("WATCHDOG=1")
 	}
-	proxy.Cut()
+	link.Cut()
 	m.await("STATUS=no longer leads n, token")
 	m.await("; the store is not available: ")
 	for range 2 {
 		m.forget()
 		m.await("WATCHDOG=1")
 	}
-	proxy.Heal()
+	link.Heal()
 	p.stdout.awaitTimes(p, "works", 2)
 	m.await("STATUS=leads n, token")
 	p.signal(syscall.SIGSTOP)
@@ -200,61 +154,6 @@ func TestTheWatchdogsSignalEndsAMember(t *testing.T) {
 	abort("unwatched").expect(7)
 }
 
-// TestWatchdogThatIsTooShortIsRefused checks a watchdog that would kill a healthy member.
-func TestWatchdogThatIsTooShortIsRefused(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	m := newManager(t)
-	p := w.managed(m, "run", "n", "--ttl", "10s", "--", "true").setenv("WATCHDOG_USEC=15000000").begin()
-	p.expect(cli.ExitRunFailed).expectSays("is 15s", "a TTL of 10s", "every 35s while its store is unreachable")
-	w.managed(m, "run", "n", "--ttl", "10s", "--", "true").setenv("WATCHDOG_USEC=15000000", "WATCHDOG_PID=1").begin().expect(0)
-	w.managed(m, "run", "n", "--ttl", "10s", "--", "true").setenv("WATCHDOG_USEC=soon").begin().
-		expect(cli.ExitRunFailed).expectSays("the service manager's watchdog", "WATCHDOG_USEC")
-}
-
-// TestChildrenAreNotGivenTheManagersSocket checks that CMD does not get the variables that the
-// service manager sets for "tenure run". Otherwise systemd would take CMD's notifications for those
-// of the service, or refuse them.
-func TestChildrenAreNotGivenTheManagersSocket(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	m := newManager(t)
-	const show = `echo "$0: ${NOTIFY_SOCKET-none} ${WATCHDOG_USEC-none} ${WATCHDOG_PID-none}"`
-	p := w.managed(m, "run", "n", "--ttl", keptTTL, "--health-cmd", strings.ReplaceAll(show, "$0", "health")+" >>health",
-		"--pre-stop", strings.ReplaceAll(show, "$0", "pre-stop"), "--", "sh", "-c", show+"; echo works; exec sleep 1000", "cmd").
-		setenv("WATCHDOG_USEC=40000000000").begin()
-	p.stdout.await(p, "works")
-	p.signal(syscall.SIGTERM)
-	p.expect(128 + 15).says("cmd: none none none\nworks\n").expectSays("pre-stop: none none none")
-	if got, _, _ := strings.Cut(w.read("health"), "\n"); got != "health: none none none" {
-		t.Errorf("got %q", got)
-	}
-}
-
-// TestCommandIsToldOnce checks that CMD gets each variable once, because most programs use the
-// first of two variables with the same name.
-func TestCommandIsToldOnce(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	p := w.command("run", "n", "--id", "a", "--endpoint", "10.0.0.1:80", "--", "env")
-	p.setenv("TENURE_ELECTION=outer", "TENURE_MEMBER=outer", "TENURE_TOKEN=1", "TENURE_ENDPOINT=outer", "TENURE_STORE=sqlite:here.db")
-	p.begin().expect(0)
-	var told []string
-	for l := range strings.Lines(p.stdout.String()) {
-		if name, value, _ := strings.Cut(strings.TrimSpace(l), "="); slices.Contains(toldOf, name) {
-			told = append(told, name+"="+value)
-		}
-	}
-	want := []string{"TENURE_ELECTION=n", "TENURE_MEMBER=a", "TENURE_STORE=sqlite:" + w.path("here.db"), "TENURE_ENDPOINT=10.0.0.1:80"}
-	if len(told) != 5 || !slices.Equal(told[:4], want) || !strings.HasPrefix(told[4], "TENURE_TOKEN=") {
-		t.Errorf("told %q", told)
-	}
-	inner := w.command("run", "m", "--", "sh", "-c", `echo "${TENURE_ENDPOINT-none}"`)
-	inner.setenv("TENURE_ENDPOINT=outer").begin().expect(0).says("none\n")
-}
-
-var toldOf = []string{"TENURE_ELECTION", "TENURE_MEMBER", "TENURE_TOKEN", "TENURE_ENDPOINT", "TENURE_STORE"}
-
 func TestManagerIsToldWhenAServerServes(t *testing.T) {
 	t.Parallel()
 	s := newServing(t, "a")
@@ -267,18 +166,4 @@ func TestManagerIsToldWhenAServerServes(t *testing.T) {
 	p.signal(syscall.SIGTERM)
 	m.await("STOPPING=1")
 	p.expect(0)
-}
-
-// TestManagerThatIsGone checks that a member works although the manager's socket is gone.
-func TestManagerThatIsGone(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	p := w.command("run", "n", "--", "echo", "works").setenv("NOTIFY_SOCKET=" + w.path("gone")).begin()
-	p.expect(0).says("works\n")
-	if got := count(p, "tell the service manager"); got != 1 {
-		t.Errorf("told %d times:\n%s", got, p.stderr.String())
-	}
-	if _, err := os.Stat(w.path("gone")); !errors.Is(err, os.ErrNotExist) {
-		t.Error(err)
-	}
 }

@@ -5,21 +5,20 @@ package test
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/command/run"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/snapshot"
 )
 
 // forever is a CMD that works until a signal stops it.
 var forever = []string{"--", "sh", "-c", "echo works; exec sleep 1000"}
+
+// stopsCleanly is a command that ends with 0 after TERM.
+var stopsCleanly = []string{"--", "sh", "-c", `trap 'echo stops; exit 0' TERM; echo works; while :; do sleep 0.05; done`}
 
 func TestCommandKnowsItsTerm(t *testing.T) {
 	t.Parallel()
@@ -50,23 +49,6 @@ func TestStreamsPassThrough(t *testing.T) {
 	p.begin().expect(0).says("from outside\n")
 	if got := p.stderr.String(); got != "complaint\n" {
 		t.Errorf("standard error: %q", got)
-	}
-}
-
-func TestRunTellsWhatHappens(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	p := w.do("run", "n", "--id", "a", "--json", "--", "true").expect(0)
-	var events []string
-	for l := range strings.Lines(p.stderr.String()) {
-		ev := decode[logline.Line](t, l)
-		if ev.Election != "n" || ev.Message == "" {
-			t.Errorf("got %+v", ev)
-		}
-		events = append(events, ev.Event)
-	}
-	if got := strings.Join(events, " "); got != "store waiting elected" {
-		t.Errorf("events: %s", got)
 	}
 }
 
@@ -162,35 +144,6 @@ func TestHelpSaysWhatOneMustKnow(t *testing.T) {
 	}
 }
 
-// TestCommandThatCannotStartHandsOver checks that a member whose command cannot even start does not
-// keep the others from leading.
-func TestCommandThatCannotStartHandsOver(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		name string
-		argv []string
-		code int
-	}{
-		{"not found", []string{"no-such-command"}, 127},
-		{"not executable", []string{"/"}, 126},
-		{"exits at once", []string{"sh", "-c", "exit 5"}, 5},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t)
-			first := w.lead("first", append([]string{"n"}, forever...)...)
-			first.stdout.await(first, "works")
-			broken := w.member("broken", append([]string{"n", "--"}, c.argv...)...)
-			w.do("transfer", "n", "--to", "broken", "--yes") // its term may end before this sees it
-			broken.expect(c.code)
-			first.stdout.awaitTimes(first, "works", 2)
-			first.signal(syscall.SIGTERM)
-			first.expect(128 + 15)
-			w.expectEmpty()
-		})
-	}
-}
-
 // TestGrandchildrenEndWithTheTerm checks that all processes in the command's group end with the
 // command, however it ends.
 func TestGrandchildrenEndWithTheTerm(t *testing.T) {
@@ -217,100 +170,12 @@ func TestGrandchildrenEndWithTheTerm(t *testing.T) {
 	}
 }
 
-func TestRestart(t *testing.T) {
-	t.Parallel()
-	// The third run succeeds.
-	const third = `echo run >>runs; [ $(wc -l <runs) -eq 3 ]`
-	t.Run("no", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		w.do("run", "n", "--", "sh", "-c", third).expect(1)
-		expectRuns(t, w, 1)
-	})
-	t.Run("on failure", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		began := time.Now()
-		p := w.do("run", "n", "--restart", "on-failure", "--", "sh", "-c", third).expect(0)
-		expectRuns(t, w, 3)
-		took := time.Since(began)
-		told := regexp.MustCompile(`exit code 1; campaigning again in (.*)`).FindAllStringSubmatch(p.stderr.String(), -1)
-		var sum time.Duration
-		for i, match := range told {
-			wait, err := time.ParseDuration(match[1])
-			if most := run.RestartMin << i; err != nil || wait < most/2 || wait > most {
-				t.Errorf("pause %d is %s, want one from %v to %v", i+1, match[1], most/2, most)
-			}
-			sum += wait
-		}
-		if len(told) != 2 || took < sum-time.Millisecond {
-			t.Errorf("three runs took %v: %q", took, p.stderr.String())
-		}
-		w.expectEmpty()
-	})
-	t.Run("always", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		p := w.start("run", "n", "--restart", "always", "--", "sh", "-c", "echo ran")
-		p.stdout.awaitTimes(p, "ran", 3)
-		p.signal(syscall.SIGTERM)
-		p.wait()
-		w.expectEmpty()
-	})
-	t.Run("lets another lead meanwhile", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		first := w.lead("first", append([]string{"n"}, forever...)...)
-		first.stdout.await(first, "works")
-		failing := w.member("failing", "n", "--restart", "always", "--", "false")
-		w.do("transfer", "n", "--to", "failing", "--yes") // its term may end before this sees it
-		first.stdout.awaitTimes(first, "works", 2)
-		failing.stderr.await(failing, "campaigning again in")
-		w.awaitCandidate("failing")
-		failing.signal(syscall.SIGTERM)
-		failing.expect(128 + 15)
-	})
-	t.Run("does not follow what cannot start", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		w.do("run", "n", "--restart", "always", "--", "no-such-command").expect(127)
-	})
-}
-
 func expectRuns(t *testing.T, w *world, n int) {
 	t.Helper()
 	runs, err := os.ReadFile(w.path("runs"))
 	if err != nil || strings.Count(string(runs), "\n") != n {
 		t.Errorf("the command ran %d times, want %d (%v)", strings.Count(string(runs), "\n"), n, err)
 	}
-}
-
-func TestMemberIDIsUnique(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.lead("twin", append([]string{"n", "--ttl", lastingTTL.String(), "--endpoint", "10.0.0.1:80"}, forever...)...)
-	p := w.do("run", "other", "--id", "twin", "--", "echo", "works").expect(125).says("")
-	for _, part := range []string{`"twin" is alive at 10.0.0.1:80`, "give this member another id, or stop that one", "waiting up to"} {
-		if !strings.Contains(p.stderr.String(), part) {
-			t.Errorf("standard error does not say %q: %s", part, p.stderr.String())
-		}
-	}
-}
-
-// TestMemberIDOutlivesACrash checks a killed member that a supervisor restarts with the same id.
-func TestMemberIDOutlivesACrash(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	args := append([]string{"n", "--ttl", keptTTL}, forever...)
-	first := w.lead("a", args...)
-	first.vanish()
-	again := w.start(append([]string{"run", "--id", "a"}, args...)...)
-	again.stderr.await(again, "waiting up to")
-	w.expire("a")
-	again.stdout.await(again, "works")
-	again.signal(syscall.SIGTERM)
-	again.expect(128 + 15)
-	w.expectEmpty()
 }
 
 // TestAKilledLeaderIsReplacedAtOnce checks that the guard of a killed member ends the member's

@@ -20,19 +20,12 @@ var mainJob = []string{
 	"TestTwoMembersWithoutConfiguration",
 	"TestCommandKnowsItsTerm",
 	"TestStreamsPassThrough",
-	"TestTermStopsThenHandsOver",
 	"TestAKilledLeaderIsReplacedAtOnce",
-	"TestStoppedRunJoinsAgain",
 	"TestGrandchildrenEndWithTheTerm",
 	"TestSignalsReachTheCommand",
-	"TestMemberIDOutlivesACrash",
-	"TestWaitTimeoutWhileAnotherLeads",
-	"TestMaxHoldOfTheOnlyMember",
-	"TestPreStopThatFailsIsToldAndTheCommandStopped",
+	"TestPreStopEndsWithTheRun",
 	"TestHealthCommandEndsWithARunThatIsKilled",
-	"TestManagerIsToldWhatAMemberDoes",
 	"TestPagesOfAMember",
-	"TestAGoodReleaseTakesOneHandOver",
 	"TestProbesOfEveryKindOfMember",
 	// campaign
 	"TestHooksKnowTheElection",
@@ -41,15 +34,7 @@ var mainJob = []string{
 	"TestOnceRunsOnOneHost",
 	// agent
 	"TestAgentHandsOverWhenItsClientHasClosed",
-	// looking
-	"TestLeader",
-	"TestStatus",
-	"TestWatch",
-	"TestWatchKeepsAFile",
-	"TestNodes",
-	"TestStateWatch",
 	// operating
-	"TestDepose",
 	"TestDrain",
 
 	"TestTheMainJobNamesTestsThatExist",

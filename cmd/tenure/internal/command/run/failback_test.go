@@ -3,11 +3,14 @@
 package run
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 func TestFailbackDelayFollowsTheHistory(t *testing.T) {
@@ -60,4 +63,80 @@ func TestOnlyAnOperatorsTransferKeepsALeader(t *testing.T) {
 			t.Errorf("%q: %v, want %v", cause, got, want)
 		}
 	}
+}
+
+const preferred = "--failback 15s --priority 2 "
+
+func TestFailbackWaitsAndRespectsATransfer(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.start("b", "--failback 15s --priority 1")
+		w.pass(20 * time.Second) // the age of the leader's term must not count
+		a := w.start("a", preferred)
+		w.pass(20 * time.Second)
+		w.saw("37s b: sleep gets SIGTERM", "37s b: sleep exits 143", "37s a: sleep starts") // it sees its claim after one heartbeat
+		w.recorded("transferred to a by --failback")
+		w.transfer("b")
+		w.pass(time.Minute)
+		a.saysTimes(1, "b leads by a transfer, so it stays").saysTimes(1, "asks b to hand over")
+		w.depose() // the transfer counts for one term
+		w.pass(5 * time.Second)
+		w.working("a")
+	})
+}
+
+// Each start has another ID, as under a service manager.
+func TestFailbackToAFailingServiceSlowsDown(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.start("b", "")
+		w.start("a1", preferred+"-- false").ends(1, 17*time.Second).says("takes over from b in 15s\n")
+		w.start("a2", preferred+"-- false").ends(1, 49*time.Second).says("in 30s; earlier failbacks that have not lasted: 1")
+		w.working("b")
+	})
+}
+
+// The obstacles overlap, so the leader must stay until the last one has gone.
+func TestFailbackWaitsForEveryObstacle(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.start("b", "")
+		w.pause()
+		a := w.start("a", preferred+"--health-cmd up --health-grace 1h")
+		w.pass(21 * time.Second)
+		w.drain("a")
+		w.unpause()
+		w.pass(20 * time.Second)
+		ahead := w.start("c", "--priority 3")
+		w.undrain("a")
+		w.pass(20 * time.Second)
+		a.set("up", "down")
+		w.pass(2 * time.Second)
+		ahead.term()
+		w.pass(20 * time.Second)
+		a.is("waiting").never("failback").set("up", "up")
+		w.pass(10 * time.Second)
+		w.drain("a") // between two reads; the delay begins again
+		w.undrain("a")
+		w.pass(15 * time.Second)
+		w.working("b")
+		w.pass(time.Second)
+		w.working("a")
+	})
+}
+
+func TestFailbackNeedsAHigherPriority(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.start("b", preferred)
+		a := w.start("a", preferred)
+		w.pass(time.Minute)
+		a.never("failback")
+	})
+}
+
+func TestFailbackNeedsTheHistory(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.start("b", "")
+		a := w.start("a", preferred)
+		a.st.Inject(faultstore.Fault{Match: func(c faultstore.Call) bool { return strings.Contains(fmt.Sprint(c.Query), "history/") }})
+		w.pass(time.Minute)
+		a.saysTimes(1, "no failback without the history").never("asks b")
+	})
 }

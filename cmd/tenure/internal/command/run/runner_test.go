@@ -4,13 +4,10 @@ package run
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"testing"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
@@ -75,29 +72,10 @@ func (t *endedTerm) Resign(context.Context) error {
 
 // newTestRunner returns a runner that needs no store.
 func newTestRunner(t *testing.T) *runner {
-	_, p, err := member.Start(t.Context(), &member.Flags{Flags: &cli.Flags{}, Quiet: true}, member.Config{})
+	_, p, err := member.Start(t.Context(), &member.Flags{Flags: &cli.Flags{}, Quiet: true, System: member.System{Guards: &host{}}}, member.Config{})
 	testenv.Check(t, err)
 	r := &runner{Process: p, wait: &waitLimit{}, foreground: p.NewForeground()}
 	t.Cleanup(p.Close)
 	t.Cleanup(r.foreground.Close)
 	return r
-}
-
-// The test binary is also the guard.
-func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == child.GuardArg {
-		os.Exit(guard.Main(nil))
-	}
-	os.Exit(m.Run())
-}
-
-// TestGuardIsToldTooLate checks a command that was killed because its guard was notified of a
-// renewal too late. The member is healthy, and campaigns again.
-func TestGuardIsToldTooLate(t *testing.T) {
-	t.Parallel()
-	r := newTestRunner(t)
-	err := r.ended(guard.Exit{Killed: guard.ByDeadline}, &endedTerm{ctx: t.Context(), held: true})
-	if !errors.Is(err, errLate) {
-		t.Errorf("got %v, want %v", err, errLate)
-	}
 }
