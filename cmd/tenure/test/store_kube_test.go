@@ -10,6 +10,8 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 func TestKubernetes(t *testing.T) {
@@ -26,15 +28,24 @@ func TestKubernetes(t *testing.T) {
 	}
 }
 
+func TestVerifyPassesOnKubernetes(t *testing.T) {
+	round.Also(t, "stores/kube")
+	testenv.Representative(t, false) // it needs an idle machine for more than a minute; CI checks the contract in kubestore
+	t.Parallel()
+	p := newWorldOver(t, t.TempDir(), storeenv.Shared(t, storeenv.Kube).URL).start("verify", "--quiet", "--details")
+	p.endWithin(t, trialTime)
+	p.expect(0).prints("one-holder, tokens-rise")
+}
+
 func kubeMembers(t *testing.T, server *kubetest.Server) {
 	w := newWorldOver(t, t.TempDir(), "kube://default/jobs")
 	if err := server.Config(w.path("config"), kubetest.Admin); err != nil {
 		t.Fatal(err)
 	}
 	w.env = append(w.env, "KUBECONFIG="+w.path("config"))
-	a := w.start("run", "--id", "a", "nightly", "--", "sleep", "1000")
+	a := w.start("run", "--id", "a", "nightly", "--ttl", "1m", "--", "sleep", "1000")
 	a.stderr.await(a, "elected, token")
-	b := w.start("run", "--id", "b", "nightly", "--", "sleep", "1000")
+	b := w.start("run", "--id", "b", "nightly", "--ttl", "1m", "--", "sleep", "1000")
 	b.stderr.await(b, "waits to lead; a leads")
 	if leases, err := server.Do(t.Context(), http.MethodGet, "/apis/coordination.k8s.io/v1/namespaces/default/leases/jobs", ""); err != nil ||
 		!strings.Contains(leases, `"holderIdentity":"nightly: a"`) {
@@ -45,10 +56,6 @@ func kubeMembers(t *testing.T, server *kubetest.Server) {
 	w.do("leader", "nightly", "--store", "kube:///jobs/").expect(0).says("b\n")
 	b.signal(syscall.SIGTERM)
 	b.wait()
-	verified := w.start("verify", "--quiet", "--details")
-	if code := verified.endWithin(t, trialTime); code != 0 || !strings.Contains(verified.stdout.String(), "one-holder, tokens-rise") {
-		t.Errorf("verify: exit code %d, %s%s", code, verified.stdout.String(), verified.stderr.String())
-	}
 	p := w.do("status", "--store", "kube://default/jobs?kubeconfig=absent").expect(1)
 	if text := p.stderr.String(); !strings.Contains(text, "absent") {
 		t.Errorf("the error does not name the file: %s", text)
