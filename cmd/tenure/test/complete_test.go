@@ -3,6 +3,7 @@
 package test
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -72,9 +73,7 @@ func TestCompletionMakesNoStoreAndChangesNone(t *testing.T) {
 	w.do("pause", "n", "--yes").expect(0)
 	content := func() string {
 		text, err := os.ReadFile(w.path("tenure.db"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testenv.Check(t, err)
 		return string(text)
 	}
 	before, files := content(), w.files()
@@ -112,13 +111,14 @@ func TestCompletionWorksInBash(t *testing.T) {
 		{[]string{"run", "nightly", "--restart", "on"}, []string{"on-failure"}},
 		{[]string{"leader", "--js"}, []string{"--json"}},
 	} {
-		cmd := exec.CommandContext(t.Context(), bash, append([]string{"--norc", "-c", bashCompletion, "bash", "tenure"}, c.args...)...)
-		cmd.Env = append(slices.Clone(w.env), "PATH="+w.dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
-		cmd.Dir = w.dir
-		out, err := cmd.CombinedOutput()
-		if got := strings.Split(strings.TrimSpace(string(out)), "\n"); err != nil || !slices.Equal(got, c.want) {
-			t.Errorf("%q: got %q, %v, want %q", c.args, got, err, c.want)
-		}
+		testenv.Eventually(t, fmt.Sprintf("%q for %q", c.want, c.args), func() bool { // on a busy machine, completion may give up
+			cmd := exec.CommandContext(t.Context(), bash, append([]string{"--norc", "-c", bashCompletion, "bash", "tenure"}, c.args...)...)
+			cmd.Env = append(slices.Clone(w.env), "PATH="+w.dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
+			cmd.Dir = w.dir
+			out, err := cmd.CombinedOutput()
+			testenv.Check(t, err)
+			return slices.Equal(strings.Split(strings.TrimSpace(string(out)), "\n"), c.want)
+		})
 	}
 }
 

@@ -90,8 +90,7 @@ func TestBadStores(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			url := c.store(t, w)
-			w.expectRefused(t, url, c.says...)
+			w.expectRefusal(t, slices.Concat(readers, writers), c.store(t, w), c.says...)
 		})
 	}
 }
@@ -113,13 +112,8 @@ var (
 	}
 )
 
-// expectRefused runs every command with the store url. It fails unless each command reports an
+// expectRefusal runs commands with the store url. It fails unless each command reports an
 // error with the given words, and changes no file.
-func (w *world) expectRefused(t *testing.T, url string, words ...string) {
-	t.Helper()
-	w.expectRefusal(t, slices.Concat(readers, writers), url, words...)
-}
-
 func (w *world) expectRefusal(t *testing.T, commands [][]string, url string, words ...string) {
 	t.Helper()
 	before := w.contents()
@@ -166,9 +160,7 @@ func (w *world) patched(name string, offset int64, value ...byte) string {
 	url := "sqlite:" + w.path(name)
 	w.do("--store", url, "run", "-q", "n", "--", "true").expect(0)
 	f, err := os.OpenFile(w.path(name), os.O_RDWR, 0)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, err)
 	defer f.Close()
 	if _, err := f.WriteAt(value, offset); err != nil {
 		w.t.Fatal(err)
@@ -236,9 +228,7 @@ func (w *world) asNobody(t *testing.T) {
 	testenv.Check(t, os.Chmod(coverage, 0o777))
 	w.env = append(w.env, "GOCOVERDIR="+coverage)
 	binary, err := os.ReadFile(self(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, err)
 	w.binary = w.path("tenure")
 	testenv.Check(t, w.program("tenure", binary))
 }

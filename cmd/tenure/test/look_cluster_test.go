@@ -31,14 +31,10 @@ func (w *world) nodeOf(name, id string, opts cluster.Options) (*cluster.Clustere
 	w.t.Helper()
 	opts.TTL = cmp.Or(opts.TTL, 10*time.Minute)
 	st, err := stores.OpenToWrite(context.WithoutCancel(w.t.Context()), w.store)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, err)
 	w.t.Cleanup(func() { _ = st.Close() }) // does nothing if the test has closed it
 	n, err := cluster.New(st, name, id, opts)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, err)
 	w.t.Cleanup(func() { _ = n.Close() }) // a test that needs the error calls Close itself
 	testenv.Check(w.t, n.Start(w.t.Context()))
 	return n, st

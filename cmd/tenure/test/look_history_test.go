@@ -70,6 +70,7 @@ func everyEnd(w *world) {
 	}
 	args := append([]string{"n"}, forever...)
 	a := w.lead("a", args...)
+	a.stdout.await(a, "works")
 	b := w.member("b", args...)
 	w.do("transfer", "n", "--to", "b", "--yes", "--reason", "b is faster").expect(0)
 	want = append(want, "a: tenure: transferred to b by "+cli.Operator()+": b is faster")
@@ -78,6 +79,7 @@ func everyEnd(w *world) {
 	want = append(want, "b: tenure: deposed by "+cli.Operator()+": it hangs")
 	a.stdout.awaitTimes(a, "works", 2)
 	w.awaitState("b", "waiting")
+	w.awaitHistory(w.openStore(w.store), "n", 4) // members write it with a delay
 	a.signal(syscall.SIGKILL)
 	a.wait()
 	want = append(want, "a: tenure: leadership lost: its tenure process was killed or has crashed")

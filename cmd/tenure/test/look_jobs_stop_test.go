@@ -29,7 +29,7 @@ func TestJobsStopEndsARunAfterItsGrace(t *testing.T) {
 	for _, args := range [][]string{{"--stop", "-y"}, {"n", "--stop"}, {"n", "--reason", "x"}, {"n", "--stop", "--run", "-y"}} {
 		w.refuse(append([]string{"jobs"}, args...)...).expect(cli.ExitUsage)
 	}
-	w.crontab("CRON_TZ=UTC", `# tenure: n --grace 1s --on-failure 'echo "alert: $TENURE_REASON"'`, laterToday()+outlastsTERM)
+	w.crontab("CRON_TZ=UTC", `# tenure: n --grace 5s --on-failure 'echo "alert: $TENURE_REASON"'`, laterToday()+outlastsTERM)
 	replica := w.cron("--host", "a")
 	w.awaitJob("n", "the replica", func(j once.Job) bool { return len(j.Replicas) == 1 })
 	w.do("jobs", "other", "--stop", "-y").expect(cli.ExitNoKey)

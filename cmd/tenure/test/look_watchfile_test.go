@@ -50,6 +50,7 @@ func TestWatchReplacesTheFileAsAWhole(t *testing.T) {
 	}()
 	for i := range 20 {
 		to := []string{"b", "a"}[i%2]
+		w.awaitState(to, "waiting")
 		w.do("transfer", "n", "--to", to, "--yes").expect(0)
 		w.awaitContent("leader", want(to))
 	}

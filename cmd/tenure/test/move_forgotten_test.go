@@ -19,9 +19,9 @@ func TestAMemberPausesAMovedElectionAgainWhenRedisComesBackEmpty(t *testing.T) {
 	testenv.Slow(t)
 	old := storeenv.Own(t, storeenv.Redis)
 	w := newWorldOver(t, t.TempDir(), old.URL)
-	w.do("run", "job", "--ttl", "3s", "--", "true").expect(0)
+	w.do("run", "job", "--ttl", lastingTTL.String(), "--", "true").expect(0)
 	w.do("move", "job", "--from", old.URL, "--to", "sqlite:"+w.path("new.db"), "--yes").expect(0)
-	a := w.start("run", "job", "--id", "a", "--ttl", "3s", "--", "true")
+	a := w.start("run", "job", "--id", "a", "--ttl", lastingTTL.String(), "--", "true")
 	w.awaitCandidate("a")
 
 	old.Empty()

@@ -24,17 +24,11 @@ func newTerminal(t *testing.T) (tty, keys *os.File) {
 	}
 	keys = os.NewFile(uintptr(fd), "ptmx")
 	t.Cleanup(func() { _ = keys.Close() })
-	if err := unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0); err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0))
 	n, err := unix.IoctlGetUint32(fd, unix.TIOCGPTN)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, err)
 	tty, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, err)
 	t.Cleanup(func() { _ = tty.Close() })
 	return tty, keys
 }
@@ -135,9 +129,7 @@ func TestQuestionNobodySees(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0) // a device, but not a terminal
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, err)
 	defer null.Close()
 	p := w.command("depose", "n")
 	p.cmd.Stdin = null

@@ -64,7 +64,7 @@ func TestShardsListsUnhealthyAndDrainedMembers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.joinGroup("a", "--shards", "1")
-	w.start("run", "g", "--shards", "1", "--id", "b", "--ttl", "5s", "--health-cmd", "test ! -e sick", "--health-grace", "1ms", "--", "sleep", "1000")
+	w.start("run", "g", "--shards", "1", "--id", "b", "--ttl", lastingTTL.String(), "--health-cmd", "test ! -e sick", "--health-grace", "1ms", "--", "sleep", "1000")
 	testenv.Eventually(t, "both members", func() bool { return strings.Count(w.do("shards", "g", "--json").stdout.String(), `"weight"`) == 2 })
 	w.write("sick", "")
 	w.do("drain", "a", "-y").expect(0)

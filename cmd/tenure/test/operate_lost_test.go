@@ -26,7 +26,7 @@ func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
-				server, ttl := storeenv.Own(t, storeenv.RedisFull), scale.Of(3*time.Second)
+				server, ttl := storeenv.Own(t, storeenv.RedisFull), scale.Of(lastingTTL)
 				w := newWorldOver(t, t.TempDir(), server.URL)
 				w.crontab("# tenure: n", "@every 2s "+work)
 				line := slices.Concat(line[:2], []string{"-q", "--ttl", ttl.String()}, line[2:])

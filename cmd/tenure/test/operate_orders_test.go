@@ -5,6 +5,7 @@ package test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,17 +17,13 @@ import (
 func (w *world) read(name string) string {
 	w.t.Helper()
 	text, err := os.ReadFile(w.path(name))
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, err)
 	return string(text)
 }
 
 func (w *world) remove(name string) {
 	w.t.Helper()
-	if err := os.Remove(w.path(name)); err != nil {
-		w.t.Fatal(err)
-	}
+	testenv.Check(w.t, os.Remove(w.path(name)))
 }
 
 // stubborn is a CMD that ignores TERM, and writes lines for as long as it works.
@@ -44,9 +41,9 @@ func TestDeposeOfALeaderThatDoesNotStop(t *testing.T) {
 	}{
 		// The TTL and the grace are too long to end the command: depose must do it.
 		{"its command ignores TERM", keptTTL, func(*world, *proc) {}, "command killed; waiting to lead again"},
-		{"it is stopped", "2s", func(_ *world, a *proc) { stopUnlocked(a) }, "waiting to lead again"},
-		{"it is draining for a transfer", "2s", func(w *world, a *proc) {
-			w.do("transfer", "n", "--to", "b", "--yes", "--timeout", "1s").expect(1)
+		{"it is stopped", lastingTTL.String(), func(_ *world, a *proc) { stopUnlocked(a) }, "waiting to lead again"},
+		{"it is draining for a transfer", lastingTTL.String(), func(w *world, a *proc) {
+			w.start("transfer", "n", "--to", "b", "--yes")
 			a.stderr.await(a, "given up")
 		}, "command killed; waiting to lead again"},
 	} {
@@ -76,6 +73,12 @@ func stopUnlocked(p *proc) {
 	p.t.Helper()
 	testenv.Eventually(p.t, "a stop without a lock", func() bool {
 		p.signal(syscall.SIGSTOP)
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.cmd.Process.Pid)) // the pattern is valid
+		for _, thread := range threads {
+			if stat, err := os.ReadFile(thread); err == nil && !strings.Contains(string(stat), ") T ") {
+				return false // it can still take the lock
+			}
+		}
 		if holdsLock(p.cmd.Process.Pid) {
 			p.signal(syscall.SIGCONT)
 			return false
@@ -88,7 +91,7 @@ func stopUnlocked(p *proc) {
 func TestSignalDuringATransfer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	a := w.lead("a", "n", "--restart", "always", "--", "sh", "-c",
+	a := w.lead("a", "n", "--restart", "always", "--grace", "1h", "--", "sh", "-c",
 		`trap 'echo told' TERM; trap 'echo interrupted; exit 8' INT; echo works; while :; do sleep 0.01; done`)
 	a.stdout.await(a, "works")
 	b := w.member("b", append([]string{"n"}, forever...)...)

@@ -49,10 +49,12 @@ func TestTransfer(t *testing.T) {
 	if got := s.Candidates[0]; got.Member != "c" || got.State != "leading" {
 		t.Errorf("the first in the status is %+v", got)
 	}
+	c.stdout.await(c, "works")
 	// Transfer it to a member that has led before, and to one that has only waited.
 	token := w.token("n")
 	for _, to := range []*proc{a, b, a} {
 		id := to.cmd.Args[3]
+		w.awaitState(id, "waiting")
 		times := strings.Count(to.stdout.String(), "works")
 		out := w.do("transfer", "n", "--to", id, "--yes", "--json").expect(0).stdout.String()
 		ev := decode[cli.OutcomeJSON](t, out)

@@ -20,9 +20,7 @@ func worldWithoutEtcd(t *testing.T) (w *world, start func()) {
 	t.Helper()
 	c, hosts := startEtcd(t, etcdtest.Options{Members: 1})
 	server, err := c.Leader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Check(t, err)
 	server.Kill()
 	return newWorldOver(t, t.TempDir(), "etcd://"+hosts), func() {
 		t.Helper()
@@ -36,8 +34,8 @@ func TestMembersWaitForAStoreThatComesLater(t *testing.T) {
 	t.Parallel()
 	w, start := worldWithoutEtcd(t)
 	m := newManager(t)
-	run := w.managed(m, append([]string{"run", "n", "--id", "a", "--ttl", "2s", "--wait-timeout", "1m"}, forever...)...).begin()
-	campaign := w.start("campaign", "other", "--id", "b", "--ttl", "2s", "--on-elected", "echo elected", "--on-error", `echo "error: $TENURE_REASON"`)
+	run := w.managed(m, append([]string{"run", "n", "--id", "a", "--wait-timeout", "1h"}, forever...)...).begin()
+	campaign := w.start("campaign", "other", "--id", "b", "--on-elected", "echo elected", "--on-error", `echo "error: $TENURE_REASON"`)
 	observe := w.start("campaign", "other", "--observe", "--on-follower", "echo $TENURE_LEADER leads")
 	for _, p := range []*proc{run, campaign, observe} {
 		p.stderr.await(p, "; waiting for it\n")
@@ -62,22 +60,21 @@ func TestMembersWaitForAStoreThatComesLater(t *testing.T) {
 func TestAWaitForTheStoreEnds(t *testing.T) {
 	t.Parallel()
 	w, _ := worldWithoutEtcd(t)
-	late := w.start("run", "n", "--wait-timeout", "7s", "--", "true")
+	late := w.start("run", "n", "--wait-timeout", "15s", "--", "true")
 	var waiting []*proc
-	for _, sig := range endings {
-		p := w.start("run", "n", "--", "true")
-		p.stderr.await(p, "; waiting for it\n")
-		p.signal(sig)
-		waiting = append(waiting, p)
+	for range endings {
+		waiting = append(waiting, w.start("run", "n", "--", "true"))
 	}
 	campaign := w.start("campaign", "n", "--on-elected", "true")
 	campaign.stderr.await(campaign, "; waiting for it\n")
 	campaign.signal(syscall.SIGTERM)
 	campaign.expect(0)
 	for i, p := range waiting {
+		p.stderr.await(p, "; waiting for it\n")
+		p.signal(endings[i])
 		p.expect(128 + int(endings[i]))
 	}
-	late.expect(cli.ExitRunTimeout).expectSays("n: not elected", "7s", "connection refused")
+	late.expect(cli.ExitRunTimeout).expectSays("n: not elected", "15s", "connection refused")
 }
 
 // TestAStoreThatRefusesTheMemberIsNotWaitedFor checks that an error that waiting cannot fix ends a

@@ -32,9 +32,8 @@ func TestDeposeWaitsForTheNextLeader(t *testing.T) {
 		w.join("n", tenure.Options{ID: "b", Endpoint: "10.0.0.2:80"})
 		lines := values[cli.OutcomeJSON](w.do("depose n --yes --json --wait 1m").expect(0))
 		vacant, elected := lines[0], lines[1].EventJSON
-		if want := (snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "10s", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator()}}); vacant.Event != "vacant" || !vacant.Changed || *vacant.Vacancy != want {
-			t.Errorf("got %+v, want the vacancy %+v", lines[0], want)
-		}
+		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "10s", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator()}}
+		equal(t, vacant, cli.OutcomeJSON{EventJSON: cli.EventJSON{Event: "vacant", Election: "n", Vacancy: &want}, Changed: true})
 		next := w.token("n")
 		equal(t, elected, cli.EventJSON{Event: "elected", Election: "n", Leader: "b", Endpoint: "10.0.0.2:80", Token: next})
 		// a stands back now, so nobody takes over at once.
@@ -74,8 +73,7 @@ func TestVacancyIsShownWithItsReason(t *testing.T) {
 		w.do("depose n --yes --reason", "does\nnot answer").expect(0).says("the seat is vacant: " + vacancy + "\n")
 
 		w.do("status n").expect(0).says(candidates("a|deposed|0|-|10.0.0.1:80") + "vacant: " + vacancy + "\n")
-		w.do("status").expect(0).says(table(
-			"ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|vacant: "+vacancy))
+		w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|vacant: "+vacancy))
 		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "1h0m0s", ReasonJSON: snapshot.ReasonJSON{By: by, Why: "does\nnot answer"}}
 		s := value[snapshot.StatusJSON](w.do("status n --json").expect(0))
 		if s.Leader != nil || s.Vacancy == nil || *s.Vacancy != want || s.Candidates[0].State != "deposed" {
@@ -84,10 +82,7 @@ func TestVacancyIsShownWithItsReason(t *testing.T) {
 		w.do("leader n").expect(cli.ExitNobody).says("")
 
 		watch.stop().says(fmt.Sprintf("vacant\nelected a token %d 10.0.0.1:80\nvacant: %s\n", token, vacancy))
-		ev := values[cli.EventJSON](events.stop())[2]
-		if ev.Event != "vacant" || ev.Vacancy == nil || *ev.Vacancy != want {
-			t.Errorf("got %+v, want the vacancy %+v", ev, want)
-		}
+		equal(t, values[cli.EventJSON](events.stop())[2], cli.EventJSON{Event: "vacant", Election: "n", Vacancy: &want})
 		w.start("watch n").stop().says("vacant: " + vacancy + "\n")
 
 		// Another depose changes neither the vacancy nor its first reason.
@@ -115,13 +110,11 @@ func TestTransferThatCannotBe(t *testing.T) {
 		w.member("n", "c")
 		token := w.token("n")
 		w.do("transfer n --to nobody --yes").fails(1, `not a candidate: "nobody"`, "these can take over: b, c")
-		w.do("transfer n --to b --yes --token 1").fails(1,
-			"the leader has changed", fmt.Sprintf("a leads, token %d", token))
+		w.do("transfer n --to b --yes --token 1").fails(1, "the leader has changed", fmt.Sprintf("a leads, token %d", token))
 		w.do("drain c --yes").expect(0)
 		w.do("transfer n --to c --yes").fails(1, `not a candidate: "c" is draining`, "these can take over: b\n")
 		w.do("pause n --yes --reason", "a move").expect(0)
-		w.do("transfer n --to b --yes").fails(1,
-			"paused by "+cli.Operator()+": a move", `until "tenure unpause"`)
+		w.do("transfer n --to b --yes").fails(1, "paused by "+cli.Operator()+": a move", `until "tenure unpause"`)
 		w.do("transfer n --to a --yes").expect(0).says(fmt.Sprintf("a leads, token %d\n", token)) // a leads already
 		equal(t, w.token("n"), token)
 	})

@@ -174,7 +174,7 @@ func TestHistoryAsATable(t *testing.T) {
 		}
 		w.do("history n").expect(0).says(table(rows...))
 		w.do("history n -n 1").expect(0).says(table(rows[0], rows[3]))
-		w.do("history n -n 4").expect(0).says(table(rows...))
+		w.do("history n --lines 4").expect(0).says(table(rows...))
 		w.do("history n --json -n 1").expect(0).
 			says(`{"election":"n","token":9,"member":"d","endpoint":"","from":"2026-12-01T01:02:05Z","cause":"` + noWord + `"}` + "\n")
 

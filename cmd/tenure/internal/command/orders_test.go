@@ -79,9 +79,7 @@ func TestPause(t *testing.T) {
 		w.do("status n").expect(0).says(candidates("a|waiting|0|-|-") + paused + "\n")
 		w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|1|"+paused))
 		s := value[snapshot.EntryJSON](w.do("status n --json").expect(0))
-		if s.Paused == nil || *s.Paused != (snapshot.ReasonJSON{By: cli.Operator(), Why: "a\tmove"}) {
-			t.Errorf("got %+v", s)
-		}
+		equal(t, s.Paused, &got.ReasonJSON)
 		w.do("unpause n").expect(0).says("n is no longer paused: members can be elected again\n")
 		w.awaitLeader("a")
 		w.do("unpause n --json").expect(0).says(`{"event":"unpaused","election":"n","changed":false}` + "\n")
@@ -125,25 +123,17 @@ func TestAnOrderForAWrongNameSuggestsTheNearOne(t *testing.T) {
 		w.do("drain db --yes").expect(0)
 		w.do("pause web --yes").expect(0)
 		const unknown = "the store knows no election, job or group named wob; the nearest names are web, backup"
-		for _, c := range []struct {
-			line string
-			code int
-			says string
-		}{
-			{"unpause wob", 0, unknown},
-			{"unpause backup", 0, "these names are paused: web"},
-			{"transfer wob --to a", cli.ExitNobody, unknown},
-			{"depose wob", cli.ExitNobody, unknown},
-			{"resign wob --id a", cli.ExitNobody, unknown},
-			{"history wob --clear", 0, "nothing has changed; " + unknown},
-			{"jobs bakup --delete", cli.ExitNoKey, "the nearest names are backup, web"},
-			{"undrain dv", 0, "these names are drained: db"},
-			{"drain host-x", 0, "is named host-x; the nearest names are host-a, db"},
-			{"move wob --to mem:new", 0, unknown},
-			{"pause backop", 0, "the nearest names are backup, "},
-		} {
-			w.do(c.line + " --yes").expect(c.code).expectSays(c.says)
-		}
+		w.do("unpause wob --yes").expect(0).expectSays(unknown)
+		w.do("unpause backup --yes").expect(0).expectSays("these names are paused: web")
+		w.do("transfer wob --to a --yes").expect(cli.ExitNobody).expectSays(unknown)
+		w.do("depose wob --yes").expect(cli.ExitNobody).expectSays(unknown)
+		w.do("resign wob --id a --yes").expect(cli.ExitNobody).expectSays(unknown)
+		w.do("history wob --clear --yes").expect(0).expectSays("nothing has changed; " + unknown)
+		w.do("jobs bakup --delete --yes").expect(cli.ExitNoKey).expectSays("the nearest names are backup, web")
+		w.do("undrain dv --yes").expect(0).expectSays("these names are drained: db")
+		w.do("drain host-x --yes").expect(0).expectSays("is named host-x; the nearest names are host-a, db")
+		w.do("move wob --to mem:new --yes").expect(0).expectSays(unknown)
+		w.do("pause backop --yes").expect(0).expectSays("the nearest names are backup, ")
 	})
 }
 
