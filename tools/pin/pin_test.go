@@ -150,7 +150,7 @@ func expectUsersGet(t *testing.T, want string) {
 func TestOneCommitMovesAllPins(t *testing.T) {
 	clone(t)
 	expectMove(t, "is no commit of this clone")
-	do(t, "go", "vet", "./cmd/tenure") // only the clone is available
+	do(t, "go", "build", "-o", os.DevNull, "./cmd/tenure") // only the clone is available
 
 	write(t, "README.md", "a page\n")
 	write(t, "tenure_test.go", "package tenure\n")
