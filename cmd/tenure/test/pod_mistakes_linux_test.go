@@ -145,7 +145,8 @@ func podWithNothingToWriteTo(t *testing.T, s *podSpace) {
 	}
 	listen, _ := readyz(t)
 	run := pod.container("run", "e", "-q", "--id=a", "--store=kube:///app", "--release=1", "--pod-label=a=b", listen, "--health-cmd=true", "--stop-cmd=true", "--",
-		"sh", "-c", `for dir in / /tmp; do test -w $dir || echo "$dir"; done`).setenv(ofServices...).begin()
+		"sh", "-c", `for dir in / /tmp; do test -w $dir || echo "$dir"; done`).setenv(ofServices...)
+	run.setenv("GOCOVERDIR=" + s.dir).begin() // with coverage, the process complains of any other folder
 	if log := run.expect(0).says("/\n/tmp\n").stderr.String(); log != "" {
 		t.Errorf("a right set-up has warnings:\n%s", log)
 	}
