@@ -57,6 +57,7 @@ func TestASlotEndsWithItsCommand(t *testing.T) {
 func TestASignalInThePauseOfASlotGivesTheLastExitCode(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.start("a", "--slots 1 --restart always -- false").term().ends(1, 0).never("ERROR")
+		w.start("b", "--slots 1 --restart always -- true").term().ends(0, 0).never("WARN").pauses(1)
 	})
 }
 
@@ -89,7 +90,7 @@ func TestACommandThatCannotStartEndsARunInAGroup(t *testing.T) {
 func TestAFailingShardIsRecordedAndTriedAgain(t *testing.T) {
 	for says, p := range map[string]program{"exit code 1": programs["false"], "not started": {err: syscall.EAGAIN}} {
 		simulate(t, func(w *world) {
-			a := w.start("a", "--shards 1", func(h *host) { h.programs["sleep"] = p })
+			a := w.start("a", "--shards 1 --stop-cmd true", func(h *host) { h.programs["sleep"] = p })
 			w.pass(5 * time.Second)
 			w.contains(fmt.Sprint(w.group().Troubles), says)
 			a.says("WARN restart: shard 0: command ", says).never("WARN warning").set("sleep", "sleep")
@@ -101,7 +102,7 @@ func TestAFailingShardIsRecordedAndTriedAgain(t *testing.T) {
 
 func TestFlagsSteerTheSpreadOfShards(t *testing.T) {
 	simulate(t, func(w *world) {
-		w.start("a", "--shards 7 --settle 5s --max-moves 1 --grace 20s -- stubborn")
+		a := w.start("a", "--shards 7 --settle 5s --max-moves 1 --grace 20s -- stubborn")
 		w.pass(time.Minute)
 		w.start("b", "--shards 5 --settle 5s --max-moves 1 --weight 2").says("WARN warning: ", "the group has a count of 7")
 		w.start("c", "--shards 7 --settle 5s --max-moves 1 --max-shards 1")
@@ -111,6 +112,7 @@ func TestFlagsSteerTheSpreadOfShards(t *testing.T) {
 		w.equal(strings.Count(w.events.String(), "SIGTERM"), 1)
 		w.pass(2 * time.Minute)
 		w.working("a", "a", "b", "b", "b", "b", "c")
+		a.says("waits for shards").saysTimes(5, "INFO yielded: shard")
 	})
 }
 

@@ -41,7 +41,7 @@ type host struct {
 	guards   atomic.Int32 // that are open
 	signals  chan os.Signal
 	log      testenv.Output // each line is "TIME LEVEL event: message"
-rawLog testenv.Output
+	rawLog   testenv.Output
 	cancel   context.CancelFunc
 	done     chan struct{}
 	code     int // valid after done, as is ended
@@ -50,7 +50,10 @@ rawLog testenv.Output
 
 // start runs "tenure run n --id ID LINE". CMD is "sleep" unless the line has one.
 func (w *world) start(id, line string, prepare ...func(*host)) *host {
-	h := &host{w: w, id: id, line: line, st: faultstore.New(w.st.Open()), programs: maps.Clone(programs), signals: make(chan os.Signal, 1), done: make(chan struct{})}
+	h := &host{
+		w: w, id: id, line: line, st: faultstore.New(w.st.Open()), programs: maps.Clone(programs),
+		signals: make(chan os.Signal, 1), done: make(chan struct{}),
+	}
 	h.open = func() (store.Store, error) { return h.st, nil }
 	for _, f := range prepare {
 		f(h)

@@ -122,3 +122,11 @@ func TestMaxStoppedCountsFromTheLastSuspension(t *testing.T) {
 		a.ends(124, 140*time.Second).says("the command continues", "has been suspended for 1m0s, the --max-stopped")
 	})
 }
+
+func TestMaxHoldEndsTheRunAlthoughTheDeadlineKillsTheCommand(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.start("a", "--max-hold 1m --pre-stop long")
+		w.pass(time.Minute)
+		a.crash(guard.Exit{Signal: syscall.SIGKILL, Killed: guard.ByDeadline}).ends(124, time.Minute)
+	})
+}

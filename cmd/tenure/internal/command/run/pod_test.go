@@ -107,3 +107,18 @@ func TestAStoppedContainerEndsATrialIfAnotherReleaseCanWork(t *testing.T) {
 		w.working("a")
 	})
 }
+
+func TestAStoppedContainerEndsATrialHoweverItBegan(t *testing.T) {
+	simulate(t, func(w *world) {
+		var pod fakePod
+		old := w.start("old", "")
+		b := w.pod("b", "--check-start 1h", pod.attach)
+		pod.broken.Store(true)
+		b.exits(143)
+		w.pod("a", "").ready()
+		old.term()
+		c := w.pod("c", "", pod.attach)
+		w.transfer("c")
+		c.exits(143)
+	})
+}

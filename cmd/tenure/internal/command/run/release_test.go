@@ -142,6 +142,9 @@ func TestADeletedPodGivesItsReleaseOneMoreTrial(t *testing.T) {
 		w.pod("b2", "-- false").exits(1)
 		w.pod("b3", "").notReady("has failed its trial on b2")
 		w.working("a")
+		w.start("other", "")
+		w.transfer("other") // a later term has another cause
+		w.pod("b4", "").notReady("on b2 (command failed: exit code 1)")
 	})
 }
 
@@ -181,5 +184,15 @@ func TestTheTimeOfAStopProvesNoRelease(t *testing.T) {
 		w.drain("b")
 		w.pass(20 * time.Second)
 		b.never("is proved")
+	})
+}
+
+func TestEachTermBeginsTheTimeOfATrialAgain(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.pod("a", "--restart always --check-cmd up").crash(guard.Exit{Code: 1})
+		w.pass(10 * time.Second)
+		a.never("is proved")
+		w.pass(3 * time.Second)
+		a.ready()
 	})
 }

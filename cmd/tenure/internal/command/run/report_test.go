@@ -15,7 +15,8 @@ import (
 func TestRunTellsWhatHappens(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := w.start("a", "-- true").ends(0, 0)
-		w.equal(&a.log, " 0s INFO store: uses the store mem:\n 0s INFO waiting: member a waits to lead\n 0s INFO elected: elected, token "+a.last("true").env("TOKEN")+"\n")
+		w.equal(&a.log, " 0s INFO store: uses the store mem:\n 0s INFO waiting: member a waits to lead\n"+
+			" 0s INFO elected: elected, token "+a.last("true").env("TOKEN")+"\n")
 	})
 }
 
@@ -55,7 +56,8 @@ func TestRiskyFlagsGetAWarning(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.start("a", "-q --lock-file "+filepath.Join(w.TempDir(), "lock")).term().says("--lock-file is not used, because tenure is not process 1")
 		w.start("b", "-q -- docker").term().says("cannot stop work that docker starts")
-		w.start("c", "-q --shards 2 --stop-cmd 'docker stop app'", func(h *host) { h.set("docker stop app", "true") }).says("--stop-cmd runs for each shard, but does not name it")
+		w.start("c", "-q --shards 2 --stop-cmd 'docker stop app'", func(h *host) { h.set("docker stop app", "true") }).
+			says("--stop-cmd runs for each shard, but does not name it")
 	})
 }
 

@@ -24,8 +24,8 @@ leads and runs CMD, and the others wait. When CMD ends, the next member takes ov
 ends with CMD's exit code. A member that loses the leadership kills CMD and waits to lead again.
 CMD gets a fencing token in TENURE_TOKEN. The modes are one leader (the default), slots and shards.`
 
-// StopGrace is the default of --grace: the time that CMD has to end after TERM or INT.
-const StopGrace = 10 * time.Second
+// stopGrace is the default of --grace: the time that CMD has to end after TERM or INT.
+const stopGrace = 10 * time.Second
 
 // Limits of flags. A shorter hold is not worth an election. A grace longer than a day is probably a
 // mistake.
@@ -64,7 +64,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.units, "unit", nil, "run this systemd `unit` instead of CMD; several start in their order")
 	flags.Var(&f.restart, "restart", "campaign again after CMD has ended: no, on-failure, always")
-	flags.DurationVar(&f.grace, "grace", StopGrace, "time for --pre-stop and CMD to end before CMD is killed")
+	flags.DurationVar(&f.grace, "grace", stopGrace, "time for --pre-stop and CMD to end before CMD is killed")
 	flags.DurationVar(&f.waitTimeout, "wait-timeout", 0, "give up, with exit code 124, if not elected within this time")
 	flags.DurationVar(&f.maxHold, "max-hold", 0, "stop CMD and hand over after leading for this time")
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")

@@ -24,10 +24,10 @@ import (
 // KillGrace is the time that the system gets to end killed processes.
 const KillGrace = 5 * time.Second
 
-// The pause between two runs of CMD begins with RestartMin, and doubles each time up to restartMax.
+// The pause between two runs of CMD begins with restartMin, and doubles each time up to restartMax.
 // It begins anew after a run that lasted longer than restartMax.
 const (
-	RestartMin = time.Second
+	restartMin = time.Second
 	restartMax = time.Minute
 )
 
@@ -188,7 +188,7 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 	if r.flags.failback != 0 {
 		defer inBackground(ctx, r.failBack)()
 	}
-	pauses := retry.Backoff{Min: RestartMin, Max: restartMax, Jitter: retry.Below}
+	pauses := retry.Backoff{Min: restartMin, Max: restartMax, Jitter: retry.Below}
 	for ; ; r.wait.again() {
 		if err := r.foreground.Prepare(ctx, ownStreams()); err != nil {
 			return r.Failed(ctx, err)

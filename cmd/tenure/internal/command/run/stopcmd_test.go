@@ -58,6 +58,7 @@ func TestChecksAndLimitsEndWhenTheStopCommandBegins(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := w.start("a", "--ttl 1m --stop-cmd brief --check-cmd down --check-start 2s --max-hold 1s -- false")
 		a.ends(1, 6*time.Second).never("handing over")
+		w.recorded("command failed: exit code 1")
 	})
 }
 
