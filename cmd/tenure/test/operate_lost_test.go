@@ -17,6 +17,7 @@ import (
 func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
 	t.Parallel()
 	const work = "touch worked; sleep 1"
+	const warning = "give it again with: tenure pause n\n"
 	for kind, line := range map[string][]string{
 		"election": {"run", "n", "--", "sh", "-c", work},
 		"group":    {"run", "n", "--shards", "1", "--", "sh", "-c", work},
@@ -37,8 +38,10 @@ func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
 				p := w.start(line...)
 				time.Sleep(ttl) // a quiet command does not say when it has seen the pause
 				restore()
+				// A group's work may begin before the warning. The switch reports a missing one.
+				_ = testenv.Poll(t.Context(), func() (bool, error) { return count(p, warning) > 0, nil })
 				w.workOnce(p)
-				switch warnings := count(p, "give it again with: tenure pause n\n"); {
+				switch warnings := count(p, warning); {
 				case warnings == 0:
 					return testenv.Latef("no warning of a pause that has lasted %v\n%s", ttl, p.stderr.String())
 				case warnings > 1:
