@@ -1,4 +1,4 @@
-# Each stage of .ci/run in a job of its own.
+# Each stage of .ci/run in a job of its own, and "make test" on macOS and arm64.
 name: CI
 
 on:
@@ -55,3 +55,19 @@ jobs:
       - run: .ci/run "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}
+
+  quick:
+    name: make test on ${{ matrix.runner }}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-latest, ubuntu-24.04-arm]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache-dependency-path: "**/go.sum"
+      - run: make test
