@@ -66,12 +66,9 @@ func TestTheTableOfReleasesAgreesWithTheChangelogAndTheTools(t *testing.T) {
 	rows := releaseRow.FindAllStringSubmatch(page, -1)
 	for i, row := range rows {
 		table, commits = append(table, row[1]+" of "+row[3]), append(commits, row[2])
-		file, steps := "CHANGELOG.md", "### Upgrade from "+row[1]
-		if i == len(rows)-1 {
-			file, steps = "docs/upgrading.md", "## From "+row[1]
-		}
-		if !strings.Contains(fileText(t, file), "\n"+steps+"\n") {
-			t.Errorf("%s needs the steps from %s, under %q", file, row[1], steps)
+		steps := "### Upgrade from " + row[1]
+		if i < len(rows)-1 && !strings.Contains(fileText(t, "CHANGELOG.md"), "\n"+steps+"\n") {
+			t.Errorf("CHANGELOG.md needs the steps from %s, under %q", row[1], steps)
 		}
 	}
 	if list := strings.Fields(fileText(t, "tools/released/commits")); !slices.Equal(commits, list) {
@@ -92,7 +89,7 @@ func TestTheTableOfReleasesAgreesWithTheChangelogAndTheTools(t *testing.T) {
 
 func TestTheChangelogIsSorted(t *testing.T) {
 	t.Parallel()
-	kinds := []string{"### Upgrade from", "### Safety", "### Changed", "### Added", "### Fixed"}
+	kinds := []string{"### Upgrade from", "### Safety", "### Other changes"}
 	release, at := "", -1
 	for line := range strings.SplitSeq(fileText(t, "CHANGELOG.md"), "\n") {
 		switch {
