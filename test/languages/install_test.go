@@ -43,7 +43,7 @@ var installers = map[string]func(w *world, withCommand bool) []string{
 		if withCommand {
 			w.run(filepath.Join(w.dir, "venv/bin/tenure"), "version")
 		}
-		return []string{python, "-uc", firstCode(w.t, "README.md", "python")}
+		return []string{python, "-uc", firstCode(w.t, pythonPage, "python")}
 	},
 	"npm": func(w *world, withCommand bool) []string {
 		w.write("package.json", []byte("{}"))
@@ -55,7 +55,7 @@ var installers = map[string]func(w *world, withCommand bool) []string{
 			w.run(install...)
 		}
 		node := strings.TrimSpace(w.run("node", "-p", "process.execPath"))
-		return []string{node, w.write("main.mjs", []byte(firstCode(w.t, "clients/node/README.md", "js")))}
+		return []string{node, w.write("main.mjs", []byte(firstCode(w.t, nodePage, "js")))}
 	},
 }
 

@@ -18,7 +18,9 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// A manualProgram is a complete program of the README, the guide or examples.
+const pythonPage, nodePage = "clients/python/README.md", "clients/node/README.md"
+
+// A manualProgram is a complete program of a README, the guide or examples.
 type manualProgram struct {
 	name    string
 	sources []string // keys of manualSources
@@ -54,7 +56,7 @@ func manualSources(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	pages, err := filepath.Glob("../../docs/guide/*.md")
 	testenv.Check(t, err)
-	for _, page := range append(pages, "README.md") {
+	for _, page := range append(pages, "README.md", pythonPage, nodePage) {
 		page = strings.TrimPrefix(page, "../../")
 		counts := map[string]int{}
 		for _, m := range block.FindAllStringSubmatch(testenv.ReadRepository(t, page), -1) {
@@ -97,7 +99,7 @@ func TestEveryProgramOfTheManualMeetsARestart(t *testing.T) {
 
 func readmePrograms(t *testing.T) []manualProgram {
 	code := manualSources(t)
-	const inGo, inPython, inNode, run, cron = "README.md go 1", "README.md python 1", "README.md js 1", "README.md sh 1", "README.md sh 2"
+	const inGo, inPython, inNode, run, cron = "README.md go 1", pythonPage + " python 1", nodePage + " js 1", "README.md sh 1", "README.md sh 2"
 	crontab, cronArgs, _ := strings.Cut(code[cron], "tenure cron ")
 	return []manualProgram{
 		{name: "README, Go", sources: []string{inGo}, line: "./main", work: holdsPrintedTerm, install: func(s *service) {
@@ -207,7 +209,7 @@ func holdsPrintedTerm(s *service, r *replica) int {
 	if _, since, _ := strings.Cut(r.out.String(), "leading, "+terms[len(terms)-1][0]); strings.Contains(since, "lost") {
 		return r.count(false)
 	}
-	return r.count(regexp.MustCompile(`"token": ?"?` + terms[len(terms)-1][1] + `\b`).MatchString(s.status("nightly", "--json")))
+	return r.count(regexp.MustCompile(`"token": ?"?` + terms[len(terms)-1][1] + `\b`).MatchString(s.status("worker", "--json")))
 }
 
 func tasksSent(beat *replica, worker *program) (n int) {

@@ -14,7 +14,7 @@ import (
 
 func TestTheProgramsOfTheReadmesEndInOrder(t *testing.T) {
 	t.Parallel()
-	for language, pages := range map[string][]string{"python": {"README.md", "clients/python/README.md"}, "js": {"README.md", "clients/node/README.md"}} {
+	for language, page := range map[string]string{"python": pythonPage, "js": nodePage} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
@@ -27,18 +27,16 @@ func TestTheProgramsOfTheReadmesEndInOrder(t *testing.T) {
 				w.installPython()
 			}
 			w.env = append(w.env, "TENURE_STORE=sqlite:tenure.db")
-			for _, page := range pages {
-				w.write(line[len(line)-1], []byte(firstCode(t, page, language)))
-				for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
-					p := w.start(line...)
-					p.await("leading", 1)
-					testenv.Check(t, p.Signal(sig)) // the agent has a session of its own, so Ctrl-C reaches only the program
-					if err := p.Wait(); err != nil {
-						t.Errorf("%s, %v: %v", page, sig, err)
-					}
-					if status := w.run(os.Getenv("TENURE_BIN"), "status"); strings.Contains(status, "outage") {
-						t.Errorf("%s, %v:\n%s", page, sig, status)
-					}
+			w.write(line[len(line)-1], []byte(firstCode(t, page, language)))
+			for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
+				p := w.start(line...)
+				p.await("leading", 1)
+				testenv.Check(t, p.Signal(sig)) // the agent has a session of its own, so Ctrl-C reaches only the program
+				if err := p.Wait(); err != nil {
+					t.Errorf("%s, %v: %v", page, sig, err)
+				}
+				if status := w.run(os.Getenv("TENURE_BIN"), "status"); strings.Contains(status, "outage") {
+					t.Errorf("%s, %v:\n%s", page, sig, status)
 				}
 			}
 		})

@@ -22,14 +22,6 @@ func TestThePageForOperatorsQuotesTheTestedManifest(t *testing.T) {
 	checkQuotes(t, "docs/coming-from/controller-runtime.md")
 }
 
-func TestTheReadmeQuotesTheGuideForKubernetes(t *testing.T) {
-	t.Parallel()
-	block := regexp.MustCompile("(?s)```yaml\n.*?```").FindString(fileText(t, "README.md"))
-	if block == "" || !strings.Contains(fileText(t, "docs/guide/kubernetes.md"), block) {
-		t.Errorf("README.md needs the lines for a Deployment from docs/guide/kubernetes.md, and has:\n%s", block)
-	}
-}
-
 func checkQuotes(t *testing.T, path string) {
 	t.Helper()
 	page, err := os.ReadFile(path)

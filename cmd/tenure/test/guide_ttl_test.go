@@ -37,7 +37,7 @@ func withoutCommands(line string) string { return recipeCommand.ReplaceAllString
 func recipesOf(t *testing.T, page, command string) []recipe {
 	t.Helper()
 	var all []recipe
-	for _, line := range testenv.Recipes(t, "docs/guide/"+page+".md", `(?m)(?:^|=|/)tenure (`+command+` [^\n]*?) -- `) {
+	for _, line := range testenv.Recipes(t, "docs/guide/"+page+".md", `(?m)(?:^|=|root )tenure (`+command+` [^\n]*?) -- `) {
 		r := recipe{name: page, args: testenv.Words(withoutCommands(line))}
 		for _, arg := range r.args {
 			if strings.HasPrefix(arg, "-") {
