@@ -11,7 +11,7 @@ import (
 // guide/programs.md quotes these functions.
 
 func leadOne(ctx context.Context, st store.Store, work func(context.Context) error) error {
-	err := tenure.Lead(ctx, st, "nightly", func(ctx context.Context, t tenure.Term) error {
+	err := tenure.Lead(ctx, st, "worker", func(ctx context.Context, t tenure.Term) error {
 		return work(ctx) // ctx ends with the leadership
 	})
 	return err
@@ -23,11 +23,11 @@ func leadAsMember(ctx context.Context, st store.Store, work func(context.Context
 		return err
 	}
 	defer m.Close()
-	return m.Lead(ctx, "nightly", work, tenure.LeadOptions{Retry: true})
+	return m.Lead(ctx, "worker", work, tenure.LeadOptions{Retry: true})
 }
 
 func leadOrExit(ctx context.Context, m *tenure.Member, work func(context.Context, tenure.Term) error) error {
-	return m.Lead(ctx, "nightly", work, tenure.LeadOptions{ExitIfLate: true})
+	return m.Lead(ctx, "worker", work, tenure.LeadOptions{ExitIfLate: true})
 }
 
 func leadIfFree(ctx context.Context, m *tenure.Member, work func(context.Context, tenure.Term) error) error {

@@ -42,7 +42,7 @@ type row struct {
 	program string
 }
 
-// The other columns of the table.
+// The first two rotations are the other columns of the table.
 const (
 	newSecret      = "new secret"
 	newUser        = "new user"
@@ -53,11 +53,22 @@ const (
 
 var rotations = []string{newSecret, newUser, newCertificate, newAuthority, withdrawnRight}
 
+// belowTable returns the results of the last three rotations, which the manual gives for all rows at once.
+func (r row) belowTable() []string {
+	switch {
+	case r.secretIn == none:
+		return []string{termKept, termKept, none}
+	case r.program == tenureRun:
+		return []string{termKept, termKept, ends}
+	}
+	return []string{worksAgain, worksAgain, ends}
+}
+
 // These are the results of a cell.
 const (
 	termKept   = "term kept"
 	worksAgain = "works again"
-	ends       = "ends with the cause"
+	ends       = "ends" // with an error that names the cause
 	none       = "-"
 )
 
@@ -124,7 +135,7 @@ func TestTheManualHasARowForEachSetup(t *testing.T) {
 
 // readTable returns the cells of the manual.
 func readTable(t *testing.T) map[row][]*cell {
-	head := "| store | secret in | " + strings.Join(rotations, " | ") + " |\n"
+	head := "| store | secret in | " + strings.Join(rotations[:2], " | ") + " |\n"
 	_, text, found := strings.Cut(read(t, "../../docs/guide/stores.md"), head)
 	if !found {
 		t.Fatalf("the manual has no table with the head %q", head)
@@ -133,7 +144,7 @@ func readTable(t *testing.T) map[row][]*cell {
 	table := map[row][]*cell{}
 	for _, line := range strings.Split(text, "\n")[1:] {
 		columns := strings.Split(strings.Trim(line, "| "), " | ")
-		if len(columns) != 2+len(rotations) {
+		if len(columns) != 4 {
 			t.Fatalf("the row %q has %d columns", line, len(columns))
 		}
 		store, program, _ := strings.Cut(columns[0], ": ")
@@ -141,7 +152,7 @@ func readTable(t *testing.T) map[row][]*cell {
 		if setups[r.setup] == nil || programs[r.program] == nil {
 			t.Fatalf("nothing tests the row %q", line)
 		}
-		for i, want := range columns[2:] {
+		for i, want := range append(columns[2:], r.belowTable()...) {
 			if want != none {
 				table[r] = append(table[r], &cell{program: r.program, rotation: rotations[i], want: want})
 			}

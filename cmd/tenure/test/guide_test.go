@@ -92,7 +92,7 @@ func TestTheGuidesCommandsWork(t *testing.T) {
 			}
 			web, etcd := fmt.Sprint("127.0.0.1:", free[0]), fmt.Sprint("127.0.0.1:", free[1])
 			script := strings.NewReplacer("127.0.0.1:9100", web, "--data ./data", "--data ./data --client "+etcd,
-				"127.0.0.1:2379", etcd, "nightly", "n").Replace(guide(t, page))
+				"127.0.0.1:2379", etcd, "worker", "n").Replace(guide(t, page))
 			p := w.bash(script)
 			p.wait()
 			if p.expect(0); !strings.Contains(p.stdout.String(), prints) {
