@@ -19,7 +19,7 @@ func theShippedUnits(t *testing.T, g *guest) {
 	})
 	g.step("nothing outlives tenure and its guard", func() {
 		g.run("cp /run/child /run/old")
-		g.killWithGuard("tenure@nightly")
+		g.killWithGuard("tenure@worker")
 		g.await("! cmp /run/child /run/old")
 		g.run("! kill -0 $(cat /run/old)")
 	})
@@ -30,8 +30,8 @@ func theShippedUnits(t *testing.T, g *guest) {
 		g.run("systemctl reload tenure-cron@shop")
 	})
 	g.step("the watchdog ends a frozen member", func() {
-		g.signal("tenure@nightly", "STOP")
-		g.await("journalctl -u tenure@nightly | grep 'SIGABRT: abort'")
+		g.signal("tenure@worker", "STOP")
+		g.await("journalctl -u tenure@worker | grep 'SIGABRT: abort'")
 		g.awaitWork("guest")
 	})
 	g.step("a timer", func() {
@@ -56,7 +56,7 @@ func theShippedUnits(t *testing.T, g *guest) {
 		testenv.Check(g.t, g.store.Freeze(t.Context()))
 		boot(g)
 		g.await("systemctl is-active multi-user.target")
-		g.awaitStatus("tenure@nightly", "store")
+		g.awaitStatus("tenure@worker", "store")
 		g.await("tenure history kept --store etcd://127.0.0.1:2379 | grep before")
 		testenv.Check(g.t, g.store.Thaw())
 		g.awaitWork("guest")
