@@ -28,7 +28,7 @@ var manual = map[string]block{
 	"exec script":     {recipesPage, "Usage: stop-job"},
 	"exec job":        {recipesPage, "# tenure: report"},
 	"without package": {systemdPage, "/usr/local/bin/"},
-	"member":          {systemdPage, "tenure@nightly"},
+	"member":          {systemdPage, "tenure@worker"},
 	"cron":            {systemdPage, "--now tenure-cron@shop"},
 	"upgrade":         {systemdPage, "tenure drain"},
 	"upgrade alone":   {systemdPage, "while tenure jobs"},
