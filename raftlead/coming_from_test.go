@@ -71,7 +71,9 @@ func fromRaft(ctx context.Context, conf *raft.Config, fsm raft.FSM, logs raft.Lo
 	}
 	defer elector.Close()
 	for ctx.Err() == nil {
-		if err := elector.Lead(ctx, work); err != nil {
+		if err := elector.Lead(ctx, work); errors.Is(err, raftlead.ErrShutdown) {
+			return err
+		} else if err != nil {
 			log.Println(err)
 		}
 	}

@@ -28,6 +28,8 @@ type Elector struct {
 
 	present atomic.Pointer[Leadership] // the term whose deadline the answers to heartbeats extend
 
+	restUntil time.Time // Lead begins no term before it; only the candidate uses it
+
 	mu        sync.Mutex
 	candidate bool                     // a call campaigns, or has a term that has not drained
 	stalled   map[raft.ServerID]uint64 // for each server, the raft term in which a transfer to it may not be over; see transfer

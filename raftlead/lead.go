@@ -19,7 +19,11 @@ import (
 // work has returned. So calls of work never overlap.
 //
 // Raft may elect any voter. If it elects a server on which no call campaigns, no work is done.
-// So call Lead on every voter, for as long as its raft runs, and again after an error.
+// So call Lead on every voter, for as long as its raft runs, and again after an error of work.
+//
+// The caller needs no delay of its own. If work has returned or resigned within Options.Lease of
+// its start, the next call of Lead waits for the rest of that time. Otherwise work that fails on
+// every server would make raft hold hundreds of elections a second.
 //
 // Errors, besides those of work: those of Campaign, and [ErrNotTransferred] joined with the error
 // of work.
@@ -31,15 +35,31 @@ func (e *Elector) Lead(ctx context.Context, work func(context.Context, tenure.Te
 		return fail("lead", err)
 	}
 	defer e.leave()
+	e.awaitRest(ctx)
 	for {
 		l, err := e.await(ctx, true, func() {})
 		if err != nil {
 			return fail("lead", errors.Join(err, e.decline(ctx)))
 		}
+		began := time.Now()
 		again, err := l.lead(ctx, work)
-		if !again {
-			return err
+		if again {
+			continue
 		}
+		if ctx.Err() == nil {
+			e.restUntil = began.Add(e.lease())
+		}
+		return err
+	}
+}
+
+// awaitRest waits after a short term. The wait never grows: raft may elect this server meanwhile, and
+// then a server on which the work would succeed waits, too.
+func (e *Elector) awaitRest(ctx context.Context) {
+	select {
+	case <-time.After(time.Until(e.restUntil)):
+	case <-ctx.Done():
+	case <-e.closed:
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -51,6 +52,31 @@ func TestLeadReturnsWhatItsFunctionEndsWith(t *testing.T) {
 					t.Errorf("was not passed on: %v", now)
 				}
 			})
+		})
+	}
+}
+
+func TestWorkThatReturnsAtOnceEverywhereCausesNoStormOfElections(t *testing.T) {
+	for _, result := range []error{nil, errors.New("the database is away")} {
+		bubble(t, func(t *testing.T) {
+			c := newCluster(t, setup{voters: 3})
+			const leases = 10
+			const most = 3 * (leases + 1)
+			ctx, cancel := context.WithTimeout(t.Context(), leases*c.leader().elector.lease())
+			defer cancel()
+			var calls atomic.Int32
+			var servers sync.WaitGroup
+			for _, s := range c.servers {
+				servers.Go(func() {
+					for ctx.Err() == nil && calls.Load() <= most {
+						_ = s.elector.Lead(ctx, func(context.Context, tenure.Term) error { calls.Add(1); return result })
+					}
+				})
+			}
+			servers.Wait()
+			if n := calls.Load(); n < leases/2 || n > most {
+				t.Errorf("work that returns %v was called %d times in %d leases", result, n, leases)
+			}
 		})
 	}
 }
