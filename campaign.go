@@ -93,6 +93,7 @@ type candidacy struct {
 	unhealthy    error // why its health check forbids it to lead
 	ineligible   error // why its policy forbids it to lead
 	blocked      blockedLeaseError
+	checkedSeat  Token // see warnOfNameClashes
 
 	term      *Leadership // the current term, until its work has stopped
 	idle      *Leadership // an ended term whose function only clears keys away

@@ -295,6 +295,7 @@ func (s *session) round(a protocol.Round) {
 		s.tellHolder(peer.Listed{Sent: began, Listing: l})
 	}
 	s.inbox.Put(protocol.Listed{Round: a.ID, Sent: sent, Listing: l, Err: err})
+	s.m.warnOfNameClashes(l)
 }
 
 // roundBegan records the start of a heartbeat. If it is late, the whole process or its host was

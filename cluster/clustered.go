@@ -28,7 +28,8 @@ var _ Node = (*Clustered)(nil)
 // New returns a node of the named cluster. The caller must close st, after the node.
 //
 // The leader is elected in the election with the cluster's name, in which the node has the ID
-// <name>/<id>. Operators can pause it, transfer it and so on, like any other election.
+// <name>/<id>. Operators can pause it, transfer it and so on, like any other election. Give no service or
+// other election the same name: only one of them would have a leader, and the other one warns.
 //
 // Errors: tenure.ErrInvalid.
 func New(st store.Store, name, id string, opts Options) (*Clustered, error) {

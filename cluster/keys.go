@@ -33,7 +33,7 @@ func splitState(k string) (key, id string) {
 
 // memberID returns the ID of a node in the election. It contains the cluster's name, because
 // clusters over one store may have nodes with the same ID.
-func memberID(name, id string) string { return name + "/" + id }
+func memberID(name, id string) string { return keyspace.NodeIDPrefix(name) + id }
 
 // format is the version of a record. Records of another version are refused.
 const format = 1

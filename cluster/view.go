@@ -206,7 +206,7 @@ func valueOf(e *store.Entry) Value {
 
 // nodeOf returns the ID of the node that a member of the election belongs to. If the member is
 // not a node of this cluster, it returns the member's own ID.
-func (v *View) nodeOf(member string) string { return strings.TrimPrefix(member, v.name+"/") }
+func (v *View) nodeOf(member string) string { return strings.TrimPrefix(member, memberID(v.name, "")) }
 
 // Put publishes a value in the name of a running node. The node adopts the value and keeps it
 // until it puts or deletes the key itself, or leaves.

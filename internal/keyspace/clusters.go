@@ -9,3 +9,6 @@ const (
 
 // ClusterOf is the prefix of all keys of a cluster.
 func ClusterOf(name string) string { return clustersPrefix + Escape(name) + "/" }
+
+// NodeIDPrefix begins the ID that a node has in the election of its cluster.
+func NodeIDPrefix(cluster string) string { return cluster + "/" }

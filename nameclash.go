@@ -1,0 +1,42 @@
+package tenure
+
+import (
+	"strings"
+
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/store"
+)
+
+// warnOfNameClashes warns if this member waits behind a node of package cluster and is none itself, or the other way round. A cluster
+// uses the election with its own name, so only one of the two programs would work. Only the IDs tell them apart, and any member may
+// choose such an ID. So the campaign goes on.
+func (m *Member) warnOfNameClashes(heartbeat store.Listing) {
+	for _, e := range heartbeat.Entries {
+		name, isSeat := strings.CutPrefix(e.Key, keyspace.LeadersPrefix)
+		if !isSeat {
+			continue
+		}
+		election := keyspace.Unescape(name)
+		if !m.noteSeat(election, e.Modified) {
+			continue
+		}
+		isNode := func(id string) bool { return strings.HasPrefix(id, keyspace.NodeIDPrefix(election)) }
+		seat, err := keyspace.DecodeSeat(e.Value)
+		if err == nil && seat.Vacancy == nil && isNode(seat.Member) != isNode(m.opts.ID) {
+			m.logWarning("a cluster and another election seem to have the same name, so only one of them has a leader; rename one",
+				"election", election, "leader", seat.Member)
+		}
+	}
+}
+
+// noteSeat reports whether this member waits in the election, and sees the term with this token for the first time.
+func (m *Member) noteSeat(election string, token Token) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := m.candidates[election]
+	if c == nil || !c.waiting() || token <= c.checkedSeat {
+		return false
+	}
+	c.checkedSeat = token
+	return true
+}
