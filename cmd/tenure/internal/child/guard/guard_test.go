@@ -89,7 +89,7 @@ func TestCommandThatCannotStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	garbage := filepath.Join(dir, "garbage")
-	if err := os.WriteFile(garbage, []byte("not a program"), 0o700); err != nil {
+	if err := os.WriteFile(garbage, []byte("not a\x00program"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct {

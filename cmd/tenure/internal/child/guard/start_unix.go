@@ -23,7 +23,7 @@ func start(cmd Command, files []uintptr, foreground bool) (pid, code int, err er
 			return 0, CodeNotStarted, err
 		}
 	}
-	path, err := exec.LookPath(cmd.Args[0])
+	path, err := FindProgram(cmd.Args[0])
 	if err != nil {
 		code, err = shellError(cmd.Args[0], err)
 		return 0, code, err
@@ -55,7 +55,7 @@ func fork(path string, cmd Command, files []uintptr, foreground bool) (int, erro
 		attr.Sys.Credential = &syscall.Credential{Uid: c.UID, Gid: c.GID, Groups: c.Groups}
 	}
 	dieWithThread(attr.Sys)
-	return syscall.ForkExec(path, cmd.Args, attr)
+	return execute(path, cmd.Args, attr)
 }
 
 func isDir(dir string) error {
@@ -72,11 +72,7 @@ func isDir(dir string) error {
 // shellError maps the errors of finding and executing a program to the two exit codes that shells
 // use for them.
 func shellError(name string, err error) (int, error) {
-	if lookup, ok := errors.AsType[*exec.Error](err); ok {
-		err = lookup.Err
-	}
-	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, exec.ErrDot) ||
-		errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOTDIR) {
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOTDIR) {
 		return CodeNotFound, fmt.Errorf("%s: %w", name, err)
 	}
 	return CodeNotExecutable, fmt.Errorf("%s: %w", name, err)

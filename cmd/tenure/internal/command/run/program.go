@@ -4,12 +4,11 @@ package run
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os/exec"
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/retry"
 )
@@ -36,17 +35,16 @@ func (r *runner) awaitProgram(ctx context.Context) (end func()) {
 	if !asked || r.units != nil {
 		return func() {}
 	}
-	_, err := exec.LookPath(r.argv[0])
-	missing, ok := errors.AsType[*exec.Error](err)
-	if !ok {
+	_, err := guard.FindProgram(r.argv[0])
+	if err == nil {
 		return func() {}
 	}
-	reason := fmt.Sprintf("CMD %q cannot start: %v; install it, or correct its name", r.argv[0], missing.Err)
+	reason := fmt.Sprintf("CMD %q cannot start: %v; install it, or correct its name", r.argv[0], err)
 	r.Readiness.Set(topic, reason)
 	r.Log.Warn("unready", "not ready: %s", cli.Plain(reason))
 	return inBackground(ctx, func(ctx context.Context) {
 		for retry.Sleep(ctx, programPause) {
-			if _, err := exec.LookPath(r.argv[0]); err == nil {
+			if _, err := guard.FindProgram(r.argv[0]); err == nil {
 				r.Readiness.Set(topic, "")
 				r.Log.Warn("recovered", "CMD %q can start now", r.argv[0])
 				return
