@@ -74,7 +74,7 @@ func (p *Pool) pump() {
 			pr.extending = false
 			m.line = encode(command{Op: opExtend, ID: pr.id, Until: &pr.deadline})
 		}
-		n, err := p.writeAtOnce(m)
+		n, err := p.writeSome(m, false)
 		if err != nil || n == len(m.line) {
 			p.written(m, err)
 			continue
@@ -88,26 +88,35 @@ func (p *Pool) pump() {
 	}
 }
 
-// writeAtOnce writes as much of a message as the socket takes without blocking.
-func (p *Pool) writeAtOnce(m message) (n int, err error) {
+// writeSome writes as much of a message as the socket takes. If the socket is full, it waits, or else writes nothing.
+func (p *Pool) writeSome(m message, wait bool) (n int, err error) {
 	raw, err := p.commands.SyscallConn()
 	if err != nil {
 		return 0, err
 	}
 	var refused error
 	err = raw.Write(func(fd uintptr) bool {
-		n, refused = unix.SendmsgN(int(fd), m.line, m.rights, nil, 0)
-		return true
+		for {
+			n, refused = unix.SendmsgN(int(fd), m.line, m.rights, nil, 0)
+			if !errors.Is(refused, syscall.EINTR) {
+				return !wait || !isFull(refused)
+			}
+		}
 	})
-	if errors.Is(refused, syscall.EAGAIN) || errors.Is(refused, syscall.EINTR) {
+	if isFull(refused) {
 		return 0, err
 	}
 	return n, errors.Join(err, refused)
 }
 
+// isFull reports whether a socket had no room. macOS answers EMSGSIZE if it has none for the descriptors.
+func isFull(err error) bool {
+	return errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EMSGSIZE)
+}
+
 // writeRest blocks until the guard has read a message, or is gone.
 func (p *Pool) writeRest(m message) {
-	n, _, err := p.commands.WriteMsgUnix(m.line, m.rights, nil)
+	n, err := p.writeSome(m, true)
 	if err == nil && n < len(m.line) {
 		_, err = p.commands.Write(m.line[n:])
 	}
