@@ -117,7 +117,7 @@ func TestWatchdogFollowsTheRenewals(t *testing.T) {
 		m.await("WATCHDOG=1")
 	}
 	link.Cut()
-	m.await("STATUS=no longer leads n, token")
+	p.stderr.await(p, "joining again")
 	m.await("; the store is not available: ")
 	for range 2 {
 		m.forget()

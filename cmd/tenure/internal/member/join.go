@@ -78,7 +78,8 @@ func JoinWithRetry(ctx context.Context, st store.Store, url string, opts tenure.
 	return m, err
 }
 
-// LogWait logs that the member waits, and from then on each change of the reason, until Close. Calls must not be concurrent.
+// LogWait logs that the member waits, and from then on each change of the reason, until ctx ends or Close is called.
+// Calls must not be concurrent.
 func (m *Member) LogWait(ctx context.Context, what string) {
 	m.stopReasons()
 	reasons := m.p.Log.ElectionReasons(m.ID())

@@ -101,6 +101,24 @@ func (s *Status) showLocked() {
 	s.notifier.Status(cli.Plain(strings.ReplaceAll(text, "\n", ": "))) // Status does not block
 }
 
+func leadsText(t tenure.TermInfo) string {
+	return fmt.Sprintf("leads %s, token %d", t.Election, t.Token)
+}
+
+// ended reports the end of a term, unless the command has already said what it does next. The trace can lag behind the command.
+func (s *Status) ended(t tenure.TermInfo, cause error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.state != leadsText(t) {
+		return
+	}
+	s.state = "no longer " + s.state
+	if EndedByOthers(cause) { // otherwise this process ended the term, and logs that itself
+		s.state += ": " + cli.Message(cause.Error())
+	}
+	s.showLocked()
+}
+
 // trace reports the events of a member. It reports that the member is alive only when the renewal
 // loop does something, not on a timer: at each renewal, answered or not, and at each attempt to
 // replace a session.
@@ -122,14 +140,8 @@ func (s *Status) trace() *tenure.Trace {
 			}
 			s.setTrouble("")
 		},
-		Elected: func(t tenure.TermInfo) { s.Set("leads %s, token %d", t.Election, t.Token) },
-		Ended: func(t tenure.TermInfo, cause error) {
-			text := fmt.Sprintf("no longer leads %s, token %d", t.Election, t.Token)
-			if EndedByOthers(cause) { // otherwise this process ended the term, and logs that itself
-				text += ": " + cli.Message(cause.Error())
-			}
-			s.Set("%s", text)
-		},
+		Elected: func(t tenure.TermInfo) { s.Set("%s", leadsText(t)) },
+		Ended:   s.ended,
 		Trouble: func(_, request string, err error) {
 			switch request {
 			case warn.RequestOpenStore, warn.RequestJoin:

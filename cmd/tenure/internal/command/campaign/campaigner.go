@@ -99,10 +99,10 @@ func (c *campaigner) campaign(ctx context.Context) error {
 	}
 	c.Status.Set("waits to lead %s", c.election)
 	c.hooks.Joined(m.ID())
-	m.LogWait(ctx, "to lead")
 	run := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	m.LogWait(ctx, "to lead")
 	observed := make(chan error, 1)
 	go func() {
 		defer cancel()
@@ -121,6 +121,9 @@ func (c *campaigner) campaign(ctx context.Context) error {
 		c.gaveUp = run.Err() != nil && !errors.Is(cause, tenure.ErrLost)
 		if c.flags.once {
 			cancel()
+		}
+		if ctx.Err() == nil {
+			c.Status.Set("waits to lead %s", c.election)
 		}
 	}}
 	err = callbacks.Run(ctx, m.Member, c.election, tenure.LeadOptions{

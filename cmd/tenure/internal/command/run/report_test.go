@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 )
@@ -25,6 +26,19 @@ func TestMembersSayWhatTheyWaitFor(t *testing.T) {
 		a := w.start("a", "")
 		w.start("b", "").says("member b waits to lead; a leads\n").signal(syscall.SIGINT).ends(130, 0).says("stopped by a signal; no longer waits to lead\n")
 		a.signal(syscall.SIGINT).ends(130, 0).says("stopped by a signal; gave up the leadership\n")
+	})
+}
+
+func TestOnlyALeaderThatStaysSaysThatItWaits(t *testing.T) {
+	simulate(t, func(w *world) {
+		a, b := w.start("a", ""), w.start("b", "--restart always")
+		w.transfer("b")
+		w.pass(time.Minute)
+		a.saysTimes(1, "member a waits to lead; b leads")
+		b.crash(guard.Exit{})
+		w.pass(time.Minute)
+		b.saysTimes(2, "member b waits to lead; a leads")
+		a.crash(guard.Exit{}).exits(0).saysTimes(1, "member a waits to lead; b leads")
 	})
 }
 

@@ -239,10 +239,16 @@ func (r *runner) campaign(ctx context.Context, m *tenure.Member, work func(conte
 		r.member.LogWait(ctx, "for a slot"+r.slotHolders(ctx))
 		return r.leadSlot(ctx, m, work)
 	}
-	r.member.LogWait(ctx, "to lead")
+	waiting, endWait := context.WithCancel(ctx)
+	defer endWait()
+	r.member.LogWait(waiting, "to lead")
 	return m.Lead(memberapi.RecordOnRequest(ctx), r.election, func(ctx context.Context, t tenure.Term) error {
 		memberapi.NoteIn(t.Context()).Keep()
-		return work(ctx, t)
+		err := work(ctx, t)
+		if !member.EndedByOthers(t.Cause()) {
+			endWait() // now, because the next member may lead before Lead returns
+		}
+		return err
 	}, tenure.LeadOptions{Priority: r.priority(), DrainTimeout: r.drainTimeout()})
 }
 

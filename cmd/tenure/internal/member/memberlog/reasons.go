@@ -76,7 +76,7 @@ func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (sto
 		if err == nil {
 			batches = follow.From(ctx, st, prefix, listing, follow.Relist, nil)
 		}
-		following.Go(func() { r.seeChanges(prefix, batches) })
+		following.Go(func() { r.seeChanges(ctx, prefix, batches) })
 	}
 	return func() {
 		cancel()
@@ -85,10 +85,10 @@ func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (sto
 	}
 }
 
-func (r *Reasons) seeChanges(prefix string, batches iter.Seq2[store.Batch, error]) {
+func (r *Reasons) seeChanges(ctx context.Context, prefix string, batches iter.Seq2[store.Batch, error]) {
 	entries := map[string]*store.Entry{}
 	for batch, err := range batches {
-		if err != nil {
+		if err != nil || ctx.Err() != nil {
 			return
 		}
 		for _, ev := range batch.Events {
