@@ -93,7 +93,7 @@ func (w *Watcher) followStoreOutage(err error, until time.Time) {
 		if errors.Is(err, store.ErrDenied) || errclass.Of(err).NeedsPerson {
 			what = "has refused heartbeats"
 		}
-		w.StoreOutageBegan(fmt.Sprintf("the store %s for %v; this member works without it for up to %v more", what, lasts, left.Round(time.Second)), err)
+		w.StoreOutageBegan(fmt.Sprintf("the store %s for %v; this member keeps its lease for up to %v more", what, lasts, left.Round(time.Second)), err)
 	}
 }
 

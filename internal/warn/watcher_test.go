@@ -25,7 +25,7 @@ func TestEachOutageHasTwoLinesAndAHiccupHasNone(t *testing.T) {
 			w.Round(nil, until)
 		}
 		want := []string{
-			"the store has not answered for 9s; this member works without it for up to 1m51s more", "the store answers again after 1m0s",
+			"the store has not answered for 9s; this member keeps its lease for up to 1m51s more", "the store answers again after 1m0s",
 		}
 		if !slices.Equal(lines, want) {
 			t.Errorf("got %q, want %q", lines, want)

@@ -41,7 +41,7 @@ var probeSituations = []probeSituation{
 }
 
 // changedVerdicts has the reason for each verdict of a release that differs from today's. The key is "RELEASE COMMAND SITUATION ROUTE",
-// where "*" stands for any command or situation. Add a line only together with a step in docs/upgrading.md.
+// where "*" stands for any command or situation. Add a line only together with a step in CHANGELOG.md.
 var changedVerdicts = map[string]string{
 	"27be66d * * /livez":                 "the route is newer",
 	"27be66d run no store /metrics":      "the port opened after the store",

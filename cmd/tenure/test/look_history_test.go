@@ -105,7 +105,7 @@ func TestHistoryThatCannotBeRead(t *testing.T) {
 	})
 	expectOneError(t, w.do("history", "n").expect(cli.ExitFailed).says(""), `read history of "n": corrupt record`)
 	a := w.lead("a", append([]string{"n"}, forever...)...) // a member can still lead
-	a.stderr.await(a, "leave terms out of history: corrupt record")
+	a.stderr.await(a, "the history may lack this member's last terms: corrupt record")
 	token := w.token("n")
 	p := w.do("history", "n").expect(cli.ExitFailed)
 	p.matches(fmt.Sprintf(`^TOKEN .*\n%d +a( +-){5}\n$`, token))

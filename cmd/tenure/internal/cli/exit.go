@@ -15,7 +15,7 @@ const (
 	ExitNobody     = 3 // no leader, or no live node
 	ExitNoKey      = 4
 	ExitTimeout    = 5
-	ExitTrouble    = 6   // a job has failed or is late, or a server has a trouble
+	ExitTrouble    = 6   // a job has failed or is late, or a server has a problem
 	ExitRunTimeout = 124 // the same as timeout(1)
 	ExitRunFailed  = guard.CodeNotStarted
 )

@@ -38,7 +38,7 @@ var exitCodes = []struct {
 	{cli.ExitTimeout, "--timeout has passed first", "wait"},
 	{cli.ExitTimeout, "the work has not ended 2 minutes after --stop", "jobs"},
 	{cli.ExitTrouble, "--check has printed a job, the run of --wait is no success, or --stop is unconfirmed", "jobs"},
-	{cli.ExitTrouble, "a server has a trouble, or the cluster has two servers", "servers"},
+	{cli.ExitTrouble, "a server has a problem, or the cluster has two servers", "servers"},
 	{cli.ExitRunTimeout, "--wait-timeout, --max-hold or --max-stopped has passed, or --check-cmd has failed", "run"},
 	{cli.ExitRunTimeout, "CMD has not begun in time on any host, or has reached its --max-runtime", "once"},
 	{cli.ExitRunFailed, "tenure has failed, or its command line is invalid", "run, once"},

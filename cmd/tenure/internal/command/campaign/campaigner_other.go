@@ -8,5 +8,5 @@ import (
 )
 
 func (f *campaignFlags) run(context.Context, string) error {
-	return errors.New("tenure campaign needs process groups, which this system does not have")
+	return errors.New("tenure campaign needs a Unix system: run it on Linux or macOS, or in WSL")
 }

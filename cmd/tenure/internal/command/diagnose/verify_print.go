@@ -201,7 +201,7 @@ func (v *verification) putAdvice(s *strings.Builder) {
 	fmt.Fprintf(s, "STORE AWAY is how long the store may be down while a leader works on.\nThe other columns: %s\n", cli.PageURL("guarantees.md"))
 	if o := v.advice.WithHeartbeat; o != nil {
 		b := boundsOf(*o)
-		fmt.Fprintf(s, "\n--ttl %v --heartbeat %v also meets them: the store may be away for %s, and a crash costs at most %s.\n",
+		fmt.Fprintf(s, "\n--ttl %v --heartbeat %v is also enough: the store may be away for %s, and a crash costs at most %s.\n",
 			o.TTL, o.Heartbeat, brief(measure.Away(b, v.rounds.Max())), brief(b.Crash))
 	}
 }

@@ -10,5 +10,5 @@ import (
 )
 
 func run(context.Context, runFlags, string, []string) (int, error) {
-	return cli.ExitRunFailed, errors.New("tenure run needs process groups, which this system does not have")
+	return cli.ExitRunFailed, errors.New("tenure run needs a Unix system: run it on Linux or macOS, or in WSL")
 }

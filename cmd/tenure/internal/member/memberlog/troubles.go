@@ -106,7 +106,12 @@ func (t *Troubles) trouble(request string, err error) {
 		t.noDeputy(err)
 	case warn.RequestKeepOrder, warn.RequestCheckSettings:
 		t.log.Warn("warning", "%v", err)
-	case warn.RequestDropHistory, warn.RequestRevoke: // these are not tried again
+	case warn.RequestDropHistory:
+		if errors.Is(err, tenure.ErrClosed) {
+			err = errors.New("the store has not confirmed them before the member ended")
+		}
+		t.other(fmt.Errorf("the history may lack this member's last terms: %w", err))
+	case warn.RequestRevoke: // it is not tried again
 		t.other(fmt.Errorf("%s: %w", request, err))
 	case warn.RequestHealthCheck, warn.RequestCallback, warn.RequestAskPolicy, warn.RequestLockFile: // these do not go to the store
 		t.other(fmt.Errorf("%s: %w; trying again", request, err))

@@ -148,7 +148,7 @@ func (b *ballot) vacantSeat() error {
 	case err != nil:
 		return err
 	case !ok || leader.Member != l.Member() || leader.Token != l.Token():
-		return fmt.Errorf("%s was elected with token %d, but a reader of the seat sees %+v", l.Member(), l.Token(), leader)
+		return fmt.Errorf("%s was elected with token %d, but an observer sees %+v", l.Member(), l.Token(), leader)
 	}
 	return nil
 }

@@ -28,9 +28,9 @@ type trial struct {
 }
 
 var trials = []trial{
-	{"election/vacant-seat", "A candidate for a vacant seat is elected.", (*ballot).vacantSeat},
-	{"election/hand-over", "A seat that is given up goes to the next candidate, within Bounds.Clean.", (*ballot).handOver},
-	{"election/transfer", "A transfer gives the seat to the member that was named.", (*ballot).transfer},
+	{"election/vacant-seat", "A candidate is elected if there is no leader.", (*ballot).vacantSeat},
+	{"election/hand-over", "A leader that resigns hands over to the next candidate, within Bounds.Clean.", (*ballot).handOver},
+	{"election/transfer", "A transfer gives the leadership to the member that was named.", (*ballot).transfer},
 	{
 		"election/depose", "A leader that is deposed loses its term, and another is elected, within Bounds.Crash.",
 		(*ballot).depose,
@@ -50,7 +50,7 @@ var kept = []struct {
 }{
 	{tenuretest.OneHolder, "election/one-holder", "No two terms of an election are held at once."},
 	{tenuretest.TokensRise, "election/tokens-rise", "From each term of an election to the next the token rises."},
-	{tenuretest.FencedWrites, "election/fenced-writes", "A guarded write takes effect only while its term has the seat."},
+	{tenuretest.FencedWrites, "election/fenced-writes", "A guarded write takes effect only while its term is the present one."},
 	{tenuretest.OneEnd, "election/one-end", "A term begins once and ends once, with a cause."},
 	{tenuretest.ObserversAgree, "election/observers-agree", "An observer gets every change of the leader, in order."},
 }
