@@ -57,7 +57,8 @@ func (p *proc) ends() {
 func TestHooksKnowTheElection(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	const dump = `tr '\0' '\n' </proc/$$/environ | grep -E '^TENURE_(EVENT|ROLE|ELECTION|MEMBER|STORE|LEADER|ENDPOINT|TOKEN|REASON)=' | sort >$TENURE_MEMBER.$TENURE_EVENT.new && mv $TENURE_MEMBER.$TENURE_EVENT.new $TENURE_MEMBER.$TENURE_EVENT`
+	const environment = `{ tr '\0' '\n' </proc/$$/environ || env; }` // only /proc shows duplicates, and macOS has none
+	const dump = environment + ` | grep -E '^TENURE_(EVENT|ROLE|ELECTION|MEMBER|STORE|LEADER|ENDPOINT|TOKEN|REASON)=' | sort >$TENURE_MEMBER.$TENURE_EVENT.new && mv $TENURE_MEMBER.$TENURE_EVENT.new $TENURE_MEMBER.$TENURE_EVENT`
 	stale := []string{"TENURE_TOKEN=999", "TENURE_LEADER=nobody", "TENURE_REASON=none", "TENURE_EVENT=x", "TENURE_MEMBER=other", "TENURE_ELECTION=other"}
 	expect := func(file string, want ...string) {
 		t.Helper()
