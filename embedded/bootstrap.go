@@ -72,7 +72,8 @@ func (c Config) checkNew(ctx context.Context, backup string) error {
 	}
 	for _, a := range c.askPeers(ctx, c.otherPeers()) {
 		if a.err == nil && !a.awaits(own, c.Name) {
-			return fmt.Errorf("%w: server %s runs with other data than this backup; stop all servers, and restore one backup with one list of peers on each host; if the others have a majority, start this one with --replaces %s instead",
+			return fmt.Errorf("%w: server %s runs with other data than this backup; stop all servers, and restore one backup with one list of peers on each host; "+
+				"if the others have a majority, start this one with --replaces %s instead of --restore",
 				ErrOtherCluster, a.name, c.Name)
 		}
 	}

@@ -168,7 +168,7 @@ func TestAServerRefusesIncompleteData(t *testing.T) {
 	last := lead(t, s)
 	stop(t, s)
 	testenv.Check(t, os.RemoveAll(filepath.Join(conf.Dir, "member", "wal")))
-	refused(t, conf, embedded.ErrDamaged, "backup --data")
+	refused(t, conf, embedded.ErrDamaged, "backup --data DIR FILE")
 	file := filepath.Join(t.TempDir(), "backup")
 	testenv.Check(t, embedded.BackupDir(t.Context(), conf.Dir, file))
 	conf = restored(t, file, conf)[0]

@@ -120,7 +120,7 @@ func (c Config) complete() (Config, error) {
 	}
 	switch {
 	case c.Dir == "":
-		return c, invalid("no data directory; name one that nothing else uses")
+		return c, invalid("no data directory; name one that nothing else uses (--data)")
 	case c.ElectionTimeout < minElection || c.ElectionTimeout > maxElection:
 		return c, invalid("an election timeout of %v; it is %v to %v", c.ElectionTimeout, minElection, maxElection)
 	case c.Retention < minRetention:
@@ -132,14 +132,14 @@ func (c Config) complete() (Config, error) {
 	case len(c.Peers) > 0 && len(c.Join) > 0:
 		return c, invalid("both the peers of a new cluster and a running one to join; give one of them")
 	case c.Replaces != "" && len(c.Join) == 0 && len(c.Peers) < 2:
-		return c, invalid("replaces server %q, and joins no cluster; name servers of the cluster to join, or its peers", c.Replaces)
+		return c, invalid("replaces server %q, and joins no cluster; name servers of the cluster to join (--join), or its peers (--peers)", c.Replaces)
 	}
 	if err := c.checkPeers(); err != nil {
 		return c, err
 	}
 	c.Peer = cmp.Or(c.Peer, c.Peers[c.Name])
 	if len(c.Join) > 0 && c.Peer == "" {
-		return c, invalid("joins a cluster without an address for its peers; give the one at which they reach this server")
+		return c, invalid("joins a cluster without an address for its peers; give the one at which they reach this server (--peer)")
 	}
 	c.ListenClient, c.ListenPeer = cmp.Or(c.ListenClient, listenAt(c.Client)), cmp.Or(c.ListenPeer, listenAt(c.Peer))
 	for _, a := range []struct {
@@ -231,7 +231,8 @@ func (e exposure) String() string {
 // checkExposure refuses to serve other hosts without certificates, unless Insecure allows it.
 func (c Config) checkExposure() error {
 	if all := c.exposures(); len(all) > 0 && !c.Insecure {
-		return invalid("%v; give TLS files with a CA that has signed their certificates, or allow it as insecure", all[0])
+		return invalid("%v; give TLS files with a CA that has signed their certificates (--%s-cert, --%[2]s-key, --%[2]s-ca), "+
+			"or allow it as insecure (--insecure)", all[0], all[0].side)
 	}
 	return nil
 }

@@ -3,12 +3,12 @@
 //
 //	s, err := embedded.Start(ctx, embedded.Config{Name: "a", Dir: "/var/lib/app", Peers: map[string]string{
 //		"a": "10.0.0.1:2380", "b": "10.0.0.2:2380", "c": "10.0.0.3:2380",
-//	}, Client: "10.0.0.1:2379", ...})
+//	}, Client: "10.0.0.1:2379", ClientTLS: files, PeerTLS: files})
 //	st, err := s.Store(ctx, "")
 //	m, err := tenure.Join(ctx, st, tenure.Options{Endpoint: "10.0.0.1:8080"})
 //
-// "tenure serve" does the same as a command. The server is a real etcd, and all of etcd's tools
-// work with it.
+// Here files is a [TLS] with the certificate of this host. "tenure serve" does the same as a command.
+// The server is a real etcd, and all of etcd's tools work with it.
 //
 // # One, three or five servers
 //

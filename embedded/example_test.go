@@ -28,7 +28,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+	err = tenure.Lead(ctx, st, "worker", func(_ context.Context, t tenure.Term) error {
 		fmt.Println("leading:", t.Held())
 		return nil
 	})

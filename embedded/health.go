@@ -43,7 +43,7 @@ type report struct {
 	Troubles map[string]string
 }
 
-// The subjects of troubles. The subject for another server is aboutServer and its name.
+// The subjects of problems. The subject for another server is aboutServer and its name.
 const (
 	aboutServer      = "server "
 	aboutMajority    = "majority"
@@ -60,15 +60,15 @@ const (
 	readTimeout = 2 * time.Second
 	// crowded is the share of the quota, in percent, at which a server warns.
 	crowded = 80
-	// renewBefore is how long before its end a certificate is a trouble, but at most for the last quarter of its life.
+	// renewBefore is how long before its end a certificate is a problem, but at most for the last quarter of its life.
 	renewBefore = 30 * 24 * time.Hour
 )
 
 const (
 	// A server without a majority cannot know whether the others go on without it.
-	majorityRemedy = `start the other servers or mend the network; only if their data are lost, run "tenure servers backup" and restore that file on all hosts`
+	majorityRemedy = `start the other servers or fix the network; only if their data are lost, run "tenure servers backup FILE" and restore that file on all hosts`
 	// The majority may have the wrong data, and only a restore raises the tokens above those of both sides.
-	dataRemedy  = `stop all servers, back up each into its own file with "tenure servers backup --data", and restore the one to keep on all hosts`
+	dataRemedy  = `stop all servers, back up each into its own file with "tenure servers backup --data DIR FILE", and restore the one to keep on all hosts`
 	quotaRemedy = "restart the servers one at a time with a larger --quota"
 )
 
@@ -130,10 +130,12 @@ func (s *Server) check(ctx context.Context) report {
 
 // lostText chooses the remedy by the words of the error, because gRPC keeps no more of it.
 func lostText(name string, why error) string {
-	remedy := "start it or mend its network, or, if its data are lost and the others are a majority, start it with --replaces " + name
+	remedy := "start it or fix its network, or, if its data are lost and the others are a majority, start it with --replaces " + name
 	switch text := why.Error(); {
 	case strings.Contains(text, "certificate"), strings.Contains(text, "tls: "):
 		remedy = "check the certificates on both hosts: their addresses, their end and their authority"
+	case strings.Contains(text, "another cluster"):
+		remedy = "check the --data and the --peers of the server at that address"
 	case strings.Contains(name, "://"):
 		remedy = "it has not finished joining: see its log, or remove it"
 	}

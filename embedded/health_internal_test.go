@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"crypto/x509"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -65,6 +66,13 @@ func TestNoRestoreIsAdvisedWhileOthersHaveAMajority(t *testing.T) {
 		if text := all[0].Troubles[aboutMajority]; strings.Contains(text, "restore") == majority {
 			t.Errorf("the other has a majority: %v; %s", majority, text)
 		}
+	}
+}
+
+func TestNoStartIsAdvisedWhereAnotherClusterAnswers(t *testing.T) {
+	t.Parallel()
+	if text := lostText("c", errors.New("a server of another cluster answers")); !strings.Contains(text, "--peers") {
+		t.Error(text)
 	}
 }
 

@@ -127,7 +127,7 @@ func (d *dir) checkWhole() error {
 	}
 	known, err := d.members()
 	if slices.ContainsFunc(known, hasServed) {
-		return d.damaged(fmt.Errorf(`the log in %s is missing, but "tenure servers backup --data" can still save the database`, d.wal()))
+		return d.damaged(fmt.Errorf(`the log in %s is missing, but "tenure servers backup --data DIR FILE" can still save the database`, d.wal()))
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 // checkEvery is the time between two checks of a server's health, in election timeouts.
 const checkEvery = 3
 
-// ends has the line for the end of each trouble.
+// ends has the line for the end of each problem.
 var ends = map[string]string{
 	aboutMajority:    "there is a majority again",
 	aboutSpace:       "the database has room again",
@@ -26,9 +26,9 @@ var ends = map[string]string{
 
 // monitor logs each change of the cluster's health once. A subject has these states:
 //
-//	well     the last check has found no trouble
+//	well     the last check has found no problem
 //	suspect  one check has; an election or a quick restart is no news
-//	logged   two checks in a row have, and the log has the trouble. Its end gets a line, too.
+//	logged   two checks in a row have, and the log has the problem. Its end gets a line, too.
 type monitor struct {
 	log     *slog.Logger
 	servers []string        // the names at the last check

@@ -68,7 +68,8 @@ func Restore(ctx context.Context, conf Config, file string) error {
 func (d *dir) checkEmpty() error {
 	switch _, err := os.Lstat(d.data()); {
 	case err == nil:
-		return fmt.Errorf("%w: data directory %s has data, and a restore overwrites none; stop its server, and move %s away", ErrInUse, d.path, d.data())
+		return fmt.Errorf("%w: data directory %s has data, and a restore overwrites none; to serve these data, start without --restore; "+
+			"to replace them, stop the server, and move %s away", ErrInUse, d.path, d.data())
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	default:

@@ -224,7 +224,7 @@ func TestARestoreRefusesBadFilesAndKeepsData(t *testing.T) {
 	}
 
 	stop(t, s)
-	if err := embedded.Restore(t.Context(), conf, file); !errors.Is(err, embedded.ErrInUse) || !strings.Contains(err.Error(), "overwrites none") {
+	if err := embedded.Restore(t.Context(), conf, file); !errors.Is(err, embedded.ErrInUse) || !strings.Contains(err.Error(), "without --restore") {
 		t.Errorf("a restore over data: %v", err)
 	}
 	flipped := slices.Clone(whole)
