@@ -88,6 +88,7 @@ func TestWatchWritesAgainWhenItCan(t *testing.T) {
 		expectContent(t, dir+"/dir/leader", "")
 		testenv.Check(t, os.RemoveAll(dir+"/dir"))
 		w.member("n", "a")
+		pass(5 * time.Second)
 		testenv.Check(t, os.Mkdir(dir+"/dir", 0o700))
 		pass(time.Minute)
 		expectContent(t, dir+"/dir/leader", fmt.Sprintf("a\t\t%d\n", w.token("n")))

@@ -147,7 +147,7 @@ func (f *leaderFile) write(ctx context.Context, cmd *cobra.Command, latest <-cha
 		}
 		again = nil
 		if err := replaceFile(f.path, text); err != nil {
-			f.trouble(cmd, err)
+			f.report(cmd, err)
 			again = time.After(pauses.Next())
 			continue
 		}
@@ -156,8 +156,11 @@ func (f *leaderFile) write(ctx context.Context, cmd *cobra.Command, latest <-cha
 	}
 }
 
-// trouble reports why the file cannot be written, but does not repeat the last report.
-func (f *leaderFile) trouble(cmd *cobra.Command, err error) {
+// report says why the file cannot be written, but does not repeat the last report.
+func (f *leaderFile) report(cmd *cobra.Command, err error) {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok { // err names a temporary file, which is another one each time
+		err = fmt.Errorf("%s: %w", f.path, errno)
+	}
 	if text := err.Error(); text != f.told {
 		f.told = text
 		cmd.PrintErrf("tenure: %s: --write: %s; trying again\n", cli.Plain(f.election), text)
