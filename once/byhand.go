@@ -29,7 +29,7 @@ func Now(ctx context.Context, st store.Store, job string, work func(context.Cont
 // Again is like [Now], but runs the job for a past scheduled time, whatever the record of that time says.
 // It does not know the schedule, so the caller must make sure that at is one of its times.
 //
-// The run replaces the record of that time, so a success mends a failed, lost or missed run. But "done"
+// The run replaces the record of that time, so a success makes up for a failed, lost or missed run. But "done"
 // is final: after a success the run gets a record like those of Now, with at as its time. So if it
 // fails, no host that waits runs the job once more.
 func Again(ctx context.Context, st store.Store, job string, at time.Time, work func(context.Context, Run) error, opts Options) (Record, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -94,7 +95,9 @@ func (t *turn) writeResult(run *store.Entry) (*store.Entry, error) {
 		if class := errclass.Of(err); class.NeedsPerson || class.Rejected { // the member reports outages
 			writes.failed(err)
 		}
-		if t.term.Cause() != nil {
+		// An order to stop changes the record, so it always costs a second attempt.
+		byOrder := errors.Is(err, errNotWritten) && errors.Is(t.term.Cause(), protocol.ErrStopped)
+		if t.term.Cause() != nil && !byOrder {
 			t.logResult()
 		}
 		if refused := refusals.Add(warn.RequestRecordRun, err); refused != nil && member.RefusalLimit > 0 {

@@ -40,7 +40,7 @@ func Example() {
 	// <nil>
 }
 
-// A run by hand mends a failed one.
+// A run by hand makes up for a failed one.
 func ExampleAgain() {
 	st := memstore.New()
 	defer st.Close()

@@ -11,7 +11,7 @@ import (
 //
 // A running record without a seat does not show that its host has failed: a store outage also ends the lease of a healthy host, which
 // then still has a result to write. So a call takes such a run for lost only after an uptime that covers a hanging request
-// of that host, and its retry. A process that has seen no outage does not wait.
+// of that host, and its retry. The uptime begins with the first answer, so a new process waits too: it may have started just after an outage.
 //
 //	event                                                        effect
 //	-----------------------------------------------------------  --------------------------------

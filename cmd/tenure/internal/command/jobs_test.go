@@ -56,6 +56,27 @@ func TestJobsShowsWhatHappened(t *testing.T) {
 	})
 }
 
+func TestRunNamesTheCommandForAJobOfOnce(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.ranAgo(0, "my job", "a", nil)
+		w.do("jobs --run", "my job").expect(cli.ExitNobody).expectSays("tenure once 'my job' --now -- CMD")
+		w.do("jobs --run --again", "1999-12-31 00:00", "my job").expect(cli.ExitNobody).expectSays("--again '1999-12-31 00:00' -- CMD")
+	})
+}
+
+func TestAStoppedRunCausesNoWarningOfALoss(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		work := func(ctx context.Context, _ once.Run) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		opts := once.Options{Warn: func(err error) { t.Error(err) }}
+		w.running.Go(func() { _, _ = once.Now(t.Context(), w.st, "n", work, opts) }) // the test looks at the store
+		pass(time.Second)
+		w.do("jobs n --stop --yes").expect(0).matches("^n: stopped the run")
+	})
+}
+
 func TestDeleteWarnsOfAJobThatAReplicaStillHas(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		replica, err := once.NewScheduler(w.st, once.SchedulerOptions{Host: "a", Scope: "shop"})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
+	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -25,7 +26,7 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 	r, err := f.sendRequest(ctx, cmd, st, job)
 	switch {
 	case errors.Is(err, once.ErrNoReplica):
-		return cli.ExitWith(cli.ExitNobody, err)
+		return cli.ExitWith(cli.ExitNobody, f.withoutReplica(ctx, st, job, err))
 	case r.State == "" && ctx.Err() != nil:
 		return fmt.Errorf("%s: interrupted; a run that has just begun goes on, see \"tenure jobs NAME\"", cli.Plain(job))
 	case r.State == "":
@@ -67,6 +68,19 @@ func (f *jobsFlags) sendRequest(ctx context.Context, cmd *cobra.Command, st stor
 	}
 	sayIfRunning(cmd, j)
 	return once.RequestAgain(ctx, st, job, at, f.wait)
+}
+
+// withoutReplica replaces the advice to start a replica for a job that has none by design, such as one of "tenure once".
+func (f *jobsFlags) withoutReplica(ctx context.Context, st store.Store, job string, err error) error {
+	if j, unread := once.ReadJob(ctx, st, job); unread != nil || snapshot.NeedsReplicas(j) {
+		return err
+	}
+	when := "--now"
+	if f.again != "" {
+		when = "--again " + name.ForShell(f.again)
+	}
+	return fmt.Errorf(`%s: no live replica has the job; --run needs "tenure cron" or a program's scheduler; `+
+		`without one, run "tenure once %s %s -- CMD" on a host of the job`, cli.Plain(job), name.ForShell(job), when)
 }
 
 // sayIfRunning tells the user if a request will wait for another run.

@@ -61,9 +61,9 @@ func TestTimesOfAgain(t *testing.T) {
 		{nightly, "2026-12-21 02:00", "not on the schedule, whose next time is 2026-12-21T03:00:00+01:00"},
 		{nightly, "2026-12-23 03:00", "in the future"},
 		{nightly, "2026-12-23", "in the future"},
-		{"@hourly", "2026-12-21", "no single scheduled time"},
-		{"@yearly", "2026-12-21", "no single scheduled time"},
-		{"", "2026-12-21", "no single scheduled time"},
+		{"@hourly", "2026-12-21", "add the time, as in 2026-12-21T00:00:00+01:00"},
+		{"@yearly", "2026-12-21", "no time on that day"},
+		{"", "2026-12-21", `add the time, as in "2026-12-21 03:00"`},
 		{nightly, "yesterday", "want a time such as"},
 	} {
 		at, err := planOf(t, c.line, "Europe/Berlin").again(c.text).Past(known, now)

@@ -1,6 +1,7 @@
 package crontab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -50,11 +51,14 @@ func lookUpUser(name string) *User {
 }
 
 func hasCommand(name, path string) bool {
-	found := func(file string) bool { _, err := exec.LookPath(file); return err == nil }
+	found := func(file string) bool {
+		_, err := exec.LookPath(file)
+		return err == nil || errors.Is(err, exec.ErrDot) // a shell accepts relative entries of PATH
+	}
 	if path == "" || strings.Contains(name, "/") {
 		return found(name)
 	}
-	return slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { return found(dir + "/" + name) })
+	return slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { return found(cmp.Or(dir, ".") + "/" + name) })
 }
 
 // users decides whether the file has a user column, and takes the users out of the commands.

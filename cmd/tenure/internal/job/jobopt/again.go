@@ -73,8 +73,13 @@ func (a Again) Past(known []time.Time, now time.Time) (time.Time, error) {
 		next = a.Schedule.Next(at.Add(-time.Nanosecond))
 	}
 	if end := at.AddDate(0, 0, 1); day {
-		if next.IsZero() || !next.Before(end) || a.Schedule.Next(next).Before(end) {
-			return at, fmt.Errorf(`invalid --again %q: that day has no single scheduled time; add the time, as "tenure jobs NAME" shows it`, text)
+		switch {
+		case a.Schedule == nil:
+			return at, fmt.Errorf(`invalid --again %q: the job's schedule is unknown; add the time, as in "%s 03:00"`, text, at.Format(time.DateOnly))
+		case next.IsZero() || !next.Before(end):
+			return at, fmt.Errorf(`invalid --again %q: the schedule has no time on that day; "tenure jobs NAME" lists the past times`, text)
+		case a.Schedule.Next(next).Before(end):
+			return at, fmt.Errorf(`invalid --again %q: that day has no single scheduled time; add the time, as in %s`, text, show(next))
 		}
 		at = next
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -119,7 +120,7 @@ func WarnPrivateStore(c *cli.Flags) string {
 		return ""
 	}
 	return cmp.Or(c.PodWarning(), "no store is named, so this host uses a private file, and every other host runs the job as well; "+
-		"give all hosts the same --store or TENURE_STORE, or, for a single host, add --store "+cli.Plain(url))
+		"give all hosts the same --store or TENURE_STORE, or, for a single host, add --store "+cli.Plain(name.ForShell(url)))
 }
 
 // duration is the value of a flag that also takes days and weeks.
