@@ -70,7 +70,7 @@ func New(c *cli.Flags) *cobra.Command {
 		Quiet: "log only warnings, failures and the output of jobs", Listen: true, Peers: true,
 	})
 	f.defaults.Add(set)
-	set.Lookup("grace").Usage = "time from TERM to KILL; if given, also to finish at a stop"
+	set.Lookup("grace").Usage = "time from TERM to KILL; if set, a shutdown waits only this long before TERM"
 	cli.GroupFlags(set, "Flags for the file", "check", "name", "user-column")
 	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",
 		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "overlap", "show-command", "stop-cmd", "stop-timeout")

@@ -10,5 +10,5 @@ import (
 )
 
 func serve(context.Context, *flags, string, *crontab.Table, string) error {
-	return errors.New("tenure cron needs process groups, which this system does not have; only --check works here")
+	return errors.New("tenure cron needs a Unix system: run it on Linux or macOS, or in WSL; only --check works here")
 }

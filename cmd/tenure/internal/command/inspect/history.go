@@ -37,8 +37,8 @@ func NewHistory(c *cli.Flags) *cobra.Command {
 		Use:   "history NAME",
 		Short: "Print the last leaders of an election, and why each term ended",
 		Long:  historyHelp,
-		Example: `  tenure history nightly -n 10
-  tenure history nightly --clear`,
+		Example: `  tenure history web -n 10
+  tenure history web --clear`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.check(cmd); err != nil {

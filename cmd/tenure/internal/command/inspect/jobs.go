@@ -22,7 +22,7 @@ import (
 )
 
 const jobsHelp = `Without NAME, prints each job of "tenure once" and "tenure cron": its state, its schedule, its last
-run and its next time. A job of a crontab also has its live replicas, and its file and line. With NAME,
+run and its next time. With NAME,
 prints each start and each missed time of that job with its cause, the newest last, and the kept output.
 Times are in UTC. States of a job:
 
@@ -32,17 +32,18 @@ Times are in UTC. States of a job:
     retrying      a try has failed or was lost, and the next one waits or runs
     failed        the last run that has ended failed, was lost, or could not start
     late          a scheduled time has passed, and no run has begun
-    unstopped     a host fails to stop its work; a line below the table says why
+    unstopped     a host fails to stop its work
     paused        see "tenure pause"
     no-replica    no live "tenure cron" has the job
     unattended    it has had no replica for longer than a restart takes: 3 to 5 minutes
-    differs       its replicas have different crontabs; a line below the table names them
+    differs       its replicas have different crontabs
     diverged      they have differed for more than an hour, which is longer than a rollout
-    outdated      a replica has refused to reload its crontab; a line below the table says why
+    outdated      a replica has refused to reload its crontab
     retired       it was edited or removed in its crontab; these jobs come last
     unreadable    a record is corrupt; the error message names its key
 
---check fails for the states failed, late, unstopped, unattended and diverged.`
+Lines below the table give details. --check fails for the states failed, late, unstopped,
+unattended and diverged.`
 
 type jobsFlags struct {
 	*cli.Flags

@@ -21,9 +21,8 @@ has one. If the election has no leader, standard output is empty and the exit co
 
 If the leader's last heartbeat looks older than its TTL, the command waits for the next one, for
 up to one TTL. Without a heartbeat, the election has no leader.`,
-		Example: `  tenure leader nightly
-  tenure leader nightly --json`,
-		Args: cli.OneElection,
+		Example: `  tenure leader web`,
+		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			st, url, err := c.Reading().Open(cmd.Context())
 			if err != nil {

@@ -15,8 +15,8 @@ func newStatePut(c *cli.Flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "put CLUSTER NODE KEY VALUE",
 		Short: "Set a value on behalf of a node",
-		Long: `Sets the value that NODE publishes under KEY. The value stays until NODE, or a command on its
-behalf, changes or deletes it, or NODE leaves. With - for VALUE, the value is read from standard
+		Long: `Sets the value that NODE publishes under KEY. NODE can overwrite it.
+With - for VALUE, the value is read from standard
 input, byte for byte, including a newline at its end. To set the value "-" itself, pass it on
 standard input. It is an error if NODE is not alive.`,
 		Example: `  tenure state put workers host-a shards 1,2,3
@@ -62,8 +62,8 @@ func newStateDelete(c *cli.Flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete CLUSTER NODE KEY",
 		Short: "Delete a value on behalf of a node",
-		Long: `Deletes the value that NODE publishes under KEY. NODE, or a command on its behalf, can set it
-again. If there is no such value, nothing changes. It is an error if NODE is not alive.`,
+		Long: `Deletes the value that NODE publishes under KEY. If there is no such value, nothing changes.
+It is an error if NODE is not alive.`,
 		Example: `  tenure state delete workers host-a shards`,
 		Args:    cli.AsUsed,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -18,7 +18,7 @@ func newStateWatch(c *cli.Flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch CLUSTER [KEY]",
 		Short: "Print the values of all nodes, and every change",
-		Long: `Prints the values of all nodes under KEY, under the keys with a prefix, or under all keys, and
+		Long: `Prints the values that "tenure state list" would, and
 then every change, one a line with tabs in between, until it is interrupted:
 
     present  NODE KEY VALUE

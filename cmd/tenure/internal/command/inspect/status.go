@@ -33,7 +33,7 @@ After a failover of the store or a loss of its data, notes and the field "wait" 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
 tell of a deposed leader, a pause, an election outage, the leader's deputy, the last run of a job, and
 members that are not ready. VERSION is that of Tenure, and RELEASE that of "tenure run --release".
-States:
+JSON has "version", "release" and "not_ready". States:
 
     leading
     deposed       was the leader, and has not confirmed its end
@@ -55,7 +55,7 @@ Each drain has a line below the table, with the command that ends it. In JSON,
 an election has the drains of its members in the field "drains". Use --drains
 --json to get all, also those of members and hosts that do not run.`,
 		Example: `  tenure status
-  tenure status nightly`,
+  tenure status web`,
 		Args: cli.OptionalElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if drains && len(args) > 0 {

@@ -17,8 +17,7 @@ const waitHelp = `Waits until the election NAME has a leader, and prints it as "
 
     --for leader    until any member leads (the default)
     --for ID        until the member ID leads; for one called leader or change: id:leader
-    --for change    until a new term begins, with any leader; with --token N, a term after
-                    that of token N
+    --for change    until a new term begins, with any leader
 
 It keeps waiting while the store is unreachable.`
 
@@ -43,9 +42,9 @@ func NewWait(c *cli.Flags) *cobra.Command {
 		Use:   "wait NAME",
 		Short: "Wait for any leader, a certain one, or the next one",
 		Long:  waitHelp,
-		Example: `  tenure wait nightly --timeout 1m
-  token=$(tenure leader nightly --json | jq .token)
-  tenure wait nightly --for change --token "$token"`,
+		Example: `  tenure wait web --timeout 1m
+  token=$(tenure leader web --json | jq .token)
+  tenure wait web --for change --token "$token"`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			want, err := f.parse(cmd)
@@ -56,7 +55,7 @@ func NewWait(c *cli.Flags) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.until, "for", "leader", "what to wait for: leader, change, or the id of a member")
+	flags.StringVar(&f.until, "for", "leader", "what to wait for")
 	flags.Int64Var(&f.token, "token", 0, "with --for change: wait for a term after this one (default the present one)")
 	flags.DurationVar(&f.timeout, "timeout", 0, "how long to wait (default forever)")
 	return cmd

@@ -28,10 +28,8 @@ interrupted:
     elected MEMBER token N [ENDPOINT]
     vacant
     vacant: MEMBER, token N, was deposed by OPERATOR: REASON
-    gap                   changes may be missing, because the store has dropped them
-
-With --write FILE, it prints nothing and keeps the present leader in FILE instead.`,
-		Example: `  tenure watch nightly
+    gap                   changes may be missing, because the store has dropped them`,
+		Example: `  tenure watch web
   tenure watch db --write /run/db-leader`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -20,6 +20,9 @@ host, with the schedule of that line and a store that all hosts share:
 
     0 3 * * *  tenure once backup -q --store etcd://etcd-1 --schedule "0 3 * * *" -- ./backup.sh
 
+tenure once does not wait for the next time. It runs CMD at once, for the last scheduled time,
+unless that time has had its run.
+
 The first host runs CMD and ends with its exit code. If that host dies, another one runs CMD again.
 The others wait, and end with exit code 0 even if CMD has failed. So use --on-success instead of &&.`
 
@@ -40,7 +43,7 @@ type onceFlags struct {
 func (f *onceFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	f.job.AddShared(flags)
-	flags.StringVar(&f.line, "schedule", "", "when CMD runs, as in the crontab: \"MINUTE HOUR DAY MONTH WEEKDAY\"")
+	flags.StringVar(&f.line, "schedule", "", "when cron starts this line: \"MINUTE HOUR DAY MONTH WEEKDAY\"")
 	flags.Var(&f.every, "every", "run CMD once in each period, such as 15m, 1d or 1w; hours and days\nbegin as in UTC")
 	flags.BoolVar(&f.now, "now", false, "run CMD now, by hand; needs no schedule")
 	flags.StringVar(&f.again, "again", "", "run CMD by hand for the past scheduled `time`, such as \"2026-12-21 03:00\"")
@@ -64,7 +67,7 @@ func (f *onceFlags) check(cmd *cobra.Command, job string) (plan, error) {
 		return plan{}, err
 	}
 	if f.job.RetryDelay > 0 && f.job.Retries == 0 {
-		return plan{}, errors.New("--retry-delay needs --retries")
+		return plan{}, errors.New("--retry-delay needs --retries of 1 or more")
 	}
 	f.limitFlag = cli.AsTyped(cmd.Flags(), "max-runtime")
 	return f.plan(cmd.Flags().Changed, time.Now())

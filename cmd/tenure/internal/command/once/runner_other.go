@@ -10,5 +10,5 @@ import (
 )
 
 func runOnce(context.Context, *onceFlags, string, plan, []string) (int, error) {
-	return cli.ExitRunFailed, errors.New("tenure once needs process groups, which this system does not have")
+	return cli.ExitRunFailed, errors.New("tenure once needs a Unix system: run it on Linux or macOS, or in WSL")
 }

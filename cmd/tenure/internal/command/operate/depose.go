@@ -37,9 +37,9 @@ func NewDepose(c *cli.Flags) *cobra.Command {
 		Use:   "depose NAME",
 		Short: "End the leadership of a member that does not respond",
 		Long:  deposeHelp,
-		Example: `  tenure depose nightly
+		Example: `  tenure depose web
   tenure depose orders/7
-  tenure depose nightly --yes --wait 1m`,
+  tenure depose web --yes --wait 1m`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.check(); err != nil {

@@ -66,7 +66,7 @@ func NewDrain(c *cli.Flags) *cobra.Command {
 		Short: "Take a host or a member out of service, for maintenance",
 		Long:  drainHelp,
 		Example: `  tenure drain --host host-b --wait 10m --reason "kernel update"
-  tenure drain host-b-nightly --yes`,
+  tenure drain host-b-web --yes`,
 		Args: memberOrHost,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.wait < 0 {

@@ -45,7 +45,7 @@ func NewMove(c *cli.Flags) *cobra.Command {
 		Short: "Move elections to another store while they run",
 		Long:  moveHelp,
 		Example: `  tenure move --from sqlite:/var/lib/jobs.db --to postgres://db/jobs
-  tenure move --to etcd://a,b,c nightly --yes --timeout 1h`,
+  tenure move --to etcd://a,b,c web --yes --timeout 1h`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {
 				if err := cli.CheckName("election name", name); err != nil {

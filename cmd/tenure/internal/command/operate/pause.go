@@ -23,7 +23,7 @@ func NewPause(c *cli.Flags) *cobra.Command {
 		Short: "Stop elections for now",
 		Long: `Stops elections of NAME until "tenure unpause NAME". The present leader goes on. When its term
 ends, no member takes over. You can pause an election before it has members. Asks first.`,
-		Example: `  tenure pause nightly --reason "database upgrade"`,
+		Example: `  tenure pause web --reason "database upgrade"`,
 		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.Check(); err != nil {
@@ -119,7 +119,7 @@ func NewUnpause(c *cli.Flags) *cobra.Command {
 		Use:        "unpause NAME",
 		Short:      "Allow elections again",
 		Long:       `Allows elections of NAME again after "tenure pause NAME".`,
-		Example:    `  tenure unpause nightly`,
+		Example:    `  tenure unpause web`,
 		SuggestFor: []string{"resume"},
 		Args:       cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {

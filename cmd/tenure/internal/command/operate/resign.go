@@ -38,7 +38,7 @@ func NewResign(c *cli.Flags) *cobra.Command {
 		Short: "Make a leader hand over to the next candidate",
 		Long:  resignHelp,
 		Example: `  tenure resign
-  tenure resign nightly --id host-a --reason "disk almost full"`,
+  tenure resign web --id host-a --reason "disk almost full"`,
 		Args: cli.OptionalElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			election := os.Getenv("TENURE_ELECTION")

@@ -20,7 +20,6 @@ import (
 const transferHelp = `Asks the leader of the election NAME to hand over to MEMBER, and waits until MEMBER leads. The
 leader ends its work cleanly first, and stays a candidate.
 MEMBER must be a candidate that waits or backs off: see "tenure status NAME". Asks first.
-With --wait, it succeeds only when the --check-cmd of MEMBER has passed.
 
 NAME may also be GROUP/SHARD, to move one shard. If the leader does not respond, use
 "tenure depose".`
@@ -45,9 +44,8 @@ func NewTransfer(c *cli.Flags) *cobra.Command {
 		Use:   "transfer NAME --to MEMBER",
 		Short: "Hand the leadership over to a certain member",
 		Long:  transferHelp,
-		Example: `  tenure transfer nightly --to host-b
-  tenure transfer orders/7 --to host-b
-  tenure transfer nightly --to host-b --reason "restart of host-a" --yes`,
+		Example: `  tenure transfer web --to host-b --reason "restart of host-a" --yes
+  tenure transfer orders/7 --to host-b`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.check(cmd); err != nil {
@@ -60,7 +58,7 @@ func NewTransfer(c *cli.Flags) *cobra.Command {
 	cmd.Flags().StringVar(&f.to, "to", "", "id of the member that takes over")
 	cmd.Flags().Int64Var(&f.token, "token", 0, "hand over only if the leader has this token")
 	cmd.Flags().DurationVar(&f.timeout, "timeout", transferTimeout, "how long to wait until the member leads")
-	cmd.Flags().DurationVar(&f.wait, "wait", 0, "then wait up to this long until the member's --check-cmd has passed")
+	cmd.Flags().DurationVar(&f.wait, "wait", 0, "then fail unless the member's --check-cmd passes within this time")
 	return cmd
 }
 

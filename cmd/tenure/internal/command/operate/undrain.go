@@ -26,7 +26,7 @@ With --host it ends "tenure drain --host HOST", also for members that do not
 run. A member that was drained by its own id stays drained, and gets a warning
 if it runs.`,
 		Example: `  tenure undrain --host host-b
-  tenure undrain host-b-nightly`,
+  tenure undrain host-b-web`,
 		Args: memberOrHost,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			st, _, err := c.OpenInAdvance(cmd)

@@ -25,8 +25,8 @@ func NewServers(c *cli.Flags) *cobra.Command {
 		Use:   "servers",
 		Short: `List, back up or remove the servers of "tenure serve"`,
 		Long: `Lists the servers of the --store with their role, health, size and the expiry of their
-certificates. Each trouble follows with its remedy, such as a full database or servers whose data
-differ. It needs only one server that answers.`,
+certificates. It then lists each problem, such as a full database, and how to fix it.
+It needs only one server that answers.`,
 		Example: `  tenure servers --store etcd://10.0.0.1,10.0.0.2,10.0.0.3`,
 		Args:    cobra.ArbitraryArgs, // for the same reason as in the root command
 		RunE: func(cmd *cobra.Command, args []string) error {
