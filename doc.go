@@ -1,7 +1,7 @@
 // Package tenure elects one leader among processes, and gives each term a fencing token with which
 // other systems can refuse a former leader.
 //
-//	err := tenure.Lead(ctx, st, "nightly", func(ctx context.Context, t tenure.Term) error {
+//	err := tenure.Lead(ctx, st, "billing", func(ctx context.Context, t tenure.Term) error {
 //		return work(ctx) // at most one process at a time is here; ctx ends with the leadership
 //	})
 //
@@ -12,7 +12,8 @@
 // # Ways to lead
 //
 // Begin with [Lead]. It waits until this process is elected, calls your function, and hands the
-// leadership over when the function returns. After a lost term it campaigns again.
+// leadership over when the function returns. After a lost term it campaigns again. Each waiting
+// process gets its turn, so use package once for a job that only one of them must run.
 //
 // To set an ID, a TTL or other [Options], or to take part in several elections, call [Join] and
 // then [Member.Lead]. Choose another way only for one of these needs:

@@ -47,7 +47,7 @@ func Example_lead() {
 	st := memstore.New()
 	defer st.Close()
 
-	err := tenure.Lead(context.Background(), st, "nightly", func(ctx context.Context, t tenure.Term) error {
+	err := tenure.Lead(context.Background(), st, "billing", func(ctx context.Context, t tenure.Term) error {
 		fmt.Println("leading:", t.Held(), ctx.Err())
 		return nil // the seat goes to the next candidate
 	})

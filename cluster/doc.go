@@ -1,7 +1,8 @@
 // Package cluster connects the processes of one application. The nodes of a cluster know each
 // other, and one of them leads. Each node publishes its own state, which disappears with the node.
 //
-//	n, err := cluster.New(st, "billing", "node-1", cluster.Options{
+//	var n *cluster.Clustered // declared first, because the routines use it
+//	n, err := cluster.New(st, "workers", "node-1", cluster.Options{
 //		Endpoint: "10.0.0.1:80",
 //		Leader:   func(ctx context.Context, t tenure.Term) error { return assign(ctx, n) },
 //		Follower: func(ctx context.Context) error { return report(ctx, n) },

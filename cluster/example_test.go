@@ -28,7 +28,7 @@ func Example() {
 	jobs := make(chan string, 1)
 	for i, load := range []string{"0.9", "0.2", "0.5"} {
 		var n *cluster.Clustered
-		n, err := cluster.New(st, "billing", fmt.Sprint("node-", i+1), cluster.Options{
+		n, err := cluster.New(st, "workers", fmt.Sprint("node-", i+1), cluster.Options{
 			Tick: 10 * time.Millisecond,
 			Leader: func(ctx context.Context, _ tenure.Term) error {
 				loads, err := n.GetAll(ctx, "load") // of every live node
@@ -73,7 +73,7 @@ func ExampleNew() {
 	st := memstore.New()
 	defer st.Close()
 
-	n, err := cluster.New(st, "billing", "node-1", cluster.Options{Endpoint: "10.0.0.1:80", Version: "v1.2"})
+	n, err := cluster.New(st, "workers", "node-1", cluster.Options{Endpoint: "10.0.0.1:80", Version: "v1.2"})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func ExampleNew() {
 	fmt.Println(n.Healthy())
 	fmt.Println(elected(ctx, n), "leads")
 
-	other, err := cluster.New(st, "billing", "node-2", cluster.Options{NeverLead: true, Version: "v1.3"})
+	other, err := cluster.New(st, "workers", "node-2", cluster.Options{NeverLead: true, Version: "v1.3"})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func elected(ctx context.Context, n cluster.Node) string {
 
 // start returns a node that runs.
 func start(ctx context.Context, st store.Store, id string, opts cluster.Options) *cluster.Clustered {
-	n, err := cluster.New(st, "billing", id, opts)
+	n, err := cluster.New(st, "workers", id, opts)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func ExampleNew_duplicate() {
 	first := start(ctx, st, "node-1", cluster.Options{TTL: 3 * time.Second})
 	defer first.Close()
 
-	second, err := cluster.New(st, "billing", "node-1", cluster.Options{TTL: 3 * time.Second})
+	second, err := cluster.New(st, "workers", "node-1", cluster.Options{TTL: 3 * time.Second})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -262,7 +262,7 @@ func ExampleNew_numberedNodes() {
 		padded := start(ctx, st, fmt.Sprintf("node-%03d", number), cluster.Options{})
 		defer padded.Close()
 	}
-	nodes, err := cluster.NewView(st, "billing").Nodes(ctx)
+	nodes, err := cluster.NewView(st, "workers").Nodes(ctx)
 	for _, info := range nodes {
 		fmt.Println(info.ID)
 	}
@@ -301,7 +301,7 @@ func ExampleNode_stop() {
 	// <nil> <nil>
 	// what it had published: false <nil>
 	// <nil> <nil>
-	// start: cluster "billing": cluster: node closed
+	// start: cluster "workers": cluster: node closed
 }
 
 // A reader can distinguish a missing key from an empty value, a node without the key from a
@@ -343,7 +343,7 @@ func ExampleNode_put() {
 	// "" false <nil>
 	// <nil>
 	// false <nil>
-	// get: cluster "billing": cluster: no such node: "node-3" true
+	// get: cluster "workers": cluster: no such node: "node-3" true
 }
 
 // Put refuses a value that is too large. The error gives the limit, and nothing has changed.
@@ -360,9 +360,9 @@ func ExampleNode_limits() {
 	_ = n.Close()
 	fmt.Println(errors.Is(n.Put(ctx, "report", nil), cluster.ErrClosed))
 	// Output:
-	// put: cluster "billing": store: too large: value of 524289 bytes under key "report"; the limit is 524288, so keep it elsewhere and publish where
+	// put: cluster "workers": store: too large: value of 524289 bytes under key "report"; the limit is 524288, so keep it elsewhere and publish where
 	// true
-	// put: cluster "billing": tenure: invalid: empty key; give it from 1 to 1024 bytes
+	// put: cluster "workers": tenure: invalid: empty key; give it from 1 to 1024 bytes
 	// true
 }
 
@@ -494,8 +494,8 @@ func ExampleNode_watchEnds() {
 	// Output:
 	// saw all: true
 	// saw all: true
-	// watch: cluster "billing": cluster: node is not running
-	// watch: cluster "billing": cluster: node is not running
+	// watch: cluster "workers": cluster: node is not running
+	// watch: cluster "workers": cluster: node is not running
 }
 
 // There are separate events for nodes that join, change, leave and die.
@@ -506,7 +506,7 @@ func ExampleNode_watchNodes() {
 	a := start(ctx, st, "a", cluster.Options{})
 	defer a.Close()
 	elected(ctx, a)
-	b, err := cluster.New(st, "billing", "b", cluster.Options{NeverLead: true})
+	b, err := cluster.New(st, "workers", "b", cluster.Options{NeverLead: true})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -547,7 +547,7 @@ func ExampleNode_leader() {
 	defer st.Close()
 	seen := make(chan bool)
 	var b *cluster.Clustered
-	b, err := cluster.New(st, "billing", "b", cluster.Options{
+	b, err := cluster.New(st, "workers", "b", cluster.Options{
 		NeverLead: true,
 		Follower: func(ctx context.Context) error { // a follower has seen a leader
 			id, ok := b.Leader()
@@ -589,7 +589,7 @@ func ExampleNode_setTags() {
 	defer n.Close()
 
 	show := func() {
-		info, ok, err := cluster.NewView(st, "billing").Node(ctx, "node-1")
+		info, ok, err := cluster.NewView(st, "workers").Node(ctx, "node-1")
 		fmt.Println(info.Endpoint, info.Tags, ok, err)
 	}
 	show()
@@ -642,7 +642,7 @@ func ExampleView() {
 		log.Fatal(err)
 	}
 
-	view := cluster.NewView(st, "billing")
+	view := cluster.NewView(st, "workers")
 	leader, _, err := view.ReadLeader(ctx)
 	fmt.Println(leader, err)
 	value, _, err := view.GetFrom(ctx, leader, "load")
@@ -663,7 +663,7 @@ func ExampleView_Put() {
 	n := start(ctx, st, "node-1", cluster.Options{})
 	defer n.Close()
 
-	view := cluster.NewView(st, "billing")
+	view := cluster.NewView(st, "workers")
 	if err := view.Put(ctx, "node-1", "log level", []byte("debug")); err != nil {
 		log.Fatal(err)
 	}
@@ -708,7 +708,7 @@ func ExampleTrace() {
 
 // revokeSession ends a node's session, as "etcdctl lease revoke" would.
 func revokeSession(ctx context.Context, st store.Store, id string) {
-	l, err := st.List(ctx, store.Keys("clusters/billing/members/"+id))
+	l, err := st.List(ctx, store.Keys("clusters/workers/members/"+id))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -783,7 +783,7 @@ func ExampleNode_names() {
 	ctx := context.Background()
 	st := memstore.New()
 	defer st.Close()
-	for _, name := range []string{"billing", "billing/nodes"} {
+	for _, name := range []string{"workers", "workers/nodes"} {
 		n, err := cluster.New(st, name, "rack 1/node 2", cluster.Options{})
 		if err != nil {
 			log.Fatal(err)
@@ -806,13 +806,13 @@ func ExampleNode_names() {
 	_, err := cluster.New(st, "", "node-1", cluster.Options{})
 	fmt.Println(errors.Is(err, tenure.ErrInvalid))
 	// Output:
-	// 100 %: billing
-	// tick: billing
-	// tick/7: billing
+	// 100 %: workers
+	// tick: workers
+	// tick/7: workers
 	// 1 <nil>
-	// 100 %: billing/nodes
-	// tick: billing/nodes
-	// tick/7: billing/nodes
+	// 100 %: workers/nodes
+	// tick: workers/nodes
+	// tick/7: workers/nodes
 	// 1 <nil>
 	// true
 }

@@ -26,8 +26,8 @@ func Example() {
 	}
 	defer os.RemoveAll(dir)
 	name := filepath.Join(dir, "report.txt")
-	paused := fence.Term{Election: "nightly", Token: 4}
-	leader := fence.Term{Election: "nightly", Token: 7}
+	paused := fence.Term{Election: "billing", Token: 4}
+	leader := fence.Term{Election: "billing", Token: 7}
 	show := func(what string, errs ...error) {
 		report, err := os.ReadFile(name)
 		fmt.Println(what, string(report), errors.Join(append(errs, err)...))

@@ -54,7 +54,7 @@ func Named(election string, t tenure.Term) Term {
 	return Term{Election: election, Token: t.Token()}
 }
 
-// String returns the term as it is sent to others, such as nightly=57. Characters that are special in URLs
+// String returns the term as it is sent to others, such as billing=57. Characters that are special in URLs
 // are escaped as there. The text lacks the epoch: for a shard, also send that, or send the Term as JSON.
 func (t Term) String() string {
 	return url.PathEscape(t.Election) + "=" + strconv.FormatInt(int64(t.Token), 10)
@@ -70,7 +70,7 @@ func ParseTerm(s string) (Term, error) {
 	}
 	token, err := strconv.ParseUint(number, 10, 63)
 	if err != nil {
-		return Term{}, invalid("%.100q is not ELECTION=TOKEN, such as nightly=57", s)
+		return Term{}, invalid("%.100q is not ELECTION=TOKEN, such as billing=57", s)
 	}
 	t := Term{Election: election, Token: tenure.Token(token)}
 	if err := t.check(); err != nil {

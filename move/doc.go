@@ -3,7 +3,7 @@
 //
 // Begin with the call, and then restart the members one by one with the new store:
 //
-//	err := move.Election(ctx, from, to, "nightly", move.Options{})
+//	err := move.Election(ctx, from, to, "billing", move.Options{})
 //
 // The command "tenure move" does the same. If a call is interrupted, repeat it, in any process. After the move, a mark
 // in the old store keeps members from leading there.

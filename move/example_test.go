@@ -19,7 +19,7 @@ func Example() {
 	defer from.Close()
 	defer to.Close()
 	leadIn := func(st store.Store) (token tenure.Token) {
-		err := tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+		err := tenure.Lead(ctx, st, "billing", func(_ context.Context, t tenure.Term) error {
 			token = t.Token()
 			return nil
 		})
@@ -30,7 +30,7 @@ func Example() {
 	}
 
 	before := leadIn(from)
-	if err := move.Election(ctx, from, to, "nightly", move.Options{}); err != nil {
+	if err := move.Election(ctx, from, to, "billing", move.Options{}); err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println("the token has risen:", leadIn(to) > before)

@@ -3,7 +3,7 @@
 //	id := tenure.NewID()
 //	metrics, err := promtrace.New(registry, id, promtrace.Options{})
 //	m, err := tenure.Join(ctx, st, tenure.Options{ID: id, Trace: metrics.Trace()})
-//	go metrics.Observe("nightly", tenure.NewView(st, "nightly").Observe(ctx))
+//	go metrics.Observe("billing", tenure.NewView(st, "billing").Observe(ctx))
 //
 // [Metrics.Trace] is the trace of a member, and fills the first two tables. [Metrics.Observe]
 // follows the leader of an election, with or without a member, and fills the third. There is no

@@ -18,7 +18,7 @@ import (
 func Example() {
 	ctx, st := context.Background(), memstore.New()
 	registry, id := prometheus.NewRegistry(), tenure.NewID()
-	metrics, err := promtrace.New(registry, id, promtrace.Options{Elections: []string{"nightly"}})
+	metrics, err := promtrace.New(registry, id, promtrace.Options{Elections: []string{"billing"}})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -28,8 +28,8 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer m.Close()
-	err = m.Lead(ctx, "nightly", func(ctx context.Context, t tenure.Term) error {
-		metrics.TrackTerm("nightly", t)
+	err = m.Lead(ctx, "billing", func(ctx context.Context, t tenure.Term) error {
+		metrics.TrackTerm("billing", t)
 		all, err := registry.Gather()
 		for _, family := range all {
 			if name := family.GetName(); strings.HasPrefix(name, "tenure_is_") {
@@ -54,8 +54,8 @@ func ExampleMetrics_Observe() {
 	}
 	defer metrics.Close()
 	done := make(chan error)
-	go func() { done <- metrics.Observe("nightly", tenure.NewView(st, "nightly").Observe(ctx)) }()
+	go func() { done <- metrics.Observe("billing", tenure.NewView(st, "billing").Observe(ctx)) }()
 	cancel()
 	fmt.Println(<-done)
-	// Output: observe "nightly": context canceled
+	// Output: observe "billing": context canceled
 }

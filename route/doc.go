@@ -2,6 +2,7 @@
 //
 //	r, err := route.New(st, "web", route.Options{})
 //	server := &http.Server{Addr: "10.0.0.1:80", Handler: r.Handler(app)}
+//	go server.ListenAndServe()
 //	m, err := tenure.Join(ctx, st, tenure.Options{Endpoint: "10.0.0.1:80"})
 //	err = m.Lead(ctx, "web", r.Serve, tenure.LeadOptions{})
 //

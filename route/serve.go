@@ -41,8 +41,8 @@ type call struct {
 //
 // If the term was lost, the contexts of the requests end at once. After a clean end the seat stays
 // taken until Serve returns, and the requests under way may go on for up to [Options.Drain]. They are
-// still alone, but the term is not held any more, so writes that need it fail. Then their contexts
-// end.
+// still alone, but the term is not held any more, so [tenure.Commit] fails: write with
+// [tenure.Checkpoint] instead. After that time their contexts end.
 //
 // A WebSocket, or another upgraded connection, is under way until it is closed. Such a stream, and a
 // request that accepts text/event-stream, gets no time to go on: its context ends with the term.

@@ -111,6 +111,17 @@ func (s *Service) Handler() http.Handler { return s.handler }
 
 // Member returns the member, or nil until [Service.Run] has joined. So it is never nil in the work.
 // Run closes the member.
+//
+// Work that runs on every replica, such as shard.Run, need not wait for this member. Give it one of its own, with another ID:
+//
+//	err := store.Await(ctx, func(ctx context.Context) error {
+//		m, err := tenure.Join(ctx, st, tenure.Options{})
+//		if err != nil {
+//			return err
+//		}
+//		defer m.Close()
+//		return shard.Run(ctx, m, "orders", shard.Options{Count: 64}, consume)
+//	}, func(err error) { slog.Warn("the store is away", "error", err) })
 func (s *Service) Member() *tenure.Member { return s.state.Joined() }
 
 // Run starts the servers, joins, and calls work in each term, as [tenure.Member.Lead] does. Then it

@@ -80,7 +80,8 @@ func (a *Arena) History() *History { return a.h }
 func (a *Arena) Store() store.Store { return a.st }
 
 // Link returns a connection to the store for a process with the given name. It is for programs
-// that make their own Member.
+// that make their own Member, as package service does. Give each of their terms to [Link.Track], or
+// Check and Hits see no leader. For Expect.Progress, also record a [Wanted] event for each candidate.
 func (a *Arena) Link(name string) *Link {
 	var st store.Store = &ledger{Store: a.open(), rec: a.rec}
 	if a.opts.Wrap != nil {
@@ -186,6 +187,9 @@ func (a *Arena) Hits() map[string]int {
 
 // Check checks the history, after it has recorded everything that is in the store by now. It
 // returns nil or a *Violation.
+//
+// After a lost term, the next leader does not wait for the old function. So Check passes if that
+// function ignores its context and works beside its successor. Check your program's data for that.
 func (a *Arena) Check(x Expect) error {
 	x.Reduced = x.Reduced || !a.Store().Capabilities().EveryChange
 	a.mu.Lock()

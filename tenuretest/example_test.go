@@ -63,22 +63,22 @@ func ExampleHistory() {
 	} {
 		for _, d := range []time.Duration{held.from, held.to} {
 			h.Record(tenuretest.Event{
-				At: start.Add(d), Kind: tenuretest.Held, Member: held.member, Election: "nightly", Token: held.token,
+				At: start.Add(d), Kind: tenuretest.Held, Member: held.member, Election: "billing", Token: held.token,
 			})
 		}
 	}
 	fmt.Println(h.Check(tenuretest.Expect{}))
 	// Output:
-	// one holder: b (token 9) held nightly at +7.000s, while a (token 5) held it from +0.000s to +8.000s
+	// one holder: b (token 9) held billing at +7.000s, while a (token 5) held it from +0.000s to +8.000s
 	//
 	// terms:
-	//   nightly, token 5: a, held +0.000s to +8.000s
-	//   nightly, token 9: b, held +7.000s to +12.000s
+	//   billing, token 5: a, held +0.000s to +8.000s
+	//   billing, token 9: b, held +7.000s to +12.000s
 	//
-	// *       +0.000s  a  holds nightly, token 5
-	// >       +7.000s  b  holds nightly, token 9
-	// *       +8.000s  a  holds nightly, token 5
-	// *      +12.000s  b  holds nightly, token 9
+	// *       +0.000s  a  holds billing, token 5
+	// >       +7.000s  b  holds billing, token 9
+	// *       +8.000s  a  holds billing, token 5
+	// *      +12.000s  b  holds billing, token 9
 }
 
 // A picture of a violation helps to find its cause.

@@ -5,7 +5,7 @@
 //	accounts := pb.NewAccountsClient(fencegrpc.Conn(conn, fence.Of(t)))
 //
 //	// The server.
-//	gate, err := fence.NewGate(fence.SQLMarks(db), fence.GateOptions{Elections: []string{"nightly"}})
+//	gate, err := fence.NewGate(fence.SQLMarks(db), fence.GateOptions{Elections: []string{"billing"}})
 //	...
 //	srv := grpc.NewServer(
 //		grpc.ChainUnaryInterceptor(authenticate, fencegrpc.UnaryServerInterceptor(gate)),

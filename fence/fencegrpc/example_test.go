@@ -22,7 +22,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	gate, err := fence.NewGate(fence.FileMarks(dir), fence.GateOptions{Elections: []string{"nightly"}})
+	gate, err := fence.NewGate(fence.FileMarks(dir), fence.GateOptions{Elections: []string{"billing"}})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func Example() {
 			log.Fatal(err)
 		}
 		for _, token := range []tenure.Token{7, 4} { // that of the paused leader comes last
-			mine := fence.Term{Election: "nightly", Token: token}
+			mine := fence.Term{Election: "billing", Token: token}
 			err := put(ctx, fencegrpc.Conn(conn, mine), token)
 			fmt.Println("token", token, status.Code(err))
 		}

@@ -19,7 +19,7 @@ const (
 )
 
 // keys has a row for each key in docs/design.md. Released members give these answers, so a change of a row needs a word in
-// docs/upgrading.md.
+// CHANGELOG.md.
 var keys = []struct {
 	pattern string
 	example string

@@ -41,7 +41,7 @@ func Example() {
 	}
 	defer m.Close()
 
-	conn, err := grpc.NewClient("tenure:///nightly",
+	conn, err := grpc.NewClient("tenure:///billing",
 		grpc.WithResolvers(routegrpc.Resolver(st)),
 		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -52,12 +52,12 @@ func Example() {
 	_, err = client.Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 	fmt.Println(err)
 
-	if _, err := m.Campaign(ctx, "nightly", tenure.CampaignOptions{}); err != nil {
+	if _, err := m.Campaign(ctx, "billing", tenure.CampaignOptions{}); err != nil {
 		log.Fatal(err)
 	}
 	answer, err := client.Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.WaitForReady(true))
 	fmt.Println(answer.GetStatus(), err)
 	// Output:
-	// rpc error: code = Unavailable desc = the election "nightly" has no leader
+	// rpc error: code = Unavailable desc = the election "billing" has no leader
 	// SERVING <nil>
 }

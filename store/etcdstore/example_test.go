@@ -25,7 +25,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer func() { _ = st.Close() }()
-	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+	err = tenure.Lead(ctx, st, "billing", func(_ context.Context, t tenure.Term) error {
 		log.Println("leading, token", t.Token())
 		return nil
 	})
@@ -61,7 +61,7 @@ func ExampleStore_Compare() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	guard := store.ModifiedAt("leaders/nightly", 42)
+	guard := store.ModifiedAt("leaders/billing", 42)
 	res, err := client.Txn(ctx).If(st.Compare(guard)).Then(clientv3.OpPut("/app/state", "done")).Commit()
 	if err == nil && !res.Succeeded {
 		fmt.Println("another leads by now")

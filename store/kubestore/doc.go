@@ -2,7 +2,7 @@
 // rights on objects of kind Lease:
 //
 //	conf, err := rest.InClusterConfig() // of k8s.io/client-go
-//	st, err := kubestore.Open(ctx, conf, kubestore.Options{Namespace: "jobs", Name: "nightly"})
+//	st, err := kubestore.Open(ctx, conf, kubestore.Options{Namespace: "jobs", Name: "billing"})
 //
 // [FromClient] takes a client instead of its configuration.
 //

@@ -68,7 +68,7 @@ func (h *holders) forget(pulse string) {
 // longestLeaders is the length at which the list of leaders ends. Each heartbeat receives the list with the version of the book.
 const longestLeaders = 250
 
-// leaders lists the elections with their leaders: "nightly: a, web: b".
+// leaders lists the elections with their leaders: "billing: a, web: b".
 func leaders(entries []store.Entry) string {
 	var all []string
 	length, more := 0, 0

@@ -22,7 +22,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer func() { _ = st.Close() }()
-	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+	err = tenure.Lead(ctx, st, "billing", func(_ context.Context, t tenure.Term) error {
 		log.Println("leading, token", t.Token())
 		return nil
 	})

@@ -6,7 +6,7 @@
 //
 //	func TestConformance(t *testing.T) {
 //		h := storetest.Harness{Open: func(ctx context.Context) (store.Store, error) {
-//			return etcdstore.Open(ctx, endpoint)
+//			return etcdstore.Open(ctx, etcdstore.Config{Endpoints: endpoints})
 //		}}
 //		for _, c := range storetest.Cases() {
 //			t.Run(c.Name, func(t *testing.T) {

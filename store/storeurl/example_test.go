@@ -24,7 +24,7 @@ func Example() {
 	}
 	defer st.Close()
 
-	err = tenure.Lead(ctx, st, "nightly", func(_ context.Context, t tenure.Term) error {
+	err = tenure.Lead(ctx, st, "billing", func(_ context.Context, t tenure.Term) error {
 		fmt.Println("leading:", t.Held())
 		return nil
 	})
