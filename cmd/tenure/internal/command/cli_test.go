@@ -48,15 +48,15 @@ func cliPage(root *cobra.Command) string {
 	b.WriteString(cliHead)
 	all := documented(root)
 	for _, g := range root.Groups() {
-		fmt.Fprintf(&b, "| %s | |\n|---|---|\n", g.Title)
+		var links []string
 		for _, cmd := range all[1:] {
 			if cmd.GroupID == g.ID {
-				row(&b, link(cmd), cmd.Short)
+				links = append(links, link(cmd))
 			}
 		}
-		b.WriteString("\n")
+		fmt.Fprintf(&b, "- %s: %s\n", g.Title, strings.Join(links, ", "))
 	}
-	b.WriteString("Then [stores](#stores), [HTTP pages](#http-pages), [all exit codes](#all-exit-codes) and [environment variables](#environment-variables).\n\n")
+	b.WriteString("\nThen [stores](#stores), [HTTP pages](#http-pages), [all exit codes](#all-exit-codes) and [environment variables](#environment-variables).\n\n")
 	homes := flagHomes{}
 	for _, cmd := range all {
 		section(&b, cmd, homes)

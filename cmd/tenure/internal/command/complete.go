@@ -47,7 +47,8 @@ const completionHelp = `Prints a script that completes command lines of tenure i
 commands, flags, and the names of elections, jobs, groups, members, clusters, nodes and keys in the
 store. It skips a store that does not answer within a second, and creates none.
 
-"tenure completion SHELL --help" explains how to load it in every new shell.`
+"tenure completion SHELL --help" explains how to load it in every new shell. To load it now, use
+the line for your shell.`
 
 // addCompletion adds "tenure completion", and completion functions for every command.
 func addCompletion(root *cobra.Command, c *cli.Flags) {
@@ -55,7 +56,7 @@ func addCompletion(root *cobra.Command, c *cli.Flags) {
 	if cmd, _, err := root.Find([]string{"completion"}); err == nil {
 		cmd.Short, cmd.Long = "Print a script that completes command lines in a shell", completionHelp
 		cmd.GroupID, cmd.Annotations = "more", map[string]string{placeKey: "z"}
-		cmd.Example = "  source <(tenure completion bash)"
+		cmd.Example = "  source <(tenure completion bash)\n  autoload -U compinit && compinit && source <(tenure completion zsh)"
 		cmd.Args, cmd.RunE = cobra.ArbitraryArgs, cli.CommandNeeded // so an unknown shell is an error
 		for _, shell := range cmd.Commands() {
 			shell.Args = cli.NoArguments

@@ -15,7 +15,7 @@ var (
 	pageName  = cli.Pattern("`docs/([^`]+\\.md)`")
 	listHead  = cli.Pattern(`^ *(?:-|\d+\.) `)
 	rowHead   = cli.Pattern(`^ +\S.*?  +`) // the first column of a table, such as a flag
-	shellLine = cli.Pattern(`^(  +)((?:\S.*[ (])?tenure .*?)(?: +(# .*))?$`)
+	shellLine = cli.Pattern(`^(  +)((?:\S.*[ (])?tenure .*)$`)
 	shellWord = cli.Pattern(`(?:--[a-z-]+ +[^-\s'"\\]|--[a-z-]+ +'[^']*'|--[a-z-]+ +"[^"]*"|'[^']*'|"[^"]*"|\S)+`) // a flag keeps its value
 )
 
@@ -49,7 +49,7 @@ func indentOf(line string) string { return line[:len(line)-len(strings.TrimLeft(
 // headOf returns the part of a line before its running text: the mark of a list, the first column of a table, or spaces.
 func headOf(line string) string {
 	for _, head := range []*regexp.Regexp{listHead(), rowHead()} {
-		if found := head.FindString(line); found != "" && !strings.HasPrefix(line[len(found):], "# ") {
+		if found := head.FindString(line); found != "" {
 			return found
 		}
 	}
@@ -68,13 +68,10 @@ func isCommand(line, head string) bool {
 	return head == indentOf(line) && shellLine().MatchString(line)
 }
 
-// fitCommand breaks a command line so that a shell still reads it. A comment goes before it.
+// fitCommand breaks a command line so that a shell still reads it.
 func fitCommand(line string) (lines []string) {
 	m := shellLine().FindStringSubmatch(line)
-	indent, command, comment := m[1], m[2], m[3]
-	if comment != "" {
-		lines = cli.Fill(indent, indent+"# ", strings.Fields(comment), cli.Columns)
-	}
+	indent, command := m[1], m[2]
 	const mark = ` \`
 	command, goesOn := strings.CutSuffix(command, mark)
 	parts := cli.Fill(indent, indent+"  ", shellWord().FindAllString(command, -1), cli.Columns-len(mark))

@@ -165,6 +165,7 @@ func helpText(cmd *cobra.Command) string {
 	switch {
 	case !cmd.HasParent():
 		b.WriteString("\n\"tenure help COMMAND\" explains a command. There is also help on stores, http, environment and exit-codes.\n")
+		b.WriteString("\nThe manual has the steps for a service and for a nightly job:\n`docs/README.md`\n")
 	case detailsOf(cmd) != "":
 		b.WriteString("\n" + moreHelp(path, detailsOf(cmd)) + "\n")
 	}

@@ -19,7 +19,7 @@ import (
 // A terminal breaks a longer line in the middle of a word, and spoils the columns of the flags.
 func TestHelpFitsTheWidthOfAScreen(t *testing.T) {
 	t.Parallel()
-	marks := strings.NewReplacer(" \\\n", "\n", "# ", "")
+	marks := strings.NewReplacer(" \\\n", "\n")
 	words := func(text string) []string { return slices.Sorted(strings.FieldsSeq(marks.Replace(text))) }
 	walk(NewRoot(), func(cmd *cobra.Command) {
 		path := strings.Fields(cmd.CommandPath())[1:]
@@ -45,14 +45,24 @@ func TestHelpKeepsItsLayoutOnAScreen(t *testing.T) {
 	t.Parallel()
 	long := strings.TrimSpace(strings.Repeat("ninechars ", 7))
 	for text, want := range map[string]string{
-		"a short\nparagraph":                         "a short\nparagraph",
-		long + " and some more\nwords":               long + " and some\nmore words",
-		"- " + long + " and so forth\n  on\n- b":     "- " + long + " and so\n  forth on\n- b",
-		"  -a   " + long + " or else\n  -b   c":      "  -a   " + long + " or\n       else\n  -b   c",
-		"  tenure a " + long[10:] + " --b 'c d' # e": "  # e\n  tenure a " + long[10:] + " \\\n    --b 'c d'",
+		"a short\nparagraph":                       "a short\nparagraph",
+		long + " and some more\nwords":             long + " and some\nmore words",
+		"- " + long + " and so forth\n  on\n- b":   "- " + long + " and so\n  forth on\n- b",
+		"  -a   " + long + " or else\n  -b   c":    "  -a   " + long + " or\n       else\n  -b   c",
+		"  tenure a " + long[10:] + " --b 'c d e'": "  tenure a " + long[10:] + " \\\n    --b 'c d e'",
 	} {
 		if got := fit(text); got != want {
 			t.Errorf("got:\n%s\nwant:\n%s", got, want)
+		}
+	}
+}
+
+func TestFirstHelpShowsAServiceAJobAndTheManual(t *testing.T) {
+	t.Parallel()
+	_, help, _ := typed(t, "--help")
+	for _, want := range []string{"tenure run web", "tenure once backup", cli.PageURL("README.md")} {
+		if !strings.Contains(help, want) {
+			t.Errorf("the help lacks %q:\n%s", want, help)
 		}
 	}
 }
@@ -95,6 +105,9 @@ func TestExamplesCanBeTyped(t *testing.T) {
 	root := NewRoot()
 	for _, cmd := range documented(root) {
 		for line := range strings.SplitSeq(cmd.Example, "\n") {
+			if strings.Contains(line, " #") {
+				t.Errorf("%q: interactive zsh takes the comment for arguments: %s", cmd.CommandPath(), line)
+			}
 			_, line, ok := strings.Cut(line, "tenure ")
 			if !ok {
 				t.Errorf("%q: an example without tenure", cmd.CommandPath())

@@ -18,9 +18,14 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 )
 
-const rootHelp = `Tenure elects one leader among processes, runs each scheduled job on one host, and spreads shards.`
+const rootHelp = `Tenure elects one leader among processes, runs each scheduled job on one host, and spreads shards.
 
-const rootExample = `  tenure run nightly -- ./backup.sh      # start it several times: one member runs it`
+For a service, start "tenure run" on each host: one host runs it, and another takes over when it ends.
+For a nightly job, let cron start "tenure once" on each host: only one of them runs it.
+Give all hosts the same --store. Otherwise each host runs the command by itself.`
+
+const rootExample = `  tenure run web -- ./server
+  tenure once backup --schedule "0 3 * * *" -- ./backup.sh`
 
 // NewRoot returns the command "tenure" with all commands below it.
 func NewRoot() *cobra.Command { return newRoot(&cli.Flags{}) }

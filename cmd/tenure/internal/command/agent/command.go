@@ -43,8 +43,8 @@ func New(c *cli.Flags) *cobra.Command {
 		Use:   "agent",
 		Short: "Let programs in any language lead from inside their process",
 		Long:  help,
-		Example: `  tenure agent --socket /run/tenure/agent.sock
-  tenure agent --socket /run/tenure/agent.sock --probe
+		Example: `  tenure agent --socket ./agent.sock
+  tenure agent --socket ./agent.sock --probe
   tenure agent --stdio`,
 		Args: cli.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

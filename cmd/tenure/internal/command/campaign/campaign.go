@@ -49,7 +49,7 @@ func New(c *cli.Flags) *cobra.Command {
 		Use:   "campaign NAME",
 		Short: "Call hooks when this member is elected, and at every other change",
 		Long:  campaignHelp,
-		Example: `  tenure campaign db --on-elected './promote' --on-follower './follow "$TENURE_ENDPOINT"'
+		Example: `  tenure campaign db --endpoint "$(hostname):5432" --on-elected ./promote --on-follower './follow "$TENURE_ENDPOINT"'
   tenure campaign db --observe --on-follower 'echo "$TENURE_LEADER" >leader'`,
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {

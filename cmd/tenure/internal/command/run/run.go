@@ -22,7 +22,9 @@ import (
 const runHelp = `Runs CMD on one member at a time. Start the same line several times, with one --store: one member
 leads and runs CMD, and the others wait. When CMD ends, the next member takes over, and tenure run
 ends with CMD's exit code. A member that loses the leadership kills CMD and waits to lead again.
-CMD gets a fencing token in TENURE_TOKEN. The modes are one leader (the default), slots and shards.`
+CMD gets a fencing token in TENURE_TOKEN. The modes are one leader (the default), slots and shards.
+
+Each member runs CMD in its turn. For a job that must run only once, use "tenure once".`
 
 // stopGrace is the default of --grace: the time that CMD has to end after TERM or INT.
 const stopGrace = 10 * time.Second
@@ -156,7 +158,7 @@ func newCommand(f runFlags) *cobra.Command {
 		Use:   "run NAME [flags] -- CMD [ARG...]",
 		Short: "Run a command on one member at a time",
 		Long:  runHelp,
-		Example: `  tenure run nightly -- ./backup.sh
+		Example: `  tenure run web -- ./server
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --restart always -- ./server
   tenure run web --store etcd://etcd-1,etcd-2,etcd-3 --unit nginx
   tenure run app --stop-cmd 'docker compose down -t 0' -- docker compose up
