@@ -23,7 +23,7 @@ const CreateTable = `CREATE TABLE tenure_fences (
 	writes   DECIMAL(19)  NOT NULL
 )`
 
-// Tx lets your transaction commit only if no newer leader has written. Call it first in the transaction:
+// Tx lets your transaction commit only if no newer leader has written. Run [CreateTable] once, and call Tx first in each transaction:
 //
 //	tx, err := db.BeginTx(ctx, nil)
 //	...

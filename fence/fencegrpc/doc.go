@@ -4,7 +4,7 @@
 //	// The leader. The connection may serve many terms.
 //	accounts := pb.NewAccountsClient(fencegrpc.Conn(conn, fence.Of(t)))
 //
-//	// The server.
+//	// The server. Its database needs the table of fence.CreateTable.
 //	gate, err := fence.NewGate(fence.SQLMarks(db), fence.GateOptions{Elections: []string{"billing"}})
 //	...
 //	srv := grpc.NewServer(
