@@ -37,7 +37,7 @@
 // parent and its session stays. So does a process in another session whose parent /proc hides; see [Command.Hidden].
 //
 // CMD gets the parent's stdin, stdout and stderr, and any other descriptor that the parent itself
-// was started with, except 3 and 4. It starts with default signal dispositions and no blocked
+// was started with; in a [Pool], except 3 and 4. It starts with default signal dispositions and no blocked
 // signals.
 //
 // # Processes of other users

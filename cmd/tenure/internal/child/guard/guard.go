@@ -100,8 +100,8 @@ func (g *Guard) begin(cmd Command, d Deadline) (*Process, error) {
 		tty = lendable()
 	}
 	run := pack(cmd, tty != nil)
-	run.Inherit = true
-	pr, err := g.pool.begin(cmd, run, nil, d)
+	run.Inherit, run.Displaced = true, displaced
+	pr, err := g.pool.begin(cmd, run, displacedRights(), d)
 	if err != nil {
 		return nil, err
 	}

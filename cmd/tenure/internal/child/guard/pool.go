@@ -148,7 +148,7 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	return pr, nil
 }
 
-// begin sends the request to run a command. rights has its streams, unless it inherits them.
+// begin sends the request to run a command. rights has the descriptors that it does not inherit from the guard.
 func (p *Pool) begin(cmd Command, run *runCommand, rights []byte, d Deadline) (*Process, error) {
 	d = d.earlier(cmd.stopTime())
 	p.mu.Lock()

@@ -64,6 +64,7 @@ type runCommand struct {
 	Dir        []byte       `json:"dir,omitempty"`
 	Foreground bool         `json:"foreground,omitempty"` // give CMD the terminal on stdin
 	Inherit    bool         `json:"inherit,omitempty"`    // CMD gets the streams of the guard, and its stops are reported
+	Displaced  []int        `json:"displaced,omitempty"`  // with Inherit: the numbers of the descriptors that come with this request
 	Credential *Credential  `json:"credential,omitempty"`
 	NoTerminal bool         `json:"no_terminal,omitempty"`
 	Background bool         `json:"background,omitempty"`

@@ -20,16 +20,16 @@ func (s *supervisor) run(c command) error {
 		s.clientGone(s.stoppers[c.ID])
 		return nil
 	}
-	files := ownStreams
-	if !c.Run.Inherit {
-		files = s.commands.takeFiles()
-		defer closeAll(files)
+	files := s.commands.takeFiles()
+	defer closeAll(files)
+	if c.Run.Inherit {
+		files = withDisplaced(c.Run.Displaced, files)
 	}
 	failed := report{Op: opFailed, ID: c.ID, Code: CodeNotStarted}
 	switch {
 	case c.Until.passed():
 		failed.Error, failed.Killed = ErrDeadline.Error(), ByDeadline
-	case len(files) != len(ownStreams):
+	case len(files) < len(ownStreams):
 		failed.Error = "the guard did not get the command's streams; raise the limit on open files"
 	default:
 		code, err := s.launch(c, cmd, files)
