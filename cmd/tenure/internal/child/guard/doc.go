@@ -19,7 +19,7 @@
 //   - when the guard dies: the kernel kills CMD at once (PR_SET_PDEATHSIG), and the parent kills
 //     the rest of the group;
 //   - when CMD's main process ends. Background jobs that are left in its group are part of the
-//     work: they get SIGTERM, and SIGKILL after [LeftoverGrace]. [Exit] reports them. With
+//     work: they get SIGTERM within a second, and SIGKILL after [LeftoverGrace]. [Exit] reports them. With
 //     [Command].Background they go on, and only the other cases end them;
 //   - on [Guard.Stop] and [Guard.Kill].
 //

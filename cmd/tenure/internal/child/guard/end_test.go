@@ -203,7 +203,7 @@ func TestBackgroundJobsEndWithTheCommand(t *testing.T) {
 		p.order("exit 4")
 		expect(t, g, Exit{Code: 4, Leftovers: true})
 		child.ended()
-		if took := time.Since(ended); obeys == (took >= LeftoverGrace) {
+		if took := time.Since(ended); took < leftoverDelay || obeys == (took >= leftoverDelay+LeftoverGrace) {
 			t.Errorf("obeys %t: took %v", obeys, took)
 		}
 	}
@@ -219,7 +219,7 @@ func TestDeadlineHoldsForBackgroundJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.order("exit 4")
-	expect(t, g, Exit{Code: 4, Killed: ByDeadline, Leftovers: true})
+	expect(t, g, Exit{Code: 4, Killed: ByDeadline})
 	child.ended()
 }
 

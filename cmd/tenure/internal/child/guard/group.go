@@ -10,8 +10,12 @@ import (
 	"time"
 )
 
-// LeftoverGrace is how long background jobs may keep running after CMD's main process has ended.
-const LeftoverGrace = 2 * time.Second
+// After CMD's main process has exited by itself, its background jobs get leftoverDelay to follow it, and then LeftoverGrace to obey SIGTERM.
+// A script's logger, as in "exec > >(tee log)", cannot finish before the script has ended.
+const (
+	leftoverDelay = time.Second
+	LeftoverGrace = 2 * time.Second
+)
 
 // group is the guard's state for one command, from its start until its process groups are empty.
 type group struct {
@@ -33,6 +37,7 @@ type group struct {
 	grace    int64 // boot time at which the group is killed; 0: it has not been asked to stop
 	graceFor Reason
 	limit    int64 // boot time at which Command.Limit ends; 0: it has none
+	spared   int64 // boot time at which leftoverDelay ends; 0: it does not apply
 	killed   Reason
 
 	stopSignal syscall.Signal // see Command.StopSignal; 0 once SIGTERM has taken its place
@@ -58,6 +63,16 @@ func (g *group) due() Deadline {
 		d.Boot = min(d.Boot, g.limit)
 	}
 	return d
+}
+
+// spare begins leftoverDelay, unless the command was told to end. Checks, hooks and stop commands get none, because it would count
+// against their time limits.
+func (g *group) spare() {
+	isWork := g.lineage != nil && g.limit == 0 && g.id&attemptBit == 0
+	if isWork && !g.lingers && !g.claimed && g.last.Signal == 0 {
+		g.spared = addClamped(bootNow(), leftoverDelay)
+		g.stopSignal = 0 // it was meant for the main process
+	}
 }
 
 // stop asks the group to end, and has it killed after grace. A kill that is already due earlier

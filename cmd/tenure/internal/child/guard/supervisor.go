@@ -88,6 +88,9 @@ func (s *supervisor) wait() error {
 		if g.nextVisit != 0 {
 			wakeAt(g.nextVisit)
 		}
+		if g.spared != 0 && g.grace == 0 && !g.killing {
+			wakeAt(g.spared)
+		}
 	}
 	if len(s.unsent) > 0 {
 		wakeIn(groupPoll)
@@ -316,6 +319,7 @@ func (s *supervisor) mainChanged(g *group, status syscall.WaitStatus) {
 		g.ended, g.last = true, exited(status)
 		g.last.ID = g.id
 		s.report(g.last)
+		g.spare()
 		if status.Signaled() && !g.killing && !g.claimed {
 			maps.Copy(g.lineage, g.surveyed) // another process has killed it
 		}
@@ -346,7 +350,7 @@ func (s *supervisor) checkGroup(g *group) {
 		g.askedMain = false
 		g.signal(g.request())
 		g.signal(syscall.SIGCONT)
-	case g.grace == 0 && !g.left:
+	case g.grace == 0 && !g.left && bootNow() >= g.spared:
 		g.stopSignal = 0
 		diedOfSignal := g.last.Signal != 0 // then the others may be dying of the same signal, and do not count as left
 		if !diedOfSignal {
