@@ -45,6 +45,13 @@ func TestKilledBackgroundProcessesAreReported(t *testing.T) {
 		w.once("sleep 1000 &", "-q").expect(0).expectSays("killed the background processes")
 		w.awaitRecord("a note", noted)
 	})
+	t.Run("the remedy lets a slow logger finish", func(t *testing.T) {
+		t.Parallel()
+		w := newWorld(t)
+		const remedy = "exec >&- 2>&-; wait"
+		w.once("sleep 1000 &", "--now").expect(0).expectSays(remedy)
+		w.once("mkfifo log; (sleep 2; cat) <log & exec >log 2>&1; echo logged; "+remedy, "-q").expect(0).says("logged\n")
+	})
 	t.Run("cron", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)

@@ -3,6 +3,7 @@
 package child
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -24,8 +25,8 @@ type Output struct {
 	copied   chan struct{}
 }
 
-// NewOutput starts to copy. It ignores errors of the writer, so the child goes on if nobody reads its output. throttle, if not nil, is
-// called before each read, and may block until ended is closed.
+// NewOutput starts to copy. The child goes on after an error of the writer, but a broken pipe breaks its pipe too. throttle, if not
+// nil, is called before each read, and may block until ended is closed.
 func NewOutput(to io.Writer, throttle func(ended <-chan struct{})) (*Output, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -51,7 +52,10 @@ func (o *Output) start() {
 				o.drain(buf)
 				return
 			}
-			_, _ = o.to.Write(buf[:n])
+			if _, err := o.to.Write(buf[:n]); errors.Is(err, syscall.EPIPE) {
+				_ = o.r.Close()
+				return
+			}
 		}
 	}()
 }

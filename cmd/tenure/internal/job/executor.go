@@ -101,6 +101,9 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	ended := e.Process.Attend(&j.Command, work)
 	exit, background, err := e.execute(ctx, j, r)
 	ended(exit)
+	if lost := output.failure(); lost != nil {
+		e.Warn("warning", j.Name, "%v", lost)
+	}
 	if exit.Daemon != 0 && j.Stop.Line == "" && !exit.Leftovers { // a run has one note
 		r.Note("it has left a daemon")
 	}
@@ -151,7 +154,7 @@ func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.E
 	s.close()
 	if exit.Leftovers {
 		r.Note("its background processes were killed")
-		remedy := `end the command with "wait"`
+		remedy := `end the command with "exec >&- 2>&-; wait"` // a logger ends only when its input is closed
 		if e.Background != nil {
 			remedy += ", or give the job --background"
 		}

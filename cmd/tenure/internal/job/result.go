@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-// result returns what a job's function returns for a command that has ended: nil, a
+// result returns what a job's function returns for a command that has ended: nil, an error of its output, a
 // *once.ExitError, or once.ErrLost if the command was killed because its deadline passed or its guard
 // was lost. cause says why the command was stopped. It and the output may be nil.
 func result(exit guard.Exit, cause error, output *tail) error {
@@ -25,5 +25,5 @@ func result(exit guard.Exit, cause error, output *tail) error {
 	case exit.ShellCode() != 0, errors.Is(cause, once.ErrTimeout): // a run at its time limit has failed, whatever its code
 		return &once.ExitError{Code: exit.ShellCode(), Output: output.String()}
 	}
-	return nil
+	return output.failure()
 }

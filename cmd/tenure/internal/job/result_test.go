@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-func newStream() tailWriter { return tailWriter{&tail{}, 1} }
+func newStream() tailWriter { return tailWriter{tail: &tail{}, stream: 1, to: io.Discard} }
 
 func TestTailKeepsTheLastLines(t *testing.T) {
 	full := strings.Repeat("x", once.MaxOutput-1) + "\n"

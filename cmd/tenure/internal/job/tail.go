@@ -5,6 +5,7 @@ package job
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -20,6 +21,7 @@ type tail struct {
 	mu      sync.Mutex
 	streams [2]streamTail
 	writes  int
+	lost    error // the first failed write to standard output, which the command itself cannot see
 }
 
 // streamTail is the end of one stream.
@@ -31,8 +33,18 @@ type streamTail struct {
 // tap makes a job's streams pass through the tail. Streams that lead to the same file share a pipe, which keeps their exact order.
 func (t *tail) tap(j *Job) {
 	j.oneStream = sameFile(j.Stdout, j.Stderr)
-	// The tail comes first, because an error ends a write.
-	j.Stdout, j.Stderr = io.MultiWriter(tailWriter{t, 0}, j.Stdout), io.MultiWriter(tailWriter{t, 1}, j.Stderr)
+	j.Stdout = tailWriter{tail: t, stream: 0, to: j.Stdout, isStdout: true}
+	j.Stderr = tailWriter{tail: t, stream: 1, to: j.Stderr, isStdout: j.oneStream}
+}
+
+// failure returns an error if a part of the standard output is lost, which may be the job's product. A nil tail has none.
+func (t *tail) failure() error {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lost
 }
 
 func sameFile(a, b io.Writer) bool {
@@ -45,14 +57,26 @@ func sameFile(a, b io.Writer) bool {
 	return os.SameFile(info(a), info(b))
 }
 
-// tailWriter writes to one stream of a tail.
+// tailWriter writes to one stream of a tail, and to that stream's destination.
 type tailWriter struct {
 	*tail
-	stream int
+	stream   int
+	to       io.Writer
+	isStdout bool
 }
 
-// Write never fails.
 func (w tailWriter) Write(p []byte) (int, error) {
+	w.keep(p)
+	n, err := w.to.Write(p)
+	if err != nil && w.isStdout {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.lost = cmp.Or(w.lost, fmt.Errorf("the command's output is incomplete: %w", err))
+	}
+	return n, err
+}
+
+func (w tailWriter) keep(p []byte) {
 	const size = once.MaxOutput + 1
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -64,7 +88,6 @@ func (w tailWriter) Write(p []byte) (int, error) {
 	}
 	over := max(len(s.last)-size, 0)
 	s.last, s.writes = slices.Delete(s.last, 0, over), slices.Delete(s.writes, 0, over)
-	return len(p), nil
 }
 
 // line is a line of a stream, with the write that has ended it.
