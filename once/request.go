@@ -182,7 +182,7 @@ func (q *requester) poll(ctx context.Context) error {
 		}
 	}
 	if pause := l.Entry(keyspace.PauseKey(q.job)); pause != nil && q.obstacle == nil {
-		q.obstacle = fmt.Errorf("%w%s; end the pause first", tenure.ErrPaused, controlIn(pause).Order)
+		q.obstacle = fmt.Errorf(`%w%s; end the pause first, with "tenure unpause" or View.Unpause`, tenure.ErrPaused, controlIn(pause).Order)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
 )
 
 func TestCronFollowsAConfigMap(t *testing.T) {
@@ -48,6 +49,18 @@ func TestCronKeepsItsJobsWhileTheFileIsEmptyOrMissing(t *testing.T) {
 			p.stderr.awaitTimes(p, "is done", count(p, "is done")+2)
 		})
 	}
+}
+
+func TestARunByHandWarnsOfARefusedEdit(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	w := newWorld(t)
+	w.crontab("# tenure: n", "@yearly true")
+	p := w.cron()
+	p.stderr.await(p, "1 job")
+	w.crontab("# tenure: n", "0 33 * * * false")
+	w.awaitJob("n", "the refusal", func(job once.Job) bool { return len(job.Refused) > 0 })
+	w.do("jobs", "n", "--run", "--wait").expect(0).expectSays("its earlier command")
 }
 
 func TestCronTellsTheManagerOfAReloadAfterUSR2(t *testing.T) {

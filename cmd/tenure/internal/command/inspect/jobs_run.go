@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -55,6 +57,9 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 
 func (f *jobsFlags) sendRequest(ctx context.Context, cmd *cobra.Command, st store.Store, job string) (once.Record, error) {
 	j, unread := once.ReadJob(ctx, st, job)
+	for _, host := range slices.Sorted(maps.Keys(j.Refused)) {
+		cmd.PrintErrf("tenure: %s is outdated on %s, which would run its earlier command: %s\n", cli.Plain(job), cli.Plain(host), cli.Plain(j.Refused[host]))
+	}
 	if !cmd.Flags().Changed("again") {
 		sayIfRunning(cmd, j)
 		return once.Request(ctx, st, job, f.wait)
