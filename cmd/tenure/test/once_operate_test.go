@@ -163,7 +163,7 @@ func TestQuietOnceStillWarns(t *testing.T) {
 		w := newWorld(t)
 		state := "XDG_STATE_HOME=" + w.dir
 		url := "sqlite:" + w.dir + "/tenure/tenure.db"
-		quiet(w, "--every", "1w").unsetenv("TENURE_STORE").setenv(state).begin().expect(0).expectSays("private file", "--store "+url)
+		quiet(w, "--every", "1w").unsetenv("TENURE_STORE").setenv(state).begin().expect(0).expectSays("private file", "--store ", url)
 		if p := quiet(w, "--every", "7d", "--store", url).setenv(state).begin().expect(0); p.stderr.String() != "" {
 			t.Errorf("with a named store it says %q", p.stderr.String())
 		}

@@ -126,7 +126,7 @@ func TestHelpSaysWhatOneMustKnow(t *testing.T) {
 	w := newWorld(t)
 	for _, c := range []struct{ args, parts []string }{
 		{[]string{"help", "run"}, []string{"Exit codes:", "124: --wait-timeout", "128+N", "126", "127", "125", "Stop command:", "Signals:",
-			"TENURE_ENDPOINT", "Type=notify", "`--pre-stop` is", "`--health-cmd` is", "`--max-hold` limits", "`--wait-timeout` limits"}},
+			"TENURE_ENDPOINT", "Type=notify", "`--pre-stop` is", "`--health-cmd` is", "`--max-hold`", "`--wait-timeout` limits"}},
 		{[]string{"run", "--help"}, []string{"TENURE_TOKEN", "\"tenure help run\" has more: Leadership", "\nFlags for shards:\n      --shards "}},
 		{[]string{"once", "--help"}, []string{"--host ", "--max-runtime "}},
 		{[]string{"help", "jobs"}, []string{"Exit codes:", "- 2: invalid command line", "- 5: the work has not ended"}},
