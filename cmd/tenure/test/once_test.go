@@ -140,7 +140,7 @@ func TestOnceWhenTheCommandFails(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
 		w.once(second).expect(3).expectSays("Z has failed: exit code 3")
-		w.once(second).expect(0).expectSays("Z has failed on ", ": exit code 3")
+		w.once(second).expect(0).expectSays("Z has failed on ", ": exit code 3; this call does not repeat it")
 		expectRuns(t, w, 1)
 	})
 	t.Run("another host tries", func(t *testing.T) {

@@ -238,7 +238,7 @@ func (r *runner) outcome(ctx context.Context, record once.Record, err error) (in
 		r.Log.Info("done", "%s was done by %s", at, cli.Plain(record.Member))
 		return r.f.elsewhere, nil
 	case err == nil && record.State == once.Failed:
-		r.Log.Info("failed", "%s has failed on %s: %s", at, cli.Plain(record.Member), cli.Plain(record.Error))
+		r.Log.Info("failed", "%s has failed on %s: %s; this call does not repeat it", at, cli.Plain(record.Member), cli.Plain(record.Error))
 		return r.f.elsewhere, nil
 	case err == nil:
 		r.Log.Info("lost", "%s was lost on %s", at, cli.Plain(record.Member))
