@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -118,6 +119,7 @@ func (r *registers) fail(err error) error {
 		kind, help = store.ErrDenied, r.grant(err)
 	case oneOf(err, errLoginDenied, errSocketLogin):
 		kind, help = store.ErrDenied, "; check the user, and the password in the URL, ~/.my.cnf or MYSQL_PWD, of which the first counts; the account may also require TLS or a certificate"
+		help += credentials.HomeAdvice()
 	case oneOf(err, errHostDenied, errMustSetPassword, errPasswordExpired, errLockedMySQL, errLockedMariaDB):
 		kind = store.ErrDenied
 	case oneOf(err, errNeedsTLS):

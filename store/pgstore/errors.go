@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -118,7 +119,7 @@ func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	login := e.SeverityUnlocalized == "FATAL" || e.Severity == "FATAL"
 	switch {
 	case class == "28":
-		return "; check the user, the password and pg_hba.conf", store.ErrDenied
+		return "; check the user, the password and pg_hba.conf" + credentials.HomeAdvice(), store.ErrDenied
 	case e.Code == noDatabase:
 		return "; create the database, or name another one", store.ErrInvalid
 	case login && e.Code == noRight:
@@ -130,7 +131,7 @@ func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	case poolerSays(e, "authentication failed", "no such user", "login rejected", "SSL required", "certificate required", "certificate name mismatch",
 		"wrong password type", "not permitted to log in", "permission denied for database", "pg_hba.conf"),
 		poolerSays(e, `role "`) && poolerSays(e, "does not exist"):
-		return "; check the user, the password, sslmode and the pooler's list of users", store.ErrDenied
+		return "; check the user, the password, sslmode and the pooler's list of users" + credentials.HomeAdvice(), store.ErrDenied
 	case poolerSays(e, "server_login_retry"):
 		return "; the pooler's log says whether the server is down or refuses the user", store.ErrUnavailable
 	case poolerIsFull(e):

@@ -55,6 +55,14 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 	}
 }
 
+func TestARefusedLoginNamesAMissingHome(t *testing.T) {
+	url := strings.Replace(newDatabase(t), ":"+pgtest.Password+"@", "@", 1)
+	t.Setenv("HOME", "")
+	if _, err := Open(t.Context(), url, Options{}); !errors.Is(err, store.ErrDenied) || !strings.Contains(err.Error(), "HOME is not set") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // An administrator makes the tables. Members need the rights that Schema names, and no more.
 func TestTablesMadeByAnAdministrator(t *testing.T) {
 	t.Parallel()

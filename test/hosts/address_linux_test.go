@@ -17,7 +17,7 @@ import (
 // addressRecipe returns the manual's blocks for a floating address, after replacements.
 func addressRecipe(t *testing.T, replace ...string) string {
 	t.Helper()
-	store, _, _ := strings.Cut(fromManual(t, "unit"), "\n")
+	store, _, _ := strings.Cut(fromManual(t, "unit"), "\nsystemctl")
 	for _, m := range codeBlock.FindAllStringSubmatch(readFile(t, "../..", recipesPage), -1) {
 		if strings.Contains(m[1], "tenure-address@web") {
 			return store + "\n" + strings.NewReplacer(replace...).Replace(m[1])
