@@ -21,10 +21,9 @@ func (w *world) pod(id, release string, rest ...any) *proc {
 		"--check-start", "1s", args(rest...))...)
 }
 
-func (p *proc) awaitReady() *proc {
+func (p *proc) awaitReady() {
 	p.t.Helper()
 	p.site().awaitStatus("/readyz", http.StatusOK)
-	return p
 }
 
 // awaitNotReady waits until /readyz, the log and "tenure status" give a reason with all these parts.

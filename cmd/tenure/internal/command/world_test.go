@@ -108,12 +108,13 @@ func (w *world) join(election string, opts tenure.Options) *candidate {
 	opts.History = true
 	c := &candidate{Member: w.joinStore(st, opts), crash: func() { testenv.Check(w.t, st.Close()) }}
 	c.leave = func() { testenv.Check(w.t, c.Close()) }
-	work := func(ctx context.Context, _ tenure.Term) error {
-		<-ctx.Done()
-		pass(c.stopTime)
-		return nil
-	}
-	w.running.Go(func() { _ = c.Lead(w.t.Context(), election, work, tenure.LeadOptions{}) }) // the test looks at the store
+	w.running.Go(func() {
+		_ = c.Lead(w.t.Context(), election, func(ctx context.Context, _ tenure.Term) error { // the test looks at the store
+			<-ctx.Done()
+			pass(c.stopTime)
+			return nil
+		}, tenure.LeadOptions{})
+	})
 	synctest.Wait()
 	return c
 }
