@@ -158,7 +158,9 @@ func (s *Server) start(ctx context.Context) error {
 	if err := s.await(ctx); err != nil {
 		return err
 	}
-	s.raft().Backend().ForceCommit()        // the next start must find that this server has served
+	if err := s.flush(); err != nil { // the next start must find that this server has served
+		return err
+	}
 	if s.dir.adopted || s.dir.marker.Lost { // not earlier: until now, an adopted server could start again and change the data
 		s.dir.marker.Lost = false
 		if err := s.dir.mark(s.conf.Name); err != nil {
@@ -183,6 +185,18 @@ func (s *Server) start(ctx context.Context) error {
 	s.loops.Go(s.compareData)
 	if len(s.copies) > 0 {
 		s.loops.Go(s.keepCopies)
+	}
+	return nil
+}
+
+// flush commits etcd's database. If that fails, as on a full disk, etcd ends the calling goroutine.
+func (s *Server) flush() error {
+	err := s.fatal.catch(func() error {
+		s.raft().Backend().ForceCommit()
+		return nil
+	})
+	if err != nil {
+		return s.failure()
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (s *Server) keepSpace() {
 		if s.outOfSpace() {
 			err = s.makeRoom()
 		} else if db := s.raft().Backend(); isCrowded(db.Size(), s.conf.Quota) && db.SizeInUse() < s.conf.Quota/4 {
-			err = s.raft().Defragment() // nothing else ends the warning; with more data it would hold up the server for long
+			err = s.fatal.catch(s.raft().Defragment) // nothing else ends the warning; with more data it would hold up the server for long
 		}
 		if err != nil && s.ctx.Err() == nil && !told {
 			s.conf.Logger.Warn("no room in the database", "server", s.conf.Name, "quota", s.conf.Quota, "error", err)
@@ -72,7 +72,7 @@ func (s *Server) makeRoom() error {
 		return err // unless another server has compacted first
 	}
 	before := s.raft().Backend().Size()
-	if err := s.raft().Defragment(); err != nil {
+	if err := s.fatal.catch(s.raft().Defragment); err != nil {
 		return err
 	}
 	after := s.raft().Backend().Size()

@@ -90,6 +90,29 @@ func TestServeOnAFullDisk(t *testing.T) {
 	}
 }
 
+// A start writes to the database what only the log has. With a short election timeout, that write is the start's own, and not one of etcd's.
+func TestServeEndsIfItsStartFillsTheDisk(t *testing.T) {
+	t.Parallel()
+	s := newServing(t, "a")
+	s.args["a"] = []string{"--election-timeout", "100ms"}
+	s.start("a")
+	s.kill("a")
+	disk := s.w.path("data-a/member/snap")
+	testenv.Check(t, os.Rename(disk, s.w.path("copy")))
+	s.w.mount(disk, "256k")
+	testenv.Check(t, testenv.Command("cp", "--sparse=always", s.w.path("copy/db"), disk).Run())
+	s.start("a")
+	s.w.look(func(st store.Store) error {
+		ctx, cancel := context.WithTimeout(t.Context(), lastingTTL)
+		defer cancel()
+		_, _ = st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("data/filler", make([]byte, 512<<10), 0)}}) // the server may fail first
+		return nil
+	})
+	s.procs["a"].stderr.await(s.procs["a"], "no space left on device")
+	s.procs["a"].process.Kill()
+	s.begin("a").expect(cli.ExitFailed).expectSays("make room on the disk")
+}
+
 // freshToken runs a term of an election, and returns its token.
 func (w *world) freshToken(election string) int64 {
 	w.t.Helper()
