@@ -339,8 +339,8 @@ var (
 func (c *contents) lacks(code string) (missing []string) {
 	switch m := goName.FindStringSubmatch(code); {
 	case strings.HasPrefix(code, "TENURE_"), m != nil && (m[1] == "" || c.packages[m[1]]):
-		if !c.offered[code] {
-			missing = append(missing, code)
+		if name, _, _ := strings.Cut(code, "="); !c.offered[name] {
+			missing = append(missing, name)
 		}
 	case strings.HasPrefix(code, "tenure "), strings.HasPrefix(code, "--"):
 		of := commandLine.FindString(code)
