@@ -15,6 +15,7 @@ const relayWait = time.Second
 // killer kills one command, in as many passes as that takes. The package comment has its rules, under "Processes of other users".
 type killer struct {
 	onRelay func(pid int) // if not nil, is called before a relay gets SIGTERM
+	onClaim func()        // if not nil, is called when the lineage has grown, before any process is killed
 
 	relays   []descendant // they have got SIGTERM, and were still needed in the last pass
 	survivor int          // the first process that has refused the last pass, or 0

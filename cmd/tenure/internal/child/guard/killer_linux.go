@@ -13,8 +13,11 @@ import (
 
 // pass kills the roots and all below them, except for the relays.
 func (k *killer) pass(l lineage, roots func() []int) {
-	asked := k.relays
+	asked, before := k.relays, len(l)
 	groups, all := l.freeze(roots, asked)
+	if len(l) > before && k.onClaim != nil {
+		k.onClaim()
+	}
 	k.survivor, k.relays = firstForeign(all), nil
 	if k.survivor != 0 {
 		k.relays = relaysAmong(all)

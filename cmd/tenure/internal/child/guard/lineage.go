@@ -62,8 +62,14 @@ func (s *supervisor) walk(g *group) []descendant {
 func (s *supervisor) claim(g *group) {
 	g.claimed = true
 	if g.lineage.claim(s.walk(g)) {
-		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
+		s.reportClaim(g)
 	}
+}
+
+// reportClaim sends the lineage at once. The parent may kill the guard just after its next signal, and must then find that signal's orphans.
+func (s *supervisor) reportClaim(g *group) {
+	s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
+	s.flush()
 }
 
 // survey notes the sessions and groups below a running command. They count only if another process kills the command or its guard,

@@ -226,6 +226,7 @@ func (s *supervisor) kill(g *group, why Reason) {
 		return
 	}
 	g.killing, g.frozen, g.killed = true, true, why
+	g.killer.onClaim = func() { s.reportClaim(g) }
 	g.killer.onRelay = func(pid int) {
 		if pid == g.pgid {
 			s.report(report{Op: opRelayed, ID: g.id})
@@ -249,7 +250,6 @@ func (s *supervisor) killFrozen() {
 
 // killTree kills a command with all its descendants, and reports one that refuses that.
 func (s *supervisor) killTree(g *group) {
-	before := len(g.lineage)
 	g.killer.pass(g.lineage, func() []int {
 		if g.foreign && g.claimed || len(g.killer.relays) > 0 {
 			s.index = nil // a signal may be ending the parent of a relay, and a relay that the walk misses would be killed
@@ -258,9 +258,6 @@ func (s *supervisor) killTree(g *group) {
 	})
 	if len(g.killer.relays) == 0 {
 		g.signal(syscall.SIGKILL)
-	}
-	if len(g.lineage) > before {
-		s.report(report{Op: opClaimed, ID: g.id, Lineage: g.lineage})
 	}
 	g.nextVisit = 0
 	if g.killer.survivor != 0 {
