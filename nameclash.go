@@ -7,7 +7,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// warnOfNameClashes warns if this member waits behind a node of package cluster and is none itself, or the other way round. A cluster
+// warnOfNameClashes warns if a node of package cluster and an ordinary member compete in one election. A cluster
 // uses the election with its own name, so only one of the two programs would work. Only the IDs tell them apart, and any member may
 // choose such an ID. So the campaign goes on.
 func (m *Member) warnOfNameClashes(heartbeat store.Listing) {

@@ -37,7 +37,8 @@ func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
 
 				p := w.start(line...)
 				testenv.Eventually(t, "its start", func() bool { return kind == "job" || len(w.sessions()) > 0 }) // a paused job has no session
-				time.Sleep(ttl)                                                                                   // a quiet command does not say when it has seen the pause
+
+				time.Sleep(ttl) // a quiet command does not say when it has seen the pause
 				restore()
 				// A group's work may begin before the warning. The switch reports a missing one.
 				_ = testenv.Poll(t.Context(), func() (bool, error) { return count(p, warning) > 0, nil })
