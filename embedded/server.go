@@ -152,13 +152,9 @@ func (s *Server) start(ctx context.Context) error {
 		<-s.raft().StoppingNotify()
 		s.grpc.stop()
 	})
-	s.warnOfProxies()
 	s.own = v3client.New(s.raft())
 	s.loops.Go(s.watchEtcd)
-	if err := s.await(ctx); err != nil {
-		return err
-	}
-	if err := s.flush(); err != nil { // the next start must find that this server has served
+	if err := s.awaitFlushed(ctx); err != nil {
 		return err
 	}
 	if s.dir.adopted || s.dir.marker.Lost { // not earlier: until now, an adopted server could start again and change the data
@@ -189,16 +185,21 @@ func (s *Server) start(ctx context.Context) error {
 	return nil
 }
 
-// flush commits etcd's database. If that fails, as on a full disk, etcd ends the calling goroutine.
-func (s *Server) flush() error {
+// awaitFlushed waits until etcd serves, and commits its database. If a write fails, as on a full disk, etcd ends the goroutine that has
+// written, and keeps its locks. So any call of etcd may never return.
+func (s *Server) awaitFlushed(ctx context.Context) error {
 	err := s.fatal.catch(func() error {
-		s.raft().Backend().ForceCommit()
+		s.warnOfProxies()
+		if err := s.await(ctx); err != nil {
+			return err
+		}
+		s.raft().Backend().ForceCommit() // the next start must find that this server has served
 		return nil
 	})
-	if err != nil {
+	if _, fatal := errors.AsType[fatalError](err); fatal {
 		return s.failure()
 	}
-	return nil
+	return err
 }
 
 // etcdConfig returns the configuration of etcd.
@@ -406,16 +407,16 @@ func (s *Server) Close() error {
 const stopBound = 10 * time.Second
 
 func (s *Server) stopEtcd() error {
-	s.passOn()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		s.passOn()        // within the bound, because a failed etcd may keep the lock of its members
 		_ = s.own.Close() // cannot fail: the client has no connection
 		s.grpc.stop()
 		s.raft().HardStop() // etcd.Close alone would try for a long time to pass on its leadership
 		s.etcd.Close()
 	}()
-	bound := time.NewTimer(stopBound)
+	bound := time.NewTimer(2*s.conf.ElectionTimeout + stopBound)
 	defer bound.Stop()
 	select {
 	case <-done:
