@@ -124,6 +124,27 @@ func TestOnlyACertainEndEndsTheTerm(t *testing.T) {
 	}
 }
 
+func TestAStopThatTimesOutHasFailedDespiteItsExitCode(t *testing.T) {
+	for _, c := range []struct {
+		limit, ended string
+		failed       bool
+	}{
+		{"2s", "00:00:01", true},
+		{"2s", "00:00:00", false},
+		{"2.500000s", "00:00:01", true},
+		{"1min 30s", "00:01:28", true},
+		{"1min 30s", "00:01:00", false},
+		{"infinity", "09:00:00", false},
+	} {
+		post := strings.NewReplacer("start_time=[n/a]", "start_time=[Fri 2027-01-01 23:59:59 UTC]",
+			"stop_time=[n/a]", "stop_time=[Sat 2027-01-02 "+c.ended+" UTC]").Replace(stopsPost("podman rm app", "code=exited ; status=0"))
+		u := setOf(t, "a.service", "a.service|TimeoutStopUSec="+c.limit+starts("podman run app")+post).units[0]
+		if got := u.stopFailed(); got != c.failed {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestAFailedStopCountsOnlyForWorkOutsideTheUnit(t *testing.T) {
 	const oneshot, failed = "Type=oneshot|RemainAfterExit=yes|", "code=exited ; status=1"
 	docker := "ExecStart=" + command("docker run x", "no", failed) + "|"

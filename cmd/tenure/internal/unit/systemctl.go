@@ -23,7 +23,7 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 	defer cancel()
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, "systemctl", append([]string{"--no-ask-password", "--no-pager"}, args...)...)
-	cmd.Env, cmd.Stderr, cmd.WaitDelay = childenv.With(), &stderr, time.Second
+	cmd.Env, cmd.Stderr, cmd.WaitDelay = childenv.With("TZ=UTC"), &stderr, time.Second
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("systemctl %s: %s", args[0], cmp.Or(strings.Join(strings.Fields(stderr.String()), " "), err.Error()))
@@ -51,7 +51,7 @@ type properties map[string][]string
 
 const shown = "Id,LoadState,ActiveState,SubState,Result,Job,UnitFileState,CanStart,CanStop,DropInPaths," +
 	"ConsistsOf,BindsTo,BoundBy,TriggeredBy,Triggers,Wants,Requires,WantedBy,RequiredBy,Before,After,Accept,Where," +
-	"FragmentPath,SourcePath,Environment,EnvironmentFiles,PAMName,InvocationID," +
+	"FragmentPath,SourcePath,Environment,EnvironmentFiles,PAMName,InvocationID,TimeoutStopUSec," +
 	"Type,RemainAfterExit,MainPID,ExecMainPID,ControlPID,ControlGroup,NRestarts,ExecStartPre,ExecStart,ExecStop,ExecStopPost"
 
 // show returns the properties of the units, in their order.
@@ -145,10 +145,29 @@ func (p properties) commandsSucceeded(name string) bool {
 	return len(p[name]) > 0 && !slices.ContainsFunc(p[name], notRun) && !p.commandFailed(name)
 }
 
-// commandFailed reports whether the last run of an Exec property has failed, unless the unit ignores that.
+// commandFailed reports whether the last run of ExecStop or ExecStopPost has failed, unless the unit ignores that.
 func (p properties) commandFailed(name string) bool {
 	return slices.ContainsFunc(p[name], func(command string) bool {
 		_, run, checked := strings.Cut(command, " ; ignore_errors=no ; ")
-		return checked && !strings.Contains(run, " ; code=(null) ; ") && !strings.Contains(run, " ; code=exited ; status=0")
+		return checked && !strings.Contains(run, " ; code=(null) ; ") && (!strings.Contains(run, " ; code=exited ; status=0") || p.timedOut(run))
 	})
+}
+
+// timedOut reports whether a run of a stop command has used up its time. The exit code does not show that, because Podman 4.3 and some
+// scripts answer TERM with 0. The unit's Result has only its first failure.
+func (p properties) timedOut(run string) bool {
+	limit, err := time.ParseDuration(strings.NewReplacer(" ", "", "min", "m").Replace(p.get("TimeoutStopUSec")))
+	if err != nil { // "infinity", or days
+		return false
+	}
+	// The times are whole seconds, and systemd starts its timer a little before the command.
+	took := timeOf(run, "stop_time").Sub(timeOf(run, "start_time"))
+	return took > 0 && took >= limit.Truncate(time.Second)*9/10
+}
+
+func timeOf(run, field string) time.Time {
+	_, text, _ := strings.Cut(run, field+"=[")
+	text, _, _ = strings.Cut(text, "]")
+	at, _ := time.Parse("Mon 2006-01-02 15:04:05 MST", text) // "n/a" is the zero time
+	return at
 }
