@@ -113,14 +113,14 @@ func TestBenchThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			w.inUse()
-			args := []string{"bench", "-n", "100", "--ttl", lastingTTL.String()}
+			args := []string{"bench", "-n", "100", "--fail-overs", "100", "--ttl", lastingTTL.String()}
 			if strings.HasPrefix(phase, "fail") {
 				args[2] = "0"
 			}
 			p := w.start(args...)
 			p.awaitLong(t, phase)
 			if strings.HasPrefix(phase, "fail") {
-				testenv.Eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
+				testenv.Eventually(t, "its leader runs", func() bool { return len(p.children()) > 0 })
 			}
 			p.signal(sig)
 			p.expect(cli.ExitFailed).says("")
@@ -136,7 +136,7 @@ func TestTheLeaderOfABenchEndsWithIt(t *testing.T) {
 	w.inUse()
 	p := w.start("bench", "-n", "0", "--fail-overs", "100", "--ttl", "10s")
 	p.awaitLong(t, "fail-overs: 0 of")
-	testenv.Eventually(t, "its leader runs", func() bool { return len(marked(w.mark)) == 2 })
+	testenv.Eventually(t, "its leader runs", func() bool { return len(p.children()) > 0 })
 	p.signal(syscall.SIGKILL)
 	w.expectNoProcess()
 }

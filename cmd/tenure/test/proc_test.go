@@ -357,15 +357,25 @@ func (p *proc) listsOfChildren() []string {
 	return lists
 }
 
-// killWithGuards is vanish for a process that may have no guard. It returns the number of guards, and does not wait.
-func (p *proc) killWithGuards() int {
-	var guards []int
+// children is quick enough to find a child with a short life. On a busy machine, marked is not.
+func (p *proc) children() (pids []int) {
 	for _, list := range p.listsOfChildren() {
 		children, _ := os.ReadFile(list) // a thread may have ended
 		for child := range strings.FieldsSeq(string(children)) {
-			if pid, err := strconv.Atoi(child); err == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-				guards = append(guards, pid)
+			if pid, err := strconv.Atoi(child); err == nil {
+				pids = append(pids, pid)
 			}
+		}
+	}
+	return pids
+}
+
+// killWithGuards is vanish for a process that may have no guard. It returns the number of guards, and does not wait.
+func (p *proc) killWithGuards() int {
+	var guards []int
+	for _, pid := range p.children() {
+		if syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			guards = append(guards, pid)
 		}
 	}
 	p.signal(syscall.SIGKILL)
