@@ -45,12 +45,14 @@ func TestKilledBackgroundProcessesAreReported(t *testing.T) {
 		w.once("sleep 1000 &", "-q").expect(0).expectSays("killed the background processes")
 		w.awaitRecord("a note", noted)
 	})
-	t.Run("the remedy lets a slow logger finish", func(t *testing.T) {
+	t.Run("the remedy lets slow processes finish, and keeps the exit code", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
-		const remedy = "exec >&- 2>&-; wait"
+		const remedy = "bash -o pipefail -c '(CMD) 9>&1 | cat'"
 		w.once("sleep 1000 &", "--now").expect(0).expectSays(remedy)
-		w.once("mkfifo log; (sleep 2; cat) <log & exec >log 2>&1; echo logged; "+remedy, "-q").expect(0).says("logged\n")
+		const script = "exec > >(sleep 2; cat) 2>&1; echo logged | tee >(exec >copy 2>&1; sleep 4; cat); exit 37"
+		w.once(strings.Replace(remedy, "CMD", script, 1), "-q").expect(37).says("logged\n")
+		w.bash("grep logged copy").expect(0)
 	})
 	t.Run("cron", func(t *testing.T) {
 		t.Parallel()
