@@ -123,6 +123,9 @@ func lockDir(ctx context.Context, path string) (*fileutil.LockedFile, error) {
 	}
 }
 
+// emptyDatabaseSize is the least size of bbolt's first write, which holds no data. A full disk can cut it off.
+const emptyDatabaseSize = 16 << 10
+
 // claim checks that the directory belongs to this server, or marks a new one.
 func (d *dir) claim(name string, adopt bool) error {
 	if _, err := os.ReadDir(d.wal()); err != nil && !errors.Is(err, fs.ErrNotExist) { // wal.Exist would take it for a missing log
@@ -130,11 +133,14 @@ func (d *dir) claim(name string, adopt bool) error {
 	}
 	d.fresh = !wal.Exist(d.wal())
 	text, err := smallfile.Read(filepath.Join(d.path, markerFile))
-	_, noDatabase := os.Stat(d.database())
+	database, noDatabase := os.Stat(d.database())
 	switch unmarked := errors.Is(err, fs.ErrNotExist); {
 	case d.fresh && unmarked && noDatabase == nil:
 		return fmt.Errorf("%w: data directory %s: it has the database of an etcd server without its log; if that is elsewhere (etcd's --wal-dir), move it to %s, or choose another directory", ErrOtherCluster, d.path, d.wal())
 	case d.fresh && (err == nil || unmarked): // also if an earlier start failed early
+		if noDatabase == nil && database.Size() < emptyDatabaseSize {
+			_ = os.Remove(d.database()) // checkWhole reports one that stays
+		}
 		var old marker
 		d.marker.Lost = json.Unmarshal(text, &old) == nil && old.Lost && old.Name == name
 		return d.mark(name)

@@ -61,3 +61,18 @@ func TestDataThatTheHostCannotOpenAreNotCalledDamagedOrLost(t *testing.T) {
 		t.Errorf("an empty database: got %v", err)
 	}
 }
+
+// A full disk can cut off the first write of a new database.
+func TestAFirstStartThatFailedLeavesNoDamage(t *testing.T) {
+	t.Parallel()
+	d := &dir{path: t.TempDir()}
+	testenv.Check(t, d.claim("a", false))
+	testenv.Check(t, os.MkdirAll(filepath.Dir(d.database()), 0o700))
+	for size, want := range map[int]error{0: nil, 4 << 10: nil, 16 << 10: ErrDamaged} {
+		testenv.Check(t, os.WriteFile(d.database(), make([]byte, size), 0o600))
+		testenv.Check(t, d.claim("a", false))
+		if err := d.checkWhole(); !errors.Is(err, want) {
+			t.Errorf("%d bytes: got %v", size, err)
+		}
+	}
+}
