@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,10 @@ func TestARefusedLoginNamesAMissingHome(t *testing.T) {
 	t.Setenv("HOME", "")
 	if _, err := Open(t.Context(), url, Options{}); !errors.Is(err, store.ErrDenied) || !strings.Contains(err.Error(), "HOME is not set") {
 		t.Errorf("got %v", err)
+	}
+	// An older pgx takes the home folder from the account, and names the file.
+	if _, err := parseConfig("service=absent"); !regexp.MustCompile(`set HOME|pg_service.conf|absent`).MatchString(fmt.Sprint(err)) {
+		t.Errorf("a service: got %v", err)
 	}
 }
 

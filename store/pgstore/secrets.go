@@ -54,5 +54,8 @@ func withoutAddress(err error) error {
 	if strings.HasPrefix(text, "failed to parse as keyword/value") { // it quotes the second word of a password
 		text = listAdvice
 	}
+	if strings.HasSuffix(text, "service file: )") { // pgx has no path for it
+		text += "; set HOME or PGSERVICEFILE"
+	}
 	return errors.New(text)
 }
