@@ -27,6 +27,10 @@ func TestKeepOutputHidesNoFailedWrite(t *testing.T) {
 	chatty.cmd.Stderr = full
 	chatty.begin().expect(0).says("data\n")
 
+	logged := job("echo", "progress")
+	logged.cmd.Stdout, logged.cmd.Stderr = full, full
+	logged.begin().expect(0)
+
 	reader, broken, err := os.Pipe()
 	testenv.Check(t, err)
 	defer broken.Close()

@@ -33,11 +33,12 @@ type streamTail struct {
 // tap makes a job's streams pass through the tail. Streams that lead to the same file share a pipe, which keeps their exact order.
 func (t *tail) tap(j *Job) {
 	j.oneStream = sameFile(j.Stdout, j.Stderr)
-	j.Stdout = tailWriter{tail: t, stream: 0, to: j.Stdout, isStdout: true}
-	j.Stderr = tailWriter{tail: t, stream: 1, to: j.Stderr, isStdout: j.oneStream}
+	j.Stdout = tailWriter{tail: t, stream: 0, to: j.Stdout}
+	j.Stderr = tailWriter{tail: t, stream: 1, to: j.Stderr}
 }
 
-// failure returns an error if a part of the standard output is lost, which may be the job's product. A nil tail has none.
+// failure returns an error if a part of the standard output is lost, which may be the job's product. If it shares a file with
+// standard error, it is a log, and its loss must not repeat the work. A nil tail has no failure.
 func (t *tail) failure() error {
 	if t == nil {
 		return nil
@@ -60,15 +61,14 @@ func sameFile(a, b io.Writer) bool {
 // tailWriter writes to one stream of a tail, and to that stream's destination.
 type tailWriter struct {
 	*tail
-	stream   int
-	to       io.Writer
-	isStdout bool
+	stream int
+	to     io.Writer
 }
 
 func (w tailWriter) Write(p []byte) (int, error) {
 	w.keep(p)
 	n, err := w.to.Write(p)
-	if err != nil && w.isStdout {
+	if err != nil && w.stream == 0 {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.lost = cmp.Or(w.lost, fmt.Errorf("the command's output is incomplete: %w", err))
