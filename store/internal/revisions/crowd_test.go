@@ -2,6 +2,7 @@ package revisions_test
 
 import (
 	"context"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -30,6 +31,27 @@ func TestMembersThatStartTogetherWriteTheirTTLOnce(t *testing.T) {
 		members.Wait()
 		if n := slow.Calls().Commit; n != 1 {
 			t.Errorf("%d commits, want 1", n)
+		}
+	})
+}
+
+func TestElectionsThatBeginTogetherShareTheWriteOfTheirTTLs(t *testing.T) {
+	bubble(t, func(t *testing.T, mem *memstore.Store) {
+		const elections = 30
+		slow := faultstore.New(mem.Open())
+		slow.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: time.Second})
+		st, began := revisions.New(slow, false), time.Now()
+		var members sync.WaitGroup
+		for i := range elections {
+			members.Go(func() {
+				if _, err := takeSeat(t, st, strconv.Itoa(i), time.Hour); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		members.Wait()
+		if trips := int(time.Since(began) / time.Second); trips > elections/2 {
+			t.Errorf("%d elections took %d round trips", elections, trips)
 		}
 	})
 }

@@ -27,6 +27,7 @@ type Store struct {
 	mu             sync.Mutex
 	known          known
 	fresh          bool           // known can be used without another read
+	wanted         scopeTTLs      // see extend
 	from           store.Revision // the revision at which known was read; 0: never
 	high           store.Revision // the highest revision seen
 	highBeforeLoss store.Revision // read-only handles: the highest revision from before a loss
@@ -54,6 +55,7 @@ var _ store.Store = (*Store)(nil)
 // others raise, never raises one itself, and answers requests during a hold.
 func New(raw store.Store, readOnly bool) *Store {
 	s := &Store{raw: raw, readOnly: readOnly, memory: memory{}, state: &handlestate.State{}, leases: newOwnLeases()}
+	s.wanted = scopeTTLs{}
 	s.repairing, s.extending = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
 	return s

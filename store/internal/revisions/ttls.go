@@ -112,7 +112,10 @@ func (s *Store) recordRivals(ctx context.Context, k known, entries []store.Entry
 
 // extend writes longer TTLs into the record k, unless another call was first. Otherwise all members
 // that start together would write it, and each write would make all of them read it again.
+//
+// Each write makes the store refuse the commits in flight. So it also has the scopes of the calls that wait for their turn.
 func (s *Store) extend(ctx context.Context, k known, longer record) error {
+	s.wantScopes(longer.Scopes)
 	select {
 	case s.extending <- struct{}{}:
 		defer func() { <-s.extending }()
@@ -125,6 +128,7 @@ func (s *Store) extend(ctx context.Context, k known, longer record) error {
 	if !current {
 		return nil
 	}
+	longer.Scopes = s.takeWantedScopes(k, longer.Scopes)
 	var with store.Tx
 	if longer.TTL > k.TTL {
 		var err error
@@ -137,4 +141,23 @@ func (s *Store) extend(ctx context.Context, k known, longer record) error {
 		return nil
 	}
 	return err
+}
+
+func (s *Store) wantScopes(news scopeTTLs) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.Copy(s.wanted, news)
+}
+
+// takeWantedScopes returns a call's own scopes, and those of the other calls. Each call checks the record afterwards, so none relies on this.
+func (s *Store) takeWantedScopes(k known, own scopeTTLs) scopeTTLs {
+	all := scopeTTLs{}
+	maps.Copy(all, own)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for scope, ttl := range s.wanted {
+		all[scope] = max(all[scope], min(ttl, k.TTL))
+	}
+	clear(s.wanted)
+	return all
 }
