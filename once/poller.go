@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -16,13 +17,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-const (
-	// shortestPause is the pause between two rounds of a poller after a change.
-	shortestPause = 50 * time.Millisecond
-	// queuedPause is the shortest time between two reads for a call that waits for a slot. Every start begins a round, so many jobs
-	// that are due together would cost the square of their number.
-	queuedPause = time.Second
-)
+// shortestPause is the pause between two rounds of a poller after a change.
+const shortestPause = 50 * time.Millisecond
 
 // errGroup ends a call whose job would share its election with the planner of a group.
 var errGroup = invalid("the name belongs to a group of shards; give the job another name, or delete the group")
@@ -41,6 +37,7 @@ type poller struct {
 	report      func(error)
 	listed      func(*store.Listing) // if not nil, it gets each listing before the calls do
 	wake        chan struct{}
+	lastRead    atomic.Int64 // its time.Duration
 
 	mu        sync.Mutex
 	interests map[*subscription]interest
@@ -70,7 +67,8 @@ type interest struct {
 	record string // the key
 	spec   bool
 	paused bool // the poller reads nothing
-	queued bool // see queuedPause
+	// A call that waits for a slot gets one read per startTime. Otherwise many jobs that are due together would cost the square of their number.
+	queued bool
 }
 
 func newPoller(st store.Store, member tenure.Options, shared store.Query, report func(error)) *poller {
@@ -117,6 +115,11 @@ func (p *poller) pollSoon() int {
 	defer p.mu.Unlock()
 	signal(p.wake)
 	return p.round + 1
+}
+
+// startTime returns how long a campaign may need to begin its run, at the present speed of the store.
+func (p *poller) startTime() time.Duration {
+	return min(max(startReads*time.Duration(p.lastRead.Load()), longestStart), 2*requestTimeout)
 }
 
 // run reads until ctx ends.
@@ -166,7 +169,7 @@ func (p *poller) beginRound() (map[*subscription]interest, int) {
 func (p *poller) read(ctx context.Context, interests map[*subscription]interest, round int) (changed bool, err error) {
 	now := time.Now()
 	active := slices.DeleteFunc(slices.Collect(maps.Keys(interests)), func(s *subscription) bool {
-		return interests[s].paused || interests[s].queued && now.Sub(s.readAt) < queuedPause
+		return interests[s].paused || interests[s].queued && now.Sub(s.readAt) < p.startTime()
 	})
 	for some := range slices.Chunk(active, batchSizesOf(p.st).polls) {
 		q := store.Query{Keys: slices.Clone(p.shared.Keys), Prefixes: p.shared.Prefixes}
@@ -186,6 +189,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		q.Keys = slices.Compact(q.Keys)
 		sent := time.Now()
 		listing, err := listWithin(ctx, p.st, q)
+		p.lastRead.Store(int64(time.Since(sent)))
 		p.storeUptime.note(err)
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -60,9 +59,6 @@ const (
 	triggerRegistered                     // admit has begun to record the schedule of a repeat
 	triggerFollowing                      // the trigger only closes the requested run that began at its time, if that is lost
 )
-
-// longestStart is how long a campaign counts against batchSizes.starts. One that is stuck must not keep other jobs from beginning.
-const longestStart = time.Second
 
 // trigger is a scheduled time or a request that a replica looks at. It outlasts a Set, and has one call for each task table.
 type trigger struct {
@@ -337,9 +333,8 @@ func (tc *taskCall) runBegun() { tc.release() }
 func (tc *taskCall) slots() chan<- struct{} { return tc.r.starts }
 
 func (tc *taskCall) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
-	tc.release = sync.OnceFunc(func() { <-tc.r.starts })
+	tc.release = holdSlot(tc.r.starts, longestStart)
 	defer tc.release()
-	defer time.AfterFunc(longestStart, tc.release).Stop()
 	turns := 0
 	err := tc.r.member.Lead(ctx, tc.c.job, func(ctx context.Context, t tenure.Term) error {
 		turns++

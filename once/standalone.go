@@ -21,6 +21,9 @@ type standalone struct {
 	active context.Context             // ends when the call has its result
 	joined bool
 
+	starts  chan struct{} // nil: the call needs no slot
+	release func()        // frees the slot of the present campaign
+
 	stagger       *stagger // nil: the call campaigns at once
 	triedFastPath bool
 	hasFastPath   atomic.Bool   // the call skips its stagger
@@ -40,6 +43,9 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	active, stop := context.WithCancel(ctx)
 	defer stop()
 	s := &standalone{c: c, active: active, begun: make(chan struct{}, 1), spawn: func(f func(context.Context)) { live.Go(func() { f(ctx) }) }}
+	starts, leave := c.shareSlots()
+	defer leave()
+	s.starts, s.release = starts, func() {}
 	c.env = s
 	reads, orders := troubleOf(c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(append(c.controlKeys(), c.standbyKey())...), reads.failed)
@@ -158,17 +164,22 @@ func (s *standalone) handOver() time.Duration { return s.c.poller.heartbeat + ti
 func (s *standalone) settle() time.Duration { return retryTime(s.c.opts.Member.TTL) }
 
 func (s *standalone) runBegun() {
+	s.release()
 	signal(s.begun)
 	if known, absent := s.standby, s.preferred; len(absent) > 0 {
 		s.spawn(func(ctx context.Context) { s.c.dropAbsent(ctx, known, absent) })
 	}
 }
 
-func (*standalone) slots() chan<- struct{} { return nil }
+func (s *standalone) slots() chan<- struct{} { return s.starts }
 
 func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
 	c, before := s.c, s.joined
 	s.joined = true
+	if s.starts != nil {
+		s.release = holdSlot(s.starts, c.poller.startTime())
+		defer s.release()
+	}
 	m, err := join(ctx, c.st, c.memberOptions(), troubleOf(c.opts.Member, c.job, warn.RequestJoin))
 	if before && errors.Is(err, tenure.ErrDuplicateMember) { // the store still has the call's last session
 		return errAgain
