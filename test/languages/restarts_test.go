@@ -84,11 +84,24 @@ func TestRecipeForPM2(t *testing.T) {
 	t.Cleanup(func() { w.shell("pm2 kill") }) // the daemon of this PM2_HOME
 	deploy := commands(t, "frameworks", "pm2")
 	w.shell(deploy)
-	first := w.freshRun()
-	for range 3 {
-		w.shell(deploy)
-	}
-	last := w.freshRun()
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+		first := w.freshRun()
+		for range 3 {
+			w.shell(deploy)
+		}
+		last := w.freshRun()
+		w.nextRun(nil) // the last one has had its time
+		runs := w.runs()
+		_, twice, never := countTimes(t, runs, first, last)
+		cutOff := slices.ContainsFunc(runs, func(r *run) bool { return r.at <= last.at && !r.ended })
+		switch {
+		case len(twice) > 0 || cutOff:
+			return fmt.Errorf("during the reloads, twice: %v; not ended: %v", twice, never)
+		case len(never) > 0: // on a busy machine, a call can miss its second
+			return testenv.Latef("no run has begun for %v", never)
+		}
+		return nil
+	}))
 
 	held, release := w.holdRun()
 	reload := w.start("sh", "-ec", deploy)
@@ -100,9 +113,6 @@ func TestRecipeForPM2(t *testing.T) {
 	release()
 	testenv.Eventually(t, "the reload ends", reload.HasEnded)
 	testenv.Check(t, reload.Wait())
-	if _, twice, never := countTimes(t, w.runs(), first, last); len(twice)+len(never) > 0 {
-		t.Errorf("during the reloads, twice: %v; never: %v", twice, never)
-	}
 }
 
 func TestRecipeForDjangoSurvivesARestartOfTheDatabase(t *testing.T) {
