@@ -443,7 +443,7 @@ func TestOperatingOnElections(t *testing.T) {
 			testenv.Representative(t, name == "password")
 			t.Parallel()
 			open := handlesOn(t, configOf(t, etcdtest.New(t, opts), opts))
-			if err := operatetest.Run(t.Context(), open, electionTTL); err != nil {
+			if err := operatetest.Run(t.Context(), open, 4*time.Second); err != nil {
 				t.Error(err)
 			}
 		})

@@ -53,7 +53,7 @@ func (s *scene) play(ctx context.Context) error {
 		{"transfer", s.transfer}, {"drain", s.drain}, {"pause", s.pause}, {"depose", s.depose}, {"depose a leader that hangs", s.deposeHung},
 	} {
 		if err := step.do(ctx); err != nil {
-			return fmt.Errorf("%s: %w", step.name, err)
+			return errors.Join(fmt.Errorf("%s: %w", step.name, err), s.arena.Check(tenuretest.Expect{})) // a lost session, or two leaders?
 		}
 	}
 	return s.arena.Check(tenuretest.Expect{})
