@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/hashicorp/go-hclog v1.6.2
 	github.com/hashicorp/raft v1.7.3
-	github.com/tenure-go/tenure v0.0.0-20270102015008-fda7b7ab41ac
+	github.com/tenure-go/tenure v0.0.0-20270102042809-4940727607eb
 )
 
 require (

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.17.2
-	github.com/tenure-go/tenure v0.0.0-20270102015008-fda7b7ab41ac
+	github.com/tenure-go/tenure v0.0.0-20270102042809-4940727607eb
 )
 
 require (
