@@ -384,13 +384,13 @@ func TestASeatThatCannotBeReadIsToldAndEndsNoObservation(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		ended := make(chan error, 1)
+		w.commit(store.Put("leaders/x", []byte("?"), store.NoLease))
 		go func() {
 			ended <- tenure.Callbacks{
 				LeaderChanged: func(ev tenure.Event) { told.add("%s", who(ev)) },
 				Error:         func(err error) { told.add("corrupt: %v", errors.Is(err, tenure.ErrCorrupt)) },
 			}.Observe(ctx, view)
 		}()
-		w.commit(store.Put("leaders/x", []byte("?"), store.NoLease))
 		w.join("a").campaign("xy") // another seat under the prefix that is watched
 		synctest.Wait()
 		if l, ok := view.Leader(); ok {
