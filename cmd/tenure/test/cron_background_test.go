@@ -48,9 +48,9 @@ func TestKilledBackgroundProcessesAreReported(t *testing.T) {
 	t.Run("the remedy lets slow processes finish, and keeps the exit code", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
-		const remedy = "bash -o pipefail -c '(CMD) 9>&1 | cat'"
+		const remedy = "bash -o pipefail -c '(CMD) 42>&1 | cat'"
 		w.once("sleep 1000 &", "--now").expect(0).expectSays(remedy)
-		const script = "exec > >(sleep 2; cat) 2>&1; echo logged | tee >(exec >copy 2>&1; sleep 4; cat); exit 37"
+		const script = "exec 9>lock > >(sleep 2; cat) 2>&1; echo logged | tee >(exec >copy 2>&1; sleep 4; cat); exit 37"
 		w.once(strings.Replace(remedy, "CMD", script, 1), "-q").expect(37).says("logged\n")
 		w.bash("grep logged copy").expect(0)
 	})

@@ -154,7 +154,7 @@ func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.E
 	s.close()
 	if exit.Leftovers {
 		r.Note("its background processes were killed")
-		remedy := `run it as "bash -o pipefail -c '(CMD) 9>&1 | cat'"` // "wait" loses the exit code, hangs with a logger, and misses grandchildren
+		remedy := `run it as "bash -o pipefail -c '(CMD) 42>&1 | cat'"` // "wait" loses the exit code, hangs with a logger, and misses grandchildren
 		if e.Background != nil {
 			remedy += ", or give the job --background"
 		}
