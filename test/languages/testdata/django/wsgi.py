@@ -22,6 +22,7 @@ def run(command, schedule):
 
 def start_scheduler():
     scheduler = BackgroundScheduler(job_defaults={"misfire_grace_time": None})
+    scheduler.add_executor("threadpool", max_workers=1000)
     scheduler.add_job(run, "cron", second="*", args=["report", 1], max_instances=2)
     scheduler.start()
     return scheduler
