@@ -120,8 +120,8 @@ WorkingDirectory=/srv/app
 ExecStartPre=sh -c 'echo >>starts'
 ExecStart=podman run --name app `+stubborn+`
 # The first try times out, and then exits with 0, as Podman 4.3 does.
-ExecStopPost=sh -c 'trap "exit 0" TERM; if mkdir slow; then sleep infinity & wait; fi'
-ExecStopPost=sh -c 'echo >>tries; [ ! -e jammed ] && podman rm -f -t 0 -i app'`)
+ExecStopPost=sh -c 'trap "exit 0" TERM; if mkdir slow; then sleep infinity & wait; fi; \
+	echo >>tries; [ ! -e jammed ] && podman rm -f -t 0 -i app'`)
 		g.follow("unit")
 		g.addOther()
 		g.survive(fault{"", func(g *guest) {
