@@ -63,10 +63,10 @@ func TestManyCallsAtOnceRunOverASlowStore(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 				defer cancel()
 				var runs, done atomic.Int32
-				work := func(context.Context, once.Run) error {
+				work := func(ctx context.Context, _ once.Run) error {
 					runs.Add(1)
 					pass(c.work)
-					return nil
+					return ctx.Err()
 				}
 				var calls sync.WaitGroup
 				for i := range c.jobs {
