@@ -1,22 +1,24 @@
 package credentials
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
 // Authorities returns a pool of the certificates in a file, for use as trusted authorities.
 func Authorities(file string) (*x509.CertPool, error) {
-	certs, err := Certificates(file)
+	b, err := readBundle(file)
 	if err != nil {
 		return nil, err
 	}
-	return Pool(certs), nil
+	return b.pool.Clone(), nil
 }
 
 // Trusting returns a function that copies conf for one connection, with the authorities that the file has then. While the file is
@@ -49,15 +51,37 @@ func Pool(certs []*x509.Certificate) *x509.CertPool {
 
 // Certificates returns the certificates in a file. It fails if there are none.
 func Certificates(file string) ([]*x509.Certificate, error) {
+	b, err := readBundle(file)
+	return slices.Clone(b.certs), err
+}
+
+// bundle is a file of certificates.
+type bundle struct {
+	data  []byte
+	certs []*x509.Certificate
+	pool  *x509.CertPool
+}
+
+// bundles has the last valid bundle of each file name. Each connection reads its authorities again, and some servers need a connection
+// for each request. Parsing all authorities of a system costs several times as much as that request.
+var bundles sync.Map
+
+func readBundle(file string) (bundle, error) {
 	data, err := read(file)
 	if err != nil {
-		return nil, err
+		return bundle{}, err
+	}
+	cached, _ := bundles.Load(file)
+	if last, ok := cached.(bundle); ok && bytes.Equal(last.data, data) {
+		return last, nil
 	}
 	certs, err := parseCertificates(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s %w", file, err)
+		return bundle{}, fmt.Errorf("%s %w", file, err)
 	}
-	return certs, nil
+	b := bundle{data, certs, Pool(certs)}
+	bundles.Store(file, b)
+	return b, nil
 }
 
 var errNoCertificate = errors.New("has no certificate; want PEM or DER")

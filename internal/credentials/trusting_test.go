@@ -56,3 +56,25 @@ func TestEachConnectionTrustsTheLastGoodAuthorities(t *testing.T) {
 		}
 	}
 }
+
+func TestAFileIsParsedAgainOnlyAfterAChange(t *testing.T) {
+	t.Parallel()
+	f, other := newFiles(t), newFiles(t)
+	authority := func() *x509.Certificate {
+		certs, err := Certificates(f.CA)
+		testenv.Check(t, err)
+		return certs[0]
+	}
+	first := authority()
+	if authority() != first {
+		t.Error("the unchanged file was parsed again")
+	}
+
+	before, err := os.Stat(f.CA)
+	testenv.Check(t, err)
+	testenv.Check(t, os.WriteFile(f.CA, []byte(other.read(t, other.CA)), 0o600))
+	testenv.Check(t, os.Chtimes(f.CA, before.ModTime(), before.ModTime())) // as "cp -p" may
+	if authority().Equal(first) {
+		t.Error("the change has no effect")
+	}
+}
