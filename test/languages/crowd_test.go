@@ -178,3 +178,25 @@ func (w *world) finished(jobs []dailyJob) []dailyJob {
 		return !slices.ContainsFunc(runs, func(r *run) bool { return r.job == j.name && r.ended && !r.lost })
 	})
 }
+
+// The default pool of APScheduler has ten threads.
+func TestPausedJobsLeaveAPSchedulerThreadsForOthers(t *testing.T) {
+	t.Parallel()
+	w := newApplication(t, "python3")
+	w.env = append(w.env, "TENURE_STORE=sqlite:tenure.db")
+	w.shell(`"$TENURE_BIN" run first -- true`) // creates the file
+	jobs := []dailyJob{{name: "report"}}
+	for i := range 10 {
+		name := fmt.Sprint("paused", i)
+		w.shell(`"$TENURE_BIN" pause --yes ` + name)
+		jobs = append(jobs, dailyJob{name: name})
+	}
+	w.multiply("wsgi.py", "add_job(", jobs, func(j dailyJob) []string {
+		if j.name == "report" {
+			return nil
+		}
+		return []string{`"report", 1`, fmt.Sprintf("%q, 86400", j.name)}
+	})
+	w.start("python3", "-B", "scheduler.py")
+	w.nextRun(nil)
+}
