@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -213,6 +214,19 @@ func workThatSystemdDoesNotWatch(_ *testing.T, g *guest) {
 			g.awaitSaying(g.id, "leader", "app")
 			g.run("rm /run/jammed /run/lever; systemctl reset-failed lever")
 		}, nothing})
+	})
+	g.step("the remedy works during a repeat of the stop", func() {
+		g.write("/etc/systemd/system/lever.service.d/post.conf", "[Service]\nExecStopPost=sh -c '[ ! -e /run/slow ] || ! sleep 4'")
+		g.survive(fault{"", func(g *guest) {
+			g.run("touch /run/slow; systemctl daemon-reload; systemctl stop app")
+			var remedy []string
+			g.eventually("status has a remedy", func() bool {
+				remedy = regexp.MustCompile(`then run "(.*?)"`).FindStringSubmatch(g.says("status", "app"))
+				return remedy != nil
+			})
+			g.await("systemctl is-active lever | grep deactivating")
+			g.run(remedy[1])
+		}, func(g *guest) { g.run("rm /run/slow") }})
 	})
 }
 

@@ -201,12 +201,13 @@ func (st *stopper) retryAll(ctx context.Context, s set) error {
 func (st *stopper) verdict(ctx context.Context, s set) (err error) {
 	for _, u := range s.units {
 		if st.stuck(u) {
-			remedy := "end its work by hand"
+			remedy, reset := "end its work by hand", "systemctl reset-failed "+u.id()
 			if len(u.commandLines("ExecStopPost")) > 0 {
 				remedy = "tenure repeats its ExecStopPost=; or " + remedy
+				reset = "systemctl stop " + u.id() + "; " + reset // a reset during a repeat has no effect, and the stop waits for its end
 			}
 			err = errors.Join(st.markStuck(u),
-				fmt.Errorf("the stop of %s has failed; %s, and then run \"systemctl reset-failed %[1]s\"", u.id(), remedy))
+				fmt.Errorf("the stop of %s has failed; %s, and then run \"%s\"", u.id(), remedy, reset))
 			continue
 		}
 		if u.failed() && st.watched[u.id()] && !st.urgent {
