@@ -254,11 +254,13 @@ func lostWrite(w *world) {
 	if _, err := writer.Commit(w.ctx, put("data/run")); err != nil {
 		w.t.Fatal(err)
 	}
-	for range 1 + w.rand.IntN(2) {
-		w.promote(r, 0)
-		w.pass(w.upTo(2 * heartbeat))
-		r = w.lag()
+	w.promote(r, 0)
+	if w.rand.IntN(2) == 1 {
+		// The next heartbeat records the jump. docs/guarantees.md has the limit for a second failover before its end.
+		w.pass(heartbeat + time.Second + w.upTo(heartbeat))
+		w.promote(w.lag(), 0)
 	}
+	w.pass(w.upTo(2 * heartbeat))
 	w.net.change(func() { l.server = w.net.primary })
 	if _, err := writer.List(w.ctx, store.Keys("data/run")); !errors.Is(err, store.ErrWentBack) {
 		w.fail(ruleUnnoticed, "the writer's listing returns %v", err)
