@@ -80,8 +80,8 @@ func (o *objects) read(ctx context.Context, subject string, into runtime.Object,
 	return o.reads.Do(transient, func() error { return o.do(ctx, subject, into, request) })
 }
 
-// longestRequest is the API server's own limit for a request.
-const longestRequest = time.Minute
+// longestRequest is the API server's own limit of a minute, and time to wait for a connection before that minute begins.
+const longestRequest = time.Minute + 5*time.Second
 
 // timeoutOf returns the limit of one request. A caller with a later deadline, such as a leader with a long TTL, waits for a slow server.
 func timeoutOf(ctx context.Context) time.Duration {
