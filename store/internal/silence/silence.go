@@ -9,7 +9,8 @@
 //	a call ends without an answer           are retired              begin again
 //	an overdue call is answered             stay as they are         go on
 //
-// One call retires connections at most once, and never those that were opened after it began.
+// One call retires connections at most once, and never those that were opened after it began. While a slow server answers, a call that ends
+// in less than its usual time says nothing about the connections.
 //
 // If that call is answered after all, the retirement was needless. After two of those within a minute the detector backs off: a call
 // is overdue only after twice their time. Silence alone causes no backoff, because the next new connection may be the one that works.
@@ -36,6 +37,7 @@ type Detector struct {
 	mu       sync.Mutex
 	calls    map[*call]struct{} // in flight, and begun since the last retirement
 	took     [3]time.Duration   // of the latest answers
+	heard    time.Time          // of the last one
 	needless [2]sample          // the latest calls that have retired connections, and were then answered
 	retiring chan struct{}      // closed when retire has returned; nil while it does not run
 	losses   int
@@ -147,9 +149,11 @@ func (d *Detector) end(ctx context.Context, c *call, answered bool) {
 	switch {
 	case answered && !expired && ctx.Err() == nil:
 		d.took = [...]time.Duration{took, d.took[0], d.took[1]}
+		d.heard = now
 		if c.retired {
 			d.needless = [...]sample{{took, now}, d.needless[0]}
 		}
+	case max(took, now.Sub(d.heard)) < slices.Min(d.took[:]): // the server is slow, and the call had too little time
 	case expired && took >= shortest, !now.Before(c.due):
 		d.loss(c.began, current)
 	}

@@ -51,3 +51,26 @@ func TestWhatRetiresConnections(t *testing.T) {
 		})
 	}
 }
+
+// A loss makes the reads in flight begin again, for which a heartbeat on a slow server has no time.
+func TestACallWithTooLittleTimeIsNoLossWhileASlowServerAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const latency = 5 * time.Second
+		d := New(func() {})
+		call := func(limit time.Duration) {
+			ctx, cancel := context.WithTimeout(t.Context(), limit)
+			defer cancel()
+			defer d.Begin(ctx)()
+			time.Sleep(min(limit, latency)) // virtual
+		}
+		for range 3 {
+			call(time.Minute)
+		}
+		for i, want := range []int{0, 0, 1} { // by the end of the third call, no answer has come for longer than usual
+			call(2 * time.Second)
+			if got := d.Losses(); got != want {
+				t.Errorf("%d losses after %d short calls, want %d", got, i+1, want)
+			}
+		}
+	})
+}
