@@ -75,6 +75,7 @@ func (j judge) run(ctx context.Context, limit time.Duration, variable string) (s
 var complaint = regexp.MustCompile(`\w+\.go:\d+: .{0,160}|(panic|fatal error): .{0,160}`)
 
 // catches returns the test's complaint about a mutant, or "". Goroutines run in any order, so one failure can be luck.
+// So can one timeout, on a busy machine.
 func (j judge) catches(ctx context.Context, m mutant) string {
 	var found string
 	for range 3 {
@@ -82,10 +83,10 @@ func (j judge) catches(ctx context.Context, m mutant) string {
 		if err == nil {
 			return ""
 		}
-		if strings.Contains(out, "panic: test timed out") {
-			return "it hangs"
-		}
 		found = cmp.Or(complaint.FindString(out), err.Error())
+		if strings.Contains(out, "panic: test timed out") {
+			found = "it hangs"
+		}
 	}
 	return found
 }
