@@ -83,11 +83,17 @@ func emptied(c *cell) {
 	c.recovers(c.handOver(), c.store.Empty)
 }
 
+// Both members lead after the backup. One that has seen nothing newer cannot notice the restore; docs/guarantees.md has that limit.
 func restored(c *cell) {
 	c.pair("")
 	restore := c.store.Backup()
-	c.handOver()
-	c.recovers(c.handOver(), restore)
+	first, last := c.handOver(), c.handOver()
+	for began := time.Now(); last.by == first.by; last = c.handOver() {
+		if time.Since(began) > c.limit() {
+			c.miss("only %s leads after the backup", first.by.ID)
+		}
+	}
+	c.recovers(last, restore)
 }
 
 // recovers checks that members notice the loss of the commit that began a term.
