@@ -17,7 +17,7 @@ type Announcement struct {
 
 // Announce publishes data as the announcement of this election, in place of the last one. The
 // announcement is deleted at the end of the term. An announcement of an older term never takes
-// effect after a newer term has begun.
+// effect after a newer term has begun. A call that has failed never replaces the announcement of a later, successful call.
 //
 // Errors: [ErrInvalid] for more than MaxAnnouncement bytes, and otherwise those of Commit.
 func (l *Leadership) Announce(ctx context.Context, data []byte) error {

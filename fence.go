@@ -34,6 +34,9 @@ func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 // The end of the term does not cancel the call, so ctx may be the term's own context. The deadline of ctx and
 // any other cancellation apply. After a loss Checkpoint writes nothing.
 //
+// A Commit that has returned before the call cannot overwrite the checkpoint, even if the end of the term has cancelled it. If other
+// goroutines commit, wait for them first.
+//
 // Errors: those of [Commit].
 func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 	inStore, err := asStoreTerm(t)
@@ -80,6 +83,9 @@ func ignoreEndOfTerm(ctx context.Context, t Term) (context.Context, context.Canc
 //	...
 //	res, err := client.Txn(ctx).If(st.Compare(guard.Cond())).Then(...).Commit()
 //
+// The guard does not order the transactions of one term: one that has timed out can take effect after the next one. To prevent that,
+// also compare the revision of the key that you write.
+//
 // Errors: [store.ErrUnsupported] for a term without a store.
 func GuardOf(t Term) (Guard, error) {
 	l, err := asStoreTerm(t)
@@ -116,7 +122,9 @@ func Data(st store.Store) store.Store { return store.Sub(st, keyspace.DataPrefix
 //
 // Result.Committed is false if a condition of tx did not hold. After an error that is [ErrLost],
 // or the cause of the term's end, nothing was written. Any other error comes from the store.
-// After [store.ErrUnavailable] and after a context's error the outcome is unknown.
+// After [store.ErrUnavailable] and after a context's error the outcome is unknown: the transaction may still take effect, but not
+// after a later Commit, [Checkpoint] or Announce of this term has written. Calls that overlap have no order. A transaction with nearly
+// store.Capabilities.MaxOps conditions or reads can take effect after a later one.
 func (l *Leadership) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
 	defer cancel()
@@ -187,10 +195,8 @@ func (l *Leadership) commitData(ctx context.Context, tx store.Tx) (store.Result,
 // commit applies a transaction under the term's guard. The caller limits its time.
 func (l *Leadership) commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	seat := keyspace.SeatKey(l.c.election)
-	tx.If = append(tx.If, store.ModifiedAt(seat, l.token))
-	tx.Else = append(tx.Else, seat)
 	sent := l.s.clock.Now()
-	res, err := l.s.m.st.Commit(ctx, tx)
+	res, err := l.s.writer.Commit(ctx, store.ModifiedAt(seat, l.token), tx)
 	if err != nil {
 		return store.Result{}, err
 	}

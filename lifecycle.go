@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/internal/writeorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -139,7 +140,7 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	ctx, handle := handlestate.Ask(ctx, keyspace.MemberKey(m.opts.ID))
-	sent, err = m.registerRenewing(ctx, lease, c, sent)
+	writer, sent, err := m.registerRenewing(ctx, lease, c, sent)
 	if err != nil {
 		failedRegistrations.add(registration{m.instance, keyspace.SessionID(lease.ID)})
 		if errors.Is(ctx.Err(), context.Canceled) { // the caller has given up, so do not wait for a store that is away
@@ -152,14 +153,14 @@ func (m *Member) openSession(ctx context.Context) (*session, error) {
 	if m.moves == nil {
 		m.moves = handlestate.Value[moveMarks](handle)
 	}
-	return newSession(m, lease, c, sent), nil
+	return newSession(m, lease, writer, c, sent), nil
 }
 
 // registerRenewing registers the member, and meanwhile renews the lease once per heartbeat. Over a slow store the session would
 // otherwise expire before its first heartbeat is answered. It returns sent, or the time before the last answered renewal.
 //
 // One renewal runs at a time. A failed registration cancels it. A successful one waits for it, because the session needs its time.
-func (m *Member) registerRenewing(ctx context.Context, lease store.Lease, c clock.Clock, sent protocol.Instant) (protocol.Instant, error) {
+func (m *Member) registerRenewing(ctx context.Context, lease store.Lease, c clock.Clock, sent protocol.Instant) (*writeorder.Writer, protocol.Instant, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.opts.joinTimeout())
 	defer cancel()
 	registering, registered := context.WithCancel(ctx)
@@ -173,13 +174,13 @@ func (m *Member) registerRenewing(ctx context.Context, lease store.Lease, c cloc
 			}
 		}
 	})
-	err := m.register(ctx, lease)
+	writer, err := m.register(ctx, lease)
 	registered()
 	if err != nil {
 		cancel()
 	}
 	renewals.Wait()
-	return sent, err
+	return writer, sent, err
 }
 
 // Step 2: the session runs.

@@ -16,7 +16,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
 	memberapi.SessionOf = func(l any) memberapi.Session {
 		s := l.(*Leadership).s
-		return memberapi.Session{Lease: s.lease.ID, Context: s.ctx, Idle: l.(*Leadership).setIdle}
+		return memberapi.Session{Lease: s.lease.ID, Context: s.ctx, Idle: l.(*Leadership).setIdle, Writer: s.writer}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/process"
+	"github.com/tenure-go/tenure/internal/writeorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -134,24 +135,27 @@ func (r *registrations) has(one registration) bool {
 }
 
 // register writes members/<id> on the new lease. It replaces a record only if mayReplace agrees.
-// On a drained host, the same commit drains the member.
-func (m *Member) register(ctx context.Context, lease store.Lease) error {
+// On a drained host, the same commit drains the member. The record orders the session's writes, so register returns their writer.
+func (m *Member) register(ctx context.Context, lease store.Lease) (*writeorder.Writer, error) {
 	key := keyspace.MemberKey(m.opts.ID)
 	record := keyspace.NewMember(m.opts.ID, keyspace.SessionID(lease.ID), m.instance, m.opts.Endpoint, lease.TTL)
 	if !m.opts.OutlivesProcess {
 		record.Process = process.Name()
 	}
 	record.Host, record.About = m.host, m.about
-	cond := store.Absent(key)
+	cond, put := store.Absent(key), store.Put(key, keyspace.Encode(record), lease.ID)
 	var refused store.Result
 	for {
 		res, err := m.st.Commit(ctx, m.withHostDrain(store.Tx{
 			If:   []store.Cond{cond},
-			Then: []store.Op{store.Put(key, keyspace.Encode(record), lease.ID)},
+			Then: []store.Op{put},
 			Else: []string{key},
 		}, lease.ID, refused))
-		if err != nil || res.Committed {
-			return err
+		if err != nil {
+			return nil, err
+		}
+		if res.Committed {
+			return writeorder.New(m.st, put, res.Revision), nil
 		}
 		refused = res
 		e := res.Entry(key)
@@ -161,10 +165,10 @@ func (m *Member) register(ctx context.Context, lease store.Lease) error {
 		}
 		owner, err := keyspace.DecodeMember(e.Value)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !m.mayReplace(owner) {
-			return duplicate(owner)
+			return nil, duplicate(owner)
 		}
 		cond = store.ModifiedAt(key, e.Modified)
 	}

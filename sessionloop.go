@@ -18,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/internal/writeorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -30,6 +31,7 @@ const seatWatchers = 3
 type session struct {
 	m          *Member
 	lease      store.Lease
+	writer     *writeorder.Writer
 	clock      clock.Clock
 	core       *protocol.Session
 	inbox      *inbox.Inbox[protocol.Event]
@@ -78,10 +80,11 @@ type roundStart struct {
 
 // newSession makes the session of a lease that was just granted. sent is the time before the
 // request that has granted or last renewed it.
-func newSession(m *Member, lease store.Lease, c clock.Clock, sent protocol.Instant) *session {
+func newSession(m *Member, lease store.Lease, writer *writeorder.Writer, c clock.Clock, sent protocol.Instant) *session {
 	s := &session{
 		m:          m,
 		lease:      lease,
+		writer:     writer,
 		clock:      c,
 		inbox:      inbox.New[protocol.Event](),
 		terms:      map[string]*Leadership{},

@@ -115,7 +115,7 @@ func (v *View) lookFor(ctx context.Context, member string) (look, error) {
 		}
 		now := l.Entry(memberKey)
 		v.owner.Store(now)
-		hasNewSession := now != nil && !isAt(owner, now.Modified)
+		hasNewSession := now != nil && (owner == nil || owner.Lease != now.Lease)
 		if hasNewSession {
 			owner = now
 			continue

@@ -36,6 +36,9 @@ var simFaults = []simFault{
 	{"lost-replies", simCalls(faultstore.LoseReply)},
 	{"slow-requests", simCalls(faultstore.Delay)},
 	{"late-requests", simCalls(faultstore.Late)},
+	{"late-writes", func(w *simWorld, h *simHost, d time.Duration) { // after the function's next write
+		w.after(d, h.st.Inject(faultstore.Fault{Kind: faultstore.Late, Match: isSimWrite, Count: 1 + w.random.IntN(3), Delay: simTTL + w.upTo(simTTL/2)}))
+	}},
 	{"late-replies", func(w *simWorld, h *simHost, d time.Duration) {
 		h.harmed.Store(true)
 		w.slowDown(&h.link.lag, d)
@@ -112,6 +115,10 @@ var simFaults = []simFault{
 	}},
 }
 
+func isSimWrite(c faultstore.Call) bool {
+	return len(c.Tx.Then) > 0 && c.Tx.Then[0].Key == "data/"+simKey
+}
+
 // simCalls harms the next few commits, or all calls of some kind.
 func simCalls(kind faultstore.Kind) func(*simWorld, *simHost, time.Duration) {
 	return func(w *simWorld, h *simHost, d time.Duration) {
@@ -123,7 +130,7 @@ func simCalls(kind faultstore.Kind) func(*simWorld, *simHost, time.Duration) {
 			f.Ops = faultstore.OpCommit
 		default: // leave out the writes of functions, which would use up the count
 			f.Ops, f.Count = faultstore.OpCommit, 1+w.random.IntN(3)
-			f.Match = func(c faultstore.Call) bool { return len(c.Tx.Then) == 0 || c.Tx.Then[0].Key != "data/"+simKey }
+			f.Match = func(c faultstore.Call) bool { return !isSimWrite(c) }
 		}
 		h.inject(d, f)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -25,6 +26,7 @@ type simHost struct {
 	member atomic.Pointer[tenure.Member]
 	stop   context.CancelFunc // ends the context of Run
 	done   chan struct{}
+	writes latewrites.Checker
 
 	asked    atomic.Bool  // to end
 	harmed   atomic.Bool  // it has had a fault that can cost a lease
@@ -45,7 +47,12 @@ func (h *simHost) robbed() bool {
 }
 
 func (w *simWorld) start(id string) *simHost {
-	h := &simHost{w: w, id: id, link: &simLink{Store: w.open(), w: w}, done: make(chan struct{})}
+	h := &simHost{w: w, id: id, link: &simLink{Store: latewrites.Wrap(w.open()), w: w}, done: make(chan struct{})}
+	h.writes.Arrived = func(t tenure.Term, tookEffect bool) {
+		if tookEffect {
+			w.failf(simOrdered, "an abandoned write of %s with token %d has taken effect after a later one", id, t.Token())
+		}
+	}
 	h.st = faultstore.New(h.link)
 	if w.slow { // so that faults fall between the steps of a hand-over
 		h.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: w.upTo(simTTL / 40)})
@@ -126,13 +133,13 @@ func (h *simHost) work(ctx context.Context, term *shard.Term) (err error) {
 		_ = simSleep(context.Background(), simUntil(&h.hanging))
 	}
 	h.link.awake()
-	_, _ = term.Checkpoint(context.Background(), t.write()) // as in write
+	_ = h.writes.Write(context.Background(), term, latewrites.Checkpoint(term, t.write())) // as in write
 	return ctx.Err()
 }
 
 // write ignores the outcome: simLink checks the writes that take effect.
 func (h *simHost) write(ctx context.Context, t *simTerm) {
-	_, _ = tenure.Commit(ctx, t.Term, t.write())
+	_ = h.writes.Write(ctx, t.Term, latewrites.Commit(t.Term, t.write()))
 }
 
 func (t *simTerm) write() store.Tx {

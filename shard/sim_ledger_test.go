@@ -21,6 +21,7 @@ const (
 	simDrain     simRule = "work stops before the next holder starts"
 	simTokens    simRule = "tokens rise"
 	simFenced    simRule = "no write of an old term"
+	simOrdered   simRule = "an acknowledged write stays"
 	simMax       simRule = "no member runs more than its Max"
 	simRuns      simRule = "Run ends only when asked"
 	simProgress  simRule = "all shards are held, evenly"

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -69,10 +70,13 @@ func (l *simLink) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 	return simCall(ctx, l, func() (store.Result, bool, error) {
 		var t *simTerm
 		var old bool
-		if len(tx.Then) == 1 && tx.Then[0].Key == "data/"+simKey {
+		if len(tx.Then) > 0 && tx.Then[0].Key == "data/"+simKey {
 			id, _ := strconv.Atoi(string(tx.Then[0].Value)) // simHost.write has written a number
 			if t, old = l.w.term(id); l.w.flaw.unguarded {
 				tx.If = nil
+			}
+			if l.w.flaw.unordered {
+				tx = latewrites.Unordered(tx)
 			}
 		}
 		res, err := l.Store.Commit(ctx, tx)

@@ -44,6 +44,7 @@ func TestTheSimulationFindsMistakes(t *testing.T) {
 		"a term on an unconfirmed seat": {simFlaw{hidesReplicas: true}, simReplicated, []string{"lost-commits"}, simOneHolder},
 		"revisions go back":             {simFlaw{goesBack: true}, simFull, []string{"lost-commits", "stop"}, simTokens},
 		"writes are not guarded":        {simFlaw{unguarded: true}, simFull, []string{"late-requests", "resign"}, simFenced},
+		"writes are not ordered":        {simFlaw{unordered: true}, simFull, []string{"late-writes"}, simOrdered},
 		"work outlasts its function":    {simFlaw{worksOn: simTTL / 4}, simFull, []string{"new-spec"}, simDrain},
 		"a member takes too few":        {simFlaw{max: 1}, simFull, []string{"resign"}, simProgress},
 		"members leave without a word":  {simFlaw{cutAtEnd: true}, simFull, []string{"resign"}, simNothing},

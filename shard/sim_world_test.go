@@ -47,6 +47,7 @@ const (
 type simFlaw struct {
 	shortLeases   time.Duration // leases end so much too early
 	unguarded     bool          // the store ignores the conditions of a function's write
+	unordered     bool          // it ignores only the condition that orders such writes
 	hidesReplicas bool          // the store does not admit VisibleEarly
 	goesBack      bool          // revisions go back in a restore
 	worksOn       time.Duration // work goes on for so long after its function has returned

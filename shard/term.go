@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/leasetime"
+	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -158,15 +159,13 @@ func (t *Term) commit(ctx context.Context, tx store.Tx, allowed func() bool) (st
 	if err := tx.Validate(t.st.Capabilities()); err != nil {
 		return store.Result{}, err
 	}
-	asked := len(tx.Else)
 	tx = tx.Under(keyspace.DataPrefix)
-	tx.If = append(tx.If, store.ModifiedAt(t.key, t.token))
-	tx.Else = append(tx.Else, t.key)
+	writer, seat := memberapi.SessionOf(t.member).Writer, store.ModifiedAt(t.key, t.token)
 	ctx, cancel := context.WithDeadline(ctx, t.leaseUntil())
 	defer cancel()
-	res, err := t.st.Commit(ctx, tx)
+	res, err := writer.Commit(ctx, seat, tx)
 	if wait, ok := errors.AsType[*failover.Error](err); ok && !wait.Loss && allowed() { // the term has outlasted the old primary (F3)
-		res, err = t.st.Commit(failover.Unaffected(ctx, wait.Timer), tx)
+		res, err = writer.Commit(failover.Unaffected(ctx, wait.Timer), seat, tx)
 	}
 	if err != nil || res.Committed {
 		return res, err
@@ -175,7 +174,7 @@ func (t *Term) commit(ctx context.Context, tx store.Tx, allowed func() bool) (st
 		return store.Result{}, err
 	}
 	var entries []store.Entry
-	for _, key := range tx.Else[:asked] {
+	for _, key := range tx.Else {
 		if e := res.Entry(key); e != nil {
 			entry := *e
 			entry.Key = strings.TrimPrefix(key, keyspace.DataPrefix)

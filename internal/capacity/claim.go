@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"time"
@@ -73,6 +74,7 @@ func Weigh(entries map[string]store.Entry, ops []store.Op) Claim {
 		c.run = c.run || k == keyspace.ContentRun
 		wasLeased := exists && old.Lease != store.NoLease
 		switch {
+		case k == keyspace.ContentOther && wasLeased && bytes.Equal(op.Value, old.Value): // package writeorder adds it to a user's writes
 		case k == keyspace.ContentMoveNote, k == keyspace.ContentOrder && (wasLeased && op.Lease == store.NoLease || isMove(op.Value)):
 			c.rank = vital
 		case k == keyspace.ContentOrder:

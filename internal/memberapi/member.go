@@ -6,6 +6,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/absence"
 	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/internal/writeorder"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -54,6 +55,8 @@ type Session struct {
 	// Idle says that the term has ended, and that its function only finishes its writes to the store. So the member does not warn of
 	// it. seated says whether other members wait for those writes.
 	Idle func(seated bool)
+	// Writer sends the writes of its terms.
+	Writer *writeorder.Writer
 }
 
 // MemberOf takes a *tenure.Member, and SessionOf a *tenure.Leadership.

@@ -36,6 +36,9 @@ import (
 //
 // Transactions may overlap. A Depose or a hand-over waits for those that are open, and later ones wait behind it. So fn must not
 // wait for another call of Tx.
+//
+// Unlike [tenure.Commit], Tx does not order the transactions of one term. A commit with an unknown outcome can take effect after
+// your next one, unless both transactions lock the same row.
 func (s *Store) Tx(ctx context.Context, db interface {
 	Begin(ctx context.Context) (pgx.Tx, error)
 }, t tenure.Term, fn func(pgx.Tx) error,

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/internal/testenv"
 	testround "github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
@@ -166,4 +167,24 @@ func (f *forgetful) Watch(ctx context.Context, prefix string, after store.Revisi
 			}
 		}
 	}
+}
+
+func TestShellFindsAWriteThatOverwritesALaterOne(t *testing.T) {
+	t.Parallel()
+	testenv.Slow(t)
+	for seed := uint64(1); seed <= 500; seed++ {
+		found := runShell(t, seed, shellKind{wrap: func(st store.Store) store.Store { return unordered{st} }})
+		if slices.ContainsFunc(found.problems, func(p string) bool { return strings.Contains(p, shellOverwritten) }) {
+			t.Logf("seed %d: %q", seed, found.problems)
+			return
+		}
+	}
+	t.Error("no schedule shows the fault")
+}
+
+// unordered ignores the condition that orders the writes of a term.
+type unordered struct{ store.Store }
+
+func (u unordered) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	return u.Store.Commit(ctx, latewrites.Unordered(tx))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/tenuretest"
 )
@@ -379,7 +380,7 @@ func (m *shellMember) work(ctx context.Context, term tenure.Term, election strin
 		select {
 		case <-write:
 			m.write(ctx, l, election)
-			_ = l.Announce(ctx, []byte(m.ID())) // may fail with any error
+			_ = m.run.writes.Write(ctx, l, func(ctx context.Context) error { return l.Announce(ctx, []byte(m.ID())) }) // may fail with any error
 			continue
 		case <-end:
 			return w.after(ctx, term)
@@ -390,7 +391,13 @@ func (m *shellMember) work(ctx context.Context, term tenure.Term, election strin
 	if term.Held() || term.Cause() == nil || !errors.Is(context.Cause(ctx), term.Cause()) {
 		m.problem("context ended (%v), and token %d of %s is held: %v, cause %v", context.Cause(ctx), term.Token(), election, term.Held(), term.Cause())
 	}
-	for end := time.Now().Add(w.linger); time.Now().Before(end); {
+	leave := time.Now().Add(w.linger)
+	if w.writes > 0 {
+		saving, cancel := context.WithDeadline(ctx, leave)
+		defer cancel()
+		_ = m.run.writes.Write(saving, l, latewrites.Checkpoint(l, put("position", ""))) // may fail with any error
+	}
+	for time.Now().Before(leave) {
 		time.Sleep(shellDrain / 4) // virtual time
 		if w.writes > 0 {
 			m.write(context.WithoutCancel(ctx), l, election) // must be refused
@@ -404,7 +411,8 @@ func (m *shellMember) work(ctx context.Context, term tenure.Term, election strin
 // not held.
 func (m *shellMember) write(ctx context.Context, l *tenure.Leadership, election string) {
 	held := l.Held()
-	if err := m.Write(ctx, l, election); err == nil && !held {
+	err := m.run.writes.Write(ctx, l, func(ctx context.Context) error { return m.Write(ctx, l, election) })
+	if err == nil && !held {
 		m.problem("a write through token %d of %s succeeded, which was not held", l.Token(), election)
 	}
 }

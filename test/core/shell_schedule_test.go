@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -37,6 +38,13 @@ type shellKind struct {
 	interfere bool                          // others end leases and delete seats; no other faults
 }
 
+func (k shellKind) store(st store.Store) store.Store {
+	if k.wrap != nil {
+		st = k.wrap(st)
+	}
+	return latewrites.Wrap(st)
+}
+
 // shellRun is one schedule.
 type shellRun struct {
 	t         *testing.T
@@ -50,6 +58,7 @@ type shellRun struct {
 	joining   sync.WaitGroup
 	elections []string
 	observers []*shellObserver
+	writes    latewrites.Checker
 
 	mu       sync.Mutex
 	problems []string
@@ -70,16 +79,26 @@ func (s *shellRun) problem(format string, args ...any) {
 	s.problems = append(s.problems, fmt.Sprintf(format, args...))
 }
 
+const shellOverwritten = "an abandoned write took effect after an acknowledged one"
+
+func (s *shellRun) arrivedLate(t tenure.Term, tookEffect bool) {
+	s.tally.count("overtaken write", 1)
+	if tookEffect {
+		s.problem("token %d: %s", t.Token(), shellOverwritten)
+	}
+}
+
 // runShell runs one schedule.
 func runShell(t *testing.T, seed uint64, kind shellKind) *outcomes {
 	found := &outcomes{seed: seed, tally: newTally()}
 	synctest.Test(t, func(t *testing.T) {
 		s := &shellRun{
 			t: t, kind: kind, r: rand.New(rand.NewPCG(seed, 2)), tally: found.tally,
-			a: tenuretest.NewArenaWith(tenuretest.ArenaOptions{Wrap: kind.wrap}), present: map[string]*shellMember{},
+			a: tenuretest.NewArenaWith(tenuretest.ArenaOptions{Wrap: kind.store}), present: map[string]*shellMember{},
 			led: map[string]map[tenure.Token]*shellMember{"x": {}, "y": {}, "z": {}},
 		}
 		s.ctx, s.cancel = context.WithCancelCause(context.Background())
+		s.writes.Arrived = s.arrivedLate
 		found.history = s.a.History()
 		found.err = s.play()
 		found.problems = s.problems
@@ -348,7 +367,7 @@ func (s *shellRun) fault(l *tenuretest.Link) {
 		faultstore.OpCommit | faultstore.OpList, faultstore.OpAll &^ faultstore.OpWatch,
 	})
 	var end func()
-	switch s.r.IntN(7) {
+	switch s.r.IntN(8) {
 	case 0:
 		end = l.Partition()
 	case 1:
@@ -361,6 +380,8 @@ func (s *shellRun) fault(l *tenuretest.Link) {
 		end = l.LateEffects(ops, 1+s.r.IntN(3), s.upTo(shellLate))
 	case 5:
 		end = l.StallWatches()
+	case 6: // the caller gives up at once, so its next write comes first
+		end = l.Inject("late effects", faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Count: 1 + s.r.IntN(3), Delay: s.upTo(shellLate)})
 	default:
 		end = l.BreakWatches()
 	}

@@ -28,7 +28,8 @@ func TestTheTableListsEveryPrivateChannel(t *testing.T) {
 	unused := maps.Clone(listed)
 	_, files := repository(t)
 	for _, file := range files {
-		if !slices.Contains(strings.Split(file, "/"), "internal") || strings.HasSuffix(file, "_test.go") {
+		forTests := strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "internal/suites/")
+		if !slices.Contains(strings.Split(file, "/"), "internal") || forTests {
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)

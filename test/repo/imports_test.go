@@ -52,7 +52,7 @@ var directions = []struct {
 		why: "the root and the packages above it catch panics with it, so it imports only the standard library"},
 	{unit: "store", may: []string{"internal/retry"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
 		why: "the contract stands on nothing but the pauses of Await and Follow, so that everything can stand on it"},
-	{unit: "store/internal", may: []string{"store", "internal/retry", "internal/errclass", "internal/credentials", "internal/smallfile", "internal/handlestate", "internal/failover", "internal/keyspace", "internal/overdue", "internal/redact"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "store/regstore", ".", "shard", "internal/keyspace"},
+	{unit: "store/internal", may: []string{"store", "internal/retry", "internal/errclass", "internal/credentials", "internal/smallfile", "internal/handlestate", "internal/failover", "internal/keyspace", "internal/overdue", "internal/redact"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "store/regstore", ".", "shard", "internal/keyspace", "internal/suites"},
 		why: "what drivers share knows no driver"},
 	{unit: "store/kubestore", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/keyspace", "internal/outlast", "internal/podlabel", "internal/credentials", "internal/smallfile", "internal/retry"},
 		tests: []string{"store/storetest", "internal/errclass", "internal/suites", "."},

@@ -20,6 +20,7 @@ const (
 	ruleOverlap   rule = "two terms overlap"
 	ruleToken     rule = "a token does not rise"
 	ruleFence     rule = "a replaced term commits"
+	ruleOrder     rule = "a write does not void an abandoned one"
 	ruleEnded     rule = "a failover without a loss ends a term"
 	ruleLate      rule = "a member that returns late ends a term"
 	ruleSlow      rule = "an election waits too long"

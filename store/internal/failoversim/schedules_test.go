@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/store"
@@ -116,10 +117,13 @@ func lossless(w *world) {
 		}
 		w.pass(2 * heartbeat)
 		for _, t := range terms {
+			write := func(ctx context.Context) error { return commitThrough(ctx, t) }
 			if !t.Held() {
 				w.fail(ruleEnded, "%v has ended: %v", t, t.Cause())
-			} else if err := commitThrough(w.ctx, t); err != nil {
+			} else if err := write(w.ctx); err != nil {
 				w.fail(ruleSlow, "%v cannot commit: %v", t, err)
+			} else if err := latewrites.Overtake(w.ctx, write, write); err != nil {
+				w.fail(ruleOrder, "%v: %v", t, err)
 			}
 			if p := t.holder; p.election != group {
 				w.end(p)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/suites/latewrites"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -107,7 +108,7 @@ func (w *world) start(election string, ttl time.Duration) *process {
 }
 
 func (p *process) compete(ctx context.Context, st store.Store, l *ledger) error {
-	m, err := tenure.Join(ctx, st, tenure.Options{ID: p.id, TTL: p.ttl, Heartbeat: heartbeat, FlapLimit: -1, Logger: slog.New(slog.DiscardHandler)})
+	m, err := tenure.Join(ctx, latewrites.Wrap(st), tenure.Options{ID: p.id, TTL: p.ttl, Heartbeat: heartbeat, FlapLimit: -1, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}
