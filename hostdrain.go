@@ -4,6 +4,7 @@ import (
 	"os"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -32,13 +33,17 @@ func (m *Member) withHostDrain(tx store.Tx, lease store.LeaseID, refused store.R
 	hostKey, ownKey := keyspace.HostDrainKey(m.host), keyspace.DrainKey(m.opts.ID)
 	tx.Else = append(tx.Else, hostKey, ownKey)
 	ofHost, own := refused.Entry(hostKey), refused.Entry(ownKey)
-	tx.If = append(tx.If, unchanged(hostKey, ofHost))
+	tx.If = append(tx.If, orders.Unchanged(hostKey, ofHost))
 	if ofHost == nil {
 		return tx
 	}
-	tx.If = append(tx.If, unchanged(ownKey, own))
+	tx.If = append(tx.If, orders.Unchanged(ownKey, own))
 	if own != nil && own.Lease == store.NoLease {
-		return tx // an operator has written it, and it outlasts the session
+		// An operator has written it, and it outlasts the session. An undrain from before the host's drain must not lift it.
+		if own.Modified < ofHost.Modified {
+			tx.Then = append(tx.Then, orders.Repeat(own))
+		}
+		return tx
 	}
 	given, _ := keyspace.DecodeControl(ofHost.Value) // an order that cannot be read applies, too
 	drain := keyspace.NewControl(given.Order)
@@ -46,12 +51,4 @@ func (m *Member) withHostDrain(tx store.Tx, lease store.LeaseID, refused store.R
 	// On the lease, or a member that restarts with ever new IDs would fill the store.
 	tx.Then = append(tx.Then, store.Put(ownKey, keyspace.Encode(drain), lease))
 	return tx
-}
-
-// unchanged returns the condition that a key is as it was read. e is nil if the key was absent.
-func unchanged(key string, e *store.Entry) store.Cond {
-	if e == nil {
-		return store.Absent(key)
-	}
-	return store.ModifiedAt(key, e.Modified)
 }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -102,7 +103,7 @@ func (v *View) vacate(ctx context.Context, seat *store.Entry, order keyspace.Ord
 		}
 		tx = protocol.RequireCopy(tx, l.Entry(key))
 	}
-	return commit(ctx, v.st, tx)
+	return orders.Commit(ctx, v.st, requestTimeout, tx)
 }
 
 // Wait waits for a leader with a token above the given one, and returns it. After 0 that is any
@@ -132,68 +133,55 @@ func (v *View) wait(ctx context.Context, after Token) (Leader, error) {
 
 // Pause keeps any member from being elected until Unpause. A present leader goes on, but when
 // its term ends the seat stays free. Errors: [ErrInvalid], and those of the store and of ctx.
+//
+// If the store does not confirm the write, the error says that the order may still take effect.
+// It can then do so even after a later Unpause; Status shows that.
 func (v *View) Pause(ctx context.Context, reason Reason) error {
 	return v.operate(ctx, "pause", func(ctx context.Context) error {
-		return writeOrder(ctx, v.st, keyspace.PauseKey(v.election), &reason)
+		return writeOrder(ctx, v.st, keyspace.PauseKey(v.election), reason)
 	})
 }
 
 // Unpause ends a Pause. If the election is not paused, it does nothing. Errors as of Pause.
+// A call that has failed may still end the pause that it has found, but never that of a later Pause.
 func (v *View) Unpause(ctx context.Context) error {
 	return v.operate(ctx, "unpause", func(ctx context.Context) error {
-		return writeOrder(ctx, v.st, keyspace.PauseKey(v.election), nil)
+		return orders.Lift(ctx, v.st, requestTimeout, keyspace.PauseKey(v.election))
 	})
 }
 
 // Drain makes a member give up all its seats, each when its function has returned, and take
 // none until Undrain. This applies to all elections, and also after a restart of the member,
 // which need not run now. Drain does not wait until the seats are given up. Errors: [ErrInvalid],
-// and those of the store and of ctx.
+// and those of the store and of ctx. A call that has failed may still take effect, as with [View.Pause].
 func Drain(ctx context.Context, st store.Store, member string, reason Reason) error {
 	return operateOn(ctx, "drain", member, func(ctx context.Context) error {
-		return writeOrder(ctx, st, keyspace.DrainKey(member), &reason)
+		return writeOrder(ctx, st, keyspace.DrainKey(member), reason)
 	})
 }
 
 // Undrain ends a Drain. If the member is not drained, it does nothing. Errors as of Drain.
+// A call that has failed may still end the drain that it has found, but never that of a later Drain.
 func Undrain(ctx context.Context, st store.Store, member string) error {
 	return operateOn(ctx, "undrain", member, func(ctx context.Context) error {
-		return writeOrder(ctx, st, keyspace.DrainKey(member), nil)
+		return orders.Lift(ctx, st, requestTimeout, keyspace.DrainKey(member))
 	})
 }
 
-// writeOrder writes an operator's order, or deletes it if reason is nil.
-func writeOrder(ctx context.Context, st store.Store, key string, reason *Reason) error {
-	var before *store.Entry // the first attempt assumes that the order is new
-	for {
-		tx := store.Tx{Then: []store.Op{store.Delete(key)}}
-		if reason != nil {
-			order, err := reason.order()
-			if err != nil {
-				return err
-			}
-			tx = putOrder(key, order, before)
-		}
-		res, err := commit(ctx, st, tx)
-		switch {
-		case errors.Is(err, store.ErrConflict):
-		case err != nil || res.Committed:
-			return err
-		default:
-			before = res.Entry(key)
-		}
+// writeOrder writes a pause or a drain.
+func writeOrder(ctx context.Context, st store.Store, key string, reason Reason) error {
+	order, err := reason.order()
+	if err != nil {
+		return err
 	}
-}
-
-// putOrder returns the transaction that writes an order over the entry before, which is nil if the key is absent.
-func putOrder(key string, order keyspace.Order, before *store.Entry) store.Tx {
-	var was *keyspace.Control
-	if before != nil {
-		c, _ := keyspace.DecodeControl(before.Value) // an order that cannot be read applies, too
-		was = &c
-	}
-	put := store.Put(key, keyspace.Encode(keyspace.NewTimedControl(order, "", was)), store.NoLease)
-	return store.Tx{If: []store.Cond{unchanged(key, before)}, Then: []store.Op{put}, Else: []string{key}}
+	return orders.Write(ctx, st, requestTimeout, key, func(before *store.Entry) store.Op {
+		var was *keyspace.Control
+		if before != nil {
+			c, _ := keyspace.DecodeControl(before.Value) // an order that cannot be read applies, too
+			was = &c
+		}
+		return store.Put(key, keyspace.Encode(keyspace.NewTimedControl(order, "", was)), store.NoLease)
+	})
 }
 
 // list and commit send one request each, within requestTimeout.

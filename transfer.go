@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -55,7 +56,7 @@ func (v *View) transfer(ctx context.Context, token Token, to string, reason Reas
 			return leader, err
 		}
 		token = leader.Token
-		res, err := commit(ctx, v.st, protocol.Transfer(v.election, look.seat, candidate, nominee, order))
+		res, err := orders.Commit(ctx, v.st, requestTimeout, protocol.Transfer(v.election, look.seat, candidate, nominee, order))
 		switch {
 		case errors.Is(err, store.ErrConflict):
 		case err != nil:
@@ -69,7 +70,10 @@ func (v *View) transfer(ctx context.Context, token Token, to string, reason Reas
 // transferred waits for the outcome of a transfer.
 func (v *View) transferred(ctx context.Context, token Token, to string) (Leader, error) {
 	leader, err := v.wait(ctx, token)
-	if err == nil && leader.Member != to {
+	switch {
+	case err != nil:
+		err = orders.Unknown(err)
+	case leader.Member != to:
 		err = fmt.Errorf("%w: %q leads", ErrWentElsewhere, leader.Member)
 	}
 	return leader, err

@@ -11,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -97,8 +98,10 @@ func Election(ctx context.Context, from, to store.Store, election string, opts O
 	if err != nil {
 		return &tenure.Error{Op: "move", Election: election, Err: fmt.Errorf("%w: %w", tenure.ErrInvalid, err)}
 	}
-	m := &mover{election: election, from: from, to: to, opts: opts}
+	oldStore, newStore := orders.Track(from), orders.Track(to)
+	m := &mover{election: election, from: oldStore, to: newStore, opts: opts}
 	if err := store.Await(ctx, m.run, opts.Trouble); err != nil {
+		err = oldStore.Explain(newStore.Explain(err))
 		if m.between {
 			err = fmt.Errorf("%w; the election may be paused in both stores: repeat the move", err)
 		}

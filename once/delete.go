@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -42,10 +43,10 @@ func deleteJob(ctx context.Context, st store.Store, job string, conds ...store.C
 	if err := checkJob(job); err != nil {
 		return err
 	}
-	keys, err := keysToDelete(ctx, st, job)
+	keys, pause, err := keysToDelete(ctx, st, job)
 	if errors.Is(err, ErrRunning) {
 		if dead, _ := store.AwaitOverdue(ctx, st); len(dead) > 0 { // after a failure the hosts count as alive
-			keys, err = keysToDelete(ctx, st, job)
+			keys, pause, err = keysToDelete(ctx, st, job)
 		}
 	}
 	if err != nil {
@@ -53,23 +54,23 @@ func deleteJob(ctx context.Context, st store.Store, job string, conds ...store.C
 	}
 	size := min(deletesAtOnce, cmp.Or(st.Capabilities().MaxOps, deletesAtOnce))
 	for some := range slices.Chunk(keys, size) {
-		if err := deleteKeys(ctx, st, job, some, conds); err != nil {
+		if err := deleteKeys(ctx, st, job, some, pause, conds); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// keysToDelete returns the keys that Delete removes. Those of the election come first, so the job is known until all are gone.
-// The source comes last, so a retired job stays retired.
-func keysToDelete(ctx context.Context, st store.Store, job string) ([]string, error) {
+// keysToDelete returns the keys of a job, and its pause or nil. The keys of the election come first, so the job is known until all
+// are gone. The source comes last, so a retired job stays retired.
+func keysToDelete(ctx context.Context, st store.Store, job string) (keys []string, pause *store.Entry, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	q := keysOfJob(job)
 	q.Prefixes = append(q.Prefixes, keyspace.CandidatesOf(job), keyspace.HistoryPagesOf(job))
 	l, err := st.List(ctx, q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	election := []string{keyspace.HistoryKey(job), keyspace.AnnounceKey(job)}
 	var data, source []string
@@ -83,9 +84,7 @@ func keysToDelete(ctx context.Context, st store.Store, job string) ([]string, er
 		case strings.HasPrefix(e.Key, keyspace.HistoryPagesOf(job)):
 			election = append(election, e.Key)
 		case e.Key == keyspace.PauseKey(job):
-			if c, _ := keyspace.DecodeControl(e.Value); c.Move == "" { // also if it cannot be read
-				election = append(election, e.Key)
-			}
+			election, pause = append(election, e.Key), &e
 		case e.Key == keyspace.SeatKey(job):
 			seat, _ := keyspace.DecodeSeat(e.Value) // only for the message
 			busy = fmt.Errorf("%w: %q runs it; remove the job from all hosts, and wait for the end of the run", ErrRunning, seat.Member)
@@ -97,26 +96,45 @@ func keysToDelete(ctx context.Context, st store.Store, job string) ([]string, er
 	}
 	data = append(data, source...)
 	if len(data) == 0 {
-		return nil, ErrNoJob
+		return nil, nil, ErrNoJob
 	}
-	return append(election, data...), busy
+	return append(election, data...), pause, busy
 }
 
 // deleteKeys deletes keys while the job has no leader. It repeats only a request that had no effect, because a late one
 // could delete the record of a new run.
-func deleteKeys(ctx context.Context, st store.Store, job string, keys []string, conds []store.Cond) error {
+func deleteKeys(ctx context.Context, st store.Store, job string, keys []string, pause *store.Entry, conds []store.Cond) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	for {
+		tx := deletion(job, keys, pause, conds)
+		res, err := orders.Commit(ctx, st, requestTimeout, tx)
+		switch now := res.Entry(keyspace.PauseKey(job)); {
+		case errors.Is(err, store.ErrConflict):
+		case err != nil || res.Committed:
+			return err
+		case len(tx.Else) > 0 && modified(now) != modified(pause):
+			pause = now
+		default:
+			return fmt.Errorf("%w: a run has just begun; remove the job from all hosts, and delete it again", ErrRunning)
+		}
+	}
+}
+
+// deletion returns the transaction of deleteKeys. It deletes the pause only as it was read, and never the mark of a move.
+func deletion(job string, keys []string, pause *store.Entry, conds []store.Cond) store.Tx {
 	tx := store.Tx{If: append([]store.Cond{store.Absent(keyspace.SeatKey(job))}, conds...)}
 	for _, key := range keys {
+		if key == keyspace.PauseKey(job) {
+			if pause == nil {
+				continue
+			}
+			if c, _ := keyspace.DecodeControl(pause.Value); c.Move != "" { // a pause that cannot be read goes, too
+				continue
+			}
+			tx.If, tx.Else = append(tx.If, orders.Unchanged(key, pause)), []string{key}
+		}
 		tx.Then = append(tx.Then, store.Delete(key))
 	}
-	res, err := st.Commit(ctx, tx)
-	for errors.Is(err, store.ErrConflict) {
-		res, err = st.Commit(ctx, tx)
-	}
-	if err == nil && !res.Committed {
-		return fmt.Errorf("%w: a run has just begun; remove the job from all hosts, and delete it again", ErrRunning)
-	}
-	return err
+	return tx
 }

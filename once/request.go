@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -98,22 +99,16 @@ func (q *requester) place(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTTL)
-		defer cancel()
-		_ = q.st.Revoke(leaving, lease.ID) // otherwise it ends by itself
-		begunAnyway := err != nil && q.poll(leaving) == nil && q.run.State != ""
-		if begunAnyway && ctx.Err() == nil {
-			err = nil // a replica has taken it in the last moment
-		}
-	}()
+	tracker, written := orders.Track(q.st), false
+	defer func() { err = q.withdraw(ctx, lease.ID, written || tracker.Pending(), err) }()
 	// Only a write without an effect is repeated. Otherwise a request that a replica has taken could come back.
 	for err = store.ErrConflict; errors.Is(err, store.ErrConflict); {
-		_, err = commitWithin(ctx, q.st, store.Tx{Then: []store.Op{store.Put(q.key, []byte("{}"), lease.ID)}})
+		_, err = commitWithin(ctx, tracker, store.Tx{Then: []store.Op{store.Put(q.key, []byte("{}"), lease.ID)}})
 	}
 	if err != nil {
 		return err
 	}
+	written = true
 	renewed := time.Now()
 	return q.await(ctx, func(ctx context.Context) (bool, error) {
 		switch {
@@ -129,6 +124,25 @@ func (q *requester) place(ctx context.Context) (err error) {
 		}
 		return false, q.obstacle
 	})
+}
+
+// withdraw ends the request, and returns the final form of the error of place. sent is true if the store may have got the request.
+func (q *requester) withdraw(ctx context.Context, lease store.LeaseID, sent bool, err error) error {
+	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTTL)
+	defer cancel()
+	unrevoked := q.st.Revoke(leaving, lease) // after an error the lease ends by itself
+	if err == nil {
+		return nil
+	}
+	ended := unrevoked == nil || errors.Is(unrevoked, store.ErrLeaseNotFound)
+	read := q.poll(leaving) == nil
+	switch begun := read && q.run.State != ""; {
+	case begun && ctx.Err() == nil:
+		return nil // a replica has taken it in the last moment
+	case begun, !sent, ended && read:
+		return err
+	}
+	return orders.Unknown(err)
 }
 
 // await looks at the store until check ends the wait. It outlasts an outage.

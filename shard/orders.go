@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -106,7 +107,8 @@ func sendOrder(ctx context.Context, st store.Store, group, shard string, fill fu
 	}
 	var o order
 	var needed, transfer bool
-	err := update(ctx, st, func() (store.Tx, error) {
+	tracker := orders.Track(st)
+	err := update(ctx, tracker, func() (store.Tx, error) {
 		g, err := readGroup(ctx, st, group, true)
 		switch {
 		case err != nil:
@@ -144,7 +146,7 @@ func sendOrder(ctx context.Context, st store.Store, group, shard string, fill fu
 		return tx, nil
 	})
 	if err != nil || !needed {
-		return err
+		return tracker.Explain(err)
 	}
 	return awaitOrder(ctx, st, group, shard, o, transfer)
 }
@@ -159,7 +161,7 @@ func awaitOrder(ctx context.Context, st store.Store, group, shard string, o orde
 		reassigned := over && seat != nil
 		switch {
 		case err != nil:
-			return fmt.Errorf("the order is stored, but its outcome is unknown: %w", err)
+			return fmt.Errorf("the order is stored and may still take effect, but its outcome is unknown: %w", err)
 		case over && !transfer, reassigned && seat.Lease == o.To:
 			return nil
 		case reassigned, l.Entry(orderAt) == nil:

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -43,7 +44,8 @@ func Set(ctx context.Context, st store.Store, group string, spec Spec) error {
 	if err := checkSpec(st, group, spec); err != nil {
 		return failed("set shards", group, err)
 	}
-	_, err := rewrite(ctx, st, group, func(g reading) (specRecord, error) {
+	tracker := orders.Track(st)
+	_, err := rewrite(ctx, tracker, group, func(g reading) (specRecord, error) {
 		switch {
 		case g.stored.Slots && spec.Count > 0:
 			return g.withSlots(spec.Count), nil
@@ -54,7 +56,7 @@ func Set(ctx context.Context, st store.Store, group string, spec Spec) error {
 		}
 		return g.with(spec)
 	})
-	return failed("set shards", group, err)
+	return failed("set shards", group, tracker.Explain(err))
 }
 
 // Change adds and removes names in one step, and leaves the others as they are, even if other clients change them at the
@@ -73,7 +75,8 @@ func Change(ctx context.Context, st store.Store, group string, add, remove []str
 	for _, n := range remove {
 		skip[n] = true
 	}
-	_, err := rewrite(ctx, st, group, func(g reading) (specRecord, error) {
+	tracker := orders.Track(st)
+	_, err := rewrite(ctx, tracker, group, func(g reading) (specRecord, error) {
 		switch {
 		case g.specRev == 0:
 			return specRecord{}, ErrNoGroup
@@ -90,7 +93,7 @@ func Change(ctx context.Context, st store.Store, group string, add, remove []str
 		}
 		return g.with(Spec{Names: names})
 	})
-	return failed("change shards", group, err)
+	return failed("change shards", group, tracker.Explain(err))
 }
 
 var errHasSlots = invalid("the group has slots, and no shards; give a number of slots, or choose another name for the group")
@@ -316,13 +319,14 @@ func unused(group string, l store.Listing) ([]store.Cond, error) {
 //
 // Errors: [ErrNoGroup], [ErrInUse], [tenure.ErrInvalid], and those of the store and of ctx.
 func Delete(ctx context.Context, st store.Store, group string) error {
-	return failed("delete shards", group, deleteGroup(ctx, st, group))
+	if err := checkGroup(st, group); err != nil {
+		return failed("delete shards", group, err)
+	}
+	tracker := orders.Track(st)
+	return failed("delete shards", group, tracker.Explain(deleteGroup(ctx, tracker, group)))
 }
 
 func deleteGroup(ctx context.Context, st store.Store, group string) error {
-	if err := checkGroup(st, group); err != nil {
-		return err
-	}
 	planner := keyspace.SeatKey(group)
 	return update(ctx, st, func() (store.Tx, error) {
 		l, err := listLive(ctx, st, store.Query{

@@ -51,6 +51,7 @@ func (s *scene) play(ctx context.Context) error {
 		do   func(context.Context) error
 	}{
 		{"transfer", s.transfer}, {"drain", s.drain}, {"pause", s.pause}, {"depose", s.depose}, {"depose a leader that hangs", s.deposeHung},
+		{"a late unpause", s.lateUnpause},
 	} {
 		if err := step.do(ctx); err != nil {
 			return errors.Join(fmt.Errorf("%s: %w", step.name, err), s.arena.Check(tenuretest.Expect{})) // a lost session, or two leaders?

@@ -20,6 +20,9 @@ type Flags struct {
 	access  stores.Access
 	JSON    bool
 	Drivers []storeurl.Driver // besides stores.Drivers; tests put a store in memory behind a URL
+
+	// HandlesSignals is true if the command catches SIGINT and SIGTERM itself while it gives an order.
+	HandlesSignals bool
 }
 
 // storeFlag is the value of --store. It distinguishes an empty value from a missing flag.

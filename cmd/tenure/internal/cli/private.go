@@ -40,7 +40,11 @@ func (c *Flags) OpenForOrder(cmd *cobra.Command, code int) (store.Store, string,
 // OpenInAdvance is OpenForOrder for pauses and drains, which a script may give or end before the first member has started.
 func (c *Flags) OpenInAdvance(cmd *cobra.Command) (store.Store, string, error) {
 	NotePrivateStore(cmd)
-	return c.Open(cmd.Context())
+	st, url, err := c.Open(cmd.Context())
+	if err != nil || c.HandlesSignals {
+		return st, url, err
+	}
+	return reportInterrupt(cmd, st), url, nil
 }
 
 // OpenToReadOr opens the store for reading, or with OpenForOrder if order is true.

@@ -44,6 +44,7 @@ type world struct {
 	awayUntil    time.Time // before that, an attempt to open a store gets no answer
 	opened       bool      // a command has opened a store
 	stdin        io.Reader
+	wrap         func(store.Store) store.Store // if set, commands reach "mem:" through it
 	running      sync.WaitGroup
 }
 
@@ -71,6 +72,9 @@ func (w *world) open(ctx context.Context, url string, _ storeurl.Options) (store
 			}
 		}
 		return w.newStore.Open(), nil
+	}
+	if w.wrap != nil {
+		return w.wrap(w.st.Open()), nil
 	}
 	return w.st.Open(), nil
 }

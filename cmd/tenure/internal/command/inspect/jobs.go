@@ -71,6 +71,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 			if err := f.checkUsage(args); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			f.HandlesSignals = f.run
 			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop, cli.ExitNoKey)
 			if err != nil {
 				return err

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -29,7 +30,7 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 	switch {
 	case errors.Is(err, once.ErrNoReplica):
 		return cli.ExitWith(cli.ExitNobody, f.withoutReplica(ctx, st, job, err))
-	case r.State == "" && ctx.Err() != nil:
+	case r.State == "" && ctx.Err() != nil && !errors.Is(err, orders.ErrUnknown):
 		return fmt.Errorf("%s: interrupted; a run that has just begun goes on, see \"tenure jobs NAME\"", cli.Plain(job))
 	case r.State == "":
 		return err

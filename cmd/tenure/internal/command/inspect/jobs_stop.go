@@ -103,7 +103,7 @@ func (f *jobsFlags) stopRun(cmd *cobra.Command, st store.Store, job string, foun
 	case err != nil && ordered && ctx.Err() != nil:
 		return notSeenToEnd(job, r)
 	case err != nil:
-		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
+		return fmt.Errorf("%s: the stop is not confirmed; repeat this command: %w", cli.Plain(job), err)
 	}
 	if r.Detached == jobrecord.DetachedCommand { // it has just made way, so awaitDetached reports it
 		return nil

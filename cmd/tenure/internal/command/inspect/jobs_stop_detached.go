@@ -41,7 +41,7 @@ func (f *jobsFlags) stopDetached(cmd *cobra.Command, st store.Store, job string,
 	ctx, cancel := context.WithTimeout(cmd.Context(), stopPatience)
 	defer cancel()
 	if err := jobstop.StopDetached(ctx, st, job, upTo, keyspace.Order(f.Order())); err != nil && known {
-		return fmt.Errorf("%s: the order may not have reached the store; repeat this command: %w", cli.Plain(job), err)
+		return fmt.Errorf("%s: the stop is not confirmed; repeat this command: %w", cli.Plain(job), err)
 	}
 	return nil
 }

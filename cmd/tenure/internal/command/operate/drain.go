@@ -30,7 +30,10 @@ tenure drain waits for this, and for the end of running jobs. If work is still t
 time, it lists the work and fails. The drain stays in either case.
 
 MEMBER or HOST need not be running. An unknown name gets a warning, and fails with --wait. Asks
-first.`
+first.
+
+If the store does not confirm the drain, it may still take effect, even after a later "tenure
+undrain". Look at "tenure status --drains" afterwards, and undrain again if necessary.`
 
 // HostJSON has the fields that --host adds to the output.
 type HostJSON struct {

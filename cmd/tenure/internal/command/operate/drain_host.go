@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/store"
 )
@@ -73,7 +74,8 @@ func (f *drainFlags) drainHost(cmd *cobra.Command, st store.Store) error {
 
 // writeHostDrain drains the host, its jobs and its running members. It returns the census in which it found those.
 func writeHostDrain(ctx context.Context, st store.Store, t target, drain []byte) (*census, error) {
-	if _, err := commitWithin(ctx, st, store.Tx{Then: []store.Op{store.Put(keyspace.HostDrainKey(t.name), drain, store.NoLease)}}); err != nil {
+	key := keyspace.HostDrainKey(t.name)
+	if err := orders.Write(ctx, st, requestTime, key, func(*store.Entry) store.Op { return store.Put(key, drain, store.NoLease) }); err != nil {
 		return nil, err
 	}
 	c, err := takeCensus(ctx, st)
@@ -87,14 +89,26 @@ func writeHostDrain(ctx context.Context, st store.Store, t target, drain []byte)
 			if slices.ContainsFunc(work, func(w WorkJSON) bool { return w.Member == id }) != working {
 				continue
 			}
-			key := keyspace.DrainKey(id) // a drain that exists keeps its reason, and its own end
-			tx := store.Tx{If: []store.Cond{store.Absent(key)}, Then: []store.Op{store.Put(key, drain, store.NoLease)}}
-			if _, err := commitWithin(ctx, st, tx); err != nil {
+			if err := drainWithHost(ctx, st, keyspace.DrainKey(id), drain); err != nil {
 				return nil, err
 			}
 		}
 	}
 	return c, nil
+}
+
+// drainWithHost drains one member of a host. A drain that exists keeps its reason, and its own end.
+func drainWithHost(ctx context.Context, st store.Store, key string, drain []byte) error {
+	err := orders.Write(ctx, st, requestTime, key, func(before *store.Entry) store.Op {
+		if before != nil {
+			return orders.Repeat(before)
+		}
+		return store.Put(key, drain, store.NoLease)
+	})
+	if errors.Is(err, store.ErrLeaseNotFound) {
+		return nil // the member had drained itself, and does so again in its next session
+	}
+	return err
 }
 
 // warnOfGaps names the members that the drain of a host may miss.
@@ -125,6 +139,9 @@ func undrainHost(cmd *cobra.Command, f *cli.Flags, st store.Store, host string) 
 		return err
 	}
 	lifted, err := deleteHostDrain(cmd.Context(), st, host)
+	if errors.Is(err, errDrainedAgain) {
+		return fmt.Errorf("undrain host %q: %w", host, err)
+	}
 	if err != nil {
 		return fmt.Errorf("undrain host %q: %w; a part of the host may still be drained, so run the command again", host, err)
 	}
@@ -148,7 +165,7 @@ func undrainHost(cmd *cobra.Command, f *cli.Flags, st store.Store, host string) 
 
 // deleteHostDrain deletes the drain of a host, and then the drains that came from it. It returns their IDs.
 func deleteHostDrain(ctx context.Context, st store.Store, host string) (ids []string, err error) {
-	if _, err := commitWithin(ctx, st, store.Tx{Then: []store.Op{store.Delete(keyspace.HostDrainKey(host))}}); err != nil {
+	if err := orders.Lift(ctx, st, requestTime, keyspace.HostDrainKey(host)); err != nil {
 		return nil, err
 	}
 	l, err := listWithin(ctx, st, store.Prefix(keyspace.DrainPrefix))
@@ -156,18 +173,45 @@ func deleteHostDrain(ctx context.Context, st store.Store, host string) (ids []st
 		return nil, err
 	}
 	for _, e := range l.Entries {
-		if drain, _ := keyspace.DecodeControl(e.Value); drain.Host != host || e.Key == keyspace.HostDrainKey(host) {
+		if !comesFrom(&e, host) || e.Key == keyspace.HostDrainKey(host) {
 			continue
 		}
-		res, err := commitWithin(ctx, st, store.Tx{If: []store.Cond{store.ModifiedAt(e.Key, e.Modified)}, Then: []store.Op{store.Delete(e.Key)}})
+		lifted, err := undrainWithHost(ctx, st, e.Key, host)
 		if err != nil {
 			return nil, err
 		}
-		if res.Committed { // otherwise it has ended, or an operator has drained the member by its ID
+		if lifted { // otherwise it has ended, or an operator has drained the member by its ID
 			ids = append(ids, keyspace.Unescape(strings.TrimPrefix(e.Key, keyspace.DrainPrefix)))
 		}
 	}
 	return ids, nil
+}
+
+var errDrainedAgain = errors.New(`another order has drained the host again; "tenure status --drains" shows it`)
+
+// undrainWithHost deletes the drain of one member, if it came from the host's drain and the host has no new one.
+func undrainWithHost(ctx context.Context, st store.Store, key, host string) (lifted bool, err error) {
+	hostKey := keyspace.HostDrainKey(host)
+	err = orders.Update(ctx, st, requestTime, []string{key, hostKey}, func(l store.Listing) ([]store.Op, error) {
+		if l.Entry(hostKey) != nil {
+			return nil, errDrainedAgain
+		}
+		lifted = comesFrom(l.Entry(key), host)
+		if !lifted {
+			return nil, nil
+		}
+		return []store.Op{store.Delete(key)}, nil
+	})
+	return lifted, err
+}
+
+// comesFrom reports whether a drain, which may be nil, came from that of a host.
+func comesFrom(e *store.Entry, host string) bool {
+	if e == nil {
+		return false
+	}
+	drain, _ := keyspace.DecodeControl(e.Value)
+	return drain.Host == host
 }
 
 // warnOfOwnDrains names the running members of a host that were drained by their IDs, and reports whether it has found one.
@@ -201,17 +245,6 @@ func drainedHostOf(ctx context.Context, st store.Store, id string) string {
 		}
 	}
 	return ""
-}
-
-// commitWithin repeats a commit after a conflict, within requestTime.
-func commitWithin(ctx context.Context, st store.Store, tx store.Tx) (store.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	for {
-		if res, err := st.Commit(ctx, tx); !errors.Is(err, store.ErrConflict) || ctx.Err() != nil {
-			return res, err
-		}
-	}
 }
 
 func undrainLine(host string) string {

@@ -84,6 +84,7 @@ func (f *moveFlags) check() error {
 func (f *moveFlags) move(cmd *cobra.Command, names []string) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM) // the old store goes on at once
 	defer stop()
+	f.HandlesSignals = true
 	if f.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, f.timeout)

@@ -22,7 +22,10 @@ func NewPause(c *cli.Flags) *cobra.Command {
 		Use:   "pause NAME",
 		Short: "Stop elections for now",
 		Long: `Stops elections of NAME until "tenure unpause NAME". The present leader goes on. When its term
-ends, no member takes over. You can pause an election before it has members. Asks first.`,
+ends, no member takes over. You can pause an election before it has members. Asks first.
+
+If the store does not confirm the pause, it may still take effect, even after a later "tenure
+unpause". Look at "tenure status NAME" afterwards, and unpause again if necessary.`,
 		Example: `  tenure pause web --reason "database upgrade"`,
 		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -116,9 +119,11 @@ func confirmPause(ctx context.Context, f *cli.OrderFlags, view *tenure.View, ele
 // NewUnpause returns the command "tenure unpause".
 func NewUnpause(c *cli.Flags) *cobra.Command {
 	return cli.AcceptYes(&cobra.Command{
-		Use:        "unpause NAME",
-		Short:      "Allow elections again",
-		Long:       `Allows elections of NAME again after "tenure pause NAME".`,
+		Use:   "unpause NAME",
+		Short: "Allow elections again",
+		Long: `Allows elections of NAME again after "tenure pause NAME".
+
+If the store does not confirm the order, it may still take effect. It never ends a later pause.`,
 		Example:    `  tenure unpause web`,
 		SuggestFor: []string{"resume"},
 		Args:       cli.OneElection,

@@ -24,7 +24,10 @@ command lists the drains that exist, and succeeds.
 
 With --host it ends "tenure drain --host HOST", also for members that do not
 run. A member that was drained by its own id stays drained, and gets a warning
-if it runs.`,
+if it runs.
+
+If the store does not confirm the order, it may still take effect. It never ends
+a later drain.`,
 		Example: `  tenure undrain --host host-b
   tenure undrain host-b-web`,
 		Args: memberOrHost,

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -12,21 +13,29 @@ import (
 func StopDetached(ctx context.Context, st store.Store, job string, token store.Revision, order keyspace.Order) error {
 	request := keyspace.NewControl(order)
 	request.Token, request.Stop = token, true
-	put := store.Put(keyspace.DataPrefix+keyspace.JobStopKey(job), keyspace.Encode(request), store.NoLease)
-	return store.Await(ctx, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
-		_, err := st.Commit(ctx, store.Tx{Then: []store.Op{put}})
-		return err
-	}, nil)
+	key, tracker := keyspace.DataPrefix+keyspace.JobStopKey(job), orders.Track(st)
+	next := func(before *store.Entry) store.Op {
+		if tokenOf(before) > token { // a newer order includes this one
+			return orders.Repeat(before)
+		}
+		return store.Put(key, keyspace.Encode(request), store.NoLease)
+	}
+	err := store.Await(ctx, func(ctx context.Context) error { return orders.Write(ctx, tracker, requestTimeout, key, next) }, nil)
+	return tracker.Explain(err)
 }
 
 // StoppedUpTo returns the token of the last order of StopDetached, or 0.
 func StoppedUpTo(ctx context.Context, st store.Store, job string) (store.Revision, error) {
-	l, err := list(ctx, st, store.Keys(keyspace.DataPrefix+keyspace.JobStopKey(job)))
-	if err != nil || len(l.Entries) == 0 {
-		return 0, err
+	key := keyspace.DataPrefix + keyspace.JobStopKey(job)
+	l, err := list(ctx, st, store.Keys(key))
+	return tokenOf(l.Entry(key)), err
+}
+
+// tokenOf returns the token of an order, or 0 for nil.
+func tokenOf(e *store.Entry) store.Revision {
+	if e == nil {
+		return 0
 	}
-	order, _ := keyspace.DecodeControl(l.Entries[0].Value) // the next order replaces an unreadable one
-	return order.Token, nil
+	order, _ := keyspace.DecodeControl(e.Value) // the next order replaces an unreadable one
+	return order.Token
 }

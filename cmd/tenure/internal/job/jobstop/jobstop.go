@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/internal/orders"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -90,19 +91,20 @@ func runIn(l *store.Listing, job, key string) (r Run, err error) {
 
 // stopper is the state of one Stop.
 type stopper struct {
-	st    store.Store
+	st    *orders.Tracker
 	order keyspace.Order
 	run   Run // as last read
 
 	sawWork bool // the run has had the seat
 	sealed  bool // it had ended without a pending retry, so it has got only the mark
+	stored  bool // the store has confirmed a write
 	unsure  bool // the last write has got no reply
 }
 
 // Stop stops a run from Find, and returns its last record. The order must name its operator. Stop calls waits, at most once, when
 // the store has the order and the work still goes on. It outlasts an outage of the store, until ctx ends.
 func Stop(ctx context.Context, st store.Store, run Run, order keyspace.Order, waits func(Run)) (Run, Outcome, error) {
-	s := &stopper{st: st, order: order, run: run, sawWork: run.Seated}
+	s := &stopper{st: orders.Track(st), order: order, run: run, sawWork: run.Seated}
 	for pauses := (retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second}); ; {
 		var settled bool
 		err := store.Await(ctx, func(ctx context.Context) (err error) {
@@ -111,7 +113,7 @@ func Stop(ctx context.Context, st store.Store, run Run, order keyspace.Order, wa
 		}, nil)
 		switch {
 		case err != nil:
-			return s.run, 0, err
+			return s.run, 0, s.explain(err)
 		case settled && !s.run.Seated:
 			return s.run, s.outcome(ctx), nil
 		case settled && waits != nil:
@@ -119,9 +121,17 @@ func Stop(ctx context.Context, st store.Store, run Run, order keyspace.Order, wa
 			waits = nil
 		}
 		if !retry.Sleep(ctx, pauses.Next()) {
-			return s.run, 0, context.Cause(ctx)
+			return s.run, 0, s.explain(context.Cause(ctx))
 		}
 	}
+}
+
+// explain completes the error that ends Stop before the outcome is known.
+func (s *stopper) explain(err error) error {
+	if s.stored {
+		return orders.Unknown(err)
+	}
+	return s.st.Explain(err)
 }
 
 // step reads the run, and writes what the store lacks. It reports whether nothing was lacking.
@@ -196,7 +206,8 @@ func (s *stopper) commit(ctx context.Context, tx store.Tx, record []byte) error 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	tx.Then = append(slices.Clone(tx.Then), store.Put(s.run.key, record, store.NoLease))
-	_, err := s.st.Commit(ctx, tx)
+	res, err := s.st.Commit(ctx, tx)
+	s.stored = s.stored || res.Committed
 	s.unsure = err != nil
 	if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) {
 		return nil

@@ -1,0 +1,42 @@
+package operatetest
+
+import (
+	"context"
+	"errors"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/store"
+)
+
+// withholding keeps a commit instead of sending it.
+type withholding struct {
+	store.Store
+	tx store.Tx
+}
+
+func (w *withholding) Commit(_ context.Context, tx store.Tx) (store.Result, error) {
+	w.tx = tx
+	return store.Result{}, store.ErrUnavailable
+}
+
+// lateUnpause repeats a pause with the same value. The store must give it a new revision, and so refuse an earlier unpause.
+func (s *scene) lateUnpause(ctx context.Context) error {
+	if err := s.view.Pause(ctx, reason); err != nil {
+		return err
+	}
+	late := &withholding{Store: s.arena.Store()}
+	if err := tenure.NewView(late, election).Unpause(ctx); len(late.tx.Then) == 0 {
+		return errors.Join(errors.New("the unpause has sent no write"), err)
+	}
+	if err := s.view.Pause(ctx, reason); err != nil {
+		return err
+	}
+	res, err := late.Store.Commit(ctx, late.tx)
+	if err != nil && !errors.Is(err, store.ErrConflict) {
+		return err
+	}
+	if res.Committed {
+		return errors.New("it has lifted a newer pause")
+	}
+	return s.view.Unpause(ctx)
+}
