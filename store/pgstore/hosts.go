@@ -2,7 +2,6 @@ package pgstore
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +31,8 @@ func severalHosts(conf *pgconn.Config) bool {
 
 // hosts remembers which of several hosts works. pgx tries one after the other, so a silent host would delay every connection.
 type hosts struct {
+	schema string // of the store; never changed
+
 	mu    sync.Mutex
 	at    choice
 	works bool // the latest login has succeeded, and no connection has fallen silent since
@@ -74,7 +75,7 @@ func (h *hosts) order(ctx context.Context, conf *pgconn.Config) error {
 	noteStanding(conf, best.timeline)
 	if !works {
 		var err error
-		if best, err = search(ctx, conf, best.host, best.timeline); err != nil {
+		if best, err = h.search(ctx, conf, best.host, best.timeline); err != nil {
 			return err
 		}
 	}
@@ -82,6 +83,11 @@ func (h *hosts) order(ctx context.Context, conf *pgconn.Config) error {
 	setServers(conf, append(first, others...))
 	after, used := conf.AfterConnect, conf.Copy()
 	conf.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		if after != nil { // first, so that the store does not keep to a host that the hook refuses
+			if err := after(ctx, conn); err != nil {
+				return err
+			}
+		}
 		h.mu.Lock()
 		overtaken := h.moves != moves && standingOf(conn).behind(h.at.timeline)
 		if !overtaken {
@@ -91,10 +97,7 @@ func (h *hosts) order(ctx context.Context, conf *pgconn.Config) error {
 		if overtaken {
 			return errReplaced
 		}
-		if after == nil {
-			return nil
-		}
-		return after(ctx, conn)
+		return nil
 	}
 	return nil
 }
@@ -113,67 +116,4 @@ func split(conf *pgconn.Config, h host) (its, others []*pgconn.FallbackConfig) {
 
 func setServers(conf *pgconn.Config, all []*pgconn.FallbackConfig) {
 	conf.Host, conf.Port, conf.TLSConfig, conf.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
-}
-
-// search returns the first host that accepts a login. It begins with best, and tries the next host when the one before has
-// failed or takes long. If a server is stalled or has less than this timeline, the other hosts get hostTimeout to show a higher one.
-func search(ctx context.Context, conf *pgconn.Config, best host, timeline uint64) (choice, error) {
-	var all []choice
-	first, others := split(conf, best)
-	for _, s := range append(first, others...) {
-		if c := (choice{host: hostOf(s)}); !slices.Contains(all, c) {
-			all = append(all, c)
-		}
-	}
-	var logins sync.WaitGroup
-	defer logins.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	errs, ended := make([]error, len(all)), make(chan int, len(all))
-	next := time.NewTimer(0)
-	defer next.Stop()
-	var found *choice
-	var enough <-chan time.Time
-	for begun, answers := 0, 0; answers < len(all); {
-		select {
-		case <-next.C:
-			if i := begun; i < len(all) {
-				logins.Go(func() {
-					all[i].standing, errs[i] = tryHost(ctx, conf, all[i].host)
-					ended <- i
-				})
-				begun++
-				next.Reset(stagger)
-			}
-		case i := <-ended:
-			if errs[i] == nil && (found == nil || all[i].timeline > found.timeline) {
-				found, enough = &all[i], time.After(hostTimeout)
-			}
-			if found != nil && !found.stalled && !found.behind(timeline) {
-				return *found, nil
-			}
-			answers++
-			next.Reset(0)
-		case <-enough:
-			return *found, nil
-		}
-	}
-	if found == nil {
-		return choice{}, errors.Join(errs...)
-	}
-	return *found, nil
-}
-
-// tryHost logs in and out. The pool cannot take over a connection.
-func tryHost(ctx context.Context, conf *pgconn.Config, h host) (standing, error) {
-	conf = conf.Copy()
-	its, _ := split(conf, h)
-	setServers(conf, its)
-	conf.AfterConnect = nil
-	conn, err := pgconn.ConnectConfig(ctx, conf)
-	if err != nil {
-		return standing{}, err
-	}
-	defer func() { _ = conn.Close(ctx) }() // nothing was written
-	return standingOf(conn), nil
 }

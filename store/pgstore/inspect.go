@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -31,6 +32,8 @@ type catalog struct {
 	rights    []string // on tables, such as "DELETE log"
 	functions []string // of the store
 	forbidden []string // functions that the user may not call
+
+	subscribed bool // a subscription has one of the tables
 }
 
 func (c catalog) hasStrictIsolation() bool {
@@ -87,9 +90,13 @@ var (
 
 // inspect reads the catalog.
 func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
-	err = s.ask(ctx, firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
-		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.outlines, &c.fence, &c.rights, &c.functions, &c.forbidden),
-		catalogSQL, s.schema, s.functions())
+	read := firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
+		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.outlines, &c.fence, &c.rights, &c.functions, &c.forbidden, &c.subscribed)
+	ask := func() error { return s.ask(ctx, read, catalogSQL+s.tables.subscribedColumn(), s.schema, s.functions()) }
+	if err = ask(); hidesCatalog(err) && !has[*pgconn.ConnectError](err) {
+		s.tables.subscriptionsHidden.Store(true)
+		err = ask()
+	}
 	return c, err
 }
 

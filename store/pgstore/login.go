@@ -38,6 +38,9 @@ func (e standbyError) Unwrap() error { return e.error }
 
 // failLogin is the part of fail for logins, the first one and all later ones.
 func (s *Store) failLogin(err error) error {
+	if harm, ok := errors.AsType[harmError](err); ok { // an outage, because the publisher may come back, and the store breaks no rule
+		return fmt.Errorf("%w: postgres: %w", store.ErrUnavailable, harm)
+	}
 	remedy, kind := explainLogin(err)
 	login, _ := errors.AsType[*pgconn.ConnectError](err)
 	switch {

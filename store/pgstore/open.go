@@ -54,6 +54,7 @@ type Store struct {
 	schema      string
 	readOnly    bool
 	synchronous bool
+	noHint      bool // see Options
 	settings    recheck.Settings
 	warning     string
 	tables      tables
@@ -165,7 +166,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		return nil, err
 	}
 	s := &Store{
-		schema: cmp.Or(opts.Schema, DefaultSchema), readOnly: opts.ReadOnly, synchronous: opts.Synchronous,
+		schema: cmp.Or(opts.Schema, DefaultSchema), readOnly: opts.ReadOnly, synchronous: opts.Synchronous, noHint: opts.noHint,
 		turn: make(chan struct{}, 1), terms: fencedTerms{byGate: map[int64]fencedTerm{}},
 	}
 	const longest = 63 // bytes, after which PostgreSQL cuts a name
@@ -185,9 +186,11 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	if err = s.login(ctx); err == nil {
 		err = s.prepare(ctx)
 	}
-	if err == nil && !s.readOnly && (s.synchronous || !opts.noHint) {
+	if err == nil && !s.readOnly {
 		var first recheck.Verdict
-		first, err = s.checkReplication(ctx)
+		if s.synchronous || !s.noHint {
+			first, err = s.checkReplication(ctx)
+		}
 		s.settings.Start(first, s.checkReplication)
 	}
 	if err != nil {
@@ -202,9 +205,13 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	return s, nil
 }
 
-// Warning says if the server does not replicate as Options.Synchronous says; see [store.Warning].
+// Warning says if the server does not replicate as Options.Synchronous says, or is a logical subscriber; see [store.Warning].
 func (s *Store) Warning() string {
-	return s.tables.addWarning(recheck.Join(s.settings.Warning(), s.warning))
+	var subscriber string
+	if s.tables.subscribed.Load() && !s.readOnly {
+		subscriber = subscriberWarning
+	}
+	return s.tables.addWarning(recheck.Join(subscriber, s.settings.Warning(), s.warning))
 }
 
 // Capabilities implements store.Store.

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
@@ -66,6 +67,7 @@ type pools struct {
 func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, error) {
 	p := &pools{lender: opts.lender, single: opts.OneConnection || opts.oneIdle, polls: opts.OneConnection}
 	p.queue, p.changed, p.fresh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan loan)
+	p.hosts.schema = cmp.Or(opts.Schema, DefaultSchema)
 	open, cut := context.WithCancel(context.Background())
 	if opts.lookUp {
 		conf.ConnConfig.LookupFunc = p.names.Host
@@ -84,7 +86,7 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 	}
 	conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, loginTimeout)
 
-	before := conf.BeforeConnect
+	before, trial := conf.BeforeConnect, warn.IsTrial(ctx)
 	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
 		if ctx.Value(idleOnly{}) != nil {
 			return errNoIdle
@@ -108,6 +110,9 @@ func newPools(ctx context.Context, conf *pgxpool.Config, opts Options) (*pools, 
 		p.readOnly.apply(open, &c.Config)
 		if !fixed {
 			p.limit.apply(&c.Config)
+		}
+		if trial {
+			guardTrial(&c.Config, p.hosts.schema)
 		}
 		return p.hosts.order(ctx, &c.Config)
 	}

@@ -22,6 +22,9 @@ type tables struct {
 	strict  atomic.Bool // the default isolation is stricter than read committed
 
 	fenceFunction atomic.Bool // fence_1 should exist, and no call has missed it
+
+	subscribed          atomic.Bool // at the latest check, a subscription had one of the tables
+	subscriptionsHidden atomic.Bool // the server has refused that check
 }
 
 // addWarning returns the store's other warning together with that of the tables.
@@ -73,6 +76,7 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 			return false, "", err
 		}
 		s.tables.fenceFunction.Store(c.fence)
+		s.tables.subscribed.Store(c.subscribed)
 		missing := lacking(s.functions(), c.functions)
 		usable := c.ours && len(missing) == 0 && (c.identity || s.readOnly)
 		mayUpgrade := !s.readOnly && c.owner && c.create

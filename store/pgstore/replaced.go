@@ -129,7 +129,7 @@ func (h *hosts) advance(ctx context.Context) bool {
 	if !due {
 		return false
 	}
-	found, err := search(ctx, conf, at.host, at.timeline+1)
+	found, err := h.search(ctx, conf, at.host, at.timeline+1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.looking, h.looked = false, time.Now()

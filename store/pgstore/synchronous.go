@@ -49,18 +49,22 @@ const synchronousHint = "postgres: the server replicates synchronously, but sync
 // waitsForStandbys reads a value of synchronous_commit.
 func waitsForStandbys(commit string) bool { return commit != "off" && commit != "local" }
 
-// checkReplication compares the server's settings with Options.Synchronous.
+// checkReplication compares the server's settings with Options.Synchronous. It also notes whether the tables are subscribed.
 func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
 	var standbys, commit, lack string
-	err = s.call(ctx, firstRow(&standbys, &commit), "SELECT current_setting('synchronous_standby_names'), current_setting('synchronous_commit')")
-	switch {
-	case err != nil:
+	var subscribed bool
+	err = s.call(ctx, firstRow(&standbys, &commit, &subscribed),
+		"SELECT current_setting('synchronous_standby_names'), current_setting('synchronous_commit')"+s.tables.subscribedColumn(), s.schema)
+	if err != nil {
 		return v, err
+	}
+	s.tables.subscribed.Store(subscribed)
+	switch {
 	case standbys == "":
 		lack = "synchronous_standby_names is empty"
 	case !waitsForStandbys(commit):
 		lack = "synchronous_commit is " + commit
-	case !s.synchronous:
+	case !s.synchronous && !s.noHint:
 		v.Warning = synchronousHint
 	}
 	if s.synchronous && lack != "" {

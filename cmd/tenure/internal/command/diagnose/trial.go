@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/scratch"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/errclass"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
@@ -100,7 +101,7 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 	if _, dir, err := f.WhichStore(); err == nil {
 		t.private = dir != ""
 	}
-	open := func(ctx context.Context) (store.Store, error) { return stores.OpenToWrite(ctx, url) }
+	open := func(ctx context.Context) (store.Store, error) { return stores.OpenToWrite(warn.AsTrial(ctx), url) }
 	t.space = scratch.New(name, open, requests)
 	defer t.space.CutAfter(ctx, graceTime)()
 	if err := t.look(ctx, url, f.ttl, f.readsDurability); err != nil {
@@ -129,7 +130,7 @@ func (f *trialFlags) run(cmd *cobra.Command, name string, requests int64, do fun
 func (t *trial) look(whole context.Context, url string, ttl time.Duration, withDurability bool) error {
 	ctx, cancel := context.WithTimeoutCause(whole, scratch.OpenTimeout, fmt.Errorf("store %q: no answer within %v", storeurl.Redacted(t.url), scratch.OpenTimeout))
 	defer cancel()
-	st, opened, err := stores.Open(ctx, url, stores.ToWrite)
+	st, opened, err := stores.Open(warn.AsTrial(ctx), url, stores.ToWrite)
 	if err != nil {
 		return interrupted(ctx, err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -70,7 +71,7 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		cancel()
 	}()
-	st, _, err := f.Open(ctx)
+	st, _, err := f.Open(warn.AsTrial(ctx))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,32 @@
+//go:build unix
+
+package pgtest
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+)
+
+// Subscribe copies the database "postgres" of a server with wal_level=logical, and follows all its tables. The publication and the
+// subscription have the name "everything".
+func (s *Server) Subscribe(tb testing.TB, publisher *Server) {
+	tb.Helper()
+	ctx := tb.Context()
+	schema, err := s.Tool(ctx, "pg_dump", "--schema-only", publisher.URL("postgres")).Output()
+	testenv.Check(tb, err)
+	restore := s.Tool(ctx, "psql", "-Xq", "-v", "ON_ERROR_STOP=1", s.URL("postgres"))
+	restore.Stdin = bytes.NewReader(schema)
+	if out, err := restore.CombinedOutput(); err != nil {
+		tb.Fatalf("restore the schema: %v: %s", err, out)
+	}
+	_, err = publisher.SQL(ctx, "CREATE PUBLICATION everything FOR ALL TABLES")
+	testenv.Check(tb, err)
+	_, err = s.SQL(ctx, "CREATE SUBSCRIPTION everything CONNECTION '"+publisher.URL("postgres")+"' PUBLICATION everything")
+	testenv.Check(tb, err)
+	testenv.Eventually(tb, "the subscriber has copied the tables", func() bool {
+		ready, err := s.SQL(ctx, "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel")
+		return err == nil && ready == "t"
+	})
+}

@@ -1,0 +1,130 @@
+//go:build unix
+
+package pgstore
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
+	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/store"
+)
+
+// logicalSchema needs quotes both as a name and as a text.
+const logicalSchema = `It's "ours"`
+
+// logicalPair returns two servers with a store in logicalSchema.
+func logicalPair(t *testing.T) (publisher, subscriber *pgtest.Server) {
+	t.Helper()
+	publisher, subscriber = pgtest.New(t, "-c", "wal_level=logical"), pgtest.New(t, "-c", "wal_retrieve_retry_interval=100ms")
+	administer(t, publisher.URL("postgres"), Schema(logicalSchema))
+	subscriber.Subscribe(t, publisher)
+	return publisher, subscriber
+}
+
+// urlAfter returns the URL of a server with another address before its own.
+func urlAfter(first string, second *pgtest.Server) string {
+	return strings.Replace(second.URL("postgres"), second.Addr(), first+","+second.Addr(), 1) + "&connect_timeout=30"
+}
+
+func TestMembersAgreeOnAPublisherOrItsSubscriber(t *testing.T) {
+	t.Parallel()
+	publisher, subscriber := logicalPair(t)
+	opts := Options{Schema: logicalSchema}
+	warns := func(st *Store) bool { return strings.Contains(st.Warning(), subscriberWarning) }
+	for first, second := range map[*pgtest.Server]*pgtest.Server{publisher: subscriber, subscriber: publisher} {
+		far := testenv.ProxyTo(t, first.Addr())
+		far.Delay(stagger / 2)
+		testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+			began := time.Now()
+			st := open(t, urlAfter(far.Addr, second), opts)
+			switch port := portOf(t, st); {
+			case port != first.Port && time.Since(began) > hostTimeout:
+				return testenv.Latef("the first host has not answered in time")
+			case port != first.Port || warns(st) != (first == subscriber):
+				t.Errorf("the member uses port %d, want %d; its warning is %q", port, first.Port, st.Warning())
+			}
+			return st.Close()
+		}))
+	}
+
+	opts.noHint = true // it saves the first check of the settings
+	moved := open(t, urlAfter(publisher.Addr(), subscriber), opts)
+	awaitWarning := func(want bool) {
+		t.Helper()
+		testenv.Eventually(t, "the warning changes", func() bool {
+			moved.settings.Expire()
+			return warns(moved) == want
+		})
+	}
+	publisher.Kill()
+	awaitWarning(true)
+
+	url := subscriber.URL("postgres")
+	role, its := newRole(t, url)
+	administer(t, url, within(grantsFor(role), logicalSchema))
+	if !warns(open(t, its, opts)) {
+		t.Error("an ordinary user gets no warning")
+	}
+	administer(t, url, "REVOKE SELECT ON pg_subscription_rel FROM PUBLIC")
+	open(t, its, Options{Schema: logicalSchema})
+
+	_, err := subscriber.SQL(t.Context(), "ALTER SUBSCRIPTION everything DISABLE", "ALTER SUBSCRIPTION everything SET (slot_name = NONE)", "DROP SUBSCRIPTION everything")
+	testenv.Check(t, err)
+	awaitWarning(false)
+}
+
+func TestATrialStopsNoSubscription(t *testing.T) {
+	t.Parallel()
+	publisher, subscriber := logicalPair(t)
+	ctx, from, to := warn.AsTrial(t.Context()), publisher.URL("postgres"), subscriber.URL("postgres")
+	put := func(st *Store) error {
+		_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
+		return err
+	}
+	refusal := func(err error) bool { return err != nil && strings.Contains(err.Error(), trialRemedy) }
+	try := func(url, schema string, refused bool) {
+		t.Helper()
+		st, err := Open(ctx, url, Options{Schema: schema})
+		if err == nil {
+			err = errors.Join(put(st), st.Close())
+		}
+		if refused && !refusal(err) || !refused && err != nil {
+			t.Fatalf("got %v; want a refusal: %v", err, refused)
+		}
+	}
+	try(to, logicalSchema, true)
+	try(from, "absent", true)
+	try(to, "local", false)
+	for _, srv := range []*pgtest.Server{publisher, subscriber} {
+		administer(t, srv.URL("postgres"), "CREATE DATABASE empty")
+		try(srv.URL("empty"), logicalSchema, false)
+	}
+	// The manual prepares a subscriber like this for the first member.
+	administer(t, to, Schema(DefaultSchema)+"DELETE FROM tenure.state")
+	testenv.Check(t, put(open(t, from, Options{})))
+	try(from, logicalSchema, false)
+	testenv.Eventually(t, "the subscription goes on", func() bool {
+		return exec1(t, to, within(`SELECT count(*)::text FROM "tenure".entries WHERE key = 'a'`, logicalSchema)) == "1"
+	})
+
+	administer(t, to, "ALTER SUBSCRIPTION everything DISABLE")
+	try(to, logicalSchema, true)
+	if exec1(t, from, "SHOW server_version_num") >= "15" {
+		administer(t, from, "DROP PUBLICATION everything; CREATE SCHEMA one; CREATE PUBLICATION one FOR TABLES IN SCHEMA one")
+		try(from, "one", true)
+		try(from, "another", false)
+	}
+
+	way := testenv.ProxyTo(t, publisher.Addr())
+	st, err := Open(ctx, strings.Replace(from, publisher.Addr(), way.Addr, 1), Options{Schema: logicalSchema})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+	way.Retarget(subscriber.Addr())
+	way.Break()
+	testenv.Eventually(t, "a running trial refuses the subscriber", func() bool { return refusal(put(st)) })
+}
