@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -46,6 +47,16 @@ func Of(err error) Class {
 		c.NeedsPerson = !socket
 	}
 	return c
+}
+
+// MayTakeEffect reports whether a commit that has failed with err may have taken effect, or may still do so.
+func MayTakeEffect(err error) bool {
+	if wait, ok := errors.AsType[*failover.Error](err); ok {
+		return wait.Loss // a handle may notice a loss in the reply
+	}
+	c := Of(err)
+	refused := c.Rejected || errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrUnsupported)
+	return c.Outage || !refused
 }
 
 // markedLasting reports whether a driver has marked an outage as one that needs a person.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/errclass"
-	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -57,7 +56,7 @@ func (t *Tracker) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 	switch {
 	case err == nil && res.Committed:
 		t.unanswered.Store(false)
-	case err != nil && !hadNoEffect(err):
+	case err != nil && errclass.MayTakeEffect(err):
 		t.unanswered.Store(true)
 	}
 	return res, err
@@ -72,12 +71,4 @@ func (t *Tracker) Explain(err error) error {
 		return Unknown(err)
 	}
 	return err
-}
-
-// hadNoEffect reports whether the error of a commit is a certain refusal. A loss is none: a handle may notice it in the reply.
-func hadNoEffect(err error) bool {
-	if wait, ok := errors.AsType[*failover.Error](err); ok {
-		return !wait.Loss
-	}
-	return errclass.Of(err).Rejected || errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrLeaseNotFound) || errors.Is(err, store.ErrUnsupported)
 }

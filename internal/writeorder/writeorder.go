@@ -20,7 +20,6 @@ package writeorder
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
@@ -80,7 +79,7 @@ func (w *Writer) send(ctx context.Context, seat store.Cond, tx store.Tx, canRewr
 		res, err := w.st.Commit(ctx, ordered)
 		switch record := res.Entry(w.record.Key); {
 		case err != nil:
-			if mayTakeEffect(err) {
+			if errclass.MayTakeEffect(err) {
 				w.abandon(revision)
 			}
 		case res.Committed:
@@ -135,12 +134,4 @@ func (w *Writer) advance(from, to store.Revision) {
 	if w.revision == from {
 		w.revision = to
 	}
-}
-
-func mayTakeEffect(err error) bool {
-	if wait, ok := errors.AsType[*failover.Error](err); ok && !wait.Loss {
-		return false
-	}
-	c := errclass.Of(err)
-	return c.Outage || !c.Rejected && !errors.Is(err, store.ErrConflict) && !errors.Is(err, store.ErrLeaseNotFound)
 }
