@@ -21,6 +21,7 @@ var targets = []struct {
 	{"tenure", ".", []string{".", "test/core"}},
 	{"protocol", "internal/protocol", []string{"internal/protocol", ".", "test/core", "move"}},
 	{"writeorder", "internal/writeorder", []string{"test/core"}},
+	{"orders", "internal/orders", []string{"test/core"}},
 	{"once", "once", []string{"once"}},
 	{"shard", "shard", []string{"shard"}},
 	{"cluster", "cluster", []string{"cluster"}},

@@ -84,7 +84,7 @@ func parseFunctions(t *testing.T, positions *token.FileSet, folder string) []*as
 
 // condMakers returns the names of the functions that return one condition.
 func condMakers(functions []*ast.FuncDecl) map[string]bool {
-	names := map[string]bool{"Absent": true, "Exists": true, "ModifiedAt": true}
+	names := map[string]bool{"Absent": true, "Exists": true, "ModifiedAt": true, "Unchanged": true}
 	for _, f := range functions {
 		if results := f.Type.Results; results.NumFields() == 1 && types.ExprString(results.List[0].Type) == "store.Cond" {
 			names[f.Name.Name] = true
