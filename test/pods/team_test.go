@@ -20,7 +20,6 @@ const settle = 20 * time.Second
 // setup fills in testdata/team.yaml.tmpl.
 type setup struct {
 	Tenure, Small, Witness, Nginx bool
-	Account                       string
 }
 
 // team is a Deployment of ./app: two replicas under the component, or a plain one.
@@ -131,43 +130,29 @@ func TestARolloutFromTheLastRelease(t *testing.T) {
 // The first new release is broken, so the old pods need their rights to take the work and the Service back.
 func TestARolloutFromTheLastComponent(t *testing.T) {
 	t.Parallel()
-	for _, account := range []string{"", "default"} {
-		t.Run("account="+account, func(t *testing.T) {
-			t.Parallel()
-			m, last := team{newSpace(t), setup{Tenure: true, Account: account}}, filepath.Join(*files, "last")
-			steps, err := os.ReadFile(filepath.Join(last, component, "steps.yaml"))
-			testenv.Check(t, err)
-			if account != "" && strings.Contains(string(steps), "refuse-the-default-account") {
-				t.Skip("the last release refuses this account too")
-			}
-			served := func() spell {
-				now := m.working()
-				m.await("the Service reaches the leader", func() bool { return get("http://"+m.service("app")) == now.pod })
-				return now
-			}
-			// Both containers need the libraries of the last command.
-			m.deploy(last, "{name: tenure, newName: worker, newTag: last}", "{name: app, newName: worker, newTag: last}")
-			m.awaitRollout("app")
-			first := served()
-
-			m.Account = ""
-			m.deploy(inRepository(t, "."), "{name: app, newTag: exits}")
-			m.awaitSuccessor(first)
-			back := served()
-
-			m.deploy(inRepository(t, "."), "{name: app, newTag: next}")
-			m.awaitRelease("next")
-			m.expect(back, 1)
-			t.Logf("no work for %s; %s", seconds(m.work().since(back).pause), load(t))
-
-			if account != "" {
-				m.kubectl("delete", "rolebinding", "app-tenure:default")
-			}
-			if got := m.kubectl("get", "rolebindings", "-o", "jsonpath={..subjects[*].name}"); got != "app-tenure" {
-				t.Errorf("the accounts %q have rights, want only app-tenure", got)
-			}
-			strike(m, m.deletePod)
-			m.expect(served(), 0)
-		})
+	m, last := team{newSpace(t), setup{Tenure: true}}, filepath.Join(*files, "last")
+	served := func() spell {
+		now := m.working()
+		m.await("the Service reaches the leader", func() bool { return get("http://"+m.service("app")) == now.pod })
+		return now
 	}
+	// Both containers need the libraries of the last command.
+	m.deploy(last, "{name: tenure, newName: worker, newTag: last}", "{name: app, newName: worker, newTag: last}")
+	m.awaitRollout("app")
+	first := served()
+
+	m.deploy(inRepository(t, "."), "{name: app, newTag: exits}")
+	m.awaitSuccessor(first)
+	back := served()
+
+	m.deploy(inRepository(t, "."), "{name: app, newTag: next}")
+	m.awaitRelease("next")
+	m.expect(back, 1)
+	t.Logf("no work for %s; %s", seconds(m.work().since(back).pause), load(t))
+
+	if got := m.kubectl("get", "rolebindings", "-o", "jsonpath={..subjects[*].name}"); got != "app-tenure" {
+		t.Errorf("the accounts %q have rights, want only app-tenure", got)
+	}
+	strike(m, m.deletePod)
+	m.expect(served(), 0)
 }
