@@ -55,7 +55,7 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 
 // isCovered reports whether the next release has all kinds of data of this one, and its drivers store them in the same way.
 // CI then reads only one of its stores, so that it does not take longer with each release.
-func (r release) isCovered() bool { return r.commit == pastAndHosts }
+func (r release) isCovered() bool { return r.commit == pastAndHosts || r.commit == trialsAndReplicas }
 
 // load returns a world over a new store with the data of the release.
 func (r release) load(t *testing.T, kind storeenv.Kind) *world {
@@ -89,6 +89,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(trialsAndReplicas) {
 		w.expectOldTrials(st)
 		w.expectOldReplicas(st)
+	}
+	if r.has(countedStops) {
+		w.expectStops(st, dataStops)
 	}
 	if t.Failed() {
 		return
@@ -135,6 +138,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(trialsAndReplicas) {
 		w.continuesOldTrials()
 		w.continuesOldReplicas(st)
+	}
+	if r.has(countedStops) {
+		w.continuesOldStops(st)
 	}
 }
 

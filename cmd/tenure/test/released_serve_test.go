@@ -60,6 +60,9 @@ func (r release) restoresBackup(t *testing.T) {
 		w.expectOldTrials(st)
 		w.expectOldReplicas(st)
 	}
+	if r.has(countedStops) {
+		w.expectStops(st, dataStops)
+	}
 	w.do("status", "--drains").expect(0).matches(regexp.QuoteMeta(dataHost))
 	w.do("status", dataPaused).expect(0).matches("until Monday")
 

@@ -26,6 +26,7 @@ const (
 	serverBackups      = "269c045" // of "tenure serve"
 	format2ByDefault   = "269c045" // for a new small store
 	trialsAndReplicas  = "d97677f" // records of --release, and of replicas that differ, stop or are gone
+	countedStops       = "bcebba5" // the record of a run counts the orderly stops of its scheduled time
 )
 
 var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)

@@ -90,6 +90,7 @@ func (w *world) fillDataSet() {
 	w.fillWithHosts()
 	w.fillWithTrials()
 	w.fillWithReplicas()
+	w.fillWithStops()
 	w.fillWithGroups()
 }
 
@@ -248,6 +249,7 @@ func (w *world) printed() []byte {
 		{"history", dataPaged}, {"jobs", dataPaged}, {"jobs", dataRepeated}, {"jobs", dataExcused}, {"jobs", dataCalledOff}, {"jobs", dataOverlapped},
 		{"history", dataCalledOff}, {"status", "--drains"}, {"status", dataHosted},
 		{"status", dataRollout}, {"history", dataRollout},
+		{"jobs", dataRestarted},
 	} {
 		all = append(all, answer{args, w.prints(args)})
 	}
