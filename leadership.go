@@ -259,9 +259,11 @@ func (l *Leadership) proved(sent protocol.Instant, rev store.Revision, current b
 	return nil
 }
 
-// lossCause returns why the term is not held. It returns ErrLost if the term's end has not been
-// handled yet.
+// lossCause returns why the term is not held. It returns ErrLost if a deadline has passed, and the session has not handled that yet.
 func (l *Leadership) lossCause() error {
+	if l.ended.Load() {
+		<-l.ctx.Done() // follows at once, and may have a clean cause
+	}
 	if cause := l.Cause(); cause != nil {
 		return cause
 	}

@@ -14,9 +14,9 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
 	memberapi.CheckFree = checkFree
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
-	memberapi.SessionOf = func(l any) memberapi.Session {
-		s := l.(*Leadership).s
-		return memberapi.Session{Lease: s.lease.ID, Context: s.ctx, Idle: l.(*Leadership).setIdle, Writer: s.writer}
+	memberapi.SessionOf = func(term any) memberapi.Session {
+		l := term.(*Leadership)
+		return memberapi.Session{Lease: l.s.lease.ID, Context: l.s.ctx, Idle: l.setIdle, WhyNotHeld: l.lossCause, Writer: l.s.writer}
 	}
 }
 

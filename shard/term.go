@@ -223,5 +223,5 @@ func (t *Term) lossCause() error {
 	if cause := t.Cause(); cause != nil {
 		return cause
 	}
-	return tenure.ErrLost
+	return memberapi.SessionOf(t.member).WhyNotHeld()
 }

@@ -55,6 +55,8 @@ type Session struct {
 	// Idle says that the term has ended, and that its function only finishes its writes to the store. So the member does not warn of
 	// it. seated says whether other members wait for those writes.
 	Idle func(seated bool)
+	// WhyNotHeld returns the cause of the end of a term that is not held, also before its context has that cause.
+	WhyNotHeld func() error
 	// Writer sends the writes of its terms.
 	Writer *writeorder.Writer
 }

@@ -3,6 +3,7 @@ package core_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,6 +105,29 @@ func TestCheckpointObeysTheCallersContext(t *testing.T) {
 		}
 		if _, err := tenure.Checkpoint(t.Context(), nil, put("k", "v")); !errors.Is(err, store.ErrUnsupported) {
 			t.Errorf("no term: %v", err)
+		}
+	})
+}
+
+// A consumer may skip its checkpoint after ErrLost.
+func TestAWriteDuringACleanEndReportsNoLoss(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		a, err := w.tryJoin(tenure.Options{FlapLimit: -1})
+		w.must(err)
+		for range 300 {
+			l, spins, result := a.campaign("x"), make(chan struct{}), make(chan error)
+			go func() {
+				close(spins)
+				for l.Held() {
+					runtime.Gosched()
+				}
+				result <- l.Announce(t.Context(), nil)
+			}()
+			<-spins
+			w.must(l.Resign(t.Context()))
+			if err := <-result; !errors.Is(err, tenure.ErrResigned) {
+				t.Fatalf("the write returned %v", err)
+			}
 		}
 	})
 }
