@@ -68,13 +68,16 @@ type Job struct {
 	// Err is not nil if a key of the job cannot be read. The other fields have the rest.
 	Err error
 
-	causes map[int64]string // of the missed times, by UnixNano
+	causes       map[int64]string // of the missed times, by UnixNano
+	failedBefore bool             // the run that ended before LastEnded has failed or was lost
+	mending      bool             // Last goes on, and is a run of Again in the place of a run that has failed or was lost
 }
 
-// Failed reports whether the last run that has ended has failed or was lost, unless it awaits a retry or the job is retired.
+// Failed reports whether the last run that has ended has failed or was lost. The first failure after a success does not count while
+// it awaits a retry. A failed job stays failed until a run succeeds, or the job is retired.
 // A run that goes on for 5 s after its time limit has failed, too.
 func (j Job) Failed() bool {
-	if r := j.Last; r != nil && r.State == Running && r.TimedOut {
+	if r := j.Last; r != nil && r.State == Running && (r.TimedOut || j.mending) {
 		return !j.Retired
 	}
 	r := cmp.Or(j.LastEnded, j.Last)
@@ -82,7 +85,7 @@ func (j Job) Failed() bool {
 		return false
 	}
 	awaitsRetry := !j.RetryAt.IsZero() && !r.ByHand
-	return r.isUnsuccessful() && !awaitsRetry
+	return r.isUnsuccessful() && (!awaitsRetry || j.failedBefore)
 }
 
 // Jobs asks the store for all jobs, in one request. They are sorted by name, and numbers in names as numbers. Errors:
@@ -293,7 +296,9 @@ func (k *jobKeys) job(now time.Time) Job {
 			continue // the repetition of an older time says nothing about the newest one
 		}
 		j.Last = &r
+		j.mending = repeated && r.State == Running && r.earlier != ""
 		if r.State != Running {
+			j.failedBefore = j.LastEnded != nil && j.LastEnded.isUnsuccessful()
 			j.LastEnded = &r
 		}
 	}
