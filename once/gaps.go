@@ -38,7 +38,7 @@ func runCause(r Record) string {
 }
 
 func pauseCause(pause *store.Entry) string {
-	return "the job was paused" + controlIn(pause).String()
+	return jobrecord.Paused + controlIn(pause).String()
 }
 
 func drainCause(drain *store.Entry) string {

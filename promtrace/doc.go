@@ -80,6 +80,7 @@
 //	tenure_job_next_run_timestamp_seconds      gauge
 //	tenure_job_last_success_timestamp_seconds  gauge
 //	tenure_job_last_missed_timestamp_seconds   gauge  the latest scheduled time without a run; absent in a pause
+//	tenure_job_last_missed_in_pause            gauge  1 if a pause has caused that missed time
 //	tenure_job_last_run_timestamp_seconds      gauge  when the last run began
 //	tenure_job_last_run_state                  gauge  1 or 0, by state: running, done, failed or lost
 //	tenure_job_last_run_duration_seconds       gauge  so far, while the job runs

@@ -23,6 +23,7 @@ var (
 	jobRunning = jobDesc("tenure_job_running", "1 while the job runs.")
 	jobPaused  = jobDesc("tenure_job_paused", "1 while the job is paused.")
 
+	jobSkipped  = jobDesc("tenure_job_last_missed_in_pause", "1 if a pause has caused the latest missed time.")
 	jobSource   = jobDesc("tenure_job_source_info", "1 for a job of a crontab, with its place.", "crontab", "file", "line")
 	jobLabel    = jobDesc("tenure_job_label_info", "1 for a job whose name does not say what it does, with its label.", "label")
 	jobReplicas = jobDesc("tenure_job_replicas", "Live replicas that have the job.")
@@ -42,7 +43,7 @@ var (
 	jobExitCode = jobDesc("tenure_job_last_run_exit_code", "Exit code of the last run, if it has one.")
 
 	jobDescs = []*prometheus.Desc{
-		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobLabel, jobReplicas, jobRetrying, jobTries,
+		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobLabel, jobReplicas, jobRetrying, jobTries, jobSkipped,
 		jobNext, jobSuccess, jobMissed, jobBegan, jobState, jobDuration, jobExitCode, jobWait, jobUnattended, jobDiffers, jobDiverged,
 	}
 )
@@ -88,8 +89,9 @@ func jobMetrics(e snapshot.Entry) []prometheus.Metric {
 	}
 	addTime(jobNext, j.Next)
 	addTime(jobSuccess, j.LastSuccess)
-	if !j.Paused {
+	if !j.Paused && !j.LastMissed.IsZero() {
 		addTime(jobMissed, j.LastMissed)
+		add(jobSkipped, number(snapshot.MissedInPause(*j)))
 	}
 	if r == nil {
 		return metrics

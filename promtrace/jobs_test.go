@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -79,4 +81,34 @@ func TestTheLabelOfAJobIsAMetric(t *testing.T) {
 		_ = s.Run(ctx)
 		expect(t, registryOf(st), `tenure_job_label_info{job_name="n",label="rake report"} 1`)
 	})
+}
+
+func TestTheTimesOfAPauseAreMarkedAfterItsEnd(t *testing.T) {
+	t.Parallel()
+	for _, length := range []time.Duration{91 * time.Second, 2 * time.Minute, 10*time.Minute + 29*time.Second, 10*time.Minute + 31*time.Second, 70 * time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			st := memstore.New()
+			defer st.Close()
+			s, err := once.NewScheduler(st, once.SchedulerOptions{Ended: func(string, once.Record, error) {}})
+			testenv.Check(t, err)
+			testenv.Check(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Work: func(context.Context, once.Run) error { return nil }}}))
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go func() { _ = s.Run(ctx) }() // the bubble waits for it
+			reg, view := registryOf(st), tenure.NewView(st, "n")
+			pass(90 * time.Second)
+			testenv.Check(t, view.Pause(ctx, tenure.Reason{}))
+			pass(length)
+			testenv.Check(t, view.Unpause(ctx))
+			for range 10 {
+				pass(15 * time.Second)
+				expect(t, reg, `
+					tenure_job_last_missed_in_pause{job_name="n"} 1
+					tenure_job_late{job_name="n"} 0`)
+			}
+			stop()
+			pass(5 * time.Minute)
+			expect(t, reg, `tenure_job_last_missed_in_pause{job_name="n"} 0`)
+		})
+	}
 }

@@ -41,6 +41,11 @@ func MissedWithin(j once.Job, age time.Duration) bool {
 	return age > 0 && !j.Paused && !j.LastMissed.IsZero() && time.Since(j.LastMissed) <= age
 }
 
+// MissedInPause reports whether a pause is the cause of a job's last missed time.
+func MissedInPause(j once.Job) bool {
+	return strings.HasPrefix(j.WhyMissed(j.LastMissed), jobrecord.Paused)
+}
+
 // NeedsReplicas reports whether a job belongs to schedulers. Other jobs have no process between their runs, so it means
 // nothing that they have no replica.
 func NeedsReplicas(j once.Job) bool {
