@@ -51,6 +51,9 @@ func (k EventKind) String() string {
 // between, missed events are reported as one Gap. A slow consumer delays no other consumer. An
 // outage of the store does not end the sequence. The last element is an error: that of ctx,
 // [ErrInvalid], [ErrCorrupt], [store.ErrClosed], or [store.ErrUnsupported].
+//
+// If all members are dead, Vacant follows within two TTLs, except on a replica. The first event may name a dead leader, as
+// [View.Read] may. If a silent leader renews its lease after all, a Gap follows, and Elected with the same token.
 func (v *View) Observe(ctx context.Context) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		if err := v.follow(ctx, func(ev Event) bool { return yield(ev, nil) }, nil); err != nil {
@@ -122,6 +125,9 @@ func (o *observer) handleBatch(batch store.Batch, key string) error {
 				event.Kind, event.Leader = Elected, leader
 			}
 		}
+		if relisted && event.Kind == Elected { // a leader that the handle has hidden may be back, with its old token
+			o.view.rememberLeader(&event.Leader, batch.Revision)
+		}
 		if relisted {
 			o.emit(Event{Kind: Gap, From: o.token, To: event.Leader.Token, Revision: batch.Revision})
 		}
@@ -153,7 +159,7 @@ func (o *observer) emit(ev Event) {
 		o.view.rememberLeader(&ev.Leader, ev.Revision)
 		o.token = ev.Leader.Token
 	case Vacant:
-		o.view.rememberLeader(nil, ev.Revision)
+		o.view.rememberVacant(ev.Revision)
 		o.token = 0
 	}
 	o.begun = true

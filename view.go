@@ -103,8 +103,20 @@ func (v *View) rememberLeader(leader *Leader, rev store.Revision) {
 	}
 }
 
+// rememberVacant notes that the terms up to rev are over. A later read may have shown such a term, because a handle hides a dead
+// leader without a new revision.
+func (v *View) rememberVacant(rev store.Revision) {
+	if s := v.last.Load(); s != nil && s.leader != nil && s.leader.Token <= rev {
+		rev = max(rev, s.rev)
+	}
+	v.rememberLeader(nil, rev)
+}
+
 // Read asks the store for the leader. It returns false if the election has none. Errors:
 // [ErrInvalid], [ErrCorrupt], and those of the store and of ctx.
+//
+// Read does not wait for heartbeats. If all members are dead, it can name a dead leader for about one TTL after the first read
+// through this handle on the store. [store.AwaitOverdue] waits for the proof.
 func (v *View) Read(ctx context.Context) (Leader, bool, error) {
 	err := checkName("election name", v.election)
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Watch does the same as Node.Watch.
+// Watch does the same as Node.Watch. If all nodes are dead, a new handle on the store can show them for one TTL.
 func (v *View) Watch(ctx context.Context, key string) iter.Seq2[Event, error] {
 	return v.watch(ctx, stateOf(key), checkKey(key))
 }
 
-// WatchPrefix does the same as Node.WatchPrefix.
+// WatchPrefix does the same as Node.WatchPrefix. If all nodes are dead, a new handle on the store can show them for one TTL.
 func (v *View) WatchPrefix(ctx context.Context, prefix string) iter.Seq2[Event, error] {
 	return v.watch(ctx, stateFrom(prefix), nil)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// WatchNodes does the same as Node.WatchNodes.
+// WatchNodes does the same as Node.WatchNodes. If all nodes are dead, a new handle on the store can show them for one TTL.
 func (v *View) WatchNodes(ctx context.Context) iter.Seq2[NodeEvent, error] {
 	return func(yield func(NodeEvent, error) bool) {
 		if err := checkName("cluster name", v.name, MaxName); err != nil {

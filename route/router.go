@@ -106,6 +106,8 @@ type leader struct {
 
 // New returns a router for an election over st, which follows the leader until [Router.Close]. The caller
 // closes the router before the store. Its error is [tenure.ErrInvalid].
+//
+// If all members are dead, a router on a new handle can forward to the dead leader for one TTL; see [tenure.View.Observe].
 func New(st store.Store, election string, opts Options) (*Router, error) {
 	err := name.Check("election name", election, tenure.MaxName)
 	switch {

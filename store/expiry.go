@@ -8,7 +8,7 @@ import "context"
 // renewal for a whole TTL. So if all members are dead, a process that lives for a shorter time still lists their entries.
 // AwaitOverdue observes each such lease whose last renewal looks older than its TTL, for up to one more TTL. It returns the
 // leases that were not renewed in this time, and ends them if st may write. A wrong wall clock can make it wait, but cannot
-// make it return a live lease.
+// make it return a live lease. A replica that lags can, because no renewals arrive there.
 //
 // It returns at once if no lease looks overdue, and over all other stores. With an error, it returns the leases that it has
 // found so far. A driver with such leases has a method of the same name.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/hidden"
 	"github.com/tenure-go/tenure/internal/retry"
 )
 
@@ -38,6 +39,7 @@ const (
 // report, which may be nil and must not block.
 func Follow(ctx context.Context, st Store, prefix string, report func(error)) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
+		ctx := hidden.WithKeys(ctx)
 		f := follower{st: st, prefix: prefix, known: map[string]Revision{}}
 		f.pauses = retry.Backoff{Min: followBackoffMin, Max: followBackoffMax, Jitter: retry.Around}
 		for {

@@ -27,6 +27,11 @@
 //     commit. A lease may end early for two reasons, Revoke and proof: a driver may end it when
 //     it is certain that the process that holds the lease is dead. A process that is stopped,
 //     slow or cut off is not dead.
+//   - A handle that cannot write shows a lease as ended when a writer would have ended it, even if
+//     no writer is left. List leaves out its entries, and Watch yields their deletions once. No
+//     commit has happened, so these may repeat the watch's last revision. If the lease is renewed
+//     after all, the entries return, and the watch ends with [ErrCompacted]. The rule does not hold
+//     on a replica, which may only lag, or for a handle that has written before.
 //   - An entry is on the lease that its last Put named, or on none.
 //   - After a lost reply the outcome is unknown: the request may have taken effect, or may
 //     still do so later. A driver then returns an error that is neither [ErrConflict],

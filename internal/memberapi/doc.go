@@ -16,6 +16,8 @@
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
 //	leasetime.key            a term                    pgstore; a shard          a fenced write gets the shorter deadline of peers
 //	overdue.key              "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
+//	overdue.readerKey        commands that read        the observer of leases    no command says that it reads a replica
+//	hidden.key               store.Follow              the handle of a reader    a watch that resumes may miss that a lease is back
 //	warn.trialKey            "verify"; "bench"         pgstore, when it opens    their writes may stop a logical subscription
 //	termctx.key              route; managerlead        route.TermOf              it returns false
 //	memberapi.joinKey        the command; once         tenure.Join               nothing: no wrapper lies between

@@ -58,6 +58,10 @@ func (r *registers) refuseReplica(ctx context.Context, c *conn, at row) (unknown
 	return false, nil
 }
 
+// OnReplica implements expiry.Replicated. A replica without read_only passes refuseReplica if its replication has stopped, or if the
+// account may not look. So a server counts as a replica until a member has written to it.
+func (r *registers) OnReplica(context.Context) (bool, error) { return r.latest().promoted(), nil }
+
 func replicates(server string) string {
 	return server + " is a replica without read_only: name the primary in the URL; if this server has become the primary, run STOP REPLICA on it"
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/expiry"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/internal/silence"
@@ -91,6 +92,7 @@ type registers struct {
 var _ interface {
 	regstore.Registers
 	regstore.Refresher
+	expiry.Replicated
 } = (*registers)(nil)
 
 // row is the result of a read.

@@ -20,7 +20,8 @@
 //
 // Leases do not use the server's clock, so it may be set. Members observe each other's leases, and end one when it was
 // not renewed for its TTL on their own clock. A process that has just connected waits for the whole TTL. If all
-// members are dead, they stay listed: see [store.AwaitOverdue].
+// members are dead, it lists them until then: see [store.AwaitOverdue]. A read-only handle hides such leases instead of
+// ending them, except on a standby or a logical subscriber.
 //
 // # Failover
 //

@@ -82,13 +82,31 @@ func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) (all []expiry.P
 		all = nil
 		var l store.Lease
 		var pulse int64
-		_, err := pgx.ForEachRow(rows, []any{(*int64)(&l.ID), (*int64)(&l.TTL), &pulse}, func() error {
-			all = append(all, describe(l, pulse))
+		var replica bool
+		_, err := pgx.ForEachRow(rows, []any{(*int64)(&l.ID), (*int64)(&l.TTL), &pulse, &replica}, func() error {
+			p := describe(l, pulse)
+			p.Replica = replica
+			all = append(all, p)
 			return nil
 		})
 		return err
-	}, `SELECT id, ttl, pulse FROM "tenure".leases WHERE id = ANY($1::bigint[])`, numbers)
+	}, `SELECT id, ttl, pulse, `+s.replicaSQL()+` FROM "tenure".leases WHERE id = ANY($1::bigint[])`, numbers)
 	return all, err
+}
+
+// OnReplica implements expiry.Replicated.
+func (s leases) OnReplica(ctx context.Context) (replica bool, err error) {
+	err = s.look(ctx, firstRow(&replica), "SELECT "+s.replicaSQL())
+	return replica, err
+}
+
+// replicaSQL is true on a standby and on a logical subscriber. It belongs in the statement that reads the pulses, because the next
+// statement may reach another server.
+func (s leases) replicaSQL() string {
+	if s.tables.subscribed.Load() {
+		return "pg_is_in_recovery() OR " + subscribedSQL(literal(s.schema))
+	}
+	return "pg_is_in_recovery()"
 }
 
 // End implements expiry.Driver.

@@ -27,7 +27,7 @@ import (
 type Options struct {
 	// Schema holds the tables. Each schema is a store of its own. Default: "tenure".
 	Schema string
-	// ReadOnly opens the store for List and Watch only. It also works on a standby; watches poll there.
+	// ReadOnly opens the store for List and Watch only. It also works on a standby; watches poll there, and keep dead members.
 	ReadOnly bool
 	// Synchronous says that the servers replicate synchronously, so that a standby which is
 	// promoted has every commit. Elections then go on at once after a failover. By default those
@@ -47,7 +47,9 @@ type Options struct {
 
 // Store is a store in one schema of a PostgreSQL database. It implements store.Store.
 type Store struct {
-	*revisionStore
+	*filteredStore
+	revisionStore *revisions.Store // below filteredStore
+
 	pool        *pgxpool.Pool // of pools
 	pools       *pools
 	silence     *silence.Detector
@@ -76,9 +78,9 @@ type Store struct {
 
 var _ store.Store = (*Store)(nil)
 
-// revisionStore has the methods of store.Store that callers use. It turns the revisions of the database into
-// ones that never go back, and calls the methods of type database.
-type revisionStore = revisions.Store
+// filteredStore has the methods of store.Store that callers use. It turns the revisions of the database into
+// ones that never go back, hides dead members from readers, and calls the methods of type database.
+type filteredStore = expiry.Filter
 
 // database is the store with its own revisions.
 type database struct{ *Store }
@@ -183,6 +185,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.observer = expiry.New(leases{database{s}}, opts.ReadOnly)
 	s.revisionStore = revisions.New(database{s}.withStandbys(), opts.ReadOnly)
+	s.filteredStore = expiry.NewFilter(s.revisionStore, s.observer)
 	if err = s.login(ctx); err == nil {
 		err = s.prepare(ctx)
 	}

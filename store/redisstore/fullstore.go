@@ -36,7 +36,7 @@ import (
 
 // fullStore is a full store, with revisions that never go back.
 type fullStore struct {
-	*revisions.Store
+	*expiry.Filter
 	raw *rawStore
 }
 
@@ -66,7 +66,7 @@ func (t target) openFull(ctx context.Context, opts Options, how access) (*fullSt
 	}
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	k.observer = expiry.New(leases{k}, k.readOnly)
-	s := &fullStore{Store: revisions.New(k, k.readOnly), raw: k}
+	s := &fullStore{Filter: expiry.NewFilter(revisions.New(k, k.readOnly), k.observer), raw: k}
 	if err = k.conn.examine(ctx); err == nil {
 		err = s.Reach(ctx)
 	}

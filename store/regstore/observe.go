@@ -25,8 +25,17 @@ type leases struct{ *Store }
 // pulsesAtOnce is the number of pulses that a handle reads at a time.
 const pulsesAtOnce = 8
 
-// Leases implements expiry.Driver. It needs no request, because the handle follows the book.
-func (s leases) Leases(context.Context, int64) (all []store.Lease, state int64, err error) {
+// Leases implements expiry.Driver. It needs no request if the handle follows the book. A reader without a watch does not, because
+// some drivers would poll several times a second.
+func (s leases) Leases(ctx context.Context, _ int64) (all []store.Lease, state int64, err error) {
+	s.mu.Lock()
+	following := s.following
+	s.mu.Unlock()
+	if !following && s.expiry.Attends() {
+		if _, err := s.read(ctx); err != nil {
+			return nil, 0, err
+		}
+	}
 	at, _ := s.latest()
 	for id, ttl := range at.book.leases {
 		all = append(all, store.Lease{ID: id, TTL: ttl})
@@ -50,6 +59,9 @@ func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) ([]expiry.Pulse
 			reading.Go(func() {
 				value, version, err := s.pulseOf(ctx, p.ID)
 				some[i], errs[i] = newPulse(p.Lease, value, version), err
+				if err == nil {
+					some[i].Replica, errs[i] = s.OnReplica(ctx)
+				}
 			})
 		}
 		reading.Wait()
@@ -65,6 +77,14 @@ func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) ([]expiry.Pulse
 		return nil, err
 	}
 	return slices.DeleteFunc(all, func(p expiry.Pulse) bool { return at.book.leases[p.ID] == 0 }), nil
+}
+
+// OnReplica implements expiry.Replicated. Registers that implement it must answer without a request.
+func (s leases) OnReplica(ctx context.Context) (bool, error) {
+	if r, ok := s.registers.(expiry.Replicated); ok {
+		return r.OnReplica(ctx)
+	}
+	return false, nil
 }
 
 // End implements expiry.Driver.

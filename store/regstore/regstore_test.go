@@ -17,6 +17,13 @@ func open(m regstore.Registers) *regstore.Store {
 	return regstore.New(m, regstore.Options{Name: "registers", PowerLoss: "everything", MinTTL: 100 * time.Millisecond})
 }
 
+// unwritable are the registers of a user who may only read.
+type unwritable struct{ regstore.Registers }
+
+func (unwritable) Swap(context.Context, string, regstore.Version, []byte) (regstore.Version, error) {
+	return "", store.ErrDenied
+}
+
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	for i, c := range storetest.Cases() {
@@ -26,8 +33,9 @@ func TestConformance(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := regstore.NewMemory()
 				h := storetest.Harness{
-					Open:    func(context.Context) (store.Store, error) { return open(m), nil },
-					Compact: func(ctx context.Context, st store.Store) error { return st.(*regstore.Store).Compact(ctx) },
+					Open:         func(context.Context) (store.Store, error) { return open(m), nil },
+					OpenReadOnly: func(context.Context) (store.Store, error) { return open(unwritable{m}), nil },
+					Compact:      func(ctx context.Context, st store.Store) error { return st.(*regstore.Store).Compact(ctx) },
 				}
 				// Cases of one call wait for each other, which a bubble does not allow.
 				err = storetest.Cases()[i].Run(t.Context(), h)

@@ -69,7 +69,7 @@ type Options struct {
 
 // Store is a store over registers. It implements store.Store.
 type Store struct {
-	*revisionStore
+	*filteredStore
 	registers Registers
 	opts      Options
 	expiry    *expiry.Observer
@@ -104,9 +104,9 @@ type cached struct {
 
 var _ store.Store = (*Store)(nil)
 
-// revisionStore has the methods of store.Store that callers use. It turns the book's revisions into ones that never
-// go back, and calls the methods of type raw.
-type revisionStore = revisions.Store
+// filteredStore has the methods of store.Store that callers use. It turns the book's revisions into ones that never
+// go back, hides dead members from readers, and calls the methods of type raw.
+type filteredStore = expiry.Filter
 
 // raw is the store with the book's own revisions.
 type raw struct{ *Store }
@@ -121,7 +121,7 @@ func New(registers Registers, opts Options) *Store {
 	s.reads, s.changes = queue{store: s, serve: s.serveReads}, queue{store: s, serve: s.serveChanges}
 	s.cached.book, _ = decode(nil) // an empty book has no error
 	s.ctx, s.close = context.WithCancelCause(context.Background())
-	s.revisionStore = revisions.New(raw{s}, false)
+	s.filteredStore = expiry.NewFilter(revisions.New(raw{s}, false), s.expiry)
 	return s
 }
 

@@ -164,8 +164,19 @@ func atATime(c store.Capabilities) int {
 }
 
 // openRaw opens a handle. It returns the handle, and the check's own part of the store.
-func (e *env) openRaw() (raw, part store.Store) {
-	raw, err := e.Open(e.ctx)
+func (e *env) openRaw() (raw, part store.Store) { return e.openWith(e.Open) }
+
+// openReadOnly is open for a handle that cannot write, if the harness has such handles.
+func (e *env) openReadOnly() store.Store {
+	if e.OpenReadOnly == nil {
+		return e.open()
+	}
+	_, part := e.openWith(e.OpenReadOnly)
+	return part
+}
+
+func (e *env) openWith(open func(context.Context) (store.Store, error)) (raw, part store.Store) {
+	raw, err := open(e.ctx)
 	e.must(err, "open")
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -18,6 +18,11 @@ var expiryChecks = []check{
 		expiryInTimeRenewed,
 	},
 	{"expiry/watched", "The lease of a closed handle ends while another handle only watches, and the watch reports it.", expiryWatched},
+	{
+		"expiry/read-only",
+		"After the last writer has died, a handle that cannot write shows its lease as ended, in listings and once in a watch.",
+		expiryReadOnly,
+	},
 	{"expiry/unread", "The lease of a closed handle ends within four TTLs while another handle only holds a lease.", expiryUnread},
 	{"expiry/one-commit", "When a lease ends, everything that hangs on it is deleted in one commit, which watches see.", expiryOneCommit},
 	{"expiry/others-stay", "When a lease ends, what was moved away from it stays.", expiryOthersStay},
@@ -117,12 +122,41 @@ func (e *env) abandon(key string) ending {
 func expiryWatched(e *env) {
 	e.keepHistory()
 	w := e.started(e.open(), "", "begin")
-	ttl := e.abandon("a").lease.TTL
+	e.awaitDeletion(w, "a", e.abandon("a").lease.TTL)
+}
+
+func expiryReadOnly(e *env) {
+	e.keepHistory()
+	end := e.abandon("a")
+	reader := e.openReadOnly()
+	l := e.list(reader, store.Prefix(""))
+	if l.Entry("a") == nil && time.Since(end.sent) >= end.lease.TTL {
+		e.failf("%w for a lease of %v", errSlow, end.lease.TTL)
+	}
+	w := e.watch(reader, "", l.Revision)
+	end.done = time.Now() // a new handle may count the TTL from its first read
+	e.await(reader, "a", end, true)
+	e.awaitDeletion(w, "a", end.lease.TTL)
+
+	writer := e.open()
+	end.done = time.Now()
+	e.await(writer, "a", end, false)
+	for _, ch := range w.upTo(e.put(writer, "end", "")) {
+		e.check(!deletes(ch, "a"), "the watch has reported the end of a lease twice")
+	}
+}
+
+func deletes(ch store.Changes, key string) bool {
+	return slices.ContainsFunc(ch.Events, func(ev store.Event) bool { return ev.Deleted && ev.Entry.Key == key })
+}
+
+// awaitDeletion waits until a watch reports the end of the lease of key.
+func (e *env) awaitDeletion(w *watch, key string, ttl time.Duration) {
 	for limit := time.After(ttl + patience); ; {
 		select {
 		case s := <-w.steps:
 			e.must(s.err, "watch")
-			if slices.ContainsFunc(s.Events, func(ev store.Event) bool { return ev.Deleted && ev.Entry.Key == "a" }) {
+			if deletes(s.Changes, key) {
 				return
 			}
 		case <-limit:

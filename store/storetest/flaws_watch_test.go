@@ -182,7 +182,7 @@ var watchFlaws = []flaw{
 	{"new keys are lost", "watch/last-state", onEvent(func(ev *store.Event) bool {
 		return ev.Deleted || ev.Entry.Created != ev.Entry.Modified || !strings.Contains(ev.Entry.Key, "key/")
 	})},
-	{"deletes are lost", "watch/deletes watch/last-state lease/revoked expiry/one-commit expiry/watched", onEvent(
+	{"deletes are lost", "watch/deletes watch/last-state lease/revoked expiry/one-commit expiry/watched expiry/read-only", onEvent(
 		func(ev *store.Event) bool { return !ev.Deleted })},
 	{"progress runs ahead", "watch/monotone", onStep(func(c store.Changes) []store.Changes {
 		return []store.Changes{{Revision: c.Revision + 5}, c}

@@ -50,6 +50,9 @@ type Harness struct {
 	// Open returns a new handle on the same store at each call, as another process would have.
 	// The suite closes the handle. Required.
 	Open func(ctx context.Context) (store.Store, error)
+	// OpenReadOnly is Open for a handle that cannot write. The default is Open. Its case,
+	// "expiry/read-only", shows most when no other handle on the store is open.
+	OpenReadOnly func(ctx context.Context) (store.Store, error)
 	// Prefix is prepended to the random prefix of each case.
 	Prefix string
 	// Compact drops the store's history up to now, and returns when it is gone. Without Compact,

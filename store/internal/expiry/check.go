@@ -2,6 +2,7 @@ package expiry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,9 +42,13 @@ func (o *Observer) run() {
 			o.sleep(wait)
 			continue
 		}
-		if err == nil {
+		switch {
+		case err == nil:
 			pauses.Reset()
-		} else { // members report an outage themselves
+		case errors.Is(err, store.ErrDenied) && o.Attends(): // a reader may lack the right to read pulses for good
+			retry.Sleep(o.ctx, pauses.Next())
+			o.sleep(usualTTL)
+		default: // members report an outage themselves
 			retry.Sleep(o.ctx, pauses.Next())
 		}
 	}
@@ -72,9 +77,14 @@ func (o *Observer) plan(now time.Time) (list bool, due []store.LeaseID, wait tim
 	defer o.mu.Unlock()
 	wait = time.Hour
 	o.trim(now)
+	if now.Before(o.reader.from) {
+		wait = o.reader.from.Sub(now)
+	}
 	if o.inRing(now) {
-		wait = o.listDue().Sub(now)
+		wait = min(wait, o.listDue(now).Sub(now))
 		list = wait <= 0
+	} else if o.readOnly {
+		return false, nil, wait
 	}
 	observed := o.observed(now)
 	slices.SortStableFunc(observed, func(a, b *lease) int { return b.wanted.Compare(a.wanted) }) // somebody waits for these
@@ -88,6 +98,9 @@ func (o *Observer) plan(now time.Time) (list bool, due []store.LeaseID, wait tim
 		}
 		switch {
 		case l.ending:
+		case l.over() && o.readOnly: // a late renewal becomes ever less likely
+			l.next = l.asked.Add(min(max(l.asked.Sub(l.since)-l.TTL, l.TTL/readsPerTTL), l.TTL))
+			soon = append(soon, l)
 		case l.over():
 			o.startToEnd(l)
 		default:
@@ -123,6 +136,7 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 	if err != nil {
 		return nil, err
 	}
+	o.reportReplica(pulses)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	arrived, found := time.Now(), make(map[store.LeaseID]lease, len(pulses))
@@ -135,8 +149,13 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 		if l.since.IsZero() || p.Mark != l.Mark {
 			l.moved, l.since = !l.since.IsZero(), arrived
 		}
+		renewed := p.Mark != l.Mark && !p.Ending
 		l.Pulse, l.asked = p, sent
+		o.judge(l, renewed, arrived)
 		l.next, l.timed = p.nextRead(sent)
+		if o.readOnly || o.alarmed(arrived) && !l.recent(l.wanted, arrived) { // no fail-over waits, so reads can share a request
+			l.next, l.timed = sent.Add(p.TTL/readsPerTTL), false
+		}
 		if due := p.Written.Add(l.pace); l.timed && l.pace > 0 && due.After(sent) && due.Add(renewalSlack).Before(l.next) {
 			l.next = due.Add(renewalSlack)
 		}
@@ -193,6 +212,9 @@ func (o *Observer) end(ctx context.Context, p Pulse) (ended bool, err error) {
 	defer cancel()
 	if ended, err = o.driver.End(bounded, p); ended {
 		o.Ended(p.ID)
+	}
+	if ctx.Err() == nil {
+		o.noteEnd(p, err == nil)
 	}
 	if err == nil || ctx.Err() != nil {
 		return ended, err

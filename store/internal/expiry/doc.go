@@ -32,16 +32,27 @@
 // if the wall clocks agree, and otherwise up to a third of the TTL after it. If holder and observer have different
 // heartbeats, it ends up to one of the observer's after its TTL. If its observer also dies, it takes up to 2 TTLs.
 //
+// # Readers
+//
+// If all members are dead, only readers are left to notice. A handle with a [Filter] that has never held a lease therefore attends: it
+// observes its part of the ring between its listings, too. When it finds a late pulse, it observes all leases for a TTL. So it proves
+// any number of deaths within two TTLs, whatever the wall clocks say.
+//
+// If such a handle cannot end a lease that is over, it hides the lease. List leaves out its entries, and watches yield their deletions.
+//
 // # States of a lease in a handle
 //
 //	known      it is in the ring, and another handle observes it
 //	observed   the handle has a pulse, and the time at which that pulse first arrived
 //	ending     a read has shown the same pulse after the TTL, and a goroutine ends the lease
+//	hidden     it is observed or ending, and the Filter leaves out its entries
 //
 //	known    -> observed   the rules above; the TTL counts from the first read
 //	observed -> known      the rules no longer apply; the pulse is forgotten
 //	observed -> ending     see above
 //	ending   -> observed   the lease was renewed, or the request failed; the handle backs off
+//	observed -> hidden     the lease is over, and the handle is read-only, or its last attempt to end a lease has failed
+//	hidden   -> observed   the pulse has moved, or the user has written; watches that have hidden a key end with store.ErrCompacted
 //	any      -> gone       a reply shows that the lease has ended
 //
 // # Invariants
@@ -49,4 +60,7 @@
 //   - The time that is kept with a pulse is never before the moment at which that pulse was written.
 //   - Driver.End is called only with a pulse that a read has shown, and that read was sent a TTL after that time. The
 //     exception is a pulse that says that another handle has begun to end the lease.
+//   - Hiding needs the same proof, and its last read must not come from a replica. The exception is overdue.Reader.Display.
+//   - A handle hides nothing after its user has committed a write or held a lease.
+//   - Hiding invents no revision: a deletion has the revision that its watch has reached. The watch drops the real deletion.
 package expiry

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/hidden"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 )
@@ -20,6 +21,7 @@ type Pulse struct {
 	Mark    string    // changes with each renewal, and never repeats
 	Written time.Time // by the wall clock of the writer; zero for a pulse without a hint
 	Ending  bool      // another handle has begun to end the lease, and no renewal can succeed
+	Replica bool      // the server may lack later renewals
 }
 
 // Driver reads and ends the leases of a store. Its methods are called from several goroutines.
@@ -54,6 +56,7 @@ type Observer struct {
 	state     int64     // the driver's number from that read
 	watches   int
 	enders    int
+	reader    reader
 	listeners map[*func(error)]struct{}
 }
 
@@ -71,15 +74,16 @@ type lease struct {
 	next      time.Time // the time of the next read
 	timed     bool      // that read follows an expected renewal, so an earlier one would not replace it
 	ending    bool
-	pace      time.Duration // the assumed time between two renewals, if they are frequent; see keepPace
-	endPauses time.Duration // the last pause after a failure to end the lease
+	pace      time.Duration   // the assumed time between two renewals, if they are frequent; see keepPace
+	endPauses time.Duration   // the last pause after a failure to end the lease
+	verdict   *hidden.Verdict // not nil: the lease is hidden
 }
 
 // handleBits is the number of low bits in which the IDs of one handle differ.
 const handleBits = 32
 
-// New returns an observer, which starts its goroutine when it has work. A read-only observer ends no leases, and makes
-// requests only in AwaitOverdue.
+// New returns an observer, which starts its goroutine when it has work. A read-only observer ends no leases. Without a
+// Filter it makes requests only in AwaitOverdue.
 func New(driver Driver, readOnly bool) *Observer {
 	o := &Observer{
 		driver: driver, readOnly: readOnly, first: store.LeaseID(1+rand.Int64N(1<<30-1)) << handleBits,
@@ -245,7 +249,7 @@ func (o *Observer) OnTrouble(report func(error)) (stop func()) {
 
 // replan makes the goroutine decide anew which leases it reads. The caller holds o.mu.
 func (o *Observer) replan() {
-	if !o.started && !o.readOnly && o.ctx.Err() == nil {
+	if !o.started && !o.passive() && o.ctx.Err() == nil {
 		o.started = true
 		o.running.Go(o.run)
 	}
@@ -254,6 +258,9 @@ func (o *Observer) replan() {
 	default:
 	}
 }
+
+// passive reports whether the handle can neither end nor hide a lease. The caller holds o.mu.
+func (o *Observer) passive() bool { return o.readOnly && o.reader.role != onlyReads }
 
 func (o *Observer) index(id store.LeaseID) (int, bool) {
 	return slices.BinarySearchFunc(o.ring, id, func(l *lease, id store.LeaseID) int { return cmp.Compare(l.ID, id) })

@@ -47,6 +47,9 @@ func (o *Observer) AwaitOverdue(ctx context.Context) (dead []store.LeaseID, err 
 				continue
 			default:
 				dead = append(dead, id)
+				if l.Replica {
+					overdue.ReaderOf(ctx).OnReplica()
+				}
 			}
 			delete(first, id)
 		}
@@ -58,6 +61,7 @@ func (o *Observer) AwaitOverdue(ctx context.Context) (dead []store.LeaseID, err 
 // meanwhile: by a renewal, or because another goroutine has begun to end the lease.
 func (o *Observer) confirmDead(ctx context.Context, p Pulse) bool {
 	if o.readOnly {
+		o.noteEnd(p, false)
 		return true
 	}
 	ended, err := o.end(ctx, p)

@@ -19,9 +19,12 @@ const sparePerSuspect = 8
 
 // inRing reports whether the handle has to observe its part of the ring. The caller holds o.mu.
 func (o *Observer) inRing(now time.Time) bool {
-	return !o.readOnly && (o.watches > 0 || slices.ContainsFunc(o.ring, func(l *lease) bool {
+	if o.watches > 0 || o.attends(now) {
+		return !o.passive()
+	}
+	return !o.readOnly && slices.ContainsFunc(o.ring, func(l *lease) bool {
 		return l.own || l.recent(l.listed, now) && !l.recent(l.wanted, now)
-	}))
+	})
 }
 
 // trim forgets the ring while the handle has no part in it, except for the leases that the user has listed recently. The caller
@@ -42,7 +45,7 @@ func (o *Observer) observed(now time.Time) (all []*lease) {
 		handle  store.LeaseID
 		spare   int
 	)
-	inRing := o.inRing(now)
+	inRing, alarmed := o.inRing(now), o.alarmed(now)
 	start, _ := o.index(o.first)
 	// A lease that another handle was granted may be an own one, too. Its successors may lie beyond the start.
 	if i := slices.IndexFunc(o.ring, func(l *lease) bool { return l.own }); i >= 0 {
@@ -53,14 +56,14 @@ func (o *Observer) observed(now time.Time) (all []*lease) {
 		if h := l.ID >> handleBits; h != handle {
 			handle, covered = h, vouched
 		}
-		ours := inRing && l.TTL < covered
+		ours := inRing && (l.TTL < covered || alarmed || l.verdict != nil)
 		switch {
 		case l.own:
 			covered, vouched = forever, forever
 		case !ours && !l.recent(l.wanted, now):
 			l.since, l.asked, l.moved, l.next = time.Time{}, time.Time{}, false, time.Time{}
 			continue
-		case !ours, l.TTL == 0, l.oldForm(), l.lateByHint() && (!l.moved || l.late()):
+		case !ours, l.TTL == 0, l.verdict != nil, l.oldForm(), l.lateByHint() && (!l.moved || l.late()):
 		case l.late():
 			spare += sparePerSuspect
 		case spare > 0:
@@ -84,9 +87,12 @@ func (l *lease) lateByHint() bool { return !l.since.IsZero() && l.asked.Sub(l.Wr
 
 // listDue returns when the handle has to read the ring again. Notifications name new leases, but they may be silent, and they
 // do not name the leases that have ended. The caller holds o.mu.
-func (o *Observer) listDue() time.Time {
+func (o *Observer) listDue(now time.Time) time.Time {
 	if o.listedAt.IsZero() {
 		return o.listedAt
+	}
+	if o.watches == 0 && o.attends(now) { // there are no notifications, and the proof for a new lease takes another TTL
+		return o.listedAt.Add(min(o.shortest(), usualTTL) * 9 / 10)
 	}
 	return o.listedAt.Add(2 * min(o.shortest(), 30*time.Second))
 }

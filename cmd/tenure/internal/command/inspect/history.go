@@ -49,15 +49,20 @@ func NewHistory(c *cli.Flags) *cobra.Command {
 				return err
 			}
 			defer func() { _ = st.Close() }() // every write is acknowledged already
-			view := tenure.NewView(st, args[0])
 			if f.clear {
 				return f.forget(cmd, st, args[0])
 			}
-			terms, err := view.History(cmd.Context())
+			var terms []tenure.PastTerm
 			var job *once.Job
+			var incomplete error
+			err = readPromptly(cmd, st, func(st store.Store) (err error) {
+				terms, err = tenure.NewView(st, args[0]).History(cmd.Context())
+				if len(terms) > 0 {
+					job, incomplete = snapshot.ReadJob(cmd.Context(), st, args[0])
+				}
+				return err
+			})
 			if len(terms) > 0 {
-				var incomplete error
-				job, incomplete = snapshot.ReadJob(cmd.Context(), st, args[0])
 				noteIncomplete(cmd, incomplete)
 			} else if err == nil {
 				checkUnknown(cmd, st, url, args[0])

@@ -20,7 +20,8 @@ func NewLeader(c *cli.Flags) *cobra.Command {
 has one. If the election has no leader, standard output is empty and the exit code is 3.
 
 If the leader's last heartbeat looks older than its TTL, the command waits for the next one, for
-up to one TTL. Without a heartbeat, the election has no leader.`,
+up to one TTL. Without a heartbeat, the election has no leader. On a replica the command fails
+instead, because the replica may only lag.`,
 		Example: `  tenure leader web`,
 		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -31,7 +32,7 @@ up to one TTL. Without a heartbeat, the election has no leader.`,
 			defer func() { _ = st.Close() }() // nothing was written
 			var leader tenure.Leader
 			var ok bool
-			err = readLiving(cmd, st, 0, func(st store.Store) (err error) {
+			err = readProven(cmd, st, func(st store.Store) (err error) {
 				leader, ok, err = tenure.NewView(st, args[0]).Read(cmd.Context())
 				return err
 			})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -21,36 +22,56 @@ import (
 const (
 	// listPatience is how long a command that lists members waits for those that look dead. It is longer than the default TTLs.
 	listPatience = joblease.TTL + 5*time.Second
+	// requestTime limits one request.
+	requestTime = 10 * time.Second
 	// quietWait is how long a command waits for such members before it says so.
 	quietWait = time.Second
 	// promptTTL is the longest TTL for which readPromptly waits.
 	promptTTL = tenure.DefaultTTL
 )
 
+// replicaNote is for the commands that show silent members as dead on a replica.
+const replicaNote = "the server is a replica; if it lags, live members are shown as dead: name the primary in --store to be sure"
+
+var errSilentOnReplica = fmt.Errorf("%w: the server is a replica, and has had no heartbeat of the leader for a TTL; "+
+	"either the replica lags or the leader is dead: name the primary in --store", store.ErrUnavailable)
+
+// proof says how sure a command must be of a death.
+type proof struct {
+	limit  time.Duration // of the wait; zero: none
+	prompt bool          // see readPromptly
+	strict bool          // see readProven
+}
+
 // readLiving calls read, and calls it again if it has shown dead members. Some stores keep those listed if no member lives; see
-// store.AwaitOverdue. The wait for the proof lasts for up to a TTL, or up to limit if that is not zero.
+// store.AwaitOverdue. The wait for the proof lasts for up to a TTL, or up to limit.
 func readLiving(cmd *cobra.Command, st store.Store, limit time.Duration, read func(store.Store) error) error {
-	return readWithoutDead(cmd, st, limit, false, read)
+	return readWithoutDead(cmd, st, proof{limit: limit}, read)
+}
+
+// readProven is readLiving for an answer on which scripts act. It has no limit, and fails if a member is silent on a replica.
+func readProven(cmd *cobra.Command, st store.Store, read func(store.Store) error) error {
+	return readWithoutDead(cmd, st, proof{strict: true}, read)
 }
 
 // readPromptly is readLiving for the commands that an operator needs in an emergency. It does not wait for a member with a TTL
 // above promptTTL. It shows that member as dead, and says that this is only probable.
 func readPromptly(cmd *cobra.Command, st store.Store, read func(store.Store) error) error {
-	return readWithoutDead(cmd, st, listPatience, true, read)
+	return readWithoutDead(cmd, st, proof{limit: listPatience, prompt: true}, read)
 }
 
-func readWithoutDead(cmd *cobra.Command, st store.Store, limit time.Duration, prompt bool, read func(store.Store) error) error {
+func readWithoutDead(cmd *cobra.Command, st store.Store, want proof, read func(store.Store) error) error {
 	first := read(st)
 	if first != nil && !errors.Is(first, store.ErrWentBack) { // the hold after a loss is a lease, too
 		return first
 	}
 	ctx, cancel := cmd.Context(), func() {}
-	if limit > 0 {
-		ctx, cancel = context.WithTimeout(ctx, limit)
+	if want.limit > 0 {
+		ctx, cancel = context.WithTimeout(ctx, want.limit)
 	}
 	defer cancel()
 	suspects := map[store.LeaseID]time.Duration{} // with the times since their last heartbeats
-	if prompt && first == nil {                   // a hold refuses reads until it has really ended
+	if want.prompt && first == nil {              // a hold refuses reads until it has really ended
 		ctx = overdue.WithSkip(ctx, func(s overdue.Suspect) bool {
 			if s.TTL > promptTTL {
 				suspects[s.ID] = s.Silent
@@ -58,6 +79,8 @@ func readWithoutDead(cmd *cobra.Command, st store.Store, limit time.Duration, pr
 			return s.TTL > promptTTL
 		})
 	}
+	replica := false
+	ctx = overdue.WithReader(ctx, overdue.Reader{OnReplica: func() { replica = true }})
 	said := make(chan struct{})
 	timer := time.AfterFunc(quietWait, func() {
 		defer close(said)
@@ -73,7 +96,13 @@ func readWithoutDead(cmd *cobra.Command, st store.Store, limit time.Duration, pr
 	case err != nil && (ctx.Err() == nil || cmd.Context().Err() != nil):
 		return err
 	case err != nil:
-		cmd.PrintErrf("tenure: gave up waiting after %v; the list may show dead members\n", limit)
+		cmd.PrintErrf("tenure: gave up waiting after %v; the list may show dead members\n", want.limit)
+	}
+	if replica && want.strict {
+		return errSilentOnReplica
+	}
+	if replica {
+		cmd.PrintErrln("tenure: note:", replicaNote)
 	}
 	if len(suspects) > 0 {
 		noteSuspects(cmd, st, suspects)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
+	"github.com/tenure-go/tenure/internal/overdue"
 	"github.com/tenure-go/tenure/internal/web"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
@@ -41,7 +43,10 @@ func NewUI(c *cli.Flags) *cobra.Command {
 The command prints the URL of the page, opens it where there is a desktop, and runs until it is
 interrupted. The page changes nothing. Members and servers with --listen show the same page.
 
-At /metrics, Prometheus gets the state of each job and group, and the election outages.`,
+At /metrics, Prometheus gets the state of each job and group, and the election outages.
+
+A dead member is shown as gone within two TTLs, but not during the command's first TTL. On a
+replica that lags, live members are shown as gone, too.`,
 		Example: `  tenure ui
   tenure ui --listen 127.0.0.1:9100 --no-browser`,
 		Args: cli.NoArguments,
@@ -78,6 +83,10 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
+	name = storeurl.Redacted(name)
+	if observeMembers(ctx, cmd, st) {
+		name += " (a replica: if it lags, live members are shown as dead)"
+	}
 	site := f.listen.ServeSite(l, uiPages(st, name), func(trouble string) { cmd.PrintErrf("tenure: HTTP: %s\n", cli.OneLine(trouble)) })
 	defer site.Close()
 	if err := f.print(cmd, site.URL()+"/"); err != nil {
@@ -90,6 +99,22 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	return nil
 }
 
+// observeMembers makes the handle observe the heartbeats from now on, so that a rare request gets the right answer at once. It
+// reports whether the server is a replica.
+func observeMembers(ctx context.Context, cmd *cobra.Command, st store.Store) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	var replica atomic.Bool
+	ctx = overdue.WithReader(ctx, overdue.Reader{Display: true, OnReplica: func() {
+		said := replica.Swap(true)
+		if !said {
+			cmd.PrintErrln("tenure: note:", replicaNote)
+		}
+	}})
+	_, _ = st.List(ctx, store.Keys("ready")) // the handle also observes after a failure
+	return replica.Load()
+}
+
 func (f *uiFlags) print(cmd *cobra.Command, url string) error {
 	if f.JSON {
 		return cli.PrintJSON(cmd.OutOrStdout(), UIJSON{url})
@@ -98,13 +123,13 @@ func (f *uiFlags) print(cmd *cobra.Command, url string) error {
 	return err
 }
 
-// uiPages returns the pages of a process that only reads the store.
+// uiPages returns the pages of a process that only reads the store. name must have no secrets.
 func uiPages(st store.Store, name string) web.Pages {
 	const none = "this process does not take part in elections"
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), listen.BuildInfo())
 	registry.MustRegister(promtrace.Jobs(st), promtrace.Outages(st), promtrace.Shards(st))
-	pages := listen.StorePages("tenure ui, from the store "+storeurl.Redacted(name), func() (store.Store, error) { return st, nil })
+	pages := listen.StorePages("tenure ui, from the store "+name, func() (store.Store, error) { return st, nil })
 	pages.Standing = func(election string) web.Standing { return web.Standing{Election: election, Reason: none} }
 	pages.Member = func() (any, error) { return nil, web.NotFoundError(none) }
 	pages.Healthy = func() error { return nil }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,9 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/overdue"
+	"github.com/tenure-go/tenure/store"
 )
 
 const waitHelp = `Waits until the election NAME has a leader, and prints it as "tenure leader" does.
@@ -19,7 +23,8 @@ const waitHelp = `Waits until the election NAME has a leader, and prints it as "
     --for ID        until the member ID leads; for one called leader or change: id:leader
     --for change    until a new term begins, with any leader
 
-It keeps waiting while the store is unreachable.`
+It keeps waiting while the store is unreachable. If the leader's last heartbeat looks older than
+its TTL, the command waits for the next heartbeat, or for another leader.`
 
 // waitCondition is the event that "tenure wait" waits for.
 type waitCondition struct {
@@ -96,7 +101,7 @@ func (f *waitFlags) wait(cmd *cobra.Command, election string, want waitCondition
 		defer func() { _ = st.Close() }() // nothing was written
 		noteIdlePrivateStore(f.Flags, cmd, st)
 		var leader tenure.Leader
-		if leader, err = want.wait(ctx, tenure.NewView(st, election)); err == nil {
+		if leader, err = want.wait(ctx, st, election); err == nil {
 			return printLeader(f.Flags, cmd, election, leader)
 		}
 	}
@@ -107,19 +112,61 @@ func (f *waitFlags) wait(cmd *cobra.Command, election string, want waitCondition
 }
 
 // wait waits for the event and returns the leader.
-func (a waitCondition) wait(ctx context.Context, view *tenure.View) (tenure.Leader, error) {
+func (a waitCondition) wait(ctx context.Context, st store.Store, election string) (tenure.Leader, error) {
 	after, begun := a.after, !a.change || a.after != 0
-	for ev, err := range view.Observe(ctx) {
+	fresh := false // the event has happened during the wait
+	for ev, err := range tenure.NewView(st, election).Observe(ctx) {
 		switch {
 		case err != nil:
 			return tenure.Leader{}, err
 		case !begun: // the first event is the present state
 			after, begun = ev.Leader.Token, true
 		case ev.Kind == tenure.Elected && ev.Leader.Token > after && (a.member == "" || a.member == ev.Leader.Member):
-			return ev.Leader, nil
+			state, err := checkTerm(ctx, st, election, ev.Leader.Token)
+			if err != nil || state == termLives || state == termEnded && fresh { // a short term counts, too
+				return ev.Leader, err
+			}
 		}
+		fresh = true
 	}
 	return tenure.Leader{}, ctx.Err() // not reached: the sequence ends with an error
+}
+
+// termState is the result of checkTerm.
+type termState int
+
+const (
+	termEnded termState = iota // before the check
+	termLives
+	termSilent // its leader has sent no heartbeat for a TTL
+)
+
+// checkTerm waits only while the leader's heartbeat looks overdue, or the store is unreachable.
+func checkTerm(ctx context.Context, st store.Store, election string, token tenure.Token) (state termState, err error) {
+	key := keyspace.SeatKey(election)
+	err = store.Await(ctx, func(ctx context.Context) error {
+		bounded, cancel := context.WithTimeout(ctx, requestTime)
+		defer cancel()
+		l, err := st.List(bounded, store.Keys(key))
+		seat := l.Entry(key)
+		if err != nil || seat == nil || seat.Modified != token {
+			return err
+		}
+		dead, err := store.AwaitOverdue(overdue.WithSkip(ctx, func(s overdue.Suspect) bool { return s.ID != seat.Lease }), st)
+		switch {
+		case slices.Contains(dead, seat.Lease):
+			state = termSilent
+			return store.ErrUnavailable // look again: a replica keeps the seat, and yields no event when it catches up
+		case err != nil && !errors.Is(err, store.ErrDenied): // a user may read the entries, but not the heartbeats
+			return err
+		}
+		state = termLives
+		return nil
+	}, nil)
+	if err != nil && ctx.Err() != nil {
+		err = ctx.Err()
+	}
+	return state, err
 }
 
 // String describes what has not happened, for the error after a timeout.

@@ -28,7 +28,10 @@ interrupted:
     elected MEMBER token N [ENDPOINT]
     vacant
     vacant: MEMBER, token N, was deposed by OPERATOR: REASON
-    gap                   changes may be missing, because the store has dropped them`,
+    gap                   changes may be missing, because the store has dropped them
+
+If all members are dead, "vacant" follows within two TTLs. So the command can name a dead leader
+during its first TTL. On a replica it keeps the last leader, because the replica may only lag.`,
 		Example: `  tenure watch web
   tenure watch db --write /run/db-leader`,
 		Args: cli.OneElection,

@@ -1,0 +1,101 @@
+package expiry
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/hidden"
+	"github.com/tenure-go/tenure/internal/overdue"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/changes"
+	"github.com/tenure-go/tenure/store/internal/revisions"
+)
+
+// Filter is a store without the entries of the leases that are over, and that its handle cannot end. It lies above package revisions,
+// whose holds are leases. Drivers embed it, so it must export no other methods than those of revisions.Store.
+type Filter struct {
+	*unfiltered
+	observer *Observer
+}
+
+type unfiltered = revisions.Store
+
+// Replicated is implemented by a Driver that may read a replica. It also sets Pulse.Replica.
+type Replicated interface {
+	// OnReplica reports whether the server may lack the latest renewals.
+	OnReplica(ctx context.Context) (bool, error)
+}
+
+// NewFilter returns the filter of a new handle.
+func NewFilter(st *revisions.Store, o *Observer) *Filter {
+	o.reader = reader{role: onlyReads, powerless: o.readOnly, changed: make(chan struct{})}
+	return &Filter{unfiltered: st, observer: o}
+}
+
+// List implements store.Store.
+func (f *Filter) List(ctx context.Context, q store.Query) (store.Listing, error) {
+	wishes := overdue.ReaderOf(ctx)
+	before, _ := f.observer.verdicts() // a lease that ends during the request must not reappear
+	l, err := f.unfiltered.List(ctx, q)
+	if err == nil || wishes.Display {
+		f.observer.attend(wishes)
+	}
+	if err != nil {
+		return l, err
+	}
+	if d, ok := f.observer.driver.(Replicated); ok && wishes.Display {
+		if replica, _ := d.OnReplica(ctx); replica { // after a failure, the pulses show it
+			wishes.OnReplica()
+		}
+	}
+	gone := hidden.KeysOf(ctx)
+	gone.Clear()
+	after, _ := f.observer.verdicts()
+	l.Entries = slices.DeleteFunc(l.Entries, func(e store.Entry) bool {
+		v := cmp.Or(after[e.Lease], before[e.Lease])
+		if v == nil || v.Withdrawn.Load() {
+			return false
+		}
+		gone.Add(e.Key, v)
+		return true
+	})
+	return l, nil
+}
+
+// Watch implements store.Store.
+func (f *Filter) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
+	return changes.Sequence(func(tell func(store.Changes) error) error {
+		w := watch{filter: f, prefix: prefix, rev: after, gone: hidden.KeysOf(ctx), tell: tell}
+		return w.run(ctx)
+	})
+}
+
+// Commit implements store.Store.
+func (f *Filter) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
+	res, err := f.unfiltered.Commit(ctx, tx)
+	if err == nil && res.Committed && len(tx.Then) > 0 {
+		f.observer.become(commits)
+	}
+	return res, err
+}
+
+// Grant implements store.Store.
+func (f *Filter) Grant(ctx context.Context, ttl time.Duration) (store.Lease, error) {
+	l, err := f.unfiltered.Grant(ctx, ttl)
+	if err == nil {
+		f.observer.become(holdsLeases)
+	}
+	return l, err
+}
+
+// Renew implements store.Store.
+func (f *Filter) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
+	ttl, err := f.unfiltered.Renew(ctx, id)
+	if err == nil {
+		f.observer.become(holdsLeases)
+	}
+	return ttl, err
+}

@@ -1,0 +1,140 @@
+package expiry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/hidden"
+	"github.com/tenure-go/tenure/store"
+)
+
+// sweepTimeout limits the listing that finds the keys of hidden leases.
+const sweepTimeout = 10 * time.Second
+
+var errShownAgain = fmt.Errorf("%w: the entries of a lease that looked dead are back; list again", store.ErrCompacted)
+
+// watch is one watch of a Filter.
+type watch struct {
+	filter   *Filter
+	prefix   string
+	tell     func(store.Changes) error
+	rev      store.Revision // the consumer has seen all changes up to here
+	gone     *hidden.Keys
+	verdicts map[store.LeaseID]*hidden.Verdict
+	changed  <-chan struct{} // closed when verdicts are outdated
+}
+
+// run returns the last element of the watch.
+func (w *watch) run(ctx context.Context) error {
+	if err := w.update(ctx); err != nil {
+		return err
+	}
+	if w.changed == nil { // a writer needs no goroutine
+		return w.follow(ctx, w.rev, w.tell)
+	}
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	after, steps, passed, ended := w.rev, make(chan store.Changes), make(chan error), make(chan error, 1)
+	defer close(passed) // in case the consumer panics
+	following.Go(func() {
+		ended <- w.follow(ctx, after, func(ch store.Changes) error {
+			select {
+			case steps <- ch:
+				return <-passed // a step that was read ahead could arrive after Close
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
+	})
+	for {
+		select {
+		case ch := <-steps:
+			err := w.pass(ctx, ch)
+			passed <- err
+			if err != nil {
+				return err
+			}
+		case <-w.changed:
+			if err := w.update(ctx); err != nil {
+				return err
+			}
+		case err := <-ended:
+			return err
+		}
+	}
+}
+
+// follow calls take for each step of the unfiltered watch.
+func (w *watch) follow(ctx context.Context, after store.Revision, take func(store.Changes) error) error {
+	for ch, err := range w.filter.unfiltered.Watch(ctx, w.prefix, after) {
+		if err == nil {
+			err = take(ch)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return store.ErrUnavailable // not reached: a watch ends with an error
+}
+
+// update takes over the present verdicts.
+func (w *watch) update(ctx context.Context) error {
+	w.verdicts, w.changed = w.filter.observer.verdicts()
+	switch {
+	case w.gone.Outdated():
+		return errShownAgain
+	case len(w.verdicts) == 0:
+		return nil
+	}
+	return w.sweep(ctx)
+}
+
+// pass yields a step of the store, without the deletions that the consumer has had already.
+func (w *watch) pass(ctx context.Context, ch store.Changes) error {
+	shown, onHidden := store.Changes{Revision: ch.Revision}, false
+	for _, ev := range ch.Events {
+		wasHidden := w.gone.Remove(ev.Entry.Key)
+		if !wasHidden || !ev.Deleted {
+			shown.Events = append(shown.Events, ev)
+		}
+		onHidden = onHidden || w.verdicts[ev.Entry.Lease] != nil
+	}
+	w.rev = max(w.rev, ch.Revision)
+	if err := w.tell(shown); err != nil || !onHidden {
+		return err
+	}
+	return w.update(ctx)
+}
+
+// sweep yields the deletions of the keys on hidden leases. A key whose put is still to come waits for that put.
+func (w *watch) sweep(ctx context.Context) error {
+	bounded, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	l, err := w.filter.unfiltered.List(bounded, store.Prefix(w.prefix))
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		return fmt.Errorf("%w: no answer within %v", store.ErrUnavailable, sweepTimeout)
+	}
+	if err != nil {
+		return err
+	}
+	ch := store.Changes{Revision: w.rev}
+	for _, e := range l.Entries {
+		v := w.verdicts[e.Lease]
+		if v == nil || v.Withdrawn.Load() || e.Modified > w.rev {
+			continue
+		}
+		isNew := w.gone.Add(e.Key, v)
+		if isNew {
+			ch.Events = append(ch.Events, store.Event{Deleted: true, Entry: store.Entry{Key: e.Key, Modified: w.rev}})
+		}
+	}
+	if len(ch.Events) == 0 {
+		return nil
+	}
+	return w.tell(ch)
+}
