@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/redact"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -221,12 +222,27 @@ func (h *historyWriter) take() (urgent bool) {
 // storedCause returns the cause of a term's end as the history stores it.
 func storedCause(l *Leadership) string {
 	cause := l.Cause()
-	if noted := l.note.Cause(); noted != "" && cause == ErrResigned { //nolint:errorlint // a cause that wraps it says more than the note
+	if noted := notedCause(l); noted != "" && cause == ErrResigned { //nolint:errorlint // a cause that wraps it says more than the note
 		return noted
 	}
 	ending := history.Other
 	_ = catchPanic(func() { ending = endingOf(cause) }) // the cause may be the user's error
 	return history.Cause(ending, errorText(cause))
+}
+
+// notedCause returns the cause that the history has instead of "resigned", or "".
+func notedCause(l *Leadership) string {
+	failure := l.failure.Load()
+	if failure == nil {
+		return l.note.Cause()
+	}
+	// In a shutdown, another context of the program may end just before that of Lead.
+	cancelled := false
+	_ = catchPanic(func() { cancelled = errors.Is(*failure, context.Canceled) }) // it is the user's error
+	if cancelled {
+		return ""
+	}
+	return history.Cause(history.CommandFailed, redact.Message(errorText(*failure)))
 }
 
 // endingOf classifies the cause of a term's end. The first two causes can wrap any other error, so they come first.

@@ -40,6 +40,9 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 // ended the term (its Cause is [ErrLost] or [ErrYielded]), or with LeadOptions.Requeue or Retry. It
 // waits for work to return before that, so work never runs twice at the same time.
 //
+// With Options.History, an error or a panic that ends the term is recorded as a failure, with its text. The term's Cause is still
+// [ErrResigned]. [context.Canceled] is no failure.
+//
 // If the store is away, Lead tries to hand the seat over until the session ends. With a deputy
 // (Options.PeerListen), it returns about 1 s after ctx has ended and work has returned.
 //
@@ -221,6 +224,7 @@ func (l *Leadership) work(ctx context.Context, work func(context.Context, Term) 
 		return
 	}
 	call(l.ctx, l, work, func(err error) {
+		l.noteFailure(ctx, err)
 		how := l.stop(ErrResigned)
 		if opts.BeforeRelease == nil {
 			result <- workResult{how, err}
@@ -235,6 +239,14 @@ func (l *Leadership) work(ctx context.Context, work func(context.Context, Term) 
 			result <- workResult{how, err}
 		})
 	})
+}
+
+// noteFailure keeps the error of a function for the history, unless the function was told to stop. A term with a note has its own way
+// to name a failure.
+func (l *Leadership) noteFailure(ctx context.Context, err error) {
+	if err != nil && l.note == nil && ctx.Err() == nil && l.Held() {
+		l.failure.Store(&err)
+	}
 }
 
 // stop ends a term, and returns whether it had ended before. A term whose deadline has passed

@@ -67,6 +67,7 @@ type Leadership struct {
 	stopOnce sync.Once
 
 	recordedEnd atomic.Pointer[time.Time] // the end in the history, until the work has stopped
+	failure     atomic.Pointer[error]     // the error with which the function has ended the term, for the history
 }
 
 var _ Term = (*Leadership)(nil)
