@@ -35,7 +35,7 @@
 //	                                              dispossessed, deposed, transferred, preempted, drained, ineligible,
 //	                                              unhealthy, condition_failed or other
 //	tenure_term_warnings_total         counter    terms that were about to end without a renewal
-//	tenure_term_failures_total         counter    functions that failed, and are called again
+//	tenure_term_failures_total         counter    functions and commands that failed, and are started again
 //	tenure_term_overruns_total         counter    functions that ran on after their drain time
 //	tenure_stand_backs_total           counter    times that the member stood back because it flaps
 //	tenure_wait_seconds                gauge      the rest of its wait, by cause: failover or loss; absent without a wait,
@@ -108,6 +108,11 @@
 //
 //	tenure_election_outage                     gauge  1, by election, if it has lost all its members; stays until
 //	                                                  a member joins or its history is cleared
+//	tenure_election_failing                    gauge  1, by election, after three failed terms in a row; stays until a term
+//	                                                  lasts or ends cleanly
+//	tenure_election_standbys                   gauge  the waiting candidates, by election; absent without a leader, and for
+//	                                                  jobs and groups
+//	tenure_paused_timestamp_seconds            gauge  the start of a pause, by election (or job, or group); absent for a move
 //	tenure_unstopped_work                      gauge  1, by election (or shard, or job) and member, while the member fails to
 //	                                                  stop that work; "tenure run" and "tenure cron" also serve their own
 //	tenure_store_wait_seconds                  gauge  by cause, the longest that any election may still wait

@@ -44,6 +44,10 @@ func (c *storeCollector) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
 	s, err := snapshot.Read(ctx, c.st, c.part)
+	if c.part&snapshot.Elections != 0 {
+		snapshot.SetPauseTimes(ctx, c.st, s.Entries)
+		err = errors.Join(err, snapshot.SetStandbys(ctx, c.st, s.Entries))
+	}
 	ch <- gauge(c.readable, number(errors.Join(err, s.Incomplete) == nil))
 	if c.part&snapshot.Outages != 0 && s.Wait != nil {
 		ch <- gauge(storeWait, s.Wait.Left().Seconds(), s.Wait.Cause)
@@ -55,21 +59,41 @@ func (c *storeCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-var electionOutage = prometheus.NewDesc("tenure_election_outage", "1 for an election that has lost all its members.", []string{"election"}, nil)
+func electionDesc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, []string{"election"}, nil)
+}
+
+var (
+	electionOutage   = electionDesc("tenure_election_outage", "1 for an election that has lost all its members.")
+	electionFailing  = electionDesc("tenure_election_failing", "1 for an election whose work fails again and again.")
+	electionStandbys = electionDesc("tenure_election_standbys", "Candidates that could take over from the leader.")
+	electionPaused   = electionDesc("tenure_paused_timestamp_seconds", "When the election, job or group was paused.")
+)
 
 var unstoppedWork = prometheus.NewDesc("tenure_unstopped_work", unstopped.MetricHelp, []string{"election", "member"}, nil)
 
 // Outages returns a collector for the elections of st that have lost all their members, and whose
-// last term did not end cleanly. Jobs and paused elections do not count. It needs members with
-// tenure.Options.History. The collector also has the work that members of the command tenure have
-// failed to stop. Each scrape reads the store, for at most 4 s.
+// last term did not end cleanly, and for those whose work fails again and again. Jobs and paused elections do not count. It needs
+// members with tenure.Options.History. The collector also has the waiting candidates, the pauses, and the work that members of the
+// command tenure have failed to stop. Each scrape reads the store, for at most 4 s.
 func Outages(st store.Store) prometheus.Collector {
-	return &storeCollector{st, snapshot.Outages | snapshot.Unstopped, readableDesc("elections"), []*prometheus.Desc{electionOutage, unstoppedWork, storeWait}, outageMetrics}
+	const parts = snapshot.Elections | snapshot.Outages | snapshot.Failing | snapshot.Unstopped
+	descs := []*prometheus.Desc{electionOutage, electionFailing, electionStandbys, electionPaused, unstoppedWork, storeWait}
+	return &storeCollector{st, parts, readableDesc("elections"), descs, outageMetrics}
 }
 
 func outageMetrics(e snapshot.Entry) (all []prometheus.Metric) {
 	if e.Outage != nil {
 		all = append(all, gauge(electionOutage, 1, label(e.Election)))
+	}
+	if e.Failing != nil {
+		all = append(all, gauge(electionFailing, 1, label(e.Election)))
+	}
+	if e.Standbys != nil {
+		all = append(all, gauge(electionStandbys, float64(*e.Standbys), label(e.Election)))
+	}
+	if !e.PausedSince.IsZero() {
+		all = append(all, gauge(electionPaused, float64(e.PausedSince.Unix()), label(e.Election)))
 	}
 	for _, w := range e.Unstopped {
 		all = append(all, gauge(unstoppedWork, 1, label(w.Election), label(w.Member)))

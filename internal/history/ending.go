@@ -14,19 +14,32 @@ type Ending int
 
 // The endings of a term.
 const (
-	Other         Ending = iota // any other cause, such as a drain or an error of the program
+	Other         Ending = iota // any other cause, such as a drain or the end of a context
 	Open                        // the record has no end: the term goes on, or its leader has crashed
 	Unrecorded                  // an Open term that View.History knows to be over
 	Released                    // the leader has resigned, or its member was closed
 	Lost                        // the session has expired, or the seat was taken
 	HandedOver                  // by a transfer, or to a candidate with a higher priority
 	Unhealthy                   // the health check of the leader has failed
-	CommandFailed               // the command of "tenure run" has failed
+	CommandFailed               // the work has failed: a command, its check, or a function
 	RunFailed                   // the run of a job has failed
 )
 
 // UnrecordedCause is the cause that View.History gives an Unrecorded term.
 const UnrecordedCause = "no word of its end (crashed, cut off, or just over)"
+
+// The messages for a leader whose process has died. They are a stored format, like the tags.
+const (
+	// ProcessDied has the ending Lost, so an election without other members is an outage, as after an unrecorded end.
+	ProcessDied = "its tenure process was killed or has crashed"
+	// ClientDied has the ending CommandFailed.
+	ClientDied = "the client was killed, or has crashed"
+)
+
+// Died reports whether the stored cause of a term that is over shows the death of its leader.
+func Died(cause string) bool {
+	return cause == "" || strings.HasSuffix(cause, ProcessDied) || strings.HasSuffix(cause, ClientDied)
+}
 
 const (
 	commandFailedTag = "command failed"

@@ -31,7 +31,7 @@ const (
 type Cache struct {
 	tokens  map[string]tenure.Token // of the leaders in the last read, by election
 	jobs    cachedRead[once.Job]
-	outages cachedRead[outage.Outage]
+	outages cachedRead[outage.Finding]
 	groups  groups.Cache
 
 	unstopped cachedRead[unstopped.Work]
@@ -51,8 +51,8 @@ func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
 	}
 	changed := !maps.Equal(tokens, c.tokens)
 	c.tokens = tokens
-	r := results{elections: elections}
-	r.outages, r.outagesErr = c.outages.get(ctx, st, changed, outage.Read)
+	r := results{elections: elections, withFailing: true}
+	r.outages, r.outagesErr = c.outages.get(ctx, st, changed, outage.Find)
 	r.jobs, r.jobsErr = c.jobs.get(ctx, st, changed, once.Jobs)
 	r.groups, r.groupsErr = c.groups.Read(ctx, st, slices.Collect(maps.Keys(tokens)))
 	r.unstopped, r.unstoppedErr = c.unstopped.get(ctx, st, changed, unstopped.Read)

@@ -103,9 +103,10 @@ func (e *Entry) StatusJSON() StatusJSON {
 // EntryJSON is the JSON form of an entry in the output of "tenure status".
 type EntryJSON struct {
 	StatusJSON
-	Job    *JobJSON     `json:"job,omitempty"`
-	Group  *groups.JSON `json:"group,omitempty"`
-	Outage bool         `json:"outage,omitempty"`
+	Job     *JobJSON     `json:"job,omitempty"`
+	Group   *groups.JSON `json:"group,omitempty"`
+	Outage  bool         `json:"outage,omitempty"`
+	Failing bool         `json:"failing,omitempty"`
 
 	PausedSince time.Time `json:"paused_since,omitzero"`
 
@@ -117,7 +118,7 @@ type EntryJSON struct {
 // JSON returns the JSON form of the entry.
 func (e *Entry) JSON() EntryJSON {
 	out := EntryJSON{StatusJSON: e.StatusJSON(), Job: e.JobJSON(), Outage: e.Outage != nil, Drains: e.Drains, Unstopped: e.Unstopped, Wait: e.Wait}
-	out.PausedSince = e.PausedSince
+	out.PausedSince, out.Failing = e.PausedSince, e.Failing != nil
 	if e.Group != nil {
 		out.Group, out.Outage = e.Group.JSON(), e.Group.State == groups.Outage
 	}

@@ -5,6 +5,7 @@
 // Each part has its own reads, so the store may change between two parts. These rules decide then:
 //
 //   - An election with a member or a pause is no outage, and neither is a job or a group.
+//   - A job, a group or a paused election is not failing.
 //   - The entry of a group replaces the elections of its members.
 //   - Unstopped work of a shard belongs to the entry of its group.
 package snapshot
@@ -39,8 +40,9 @@ const (
 	Groups
 	Unstopped
 	Drains
+	Failing // with Outages, and at no further cost
 
-	All = Elections | Jobs | Outages | Groups | Unstopped | Drains
+	All = Elections | Jobs | Outages | Groups | Unstopped | Drains | Failing
 )
 
 // Snapshot is the state of a store.
@@ -62,9 +64,12 @@ type Entry struct {
 
 	Members map[string]readiness.Member // by the session of a candidate; see SetMembers
 
-	Job    *once.Job
-	Outage *outage.Outage
-	Group  *groups.Group // the election chooses its planner
+	Standbys *int // nil if unknown; see SetStandbys
+
+	Job     *once.Job
+	Failing *outage.Failing
+	Outage  *outage.Outage
+	Group   *groups.Group // the election chooses its planner
 
 	Drains    []Drain          // of its candidates, and of the hosts of its job
 	Unstopped []unstopped.Work // the oldest first
@@ -75,7 +80,7 @@ type Entry struct {
 // Snapshot.Incomplete. With a tenure.ErrCorrupt it also returns all that can be read.
 func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 	ctx, waits := failover.Notice(ctx, st)
-	var r results
+	r := results{withFailing: parts&Failing != 0}
 	var err error
 	if parts&Elections != 0 {
 		r.elections, err = tenure.Survey(ctx, st)
@@ -87,7 +92,7 @@ func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 		r.jobs, r.jobsErr = once.Jobs(ctx, st)
 	}
 	if parts&Outages != 0 {
-		r.outages, r.outagesErr = outage.Read(ctx, st)
+		r.outages, r.outagesErr = outage.Find(ctx, st)
 	}
 	if parts&Groups != 0 {
 		r.groups, r.groupsErr = groups.All(ctx, st)
@@ -119,7 +124,7 @@ func Complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, erro
 	return e, err
 }
 
-// identify reads the group, job or outage of an election. It stops at the first part that has the name.
+// identify reads the group, job, outage or failures of an election. It stops at the first part that has the name.
 func identify(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
 	e := Entry{Status: s, Present: s.Leader != nil || s.Vacancy != nil || s.Paused != nil || len(s.Candidates) > 0}
 	var err error
@@ -128,16 +133,14 @@ func identify(ctx context.Context, st store.Store, s tenure.Status) (Entry, erro
 		return e, err
 	}
 	e.Job, err = ReadJob(ctx, st, s.Election)
-	if err != nil || !e.mayBeOutage() {
+	if err != nil || !e.mayBeFailing() {
 		return e, err
 	}
-	outages, err := outage.Read(ctx, st)
+	found, err := outage.FindOne(ctx, st, s.Election)
 	if errors.Is(err, tenure.ErrCorrupt) {
-		err = nil // most likely of another election; "tenure history" reports that of this one
+		err = nil // "tenure history" reports it
 	}
-	if i := slices.IndexFunc(outages, func(o outage.Outage) bool { return o.Election == s.Election }); i >= 0 {
-		e.Outage = &outages[i]
-	}
+	e.setFinding(found)
 	return e, err
 }
 
@@ -160,10 +163,12 @@ func Readable(err error) bool { return err == nil || errors.Is(err, tenure.ErrCo
 type results struct {
 	elections []tenure.Status
 	jobs      []once.Job
-	outages   []outage.Outage
+	outages   []outage.Finding
 	groups    []groups.Group
 	unstopped []unstopped.Work
 	drains    []Drain
+
+	withFailing bool // released renderers expect no entry for a part that they have not asked for
 
 	jobsErr, outagesErr, groupsErr, unstoppedErr, drainsErr error
 }
@@ -186,9 +191,9 @@ func (r *results) merge() Snapshot {
 	for i, g := range r.groups {
 		entry(g.Group).Group = &r.groups[i]
 	}
-	for i, o := range r.outages {
-		if e := entry(o.Election); e.mayBeOutage() {
-			e.Outage = &r.outages[i]
+	for _, f := range r.outages {
+		if f.Outage != nil || r.withFailing {
+			entry(f.Election).setFinding(f)
 		}
 	}
 	for _, w := range r.unstopped {
@@ -208,8 +213,20 @@ func (r *results) merge() Snapshot {
 	return s
 }
 
+// setFinding takes as much of a finding as the other parts of the entry allow.
+func (e *Entry) setFinding(f outage.Finding) {
+	if e.mayBeOutage() {
+		e.Outage = f.Outage
+	}
+	if e.mayBeFailing() {
+		e.Failing = f.Failing
+	}
+}
+
+func (e *Entry) mayBeFailing() bool { return e.Paused == nil && e.Job == nil && e.Group == nil }
+
 // mayBeOutage reports whether the other parts of the entry allow an outage.
 func (e *Entry) mayBeOutage() bool {
 	members := e.Leader != nil || slices.ContainsFunc(e.Candidates, func(c tenure.Candidate) bool { return c.State != string(keyspace.Withdrawn) })
-	return !members && e.Paused == nil && e.Job == nil && e.Group == nil
+	return !members && e.mayBeFailing()
 }

@@ -29,7 +29,7 @@ func TestTheOtherPartsOverruleAnOutage(t *testing.T) {
 		"a job":                 {results{jobs: []once.Job{{Name: "n"}}}, false},
 		"a group":               {results{groups: []groups.Group{{Status: shard.Status{Group: "n"}}}}, false},
 	} {
-		c.outages = []outage.Outage{{Election: "n"}}
+		c.outages = []outage.Finding{{Election: "n", Outage: &outage.Outage{Election: "n"}}}
 		if s := c.merge(); len(s.Entries) != 1 || (s.Entries[0].Outage != nil) != c.outage {
 			t.Errorf("with %s: got %+v, want an outage: %v", name, s.Entries, c.outage)
 		}

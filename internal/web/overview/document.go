@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/internal/history"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/unstopped"
 )
@@ -19,7 +20,7 @@ import (
 type Document struct {
 	From      string     `json:"from"`              // the process that shows it
 	Trouble   string     `json:"trouble,omitempty"` // why something may be missing or old
-	Elections []Election `json:"elections"`         // outages first, and then the others without a leader; no jobs or groups
+	Elections []Election `json:"elections"`         // outages first, and then those that fail or lack a leader; no jobs or groups
 	Groups    []Group    `json:"groups"`            // those with unserved shards first
 	Jobs      []Job      `json:"jobs"`              // those with problems first, and the retired ones last
 
@@ -41,6 +42,8 @@ type Election struct {
 	Paused  *Order    `json:"paused,omitempty"`
 	Gone    bool      `json:"gone,omitempty"`   // no member takes part any more
 	Outage  bool      `json:"outage,omitempty"` // see package outage
+
+	Failing *outage.Failing `json:"failing,omitempty"`
 	// Unrecorded means that the members are gone, and the history lacks the last leader that the Reader saw.
 	Unrecorded bool     `json:"unrecorded,omitempty"`
 	Members    []Member `json:"members,omitempty"` // the leader, those in line with the next one first, and then the others
@@ -100,6 +103,7 @@ func (e *election) render(terms int) Election {
 	s := e.status
 	out := Election{Name: s.Election, Deputy: s.Deputy, Since: e.since, AtLeast: !e.sure, Gone: !e.gone.IsZero(), Trouble: e.trouble}
 	out.Outage, out.Unrecorded = e.outage, out.Gone && !e.outage && e.lastSeen > e.lastRecorded
+	out.Failing = e.failing
 	if s.Paused != nil {
 		out.Paused = &Order{By: s.Paused.By, Why: s.Paused.Why}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/cluster"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/internal/outage"
 	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/store"
@@ -50,11 +51,12 @@ type Reader struct {
 
 // election is what the Reader knows about an election.
 type election struct {
-	status tenure.Status
-	since  time.Time // when the Reader saw the present leader first, or that there was none
-	sure   bool      // it saw the change
-	gone   time.Time // when the Reader saw that no member was left
-	outage bool
+	status  tenure.Status
+	since   time.Time // when the Reader saw the present leader first, or that there was none
+	sure    bool      // it saw the change
+	gone    time.Time // when the Reader saw that no member was left
+	outage  bool
+	failing *outage.Failing
 	// The tokens of the last leader that the Reader has seen in its seat, and in the history.
 	lastSeen, lastRecorded tenure.Token
 
@@ -92,7 +94,7 @@ func (r *Reader) Read(ctx context.Context) (*Document, error) {
 		if e.Job != nil {
 			jobs = append(jobs, e)
 			delete(r.known, e.Election)
-		} else if e.Group == nil && (e.Present || e.Outage != nil) {
+		} else if e.Group == nil && (e.Present || e.Outage != nil || e.Failing != nil) {
 			elections[e.Election] = e
 		}
 	}
@@ -119,6 +121,8 @@ func rank(e Election) int {
 	switch {
 	case e.Outage:
 		return -1
+	case e.Failing != nil:
+		return 0
 	case e.Gone && !e.Unrecorded:
 		return 2
 	case e.Leader != nil:
@@ -139,7 +143,7 @@ func (r *Reader) track(all map[string]snapshot.Entry, now time.Time) {
 	for election, e := range r.known {
 		entry := all[election]
 		cleared := e.outage && entry.Outage == nil
-		e.outage = entry.Outage != nil
+		e.outage, e.failing = entry.Outage != nil, entry.Failing
 		switch {
 		case entry.Present:
 		case e.gone.IsZero():

@@ -122,9 +122,13 @@ function cells(e) {
   return fields([["Leader", leader], ["Since", since], ["Next in line", line], ["Last change", changes(e)]]);
 }
 
+// failingNote says that the work of an election fails again and again.
+const failingNote = ({terms}) => node("p", "", node("strong", "bad", "failing"), terms > 1 ? `: ${terms} terms in a row` : "");
+
 // changes say why the last leader lost its seat, and what keeps others from it.
 function changes(e) {
   const all = [];
+  if (e.failing) all.push(failingNote(e.failing));
   if (e.paused) all.push(node("p", "warn", "paused", order(e.paused)));
   if (e.deposed) all.push(node("p", "warn", named(e.deposed.member), ": deposed", order(e.deposed), "; it has not stopped yet"));
   const last = e.terms?.[0];
@@ -219,15 +223,15 @@ function members(e) {
 
 // electionKind tells a Card how to show an election.
 const electionKind = {
-  className: (e) => e.unrecorded ? "late" : e.gone && !e.outage ? "gone" : e.leader ? "led" : "free",
+  className: (e) => e.failing ? "free" : e.unrecorded ? "late" : e.gone && !e.outage ? "gone" : e.leader ? "led" : "free",
   cells,
   details: (e) => [
     node("section", "", node("h3", "", "Last terms"), strip(e), timeline(e)),
     node("section", "", node("h3", "", "Members"), members(e)),
   ],
-  troubled: (e) => !e.leader && (!e.gone || e.outage || e.unrecorded),
+  troubled: (e) => e.failing || !e.leader && (!e.gone || e.outage || e.unrecorded),
   words: (e) => [e.name, ...(e.members ?? []).flatMap((m) => [m.member, m.endpoint])],
-  news: (e) => e.leader ? `${e.leader.member} leads` : "no leader",
+  news: (e) => e.failing ? "failing" : e.leader ? `${e.leader.member} leads` : "no leader",
 };
 
 // outageCells say what is known about the end of the last leader, and what to do.
@@ -235,7 +239,7 @@ function outageCells(e) {
   const t = e.terms?.[0];
   const end = t && (t.to ? [": ", node("bdi", "", t.cause)] : [" crashed or was cut off", t.from && node("small", "", " (elected ", clock(t.from, true), ")")]);
   return fields([
-    ["State", [node("strong", "", "no members")]],
+    ["State", [node("strong", "", "no members"), ...e.failing ? [failingNote(e.failing)] : []]],
     ["Since", [e.atLeast ? node("span", "dim", "time unknown") : ago(e.since, "", " ago")]],
     ["Last leader", t ? [named(t.member, "member"), ...end] : []],
     ["What to do", ["Start a member, or retire the election: ", command("history", e.name, "--clear")]],
@@ -402,8 +406,9 @@ function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) 
   const count = (all, test) => all.filter(test).length;
   const many = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
   const outages = count(elections, (e) => e.outage);
-  const gone = count(elections, (e) => e.gone && !e.outage);
-  const free = count(elections, (e) => !e.leader) - gone - outages;
+  const gone = count(elections, (e) => e.gone && !e.outage && !e.failing);
+  const failing = count(elections, (e) => e.failing && !e.outage);
+  const free = count(elections, (e) => !e.leader && !e.gone && !e.outage && !e.failing);
   const all = elections.length - gone;
   const failed = count(jobs, (j) => j.failed);
   const late = count(jobs, (j) => j.late);
@@ -412,6 +417,7 @@ function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) 
   if (elections.length || !(groups.length || jobs.length)) {
     summary.append(many(all, "election"));
     if (outages) summary.append(", ", node("span", "bad", many(outages, "outage")));
+    if (failing) summary.append(", ", node("span", "bad", `${failing} failing`));
     if (free) summary.append(", ", node("span", "bad", `${free} without a leader`));
     if (all && !trouble && !elections.some(electionKind.troubled)) summary.append(", all with a leader");
     if (gone) summary.append(`; ${gone} without members`);
@@ -430,7 +436,7 @@ function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) 
   }
   const left = countUnstopped(unstopped);
   if (left) summary.append(". ", node("span", "bad", `${left} not stopped`));
-  const problems = left + outages + free + short + count(jobs, jobKind.troubled);
+  const problems = left + outages + failing + free + short + count(jobs, jobKind.troubled);
   document.title = `${problems ? `(${problems}) ` : ""}Tenure`;
 }
 

@@ -13,12 +13,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-const (
-	// recordTimeout limits the writes to all histories. A service manager may wait for the end of the guard.
-	recordTimeout = time.Second
-	// diedCause has the ending history.Lost, so an election without other members is an outage, as after an unrecorded end.
-	diedCause = "its tenure process was killed or has crashed"
-)
+// recordTimeout limits the writes to all histories. A service manager may wait for the end of the guard.
+const recordTimeout = time.Second
 
 // term is the term in which a command runs. The zero value means none.
 type term struct {
@@ -73,7 +69,7 @@ func (t term) end(ctx context.Context, st store.Store, at time.Time) (conflict b
 		return false
 	}
 	record, err := history.Decode(stored.Value)
-	if err != nil || !record.EndOpen(t.token, at, history.Cause(history.Lost, diedCause)) {
+	if err != nil || !record.EndOpen(t.token, at, history.Cause(history.Lost, history.ProcessDied)) {
 		return false
 	}
 	value, err := record.Encode(history.Limit(st.Capabilities()))

@@ -55,7 +55,7 @@ var errRequestComplete = &failure{"", "the client's request is complete"}
 var (
 	errShutdown = &failure{"shutdown", "the agent stops"}
 	errClosed   = errors.New("the client has closed its connection")
-	errDied     = fmt.Errorf("%w: the client was killed, or has crashed", history.ErrCommandFailed)
+	errDied     = fmt.Errorf("%w: %s", history.ErrCommandFailed, history.ClientDied)
 	errSilent   = errors.New("the client has not asked the agent in time")
 )
 

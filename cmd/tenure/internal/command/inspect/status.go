@@ -27,7 +27,8 @@ func NewStatus(c *cli.Flags) *cobra.Command {
 has failed and late jobs, and begins with the election outages: elections that have lost all their
 members without a clean end. "tenure history NAME --clear" removes one. --json lists neither these
 jobs nor these elections while they have no members. Work that a member fails to stop is noted as
-"not stopped".
+"not stopped". An election is "failing", also in JSON, after three failed terms in a row, until a
+term lasts or ends cleanly.
 After a failover of the store or a loss of its data, notes and the field "wait" show each wait.
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
@@ -212,6 +213,9 @@ func notes(e snapshot.Entry) []string {
 	}
 	if e.Outage != nil {
 		all = append(all, outageNote(*e.Outage))
+	}
+	if e.Failing != nil {
+		all = append(all, failingNote(*e.Failing))
 	}
 	if e.Vacancy != nil {
 		all = append(all, "vacant: "+cli.VacancyText(*e.Vacancy))

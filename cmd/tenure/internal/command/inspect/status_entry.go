@@ -14,14 +14,14 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// statusRows returns the entries that "tenure status" lists: all but the idle jobs that are well. Outages, unstopped
+// statusRows returns the entries that "tenure status" lists: all but the idle jobs that are well. Outages, failing elections, unstopped
 // work and troubled groups come first.
 func statusRows(s snapshot.Snapshot) []snapshot.Entry {
 	rows := slices.DeleteFunc(s.Entries, func(e snapshot.Entry) bool {
 		return e.Job != nil && !needsOperator(*e.Job) && !e.Present && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil
 	})
 	rank := func(e snapshot.Entry) int {
-		if e.Outage != nil || len(e.Unstopped) > 0 || e.Group != nil && e.Group.Troubled() {
+		if e.Outage != nil || e.Failing != nil || len(e.Unstopped) > 0 || e.Group != nil && e.Group.Troubled() {
 			return 0
 		}
 		return 1
@@ -44,4 +44,12 @@ func outageNote(o outage.Outage) string {
 		note += "; its term ended: " + cli.Plain(cli.Message(o.Last.Cause))
 	}
 	return note
+}
+
+func failingNote(f outage.Failing) string {
+	terms := "the last term has failed"
+	if f.Terms > 1 {
+		terms = fmt.Sprintf("%d terms in a row have failed, the last", f.Terms)
+	}
+	return fmt.Sprintf("failing: %s on %s: %s", terms, cli.Plain(f.Member), cli.Plain(cli.Message(f.Cause)))
 }

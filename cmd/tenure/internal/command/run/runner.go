@@ -196,8 +196,9 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 		r.Status.Set("waits to lead %s", r.election)
 		r.exit = nil
 		var began time.Time
+		var token tenure.Token
 		err := r.campaign(ctx, m, func(ctx context.Context, t tenure.Term) error {
-			began = time.Now()
+			began, token = time.Now(), t.Token()
 			return r.term(ctx, t)
 		})
 		switch {
@@ -220,6 +221,9 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 			continue // now last in line
 		case ctx.Err() != nil || !r.flags.restart.again(r.exitCode()):
 			return r.exitCode(), err
+		}
+		if r.failure != nil {
+			memberapi.MemberOf(m).Failed(r.election, token, r.failure)
 		}
 		if r.workedFor(began) > restartMax {
 			pauses.Reset()
