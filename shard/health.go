@@ -17,7 +17,8 @@ import (
 //
 //	healthy -> failing   the function returns an error or panics; the holder writes a failure record
 //	failing -> healthy   a call returns nil or lasts for a while, or the shard is removed; the record is deleted
-//	any     -> stuck     the function outlasts the drain time; the holder names the shard in its own key until the seat is releasable
+//	failing -> watched   the back-off is over, but earlier calls have failed later than that; see streak.go
+//	any     -> stuck     the function outlasts the drain time; the holder names the shard in its own key until it returns
 //
 // The record also names the members that have given the shard up, after failures, Resign or Depose. The planner
 // prefers others.
@@ -35,7 +36,6 @@ const (
 	reportEvery = time.Second
 
 	maxFailures, maxFailuresSmall = 1024, 64 // records in a group
-	maxStuck                      = 64       // shards in a member's key
 	maxGaveUp                     = 8        // members in a record
 	maxError                      = 200      // bytes
 )
@@ -45,15 +45,15 @@ func (f failure) pause() time.Duration {
 	return retry.Below(min(afterFailureMin<<min(max(f.Setbacks-1, 0), 16), afterFailureMax))
 }
 
-// probation is how long a call must last until the shard counts as healthy. It grows with the length of the
-// last failed call, so a slow crash loop stays visible.
+// probation is how long a call must last until the back-off ends. It grows with the length of the last failed call.
 func (f failure) probation() time.Duration {
 	return 2 * max(min(f.Lasted, afterFailureMax/2), minProbation/2)
 }
 
 // after returns the record after one more error.
 func (f failure) after(err error, member string, lasted time.Duration) failure {
-	if f.Failures == 0 {
+	f.Streak = f.Streak.after(lasted)
+	if f.Failures == 0 && f.Streak.Failures <= 1 {
 		f.Since = time.Now().UTC()
 	}
 	text := err.Error()

@@ -25,6 +25,7 @@ type failure struct {
 	Lasted   time.Duration  `json:"lasted,omitempty"` // the last failed call
 	// GaveUp has the IDs of the members that have given the shard up after failures, Resign or a deposal, the latest last.
 	GaveUp []string `json:"gaveUp,omitempty"`
+	Streak streak   `json:"streak,omitzero"`
 
 	modified store.Revision
 }

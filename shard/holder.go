@@ -74,12 +74,12 @@ type holder struct {
 	gatherEnd   <-chan time.Time        // not nil: releasable seats wait for others
 
 	// The health of its shards; see health.go.
-	reports            map[string]*failure // not written yet; without setbacks, the record is deleted
-	unstored           map[string]int      // the setbacks of shards without a record
-	reportTimer        <-chan time.Time    // not nil: only urgent reports are written
-	added              int                 // records of the reports that the mirror has not shown yet
-	addedAt            store.Revision
-	stuck, storedStuck map[string]time.Time // the stuck shards, and those in the member's key
+	reports     map[string]*failure // not written yet; without setbacks, the record is deleted
+	unstored    map[string]int      // the setbacks of shards without a record
+	reportTimer <-chan time.Time    // not nil: only urgent reports are written
+	added       int                 // records of the reports that the mirror has not shown yet
+	addedAt     store.Revision
+	storedStuck map[string]time.Time // the stuck shards in the member's key
 
 	version int            // of the mirror, at the last look
 	seen    store.Revision // the same
@@ -105,7 +105,7 @@ func (r *runner) hold(ctx context.Context, t tenure.Term) error {
 			runner: r, term: t.(*tenure.Leadership), session: session, events: inbox.New[func()](),
 			unconfirmed: map[string]tenure.Token{}, offered: map[string]tenure.Token{}, running: map[string]*Term{},
 			releasable: map[string]tenure.Token{}, last: map[string]tenure.Token{},
-			reports: map[string]*failure{}, unstored: map[string]int{}, stuck: map[string]time.Time{},
+			reports: map[string]*failure{}, unstored: map[string]int{},
 			key: storeKey(memberKey(r.group, session.Lease)), backoff: r.pauses(),
 		}
 		if err := h.stay(ctx); err != nil {
@@ -146,6 +146,7 @@ func (h *holder) stay(ctx context.Context) error {
 		select {
 		case <-h.mirror.forHolder:
 		case <-h.events.Ready():
+		case <-h.stuck.Changed():
 		case <-h.reportTimer:
 			h.reportTimer = nil
 		case <-h.gatherEnd:
@@ -340,7 +341,6 @@ func (h *holder) queueEvent(t *Term, handle func()) {
 func (h *holder) finish(t *Term, gaveUp bool) {
 	h.noteEnd(t, gaveUp)
 	delete(h.running, t.name)
-	delete(h.stuck, t.name)
 	h.queueRelease(t.name, t.token)
 }
 

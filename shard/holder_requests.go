@@ -84,7 +84,7 @@ func (h *holder) join() error {
 func (h *holder) request() {
 	leaving, early := h.leaving(), h.Store.Capabilities().VisibleEarly
 	mustMark := leaving && h.marked == 0
-	keyOutdated := h.keyDirty || !maps.Equal(h.stuck, h.storedStuck)
+	keyOutdated := h.keyDirty || !maps.Equal(h.stuck.Shards(), h.storedStuck)
 	switch {
 	case h.report(leaving):
 	case mustMark, keyOutdated, len(h.releasable) > 0:
@@ -116,7 +116,7 @@ func (h *holder) seatKey(shard string) string { return storeKey(seatKey(h.group,
 
 // giveBack deletes releasable seats. If the member leaves, the same commit marks its key. It also tells which shards are stuck.
 func (h *holder) giveBack(leaving bool) {
-	seats, tx, stuck := h.nextBatch(h.releasable), h.keyTx(leaving), maps.Clone(h.stuck)
+	seats, tx, stuck := h.nextBatch(h.releasable), h.keyTx(leaving), h.stuck.Shards()
 	tx.Then[0] = h.putKey(leaving, stuck)
 	for shard, token := range seats {
 		key := h.seatKey(shard)
@@ -125,7 +125,8 @@ func (h *holder) giveBack(leaving bool) {
 	h.send("give shards back", func(ctx context.Context) (func(), error) {
 		res, err := h.commit(ctx, tx)
 		if len(stuck) > 0 && errors.Is(err, store.ErrTooLarge) { // the seats matter more
-			return func() { h.stuck, h.storedStuck = map[string]time.Time{}, nil }, nil
+			h.stuck.Clear()
+			return func() { h.storedStuck = nil }, nil
 		}
 		// A store that is too full for the mark has room for a deletion, and an absent key also keeps seats away.
 		if leaving && errors.Is(err, store.ErrTooLarge) {

@@ -42,7 +42,7 @@ func (r *draft) countHealth() {
 	for shard := range s.failures {
 		f, ok := s.failure(shard)
 		holder := r.byLease[s.seats[shard].lease]
-		if ok && holder != nil {
+		if ok && holder != nil && !f.isWatched() {
 			holder.failing++
 			holder.extra += min(len(f.GaveUp), 1)
 		}

@@ -105,7 +105,7 @@ func (o Options) withDefaults() (Options, error) {
 // to another member, if one has room and has not given it up lately. Once the pause exceeds about 10 s, one error is
 // enough, and any member will do. [Term.Resign] gives a shard back at once.
 // [Status.Troubles] shows a failing shard until a call returns nil, or has lasted for a while: twice as long as the last
-// failed one, from 10 s to a minute.
+// failed one, from 10 s to a minute. After three failures in a row, each within 15 minutes, the limit of a minute no longer applies.
 //
 // A member that is drained or unhealthy gives its shards back, and joins again when that is over. While the election with the
 // group's name is paused, holders keep their shards, and no shard gets a new holder. If the store is emptied, the
@@ -155,6 +155,7 @@ type runner struct {
 	opts   Options
 	work   func(context.Context, *Term) error
 	mirror *mirror
+	stuck  *memberapi.Stuck
 
 	commitLimit, readLimit retry.Limit
 
@@ -184,7 +185,7 @@ func run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 	case work == nil:
 		return invalid("nil function; give one to call for each shard")
 	}
-	r := &runner{Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work, done: make(chan struct{})}
+	r := &runner{Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work, stuck: memberapi.StuckIn(ctx), done: make(chan struct{})}
 	if err := checkSpec(r.Store, group, opts.spec()); err != nil {
 		return err
 	}

@@ -37,7 +37,8 @@ type Trouble struct {
 	Shard string
 	// Member is the member on which the shard is stuck, or has failed last. A failing shard may have moved since.
 	Member string
-	// Stuck says that the term has ended, and that its function has outlasted the drain time.
+	// Stuck says that the term has ended, and that its function has outlasted the drain time. After [Depose], another member
+	// may hold the shard meanwhile.
 	Stuck bool
 	// Since is the time of the first failure in a row, or the end of the stuck term, by the clock of the holder.
 	Since time.Time
@@ -168,13 +169,13 @@ func (s *state) troubles() []Trouble {
 	all := map[string]Trouble{}
 	for shard := range s.failures {
 		freeSlot := s.stored.Slots && s.seats[shard].token == 0 // it has no job that could be failing
-		if f, ok := s.failure(shard); ok && f.Failures > 0 && !freeSlot {
-			all[shard] = Trouble{Shard: shard, Member: f.Member, Since: f.Since, Error: f.Error, Failures: f.Failures}
+		if f, ok := s.failure(shard); ok && f.failing() && !freeSlot {
+			all[shard] = Trouble{Shard: shard, Member: f.Member, Since: f.Since, Error: f.Error, Failures: max(f.Failures, f.Streak.Failures)}
 		}
 	}
-	for lease, m := range s.members {
+	for _, m := range s.members {
 		for shard, since := range m.Stuck {
-			if t := all[shard]; s.seats[shard].lease == lease {
+			if t := all[shard]; !t.Stuck || since.After(t.Since) { // only the latest term can still have the seat
 				t.Shard, t.Member, t.Stuck, t.Since = shard, m.ID, true, since
 				all[shard] = t
 			}

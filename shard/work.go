@@ -27,17 +27,12 @@ func (h *holder) supervise(t *Term, f failure) (gaveUp bool) {
 		f = now
 		h.queueEvent(t, func() { h.queueReport(t, now) })
 	}
-	recovered := func() {
-		if f.Setbacks > 0 {
-			set(failure{})
-		}
-	}
 	if f.Setbacks > 0 && h.inheritsBackOff(f) {
 		retry.Sleep(t.ctx, f.pause())
 	}
 	for tries := 0; t.Held(); {
 		began := time.Now()
-		early, err := h.call(t, f, func() { tries = 0; recovered() })
+		early, err := h.call(t, f, func(rest failure) { tries = 0; set(rest) })
 		failed := err != nil && h.reportFailure(t, err, early)
 		switch {
 		case !early && !t.resigned.Load(): // the end of the term says nothing about the shard
@@ -51,11 +46,11 @@ func (h *holder) supervise(t *Term, f failure) (gaveUp bool) {
 			retry.Sleep(t.ctx, f.pause())
 		default:
 			tries = 0
-			if f.Failures > 0 {
-				set(failure{Setbacks: f.Setbacks, GaveUp: f.GaveUp})
+			if f.Failures > 0 || f.Streak.Failures > 0 {
+				set(f.returned(t.resigned.Load() && h.opts.Slots == 0))
 			}
-			if retry.Sleep(t.ctx, retry.Below(afterReturn)) && t.Held() { // a Resign that follows the return keeps the back-off
-				recovered()
+			if retry.Sleep(t.ctx, retry.Below(afterReturn)) && t.Held() && f.Setbacks > 0 { // a Resign that follows the return keeps the back-off
+				set(failure{})
 			}
 		}
 	}
@@ -78,9 +73,9 @@ func (h *holder) inheritsBackOff(f failure) bool {
 	return f.Member == "" || f.Member == id || slices.Contains(f.GaveUp, id)
 }
 
-// call calls the function once, and says whether it has returned before the end of the term. It calls recovered when the call
-// has outlasted the failure f. It needs a goroutine, because the function may end one with runtime.Goexit.
-func (h *holder) call(t *Term, f failure, recovered func()) (early bool, err error) {
+// call calls the function once, and says whether it has returned before the end of the term. It calls recovered with the rest of the
+// record f when the call has outlasted a probation. It needs a goroutine, because the function may end one with runtime.Goexit.
+func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early bool, err error) {
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	done := make(chan struct{})
@@ -88,7 +83,7 @@ func (h *holder) call(t *Term, f failure, recovered func()) (early bool, err err
 		early, err = t.ctx.Err() == nil, result
 		close(done)
 	})
-	var proven <-chan time.Time
+	var proven, streakOver <-chan time.Time
 	if f.Setbacks > 0 {
 		proven = time.After(f.probation())
 	}
@@ -97,24 +92,26 @@ func (h *holder) call(t *Term, f failure, recovered func()) (early bool, err err
 		case <-done:
 			return early, err
 		case <-proven:
-			recovered()
+			var rest failure
+			if left := f.Streak.probation() - f.probation(); left > 0 {
+				rest, streakOver = f.watched(), time.After(left)
+			}
+			recovered(rest)
+		case <-streakOver:
+			recovered(failure{})
 		case <-t.ctx.Done():
 			ended = true
 		}
 	}
 	late := warn.Late(t.Cause(), h.Warn, "group", h.group, "shard", t.name, "token", t.token)
 	defer late.Returned()
-	since := time.Now().UTC()
+	since := time.Now()
 	select {
 	case <-done:
 		return early, err
 	case <-time.After(h.opts.DrainTimeout):
 	}
-	h.queueEvent(t, func() {
-		if len(h.stuck) < maxStuck {
-			h.stuck[t.name] = since
-		}
-	})
+	defer h.stuck.Add(t.name, since)()
 	h.Overran(h.group, t.token, h.opts.DrainTimeout)
 	late.Overran()
 	h.warn("the function of a shard still runs after its drain time",

@@ -57,9 +57,10 @@ type Group struct {
 	State    string
 	Waiting  int // members that hold nothing, and do not leave
 	Unserved int
-	// Working counts the held shards that are not in Troubles. There, the stuck ones come first, and then the oldest.
+	// Working counts the held shards that neither fail nor are stuck on their holders. In Troubles, the stuck ones come first, and then the oldest.
 	Working        int
 	Failing, Stuck []string      // the shards of Troubles
+	Released       []string      // the stuck shards that their members no longer hold
 	Last           *history.Term // the last planner's term in a group without members, or nil
 	Unavailable    []Unavailable // set only by ReadUnavailable and SetUnavailable
 }
@@ -172,6 +173,9 @@ func (g *Group) sortShards() {
 	g.Troubles = nil
 	for _, t := range all {
 		switch {
+		case t.Stuck && !g.holds(t.Member, t.Shard): // its next holder may work well
+			g.Stuck, g.Released, g.Troubles = append(g.Stuck, t.Shard), append(g.Released, t.Shard), append(g.Troubles, t)
+			continue
 		case t.Stuck:
 			g.Stuck = append(g.Stuck, t.Shard)
 		case working[t.Shard] || g.Unserved > 0:
@@ -183,6 +187,12 @@ func (g *Group) sortShards() {
 		delete(working, t.Shard)
 	}
 	g.Working = len(working)
+}
+
+func (g *Group) holds(member, name string) bool {
+	return slices.ContainsFunc(g.Members, func(m shard.MemberStatus) bool {
+		return m.ID == member && (slices.Contains(m.Shards, name) || slices.Contains(m.Stopping, name))
+	})
 }
 
 // StateOf returns "failing" or "stuck".

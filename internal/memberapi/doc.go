@@ -23,6 +23,7 @@
 //	memberapi.joinKey        the command; once         tenure.Join               nothing: no wrapper lies between
 //	memberapi.runInfoKey     once, for a run           the agent; the executor   the same
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
+//	memberapi.stuckKey       the agent                 shard.Run                 the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
 //
 // Packages tenure, once and kubestore set these variables when they are initialised, because internal packages cannot import them:

@@ -25,6 +25,7 @@ type Group struct {
 	Failing  groups.List          `json:"failing"`
 	Stuck    groups.List          `json:"stuck"`
 	Troubles []groups.TroubleJSON `json:"troubles,omitempty"` // the first ones
+	Released []string             `json:"released,omitempty"` // see groups.Group
 }
 
 // Holder is a member of a group.
@@ -52,6 +53,7 @@ func renderGroups(all []groups.Group) []Group {
 			Name: g.Group, State: g.State, Why: g.Why(), Count: g.Spec.Len(), Slots: g.Slots, Planner: g.Planner,
 			Free: g.Short(g.Free, maxFree), Unserved: g.Unserved, Troubled: g.Troubled(), Working: g.Working,
 			Failing: g.Short(g.Failing, maxFree), Stuck: g.Short(g.Stuck, maxFree), Troubles: g.FirstTroubles(maxTroubles),
+			Released: g.Released[:min(len(g.Released), maxTroubles)],
 		}
 		if g.Paused != nil {
 			out.Paused = &Order{By: g.Paused.By, Why: g.Paused.Why}

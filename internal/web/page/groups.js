@@ -46,9 +46,12 @@ function troubles(g) {
     const head = node("th", "", `${noun(g)} `, named(t.shard, "member"));
     head.scope = "row";
     const member = named(t.member, "member");
+    const stuck = () => g.released?.includes(t.shard)
+      ? [node("p", "", member, " has lost it, but does not stop its work. Restart that member.")]
+      : [node("p", "", member, " does not stop it, so no other member can take it."),
+        node("p", "", "To free it: ", command("depose", `${g.name}/${t.shard}`))];
     const about = t.state === "stuck"
-      ? [node("p", "", member, " does not stop it, so no other member can take it."),
-        node("p", "", "To free it: ", command("depose", `${g.name}/${t.shard}`))]
+      ? stuck()
       : [node("p", "", t.failures > 1 ? `Has failed ${t.failures} times, last on ` : "Has failed on ", member, ". It is tried again after a pause."),
         node("pre", "", node("bdi", "", t.error))];
     return node("tr", "", head, node("td", "count", node("span", "bad", t.state), t.since && ago(t.since, " for ", "")), node("td", "which count", ...about));

@@ -53,6 +53,7 @@ type client struct {
 	offered   bool            // the client has had a term
 	troubles  *troubleLimiter // limits its trouble lines
 	terms     map[termID]*term
+	shards    shardHealth
 	silent    bool
 	recording bool     // the last try of its job has ended, so the call ends when the store has the result
 	owesBye   bool     // a close now means that the client has died
@@ -67,7 +68,7 @@ func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal 
 	ctx, leave := context.WithCancelCause(serving)
 	defer leave(nil)
 	c := &client{
-		agent: a, serving: serving, conn: conn, leave: leave, maxQueue: maxUnread, terms: map[termID]*term{},
+		agent: a, serving: serving, conn: conn, leave: leave, maxQueue: maxUnread, terms: map[termID]*term{}, shards: newShardHealth(),
 		firstLine: make(chan checked, 1), gotLine: make(chan struct{}, 1), ready: make(chan struct{}, 1),
 	}
 	_, c.stdio = conn.(stdio)
@@ -212,8 +213,10 @@ func (c *client) handleFirst(r checked) {
 
 // handleDone ends a term with the client's report, unless it has ended already. The caller holds c.mu.
 func (c *client) handleDone(done Request) {
-	t := c.terms[termID{done.Shard, *done.Token}]
+	id := termID{done.Shard, *done.Token}
+	t := c.terms[id]
 	if t == nil {
+		c.shards.lateDone(id)
 		return
 	}
 	done.Complete = done.Complete && !done.Lost && t.promised
@@ -228,6 +231,9 @@ func (c *client) handleDone(done Request) {
 		voluntary := !t.stopping && !c.over()
 		if voluntary && (failed || t.shard == "") {
 			t.resign()
+		}
+		if voluntary && failed && t.shard != "" {
+			c.shards.lastError, c.shards.failedAt = done.Error, time.Now()
 		}
 	}
 	c.finish(t.termID)
@@ -250,7 +256,7 @@ func (c *client) inputEnded(ctx context.Context, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed, c.saidBye = true, c.saidBye || stopped
-	cause := errClosed
+	cause := c.shards.closeCause()
 	if c.owesBye && !stopped {
 		cause = errDied
 	}

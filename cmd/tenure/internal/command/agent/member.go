@@ -202,7 +202,7 @@ func (m *clientMember) campaign(ctx context.Context) error {
 			}
 			m.warn(err)
 		}}
-		err = shard.Run(ctx, m.Member, r.Election, opts, func(_ context.Context, t *shard.Term) error {
+		err = shard.Run(memberapi.WithStuck(ctx, m.shards.stuck), m.Member, r.Election, opts, func(_ context.Context, t *shard.Term) error {
 			return m.work(in, t, "shard "+cli.Plain(t.Name()))
 		})
 	}

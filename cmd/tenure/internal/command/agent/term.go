@@ -23,14 +23,15 @@ type termID struct {
 type term struct {
 	tenure.Term
 	termID
-	done     chan struct{} // the work has stopped
-	timer    *time.Timer   // fires at until, or earlier
-	until    time.Time     // the end of the last promise; before the first one, the time to ask by
-	asked    time.Time     // of the last promise
-	promised bool
-	stopping bool     // the client has been sent a stop
-	lost     bool     // the same, with lost
-	report   *Request // the client's done, if it has come in time
+	done      chan struct{} // the work has stopped
+	timer     *time.Timer   // fires at until, or earlier
+	until     time.Time     // the end of the last promise; before the first one, the time to ask by
+	asked     time.Time     // of the last promise
+	stoppedAt time.Time     // of the first stop
+	promised  bool
+	stopping  bool     // the client has been sent a stop
+	lost      bool     // the same, with lost
+	report    *Request // the client's done, if it has come in time
 }
 
 // failure returns the error of the work, as the client has reported it.
@@ -73,6 +74,7 @@ func (c *client) hold(in campaign, held tenure.Term) *term {
 	if t != nil {
 		c.await(in, t)
 		c.mu.Lock()
+		c.awaitLateDone(t)
 		c.finish(t.termID)
 		c.mu.Unlock()
 	}
@@ -170,6 +172,9 @@ func (c *client) stop(t *term, cause error) {
 	word, lost := causeOf(cause)
 	if t.stopping && !lost {
 		return
+	}
+	if !t.stopping {
+		t.stoppedAt = time.Now()
 	}
 	t.stopping, t.lost = true, lost
 	c.sendLocked(Event{Ev: "stop", Token: &t.token, Shard: t.shard, Cause: word, Lost: &lost, Message: cause.Error()})

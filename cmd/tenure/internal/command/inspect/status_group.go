@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
@@ -77,8 +78,11 @@ func (t *table) addTroubles(g *groups.Group) {
 	if more := len(g.Troubles) - troubleLines; more > 0 {
 		t.add(fmt.Sprintf("%d more fail or are stuck; --json has all", more))
 	}
+	if i := slices.IndexFunc(g.Stuck, func(s string) bool { return !slices.Contains(g.Released, s) }); i >= 0 {
+		t.add(fmt.Sprintf(`to free a stuck shard, use "tenure depose %s"`, cli.Plain(g.Group+"/"+g.Stuck[i])))
+	}
 	if len(g.Stuck) > 0 {
-		t.add(fmt.Sprintf(`to free a stuck shard, use "tenure depose %s"`, cli.Plain(g.Group+"/"+g.Stuck[0])))
+		t.add("if the work goes on after a deposal, restart its member")
 	}
 }
 
