@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/promtrace"
+	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -89,5 +90,29 @@ func TestAStoreThatCannotBeReadIsAMetric(t *testing.T) {
 		expect(t, reg, `
 			tenure_store_readable{records="jobs"} 0
 			tenure_job_failed{job_name="bad"} 1`)
+	})
+}
+
+func TestOnlyElectionsWithALeaderHaveStandbys(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := troubled(t)
+		reg := registryOf(st)
+		a := hold(t, st, tenure.Options{ID: "a"}, "orders", shard.Options{Count: 1}, 1)
+		b := hold(t, st, tenure.Options{ID: "b"}, "orders", shard.Options{Count: 1}, 0)
+		stand := func(m *tenure.Member, election string) {
+			go func() { _, _ = m.Campaign(t.Context(), election, tenure.CampaignOptions{}) }() // ends with the test
+			pass(time.Second)
+		}
+		stand(a, "good") // a job
+		expect(t, reg, `!tenure_election_standbys`)
+		stand(a, "web")
+		stand(b, "web")
+		expect(t, reg, `tenure_election_standbys{election="web"} 1`)
+		if err := tenure.Drain(t.Context(), st, "b", tenure.Reason{}); err != nil {
+			t.Fatal(err)
+		}
+		pass(time.Second)
+		expect(t, reg, `tenure_election_standbys{election="web"} 0`)
 	})
 }

@@ -89,6 +89,33 @@ func TestASlowCrashLoopStaysVisible(t *testing.T) {
 	})
 }
 
+func TestAShardThatFailsEveryFewMinutesShowsWithoutAGap(t *testing.T) {
+	const life = 3 * time.Minute
+	for _, failures := range []int32{1, 5} {
+		inMemory(t, 1, func(c *crew) {
+			var calls atomic.Int32
+			c.add("a", role{work: func(ctx context.Context, _ *shard.Term) error {
+				if calls.Add(1) > failures {
+					<-ctx.Done()
+				}
+				_ = simSleep(ctx, life)
+				return errBroken
+			}})
+			c.pass(life + 65*time.Second)
+			c.troubles(0)
+			for c.pass(2*life - time.Minute); calls.Load() <= failures; c.pass(5 * time.Second) {
+				if got := c.troubles(1)[0]; got.Failures < 3 || got.Error != "broken" || time.Since(got.Since) < 2*life {
+					c.Fatalf("the trouble is %+v", got)
+				}
+			}
+			c.pass(2*life + 5*time.Second)
+			if c.troubles(0); len(c.keys(crewKeys+"f/")) > 0 {
+				c.Fatal("the record stays")
+			}
+		})
+	}
+}
+
 func TestANilReturnIsNoFailure(t *testing.T) {
 	inMemory(t, 1, func(c *crew) {
 		var calls atomic.Int32
@@ -237,6 +264,23 @@ func TestAStuckShardShowsUntilItsFunctionReturns(t *testing.T) {
 		c.troubles(0)
 		c.pass(time.Second)
 		if got := c.troubles(1)[0]; !got.Stuck || got.Shard != "0" || got.Member != "a" || got.Since.Sub(ended).Abs() > time.Second/2 {
+			c.Fatalf("the trouble is %+v", got)
+		}
+		release()
+		c.pass(5 * time.Second)
+		c.troubles(0)
+	})
+}
+
+func TestADeposedFunctionIsStuckWithoutItsSeat(t *testing.T) {
+	onEachStore(t, 1, func(c *crew) {
+		r, release := slowToStop("0")
+		defer release()
+		c.add("a", r)
+		c.add("b")
+		c.is(shard.Depose(c.Context(), c.st, crewGroup, "0"), nil)
+		c.pass(time.Minute)
+		if got := c.troubles(1)[0]; !got.Stuck || got.Member != "a" {
 			c.Fatalf("the trouble is %+v", got)
 		}
 		release()

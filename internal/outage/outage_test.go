@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -195,5 +196,91 @@ func TestManyOutagesBesideACorruptHistory(t *testing.T) {
 				w.Errorf("outage %d is %q, want %q", i, o.Election, want)
 			}
 		}
+	})
+}
+
+func (w world) finding(election string) outage.Finding {
+	f, err := outage.FindOne(w.Context(), w.st, election)
+	w.must(err)
+	return f
+}
+
+func TestAFunctionThatFailsLeavesAnOutage(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		work  func(stop func()) error
+		cause string
+	}{
+		"an error":           {func(func()) error { return errors.New("no broker") }, "command failed: no broker"},
+		"a password":         {func(func()) error { return errors.New("no amqp://u:secret@h/") }, "command failed: no amqp://"},
+		"a panic":            {func(func()) error { panic("oh") }, "command failed: tenure: panic: oh"},
+		"nil":                {func(func()) error { return nil }, ""},
+		"another context":    {func(func()) error { return context.Canceled }, ""},
+		"an error in a stop": {func(stop func()) error { stop(); return errors.New("closed") }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w world) {
+				m := w.stand("other", "a").member
+				ctx, stop := context.WithCancel(w.Context())
+				defer stop()
+				_ = m.Lead(ctx, "n", func(context.Context, tenure.Term) error { return c.work(stop) }, tenure.LeadOptions{}) // the error of work
+				w.must(m.Close())
+				got := w.finding("n").Outage
+				if (got == nil) != (c.cause == "") || got != nil && (!strings.HasPrefix(got.Last.Cause, c.cause) || strings.Contains(got.Last.Cause, "secret")) {
+					w.Errorf("got %+v, want the cause %q", got, c.cause)
+				}
+			})
+		})
+	}
+}
+
+func TestACrashLoopIsFailingWithoutAGapUntilItsRepair(t *testing.T) {
+	t.Parallel()
+	for _, life := range []time.Duration{time.Second, 4 * time.Minute} {
+		inWorld(t, func(w world) {
+			m, repair := w.stand("other", "a").member, time.Now().Add(25*time.Minute)
+			go func() {
+				_ = m.Lead(w.Context(), "n", func(ctx context.Context, _ tenure.Term) error {
+					if time.Now().After(repair) {
+						<-ctx.Done()
+						return nil
+					}
+					pass(life)
+					return errors.New("no broker")
+				}, tenure.LeadOptions{Retry: true}) // ends with the test
+			}()
+			for pass(3*life + time.Second); time.Now().Before(repair); pass(5 * time.Second) {
+				if w.finding("n").Failing == nil {
+					w.Errorf("terms of %v are not failing %v before the repair", life, time.Until(repair))
+					break
+				}
+			}
+			pass(time.Until(repair) + 3*life + 4*time.Minute)
+			if got := w.finding("n").Failing; got != nil {
+				w.Errorf("after the repair: %+v", got)
+			}
+		})
+	}
+}
+
+func TestAnElectionIsFailingWhileAllAreUnhealthy(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(w world) {
+		expect := func(when string, after time.Duration, want bool) {
+			pass(after)
+			if got := w.finding("n").Failing; (got != nil) != want {
+				w.Errorf("%s: got %+v", when, got)
+			}
+		}
+		a, b, view := w.leader("n", "a"), w.stand("n", "b"), tenure.NewView(w.st, "n")
+		a.sick.Store(true)
+		expect("after a takeover", time.Minute, false)
+		b.sick.Store(true)
+		expect("while both are sick", time.Hour, true)
+		w.must(view.Pause(w.Context(), tenure.Reason{}))
+		expect("in a pause", 0, false)
+		w.must(view.Unpause(w.Context()))
+		a.sick.Store(false)
+		expect("after the repair", time.Minute, false)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -54,6 +55,62 @@ func TestTheErrorOfAClientThatLeavesIsRecorded(t *testing.T) {
 		time.Sleep(time.Second) // virtual
 		if got := w.troubles(); len(got) != 1 || !strings.Contains(got[0].Error, "KeyError: 7") {
 			w.Errorf("troubles: %+v", got)
+		}
+	})
+}
+
+func (w *world) group() *groups.Group {
+	synctest.Wait()
+	g, err := groups.Read(w.Context(), w.st, "e")
+	testenv.Check(w.T, err)
+	return g
+}
+
+// Each start of the client has one shard that fails first. The client then stops the other one, and leaves.
+func TestShardsStayFailingWhileTheirClientRestarts(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		for start := range 8 {
+			p := a.join("p", `"shards":2`)
+			var tokens [2]int64
+			for seen := 0; seen < 2; {
+				if e := <-p.events; e.Ev == "elected" {
+					tokens[*e.Index] = *e.Token
+					seen++
+					p.say(`{"op":"ask"}`)
+				}
+			}
+			for range 90 {
+				p.say(`{"op":"ask"}`)
+				time.Sleep(time.Second) // virtual
+			}
+			bad := start % 2
+			p.say(`{"op":"done","token":%d,"shard":"%d","error":"KeyError: 7"}`, tokens[bad], bad)
+			p.say(`{"op":"done","token":%d,"shard":"%d"}`, tokens[1-bad], 1-bad)
+			synctest.Wait()
+			p.close()
+			time.Sleep(time.Second) // virtual
+			if g := w.group(); g.State != groups.Outage || start >= 5 && len(g.Failing) != 2 {
+				w.Fatalf("after start %d: %+v", start, g)
+			}
+		}
+	})
+}
+
+func TestAShardThatWorksOnAfterItsDeposalIsStuck(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.agent()
+		p := a.leader("p", `"shards":1`)
+		next := a.join("next", `"shards":1`)
+		testenv.Check(w.T, shard.Depose(w.Context(), w.st, "e", "0"))
+		next.expect("elected")
+		next.work(time.Minute)
+		if g := w.group(); g.State != groups.Degraded || len(g.Released) != 1 || g.Troubles[0].Member != "p" {
+			w.Errorf("while it works on: %+v", g)
+		}
+		p.say(`{"op":"done","token":%d,"shard":"0"}`, p.token)
+		if g := w.group(); g.State != groups.OK {
+			w.Errorf("after its done: %+v", g)
 		}
 	})
 }

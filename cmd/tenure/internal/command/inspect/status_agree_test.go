@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/internal/web"
@@ -27,7 +29,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// fillStore adds a good and a failed job, a lost election, a lost one that is paused, and a group that lacks holders.
+// fillStore adds a good and a failed job, a lost election, a lost one that is paused, a failing one, and a group that lacks holders.
 func fillStore(t *testing.T, st store.Store) {
 	for job, result := range map[string]error{"report": nil, "backup": &once.ExitError{Code: 37}} {
 		r, err := once.Do(t.Context(), st, job, once.Every(time.Hour), func(context.Context, once.Run) error { return result }, once.Options{})
@@ -50,6 +52,11 @@ func fillStore(t *testing.T, st store.Store) {
 			return nil
 		}) // ends with the test
 	}()
+	for range 3 {
+		_ = m.Lead(t.Context(), "web", func(context.Context, tenure.Term) error { return errors.New("no broker") }, tenure.LeadOptions{})
+	}
+	_, err = m.Campaign(t.Context(), "web", tenure.CampaignOptions{})
+	testenv.Check(t, err)
 	time.Sleep(time.Second) // of virtual time
 }
 
@@ -69,6 +76,8 @@ func factsOnPage(doc overview.Document) (facts []string) {
 		switch {
 		case e.Outage:
 			facts = append(facts, e.Name+" is lost")
+		case e.Failing != nil:
+			facts = append(facts, e.Name+" is failing")
 		case e.Paused != nil:
 			facts = append(facts, e.Name+" is paused")
 		default:
@@ -105,6 +114,7 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 			}
 		}
 		const failed, paused, degraded, lost = "backup has failed", "mail is paused", "orders lacks 5", "payments is lost"
+		const failing = "web is failing"
 
 		var out strings.Builder
 		cmd := &cobra.Command{}
@@ -112,24 +122,30 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 		cmd.SetOut(&out)
 		testenv.Check(t, showAll(&cli.Flags{}, cmd, st, "mem:"))
 		expect("status", factsIn(out.String(), map[string]string{
-			`^(\S+) .*failed`: "$1 has failed", `^(\S+) .*paused`: "$1 is paused", `^(\S+) .*outage:`: "$1 is lost",
+			`^(\S+) .*failing: 3 terms .* on a: .*no broker`: "$1 is failing",
+			`^(\S+) +- .*failed`:                             "$1 has failed", `^(\S+) .*paused`: "$1 is paused", `^(\S+) .*outage:`: "$1 is lost",
 			`^(\S+) .* (\d+) without a holder`: "$1 lacks $2", `^(report|orders/\S+) `: "$1 is listed",
-		}), failed, paused, degraded, lost)
+		}), failed, paused, degraded, lost, failing)
 
 		var doc overview.Document
 		testenv.Check(t, json.Unmarshal([]byte(get("/overview.json")), &doc))
-		expect("the page", factsOnPage(doc), failed, paused, degraded, lost)
+		expect("the page", factsOnPage(doc), failed, paused, degraded, lost, failing)
 
-		// No metric shows a paused election. It only must not be an outage.
 		expect("/metrics", factsIn(get("/metrics"), map[string]string{
 			`^tenure_job_failed\{job_name="(.*)"} 1`: "$1 has failed", `^tenure_election_outage\{election="(.*)"} 1`: "$1 is lost",
 			`^tenure_group_unserved_shards\{group="(.*)"} (\d+)`: "$1 lacks $2",
-		}), failed, degraded, lost)
+			`^tenure_election_failing\{election="(.*)"} 1`:       "$1 is failing", `^tenure_paused_timestamp_seconds\{election="(.*)"} 9.46`: "$1 is paused",
+		}), failed, paused, degraded, lost, failing)
+
+		one, err := snapshot.Complete(t.Context(), st, tenure.Status{Election: "web"})
+		if err != nil || !one.JSON().Failing {
+			t.Errorf("status web --json: %+v, %v", one.JSON(), err)
+		}
 
 		// This list has no idle jobs and no outages, like "tenure status --json".
 		var list web.ElectionsJSON
 		testenv.Check(t, json.Unmarshal([]byte(get("/v1/elections")), &list))
-		if len(list.Elections) != 1 || list.Elections[0].Paused == nil || len(list.Groups) != 1 || list.Groups[0].Unserved != 5 {
+		if len(list.Elections) != 2 || list.Elections[0].Paused == nil || len(list.Groups) != 1 || list.Groups[0].Unserved != 5 {
 			t.Errorf("/v1/elections: %+v", list)
 		}
 
