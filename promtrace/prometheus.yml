@@ -1,6 +1,7 @@
 # Scrapes two members and "tenure ui". Start each of them with --listen.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 rule_files: [tenure-rules.yml]
 scrape_configs:
   - job_name: tenure

@@ -4,7 +4,10 @@ groups:
     rules:
       - alert: NobodyLeads
         # More than half of the last two minutes, by the lowest count of any member.
-        expr: min by (election) (rate(tenure_leaderless_seconds_total[2m])) > 0.5
+        # A pause in those minutes excuses it. Only "tenure ui" reports pauses.
+        expr: >
+          min by (election) (rate(tenure_leaderless_seconds_total[2m])) > 0.5
+          unless on (election) max_over_time(tenure_paused_timestamp_seconds[2m])
         annotations:
           summary: "{{ $labels.election }} has no leader"
       - alert: SessionLost
@@ -14,7 +17,11 @@ groups:
           summary: "{{ $labels.member }} has no session"
       - alert: LeaderWithoutStore
         # The leader still works, until tenure_session_remaining_seconds is 0.
-        expr: tenure_is_leader == 1 and ignoring (election) tenure_renewal_age_seconds > 3 * tenure_session_heartbeat_seconds
+        # A store that is away for its readers too may just be restarting, so StoreUnreadable reports that later.
+        expr: >
+          tenure_is_leader == 1 and ignoring (election) tenure_renewal_age_seconds > 3 * tenure_session_heartbeat_seconds
+          unless on (job) max by (job) (tenure_store_readable) == 0
+        for: 1m
         annotations:
           summary: "{{ $labels.member }} leads {{ $labels.election }} without its store"
       - alert: LeaderWithoutDeputy
@@ -30,6 +37,19 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.election }} has lost all its members"
+      - alert: ElectionFailing
+        # A short series of failures is forgotten before this fires.
+        expr: max by (election) (tenure_election_failing) == 1
+        for: 5m
+        annotations:
+          summary: "the work of {{ $labels.election }} fails in every term; run tenure history {{ $labels.election }}"
+      - alert: MemberNotScraped
+        # Also for "tenure ui" and servers. If the names of your scrape jobs do not begin with "tenure", put them here.
+        # A member that restarts, or a pod that ends, is back or gone before this fires.
+        expr: up{job=~"tenure.*"} == 0
+        for: 5m
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
       - alert: WorkNotStopped
         # Scrape the members too: one that is cut off from the store cannot tell "tenure ui".
         expr: max by (election, member) (tenure_unstopped_work) == 1
@@ -56,7 +76,9 @@ groups:
           summary: "{{ $labels.group }}/{{ $labels.shard }} has been stuck since {{ $value | humanizeTimestamp }}"
       - alert: JobFailed
         # Several processes may report one job. If they read different stores, add a label to "by".
+        # A run that is lost with its host counts as failed for the moment until another host repeats it.
         expr: max by (job_name) (tenure_job_failed) == 1
+        for: 30s
         annotations:
           summary: >-
             {{ $labels.job_name }} has failed
@@ -102,8 +124,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has refused its crontab, and runs the earlier jobs"
       - alert: StoreUnreadable
+        # The longest recommended TTL covers an outage of about two minutes.
         expr: min by (instance) (tenure_store_readable) == 0
-        for: 2m
+        for: 3m
         annotations:
           summary: "{{ $labels.instance }} cannot read the store"
       # The rest is for "tenure serve --listen". Scrape each server.

@@ -1,7 +1,85 @@
 # For "promtool test rules", which TestDocumentedConfiguration runs.
-rule_files: [../tenure-rules.yml]
+rule_files: [../tenure-rules.yml, ../tenure-optional-rules.yml]
 evaluation_interval: 1m
 tests:
+  - name: an election without a leader fires, but not in a pause or just after it
+    interval: 1m
+    input_series:
+      - {series: 'tenure_leaderless_seconds_total{election="drained",member="a"}', values: 0+60x4 240x4}
+      - {series: 'tenure_leaderless_seconds_total{election="paused",member="a"}', values: 0+60x4 290x4}
+      - {series: 'tenure_leaderless_seconds_total{election="broken",member="a"}', values: 0+60x9}
+      - {series: 'tenure_paused_timestamp_seconds{election="paused"}', values: 1x4 stale}
+      - {series: 'tenure_paused_timestamp_seconds{election="broken"}', values: 1x4 stale}
+    alert_rule_test:
+      - alertname: NobodyLeads
+        eval_time: 3m
+        exp_alerts:
+          - {exp_labels: {election: drained}, exp_annotations: {summary: drained has no leader}}
+      - {alertname: NobodyLeads, eval_time: 5m}
+      - alertname: NobodyLeads
+        eval_time: 7m
+        exp_alerts:
+          - {exp_labels: {election: broken}, exp_annotations: {summary: broken has no leader}}
+  - name: an election that keeps failing fires once, and a short series of failures does not
+    interval: 1m
+    input_series:
+      - {series: 'tenure_election_failing{election="web",instance="a"}', values: 1x5 stale}
+      - {series: 'tenure_election_failing{election="web",instance="b"}', values: 1x5 stale}
+      - {series: 'tenure_election_failing{election="short",instance="a"}', values: _ 1x4 stale}
+    alert_rule_test:
+      - alertname: ElectionFailing
+        eval_time: 5m
+        exp_alerts:
+          - {exp_labels: {election: web}, exp_annotations: {summary: the work of web fails in every term; run tenure history web}}
+      - {alertname: ElectionFailing, eval_time: 6m}
+  - name: a member that stays away fires; a restart, the pods of a rollout and other programs do not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="tenure",instance="dead"}', values: 0x5 1}
+      - {series: 'up{job="tenure",instance="restarted"}', values: 1 1 0x3 1}
+      - {series: 'up{job="tenure",instance="old-pod"}', values: 0 0 0 stale}
+      - {series: 'up{job="tenure",instance="new-pod"}', values: _ _ 0x3 1}
+      - {series: 'up{job="node",instance="other"}', values: 0x6}
+    alert_rule_test:
+      - alertname: MemberNotScraped
+        eval_time: 5m
+        exp_alerts:
+          - {exp_labels: {job: tenure, instance: dead}, exp_annotations: {summary: Prometheus cannot scrape dead}}
+      - {alertname: MemberNotScraped, eval_time: 6m}
+  - name: a lost standby fires until it is back; a reboot and a pause do not
+    interval: 1m
+    input_series:
+      - {series: 'tenure_election_standbys{election="web"}', values: 0x10 1}
+      - {series: 'tenure_election_standbys{election="rebooted"}', values: 1 1 0x8 1}
+      - {series: 'tenure_election_standbys{election="paused"}', values: 0x11}
+      - {series: 'tenure_paused_timestamp_seconds{election="paused"}', values: 1x11}
+    alert_rule_test:
+      - alertname: ElectionHasNoStandby
+        eval_time: 10m
+        exp_alerts:
+          - {exp_labels: {election: web}, exp_annotations: {summary: no member can take over web}}
+      - {alertname: ElectionHasNoStandby, eval_time: 11m}
+  - name: a pause fires after four hours, until it ends
+    interval: 1m
+    input_series:
+      - {series: 'tenure_paused_timestamp_seconds{election="web"}', values: 0x241 stale}
+    alert_rule_test:
+      - {alertname: PauseForgotten, eval_time: 4h}
+      - alertname: PauseForgotten
+        eval_time: 4h1m
+        exp_alerts:
+          - {exp_labels: {election: web}, exp_annotations: {summary: web has been paused for 4h 1m 0s}}
+      - {alertname: PauseForgotten, eval_time: 4h2m}
+  - name: a restart of the store that the TTL covers does not fire
+    interval: 1m
+    input_series:
+      - {series: 'tenure_is_leader{election="web",member="a",job="tenure"}', values: 1x3}
+      - {series: 'tenure_session_heartbeat_seconds{member="a",job="tenure"}', values: 3x3}
+      - {series: 'tenure_renewal_age_seconds{member="a",job="tenure"}', values: 2 62 122 1}
+      - {series: 'tenure_store_readable{records="elections",instance="ui",job="tenure"}', values: 0 0 0 1}
+    alert_rule_test:
+      - {alertname: LeaderWithoutStore, eval_time: 2m}
+      - {alertname: StoreUnreadable, eval_time: 2m}
   - name: a leader without its store fires until a renewal is answered, and a candidate does not
     interval: 1m
     input_series:
@@ -9,8 +87,8 @@ tests:
       - {series: 'tenure_is_leader{election="job",member="b"}', values: 0x3}
       - {series: 'tenure_session_heartbeat_seconds{member="a"}', values: 3x3}
       - {series: 'tenure_session_heartbeat_seconds{member="b"}', values: 3x3}
-      - {series: 'tenure_renewal_age_seconds{member="a"}', values: 2 5 65 1}
-      - {series: 'tenure_renewal_age_seconds{member="b"}', values: 2 5 65 1}
+      - {series: 'tenure_renewal_age_seconds{member="a"}', values: 2 15 75 1}
+      - {series: 'tenure_renewal_age_seconds{member="b"}', values: 2 15 75 1}
     alert_rule_test:
       - {alertname: LeaderWithoutStore, eval_time: 1m}
       - alertname: LeaderWithoutStore
@@ -37,12 +115,12 @@ tests:
         exp_alerts:
           - {exp_labels: {election: job, member: a}, exp_annotations: {summary: a leads job without a deputy}}
       - {alertname: LeaderWithoutDeputy, eval_time: 7m}
-  - name: a failed job fires once, although two processes report it, until it succeeds
+  - name: a failed job fires once, although two processes report it, until it succeeds; a lost run that is repeated does not
     interval: 1m
     input_series:
-      - {series: 'tenure_job_failed{job_name="backup",instance="a"}', values: 0 0 1 1 0}
-      - {series: 'tenure_job_failed{job_name="backup",instance="b"}', values: 0 0 1 1 0}
-      - {series: 'tenure_job_failed{job_name="report",instance="a"}', values: 0x4}
+      - {series: 'tenure_job_failed{job_name="backup",instance="a"}', values: 0 1 1 1 0}
+      - {series: 'tenure_job_failed{job_name="backup",instance="b"}', values: 0 1 1 1 0}
+      - {series: 'tenure_job_failed{job_name="repeated",instance="a"}', values: 0 0 1 0 0}
     alert_rule_test:
       - {alertname: JobFailed, eval_time: 1m}
       - alertname: JobFailed
@@ -163,7 +241,7 @@ tests:
   - name: a store that cannot be read fires, and so does a reader that is gone
     interval: 1m
     input_series:
-      - {series: 'tenure_store_readable{records="jobs",instance="a"}', values: 1 0 0 0 stale}
+      - {series: 'tenure_store_readable{records="jobs",instance="a"}', values: 0 0 0 0 stale}
       - {series: 'tenure_store_readable{records="elections",instance="a"}', values: 1 1 1 1 stale}
     alert_rule_test:
       - {alertname: StoreUnreadable, eval_time: 2m}

@@ -1,5 +1,6 @@
 # A Prometheus that scrapes each port named "tenure" in its namespace. Give it Tenure's alerts first:
 #   kubectl create configmap tenure-rules --from-file=promtrace/tenure-rules.yml
+# For the optional alerts, add --from-file=promtrace/tenure-optional-rules.yml.
 # If you have a Prometheus, give it the scrape job and the alerts instead.
 apiVersion: v1
 kind: ConfigMap
@@ -9,7 +10,8 @@ data:
   prometheus.yml: |
     global:
       scrape_interval: 15s
-    rule_files: [/etc/tenure/tenure-rules.yml]
+      evaluation_interval: 15s
+    rule_files: [/etc/tenure/*.yml]
     scrape_configs:
       - job_name: tenure
         # Pods, and no Service: that would leave out the standbys.
