@@ -92,7 +92,11 @@ groups:
             {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
       - alert: JobMissedATime
         # It also fires if the job has run again since, and ends after an hour.
-        expr: time() - max by (job_name) (tenure_job_last_missed_timestamp_seconds) < 3600
+        # A time that fell into a pause does not count. That cause is stored some seconds after the pause.
+        expr: >
+          time() - max by (job_name) (tenure_job_last_missed_timestamp_seconds) < 3600
+          unless on (job_name) tenure_job_last_missed_in_pause == 1
+        for: 1m
         annotations:
           summary: >-
             {{ $labels.job_name }} has missed a scheduled time

@@ -184,11 +184,14 @@ tests:
         eval_time: 2m
         exp_alerts:
           - {exp_labels: {job_name: backup}, exp_annotations: {summary: backup differs between its replicas}}
-  - name: a missed time fires for an hour
+  - name: a missed time fires for an hour, unless it fell into a pause
     interval: 1m
     input_series:
       - {series: 'tenure_job_last_missed_timestamp_seconds{job_name="backup",instance="a"}', values: _ _ 60+0x70}
+      - {series: 'tenure_job_last_missed_timestamp_seconds{job_name="paused",instance="a"}', values: _ _ 60+0x70}
+      - {series: 'tenure_job_last_missed_in_pause{job_name="paused",instance="a"}', values: _ _ 0 1x69}
     alert_rule_test:
+      - {alertname: JobMissedATime, eval_time: 2m}
       - alertname: JobMissedATime
         eval_time: 3m
         exp_alerts:
