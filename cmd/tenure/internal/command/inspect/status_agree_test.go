@@ -29,7 +29,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// fillStore adds a good and a failed job, a lost election, a lost one that is paused, a failing one, and a group that lacks holders.
+// fillStore adds a good and a failed job, a lost election, a lost one that is paused, and a group that lacks holders.
 func fillStore(t *testing.T, st store.Store) {
 	for job, result := range map[string]error{"report": nil, "backup": &once.ExitError{Code: 37}} {
 		r, err := once.Do(t.Context(), st, job, once.Every(time.Hour), func(context.Context, once.Run) error { return result }, once.Options{})
@@ -52,6 +52,14 @@ func fillStore(t *testing.T, st store.Store) {
 			return nil
 		}) // ends with the test
 	}()
+	time.Sleep(time.Second) // of virtual time
+}
+
+// addFailing adds an election that has a leader after three failed terms.
+func addFailing(t *testing.T, st store.Store) {
+	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "c", History: true})
+	testenv.Check(t, err)
+	t.Cleanup(func() { _ = m.Close() })
 	for range 3 {
 		_ = m.Lead(t.Context(), "web", func(context.Context, tenure.Term) error { return errors.New("no broker") }, tenure.LeadOptions{})
 	}
@@ -101,6 +109,7 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 		st := memstore.New()
 		t.Cleanup(func() { _ = st.Close() })
 		fillStore(t, st)
+		addFailing(t, st)
 		site := web.Handler(uiPages(st, "mem:"), true)
 		get := func(path string) string {
 			w := httptest.NewRecorder()
@@ -122,7 +131,7 @@ func TestStatusThePageAndTheMetricsAgree(t *testing.T) {
 		cmd.SetOut(&out)
 		testenv.Check(t, showAll(&cli.Flags{}, cmd, st, "mem:"))
 		expect("status", factsIn(out.String(), map[string]string{
-			`^(\S+) .*failing: 3 terms .* on a: .*no broker`: "$1 is failing",
+			`^(\S+) .*failing: 3 terms .* on c: .*no broker`: "$1 is failing",
 			`^(\S+) +- .*failed`:                             "$1 has failed", `^(\S+) .*paused`: "$1 is paused", `^(\S+) .*outage:`: "$1 is lost",
 			`^(\S+) .* (\d+) without a holder`: "$1 lacks $2", `^(report|orders/\S+) `: "$1 is listed",
 		}), failed, paused, degraded, lost, failing)
