@@ -63,10 +63,24 @@ type Group struct {
 	Released       []string      // the stuck shards that their members no longer hold
 	Last           *history.Term // the last planner's term in a group without members, or nil
 	Unavailable    []Unavailable // set only by ReadUnavailable and SetUnavailable
+
+	membersFail bool
 }
 
 // Troubled reports whether the group needs an operator.
-func (g *Group) Troubled() bool { return g.Unserved > 0 || len(g.Troubles) > 0 || g.State == Outage }
+func (g *Group) Troubled() bool {
+	return g.Unserved > 0 || len(g.Troubles) > 0 || g.State == Outage || g.membersFail
+}
+
+// WithFailingMembers returns a copy of a group whose election is failing; see outage.Failing.
+func (g *Group) WithFailingMembers() *Group {
+	failing := *g
+	failing.membersFail = true
+	if g.State == OK {
+		failing.State = Degraded
+	}
+	return &failing
+}
 
 // Short is [Short] for shards of this group.
 func (g *Group) Short(shards []string, limit int) List {
@@ -206,6 +220,8 @@ func StateOf(t shard.Trouble) string {
 // Why returns why a group has unserved shards, or "" if the store does not show a reason.
 func (g *Group) Why() string {
 	switch {
+	case g.Unserved == 0 && g.membersFail:
+		return "its members crash or fail again and again"
 	case g.Unserved == 0:
 		return ""
 	case g.Last != nil && g.Last.Cause != "":

@@ -22,7 +22,8 @@ import (
 //
 // A health check that keeps failing allows no further term. So one unhealthy term is enough while no candidate is eligible.
 //
-// Jobs, groups and paused elections are never failing.
+// Jobs and paused elections are never failing. A group is judged by the terms of its planner, because a member that is killed cannot
+// record a failure of its shards.
 type Failing struct {
 	Terms  int    `json:"terms"`  // of the streak, as far as the history has them
 	Member string `json:"member"` // the leader of the last failed term

@@ -74,17 +74,32 @@ func find(ctx context.Context, st store.Store, q store.Query) ([]Finding, error)
 			found, suspects = append(found, f), append(suspects, election)
 		}
 	}
-	exempt, err := JobsAndGroups(ctx, st, suspects)
+	kinds, err := Kinds(ctx, st, suspects)
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(found, func(a, b Finding) int { return name.Compare(a.Election, b.Election) })
-	return slices.DeleteFunc(found, func(f Finding) bool { return exempt[f.Election] }), corrupt
+	for i, f := range found {
+		if kinds[f.Election] == Group {
+			found[i].Outage = nil // package groups judges that
+		}
+	}
+	return slices.DeleteFunc(found, func(f Finding) bool { return kinds[f.Election] == Job || f.Outage == nil && f.Failing == nil }), corrupt
 }
 
-// JobsAndGroups reports which of the names belong to a job or a group. It takes one request for each 40 names.
-func JobsAndGroups(ctx context.Context, st store.Store, names []string) (map[string]bool, error) {
-	found := map[string]bool{}
+// Kind says what an election is for.
+type Kind int
+
+// The kinds of elections.
+const (
+	Plain Kind = iota
+	Job
+	Group // it chooses the planner of a group of shards
+)
+
+// Kinds returns the kind of each election. It takes one request for each 40 names.
+func Kinds(ctx context.Context, st store.Store, names []string) (map[string]Kind, error) {
+	found := map[string]Kind{}
 	for some := range slices.Chunk(names, jobsAtOnce) {
 		var prefixes []string
 		for _, election := range some {
@@ -95,8 +110,15 @@ func JobsAndGroups(ctx context.Context, st store.Store, names []string) (map[str
 			return nil, err
 		}
 		for _, election := range some {
-			ofJob := store.Prefix(jobKeys(election)...)
-			found[election] = slices.ContainsFunc(entries, func(e store.Entry) bool { return ofJob.Selects(e.Key) })
+			has := func(q store.Query) bool {
+				return slices.ContainsFunc(entries, func(e store.Entry) bool { return q.Selects(e.Key) })
+			}
+			switch {
+			case has(store.Keys(keyspace.GroupKey(election))):
+				found[election] = Group
+			case has(store.Prefix(jobKeys(election)...)):
+				found[election] = Job
+			}
 		}
 	}
 	return found, nil

@@ -5,7 +5,7 @@
 // Each part has its own reads, so the store may change between two parts. These rules decide then:
 //
 //   - An election with a member or a pause is no outage, and neither is a job or a group.
-//   - A job, a group or a paused election is not failing.
+//   - A job or a paused election is not failing. A group whose election is failing is at least degraded.
 //   - The entry of a group replaces the elections of its members.
 //   - Unstopped work of a shard belongs to the entry of its group.
 package snapshot
@@ -124,15 +124,14 @@ func Complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, erro
 	return e, err
 }
 
-// identify reads the group, job, outage or failures of an election. It stops at the first part that has the name.
+// identify reads the group, job, outage or failures of an election.
 func identify(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
 	e := Entry{Status: s, Present: s.Leader != nil || s.Vacancy != nil || s.Paused != nil || len(s.Candidates) > 0}
 	var err error
 	e.Group, err = groups.Read(ctx, st, s.Election)
-	if e.Group != nil || err != nil {
-		return e, err
+	if e.Group == nil && err == nil {
+		e.Job, err = ReadJob(ctx, st, s.Election)
 	}
-	e.Job, err = ReadJob(ctx, st, s.Election)
 	if err != nil || !e.mayBeFailing() {
 		return e, err
 	}
@@ -221,12 +220,15 @@ func (e *Entry) setFinding(f outage.Finding) {
 	if e.mayBeFailing() {
 		e.Failing = f.Failing
 	}
+	if e.Failing != nil && e.Group != nil {
+		e.Group = e.Group.WithFailingMembers()
+	}
 }
 
-func (e *Entry) mayBeFailing() bool { return e.Paused == nil && e.Job == nil && e.Group == nil }
+func (e *Entry) mayBeFailing() bool { return e.Paused == nil && e.Job == nil }
 
 // mayBeOutage reports whether the other parts of the entry allow an outage.
 func (e *Entry) mayBeOutage() bool {
 	members := e.Leader != nil || slices.ContainsFunc(e.Candidates, func(c tenure.Candidate) bool { return c.State != string(keyspace.Withdrawn) })
-	return !members && e.mayBeFailing()
+	return !members && e.Group == nil && e.mayBeFailing()
 }

@@ -21,12 +21,12 @@ func SetStandbys(ctx context.Context, st store.Store, entries []Entry) error {
 		}
 	}
 	slices.Sort(owners)
-	exempt, err := outage.JobsAndGroups(ctx, st, slices.Compact(owners))
+	kinds, err := outage.Kinds(ctx, st, slices.Compact(owners))
 	if err != nil && !errors.Is(err, store.ErrDenied) { // a user may have the right to read elections alone
 		return err
 	}
 	for i, e := range entries {
-		if e.Leader == nil || exempt[ownerOf(e.Election)] {
+		if e.Leader == nil || kinds[ownerOf(e.Election)] != outage.Plain {
 			continue
 		}
 		waiting := 0
