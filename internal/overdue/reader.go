@@ -8,7 +8,7 @@ type Reader struct {
 	// Display, in the context of one List, makes the handle observe the leases until it is closed, and hide silent members on a
 	// replica, too.
 	Display bool
-	// OnReplica is called when store.AwaitOverdue returns a lease on the word of a replica. With Display, it is called whenever the
+	// OnReplica is called when store.AwaitOverdue returns or skips a lease on the word of a replica. With Display, it is called whenever the
 	// handle finds that it reads a replica, from any goroutine. It must not be nil.
 	OnReplica func()
 }

@@ -24,7 +24,11 @@ func (o *Observer) AwaitOverdue(ctx context.Context) (dead []store.LeaseID, err 
 	compareNotes(ctx, first)
 	maps.DeleteFunc(first, func(_ store.LeaseID, l lease) bool { return !l.overdue() && !l.over() })
 	maps.DeleteFunc(first, func(_ store.LeaseID, l lease) bool {
-		return !l.over() && !l.Written.IsZero() && overdue.Skips(ctx, overdue.Suspect{Lease: l.Lease, Silent: l.asked.Sub(l.Written)})
+		skips := !l.over() && !l.Written.IsZero() && overdue.Skips(ctx, overdue.Suspect{Lease: l.Lease, Silent: l.asked.Sub(l.Written)})
+		if skips && l.Replica {
+			overdue.ReaderOf(ctx).OnReplica()
+		}
+		return skips
 	})
 	for len(first) > 0 {
 		wait := forever
