@@ -284,3 +284,16 @@ func TestAnElectionIsFailingWhileAllAreUnhealthy(t *testing.T) {
 		expect("after the repair", time.Minute, false)
 	})
 }
+
+func TestTheHistoryOfAMemberOfAGroupIsNoOutage(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(w world) {
+		_, err := w.st.Commit(w.Context(), store.Tx{Then: []store.Op{store.Put(keyspace.GroupKey("group"), nil, store.NoLease)}})
+		w.must(err)
+		w.kill(w.leader("group/members/a", "a"))
+		w.kill(w.leader("club/members/b", "b"))
+		if found, err := outage.Find(w.Context(), w.st); err != nil || len(found) != 1 || found[0].Election != "club/members/b" {
+			w.Errorf("found %+v, %v", found, err)
+		}
+	})
+}

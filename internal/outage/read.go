@@ -80,11 +80,14 @@ func find(ctx context.Context, st store.Store, q store.Query) ([]Finding, error)
 	}
 	slices.SortFunc(found, func(a, b Finding) int { return name.Compare(a.Election, b.Election) })
 	for i, f := range found {
-		if kinds[f.Election] == Group {
+		switch kinds[f.Election] {
+		case Group:
 			found[i].Outage = nil // package groups judges that
+		case Job, GroupMember:
+			found[i] = Finding{}
 		}
 	}
-	return slices.DeleteFunc(found, func(f Finding) bool { return kinds[f.Election] == Job || f.Outage == nil && f.Failing == nil }), corrupt
+	return slices.DeleteFunc(found, func(f Finding) bool { return f.Outage == nil && f.Failing == nil }), corrupt
 }
 
 // Kind says what an election is for.
@@ -94,11 +97,34 @@ type Kind int
 const (
 	Plain Kind = iota
 	Job
-	Group // it chooses the planner of a group of shards
+	Group       // it chooses the planner of a group of shards
+	GroupMember // it has one member of a group; agents of earlier releases have left histories of these
 )
 
 // Kinds returns the kind of each election. It takes one request for each 40 names.
 func Kinds(ctx context.Context, st store.Store, names []string) (map[string]Kind, error) {
+	var owners []string
+	for _, election := range names {
+		owners = append(owners, election, groupOf(election))
+	}
+	slices.Sort(owners)
+	kinds, err := storedKinds(ctx, st, slices.Compact(owners))
+	for _, election := range names {
+		if kinds[election] == Plain && kinds[groupOf(election)] == Group {
+			kinds[election] = GroupMember
+		}
+	}
+	return kinds, err
+}
+
+// groupOf returns the group for the election of a group's member, and otherwise the election itself.
+func groupOf(election string) string {
+	group, _, _ := strings.Cut(election, keyspace.GroupMembers(""))
+	return group
+}
+
+// storedKinds finds the names that have the keys of a job or a group.
+func storedKinds(ctx context.Context, st store.Store, names []string) (map[string]Kind, error) {
 	found := map[string]Kind{}
 	for some := range slices.Chunk(names, jobsAtOnce) {
 		var prefixes []string

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/groups"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/shard"
@@ -93,6 +94,9 @@ func TestShardsStayFailingWhileTheirClientRestarts(t *testing.T) {
 			if g := w.group(); g.State != groups.Outage || start >= 5 && len(g.Failing) != 2 {
 				w.Fatalf("after start %d: %+v", start, g)
 			}
+		}
+		if terms, err := tenure.NewView(w.st, "e/members/p").History(w.Context()); err != nil || len(terms) > 0 {
+			w.Errorf("the member has left a history of its own: %v, %v", terms, err)
 		}
 	})
 }

@@ -46,7 +46,9 @@ func (t *term) failure() error {
 // is often elected once more, and that empty term would hide how the real one has ended.
 func (t *term) record() {
 	if t.Cause() == nil { // or the record would have no end
-		memberapi.NoteIn(t.Context()).Keep()
+		if t.shard == "" { // a shard's context has the note of its member's own election, which must leave no history
+			memberapi.NoteIn(t.Context()).Keep()
+		}
 	}
 }
 
