@@ -39,7 +39,10 @@ groups:
           summary: "{{ $labels.election }} has lost all its members"
       - alert: ElectionFailing
         # A short series of failures is forgotten before this fires.
-        expr: max by (election) (tenure_election_failing) == 1
+        # The second part keeps the alert while no process can read the store, as in a restart. ShardFailing and JobFailed have one too.
+        expr: >
+          max by (election) (tenure_election_failing) == 1
+          or max by (election) (ALERTS{alertname="ElectionFailing",alertstate="firing"}) unless on () tenure_store_readable{records="elections"} == 1
         for: 5m
         annotations:
           summary: "the work of {{ $labels.election }} fails in every term; run tenure history {{ $labels.election }}"
@@ -65,7 +68,10 @@ groups:
           summary: "{{ $labels.group }} has {{ $value }} shards without a holder"
       - alert: ShardFailing
         # A single failure is forgotten before this fires.
-        expr: min by (group, shard) (tenure_shard_trouble_timestamp_seconds{state="failing"})
+        expr: >
+          min by (group, shard) (tenure_shard_trouble_timestamp_seconds{state="failing"})
+          or min by (group, shard) (max_over_time(tenure_shard_trouble_timestamp_seconds{state="failing"}[1h]))
+          and on (group, shard) ALERTS{alertname="ShardFailing",alertstate="firing"} unless on () tenure_store_readable{records="groups"} == 1
         for: 5m
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.shard }} has failed since {{ $value | humanizeTimestamp }}"
@@ -77,7 +83,9 @@ groups:
       - alert: JobFailed
         # Several processes may report one job. If they read different stores, add a label to "by".
         # A run that is lost with its host counts as failed for the moment until another host repeats it.
-        expr: max by (job_name) (tenure_job_failed) == 1
+        expr: >
+          max by (job_name) (tenure_job_failed) == 1
+          or max by (job_name) (ALERTS{alertname="JobFailed",alertstate="firing"}) unless on () tenure_store_readable{records="jobs"} == 1
         for: 30s
         annotations:
           summary: >-

@@ -26,12 +26,26 @@ tests:
       - {series: 'tenure_election_failing{election="web",instance="a"}', values: 1x5 stale}
       - {series: 'tenure_election_failing{election="web",instance="b"}', values: 1x5 stale}
       - {series: 'tenure_election_failing{election="short",instance="a"}', values: _ 1x4 stale}
+      - {series: 'tenure_store_readable{records="elections"}', values: 1x6}
     alert_rule_test:
       - alertname: ElectionFailing
         eval_time: 5m
         exp_alerts:
           - {exp_labels: {election: web}, exp_annotations: {summary: the work of web fails in every term; run tenure history web}}
       - {alertname: ElectionFailing, eval_time: 6m}
+  - name: the alerts of failing work outlast a restart of the store, and one of its reader
+    interval: 1m
+    input_series:
+      - {series: 'tenure_election_failing{election="web"}', values: 1x5 stale _ 1}
+      - {series: 'tenure_job_failed{job_name="backup"}', values: 1x5 stale _ 1}
+      - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="7",state="failing"}', values: 60x5 stale _ 60}
+      - {series: 'tenure_store_readable{records="elections"}', values: 1x5 0 stale 1}
+      - {series: 'tenure_store_readable{records="jobs"}', values: 1x5 0 stale 1}
+      - {series: 'tenure_store_readable{records="groups"}', values: 1x5 0 stale 1}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname=~"ElectionFailing|JobFailed|ShardFailing",alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: "{}", value: 3}]
   - name: a member that stays away fires; a restart, the pods of a rollout and other programs do not
     interval: 1m
     input_series:
@@ -120,6 +134,7 @@ tests:
     input_series:
       - {series: 'tenure_job_failed{job_name="backup",instance="a"}', values: 0 1 1 1 0}
       - {series: 'tenure_job_failed{job_name="backup",instance="b"}', values: 0 1 1 1 0}
+      - {series: 'tenure_store_readable{records="jobs"}', values: 1x4}
       - {series: 'tenure_job_failed{job_name="repeated",instance="a"}', values: 0 0 1 0 0}
     alert_rule_test:
       - {alertname: JobFailed, eval_time: 1m}
@@ -230,6 +245,7 @@ tests:
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="7",state="failing",instance="b"}', values: 60x6 stale}
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="8",state="failing",instance="a"}', values: _ _ _ _ 240 240 stale}
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="3",state="stuck",instance="a"}', values: 0x6 stale}
+      - {series: 'tenure_store_readable{records="groups"}', values: 1x7}
     alert_rule_test:
       - alertname: ShardFailing
         eval_time: 5m
