@@ -29,6 +29,9 @@ const (
 	aftermath    = 6 * time.Minute // by then, a false alarm after an ordinary event is at least pending
 )
 
+// oneThread keeps hundreds of idle Go programs from waking a second thread for each event.
+const oneThread = "GOMAXPROCS=1"
+
 // endsAfterAnHour is an alert about the past, which no repair ends.
 const endsAfterAnHour = "JobMissedATime"
 
@@ -85,7 +88,7 @@ func installPrograms(t *testing.T) []string {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return []string{
-		"PATH=" + strings.Join([]string{bin, testdata, os.Getenv("PATH")}, ":"), "TESTDATA=" + testdata, "TZ=UTC",
+		"PATH=" + strings.Join([]string{bin, testdata, os.Getenv("PATH")}, ":"), "TESTDATA=" + testdata, "TZ=UTC", oneThread,
 		"PYTHONPATH=" + filepath.Join(root, "clients/python/src"), "PYTHONPYCACHEPREFIX=" + t.TempDir(),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -40,6 +41,9 @@ func startPrometheus(t *testing.T, targets []string) *prometheus {
 	var out testenv.Output
 	cmd := testenv.Command("prometheus", "--config.file", configFile, "--storage.tsdb.path", "data", "--web.listen-address", address)
 	cmd.Dir, cmd.Stderr = dir, &out
+	// Linux shares the processors evenly among sessions. In the test's session, so many processes would starve the stores.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Env = []string{oneThread}
 	out.Await(t, testenv.Run(t, cmd), "Server is ready", 1)
 	return &prometheus{t, "http://" + address}
 }
