@@ -369,7 +369,7 @@ func TestDocumentedConfiguration(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "promtool", "prometheus")
 	out, err := exec.CommandContext(t.Context(), "promtool", "check", "config", "prometheus.yml").CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "22 rules found") {
+	if err != nil || !strings.Contains(string(out), "24 rules found") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", filepath.Join("testdata", "alerts.yml")).CombinedOutput(); err != nil {
