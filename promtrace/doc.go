@@ -51,6 +51,7 @@
 //
 // While the store does not answer, the last known leader is still shown. To notice that, watch
 // tenure_renewal_age_seconds and tenure_session_remaining_seconds of the members.
+// If all members are dead, a new handle on the store can show them for one TTL after its first read.
 //
 // The number of series does not grow with time: an election has one tenure_leader_info, that of
 // the present leader. If the elections of your program come and go, call [Metrics.Forget]. In a group of package

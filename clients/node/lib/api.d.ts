@@ -158,6 +158,7 @@ export function lead<T>(election: string, work: (term: Term) => T | PromiseLike<
 /**
  * Returns the leader of an election, or undefined if it has none. This process does not join it. The answer can be half a
  * second old, and is no right to work. The call rejects with the code "unreachable" if the store does not answer within 2 s.
+ * If all members are dead, it can name one for a TTL after the first call.
  *
  * Concurrent calls without a signal share one connection to the agent.
  */

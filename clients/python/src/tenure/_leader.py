@@ -22,6 +22,7 @@ def leader(name: str, **options: Unpack[LeaderOptions]) -> Leader | None:
     """Return the leader of an election, or None if it has none. This process does not join it.
 
     The answer can be half a second old, and is never a right to work.
+    If all members are dead, it can name one for a TTL after the first call.
     Raises Error with the code "unreachable" if the store does not answer within 2 s.
     """
     driver = _threads.Driver(Link(_threads.Term, _request.lookup(name, options)))

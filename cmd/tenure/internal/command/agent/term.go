@@ -45,10 +45,9 @@ func (t *term) failure() error {
 // record makes the history show the term. That waits until the client asks or falls silent: a client that leaves after its done
 // is often elected once more, and that empty term would hide how the real one has ended.
 func (t *term) record() {
-	if t.Cause() == nil { // or the record would have no end
-		if t.shard == "" { // a shard's context has the note of its member's own election, which must leave no history
-			memberapi.NoteIn(t.Context()).Keep()
-		}
+	// The record of an ended term would have no end. A shard's context has the note of its member's own election, which needs no history.
+	if t.Cause() == nil && t.shard == "" {
+		memberapi.NoteIn(t.Context()).Keep()
 	}
 }
 
