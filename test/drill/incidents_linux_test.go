@@ -49,6 +49,11 @@ var incidents = []scenario{
 	{name: "a Node function fails in each term", raises: failing, play: breaks(`node "$TESTDATA/member.cjs"`)},
 	{name: "a shard fails after 1 s", raises: alerts("ShardFailing"), play: breaks(run + "--shards 1 -- work 1")},
 	{name: "a shard fails after 2 min", raises: alerts("ShardFailing"), play: badRelease(run + "--shards 1 -- work 120")},
+	{
+		name: "a shard kills its container", raises: failing, mayRaise: alerts("ShardsWithoutHolder"),
+		play: breaks(run + "--shards 1 -- sh -c 'work 30; echo " + outOfMemory + "; sleep 3600'"),
+	},
+	{name: "a slot's command fails, and its member exits", raises: failing, play: breaks(run + "--slots 1 -- work 30")},
 	{name: "a job fails in each try", raises: alerts("JobFailed"), play: jobFails},
 
 	{name: "a Python shard works on after depose", raises: alerts("ShardStuck"), play: shardWorksOn},
