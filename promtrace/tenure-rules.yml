@@ -39,10 +39,11 @@ groups:
           summary: "{{ $labels.election }} has lost all its members"
       - alert: ElectionFailing
         # A short series of failures is forgotten before this fires.
-        # The second part keeps the alert while no process can read the store, as in a restart. ShardFailing and JobFailed have one too.
+        # The second part keeps the alert while its reader is down or cannot read the store, as in a restart. ShardFailing and JobFailed have one too.
         expr: >
           max by (election) (tenure_election_failing) == 1
-          or max by (election) (ALERTS{alertname="ElectionFailing",alertstate="firing"}) unless on () tenure_store_readable{records="elections"} == 1
+          or max by (election) (max_over_time(tenure_election_failing[5m]) unless on (instance) tenure_store_readable{records="elections"} == 1)
+          and on (election) ALERTS{alertname="ElectionFailing",alertstate="firing"}
         for: 5m
         annotations:
           summary: "the work of {{ $labels.election }} fails in every term; run tenure history {{ $labels.election }}"
@@ -70,8 +71,9 @@ groups:
         # A single failure is forgotten before this fires.
         expr: >
           min by (group, shard) (tenure_shard_trouble_timestamp_seconds{state="failing"})
-          or min by (group, shard) (max_over_time(tenure_shard_trouble_timestamp_seconds{state="failing"}[1h]))
-          and on (group, shard) ALERTS{alertname="ShardFailing",alertstate="firing"} unless on () tenure_store_readable{records="groups"} == 1
+          or min by (group, shard) (max_over_time(tenure_shard_trouble_timestamp_seconds{state="failing"}[5m])
+          unless on (instance) tenure_store_readable{records="groups"} == 1)
+          and on (group, shard) ALERTS{alertname="ShardFailing",alertstate="firing"}
         for: 5m
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.shard }} has failed since {{ $value | humanizeTimestamp }}"
@@ -85,7 +87,8 @@ groups:
         # A run that is lost with its host counts as failed for the moment until another host repeats it.
         expr: >
           max by (job_name) (tenure_job_failed) == 1
-          or max by (job_name) (ALERTS{alertname="JobFailed",alertstate="firing"}) unless on () tenure_store_readable{records="jobs"} == 1
+          or max by (job_name) (max_over_time(tenure_job_failed[5m]) unless on (instance) tenure_store_readable{records="jobs"} == 1)
+          and on (job_name) ALERTS{alertname="JobFailed",alertstate="firing"} unless on (job_name) tenure_job_failed
         for: 30s
         annotations:
           summary: >-

@@ -26,7 +26,8 @@ tests:
       - {series: 'tenure_election_failing{election="web",instance="a"}', values: 1x5 stale}
       - {series: 'tenure_election_failing{election="web",instance="b"}', values: 1x5 stale}
       - {series: 'tenure_election_failing{election="short",instance="a"}', values: _ 1x4 stale}
-      - {series: 'tenure_store_readable{records="elections"}', values: 1x6}
+      - {series: 'tenure_store_readable{records="elections",instance="a"}', values: 1x6}
+      - {series: 'tenure_store_readable{records="elections",instance="b"}', values: 1x6}
     alert_rule_test:
       - alertname: ElectionFailing
         eval_time: 5m
@@ -42,6 +43,7 @@ tests:
       - {series: 'tenure_store_readable{records="elections"}', values: 1x5 0 stale 1}
       - {series: 'tenure_store_readable{records="jobs"}', values: 1x5 0 stale 1}
       - {series: 'tenure_store_readable{records="groups"}', values: 1x5 0 stale 1}
+      - {series: 'tenure_store_readable{records="elections",instance="another-store"}', values: 1x8}
     promql_expr_test:
       - expr: count(ALERTS{alertname=~"ElectionFailing|JobFailed|ShardFailing",alertstate="firing"})
         eval_time: 8m
@@ -134,7 +136,6 @@ tests:
     input_series:
       - {series: 'tenure_job_failed{job_name="backup",instance="a"}', values: 0 1 1 1 0}
       - {series: 'tenure_job_failed{job_name="backup",instance="b"}', values: 0 1 1 1 0}
-      - {series: 'tenure_store_readable{records="jobs"}', values: 1x4}
       - {series: 'tenure_job_failed{job_name="repeated",instance="a"}', values: 0 0 1 0 0}
     alert_rule_test:
       - {alertname: JobFailed, eval_time: 1m}
@@ -245,7 +246,8 @@ tests:
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="7",state="failing",instance="b"}', values: 60x6 stale}
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="8",state="failing",instance="a"}', values: _ _ _ _ 240 240 stale}
       - {series: 'tenure_shard_trouble_timestamp_seconds{group="orders",shard="3",state="stuck",instance="a"}', values: 0x6 stale}
-      - {series: 'tenure_store_readable{records="groups"}', values: 1x7}
+      - {series: 'tenure_store_readable{records="groups",instance="a"}', values: 1x7}
+      - {series: 'tenure_store_readable{records="groups",instance="b"}', values: 1x7}
     alert_rule_test:
       - alertname: ShardFailing
         eval_time: 5m
