@@ -288,3 +288,27 @@ func TestADeposedFunctionIsStuckWithoutItsSeat(t *testing.T) {
 		c.troubles(0)
 	})
 }
+
+func TestAShardWhoseHoldersKeepDyingIsFailing(t *testing.T) {
+	for _, killed := range []bool{true, false} {
+		inMemory(t, 2, func(c *crew) {
+			c.add("a")
+			for ended := range 4 {
+				b := c.add(fmt.Sprint("b", ended))
+				c.pass(30 * time.Second)
+				if !killed || ended < 3 {
+					c.troubles(0)
+				} else if got := c.troubles(1)[0]; got.Failures != 3 || got.Member != "b2" || got.Shard != c.held(b)[0].Name() {
+					c.Fatalf("the trouble is %+v", got)
+				}
+				if killed {
+					b.st.Inject(faultstore.Fault{Kind: faultstore.Partition})
+				} else {
+					c.is(b.Close(), nil)
+				}
+			}
+			c.pass(3 * time.Minute)
+			c.troubles(0)
+		})
+	}
+}

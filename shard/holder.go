@@ -79,7 +79,8 @@ type holder struct {
 	reportTimer <-chan time.Time    // not nil: only urgent reports are written
 	added       int                 // records of the reports that the mirror has not shown yet
 	addedAt     store.Revision
-	storedStuck map[string]time.Time // the stuck shards in the member's key
+	stored      notices          // in the member's key
+	outdated    <-chan time.Time // fires when one of them ends
 
 	version int            // of the mirror, at the last look
 	seen    store.Revision // the same
@@ -147,6 +148,7 @@ func (h *holder) stay(ctx context.Context) error {
 		case <-h.mirror.forHolder:
 		case <-h.events.Ready():
 		case <-h.stuck.Changed():
+		case <-h.outdated:
 		case <-h.reportTimer:
 			h.reportTimer = nil
 		case <-h.gatherEnd:

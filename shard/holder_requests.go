@@ -3,10 +3,8 @@ package shard
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace"
@@ -21,15 +19,15 @@ import (
 func (h *holder) keyTx(leaving bool) store.Tx {
 	return store.Tx{
 		If:   []store.Cond{asRead(h.key, h.keyRev)},
-		Then: []store.Op{h.putKey(leaving, h.storedStuck)},
+		Then: []store.Op{h.putKey(leaving, h.stored)},
 		Else: []string{h.key},
 	}
 }
 
-func (h *holder) putKey(leaving bool, stuck map[string]time.Time) store.Op {
+func (h *holder) putKey(leaving bool, n notices) store.Op {
 	return store.Put(h.key, encodeMember(memberRecord{
 		ID: h.m.ID(), Endpoint: h.Endpoint, Weight: h.opts.Weight, Max: h.opts.Max, Leaving: leaving,
-		Level: featureLevel, Slots: h.opts.Slots > 0, Stuck: stuck,
+		Level: featureLevel, Slots: h.opts.Slots > 0, Stuck: n.stuck, Crashing: n.crashing,
 	}), h.session.Lease)
 }
 
@@ -84,7 +82,7 @@ func (h *holder) join() error {
 func (h *holder) request() {
 	leaving, early := h.leaving(), h.Store.Capabilities().VisibleEarly
 	mustMark := leaving && h.marked == 0
-	keyOutdated := h.keyDirty || !maps.Equal(h.stuck.Shards(), h.storedStuck)
+	keyOutdated := h.keyDirty || !h.notices().equal(h.stored)
 	switch {
 	case h.report(leaving):
 	case mustMark, keyOutdated, len(h.releasable) > 0:
@@ -114,19 +112,19 @@ func (h *holder) nextBatch(seats map[string]tenure.Token) map[string]tenure.Toke
 
 func (h *holder) seatKey(shard string) string { return storeKey(seatKey(h.group, shard)) }
 
-// giveBack deletes releasable seats. If the member leaves, the same commit marks its key. It also tells which shards are stuck.
+// giveBack deletes releasable seats. If the member leaves, the same commit marks its key. It also stores the notices.
 func (h *holder) giveBack(leaving bool) {
-	seats, tx, stuck := h.nextBatch(h.releasable), h.keyTx(leaving), h.stuck.Shards()
-	tx.Then[0] = h.putKey(leaving, stuck)
+	seats, tx, due := h.nextBatch(h.releasable), h.keyTx(leaving), h.notices()
+	tx.Then[0] = h.putKey(leaving, due)
 	for shard, token := range seats {
 		key := h.seatKey(shard)
 		tx.If, tx.Then, tx.Else = append(tx.If, store.ModifiedAt(key, token)), append(tx.Then, store.Delete(key)), append(tx.Else, key)
 	}
 	h.send("give shards back", func(ctx context.Context) (func(), error) {
 		res, err := h.commit(ctx, tx)
-		if len(stuck) > 0 && errors.Is(err, store.ErrTooLarge) { // the seats matter more
-			h.stuck.Clear()
-			return func() { h.storedStuck = nil }, nil
+		if !due.equal(notices{}) && errors.Is(err, store.ErrTooLarge) { // the seats matter more
+			h.dropNotices()
+			return func() { h.stored = notices{} }, nil
 		}
 		// A store that is too full for the mark has room for a deletion, and an absent key also keeps seats away.
 		if leaving && errors.Is(err, store.ErrTooLarge) {
@@ -137,7 +135,7 @@ func (h *holder) giveBack(leaving bool) {
 			h.wrote(res)
 			h.keyDirty = !res.Committed
 			if res.Committed {
-				h.storedStuck = stuck
+				h.stored, h.outdated = due, due.outdated()
 			}
 			if leaving && res.Committed && h.marked == 0 {
 				h.marked = res.Revision

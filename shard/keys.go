@@ -114,6 +114,8 @@ type memberRecord struct {
 	Slots    bool   `json:"slots,omitempty"` // it runs with Options.Slots
 	// Stuck has the end of each term whose function has outlasted the drain time, by shard.
 	Stuck map[string]time.Time `json:"stuck,omitempty"`
+	// Crashing has the shards whose holders keep dying; see crashes.go.
+	Crashing map[string]crash `json:"crashing,omitempty"`
 }
 
 // legacy reports whether the member runs a release that lacks the features of featureLevel.

@@ -30,6 +30,7 @@ type mirror struct {
 	version    int                 // counts the batches with news
 	changed    map[string]struct{} // shards whose seats have changed since the holder has looked; nil: any may have
 	arrived    map[arrival]time.Time
+	crashes    crashes
 	corrupt    string     // the last warning
 	remembered specRecord // the latest edition of the spec that this member has seen
 	forgotten  bool       // the store has an earlier one
@@ -117,6 +118,7 @@ func (m *mirror) followOnce(ctx context.Context) (watched bool) {
 func (m *mirror) apply(b store.Batch) {
 	s := m.state
 	spec := s.specRev
+	m.crashes.note(s, b.Events, m.r.m.ID())
 	s.apply(b)
 	if b.Listed || s.specRev != spec {
 		m.changed = nil

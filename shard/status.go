@@ -167,6 +167,13 @@ func (s *state) status() Status {
 
 func (s *state) troubles() []Trouble {
 	all := map[string]Trouble{}
+	for _, m := range s.members {
+		for shard, c := range m.Crashing {
+			if _, exists := s.index(shard); exists {
+				all[shard] = Trouble{Shard: shard, Member: c.Member, Since: c.Since, Error: crashError, Failures: c.Deaths}
+			}
+		}
+	}
 	for shard := range s.failures {
 		freeSlot := s.stored.Slots && s.seats[shard].token == 0 // it has no job that could be failing
 		if f, ok := s.failure(shard); ok && f.failing() && !freeSlot {

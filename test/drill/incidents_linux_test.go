@@ -50,7 +50,7 @@ var incidents = []scenario{
 	{name: "a shard fails after 1 s", raises: alerts("ShardFailing"), play: breaks(run + "--shards 1 -- work 1")},
 	{name: "a shard fails after 2 min", raises: alerts("ShardFailing"), play: badRelease(run + "--shards 1 -- work 120")},
 	{
-		name: "a shard kills its container", raises: failing, mayRaise: alerts("ShardsWithoutHolder"),
+		name: "a shard kills each container in turn", raises: failing, mayRaise: alerts("ShardsWithoutHolder"),
 		play: breaks(run + "--shards 1 -- sh -c 'work 30; echo " + outOfMemory + "; sleep 3600'"),
 	},
 	{name: "a slot's command fails, and its member exits", raises: failing, play: breaks(run + "--slots 1 -- work 30")},
