@@ -148,6 +148,6 @@ func (s *site) superviseUntil(limit time.Duration, done func() bool) bool {
 		if time.Now().After(end) {
 			return false
 		}
-		time.Sleep(min(pause, time.Until(end)))
+		time.Sleep(min(pause, time.Until(end))) // Prometheus has no event for an alert
 	}
 }

@@ -99,13 +99,16 @@ func (s *scene) wantLeader(want bool) {
 func (s *scene) observe() func(time.Duration, string, bool) {
 	events := make(chan string, 100)
 	go func() {
-		for ev := range s.view.Observe(s.Context()) {
+		for ev, err := range s.view.Observe(s.Context()) {
+			if err != nil {
+				return // the test has ended
+			}
 			events <- ev.Kind.String()
 		}
 	}()
 	return func(within time.Duration, want string, leads bool) {
 		s.Helper()
-		time.Sleep(within)
+		time.Sleep(within) // virtual time
 		var got []string
 		for len(events) > 0 {
 			got = append(got, <-events)
@@ -141,7 +144,7 @@ func TestALeaseThatReturnsBetweenAListingAndItsWatchIsShown(t *testing.T) {
 	inScene(t, func(s *scene) {
 		s.elect()
 		s.wantLeader(true)
-		time.Sleep(leaderTTL + time.Second)
+		time.Sleep(leaderTTL + time.Second) // virtual time
 		s.wantLeader(false)
 		ctx, cancel := context.WithTimeout(s.Context(), leaderTTL)
 		defer cancel()
@@ -152,7 +155,7 @@ func TestALeaseThatReturnsBetweenAListingAndItsWatchIsShown(t *testing.T) {
 			}
 			if batch.Listed {
 				s.renew()
-				time.Sleep(leaderTTL / 2)
+				time.Sleep(leaderTTL / 2) // virtual time
 			}
 		}
 	})
@@ -164,11 +167,11 @@ func TestARareReadMissesNoDeath(t *testing.T) {
 		inScene(t, func(s *scene) {
 			s.registers.mayWrite.Store(mayWrite)
 			s.wantLeader(false)
-			time.Sleep(40 * time.Second)
+			time.Sleep(40 * time.Second) // virtual time
 			s.elect()
-			time.Sleep(2 * leaderTTL)
+			time.Sleep(2 * leaderTTL) // virtual time
 			s.wantLeader(false)
-			time.Sleep(time.Hour)
+			time.Sleep(time.Hour) // virtual time
 			s.wantLeader(false)
 		})
 	}

@@ -29,24 +29,24 @@ func TestAReaderHidesManyDeadWithinTwoTTLs(t *testing.T) {
 						w := newWorld(t)
 						w.refuse = store.ErrDenied
 						o := w.reader(readOnly)
-						time.Sleep(2 * time.Second)
+						time.Sleep(2 * time.Second) // virtual time
 						var all []process
 						for range members {
 							p := w.start(kind{ttl: usualTTL, skew: skew})
 							p.Close() // it renews, but observes nothing
 							all = append(all, p)
-							time.Sleep(usualTTL / 3 / members)
+							time.Sleep(usualTTL / 3 / members) // virtual time
 						}
-						time.Sleep(life)
+						time.Sleep(life) // virtual time
 						for _, p := range all {
 							p.die()
 						}
-						time.Sleep(usualTTL * 6 / 10)
+						time.Sleep(usualTTL * 6 / 10) // virtual time
 						if dead, _ := o.verdicts(); len(dead) > 0 {
 							t.Errorf("%d leases are hidden before their TTL is over", len(dead))
 						}
 						for _, wait := range []time.Duration{usualTTL * 14 / 10, usualTTL} {
-							time.Sleep(wait)
+							time.Sleep(wait) // virtual time
 							if dead, _ := o.verdicts(); len(dead) != members {
 								t.Fatalf("%d of %d leases are hidden", len(dead), members)
 							}
@@ -69,11 +69,11 @@ func TestAnIdleReaderReadsLittleAndThenNothing(t *testing.T) {
 		if rows, _ := w.count(attendAfter / 2); rows > 0 {
 			t.Errorf("a short command has read %d rows", rows)
 		}
-		time.Sleep(usualTTL)
+		time.Sleep(usualTTL) // virtual time
 		if rows, _ := w.count(time.Minute); rows == 0 || rows > 32 {
 			t.Errorf("it has read %d rows in a minute", rows)
 		}
-		time.Sleep(attendFor)
+		time.Sleep(attendFor) // virtual time
 		if rows, _ := w.count(time.Minute); rows > 0 {
 			t.Errorf("an unused handle has read %d rows", rows)
 		}
