@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,8 +57,9 @@ func TestTheSQLOfTheGuideRefusesEarlierCounts(t *testing.T) {
 	guide, err := os.ReadFile("../../docs/guide/fencing.md")
 	testenv.Check(t, err)
 	blocks := regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(guide), -1)
+	blocks = slices.DeleteFunc(blocks, func(block []string) bool { return !strings.Contains(block[1], "tenure_fences") })
 	if len(blocks) != 4 {
-		t.Fatalf("the guide has %d blocks of SQL, want 4", len(blocks))
+		t.Fatalf("the guide has %d blocks of SQL for tenure_fences, want 4", len(blocks))
 	}
 	var terms []map[string]any
 	var want strings.Builder
