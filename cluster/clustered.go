@@ -119,8 +119,8 @@ func (m *membership) publish() {
 func (m *membership) campaign() {
 	s, c := m.r.roles, m.r.n.opts.Campaign
 	err := m.leadership.Lead(s.ctx, m.r.n.cluster, s.lead, tenure.LeadOptions{
-		Priority: c.Priority, PreemptAfter: c.PreemptAfter, Policy: c.Policy, Health: c.Health, If: c.If,
-		DrainTimeout: m.r.n.opts.DrainTimeout, Requeue: true, Retry: true,
+		Priority: c.Priority, PreemptAfter: c.PreemptAfter, Policy: c.Policy, Health: c.Health, If: c.If, Confirm: c.Confirm,
+		ExitIfLate: c.ExitIfLate, DrainTimeout: m.r.n.opts.DrainTimeout, Requeue: true, Retry: true,
 	})
 	if s.ctx.Err() == nil {
 		m.r.shut(err)

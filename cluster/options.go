@@ -83,7 +83,9 @@ type Options struct {
 	Drift  float64
 	Margin time.Duration
 
-	// Campaign has the options with which the node competes for the leadership.
+	// Campaign has the options with which the node competes for the leadership. If a condition fails (If, Confirm), the node
+	// backs off and competes again. ExitIfLate applies to the leader's routine, with the DrainTimeout. A new node counts as healthy
+	// until its check has failed for a TTL.
 	Campaign tenure.CampaignOptions
 	// NeverLead keeps the node from competing.
 	NeverLead bool

@@ -21,8 +21,9 @@ type Standalone struct{ *node }
 
 var _ Node = (*Standalone)(nil)
 
-// NewStandalone returns a node that forms a cluster alone. It ignores the TTL, NodeTTL, Drift,
-// Margin and Campaign of opts.
+// NewStandalone returns a node that forms a cluster alone. The node has no session and no election, so it ignores these
+// options: TTL, NodeTTL, Heartbeat, PeerListen, PeerAdvertise, PeerTimeout, Drift, Margin, Campaign, Trace.Leadership and
+// Trace.Membership. It warns if Campaign has a check or ExitIfLate, because those would protect the work of a node over a store.
 //
 // Errors: tenure.ErrInvalid.
 func NewStandalone(id string, opts Options) (*Standalone, error) {
@@ -32,6 +33,9 @@ func NewStandalone(id string, opts Options) (*Standalone, error) {
 	}
 	if err != nil {
 		return nil, &Error{Op: "new node", Cluster: standalone, Err: err}
+	}
+	if c := opts.Campaign; c.Policy != nil || c.Health != nil || len(c.If) > 0 || c.Confirm != nil || c.ExitIfLate {
+		opts.Logger.Warn("Options.Campaign has no effect on a standalone node; for its checks, call cluster.New with a memstore", "node", id)
 	}
 	s := &Standalone{node: newNode(standalone, id, opts)}
 	s.open = s.play
