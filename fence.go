@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/termctx"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -43,7 +44,7 @@ func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) 
 	if err != nil {
 		return store.Result{}, &Error{Op: "checkpoint", Err: err}
 	}
-	ctx, cancel := ignoreEndOfTerm(ctx, t)
+	ctx, cancel := termctx.IgnoreEnd(ctx, t.Cause)
 	defer cancel()
 	switch t := inStore.(type) {
 	case interface {
@@ -56,24 +57,6 @@ func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) 
 		return t.Checkpoint(ctx, tx)
 	}
 	return inStore.Commit(ctx, tx)
-}
-
-// ignoreEndOfTerm returns a context that ends with ctx, unless the end of t has cancelled ctx.
-func ignoreEndOfTerm(ctx context.Context, t Term) (context.Context, context.CancelFunc) {
-	rest, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	follow := func() {
-		cancelledByCaller := errors.Is(ctx.Err(), context.Canceled) && !errors.Is(context.Cause(ctx), t.Cause())
-		if cancelledByCaller {
-			cancel()
-		}
-	}
-	follow()
-	stop := context.AfterFunc(ctx, follow)
-	expire := func() {}
-	if deadline, ok := ctx.Deadline(); ok {
-		rest, expire = context.WithDeadline(rest, deadline)
-	}
-	return rest, func() { stop(); expire(); cancel() }
 }
 
 // GuardOf returns the condition that t is the current term, for transactions of your own client

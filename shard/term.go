@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/leasetime"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/termctx"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -125,8 +126,10 @@ func (t *Term) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 }
 
 // Checkpoint is Commit that also works while the term ends cleanly, until its function has returned. It never works
-// after a cause that is [tenure.ErrLost].
+// after a cause that is [tenure.ErrLost]. As with [tenure.Checkpoint], ctx may be the term's own context.
 func (t *Term) Checkpoint(ctx context.Context, tx store.Tx) (store.Result, error) {
+	ctx, cancel := termctx.IgnoreEnd(ctx, t.Cause)
+	defer cancel()
 	lost := t.lost()
 	res, err := t.commit(ctx, tx, t.mayCheckpoint)
 	if lost && err != nil && !errors.Is(err, tenure.ErrLost) { // the loss has followed a clean end

@@ -1,4 +1,5 @@
-// Package termctx carries a term in a context, for route.TermOf. Packages route and managerlead put it there.
+// Package termctx carries a term in a context, for route.TermOf. Packages route and managerlead put it there. It also has the context of a
+// checkpoint, which outlasts its term.
 package termctx
 
 import "context"

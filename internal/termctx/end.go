@@ -1,0 +1,24 @@
+package termctx
+
+import (
+	"context"
+	"errors"
+)
+
+// IgnoreEnd returns a context that ends with ctx, unless the end of a term has cancelled ctx. cause is the Cause of that term.
+func IgnoreEnd(ctx context.Context, cause func() error) (context.Context, context.CancelFunc) {
+	rest, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	follow := func() {
+		cancelledByCaller := errors.Is(ctx.Err(), context.Canceled) && !errors.Is(context.Cause(ctx), cause())
+		if cancelledByCaller {
+			cancel()
+		}
+	}
+	follow()
+	stop := context.AfterFunc(ctx, follow)
+	expire := func() {}
+	if deadline, ok := ctx.Deadline(); ok {
+		rest, expire = context.WithDeadline(rest, deadline)
+	}
+	return rest, func() { stop(); expire(); cancel() }
+}
