@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -55,7 +56,7 @@ func (m *Member) awaitEnd(ctx context.Context, c *candidacy) {
 func (m *Member) awaitPreviousCampaign(ctx context.Context, election string) error {
 	m.mu.Lock()
 	last := m.candidates[election]
-	leaving := last != nil && last.leaving() && m.running()
+	leaving := last != nil && (last.leaving() || last.endsWithTerm()) && m.running()
 	m.mu.Unlock()
 	if !leaving {
 		return nil
@@ -66,6 +67,16 @@ func (m *Member) awaitPreviousCampaign(ctx context.Context, election string) err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// endsWithTerm reports whether a candidacy of Campaign ends without a further call, because its term is lost or resigned.
+// Member.mu is held.
+func (c *candidacy) endsWithTerm() bool {
+	l := c.term
+	if l == nil || c.managed {
+		return false
+	}
+	return l.released.Load() || l.lapsed.Load() || errors.Is(l.Cause(), ErrLost)
 }
 
 // setIdle is memberapi.Session.Idle.
