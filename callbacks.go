@@ -53,9 +53,14 @@ type Callbacks struct {
 }
 
 // Run campaigns for an election again and again, and calls the callbacks, until ctx ends or the
-// member is closed. It returns nil when ctx has ended. In opts it sets Requeue and Retry, and
-// replaces BeforeRelease with that of the callbacks. Errors as of [Member.Lead].
+// member is closed. It returns nil when ctx has ended. It always sets Requeue and Retry. It calls the BeforeRelease of the
+// callbacks, and warns if opts has one. The other options and the errors are those of [Member.Lead].
+//
+// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
 func (c Callbacks) Run(ctx context.Context, m *Member, election string, opts LeadOptions) error {
+	if opts.BeforeRelease != nil {
+		m.logWarning("LeadOptions.BeforeRelease has no effect on Callbacks.Run; set Callbacks.BeforeRelease instead", "election", election)
+	}
 	r := newRun(c, election, cmp.Or(opts.DrainTimeout, DefaultDrainTimeout))
 	opts.Requeue, opts.Retry, opts.BeforeRelease = true, true, r.release
 	opts.failed = c.failed

@@ -28,7 +28,11 @@ import (
 // Campaign waits until this member leads the election. The term lasts until Resign, Close or a
 // loss; ctx limits only the wait. If ctx ends first, nothing stays behind in the store.
 // Campaign waits until the candidate is withdrawn, for at most 5 s, or about 1 s if the store is
-// away. After that the member goes on trying, and a new campaign for the election waits for it.
+// away. After that the member goes on trying, and a new campaign for the election waits for it. A new campaign also waits for the end of a
+// term that was lost or resigned.
+//
+// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+// But if CampaignOptions.Health has ended the previous campaign, the new one waits until its check succeeds.
 //
 // Errors: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed], [ErrDuplicateMember], [ErrConditionFailed],
 // the error of ctx, and errors of the store that another try cannot fix.
@@ -205,6 +209,10 @@ func (m *Member) addCandidacy(ctx context.Context, c *candidacy) (*candidacy, er
 	case m.candidates[c.election] != nil:
 		return nil, ErrAlreadyCandidate
 	}
+	if c.opts.Health != nil && !c.try { // a try has just passed its check
+		c.unhealthy = m.leftUnhealthy[c.election]
+	}
+	delete(m.leftUnhealthy, c.election)
 	m.candidates[c.election] = c
 	m.startChecks(c)
 	m.post(m.campaignEvent(c))
@@ -304,6 +312,9 @@ func (m *Member) finish(c *candidacy, err error) {
 	c.finished = true
 	if c.err == nil {
 		c.err = err
+	}
+	if c.unhealthy != nil {
+		m.leftUnhealthy[c.election] = c.unhealthy
 	}
 	delete(m.candidates, c.election)
 	close(c.done)

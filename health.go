@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/warn"
@@ -66,5 +67,47 @@ func (m *Member) setUnhealthy(err error) {
 		if changed && !c.cancelled {
 			m.amendCampaign(c)
 		}
+	}
+}
+
+// checkOnce calls a user's health check, which may be nil. A failure is an ErrUnhealthy, without a grace.
+func (m *Member) checkOnce(ctx context.Context, check func(context.Context) error) error {
+	if check == nil {
+		return nil
+	}
+	if err := m.limited(check)(ctx); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
+	}
+	return ctx.Err()
+}
+
+// firstHealth tells whether Options.Health has ever succeeded.
+type firstHealth struct {
+	checked chan struct{}         // closed after the first check
+	result  atomic.Pointer[error] // of the last check, until one has succeeded
+}
+
+// record returns a check that also keeps its result. Its calls must not overlap.
+func (f *firstHealth) record(check func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		err := check(ctx)
+		before := f.result.Load()
+		if before == nil || *before != nil {
+			f.result.Store(&err)
+		}
+		if before == nil {
+			close(f.checked)
+		}
+		return err
+	}
+}
+
+// await waits for the first check. It returns nil if any check has succeeded.
+func (f *firstHealth) await(ctx context.Context) error {
+	select {
+	case <-f.checked:
+		return *f.result.Load()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }

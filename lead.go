@@ -43,6 +43,8 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 // With Options.History, an error or a panic that ends the term is recorded as a failure, with its text. The term's Cause is still
 // [ErrResigned]. [context.Canceled] is no failure.
 //
+// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+//
 // If the store is away, Lead tries to hand the seat over until the session ends. With a deputy
 // (Options.PeerListen), it returns about 1 s after ctx has ended and work has returned.
 //

@@ -74,7 +74,7 @@ func (m *Member) start(ctx context.Context) error {
 		m.history.run(sessionsDone)
 	})
 	if check := m.opts.Health; check != nil {
-		m.wg.Go(func() { m.watchHealth(m.ctx, "", m.limited(check), m.setUnhealthy) })
+		m.wg.Go(func() { m.watchHealth(m.ctx, "", m.firstHealth.record(m.limited(check)), m.setUnhealthy) })
 	}
 
 	// A session can also begin during the wait after a failover. That wait needs an observer, too: see endOverdueWait.
@@ -115,7 +115,7 @@ func (m *Member) openFirstSession(ctx context.Context) (s *session, err error) {
 			m.lock.Unlock()
 		}
 	}()
-	if err := m.endPredecessor(ctx); err != nil {
+	if err := m.endPredecessor(ctx, m.lock); err != nil {
 		return nil, err
 	}
 	m.signLock()

@@ -16,7 +16,7 @@ func (m *Member) takeLock(ctx context.Context) (err error) {
 	if m.opts.LockFile == "" {
 		return nil
 	}
-	m.lock, err = process.TakeLock(ctx, m.opts.LockFile, min(m.opts.TTL/10, time.Second))
+	m.lock, err = m.lockFile(ctx)
 	switch {
 	case errors.Is(err, process.ErrNoProof):
 		m.lockUnusable(err)
@@ -26,10 +26,14 @@ func (m *Member) takeLock(ctx context.Context) (err error) {
 	return nil
 }
 
+func (m *Member) lockFile(ctx context.Context) (*process.Lock, error) {
+	return process.TakeLock(ctx, m.opts.LockFile, min(m.opts.TTL/10, time.Second))
+}
+
 // endPredecessor ends the session of the start that has signed the lock file, if it is dead. The
 // lease comes from that start's record in this store, because the file may have served another store.
-func (m *Member) endPredecessor(ctx context.Context) error {
-	dead, ok := m.lock.Dead()
+func (m *Member) endPredecessor(ctx context.Context, lock *process.Lock) error {
+	dead, ok := lock.Dead()
 	if !ok || checkName("member id", dead.ID) != nil {
 		return nil //nolint:nilerr // a file without a valid ID proves nothing
 	}

@@ -29,6 +29,8 @@ type Member struct {
 	notifications *inbox.Inbox[func()]
 	failures      *warn.Failures
 	absence       *absence.Detector
+	firstHealth   firstHealth
+	relay         func(func())   // see memberapi.Join
 	history       *historyWriter // nil: Options.History is not set
 	moves         *moveMarks     // set before the first session
 	lock          *process.Lock  // nil: Options.LockFile is not set, or cannot be used
@@ -37,15 +39,16 @@ type Member struct {
 	uncheckedOrders map[string]warn.Order // the pauses and drains of ended sessions, by key; the running session owns it
 	knownWarnings   []string              // the store's last warnings; the notifier owns it
 
-	mu           sync.Mutex
-	session      *session      // nil between two sessions
-	lostSessions []*session    // their leases may still be alive and hold seats
-	changed      chan struct{} // closed and replaced with each change of session
-	candidates   map[string]*candidacy
-	flaps        map[string]*flaps // by election
-	unhealthy    error             // why the member must not lead any election; nil: it may
-	closing      bool
-	err          error // why the member can have no more sessions
+	mu            sync.Mutex
+	session       *session      // nil between two sessions
+	lostSessions  []*session    // their leases may still be alive and hold seats
+	changed       chan struct{} // closed and replaced with each change of session
+	candidates    map[string]*candidacy
+	flaps         map[string]*flaps // by election
+	unhealthy     error             // why the member must not lead any election; nil: it may
+	leftUnhealthy map[string]error  // by election: its last campaign has ended unhealthy, so the next one gets no new grace
+	closing       bool
+	err           error // why the member can have no more sessions
 
 	ctx           context.Context // ends when Close has drained every candidacy
 	cancel        context.CancelFunc
@@ -101,7 +104,7 @@ func join(ctx context.Context, st store.Store, opts Options, private memberapi.J
 		return nil, err
 	}
 	m := newMember(st, opts)
-	m.host, m.about = hostOfMember(private.ForJobs), private.About
+	m.host, m.about, m.relay = hostOfMember(private.ForJobs), private.About, private.Relay
 	if err := m.start(ctx); err != nil {
 		return nil, err
 	}
@@ -118,6 +121,8 @@ func newMember(st store.Store, opts Options) *Member {
 		notifications:   inbox.New[func()](),
 		uncheckedOrders: map[string]warn.Order{},
 		knownWarnings:   []string{store.Warning(st)},
+		firstHealth:     firstHealth{checked: make(chan struct{})},
+		leftUnhealthy:   map[string]error{},
 		candidates:      map[string]*candidacy{},
 		flaps:           map[string]*flaps{},
 		changed:         make(chan struct{}),

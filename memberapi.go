@@ -1,10 +1,13 @@
 package tenure
 
 import (
+	"context"
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/inbox"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -12,6 +15,7 @@ import (
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
+	memberapi.SessionlessOf = func(st store.Store, opts any) memberapi.Sessionless { return sessionless(st, opts.(Options)) }
 	memberapi.CheckFree = checkFree
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
 	memberapi.SessionOf = func(term any) memberapi.Session {
@@ -36,6 +40,18 @@ func (m *Member) parts() memberapi.Member {
 				m.notify(func() { f(TermInfo{election, m.opts.ID, token}, after) })
 			}
 		},
+	}
+}
+
+// sessionless returns the parts of a member that never joins.
+func sessionless(st store.Store, opts Options) memberapi.Sessionless {
+	opts, _ = opts.withDefaults(st.Capabilities()) // Join reports invalid options
+	m := &Member{st: st, opts: opts, instance: nonce(), notifications: inbox.New[func()](), failures: warn.NewFailures(opts.Logger, opts.TTL)}
+	return memberapi.Sessionless{
+		Notify:        m.notify,
+		RunNotifier:   func(stop <-chan struct{}) { m.notifications.Each(stop, m.runCallback) },
+		CheckHealth:   func(ctx context.Context) error { return m.checkOnce(ctx, opts.Health) },
+		EndDeadStarts: m.endDeadStarts,
 	}
 }
 

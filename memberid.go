@@ -55,6 +55,20 @@ func (m *Member) awaitID(ctx context.Context) error {
 	return nil
 }
 
+// endDeadStarts is memberapi.Sessionless.EndDeadStarts.
+func (m *Member) endDeadStarts(ctx context.Context) {
+	if owner, _ := m.owner(ctx, m.opts.ID); owner != nil && process.Dead(owner.Process) {
+		m.endSessionOf(ctx, owner)
+	}
+	if m.opts.LockFile == "" {
+		return
+	}
+	if lock, err := m.lockFile(ctx); err == nil { // Join reports a file that it cannot use
+		defer lock.Unlock()
+		_ = m.endPredecessor(ctx, lock) // after a failure, the session ends with its TTL
+	}
+}
+
 // endSessionOf ends the session of a start whose process is dead. It reports whether it has.
 func (m *Member) endSessionOf(ctx context.Context, owner *keyspace.Member) bool {
 	lease, ok := keyspace.LeaseOf(owner.Session)

@@ -23,6 +23,15 @@ func (m *Member) logWarning(message string, args ...any) {
 
 // runNotification calls a queued function.
 func (m *Member) runNotification(f func()) {
+	if m.relay != nil {
+		m.relay(func() { m.runCallback(f) })
+	} else {
+		m.runCallback(f)
+	}
+}
+
+// runCallback calls f, and reports its panic.
+func (m *Member) runCallback(f func()) {
 	if err := catchPanic(f); err != nil {
 		m.panicked(err)
 	}

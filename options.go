@@ -95,6 +95,9 @@ type Options struct {
 	// and Health must return then. An error or a panic is a failure. When Health has failed for
 	// HealthGrace, terms end with ErrUnhealthy and their seats are handed over. The member
 	// takes no seat until a call succeeds.
+	//
+	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace. Short work would end within
+	// that time, so TryLead, TryCampaign and once.Do begin only after a check has succeeded.
 	Health func(context.Context) error
 	// HealthGrace is how long the Health checks may fail before the member stops leading.
 	// Default: the TTL.

@@ -18,7 +18,7 @@ import (
 //
 //	state     next     event
 //	waiting   reading  the member's previous campaign has left the store
-//	reading   over     a live leader, a pause, or no answer
+//	reading   over     a live leader, a pause, no answer, or a failed health check
 //	reading   taking   none of these
 //	taking    leaving  another leader, a pause, a drain, a member that may not lead, or no seat in time
 //	taking    leading  the seat is ours
@@ -41,7 +41,8 @@ import (
 // scheduled time, use package once.
 //
 // TryLead waits up to 5 s for a deposed leader to stop. If the leader looks dead, it may observe it for up to a TTL, and then
-// takes its seat; see [store.AwaitOverdue]. It does not back off after lost terms (Options.FlapLimit).
+// takes its seat; see [store.AwaitOverdue]. It does not back off after lost terms (Options.FlapLimit). It preempts no leader,
+// whatever its Priority. It takes a free seat only if Options.Health has succeeded once, and if LeadOptions.Health succeeds now.
 //
 // It returns these errors without calling work:
 //
@@ -110,6 +111,9 @@ func (m *Member) takeIfFree(ctx context.Context, c *candidacy) (*Leadership, err
 	defer context.AfterFunc(m.ctx, cancel)()
 	reading, waits := failover.Notice(reading, m.st)
 	err := checkFree(reading, m.st, c.election, storeAway)
+	if err == nil {
+		err = m.proveHealth(reading, c)
+	}
 	if m.ctx.Err() != nil {
 		return nil, ErrClosed
 	}
@@ -121,6 +125,23 @@ func (m *Member) takeIfFree(ctx context.Context, c *candidacy) (*Leadership, err
 		limit += m.failoverWait()
 	}
 	return m.take(ctx, c, limit)
+}
+
+// proveHealth refuses a try unless each of its health checks has succeeded once. Its work may well end within the grace.
+func (m *Member) proveHealth(ctx context.Context, c *candidacy) (err error) {
+	if m.opts.Health != nil {
+		err = m.checkOnce(ctx, m.firstHealth.await)
+	}
+	if err == nil {
+		err = m.checkOnce(ctx, c.opts.Health)
+	}
+	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, ErrUnhealthy) {
+		err = fmt.Errorf("%w: the context ended during the health check: %w", ErrUnhealthy, err)
+	}
+	if errors.Is(err, ErrUnhealthy) {
+		return fmt.Errorf("%w: %w", ErrNotCandidate, err)
+	}
+	return err
 }
 
 // prepareTry waits for a campaign that has ended, so that a try does not take it for a rival.

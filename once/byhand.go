@@ -14,8 +14,8 @@ import (
 // the end of that run; scheduled runs wait for this one in the same way. Run.At is the time at which
 // the run begins. The last 10 records of such runs are kept, apart from those of scheduled times.
 //
-// Now calls work at most once, so the options for retries have no effect. It waits while the job's election is
-// paused, without a limit unless Options.WaitTimeout sets one. A drain of Options.Host does not stop it.
+// Now calls work at most once, so the options for retries have no effect, and give a warning. It waits while
+// the job's election is paused, without a limit unless Options.WaitTimeout sets one. A drain of Options.Host does not stop it.
 // All else is as for [Do].
 func Now(ctx context.Context, st store.Store, job string, work func(context.Context, Run) error, opts Options) (Record, error) {
 	c, err := newHandCall(st, job, work, opts)

@@ -99,6 +99,8 @@ type call struct {
 	job  string
 	work func(context.Context, Run) error
 	opts Options
+	// sessionless calls the Trace. The calls of a Scheduler share one.
+	sessionless memberapi.Sessionless
 
 	byHand, again bool          // byHand: the call is for Now, Again or a Request; again: it is for Again
 	request       string        // the key of the Request that a call by hand serves; empty: none
@@ -134,8 +136,9 @@ type environment interface {
 	settle() time.Duration
 	// slots returns a semaphore, or nil. The loop fills one slot before each campaign, and the campaign frees it.
 	slots() chan<- struct{}
-	// campaign is tenure.Member.Lead for the job's election. After errAgain the call waits on.
-	campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error
+	// campaign is tenure.Member.Lead for the job's election. After errAgain the call waits on. forRun is false if the call
+	// needs the seat to record the end of a run.
+	campaign(ctx context.Context, forRun bool, takeTurn func(context.Context, tenure.Term) error) error
 	// runBegun is called in a turn, when a run has been recorded as running.
 	runBegun()
 }
@@ -267,18 +270,19 @@ func logProblem(member tenure.Options, job string, err error) {
 // trouble returns a function that reports the failures of a request that the call repeats. The requests
 // of a member do not need it, because the member reports them.
 func (c *call) trouble(request string) func(error) {
-	return troubleOf(c.opts.Member, c.job, request).failed
+	return troubleOf(c.sessionless, c.opts.Member, c.job, request).failed
 }
 
 // trouble reports the failures of one kind of request, and their end.
 type trouble struct {
+	sessionless  memberapi.Sessionless
 	member       tenure.Options
 	job, request string
 	failures     *warn.Failures
 }
 
-func troubleOf(member tenure.Options, job, request string) *trouble {
-	return &trouble{member, job, request, warn.NewFailures(member.Logger, member.TTL)}
+func troubleOf(sessionless memberapi.Sessionless, member tenure.Options, job, request string) *trouble {
+	return &trouble{sessionless, member, job, request, warn.NewFailures(member.Logger, member.TTL)}
 }
 
 func (t *trouble) failed(err error) {
@@ -287,7 +291,7 @@ func (t *trouble) failed(err error) {
 	}
 	t.failures.Add(t.member.ID, t.request, err)
 	if trace := t.member.Trace; trace != nil && trace.Trouble != nil {
-		trace.Trouble(t.job, t.request, err)
+		t.sessionless.Notify(func() { trace.Trouble(t.job, t.request, err) })
 	}
 }
 

@@ -3,6 +3,7 @@ package once
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/capacity"
 	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/warn"
 )
 
 // state is the state of a call. These events change it:
@@ -33,7 +35,7 @@ import (
 //
 // These events apply in several states:
 //
-//   - A campaign that finds the store full, or its member not ready, leads to backingOff.
+//   - A campaign that finds the store full, its host unhealthy, or its member not ready, leads to backingOff.
 //   - The end of the context, or the stop of the scheduler, ends a call that has no campaign.
 //   - The wait limit can end a call in any state but inTurn and releasing; see waitLimit.
 //
@@ -294,9 +296,10 @@ func (l *loop) campaign() {
 	l.enter(campaigning)
 	l.poller.pollSoon()
 	env, starts, ends, result := l.env, l.turnStarts, l.turnEnds, l.campaignEnds
+	forRun := l.pending == nil
 	l.wg.Go(func() {
 		defer cancel()
-		result <- env.campaign(ctx, func(ctx context.Context, term tenure.Term) error {
+		result <- env.campaign(ctx, forRun, func(ctx context.Context, term tenure.Term) error {
 			select {
 			case t := <-starts:
 				defer func() { ends <- t }()
@@ -339,17 +342,24 @@ func (l *loop) onTurnEnd(t turn) {
 func (l *loop) onCampaignEnd(err error) {
 	// The members of other jobs can fill a small store. After a run, the same error may be that of the job.
 	crowded := errors.Is(err, capacity.ErrCrowded) && !l.ranInCampaign
-	if !crowded {
-		l.crowded = nil
-	}
+	unhealthy := errors.Is(err, tenure.ErrUnhealthy) && !l.ranInCampaign
+	before := l.obstacle
+	l.obstacle = nil
 	pause := min(l.poller.heartbeat, time.Second)
 	switch {
 	case crowded:
-		if l.crowded == nil {
+		if !errors.Is(before, capacity.ErrCrowded) {
 			l.trouble("campaign")(err)
 		}
-		l.crowded = err
+		l.obstacle = err
 		l.backOff(pause + rand.N(l.poller.heartbeat)) // the calls come back one by one
+	case unhealthy:
+		if !errors.Is(before, tenure.ErrUnhealthy) {
+			l.warn(fmt.Errorf("this host leaves the job to others until its health check succeeds: %w", err))
+		}
+		l.trouble(warn.RequestHealthCheck)(err)
+		l.obstacle = err
+		l.backOff(l.poller.heartbeat)
 	case errors.Is(err, errAgain):
 		l.backOff(pause)
 	case l.state == withdrawing:

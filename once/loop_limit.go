@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/failover"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
@@ -107,6 +108,7 @@ func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error)
 	if err == nil {
 		js, err = l.observeAll(listing)
 	}
+	barred := js.drain != nil || errors.Is(l.obstacle, tenure.ErrUnhealthy)
 	switch {
 	case failover.DelayOf(err) != nil:
 		l.endWaiting(Record{}, l.missedError(jobState{}, briefError{err, causeFailover}))
@@ -118,7 +120,7 @@ func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error)
 		l.endWaiting(js.record, nil)
 	case js.entry == nil && delay != nil:
 		l.endWaiting(js.record, l.missedError(js, briefError{errors.New(delay.Text("runs wait")), causeFailover}))
-	case js.entry == nil, js.drain != nil && js.seat == nil:
+	case js.entry == nil, barred && js.seat == nil:
 		l.endWaiting(js.record, l.missedError(js))
 	default:
 		l.wait.timer = time.After(l.limit)

@@ -66,7 +66,7 @@ func (s *seenOrders) note(l *store.Listing) {
 func (s *seenOrders) warn(o warn.Order) {
 	member := s.c.memberOptions()
 	o.Log(warn.Logger(member.Logger), member.ID)
-	member.Trace.Trouble(o.Election, warn.RequestKeepOrder, o.Warning())
+	s.c.sessionless.Notify(func() { member.Trace.Trouble(o.Election, warn.RequestKeepOrder, o.Warning()) })
 }
 
 // memberOptions returns the options for the members of a standalone call.

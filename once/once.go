@@ -107,6 +107,9 @@ type Options struct {
 	// exists only for that time. Its ID must not be that of another call that may still run, so it is
 	// best left empty. With History, only terms in which the job has run are recorded.
 	// Without a TTL, the member has one of 30 s and a heartbeat of 3.3 s, so a run outlasts an outage of the store of 22 s.
+	//
+	// A call that waits has no session, so it is no deputy, and PeerListen gives a warning. It takes the seat only after Health has
+	// succeeded. If the store refuses its first read, the call returns the store's error, whatever the RefusalLimit.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/protocol"
 	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -34,6 +35,7 @@ type poller struct {
 	shared      store.Query     // a part of every request
 	changing    func() []string // if not nil, it returns further keys for each request
 	persistent  bool            // it retries after all errors that may pass, also if no read has succeeded
+	refusals    *warn.Refusals  // applies Options.RefusalLimit; nil: a member does that, or there is no limit
 	report      func(error)
 	listed      func(*store.Listing) // if not nil, it gets each listing before the calls do
 	wake        chan struct{}
@@ -194,6 +196,9 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, err)
 		}
+		if p.refusals != nil {
+			p.refusals.Reset()
+		}
 		if p.listed != nil {
 			p.listed(&listing)
 		}
@@ -214,11 +219,18 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 // deliverError ends the calls for which err is final. It returns err if other calls wait on.
 func (p *poller) deliverError(ctx context.Context, interests map[*subscription]interest, round int, err error) (passing error) {
 	away := errclass.Of(err).Outage || ctx.Err() != nil
+	var refused error
+	if p.refusals != nil {
+		refused = p.refusals.Add(warn.RequestReadRuns, err)
+	}
 	for s := range interests {
 		retries := away || s.served || p.persistent
-		if errors.Is(err, store.ErrClosed) || !retries {
+		switch {
+		case refused != nil:
+			s.deliver(poll{round: round, err: refused})
+		case errors.Is(err, store.ErrClosed), !retries:
 			s.deliver(poll{round: round, err: err})
-		} else {
+		default:
 			passing = err
 		}
 	}

@@ -16,15 +16,15 @@ import (
 type progress struct {
 	*call
 	tried
-	place                // a call by hand chooses it in its turn
-	last    Record       // the record that the call returns
-	seen    seenRecord   // in case the store forgets it
-	pending *outcome     // nil unless the call has the end of a run to record
-	closed  Record       // for Options.Finished, if the store has got it
-	cutOff  Record       // the call's last run that was cut off, with the cause
-	logged  tenure.Token // of the last run whose result logResult has logged
-	heldBy  *jobState    // the last poll, if it has shown no record, and an order or another run in the way
-	crowded error        // why a full store has refused the last campaign
+	place                 // a call by hand chooses it in its turn
+	last     Record       // the record that the call returns
+	seen     seenRecord   // in case the store forgets it
+	pending  *outcome     // nil unless the call has the end of a run to record
+	closed   Record       // for Options.Finished, if the store has got it
+	cutOff   Record       // the call's last run that was cut off, with the cause
+	logged   tenure.Token // of the last run whose result logResult has logged
+	heldBy   *jobState    // the last poll, if it has shown no record, and an order or another run in the way
+	obstacle error        // why the last campaign could not begin: a full store, or a failed health check
 
 	lastOrder   string // the last pause or drain that has held the call back, as the cause of a missed time
 	lastOrderAt time.Time
@@ -107,8 +107,8 @@ func (p *progress) missedError(js jobState, more ...error) error {
 			err.addAs(fmt.Errorf("the run for %s on %s has not ended", stamp(r.At), r.Member), runCause(r))
 		}
 	}
-	if p.crowded != nil {
-		err.add(p.crowded)
+	if p.obstacle != nil {
+		err.add(p.obstacle)
 	}
 	if js.drain != nil {
 		err.addAs(fmt.Errorf("%s is drained%s", drainedName(js.drain), controlIn(js.drain).Order), drainCause(js.drain))

@@ -10,7 +10,7 @@ import (
 
 func TestTheCauseOfAMissDoesNotDependOnTheNameOfTheJob(t *testing.T) {
 	t.Parallel()
-	p := progress{call: &call{job: "dump; upload"}, crowded: errors.New("no room")}
+	p := progress{call: &call{job: "dump; upload"}, obstacle: errors.New("no room")}
 	err := withJob(p.job, p.missedError(jobState{}, store.ErrUnavailable))
 	if !errors.Is(err, ErrMissed) || !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("%v does not wrap both ErrMissed and its cause", err)

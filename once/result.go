@@ -87,7 +87,7 @@ func (p *progress) logResult() {
 func (t *turn) writeResult(run *store.Entry) (*store.Entry, error) {
 	ctx, cancel := linger(t.callCtx)
 	defer cancel()
-	member, writes := t.opts.Member, troubleOf(t.opts.Member, t.job, warn.RequestRecordRun)
+	member, writes := t.opts.Member, troubleOf(t.sessionless, t.opts.Member, t.job, warn.RequestRecordRun)
 	refusals := warn.NewRefusals(member.RefusalLimit, member.TTL)
 	pauses := retry.Backoff{Min: shortestPause, Max: resultPause(member.TTL), Jitter: retry.Below}
 	written, err := t.commitResult(ctx, run, t.ownSeat())

@@ -1,6 +1,7 @@
 package once
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -54,6 +55,7 @@ type Source struct {
 type SchedulerOptions struct {
 	// Member has the settings of the one member that runs all jobs. Its ID must differ from
 	// that of other replicas: leave it empty, or use tenure.NewID. The default TTL is as in [Options].
+	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
 	Member tenure.Options
 	// Host is as in [Options].
 	Host string
@@ -61,7 +63,9 @@ type SchedulerOptions struct {
 	// SCOPE/NAME, and an existing one without a scope is adopted if its Source.Digest is the same or empty. A
 	// scheduler retires the jobs of its scope that no live scheduler has. A scope has no slash.
 	Scope string
-	// Grace is how long running jobs may go on after the context of Run has ended.
+	// Grace is how long running jobs may go on after the context of Run has ended. A job that takes longer is cancelled, and
+	// another replica repeats it. Keep the grace below the time after which the process is killed: 30 s in Kubernetes, and 10 s in
+	// Docker. Default 20 s. To cancel jobs at once, set time.Nanosecond.
 	Grace time.Duration
 	// Ended, if not nil, gets what Do would return, when a scheduled time needs this scheduler no more.
 	// So it also gets the runs of other hosts: compare Record.Member with Member.ID. It is not called for
@@ -81,8 +85,9 @@ type SchedulerOptions struct {
 // replicas share out the jobs. The example of the package shows its use. All methods may be called from
 // many goroutines.
 type Scheduler struct {
-	st   store.Store
-	opts SchedulerOptions
+	st          store.Store
+	opts        SchedulerOptions
+	sessionless memberapi.Sessionless
 
 	refusals chan struct{} // signals a call of Refuse
 
@@ -92,6 +97,9 @@ type Scheduler struct {
 	running    bool
 	refused    string
 }
+
+// defaultGrace leaves a third of Kubernetes' 30 s to cancel the jobs and to record their ends.
+const defaultGrace = 20 * time.Second
 
 // maxScope is the longest scope, in bytes.
 const maxScope = 128
@@ -118,7 +126,8 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}
-	return &Scheduler{st: st, opts: opts, invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
+	opts.Grace = cmp.Or(opts.Grace, defaultGrace)
+	return &Scheduler{st: st, opts: opts, sessionless: memberapi.SessionlessOf(st, opts.Member), invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
 }
 
 // Set replaces all tasks, before or during Run. Running jobs go on, also those that are not in tasks. Times
@@ -177,11 +186,16 @@ func (s *Scheduler) check(t Task) error {
 }
 
 func (s *Scheduler) newCall(job string, t Task) (*call, error) {
-	return newCall(s.st, job, t.Work, Options{
+	c, err := newCall(s.st, job, t.Work, Options{
 		Retry: t.Retry, Retries: t.Retries, RetryDelay: t.RetryDelay, Finished: t.Finished, WaitTimeout: t.WaitTimeout, Timeout: t.Timeout,
 		Host: s.opts.Host, Member: s.opts.Member, Clock: s.opts.Clock,
 		Warn: func(err error) { s.warn(job, err) },
 	})
+	if err != nil {
+		return nil, err
+	}
+	c.sessionless = s.sessionless
+	return c, nil
 }
 
 func (s *Scheduler) warn(job string, err error) {
@@ -203,6 +217,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		return &tenure.Error{Op: "schedule", Err: invalid("second call of Run; wait until the first one has returned")}
 	}
 	defer s.setRunning(false)
+	defer s.sessionless.StartNotifier()()
 	stop, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	helping, dismiss := context.WithCancel(context.WithoutCancel(ctx))

@@ -332,7 +332,7 @@ func (tc *taskCall) runBegun() { tc.release() }
 
 func (tc *taskCall) slots() chan<- struct{} { return tc.r.starts }
 
-func (tc *taskCall) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
+func (tc *taskCall) campaign(ctx context.Context, _ bool, takeTurn func(context.Context, tenure.Term) error) error {
 	tc.release = holdSlot(tc.r.starts, longestStart)
 	defer tc.release()
 	turns := 0

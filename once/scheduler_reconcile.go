@@ -100,7 +100,7 @@ func (r *replica) reconcileLoop(ctx context.Context, announced chan<- struct{}) 
 	}
 	opts := withOrderWarnings(r.opts.Member, r.warn)
 	opts.Trace = tenure.MultiTrace(r.poller.storeUptime.trace(), opts.Trace)
-	r.member, err = join(ctx, r.st, opts, troubleOf(r.opts.Member, "", warn.RequestJoin))
+	r.member, err = join(ctx, r.st, opts, troubleOf(r.sessionless, r.opts.Member, "", warn.RequestJoin))
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ type replica struct {
 }
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
-	trouble := &readTrouble{direct: troubleOf(s.opts.Member, "", warn.RequestReadRuns)}
+	trouble := &readTrouble{direct: troubleOf(s.sessionless, s.opts.Member, "", warn.RequestReadRuns)}
 	poller := newPoller(s.st, s.opts.Member, store.Prefix(keyspace.PausePrefix, keyspace.DrainPrefix), trouble.report)
 	w := batchSizesOf(s.st)
 	poller.persistent, poller.gather = true, w.gather

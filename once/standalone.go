@@ -16,10 +16,11 @@ import (
 
 // standalone is the environment of a call that has a poller of its own, and a member for each campaign.
 type standalone struct {
-	c      *call
-	spawn  func(func(context.Context)) // the call waits for these goroutines
-	active context.Context             // ends when the call has its result
-	joined bool
+	c        *call
+	spawn    func(func(context.Context)) // the call waits for these goroutines
+	active   context.Context             // ends when the call has its result
+	joined   bool
+	clearing sync.WaitGroup // endDeadStarts, which may have the lock file
 
 	starts  chan struct{} // nil: the call needs no slot
 	release func()        // frees the slot of the present campaign
@@ -38,6 +39,9 @@ type standalone struct {
 
 // doStandalone does the call without a Scheduler.
 func (c *call) doStandalone(ctx context.Context) (Record, error) {
+	c.sessionless = memberapi.SessionlessOf(c.st, c.opts.Member)
+	defer c.sessionless.StartNotifier()()
+	c.warnOfIdleOptions()
 	var live sync.WaitGroup
 	defer live.Wait()
 	active, stop := context.WithCancel(ctx)
@@ -47,8 +51,11 @@ func (c *call) doStandalone(ctx context.Context) (Record, error) {
 	defer leave()
 	s.starts, s.release = starts, func() {}
 	c.env = s
-	reads, orders := troubleOf(c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
+	reads, orders := troubleOf(c.sessionless, c.opts.Member, c.job, warn.RequestReadRuns), &seenOrders{c: c}
 	c.poller = newPoller(c.st, c.opts.Member, store.Keys(append(c.controlKeys(), c.standbyKey())...), reads.failed)
+	if m := c.opts.Member; m.RefusalLimit > 0 {
+		c.poller.refusals = new(warn.NewRefusals(m.RefusalLimit, m.TTL))
+	}
 	if c.mayStagger() {
 		c.poller.shared.Keys = append(c.poller.shared.Keys, fastPathKey)
 	}
@@ -92,10 +99,29 @@ func (s *standalone) admit(js jobState, final bool, spec *store.Entry) bool {
 			s.register(ctx, spec)
 		})
 	}
+	if !final {
+		s.endDeadStarts(js)
+	}
 	if f := s.c.opts.Waiting; f != nil && !final {
 		f()
 	}
 	return true
+}
+
+// endDeadStarts frees the seat if an earlier start of this program has died with it. Join would do that, but the call joins only when
+// the seat is free.
+func (s *standalone) endDeadStarts(js jobState) {
+	member := s.c.opts.Member
+	mayBeOwn := js.takenBy(member.ID) || js.taken() && member.LockFile != ""
+	if !mayBeOwn {
+		return
+	}
+	s.clearing.Add(1)
+	s.spawn(func(context.Context) {
+		defer s.clearing.Done()
+		s.c.sessionless.EndDeadStarts(s.active)
+		s.c.poller.pollSoon()
+	})
 }
 
 // awaitRun delays the write of a new schedule, so that it does not compete with the campaigns. Usually the host that runs
@@ -173,14 +199,20 @@ func (s *standalone) runBegun() {
 
 func (s *standalone) slots() chan<- struct{} { return s.starts }
 
-func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context, tenure.Term) error) error {
+func (s *standalone) campaign(ctx context.Context, forRun bool, takeTurn func(context.Context, tenure.Term) error) error {
 	c, before := s.c, s.joined
-	s.joined = true
 	if s.starts != nil {
 		s.release = holdSlot(s.starts, c.poller.startTime())
 		defer s.release()
 	}
-	m, err := join(ctx, c.st, c.memberOptions(), troubleOf(c.opts.Member, c.job, warn.RequestJoin))
+	if forRun { // a new member would count as healthy for a whole grace
+		if err := c.sessionless.CheckHealth(ctx); err != nil {
+			return err
+		}
+	}
+	s.clearing.Wait()
+	s.joined = true
+	m, err := join(ctx, c.st, c.memberOptions(), troubleOf(c.sessionless, c.opts.Member, c.job, warn.RequestJoin))
 	if before && errors.Is(err, tenure.ErrDuplicateMember) { // the store still has the call's last session
 		return errAgain
 	}
@@ -197,7 +229,7 @@ func (s *standalone) campaign(ctx context.Context, takeTurn func(context.Context
 // join is tenure.Join, and retries while the store does not answer.
 func join(ctx context.Context, st store.Store, opts tenure.Options, t *trouble) (m *tenure.Member, err error) {
 	err = store.Await(ctx, func(ctx context.Context) (err error) {
-		m, err = tenure.Join(memberapi.ForJobs(ctx), st, opts)
+		m, err = tenure.Join(memberapi.ForJobs(ctx, t.sessionless.Relay), st, opts)
 		return err
 	}, t.failed)
 	if err == nil {

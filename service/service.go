@@ -21,6 +21,7 @@ import (
 type Options struct {
 	// Member has the settings for [tenure.Join]. History is always on. RefusalLimit is one minute by
 	// default, and a negative one lets a refused replica wait for ever.
+	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
 	Member tenure.Options
 	// Lead has the settings for [tenure.Member.Lead].
 	Lead tenure.LeadOptions

@@ -111,6 +111,9 @@ func (o Options) withDefaults() (Options, error) {
 // group's name is paused, holders keep their shards, and no shard gets a new holder. If the store is emptied, the
 // members write the pause again, or warn that it is lost.
 //
+// The options of m apply. With tenure.Options.History, m records no terms of shards.
+// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+//
 // Run returns when ctx ends or m is closed, after all calls of work have returned and the shards are given back. If the store
 // is away, a holder or planner without a deputy tries until its session has ended. For any other member Run returns after about a
 // second, and m goes on leaving the group until it is closed.

@@ -31,6 +31,7 @@
 //	variable                 called by                           gives
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
 //	memberapi.SessionOf      once; shard                         the session of a term
+//	memberapi.SessionlessOf  once                                the parts of a member that need no session
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.SetCall        "once"; the agent                   the private settings of once.Options
 //	memberapi.SetScheduler   "cron"                              those of once.SchedulerOptions

@@ -14,6 +14,8 @@ type Join struct {
 	// ForJobs says that the member runs jobs. The drain of its host does not drain such a member, because that would cut off
 	// its runs. Package once obeys that drain itself.
 	ForJobs bool
+	// Relay, if not nil, runs each callback of the member. Package once calls the same Trace, and no two calls may overlap.
+	Relay func(f func())
 }
 
 type joinKey struct{}
@@ -24,8 +26,8 @@ func WithAbout(ctx context.Context, about keyspace.About) context.Context {
 }
 
 // ForJobs returns the context for one Join of a member that runs jobs.
-func ForJobs(ctx context.Context) context.Context {
-	return context.WithValue(ctx, joinKey{}, Join{About: JoinIn(ctx).About, ForJobs: true})
+func ForJobs(ctx context.Context, relay func(func())) context.Context {
+	return context.WithValue(ctx, joinKey{}, Join{About: JoinIn(ctx).About, ForJobs: true, Relay: relay})
 }
 
 // JoinIn returns the settings of a member that joins with ctx.
