@@ -27,14 +27,16 @@ const (
 // cell is one situation for one kind: a store and two hosts.
 type cell struct {
 	*testing.T
-	kind      kind
-	server    server
-	noLogger  bool
-	memberTTL time.Duration // 0: the default of the kind
-	hosts     []*host
-	mishaps   chan func() error // to the work that runs
-	live      sync.WaitGroup
-	over      atomic.Bool // ends even the work whose context a faulty member never ends
+	kind            kind
+	server          server
+	noLogger        bool
+	folder          string        // see file
+	memberTTL       time.Duration // 0: the default of the kind
+	interval, piece time.Duration // of the job, and of a piece of work
+	hosts           []*host
+	mishaps         chan func() error // to the work that runs
+	live            sync.WaitGroup
+	over            atomic.Bool // ends even the work whose context a faulty member never ends
 
 	mu      sync.Mutex
 	working []*host
@@ -42,11 +44,11 @@ type cell struct {
 }
 
 func newCell(t *testing.T, k kind) *cell {
-	c := &cell{T: t, kind: k, memberTTL: ttl, server: server{regstore.NewMemory()}, mishaps: make(chan func() error)}
+	c := &cell{T: t, kind: k, memberTTL: ttl, interval: period, piece: piece, server: server{regstore.NewMemory()}, mishaps: make(chan func() error)}
 	for _, name := range []string{"a", "b"} {
 		link := faultstore.New(c.server.open())
 		c.refuseUnlistedKeys(link)
-		c.hosts = append(c.hosts, &host{c: c, name: name, link: link, st: link})
+		c.hosts = append(c.hosts, &host{c: c, kind: k, name: name, link: link, st: link})
 	}
 	t.Cleanup(c.close)
 	c.pass(period - ttl)

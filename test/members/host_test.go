@@ -18,11 +18,18 @@ import (
 // host runs one member, and records its work and its words.
 type host struct {
 	c    *cell
+	kind kind
 	name string
 	link *faultstore.Store
 	st   store.Store // the member's handle: link, unless a row wraps it
 	stop context.CancelFunc
 	term atomic.Pointer[tenure.Term] // of its last work
+
+	// The probes of settings use these fields.
+	member *tenure.Options // nil: the usual options
+	lead   tenure.LeadOptions
+	sick   atomic.Bool // its health check fails, and its policy says no
+	late   bool        // it starts after the scheduled time, and calls Do for that time
 
 	// Guarded by cell.mu.
 	words []string // log lines from the level Warn up, and errors that the program was given
@@ -35,7 +42,7 @@ func (h *host) start() {
 	var ctx context.Context
 	ctx, h.stop = context.WithCancel(h.c.Context())
 	h.c.live.Go(func() {
-		err := h.c.kind.run(ctx, h)
+		err := h.kind.run(ctx, h)
 		h.report(err)
 		h.c.mu.Lock()
 		defer h.c.mu.Unlock()
@@ -51,12 +58,15 @@ func (h *host) result() (ended bool, err error) {
 }
 
 func (h *host) options(id string) tenure.Options {
+	if h.member != nil {
+		return *h.member
+	}
 	if h.c.noLogger {
 		return tenure.Options{ID: id, TTL: h.c.memberTTL}
 	}
 	return tenure.Options{
 		ID: id, TTL: h.c.memberTTL, RefusalLimit: period,
-		Logger: slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Logger: h.logger(),
 		Trace: &tenure.Trace{Trouble: func(_, request string, err error) {
 			if request == "keep an order" {
 				h.c.mu.Lock()
@@ -65,6 +75,10 @@ func (h *host) options(id string) tenure.Options {
 			}
 		}},
 	}
+}
+
+func (h *host) logger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(h, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
 
 // Write takes a line of the log.
@@ -93,11 +107,16 @@ func (h *host) said(text string) (lines int) {
 	return lines
 }
 
+// errAllDone makes the work of a leader return nil.
+var errAllDone = errors.New("all work is done")
+
 // workOn is the work of a leader: one piece after the other.
 func (h *host) workOn(ctx context.Context, t tenure.Term) error {
 	h.term.Store(&t)
 	for ctx.Err() == nil && !h.c.over.Load() {
-		if err := h.work(ctx); err != nil {
+		if err := h.work(ctx); errors.Is(err, errAllDone) {
+			return nil
+		} else if err != nil {
 			return err
 		}
 	}
@@ -114,7 +133,7 @@ func (h *host) job(ctx context.Context, r once.Run) error {
 func (h *host) work(ctx context.Context) error {
 	defer h.c.beginWork(h)()
 	select {
-	case <-time.After(piece):
+	case <-time.After(h.c.piece):
 		return nil
 	case mishap := <-h.c.mishaps:
 		return mishap()

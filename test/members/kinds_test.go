@@ -3,6 +3,7 @@ package members_test
 import (
 	"context"
 	"errors"
+	"reflect"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -35,11 +36,11 @@ var kinds = []kind{
 }
 
 func runLead(ctx context.Context, h *host) error {
-	return withMember(ctx, h, func(m *tenure.Member) error { return m.Lead(ctx, election, h.workOn, tenure.LeadOptions{}) })
+	return withMember(ctx, h, func(m *tenure.Member) error { return m.Lead(ctx, election, h.workOn, h.lead) })
 }
 
 func runService(ctx context.Context, h *host) error {
-	return service.New(h.st, election, service.Options{Member: h.options(h.name)}).Run(ctx, h.workOn)
+	return service.New(h.st, election, service.Options{Member: h.options(h.name), Lead: h.lead}).Run(ctx, h.workOn)
 }
 
 func runShard(ctx context.Context, h *host) error {
@@ -61,13 +62,14 @@ func withMember(ctx context.Context, h *host, f func(*tenure.Member) error) erro
 func runScheduler(ctx context.Context, h *host) error {
 	s, err := once.NewScheduler(h.st, once.SchedulerOptions{
 		Host: h.name, Member: h.options(h.name + "-1"),
+		Grace: time.Nanosecond, // the rows expect a stop to cancel the work
 		Warn:  func(_ string, err error) { h.report(err) },
 		Ended: func(_ string, _ once.Record, err error) { h.report(err) },
 	})
 	if err != nil {
 		return err
 	}
-	if err := s.Set([]once.Task{{Name: election, Schedule: once.Every(period), Work: h.job}}); err != nil {
+	if err := s.Set([]once.Task{{Name: election, Schedule: once.Every(h.c.interval), Work: h.job}}); err != nil {
 		return err
 	}
 	return s.Run(ctx)
@@ -75,8 +77,12 @@ func runScheduler(ctx context.Context, h *host) error {
 
 // runDo calls Do at each scheduled time. It ends with any error other than that of a missed time or a lost run.
 func runDo(ctx context.Context, h *host) error {
-	schedule := once.Every(period)
-	for next := schedule.Next(time.Now()); sleep(ctx, time.Until(next)); {
+	schedule := once.Every(h.c.interval)
+	next := schedule.Next(time.Now())
+	if h.late {
+		next = time.Now()
+	}
+	for sleep(ctx, time.Until(next)) {
 		next = schedule.Next(time.Now())
 		_, err := once.Do(ctx, h.st, election, schedule, h.job, once.Options{Host: h.name, Member: h.options(""), Warn: h.report})
 		if err != nil && !errors.Is(err, once.ErrMissed) && !errors.Is(err, once.ErrLost) {
@@ -91,9 +97,10 @@ func runDo(ctx context.Context, h *host) error {
 
 func runNode(ctx context.Context, h *host) error {
 	opts := h.options(h.name)
-	n, err := cluster.New(h.st, election, h.name, cluster.Options{
-		Leader: h.workOn, TTL: opts.TTL, Logger: opts.Logger, Trace: &cluster.Trace{Leadership: opts.Trace, Membership: opts.Trace},
-	})
+	node := withFieldsOf[cluster.Options](opts)
+	node.Leader, node.Campaign = h.workOn, withFieldsOf[tenure.CampaignOptions](h.lead)
+	node.Trace = &cluster.Trace{Leadership: opts.Trace, Membership: opts.Trace}
+	n, err := cluster.New(h.st, election, h.name, node)
 	if err != nil {
 		return err
 	}
@@ -103,4 +110,19 @@ func runNode(ctx context.Context, h *host) error {
 		}
 	}
 	return errors.Join(err, n.Close())
+}
+
+// withFieldsOf returns a T with those fields of from that have the same name and type. So a kind cannot drop a new option.
+func withFieldsOf[T any](from any) (to T) {
+	for field, value := range reflect.ValueOf(from).Fields() {
+		if hasField(reflect.TypeFor[T](), field) {
+			reflect.ValueOf(&to).Elem().FieldByName(field.Name).Set(value)
+		}
+	}
+	return to
+}
+
+func hasField(t reflect.Type, field reflect.StructField) bool {
+	own, ok := t.FieldByName(field.Name)
+	return ok && own.IsExported() && own.Type == field.Type
 }

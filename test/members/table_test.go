@@ -40,7 +40,7 @@ func TestTable(t *testing.T) {
 	results := make([][]string, len(rows))
 	t.Cleanup(func() {
 		if testing.Verbose() {
-			fmt.Print(render(results))
+			fmt.Print(render(kinds, rows, results))
 		}
 	})
 	for i, r := range rows {
@@ -84,7 +84,7 @@ func TestEachExceptionHasKindsAndAReason(t *testing.T) {
 }
 
 // render returns the table, with the reasons as footnotes. A cell that has not run shows a dash.
-func render(results [][]string) string {
+func render(kinds []kind, rows []row, results [][]string) string {
 	var cells, out strings.Builder
 	var reasons []string
 	for _, k := range kinds {
