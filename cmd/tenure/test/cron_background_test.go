@@ -39,7 +39,7 @@ func TestKilledBackgroundProcessesAreReported(t *testing.T) {
 	t.Run("once", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
-		if p := w.once("sleep 0 | cat & wait", "--now", "-q").expect(0); p.stderr.String() != "" {
+		if p := w.do("once", "n", "--now", "-q", "--ttl", keptTTL, "--", "sh", "-c", "sleep 0 | cat & wait").expect(0); p.stderr.String() != "" {
 			t.Errorf("a command that leaves nothing causes %q", p.stderr.String())
 		}
 		w.once("sleep 1000 &", "-q").expect(0).expectSays("killed the background processes")

@@ -131,6 +131,7 @@ func (r recipe) try(t *testing.T, flags []string) {
 	}
 	p.signal(syscall.SIGTERM)
 	p.wait()
+	p.expectIgnored("")
 }
 
 func TestEachTTLWorksWithEachRecipe(t *testing.T) {

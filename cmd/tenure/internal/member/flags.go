@@ -111,6 +111,7 @@ func (f *Flags) Check(cmd *cobra.Command) error {
 	if err := f.check(cmd); err != nil {
 		return err
 	}
+	f.Listen.MarkIgnored(cmd)
 	if jobLease && f.Heartbeat == 0 {
 		// If the peer timeout is too long, the check of the lease needs a heartbeat for its advice.
 		f.Heartbeat = cmp.Or(joblease.DefaultHeartbeat(f.Options("")), joblease.Heartbeat)

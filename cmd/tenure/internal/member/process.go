@@ -81,6 +81,9 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 	logline.SetProcess(logline.Process{Name: cli.Plain(c.Name), JSON: f.JSON})
 	if f.cmd != nil { // from now on, an error is the last line of a log
 		f.cmd.Root().SetErr(p.Log.Errors(f.cmd.Root().ErrOrStderr()))
+		for _, warning := range cli.Ignored(f.cmd.Flags()) {
+			p.Log.Warn("warning", "%s", warning)
+		}
 	}
 	ctx = memberapi.WithAbout(ctx, keyspace.About{Version: cli.Version().Version, Release: c.Release, Checks: c.Checks})
 	p.Guards = cmp.Or(f.System.Guards, child.GuardCommand()) // after SetProcess, because guards log in the same form

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
 // none is the --stop-cmd of a command that needs none, although it looks like a client.
@@ -57,6 +59,13 @@ func (o Options) CheckAlone(flags *pflag.FlagSet, l Lease) error {
 		return err
 	}
 	return o.Fits(l)
+}
+
+// MarkIgnored marks --stop-timeout if there is no stop command.
+func (o Options) MarkIgnored(flags *pflag.FlagSet) {
+	if !o.Given() {
+		cli.MarkIgnored(flags, "without a stop command; to give CMD time to end, use --grace", "stop-timeout")
+	}
 }
 
 // Time returns the time of one attempt.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,9 @@ func New(c *cli.Flags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.check(cmd, args[0]); err != nil {
 				return cli.Usage(cmd, "%w", err)
+			}
+			if !slices.ContainsFunc([]string{onElected, onFollower, onLost, onError}, cmd.Flags().Changed) {
+				cli.MarkIgnored(cmd.Flags(), "without a hook; add one, such as --on-elected", "hook-timeout")
 			}
 			return f.run(cmd.Context(), args[0])
 		},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -94,10 +95,12 @@ func (f *flags) run(cmd *cobra.Command, file string) error {
 		}
 		return cli.ExitWith(cli.ExitFailed, nil)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case f.check:
+	}
+	crontab.MarkIgnored(cmd.Flags(), slices.Concat(table.Jobs, table.Idle)...)
+	if f.check {
+		cli.WarnIgnored(cmd)
 		return f.printCheck(cmd, file, table, time.Now())
 	}
 	return serve(cmd.Context(), f, file, table, read)

@@ -9,22 +9,15 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/once"
 )
-
-// defaultRetries is the number of retries with --retry failed alone.
-const defaultRetries = 2
 
 // tasks returns the jobs of a crontab for the scheduler.
 func (d *daemon) tasks(t *crontab.Table) []once.Task {
 	tasks := make([]once.Task, len(t.Jobs))
 	for i := range t.Jobs {
 		j := &t.Jobs[i]
-		if j.Retry == jobopt.RetryFailed && j.Retries == 0 {
-			j.Retries = defaultRetries
-		}
 		tasks[i] = once.Task{
 			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp,
 			Retry: j.Retry.After, Retries: j.Retries, RetryDelay: j.RetryDelay, Grace: max(j.Finish, 1), // 0 would mean the flag

@@ -58,6 +58,8 @@ replica that lags, live members are shown as gone, too.`,
 			if err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			f.listen.MarkIgnored(cmd)
+			cli.WarnIgnored(cmd)
 			return f.serve(cmd)
 		},
 	}

@@ -56,6 +56,8 @@ func NewWait(c *cli.Flags) *cobra.Command {
 			if err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			cli.MarkIgnoredZero(cmd.Flags(), "token", `the command waits for a term after the present one; give a token from "tenure leader --json"`)
+			cli.WarnIgnored(cmd)
 			return f.wait(cmd, args[0], want)
 		},
 	}

@@ -73,6 +73,21 @@ func (f *onceFlags) check(cmd *cobra.Command, job string) (plan, error) {
 	return f.plan(cmd.Flags().Changed, time.Now())
 }
 
+// markIgnored marks the flags that check accepts, although they have no effect.
+func (f *onceFlags) markIgnored(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	if f.now || f.again != "" {
+		if f.job.Retry != jobopt.RetryNever {
+			cli.MarkIgnored(flags, "with --now or --again, because a run by hand is tried once; leave it out", "retry", "retries", "retry-delay")
+		}
+		cli.MarkIgnored(flags, "with --now or --again, because only a scheduled call reports missed times; leave it out", "on-missed")
+	}
+	if f.now {
+		cli.MarkIgnored(flags, "with --now, which makes an extra run at each call; leave one of them out", "schedule", "every", "time-zone")
+	}
+	jobopt.MarkIgnored(flags, f.job)
+}
+
 // unquoted reports whether the shell has split the schedule into several arguments.
 func (f *onceFlags) unquoted(cmd *cobra.Command) bool {
 	word := strings.ToLower(f.line)
@@ -101,6 +116,7 @@ func New(c *cli.Flags) *cobra.Command {
 			if err != nil {
 				return asRun(cli.Usage(cmd, "%w", err))
 			}
+			f.markIgnored(cmd)
 			return cli.RunResult(runOnce(cmd.Context(), &f, job, p, argv))
 		},
 	}

@@ -45,6 +45,8 @@ func NewDepose(c *cli.Flags) *cobra.Command {
 			if err := f.check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			cli.MarkIgnoredZero(cmd.Flags(), "token", `any leader is deposed; give a token from "tenure leader --json"`)
+			cli.WarnIgnored(cmd)
 			return f.depose(cmd, args[0])
 		},
 	}

@@ -58,6 +58,10 @@ func NewMove(c *cli.Flags) *cobra.Command {
 			if err := f.check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			if f.from != "" && f.from != f.Store.String() {
+				cli.MarkIgnored(cmd.Flags(), "with --from, which names the old store; leave it out", "store")
+			}
+			cli.WarnIgnored(cmd)
 			return f.move(cmd, args)
 		},
 	}

@@ -51,6 +51,8 @@ func NewTransfer(c *cli.Flags) *cobra.Command {
 			if err := f.check(cmd); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			cli.MarkIgnoredZero(cmd.Flags(), "token", `any leader hands over; give a token from "tenure leader --json"`)
+			cli.WarnIgnored(cmd)
 			return f.transfer(cmd, args[0])
 		},
 	}

@@ -136,6 +136,20 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 	return cmp.Or(cli.CheckName("election name", election), f.Check(cmd), f.stop.CheckAlone(cmd.Flags(), f.Lease()))
 }
 
+// markIgnored marks the flags that check accepts, although they have no effect.
+func (f *runFlags) markIgnored(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	if len(f.units) > 0 && f.maxStopped != 0 {
+		cli.MarkIgnored(flags, "with --unit, because tenure does not see that a unit is suspended; use --check-cmd", "max-stopped")
+	}
+	if f.grace == 0 {
+		cli.MarkIgnored(flags, "with --grace 0, which leaves it no time; give a longer --grace", "pre-stop")
+	}
+	f.stop.MarkIgnored(flags)
+	cli.MarkIgnoredZero(flags, "wait-timeout", "this member waits without a limit; give 1s to give up soon")
+	cli.MarkIgnoredZero(flags, "health-grace", "a check may fail for the --ttl; give 1ms to hand over sooner")
+}
+
 // split returns the election and CMD. With --unit there is no CMD yet.
 func (f *runFlags) split(cmd *cobra.Command, args []string) (election string, argv []string, err error) {
 	if len(f.units) == 0 {
@@ -171,6 +185,7 @@ func newCommand(f runFlags) *cobra.Command {
 			if err := f.check(cmd, election); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			f.markIgnored(cmd)
 			if err := f.useAddresses(cmd.Context(), election); err != nil {
 				return cli.RunResult(cli.ExitRunFailed, err)
 			}

@@ -61,6 +61,8 @@ answers, stop one, and name its folder with --data.`,
 // backUp writes a backup of a folder, or else of the store, and returns the server that it is from.
 func backUp(ctx context.Context, c *cli.Flags, cmd *cobra.Command, dir, file string) (from embedded.Health, err error) {
 	if cmd.Flags().Changed("data") {
+		cli.MarkIgnored(cmd.Flags(), "with --data, because the backup comes from that folder; leave one of them out", "store")
+		cli.WarnIgnored(cmd)
 		from.Name = embedded.NameIn(dir)
 		return from, embedded.BackupDir(ctx, dir, file)
 	}

@@ -28,17 +28,23 @@ administrator runs the SQL. It can run any number of times, and keeps the data.`
 				if cmd.Flags().Changed("schema") {
 					return cli.Usage(cmd, "--schema is for PostgreSQL: in MySQL, run the SQL in the database of the store")
 				}
-				_, err := fmt.Fprint(cmd.OutOrStdout(), mysqlstore.Schema())
-				return err
+				return printSchema(cmd, mysqlstore.Schema())
 			}
 			const longest = 63 // bytes, after which PostgreSQL cuts a name
 			if len(name) > longest {
 				return cli.Usage(cmd, "--schema: the name is longer than 63 bytes, the limit of PostgreSQL")
 			}
-			_, err := fmt.Fprint(cmd.OutOrStdout(), pgstore.Schema(name)+pgstore.Rights(name))
-			return err
+			return printSchema(cmd, pgstore.Schema(name)+pgstore.Rights(name))
 		},
 	}
 	cmd.Flags().StringVar(&name, "schema", pgstore.DefaultSchema, "name of the schema in PostgreSQL")
 	return cmd
+}
+
+func printSchema(cmd *cobra.Command, sql string) error {
+	cli.MarkIgnored(cmd.Flags(), "on this command, which only prints SQL; run that in the database, and name a schema of PostgreSQL with --schema", "store")
+	cli.MarkIgnored(cmd.Flags(), "on this command, which only prints SQL; leave it out", "json")
+	cli.WarnIgnored(cmd)
+	_, err := fmt.Fprint(cmd.OutOrStdout(), sql)
+	return err
 }

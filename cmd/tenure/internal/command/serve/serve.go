@@ -49,6 +49,8 @@ survive the loss of one, and five the loss of two.`,
 			if err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			f.markIgnored(cmd)
+			cli.WarnIgnored(cmd)
 			if cmd.Flags().Changed("restore") {
 				err = restore(c, cmd, conf, f.restore)
 			} else {
@@ -103,6 +105,15 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 		"name", "data", "client", "listen-client", "quota", "retention", "adopt", "restore", "listen", "listen-anywhere", "verbose")
 	cli.GroupFlags(flags, "Flags for a cluster", "peers", "peer", "listen-peer", "join", "replaces", "priority", "election-timeout")
 	cli.GroupFlags(flags, "Flags for TLS", "client-cert", "client-key", "client-ca", "peer-cert", "peer-key", "peer-ca", "listen-plain", "insecure")
+}
+
+// markIgnored marks the flags that have no effect. A restore takes the server's usual flags, so it causes no further warning.
+func (f *serveFlags) markIgnored(cmd *cobra.Command) {
+	cli.MarkIgnored(cmd.Flags(), "on a server, which is a store itself; give its address in --client", "store")
+	if f.conf.Insecure && f.conf.ClientTLS.CA != "" && f.conf.PeerTLS.CA != "" {
+		cli.MarkIgnored(cmd.Flags(), "with both --client-ca and --peer-ca, which demand certificates; leave it out", "insecure")
+	}
+	f.listen.MarkIgnored(cmd)
 }
 
 func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/pflag"
+
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
@@ -47,7 +49,7 @@ type Job struct {
 	Env      []string // the variables above the line, as NAME=VALUE; the last one of a name counts
 	Options
 
-	ownZone bool // its comment has --time-zone
+	comment *pflag.FlagSet // the options after "# tenure:" while the file is read, or nil
 }
 
 // Options are the settings that a comment can give to a job.

@@ -46,6 +46,7 @@ func parseFiles(files []source, s Settings) (*Table, error) {
 		one.commands()
 		one.stopCommands()
 		one.dispatchers()
+		one.ignoredOptions()
 		p.refused, p.envSize = one.refused, one.envSize
 		p.table.add(&one.table)
 		if !complete {
@@ -112,10 +113,10 @@ var (
 // read takes the lines one by one. The Command of each job is then all text after its schedule.
 // It reports whether it has stayed within the limits.
 func (p *parser) read(all []string) bool {
-	next := Job{Options: p.Defaults} // with the settings of the line before
+	next := &Job{Options: p.Defaults} // with the settings of the line before
 	for i, line := range all {
-		n, j := i+1, next
-		next = Job{Options: p.Defaults}
+		n, j := i+1, *next
+		next = &Job{Options: p.Defaults} // a new one, because j.comment points into the old one
 		line = strings.TrimFunc(line, blank)
 		settings := settingsLine.FindStringSubmatch(line)
 		switch {

@@ -46,7 +46,10 @@ func (p *parser) job(j Job, line string) error {
 		p.warn(j.Line, "the command begins after five fields, but looks like two more; in seven fields, write the weekday with numbers or three letters, and without L, # or ~")
 	}
 	j.When, j.Command, j.Env = strings.Join(fields, " "), line, slices.Clip(p.env)
-	if !j.ownZone {
+	if j.Retry == jobopt.RetryFailed && j.Retries == 0 {
+		j.Retries = defaultRetries
+	}
+	if j.comment == nil || !j.comment.Changed("time-zone") {
 		j.Zone = cmp.Or(p.zone, p.Defaults.Zone)
 	}
 	if p.tzLine != 0 && j.Zone == "" && count != 2 {
@@ -57,12 +60,14 @@ func (p *parser) job(j Job, line string) error {
 	return nil
 }
 
+func (j *Job) hasPeriod() bool { return strings.HasPrefix(strings.ToLower(j.When), "@every") }
+
 // schedules gives each job its times. The jobs have their names by now, on which the choice for ~ depends.
 func (p *parser) schedules() {
 	local, badTZ := jobopt.LocalZone()
 	now := time.Now()
 	p.keep(func(j *Job) (err error) {
-		in, period := local, strings.HasPrefix(strings.ToLower(j.When), "@every")
+		in, period := local, j.hasPeriod()
 		if j.Zone != "" {
 			if in, err = jobopt.LoadZone("CRON_TZ", j.Zone); err != nil {
 				return err

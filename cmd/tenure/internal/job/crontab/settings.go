@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 )
 
 // Add adds the flags. The command line and the comments of a crontab have the same ones.
@@ -17,6 +18,9 @@ func (o *Options) Add(flags *pflag.FlagSet) {
 	o.Options.Add(flags)
 	flags.BoolVar(&o.CatchUp, "catch-up", o.CatchUp, "run a job once for its latest time, if that passed while no replica ran")
 }
+
+// defaultRetries is the number of retries with --retry failed alone.
+const defaultRetries = 2
 
 // set reads the text after "# tenure:": a name, options, or both.
 func (j *Job) set(text string) error {
@@ -36,7 +40,7 @@ func (j *Job) set(text string) error {
 		})
 		return fmt.Errorf("%s; the options of a job are%s", cli.Plain(err.Error()), known)
 	}
-	j.ownZone = flags.Changed("time-zone")
+	j.comment = flags
 	switch flags.NArg() {
 	case 0:
 	case 1:
@@ -48,6 +52,35 @@ func (j *Job) set(text string) error {
 		return fmt.Errorf(`want one name after "# tenure:", got %d words; put a name with spaces in quotation marks`, flags.NArg())
 	}
 	return j.Check(flags)
+}
+
+// ignoredOptions warns of the options in comments that have no effect.
+func (p *parser) ignoredOptions() {
+	p.keep(func(j *Job) error {
+		if j.comment == nil {
+			return nil
+		}
+		MarkIgnored(j.comment, *j)
+		for _, warning := range cli.Ignored(j.comment) {
+			p.warn(j.Line-1, "%s", warning)
+		}
+		j.comment = nil
+		return nil
+	})
+}
+
+// MarkIgnored marks the flags of a comment or of the command line that have no effect on any of these jobs.
+func MarkIgnored(flags *pflag.FlagSet, jobs ...Job) {
+	var options []jobopt.Options
+	onlyPeriods := len(jobs) > 0
+	for i := range jobs {
+		options = append(options, jobs[i].Options.Options)
+		onlyPeriods = onlyPeriods && jobs[i].hasPeriod()
+	}
+	jobopt.MarkIgnored(flags, options...)
+	if onlyPeriods && flags.Lookup("time-zone").Value.String() != "UTC" {
+		cli.MarkIgnored(flags, "on @every, which counts in UTC; write the schedule with five fields", "time-zone")
+	}
 }
 
 // stopCommands warns of jobs that lack a stop command.

@@ -8,6 +8,8 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
 // Flags are the flags that set where the process serves HTTP. By default it does not.
@@ -47,6 +49,13 @@ func (f *Flags) Check() error {
 		return nil
 	}
 	return f.beyond(f.Address)
+}
+
+// MarkIgnored marks --listen-anywhere if it stands alone.
+func (f *Flags) MarkIgnored(cmd *cobra.Command) {
+	if f.anywhere && !cmd.Flags().Changed("listen") {
+		cli.MarkIgnored(cmd.Flags(), "without --listen; add an address, as in --listen :9100", "listen-anywhere")
+	}
 }
 
 // beyond returns an error for an address that other hosts can reach, unless --listen-anywhere

@@ -1,0 +1,33 @@
+package jobopt
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+)
+
+// MarkIgnored marks the flags that have no effect on any of these jobs. A default for a crontab need not suit each of its jobs.
+func MarkIgnored(flags *pflag.FlagSet, jobs ...Options) {
+	if len(jobs) == 0 {
+		return
+	}
+	some := func(uses func(Options) bool) bool { return slices.ContainsFunc(jobs, uses) }
+	switch {
+	case some(func(o Options) bool { return o.Retry != RetryNever && o.Retries > 0 }):
+		cli.MarkIgnoredZero(flags, "retry-delay", "the delay rises from 1s to 1m; give 1ms to try again at once")
+	case !some(func(o Options) bool { return o.RetryDelay > 0 }):
+	case !some(func(o Options) bool { return o.Retry == RetryLost }):
+		cli.MarkIgnored(flags, "with --retry never or --retries 0; leave it out", "retry-delay")
+	case !flags.Changed("retry"):
+		cli.MarkIgnored(flags, "after a failure, because only lost runs are repeated; add --retries, or --retry lost if you mean that", "retry-delay")
+	}
+	if !some(func(o Options) bool { return o.OnFailure != "" || o.OnSuccess != "" || o.OnMissed != "" }) {
+		cli.MarkIgnored(flags, "without --on-failure, --on-success or --on-missed; to limit the job, use --max-runtime", "hook-timeout")
+	}
+	if !some(func(o Options) bool { return o.Stop.Given() }) {
+		jobs[0].Stop.MarkIgnored(flags)
+	}
+	cli.MarkIgnoredZero(flags, "wait-timeout", "the job waits as usual; give 1s to give up soon")
+}
