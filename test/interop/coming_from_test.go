@@ -2,7 +2,6 @@ package interop
 
 import (
 	"context"
-	"log"
 	"net"
 	"os"
 	"time"
@@ -124,6 +123,6 @@ func fromDoozer(ctx context.Context, st store.Store, addr net.Addr, receiver com
 	}
 	defer m.Close()
 	callbacks := compat.Doozer(m, receiver)
-	callbacks.Lost = func(_ tenure.Term, cause error) { log.Fatal(cause) }
-	return callbacks.Run(ctx, m, "jobs", tenure.LeadOptions{})
+	callbacks.Lost = func(tenure.Term, error) { select {} } // only the exit stops the master's work
+	return callbacks.Run(ctx, m, "jobs", tenure.LeadOptions{ExitIfLate: true, DrainTimeout: 100 * time.Millisecond})
 }

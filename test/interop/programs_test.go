@@ -203,6 +203,14 @@ func (r *roles) AfterElected(ctx context.Context) {
 	go func() { _ = r.p.obedient(ctx); close(ended) }()
 }
 
+func (r *roles) BecomeMaster() error {
+	if err := r.p.failure(); err != nil {
+		return err
+	}
+	r.AfterElected(context.Background())
+	return nil
+}
+
 func (r *roles) BecomeSlave(string) {
 	if r.stop != nil {
 		r.stop()
@@ -210,6 +218,5 @@ func (r *roles) BecomeSlave(string) {
 }
 
 func (r *roles) BeforeTransfer(context.Context) { r.stop() }
-func (r *roles) BecomeMaster() error            { r.AfterElected(context.Background()); return nil }
 func (r *roles) ElectionError(err error)        { fmt.Println(err) }
 func (r *roles) ElectionFatal(err error)        { fmt.Println(err) }

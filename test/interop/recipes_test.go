@@ -2,6 +2,8 @@ package interop
 
 import (
 	"context"
+	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -18,17 +20,19 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
+var recipesByStore = map[storeenv.Kind][]string{
+	storeenv.Kube:     {"client-go both", "controller-runtime"},
+	storeenv.Etcd:     {"concurrency", "concurrency both", "pd", "pd both"},
+	storeenv.Postgres: {"advisory", "advisory both", "gocron elector both"},
+	storeenv.RedisFull: {
+		"client-go", "client-go with a hand-over", "controller-runtime that lives on", "consul", "doozer", "horaemeta", "gigo-lib",
+		"redsync", "redsync both", "try", "gocron", "gocron locker", "gocron locker both",
+	},
+}
+
 func TestRecipesKeepOneWorkerThroughALossAndACrash(t *testing.T) {
 	t.Parallel()
-	for kind, recipes := range map[storeenv.Kind][]string{
-		storeenv.Kube:     {"client-go both", "controller-runtime"},
-		storeenv.Etcd:     {"concurrency", "concurrency both", "pd", "pd both"},
-		storeenv.Postgres: {"advisory", "advisory both", "gocron elector both"},
-		storeenv.RedisFull: {
-			"client-go", "client-go with a hand-over", "controller-runtime that lives on", "consul", "doozer", "horaemeta", "gigo-lib",
-			"redsync", "redsync both", "try", "gocron", "gocron locker", "gocron locker both",
-		},
-	} {
+	for kind, recipes := range recipesByStore {
 		for _, recipe := range recipes {
 			t.Run(recipe, func(t *testing.T) {
 				t.Parallel()
@@ -52,6 +56,58 @@ func TestRecipesKeepOneWorkerThroughALossAndACrash(t *testing.T) {
 					testenv.Check(t, leader.Signal(syscall.SIGTERM))
 					leader.link.Cut()
 				})
+			})
+		}
+	}
+}
+
+func TestRecipesHandOverAtAStopAndOutliveAnError(t *testing.T) {
+	t.Parallel()
+	// Only an exit stops the work of these recipes. The successor then waits for a second.
+	exits := []string{"client-go", "client-go both", "doozer"}
+	cannotFail := []string{"client-go", "client-go both", "horaemeta"}
+	for kind, recipes := range recipesByStore {
+		for _, recipe := range recipes {
+			t.Run(recipe, func(t *testing.T) {
+				t.Parallel()
+				f := newFleet(t, kind, time.Second)
+				stop := func(r *replica, signals int) {
+					for range signals {
+						_ = r.Signal(syscall.SIGTERM)     // it may have ended
+						time.Sleep(10 * time.Millisecond) // two signals at the same moment merge
+					}
+					testenv.Eventually(t, "the end of a replica", r.HasEnded)
+					if err := r.Wait(); err != nil && !slices.Contains(exits, recipe) {
+						t.Errorf("after %d signals: %v", signals, err)
+					}
+				}
+				// succeed starts a replica after the end of the last one. It must not have to wait for a lease.
+				succeed := func(event string) (*replica, error) {
+					r := f.start(recipe)
+					began := time.Now()
+					f.awaitFirstStep(r)
+					if took := time.Since(began); took > 5*time.Second {
+						return r, testenv.Latef("after %s, the successor has waited for %v", event, took)
+					}
+					return r, nil
+				}
+				leader := f.start(recipe)
+				f.awaitFirstStep(leader)
+				for i, event := range []string{"one signal", "two signals"} {
+					testenv.Check(t, testenv.Retry(t, func(testenv.Scale) (err error) {
+						stop(leader, i+1)
+						leader, err = succeed(event)
+						return err
+					}))
+				}
+				if slices.Contains(cannotFail, recipe) {
+					return
+				}
+				stop(leader, 1)
+				testenv.Check(t, os.WriteFile(f.ledger+failSuffix, nil, 0o600))
+				failed := f.start(recipe)
+				failed.out.Await(t, failed.Process, "the work fails", 1)
+				f.awaitFirstStep(failed, f.start(recipe))
 			})
 		}
 	}

@@ -94,6 +94,15 @@ func (f *fleet) await(n int, replicas ...*replica) {
 	}
 }
 
+// awaitFirstStep is await for work that may be over already.
+func (f *fleet) awaitFirstStep(replicas ...*replica) {
+	f.Helper()
+	testenv.Eventually(f, "the first step of the work", func() bool {
+		return slices.ContainsFunc(replicas, func(r *replica) bool { return len(f.read().of(r.id+"/")) > 0 })
+	})
+	f.await(0, replicas...)
+}
+
 // program is a replica from the inside.
 type program struct {
 	id     string
@@ -109,6 +118,7 @@ type program struct {
 func runReplica(recipe string, args []string) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM) // a signal after stop must not change the exit code
 	p := &program{
 		id: args[0], url: args[1], direct: args[2], name: args[3], ledger: must(os.OpenFile(args[4], os.O_WRONLY|os.O_APPEND, 0)),
 		job: must(time.ParseDuration(args[5])), pace: must(time.ParseDuration(args[6])),
@@ -132,8 +142,23 @@ func runReplica(recipe string, args []string) {
 	}
 }
 
+// A file with the ledger's name and this suffix makes the next run fail.
+const failSuffix = ".fail"
+
+// failure returns a timeout of the work's own, if the test has asked for one.
+func (p *program) failure() error {
+	if asked := os.Remove(p.ledger.Name()+failSuffix) == nil; !asked {
+		return nil
+	}
+	log.Print("the work fails")
+	return context.DeadlineExceeded
+}
+
 // while is one run of the work.
 func (p *program) while(may func() bool) error {
+	if err := p.failure(); err != nil {
+		return err
+	}
 	run := p.id + "/" + rand.Text()[:8]
 	for began, finished := time.Now(), false; !finished && may(); time.Sleep(p.pace) { // one step
 		finished = time.Since(began)+p.pace >= p.job
