@@ -20,16 +20,16 @@ const (
 // a deadline that has passed within try. It passes these errors to report if that is not nil.
 // So a program can start while its store is away, and connect later:
 //
-//	err := store.Await(ctx, func(ctx context.Context) error {
-//		st, err := etcdstore.Open(ctx, conf)
-//		if err != nil {
-//			return err
-//		}
-//		defer st.Close()
-//		return lead(ctx, st)
+//	var st store.Store
+//	err := store.Await(ctx, func(ctx context.Context) (err error) {
+//		st, err = etcdstore.Open(ctx, conf)
+//		return err
 //	}, func(err error) { slog.Warn("the store is away", "error", err) })
 //
-// It returns the result of the last try, or the cause of the end of ctx.
+// Keep your own work out of try. Await would take a timeout of that work for an outage, and
+// repeat the work without end.
+//
+// Await returns the result of the last try, or the cause of the end of ctx.
 func Await(ctx context.Context, try func(context.Context) error, report func(error)) error {
 	pauses := retry.Backoff{Min: awaitMin, Max: awaitMax, Jitter: retry.Below}
 	for {

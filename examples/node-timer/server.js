@@ -44,11 +44,11 @@ const server = createServer((request, response) => response.end(`served by ${pro
 server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1");
 
 const stop = new AbortController();
-for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => stop.abort());
+for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => stop.abort());
 try {
   await lead("timer", timer, { signal: stop.signal }); // campaigns again after a loss
 } catch (error) {
-  if (!stop.signal.aborted) throw error;
+  if (error !== stop.signal.reason) throw error;
 }
 server.close();
 await pool.end();

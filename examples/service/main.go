@@ -26,10 +26,8 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	// If PostgreSQL is away at the start, Await calls run again.
-	err := store.Await(ctx, run, func(err error) { slog.Warn("waiting for the store", "error", err) })
 	// A signal can also interrupt the start, before svc.Run.
-	if err != nil && !errors.Is(err, context.Canceled) {
+	if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
 		slog.Error("the replica has failed", "error", err)
 		os.Exit(1)
 	}
@@ -37,12 +35,12 @@ func main() {
 
 func run(ctx context.Context) error {
 	address := os.Getenv("ADDRESS")
-	st, err := pgstore.OpenURL(ctx, os.Getenv("TENURE_STORE"))
+	st, err := await(ctx, func() (*pgstore.Store, error) { return pgstore.OpenURL(ctx, os.Getenv("TENURE_STORE")) })
 	if err != nil {
 		return err
 	}
 	defer func() { _ = st.Close() }()
-	app, err := openLedger(ctx, st)
+	app, err := await(ctx, func() (*ledger, error) { return openLedger(ctx, st) })
 	if err != nil {
 		return err
 	}
@@ -64,4 +62,13 @@ func run(ctx context.Context) error {
 	mux.Handle("/tenure/", http.StripPrefix("/tenure", svc.Handler()))
 	mux.Handle("/metrics", promhttp.Handler())
 	return svc.Run(ctx, router.Serve, &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: 5 * time.Second})
+}
+
+// await repeats a step of the start while PostgreSQL is away. It is not for the work, whose own timeouts would count as outages.
+func await[T any](ctx context.Context, open func() (T, error)) (opened T, err error) {
+	err = store.Await(ctx, func(context.Context) (err error) {
+		opened, err = open()
+		return err
+	}, func(err error) { slog.Warn("waiting for the store", "error", err) })
+	return opened, err
 }

@@ -21,6 +21,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	// shard.Run returns no error of the work, so Await cannot take a timeout of the work for an outage.
 	err := store.Await(ctx, run, func(err error) { slog.Warn("the database is away", "error", err) })
 	if err != nil && !errors.Is(err, context.Canceled) {
 		slog.Error("the worker has failed", "error", err)

@@ -28,6 +28,7 @@ type manualProgram struct {
 	line    string
 	work    func(*service, *replica) int // a number that rises while the replica works
 	end     string                       // how TERM ends it, unless with exit code 0
+	trouble trouble
 }
 
 // notRestarted says why no manualProgram has these sources.
@@ -132,8 +133,8 @@ const gunicornLine = "python3 -m gunicorn --bind $ADDRESS "
 func otherPrograms() []manualProgram {
 	application := func(s *service) { s.world = newApplication(s.t, s.line) }
 	compiled := func(s *service) { s.build("../../" + s.name) }
-	example := func(name, line string, work func(*service, *replica) int, install func(*service)) manualProgram {
-		return manualProgram{name: name, sources: []string{name}, line: line, work: work, install: install}
+	example := func(name, line string, work func(*service, *replica) int, trouble trouble, install func(*service)) manualProgram {
+		return manualProgram{name: name, sources: []string{name}, line: line, work: work, trouble: trouble, install: install}
 	}
 	copied := func(client func(*world)) func(*service) {
 		return func(s *service) {
@@ -142,16 +143,22 @@ func otherPrograms() []manualProgram {
 		}
 	}
 	return []manualProgram{
-		{name: "APScheduler", sources: []string{"wsgi.py", "scheduler.py"}, line: "python3 scheduler.py", work: finishedRuns, install: application},
-		{name: "gunicorn", sources: []string{"gunicorn.conf.py"}, line: gunicornLine + "wsgi:app", work: finishedRuns, install: application},
+		{
+			name: "APScheduler", sources: []string{"wsgi.py", "shutdown.py", "scheduler.py"}, line: "python3 scheduler.py", work: finishedRuns,
+			trouble: inJob, install: application,
+		},
+		{name: "gunicorn", sources: []string{"gunicorn.conf.py"}, line: gunicornLine + "wsgi:app", work: finishedRuns, trouble: inJob, install: application},
 		{name: "Election", sources: []string{"handle.py"}, line: "python3 handle.py", work: answers("/", "here"), install: application},
-		{name: "node-cron", sources: []string{"cron.mjs"}, line: "node cron.mjs", work: finishedRuns, install: application},
-		{name: "NestJS", sources: []string{"nest-shutdown.ts"}, line: "node nest-shutdown.js", work: finishedRuns, install: application, end: "signal: terminated"},
-		example("examples/gunicorn", gunicornLine+"app:app", ticks, copied((*world).installPython)),
-		example("examples/node-timer", "node server.js", ticks, copied((*world).installNode)),
-		example("examples/service", "./main", entries, compiled),
-		example("examples/shards", "env WORKER=$PORT ./main", bookings, compiled),
-		example("examples/container", "tenure run nightly --ttl=5s --restart=always -- sh work", prints(" works, token"), func(s *service) {
+		{name: "node-cron", sources: []string{"cron.mjs"}, line: "node cron.mjs", work: finishedRuns, trouble: inJob, install: application},
+		{
+			name: "NestJS", sources: []string{"nest-shutdown.ts"}, line: "node nest-shutdown.js", work: finishedRuns,
+			trouble: inJob, install: application, end: "signal: terminated",
+		},
+		example("examples/gunicorn", gunicornLine+"app:app", ticks, inTicks, copied((*world).installPython)),
+		example("examples/node-timer", "node server.js", ticks, inTicks, copied((*world).installNode)),
+		example("examples/service", "./main", entries, inTable("ledger"), compiled),
+		example("examples/shards", "env WORKER=$PORT ./main", bookings, inTable("bookings"), compiled),
+		example("examples/container", "tenure run nightly --ttl=5s --restart=always -- sh work", prints(" works, token"), trouble{}, func(s *service) {
 			s.copyExample("container")
 		}),
 	}
@@ -165,17 +172,17 @@ func projectPrograms(t *testing.T) []manualProgram {
 		{
 			name: "Django", sources: []string{"django/wsgi.py"}, work: finishedRuns,
 			line:    gunicornLine + "--config '" + here(t, "testdata/gunicorn.conf.py") + "' wsgi",
-			install: func(s *service) { s.world = newProject(t, "django") },
+			install: func(s *service) { s.world = newProject(s.t, "django") },
 		},
 		{
 			name: "Next.js", sources: []string{"next/instrumentation.js", "next/app/leader/route.js"},
 			line: next + "start -H 127.0.0.1", work: answers("/leader", `"leads":true`), end: "exit status 143",
-			install: func(s *service) { s.world = newProject(t, "next"); s.shell(next + "build") },
+			install: func(s *service) { s.world = newProject(s.t, "next"); s.shell(next + "build") },
 		},
 		{
 			name: "Celery beat", line: commands(t, "frameworks", "Celery beat"),
 			work:    func(_ *service, r *replica) int { return tasksSent(r, worker) },
-			install: func(s *service) { s.world, worker = newCelery(t) },
+			install: func(s *service) { s.world, worker = newCelery(s.t) },
 		},
 	}
 }

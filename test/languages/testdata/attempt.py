@@ -1,9 +1,7 @@
 """Cleans up, unless another process does."""
 
-import signal
-import sys
-
 import tenure
+from shutdown import on_signals, shut_down
 
 
 def clean_up(term):
@@ -11,7 +9,7 @@ def clean_up(term):
     term.ended.wait()
 
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+on_signals(shut_down)
 try:
     with tenure.lead("cleanup", timeout=0) as term:
         clean_up(term)

@@ -1,14 +1,13 @@
 """A server that says where the leader is."""
 
 import os
-import signal
-import sys
 from wsgiref.simple_server import make_server
 
 import tenure
+from shutdown import on_signals, shut_down
 
 ADDRESS = os.environ["ADDRESS"]
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+on_signals(shut_down)
 election = tenure.Election("primary", endpoint=ADDRESS).start()
 
 

@@ -1,4 +1,7 @@
-"""The job. It logs its start and its end for the test, which can prolong it with "hold"."""
+"""The job. It logs its start and its end for the test, which can prolong it with "hold".
+
+The file "fail" makes it fail.
+"""
 
 import os
 import subprocess
@@ -11,6 +14,8 @@ def log(event, term, job):
 
 
 def report(term, job="report"):
+    if os.path.exists("fail"):
+        raise TimeoutError("out_of_order")
     log("start", term, job)
     time.sleep(0.3)
     if os.path.exists("hold"):

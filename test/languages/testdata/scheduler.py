@@ -1,9 +1,8 @@
 """A program with a scheduler, and without a server that handles its signals."""
 
-import signal
-import sys
 import time
 
+from shutdown import on_signals, shut_down
 from wsgi import start_scheduler
 
 
@@ -12,7 +11,7 @@ def serve() -> None:
         time.sleep(0.2)
 
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+on_signals(shut_down)
 scheduler = start_scheduler()
 try:
     serve()
