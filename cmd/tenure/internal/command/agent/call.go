@@ -85,8 +85,14 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if err := c.awaitStoreFor(ctx, max(limit, tryTimeout)); err != nil { // even a short limit leaves time to open the store
 		return err
 	}
+	waitTimeout, logins := p.opts.WaitTimeout, newLoginWait(called.Add(limit))
 	for {
-		if err := c.do(ctx, r, p, last, delay); !errors.Is(err, errBlockedAtStart) {
+		p.opts.WaitTimeout = max(waitTimeout-time.Since(called), min(waitTimeout, tryTimeout)) // the wait so far counts
+		err := c.do(ctx, r, p, last, delay)
+		if errors.Is(err, store.ErrDenied) && logins.pause(ctx, c, err) {
+			continue
+		}
+		if !errors.Is(err, errBlockedAtStart) {
 			return err
 		}
 		c.awaitClientLine(ctx) // the run has not begun, so try again when the client responds
@@ -128,7 +134,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if c.program.keepsAgent.Load() { // a stop signal then does not end the agent, so the call must end itself
 		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	memberapi.SetCall(&opts, memberapi.Call{Due: delay.due.Store}) // after each read, once.Do reports whether only the store holds the run back
+	memberapi.SetCall(&opts, memberapi.Call{Due: func(due bool) { delay.noteDue(c, due) }})
 	record, err := once.Do(j.doCtx, c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.nextTime, record)
 	return j.sendResult(r, record, err, began)

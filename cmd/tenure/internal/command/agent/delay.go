@@ -16,8 +16,9 @@ const longestDelay = time.Minute
 // storeDelay keeps a program that stops from leaving a run that only the store holds back. A deployment ends every call for that
 // time, and the new processes make none.
 type storeDelay struct {
-	until time.Time   // zero unless the call is patient
-	due   atomic.Bool // see memberapi.Call.Due; true before the first read
+	until      time.Time   // zero unless the call is patient
+	due        atomic.Bool // see memberapi.Call.Due; true before the first read
+	toldNotDue atomic.Bool // by the last line "due"
 }
 
 func newStoreDelay(r Request) *storeDelay {
@@ -27,6 +28,15 @@ func newStoreDelay(r Request) *storeDelay {
 	}
 	d.due.Store(true)
 	return d
+}
+
+// noteDue takes the result of a read, and tells a patient client of each change. The client warns if it gives up a due run.
+func (d *storeDelay) noteDue(c *client, due bool) {
+	d.due.Store(due)
+	changed := d.toldNotDue.Swap(!due) == due
+	if changed && !d.until.IsZero() {
+		c.send(Event{Ev: "due", Due: &due})
+	}
 }
 
 func (d *storeDelay) lasts() bool { return d.due.Load() && time.Now().Before(d.until) }

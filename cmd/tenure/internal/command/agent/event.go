@@ -29,6 +29,7 @@ type Event struct {
 	Attempt  int      `json:"attempt,omitempty"`
 	State    string   `json:"state,omitempty"`
 	Here     *bool    `json:"here,omitempty"`
+	Due      *bool    `json:"due,omitempty"`
 	Left     *int64   `json:"left_ms,omitempty"`
 	Cause    string   `json:"cause,omitempty"`
 	Lost     *bool    `json:"lost,omitempty"`
@@ -37,7 +38,7 @@ type Event struct {
 }
 
 // ops are the requests and features that hello announces.
-var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient", "leader"}
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient", "leader", "due"}
 
 // failure is the content of an error line.
 type failure struct{ code, message string }

@@ -83,7 +83,16 @@ func (r Request) parseSchedule() (s once.Schedule, warning string, err error) {
 	if next := s.Next(time.Now()); !next.IsZero() && s.Next(next).Sub(next).Abs() < leastPeriod {
 		return nil, "", fmt.Errorf("invalid schedule %q: want at least %v between two times", r.Schedule, leastPeriod)
 	}
+	if _, used := once.Describe(s); r.Zone != "" && used != r.Zone && hasOwnZone(r.Schedule) {
+		warning = fmt.Sprintf("once for %s ignores the time zone %s, because its schedule %q counts in %s; leave the option out",
+			cli.Plain(r.Job), cli.Plain(r.Zone), r.Schedule, used)
+	}
 	return s, strings.Replace(warning, "--time-zone", "time_zone", 1), nil
+}
+
+// hasOwnZone reports whether a valid schedule names a zone, or is a period.
+func hasOwnZone(schedule string) bool {
+	return strings.Contains(schedule, "TZ=") || strings.Contains(strings.ToLower(schedule), "@every")
 }
 
 // withYear makes six fields begin with the second, as in node-cron, NestJS and Spring, unless they end with a year.

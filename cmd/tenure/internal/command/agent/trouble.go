@@ -90,6 +90,10 @@ func (c *client) warn(err error) {
 	}
 }
 
+func (c *client) refused(err error) {
+	c.trouble("refused", "the store refuses the agent: "+err.Error())
+}
+
 // answered notes an answer of the store.
 func (c *client) answered(answer warn.Answer) {
 	c.mu.Lock()
@@ -110,7 +114,7 @@ func (c *client) trace() *tenure.Trace {
 			switch err = fmt.Errorf("%s: %w", request, err); {
 			case errclass.Of(err).NeedsPerson:
 				renewRefused = request == string(protocol.MoveRenew)
-				c.trouble("refused", "the store refuses the agent: "+err.Error())
+				c.refused(err)
 			case failover.DelayOf(err) != nil: // waits reports it
 			case isUnreachable(err):
 				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())

@@ -195,7 +195,7 @@ func (p *peer) expect(kind string) heard {
 			if e.Ev == kind {
 				return e
 			}
-			if e.Ev != "leader" && e.Ev != "trouble" && e.Ev != "delayed" {
+			if e.Ev != "leader" && e.Ev != "trouble" && e.Ev != "delayed" && e.Ev != "due" {
 				p.Fatalf("got %+v, want %s", e.Event, kind)
 			}
 		case <-time.After(10 * ttl):
