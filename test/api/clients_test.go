@@ -28,6 +28,8 @@ func TestPythonFeaturesStay(t *testing.T) {
 var (
 	comments    = regexp.MustCompile(`(?s:/\*.*?\*/)|//.*`)
 	declaration = regexp.MustCompile(`^export (?:interface|class) (\w+)`)
+	// An option that also takes undefined is the same feature.
+	orUndefined = regexp.MustCompile(`^(\w+\?: )(?:\((.*)\)|(.*)) \| undefined$`)
 )
 
 // The declarations of the Node client never go. Its script "check" compares them with the code.
@@ -39,6 +41,7 @@ func TestNodeFeaturesStay(t *testing.T) {
 	owner := ""
 	for line := range strings.Lines(comments.ReplaceAllString(string(text), "")) {
 		feature := strings.TrimPrefix(strings.Trim(line, " ;{\n"), "export ")
+		feature = orUndefined.ReplaceAllString(feature, "$1$2$3")
 		switch {
 		case feature == "}":
 			owner = ""

@@ -6,7 +6,7 @@ export interface Term {
   readonly signal: AbortSignal;
   /** Why the signal has aborted, such as "drained" or "expired". Undefined until then. */
   readonly cause: string | undefined;
-  /** Reports whether this process leads now. It reads the clocks; only a job that has blocked asks the agent. Once false, it stays false. */
+  /** Reports whether this process leads now. It reads the clocks; only a job that has blocked asks the agent, except in Deno. Once false, it stays false. */
   held(): boolean;
 }
 
@@ -34,66 +34,67 @@ export interface JobTerm extends Term {
 
 export interface Options {
   /** Ends the call. Running work is told to stop, and the call waits for it. */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
   /** The member's ID. By default the agent chooses one. */
-  id?: string;
+  id?: string | undefined;
   /** The address at which others reach this member. */
-  endpoint?: string;
+  endpoint?: string | undefined;
   /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 10000, and 30000 for a job. */
-  ttlMs?: number;
+  ttlMs?: number | undefined;
   /** The time between two renewals of the lease, in milliseconds. Default: 2000, or 3333 for a job; it follows a given TTL. */
-  heartbeatMs?: number;
+  heartbeatMs?: number | undefined;
   /** The UDP address for heartbeats between members. A bare IP address takes any free port. */
-  peerListen?: string;
+  peerListen?: string | undefined;
   /** The address at which other members reach peerListen, if it differs. */
-  peerAdvertise?: string;
+  peerAdvertise?: string | undefined;
   /** The time after which a silent member with peers is replaced, in milliseconds. Default: 3000. */
-  peerTimeoutMs?: number;
-  /** The socket of a running agent. Default: TENURE_AGENT. Without a socket, the calls of a thread start and share an agent. */
-  socket?: string;
+  peerTimeoutMs?: number | undefined;
+  /** The socket of a running agent. Default: TENURE_AGENT, unless store or program is set. Without it, a thread's calls share their own agent. */
+  socket?: string | undefined;
   /** The program to start as the agent. Default: TENURE_BIN, the packaged command, or `tenure` on the PATH. */
-  program?: string;
+  program?: string | undefined;
   /** The URL of the store, for an agent that the client starts. Default: TENURE_STORE. */
-  store?: string;
+  store?: string | undefined;
   /**
    * Gets the errors after which the call goes on. Default: process.emitWarning. If it throws, the call ends with that error.
    * Warnings have the name "TenureWarning", and a code such as "private", "unreachable", "back", "overdue", "nested" or "option".
+   * The code "skipped" names a due job that this process has given up before it began.
    */
-  onError?: (error: unknown) => void;
+  onError?: ((error: unknown) => void) | undefined;
 }
 
 export interface LeadOptions extends Options {
   /** A candidate with a higher priority goes first. */
-  priority?: number;
+  priority?: number | undefined;
   /** Campaign again when the work returns without an error. */
-  requeue?: boolean;
+  requeue?: boolean | undefined;
   /**
    * Wait only this long, and lead for one term at most. With 0, lead only if the election is free. The call rejects with the
    * code "taken", "unreachable" (it cannot tell), or "interrupted" (the term has ended before the work).
    */
-  timeoutMs?: number;
+  timeoutMs?: number | undefined;
 }
 
 export interface StartOptions extends Options {
   /** A candidate with a higher priority goes first. */
-  priority?: number;
+  priority?: number | undefined;
 }
 
 export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
   /** The zone of the schedule, such as "Asia/Tokyo". Default: the agent's. */
-  timeZone?: string;
+  timeZone?: string | undefined;
   /** The name of this host in records, and for "tenure drain". */
-  host?: string;
+  host?: string | undefined;
   /** Which runs are repeated. Default: "lost". */
-  retry?: "never" | "lost" | "failed";
+  retry?: "never" | "lost" | "failed" | undefined;
   /** The most further runs for one time. */
-  retries?: number;
+  retries?: number | undefined;
   /** The time between two runs. */
-  retryDelayMs?: number;
+  retryDelayMs?: number | undefined;
   /** Ends the term after this time, and fails the run. */
-  maxRuntimeMs?: number;
-  /** Gives up if the job has not begun anywhere by then. Default: the next time. */
-  waitTimeoutMs?: number;
+  maxRuntimeMs?: number | undefined;
+  /** Gives up if the job has not begun anywhere by then. Default, and at most: the next time. */
+  waitTimeoutMs?: number | undefined;
 }
 
 /** How a scheduled time has ended. */
@@ -132,9 +133,9 @@ export interface Election {
 
 export interface ShardOptions extends Options {
   /** The most shards that this member holds. */
-  max?: number;
+  max?: number | undefined;
   /** This member's share, relative to the weights of the others. */
-  weight?: number;
+  weight?: number | undefined;
 }
 
 /** An error of the agent or of the connection to it. */

@@ -5,8 +5,9 @@
 const { performance } = require("node:perf_hooks");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { types } = require("node:util");
-const { isAbort, isError, warning } = require("./error.js");
+const { isAbort, isError, TenureError, warning } = require("./error.js");
 const { VERSION } = require("./link.js");
+const { ignored } = require("./options.js");
 const { session } = require("./session.js");
 
 const FIRST_PAUSE_MS = 50;
@@ -15,13 +16,12 @@ const LAST_PAUSE_MS = 2000;
 const REMIND_MS = 60_000;
 /** The codes of errors that another try cannot fix. */
 const FATAL = ["invalid", "version", "duplicate", "store", "client"];
-const COMMON = ["signal", "ttlMs", "heartbeatMs", "peerListen", "peerAdvertise", "peerTimeoutMs", "socket", "program", "store", "onError"];
 
 /** @type {Set<string>} A scheduler repeats its call each second. */
 const warned = new Set();
 
 /** Each call gets its own warnings. An equal one is not printed again for so long. @type {Record<string, number>} */
-const QUIET_MS = { private: 3_600_000, warning: 60_000, unreachable: 5000, refused: 5000, back: 5000 };
+const QUIET_MS = { private: 3_600_000, warning: 60_000, unreachable: 5000, refused: 5000, back: 5000, skipped: 5000 };
 /** @type {Map<string, number>} by message */
 const quietUntil = new Map();
 
@@ -40,6 +40,8 @@ function isNews(error) {
 function warn(error) {
   if (!isNews(error)) return;
   try {
+    // emitWarning waits for the next tick, and a program that exits has none.
+    if (error instanceof TenureError && error.code === "skipped") return void process.emit("warning", error);
     process.emitWarning(isError(error) ? error : String(error));
   } catch {
     // Node refuses the errors of another realm, such as Jest's.
@@ -79,13 +81,7 @@ class Call {
       const waits = `a call waits to lead "${name}" until another call in this process ends its term`;
       this.nested = () => this.warnOnce(`${waits}; if they are nested, pass the outer term on instead`, "nested");
     }
-    const known = [...names, ...COMMON];
-    for (const option of Object.keys(options).filter((option) => !known.includes(option))) {
-      if (kind === "once" && /^(time_?zone|tz|utcOffset)$/i.test(option)) {
-        throw new TypeError(`tenure: once() has no option "${option}", so the job would run in the wrong zone; use timeZone`);
-      }
-      this.warnOnce(`${kind}("${name}") ignores the unknown option "${option}"; it has ${known.join(", ")}`);
-    }
+    for (const what of ignored(kind, options, names)) this.warnOnce(`${kind}("${name}") ignores ${what}`);
   }
 
   /** @param {string} message about the way in which the program calls @param {string} code */

@@ -11,10 +11,12 @@ const { TenureError } = require("./error.js");
 const { isResult, open, VERSION } = require("./link.js");
 const { dial, endAgents, launch } = require("./peer.js");
 
-/** A job that runs each minute keeps its agent, and a program that has led once at its start does not. */
+/** A program that has led once at its start does not keep its agent. */
 const IDLE_MS = 90_000;
+/** So many agents of jobs stay beyond that time. A new agent could not tell a rotation of the password from a wrong password. */
+const MAX_RESTING = 4;
 
-/** @type {Map<string, SharedAgent>} */
+/** @type {Map<string, SharedAgent>} in the order of their last use */
 const shared = new Map();
 /** @type {Set<(code: number, crashed: boolean) => void>} for each open connection, a function that ends its terms and closes it */
 const aborts = new Set();
@@ -29,6 +31,10 @@ const electionKey = (name, options) => JSON.stringify([socketOf(options) || stor
 
 class SharedAgent {
   users = 0;
+  hasJobs = false;
+  /** It has been idle for IDLE_MS, and stays for the next job. */
+  resting = false;
+  environment = JSON.stringify(process.env);
   /** @type {NodeJS.Timeout | undefined} */
   idle;
 
@@ -64,14 +70,22 @@ class SharedAgent {
 
   use() {
     this.users++;
+    this.resting = false;
     clearTimeout(this.idle);
     return this;
   }
 
   release() {
     if (--this.users > 0) return;
-    if (shared.get(this.key) === this) this.idle = setTimeout(() => this.retire(), IDLE_MS).unref();
+    if (shared.get(this.key) === this) this.idle = setTimeout(() => this.rest(), IDLE_MS).unref();
     else this.retire();
+  }
+
+  rest() {
+    if (!this.hasJobs) return this.retire();
+    this.resting = true;
+    const resting = [...shared.values()].filter((agent) => agent.resting);
+    for (const agent of resting.slice(0, -MAX_RESTING)) agent.retire();
   }
 
   retire() {
@@ -129,7 +143,10 @@ function connectToOwn(options, onEvent, onGone) {
   const program = options.program || process.env.TENURE_BIN || packaged() || "tenure";
   const store = storeOf(options);
   const key = JSON.stringify([program, store]);
+  const known = shared.get(key);
+  if (known?.resting && known.environment !== JSON.stringify(process.env)) known.retire(); // It may lack a new password.
   const agent = (shared.get(key) ?? new SharedAgent(key, launch(program, store))).use();
+  shared.delete(key);
   shared.set(key, agent);
 
   /** @type {ReturnType<typeof open> | undefined} */
@@ -165,9 +182,10 @@ function connectToOwn(options, onEvent, onGone) {
   return {
     send(message) {
       agent.peer.records ||= isResult(message);
+      agent.hasJobs ||= "job" in message;
       link?.send("v" in message ? { ...message, stay: true } : message);
     },
-    poll: () => link?.poll(),
+    poll: () => link?.poll() ?? false,
     async close(crashed) {
       closed = true;
       await link?.close(crashed);

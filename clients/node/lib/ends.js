@@ -34,12 +34,23 @@ function heard(signal) {
 
 Object.assign(heard, { [MARK]: true });
 
+/** @param {string} signal */
+function listenFirst(signal) {
+  const others = /** @type {(() => void)[]} */ (events.rawListeners(signal));
+  events.prependListener(signal, heard);
+  if (!process.versions.deno) return;
+  // Deno calls the listeners of a signal in the order in which they were added.
+  events.off("removeListener", removed);
+  for (const listener of others) events.off(signal, listener).on(signal, listener);
+  events.on("removeListener", removed);
+}
+
 /** @param {boolean} mayAdd */
 function follow(mayAdd) {
   for (const signal of [...STOPS, ...OTHERS]) {
     const listeners = events.listeners(signal);
     if (watchers.size === 0 || listeners.every((listener) => MARK in listener)) events.off(signal, heard);
-    else if (mayAdd && !listeners.includes(heard)) events.prependListener(signal, heard);
+    else if (mayAdd && !listeners.includes(heard)) listenFirst(signal);
   }
 }
 

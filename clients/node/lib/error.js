@@ -21,10 +21,14 @@ const installError = (problem, cause) => new TenureError("install", `${problem};
 /** The call goes on after a warning. @param {string} code @param {string} message */
 const warning = (code, message) => Object.assign(new TenureError(code, message), { name: "TenureWarning" });
 
+/** @param {unknown} job @param {string} why */
+const skipped = (job, why) =>
+  warning("skipped", `this process gives up the due job "${job}" before it began (${why}); "tenure jobs ${job}" shows whether another one runs it`);
+
 /** Under Jest, the errors of Node's own modules are no instances of Error. @param {unknown} value @returns {value is Error} */
 const isError = (value) => value instanceof Error || types.isNativeError(value);
 
 /** @param {unknown} error */
 const isAbort = (error) => typeof error === "object" && error !== null && "name" in error && error.name === "AbortError";
 
-module.exports = { installError, isAbort, isError, TenureError, warning };
+module.exports = { installError, isAbort, isError, skipped, TenureError, warning };

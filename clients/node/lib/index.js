@@ -8,7 +8,7 @@ const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
 const { Call } = require("./call.js");
 const { electionKey } = require("./connect.js");
-const { isAbort, TenureError, warning } = require("./error.js");
+const { isAbort, skipped, TenureError, warning } = require("./error.js");
 const { MAX_TIMER_MS } = require("./seat.js");
 
 /** The pauses of a background campaign after errors that would end lead. */
@@ -128,6 +128,7 @@ async function once(job, schedule, work, options = {}) {
   let last = {};
   const reportLast = () => "error" in last && call.report(last.error);
 
+  if (options.signal?.aborted) call.report(skipped(job, "the call was cancelled"));
   // It never connects again: a second request could mean the next scheduled time.
   return call.run(async () => {
     const { error, verdict } = await call.connect(fields, (outcome, interrupted) => {
@@ -157,11 +158,14 @@ const hold = ({ signal }) => signal.aborted || new Promise((resolve) => signal.a
  * @returns {import("./api.js").Election}
  */
 function start(election, work = hold, options = {}) {
+  const isSwapped = typeof options === "function";
   if (typeof work === "object" && work !== null) {
     if ("then" in work) throw new TypeError("tenure: work must be a function; pass it without calling it");
-    return start(election, hold, work);
+    options = work;
+    work = hold;
   }
   const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
+  if (isSwapped) call.warnOnce(`start("${election}") ignores a function after its options; pass the work first`);
   const { id, endpoint, priority, ttlMs, heartbeatMs, peerListen, peerAdvertise, peerTimeoutMs } = options;
   // No caller waits for the agent's refusal, so the types are checked here.
   if (!election) throw new TypeError("tenure: the name must not be empty");

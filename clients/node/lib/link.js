@@ -93,11 +93,12 @@ function open(peer, onEvent, onGone) {
 
   return {
     send,
-    /** Handles the lines that have come, without the event loop. */
+    /** Handles the lines that have come, without the event loop. Returns false if that is not possible. */
     poll() {
       const text = readNow(peer.input);
       if (text === undefined) broken();
-      else feed(text);
+      else if (text) feed(text);
+      return text !== null;
     },
     /** Without a bye, the agent records a crash. */
     close(crashed = false) {

@@ -85,7 +85,7 @@ function launch(program, store) {
       if (cause) return installError(`cannot start ${program} (${cause.message})`, cause);
       return installError(`${program} is ${orphan ? "missing or " : ""}too old: it did not answer as \`tenure agent\``);
     },
-    unref: () => [child, input, output].forEach((handle) => handle.unref()),
+    unref: () => [child, input, output].forEach((handle) => handle.unref?.()), // In Bun, the output has no unref.
     async close(greeted) {
       output.destroy();
       // An agent that has greeted may hold a seat, and gets time to free it.
@@ -106,7 +106,7 @@ function endAgents() {
   for (const { output } of running) output.destroy();
   const deadline = performance.now() + RELEASE_MS;
   for (const { input } of running) {
-    while (readNow(input) !== undefined && performance.now() < deadline) block(2);
+    while (typeof readNow(input) === "string" && performance.now() < deadline) block(2);
   }
 }
 
@@ -114,17 +114,20 @@ function endAgents() {
 const block = (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 /**
- * Node has no public way to read a socket, or to wait for a child, without the event loop.
+ * Node has no public way to read a socket, or to wait for a child, without the event loop. The private way fails in Deno,
+ * and for the pipes of Bun.
  *
  * @param {any} pipe
- * @returns {string | undefined} the input so far, or undefined at its end
+ * @returns {string | undefined | null} the input so far; undefined at its end; null if only the event loop can tell
  */
 function readNow(pipe) {
   try {
     const buffer = Buffer.allocUnsafe(64 * 1024);
     return buffer.toString("utf8", 0, readSync(pipe._handle.fd, buffer)) || undefined;
   } catch (error) {
-    return /** @type {NodeJS.ErrnoException} */ (error).code === "EAGAIN" ? "" : undefined;
+    const { code } = /** @type {NodeJS.ErrnoException} */ (error);
+    if (code === "EAGAIN") return "";
+    return code === "ECONNRESET" ? undefined : null;
   }
 }
 

@@ -151,7 +151,9 @@ class Seat {
     if (this.lost) clearTimeout(this.timer);
     if (this.cause !== undefined) return;
     this.cause = cause;
+    const { observes } = this;
     this.controller.abort(Object.assign(new Error(`tenure: the term has ended: ${cause}`), { name: "AbortError" }));
+    this.observes = observes; // Deno's abort() reads the signal, which is not the work's doing.
   }
 }
 

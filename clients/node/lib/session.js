@@ -8,6 +8,7 @@
 //   - The agent gets the result of a job in the microtask in which the client learns it, or else when the program exits.
 //   - At most one ask is unanswered.
 //   - "done" and the close come only after the work has settled.
+//   - A call that ends while its job is due, and has not begun the work, names the job in one warning.
 
 "use strict";
 
@@ -16,7 +17,7 @@ const { clearTimeout, setTimeout } = require("node:timers");
 const { inspect } = require("node:util");
 const { connect, electionKey } = require("./connect.js");
 const { asJob, isOwnExit, stateOf, watchStop } = require("./ends.js");
-const { installError, isAbort, isError, TenureError, warning } = require("./error.js");
+const { installError, isAbort, isError, skipped, TenureError, warning } = require("./error.js");
 const { watchNesting } = require("./nested.js");
 const { block, RELEASE_MS } = require("./peer.js");
 const { MAX_TIMER_MS, now, Seat } = require("./seat.js");
@@ -26,6 +27,7 @@ const MAX_ERROR = 1000;
 const CONFIRM = { probes: 1000, ms: 2 };
 /** A program that stops waits so long for a run, or a time could run nowhere. */
 const LAST_CHANCE_MS = 2000;
+const LOOK_MS = 100;
 /** An agent ignores these fields unless its hello names their feature. */
 const OPTIONAL = { heartbeat: ["heartbeat_ms"], peers: ["peer_listen", "peer_advertise", "peer_timeout_ms"] };
 
@@ -76,6 +78,10 @@ async function session({ request, options, signal, work, report, warnOnce, neste
   let dismissal;
   /** Infinite after the last try, which awaits its record. */
   let idleSince = performance.now();
+  /** A job counts as due until the agent says otherwise. */
+  let due = isJob;
+  /** The work has begun, or a warning has said that it will not. */
+  let accountedFor = false;
   let patient = false;
   let greeted = false;
   let leaving = false;
@@ -91,7 +97,7 @@ async function session({ request, options, signal, work, report, warnOnce, neste
 
   /** Waits for the agent only if this program has failed to ask. @param {Seat} seat */
   function confirm(seat) {
-    link.poll();
+    if (!link.poll()) return;
     for (let probes = asking ? 0 : CONFIRM.probes; probes > 0 && seat.hasLapsed(); probes--) {
       if (!asking) askFor(seat);
       block(CONFIRM.ms);
@@ -132,6 +138,7 @@ async function session({ request, options, signal, work, report, warnOnce, neste
     // Lines that came with the answer go first: one of them may end the term.
     await undefined;
     if (seat.term.cause !== undefined) return finish(seat);
+    accountedFor = true;
     /** @param {string} late */
     const overdue = (late) => report(warning("overdue", `the work of "${request.election ?? request.job}" ${late}`));
     /** @param {Outcome} outcome */
@@ -165,6 +172,15 @@ async function session({ request, options, signal, work, report, warnOnce, neste
       finish(seat);
     }
     if (patient && !crashed) link.send({ op: "bye" });
+    reportSkipped("the program exits");
+  }
+
+  /** @param {string} why */
+  function reportSkipped(why) {
+    const isDecided = verdict && verdict.state !== "pending";
+    if (!due || accountedFor || isDecided || error?.code === "invalid") return;
+    accountedFor = true;
+    report(skipped(request.job, why));
   }
 
   /** @param {Seat} seat of a job @param {number} code @returns {Outcome | undefined} undefined if the exit cuts the run off */
@@ -176,10 +192,16 @@ async function session({ request, options, signal, work, report, warnOnce, neste
     return Number(code) === 0 ? { value: undefined } : { error: new Error(`the job has called process.exit(${code})`) };
   }
 
-  /** Ends the call of a program that stops, as soon as it only waits. */
-  function dismiss() {
+  /**
+   * Ends the call of a program that stops, as soon as it only waits. After a blocked event loop, timers fire before the agent's
+   * lines are read. So it polls, and judges by the time of its previous look, because not every runtime can poll.
+   */
+  function dismiss(lookedAt = performance.now(), looks = 0) {
     clearTimeout(dismissal);
-    if (seats.size > 0 || performance.now() < idleSince + LAST_CHANCE_MS) dismissal = setTimeout(dismiss, 100);
+    link.poll();
+    if (error) return;
+    const hasChance = greeted ? lookedAt < idleSince + LAST_CHANCE_MS : looks < LAST_CHANCE_MS / LOOK_MS;
+    if (seats.size > 0 || hasChance) dismissal = setTimeout(dismiss, LOOK_MS, performance.now(), looks + 1);
     else receive({ ev: "finished", state: "pending", message: "the program has stopped waiting" });
   }
 
@@ -236,6 +258,8 @@ async function session({ request, options, signal, work, report, warnOnce, neste
     switch (event.ev) {
       case "hello": {
         greeted = true;
+        idleSince = performance.now();
+        due &&= event.ops?.includes("due");
         // An older agent would ignore "try", and put the client in line.
         const [op, feature] = !joins ? [request.op, `${request.op}()`] : request.try ? ["try", "the option timeoutMs"] : [];
         if (op && !event.ops?.includes(op)) return gone(installError(`tenure ${event.agent} is too old for ${feature}`));
@@ -255,6 +279,9 @@ async function session({ request, options, signal, work, report, warnOnce, neste
         return leave();
       case "trouble":
         return report(warning(String(event.code), String(event.message)));
+      case "due":
+        due = isJob && event.due === true;
+        return;
       case "delayed":
         idleSince = Math.max(idleSince, performance.now());
         return;
@@ -296,6 +323,7 @@ async function session({ request, options, signal, work, report, warnOnce, neste
   clearTimeout(nextAsk);
   clearTimeout(release);
   clearTimeout(dismissal);
+  reportSkipped(verdict?.message ?? error?.message.replace(/^tenure: /, "") ?? "the call was cancelled");
   unwatch?.();
   unwatchNesting();
   news?.({ ev: "gone" });

@@ -1,11 +1,12 @@
 // Tries, jobs, background campaigns and warnings, with an agent that the test plays.
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { lead, once, start, TenureError } from "tenure-client";
-import { aborted, HOUR, listen, manual } from "./agent.js";
+import { lead, leader, once, shards, start, TenureError } from "tenure-client";
+import { aborted, HOUR, listen, manual, sqlite } from "./agent.js";
 
 /** Makes a call, and accepts its connection. logged() gives the next argument of onError. */
 async function calling(t, begin, ops) {
@@ -202,4 +203,58 @@ test("a program that stops waits for a run that the store holds back", async (t)
   assert.equal((await agent.next()).op, "done");
   agent.send({ ev: "finished", state: "done", here: true });
   assert.equal((await call).state, "done");
+});
+
+test("a program that stops reads the lines that came while it was blocked", async (t) => {
+  const handler = () => {};
+  process.on("SIGTERM", handler);
+  t.after(() => process.off("SIGTERM", handler));
+  const { call, agent } = await calling(t, (work, options) => once("job", "@daily", work, options), ["once", "patient"]);
+  const later = performance.now() + HOUR;
+  t.mock.method(performance, "now", () => later);
+  agent.send({ ev: "elected", token: 7 });
+  process.emit("SIGTERM", "SIGTERM");
+  assert.equal((await agent.next()).op, "ask");
+  agent.send({ ev: "finished", state: "done" });
+  await call;
+});
+
+test("a job that is given up is named only if it was due", async (t) => {
+  const ends = [{ ev: "finished", state: "pending" }, { ev: "error", code: "shutdown" }, "abort"];
+  for (const [due, end] of [true, false].flatMap((due) => ends.map((end) => [due, end]))) {
+    const stop = new AbortController();
+    const begin = (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal });
+    const { call, agent, log, logged } = await calling(t, begin, ["once", "patient", "due"]);
+    agent.send({ ev: "due", due }, { ev: "trouble", code: "back" });
+    await logged();
+    if (end === "abort") stop.abort();
+    else agent.send(end);
+    await call.catch(() => {});
+    assert.deepEqual(log.map(({ term }) => term.code), due ? ["skipped"] : []);
+  }
+});
+
+test("an exit names the job that has not begun", () => {
+  const code = `require("tenure-client").once("report", "@daily", () => {}); process.exit()`;
+  const { stderr } = spawnSync(process.execPath, ["-e", code], { env: { ...process.env, TENURE_STORE: sqlite() }, encoding: "utf8" });
+  assert.match(stderr, /gives up the due job "report" before it began/);
+});
+
+test("an option without effect gets one warning", async () => {
+  for (const [call, message] of [
+    [(options) => leader("x", { ...options, ttlMs: 1 }), /"ttlMs"/],
+    [(options) => lead("x", assert.fail, { ...options, socket: "s", store: "secret" }), /"store"/],
+    [(options) => lead("x", assert.fail, { ...options, socket: "s", program: "p" }), /"program"/],
+    [(options) => lead("x", assert.fail, { ...options, priority: NaN }), /priority: NaN/],
+    [(options) => shards("x", 2, assert.fail, { ...options, max: 0 }), /max: 0/],
+    [(options) => once("x", HOUR, assert.fail, { ...options, waitTimeoutMs: 0 }), /waitTimeoutMs: 0/],
+    [(options) => start("x", options, assert.fail).stop(), /work first/],
+  ]) {
+    const log = [];
+    const options = { signal: AbortSignal.abort(), onError: (error) => error.code === "option" && log.push(error.message) };
+    await Promise.allSettled([call(options), call(options)]);
+    assert.equal(log.length, 1, String(message));
+    assert.match(log[0], message);
+    assert.doesNotMatch(log[0], /secret/);
+  }
 });

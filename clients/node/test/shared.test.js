@@ -131,3 +131,19 @@ for (const [end, failed] of [["null", false], ["process.exit(0)", false], ["proc
     assert.equal(status.includes("outage:"), failed, status);
   });
 }
+
+for (const [call, change, agents] of [["job", "", 1], ["job", "process.env.PGPASSWORD = 'new'", 2], ["term", "", 2]]) {
+  test(`two ${call}s a day apart need ${agents} agents${change && " if the environment changes"}`, () => {
+    const { options, pids } = watched();
+    const code = `const timers = require("node:timers");
+      let becomeIdle;
+      timers.setTimeout = (f, ms, ...args) => (ms === 90_000 && (becomeIdle = f), setTimeout(f, ms, ...args));
+      const { lead, once } = require("tenure-client");
+      const options = ${JSON.stringify(options)};
+      const job = () => once("report", ${HOUR}, () => {}, options);
+      const term = () => lead("nightly", () => {}, options);
+      ${call}().then(() => { becomeIdle(); ${change} }).then(${call});`;
+    execFileSync(process.execPath, ["-e", code]);
+    assert.equal(pids().length, agents);
+  });
+}

@@ -5,6 +5,7 @@ import { lead, leader, shards, TenureError } from "tenure-client";
 export const token: number = await lead("nightly", async (term) => term.token, { signal: AbortSignal.timeout(1000) });
 export const endpoint: string | undefined = (await leader("nightly"))?.endpoint;
 export const code = (error: unknown): string => (error instanceof TenureError ? error.code : "");
+await lead("nightly", () => {}, { store: process.env.STORE, ttlMs: undefined, onError: undefined });
 
 // @ts-expect-error An election's term has no shard.
 await lead("nightly", (term) => term.shard);
