@@ -80,7 +80,7 @@ class RecordTest(Case):
             def stop_in_the_delay():
                 until(lambda: any(k.session.delayed_at > 0 for k in list(tenure._agent.links)))
                 stop.set()
-                time.sleep(0.5)  # The call looks at the event ten times a second.
+                time.sleep(2.5)  # Longer than the last chance of a call.
                 db.close()
             threading.Thread(target=stop_in_the_delay).start()
             print(tenure.once("job", "@yearly", lambda term: None, stop=stop).state)

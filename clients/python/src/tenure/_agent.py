@@ -40,6 +40,8 @@ class Connection(Protocol):
 
     def disown(self) -> None: ...
 
+    def report_skipped(self, why: str) -> None: ...
+
     def announce_exit(self) -> None: ...
 
     def abandon(self) -> None: ...
@@ -292,6 +294,8 @@ class _Exit(types.ModuleType):
 @atexit.register
 def _prepare_exit() -> None:
     sys.modules["tenure._exit"] = _Exit("tenure._exit")
+    for link in list(links):  # Python will not wait for the calls of daemon threads.
+        link.report_skipped("the program exits")
 
 
 if hasattr(os, "register_at_fork"):

@@ -9,11 +9,11 @@ import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, cast
 
 from . import _request
 from ._link import OVERDUE, Link
-from ._protocol import BaseTerm, Error, Outcome
+from ._protocol import BaseTerm, Error, Outcome, V
 from ._request import OnceOptions, Options, ShardOptions
 
 if TYPE_CHECKING:
@@ -199,15 +199,15 @@ async def campaign_async(
 async def once_async(
     job: str,
     schedule: str | float | timedelta,
-    work: Callable[[AsyncTerm], Awaitable[object]],
+    work: Callable[[AsyncTerm], Awaitable[V]],
     **options: Unpack[OnceOptions],
-) -> Outcome:
+) -> Outcome[V]:
     """Run work(term) in a task of one process for the present time of a schedule, as once does.
 
     The end of the term cancels the task. A run that is cancelled is repeated elsewhere.
     """
     error: BaseException | None = None
-    value: object = None
+    value: V | None = None
 
     async def run(term: AsyncTerm) -> None:
         nonlocal error, value
@@ -247,7 +247,7 @@ async def shards_async(
     await _serve(_request.group(name, count, options), work)
 
 
-async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm) -> object:
+async def _call(work: Callable[[AsyncTerm], Awaitable[V]], term: AsyncTerm) -> V:
     result = work(term)
     if not inspect.isawaitable(result):
         raise TypeError("work is not async: make it an async def, or use the call without _async")
@@ -258,7 +258,7 @@ async def _call(work: Callable[[AsyncTerm], Awaitable[object]], term: AsyncTerm)
             raise
         if sys.version_info >= (3, 11) and (task := asyncio.current_task()):
             task.uncancel()  # The work had ended before the cancellation.
-        return result.result()
+        return cast(V, result.result())
 
 
 async def _serve(request: _request.Request, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:

@@ -16,7 +16,7 @@ from typing import Generic
 
 from . import _agent
 from ._ends import ExitWatch
-from ._protocol import Error, Outcome, Session, T, Taken, now
+from ._protocol import Error, Outcome, Session, T, Taken, V, now
 from ._request import Request
 
 _INSTALL = (
@@ -77,10 +77,14 @@ class Link(Generic[T]):
         self._due = math.inf  # The latest time for the next step.
         self._exit = ExitWatch() if self.session.short == "once" else None
         self._idle_since = time.monotonic()  # Infinite while the last try awaits its record.
+        self._last_chance = _agent.Patience(_LAST_CHANCE)  # For the hello, if the program stops.
         self._report_at: dict[T, float] = {}
         self._lost_at: dict[T, float] = {}
         self._logged_at: dict[str, float] = {}
         self._outer = self._find_outer()
+        self._accounted_for = False  # The work has begun, or a warning has said that it will not.
+        for message in request.warnings:
+            _warn("option", message)
 
     @property
     def forked(self) -> bool:
@@ -95,6 +99,7 @@ class Link(Generic[T]):
         term = None if self.leaving or self.forked else self.session.take()
         if term:
             self._give_up = math.inf
+            self._accounted_for = True
         return term
 
     def finish(self, term: T) -> None:
@@ -137,6 +142,24 @@ class Link(Generic[T]):
         for term in self.session.running:
             term._end("cancelled", lost=False)
         self._flush()
+        self.report_skipped(str(self.error or "the program has stopped waiting"))
+
+    def report_skipped(self, why: str) -> None:
+        """Name a due job whose work this call will not begin."""
+        answer, job = self.session.answer, self._request.name
+        is_invalid = isinstance(self.error, Error) and self.error.code == "invalid"
+        if not self.session.due or self._accounted_for or is_invalid:
+            return
+        if isinstance(answer, Outcome):
+            if answer.state != "pending":
+                return
+            why = answer.message or why
+        self._accounted_for = True
+        _warn(
+            "skipped",
+            f"this process gives up the due job {job!r} before it began ({why}):"
+            f" `tenure jobs {job}` shows whether another one runs it",
+        )
 
     def abort(self, err: BaseException) -> None:
         """End the call because the client itself has failed."""
@@ -156,7 +179,7 @@ class Link(Generic[T]):
         """Report whether the work of a lost term should have ended by now."""
         return time.monotonic() >= self._lost_at.get(term, math.inf) + OVERDUE
 
-    def outcome(self, err: BaseException | None, value: object) -> Outcome:
+    def outcome(self, err: BaseException | None, value: V | None) -> Outcome[V]:
         """Return the result of a job whose link has closed. The arguments are of its last run."""
         answer = self.session.answer
         if answer is None and self.leaving and not self.error:
@@ -186,7 +209,7 @@ class Link(Generic[T]):
         _agent.reap()
         if time.monotonic() >= self._give_up:
             self._time_out()
-        if self._exit and self.only_waits(_LAST_CHANCE) and self._exit.exits():
+        if self._exit and self.only_waits() and self._exit.exits():
             self.leave()
         if self._socket is None:
             if self.leaving:
@@ -214,9 +237,12 @@ class Link(Generic[T]):
                 wait = min(wait, 0.25)
         return min(wait, 0.02) if self.session.output and not self.session.failure else wait
 
-    def only_waits(self, seconds: float = 0) -> bool:
-        """Report whether a job has had no run for so long, and has no due run or pending result."""
-        until = max(self._idle_since + seconds, self.session.delayed_at + _LAST_CHANCE)
+    def only_waits(self) -> bool:
+        """Report whether a job has had its last chance, and has no due run or pending result."""
+        self._read()  # Lines may have come while the program was blocked.
+        if not self.session.greeted:
+            return self._last_chance.is_over()
+        until = max(self._idle_since, self.session.delayed_at) + _LAST_CHANCE
         return not self.session.terms and time.monotonic() >= until
 
     def _time_out(self) -> None:
@@ -349,6 +375,7 @@ class Link(Generic[T]):
             session.fail(self._unavailable("it ended without a hello"))
         if session.greeted and not self._reached:
             self._reached = True
+            self._idle_since = time.monotonic()
             self._give_up = min(self._give_up, time.monotonic() + self._request.timeout)
             if "trouble" not in session.ops and not (self._request.path or self._request.store):
                 log.warning("tenure: no store is named, so each host leads: set TENURE_STORE")

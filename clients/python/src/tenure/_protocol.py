@@ -24,9 +24,16 @@ import traceback
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Generic, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 from ._ends import is_interruption
+
+if TYPE_CHECKING:
+    import typing_extensions
+
+    V = typing_extensions.TypeVar("V", default=Any)  # A bare Outcome is a valid annotation too.
+else:
+    V = TypeVar("V")
 
 MAX_LINE = 65536
 MAX_ERROR = 1000
@@ -65,7 +72,7 @@ class Taken(TimeoutError):
 
 
 @dataclass
-class Outcome:
+class Outcome(Generic[V]):
     """What has become of a job at one scheduled time."""
 
     state: str
@@ -78,7 +85,7 @@ class Outcome:
     """The member that made the last run."""
     message: str | None
     """Explains a failure."""
-    value: Any = None
+    value: V | None = None
     """The result of the work, if it has succeeded here."""
 
 
@@ -202,8 +209,10 @@ class Session(Generic[T]):
         self.member = ""
         self.leader: Leader | None = None
         self.troubles: list[tuple[str, str]] = []
-        self.delayed_at = -math.inf  # When the agent last said that the store holds the run back.
         """Codes and messages that the caller has yet to log."""
+        self.delayed_at = -math.inf  # When the agent last said that the store holds the run back.
+        self.due = first["op"] == "once"
+        """A job counts as due until the agent says otherwise."""
         self.short = (
             str(first["op"]) if first["op"] != "lead" else "try" if "try" in first else None
         )
@@ -318,6 +327,7 @@ class Session(Generic[T]):
                 raise ValueError("it is not the hello of version 1 or later")
             self.greeted = True
             self.ops = ops if isinstance(ops := line.get("ops"), list) else []
+            self.due = self.due and "due" in self.ops
             if self.short == "once" and "patient" in self.ops:
                 self._owes_bye = True
             else:
@@ -333,6 +343,8 @@ class Session(Generic[T]):
                     self.troubles.append(("option", message))
         elif event == "trouble":
             self.troubles.append((str(line.get("code")), str(line.get("message"))))
+        elif event == "due" and self.short == "once":
+            self.due = line.get("due") is True
         elif event == "delayed":
             self.delayed_at = time.monotonic()
         elif event == "joined":

@@ -77,7 +77,7 @@ class OnceOptions(_AgentOptions, total=False):
     max_runtime: float
     """The seconds after which the term ends, and the run has failed."""
     wait_timeout: float
-    """The seconds within which the job must begin on some host."""
+    """The seconds within which the job must begin on some host. The next time is the limit."""
 
 
 class Request:
@@ -93,8 +93,11 @@ class Request:
         times = {"ttl", "heartbeat", "peer_timeout", "retry_delay", "max_runtime", "wait_timeout"}
         for key in given.keys() & times:
             given[f"{key}_ms"] = _milliseconds(key, given.pop(key))
+        for key in "program", "store":
+            if given.get(key) == "":  # As from an empty variable.
+                del given[key]
         own = "program" in given or "store" in given
-        if own and "agent" in given:
+        if own and given.get("agent"):
             raise ValueError("a running agent has its own store: omit agent, or store and program")
         program = given.pop("program", None) or os.getenv("TENURE_BIN") or packaged() or "tenure"
         self.name = name
@@ -106,6 +109,12 @@ class Request:
         self.first = {**first, "v": 1, **given}
         if not self.path:
             self.first["stay"] = True
+        self.warnings = [
+            f"the call for {name!r} ignores {key}=0, and uses the default:"
+            " pass a positive number, or leave it out"
+            for key in ("max", "weight")
+            if given.get(key) == 0
+        ]
         self.timeout = math.inf
         """The seconds that the call waits for its first term."""
         self.persistent = False

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 
 from . import _request
 from ._link import Link, log
-from ._protocol import BaseTerm, Error, Outcome
+from ._protocol import BaseTerm, Error, Outcome, V
 from ._request import OnceOptions, Options, ShardOptions
 
 if TYPE_CHECKING:
@@ -275,11 +275,11 @@ def campaign(
 def once(
     job: str,
     schedule: str | float | timedelta,
-    work: Callable[[Term], object],
+    work: Callable[[Term], V],
     *,
     stop: threading.Event | None = None,
     **options: Unpack[OnceOptions],
-) -> Outcome:
+) -> Outcome[V]:
     """Call work(term) in one process for the present time of a schedule.
 
     Let the scheduler of every process call it at each time. `schedule` is a line of a crontab,
@@ -292,7 +292,7 @@ def once(
     _check_apscheduler()
     driver = Driver(Link(Term, _request.job(job, schedule, options)), stop)
     error: BaseException | None = None
-    value: object = None
+    value: V | None = None
     try:
         while term := driver.next():
             error = None
