@@ -5,6 +5,8 @@
 //
 // TestEnds has the table of the ways in which a function or its program ends, with real agents. tools/clients runs it.
 //
+// TestOtherRuntimes installs Bun and Deno with npm, and runs that table and the shared cases under both.
+//
 // The tests whose names begin with TestRelease pair the clients and the agent of today with those of a
 // release. tools/clients runs them for the last release.
 //
