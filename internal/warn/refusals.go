@@ -11,7 +11,7 @@ import (
 )
 
 // This file decides when a client gives up on a store whose errors need a person. A member uses it for Options.RefusalLimit.
-// "tenure once" also uses it while it waits without a member.
+// A call of once.Do also uses it while it waits without a member.
 
 // ErrRefused is tenure.ErrRefused.
 var ErrRefused = errors.New("tenure: the store refuses this member")

@@ -54,39 +54,21 @@ func runOnce(ctx context.Context, f *onceFlags, name string, when plan, argv []s
 		return cli.ExitRunFailed, err
 	}
 	defer p.Close()
-	ctx, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
 	for _, warning := range []string{jobopt.WarnPrivateStore(f.Flags.Flags), when.warning, f.job.Stop.Warning(argv...)} {
 		if warning != "" {
 			p.Log.Warn("warning", "%s", warning)
 		}
 	}
 	r := &runner{Process: p, f: f, plan: when, name: name, id: tenure.NewID(), argv: argv}
-	code, err := r.run(ctx, refusedReads(f.TTL, giveUp))
+	code, err := r.run(ctx)
 	if why := p.Refused(errors.Join(context.Cause(ctx), err)); why != nil && r.exit == nil {
 		return cli.ExitRunFailed, why
 	}
 	return code, err
 }
 
-// refusedReads returns a trace that applies RefusalLimit to a host that waits for its turn. Such a host only reads, and has no member.
-func refusedReads(ttl time.Duration, giveUp func(error)) *tenure.Trace {
-	var mu sync.Mutex
-	streak := warn.NewRefusals(member.RefusalLimit, ttl)
-	return &tenure.Trace{Trouble: func(_, request string, err error) {
-		if request != warn.RequestReadRuns {
-			return
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		if err := streak.Add(request, err); err != nil {
-			giveUp(err)
-		}
-	}}
-}
-
 // run opens the store, and runs CMD if it has not run yet.
-func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
+func (r *runner) run(ctx context.Context) (int, error) {
 	began, limit := time.Now(), r.f.job.WaitTimeout
 	if limit == 0 && !r.f.now && r.f.again == "" {
 		// The next time may be very near, and the one that this start is for.
@@ -132,7 +114,7 @@ func (r *runner) run(ctx context.Context, refusals *tenure.Trace) (int, error) {
 			}
 		},
 		Waiting: func() { r.Log.Info("waiting", "member %s waits for its turn", r.id) },
-		Member:  r.Options(r.id, troubles.Trace(), log.TermTrace(), foreground.Trace(url), refusals),
+		Member:  r.Options(r.id, troubles.Trace(), log.TermTrace(), foreground.Trace(url)),
 	}
 	memberapi.SetCall(&opts, memberapi.Call{Alone: true, Polled: func(l *store.Listing) {
 		troubles.Answered(warn.Read)
@@ -171,6 +153,9 @@ func (r *runner) followUp(ctx context.Context, st store.Store, record once.Recor
 // call runs the job for the time that the flags name.
 func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (once.Record, error) {
 	work := memberapi.Work(r.work)
+	if r.f.now || r.f.again != "" {
+		opts.Retries, opts.RetryDelay = 0, 0 // their flags have had a warning already
+	}
 	switch {
 	case r.f.now:
 		return once.Now(ctx, st, r.name, work, opts)
