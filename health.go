@@ -81,6 +81,14 @@ func (m *Member) checkOnce(ctx context.Context, check func(context.Context) erro
 	return ctx.Err()
 }
 
+// checkFirstHealth is memberapi.Member.CheckFirstHealth.
+func (m *Member) checkFirstHealth(ctx context.Context) error {
+	if m.opts.Health == nil {
+		return nil
+	}
+	return m.checkOnce(ctx, m.firstHealth.await)
+}
+
 // firstHealth tells whether Options.Health has ever succeeded.
 type firstHealth struct {
 	checked chan struct{}         // closed after the first check

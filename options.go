@@ -97,7 +97,7 @@ type Options struct {
 	// takes no seat until a call succeeds.
 	//
 	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace. Short work would end within
-	// that time, so TryLead, TryCampaign and once.Do begin only after a check has succeeded.
+	// that time, so TryLead, TryCampaign and the jobs of package once begin only after a check has succeeded.
 	Health func(context.Context) error
 	// HealthGrace is how long the Health checks may fail before the member stops leading.
 	// Default: the TTL.

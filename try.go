@@ -128,10 +128,8 @@ func (m *Member) takeIfFree(ctx context.Context, c *candidacy) (*Leadership, err
 }
 
 // proveHealth refuses a try unless each of its health checks has succeeded once. Its work may well end within the grace.
-func (m *Member) proveHealth(ctx context.Context, c *candidacy) (err error) {
-	if m.opts.Health != nil {
-		err = m.checkOnce(ctx, m.firstHealth.await)
-	}
+func (m *Member) proveHealth(ctx context.Context, c *candidacy) error {
+	err := m.checkFirstHealth(ctx)
 	if err == nil {
 		err = m.checkOnce(ctx, c.opts.Health)
 	}

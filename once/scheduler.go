@@ -55,7 +55,7 @@ type Source struct {
 type SchedulerOptions struct {
 	// Member has the settings of the one member that runs all jobs. Its ID must differ from
 	// that of other replicas: leave it empty, or use tenure.NewID. The default TTL is as in [Options].
-	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+	// No job begins before Health has succeeded once.
 	Member tenure.Options
 	// Host is as in [Options].
 	Host string

@@ -332,9 +332,14 @@ func (tc *taskCall) runBegun() { tc.release() }
 
 func (tc *taskCall) slots() chan<- struct{} { return tc.r.starts }
 
-func (tc *taskCall) campaign(ctx context.Context, _ bool, takeTurn func(context.Context, tenure.Term) error) error {
+func (tc *taskCall) campaign(ctx context.Context, forRun bool, takeTurn func(context.Context, tenure.Term) error) error {
 	tc.release = holdSlot(tc.r.starts, longestStart)
 	defer tc.release()
+	if forRun {
+		if err := memberapi.MemberOf(tc.r.member).CheckFirstHealth(ctx); err != nil {
+			return err
+		}
+	}
 	turns := 0
 	err := tc.r.member.Lead(ctx, tc.c.job, func(ctx context.Context, t tenure.Term) error {
 		turns++

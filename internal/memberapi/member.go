@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Member has the parts of a *tenure.Member. Only Detach and WatchHealth block.
+// Member has the parts of a *tenure.Member. Only Detach, CheckFirstHealth and WatchHealth block.
 type Member struct {
 	Store    store.Store
 	Endpoint string
@@ -39,6 +39,8 @@ type Member struct {
 	// WatchHealth calls check as often as Options.Health, until ctx ends. It passes nil to report after a success, and an
 	// error after each failure beyond the grace. check must apply HealthLimit itself, and so can leave out its own preparations.
 	WatchHealth func(ctx context.Context, election string, check func(context.Context) error, report func(error))
+	// CheckFirstHealth waits for the first call of Options.Health. It returns a tenure.ErrUnhealthy until a call has succeeded.
+	CheckFirstHealth func(context.Context) error
 	// Absence limits the last requests of a member that leaves.
 	Absence *absence.Detector
 	// Detach waits until done is closed. The campaigns for the elections must have been told to end. It returns true early if the

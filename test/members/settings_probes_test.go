@@ -56,7 +56,7 @@ var probes = []probe{
 	},
 	{field: "Options.Trace", set: setBadTrace, scenes: bothPhases(keepsThePromisesOfATrace)},
 	{field: "Options.Health", set: setHealth, scenes: []scene{
-		sickAtTheStart(exception{"Lead Campaign Callbacks service shard scheduler", "no", graceAtTheStart}), waiting(waitsWhileSick), working(stopsWhenSick),
+		sickAtTheStart(exception{"Lead Campaign Callbacks service shard", "no", graceAtTheStart}), waiting(waitsWhileSick), working(stopsWhenSick),
 	}},
 	{field: "Options.HealthGrace", base: setHealth, set: func(h *host) { h.member.HealthGrace = period }, scenes: inEachTerm(not(stopsWhenSick))},
 	{
