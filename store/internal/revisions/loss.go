@@ -17,17 +17,40 @@ const baseMargin = 1 << 20
 // steady returns the record under which requests are to be sent. It reads the record if the
 // handle does not know it or is locked out.
 func (s *Store) steady(ctx context.Context) (known, error) {
+	if k, ok := s.usable(); ok {
+		return k, nil
+	}
+	defer s.awaitReader(ctx)()
 	for {
-		s.mu.Lock()
-		k, usable := s.known, s.fresh && !s.lockedOut(s.known)
-		s.mu.Unlock()
-		if usable {
+		if k, ok := s.usable(); ok {
 			return k, nil
 		}
 		if err := s.read(ctx); err != nil {
 			return known{}, err
 		}
 	}
+}
+
+// usable returns the record, and whether it needs no further read.
+func (s *Store) usable() (known, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.known, s.fresh && !s.lockedOut(s.known)
+}
+
+// awaitReader lets one read of the record serve all calls. That read may hang, so the others wait only briefly.
+func (s *Store) awaitReader(ctx context.Context) (done func()) {
+	limit := time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/4)
+	}
+	select {
+	case s.reading <- struct{}{}:
+		return func() { <-s.reading }
+	case <-time.After(limit):
+	case <-ctx.Done():
+	}
+	return func() {}
 }
 
 // read reads the record from the store.

@@ -17,6 +17,7 @@ type Store struct {
 	raw       store.Store
 	readOnly  bool
 	repairing chan struct{} // holds one token while a handle checks and repairs a loss
+	reading   chan struct{} // holds one token while steady reads the record
 	extending chan struct{} // holds one token while a handle writes a longer TTL
 
 	state  *handlestate.State // of the members that use this handle
@@ -55,7 +56,7 @@ var _ store.Store = (*Store)(nil)
 // others raise, never raises one itself, and answers requests during a hold.
 func New(raw store.Store, readOnly bool) *Store {
 	s := &Store{raw: raw, readOnly: readOnly, memory: memory{}, state: &handlestate.State{}, leases: newOwnLeases()}
-	s.wanted = scopeTTLs{}
+	s.wanted, s.reading = scopeTTLs{}, make(chan struct{}, 1)
 	s.repairing, s.extending = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.epoch, s.endEpoch = context.WithCancelCause(context.Background())
 	return s

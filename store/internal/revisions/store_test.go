@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -267,4 +269,23 @@ func TestARecordThatCannotBeReadIsNotIgnored(t *testing.T) {
 			t.Errorf("record %q: %v", value, err)
 		}
 	}
+}
+
+func TestCallsShareTheFirstReadOfTheRecordUnlessItHangs(t *testing.T) {
+	bubble(t, func(t *testing.T, mem *memstore.Store) {
+		put(t, revisions.New(mem.Open(), false), "a")
+		for delay, want := range map[time.Duration]int{100 * time.Millisecond: 1, time.Minute: 4} {
+			far := faultstore.New(mem.Open())
+			far.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: delay, Ops: faultstore.OpList, Name: "reads"})
+			st := revisions.New(far, false)
+			var calls sync.WaitGroup
+			for range 4 {
+				calls.Go(func() { put(t, st, "a") })
+			}
+			calls.Wait()
+			if got := far.Hits("reads"); got != want {
+				t.Errorf("%d reads of %v each, want %d", got, delay, want)
+			}
+		}
+	})
 }
