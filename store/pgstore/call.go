@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-)
 
-// callTimeout bounds calls whose context has no deadline.
-const callTimeout = time.Minute
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
+)
 
 // sql puts a statement into the schema of the store.
 func (s *Store) sql(text string) string { return within(text, s.schema) }
@@ -21,7 +20,7 @@ func (s *Store) sql(text string) string { return within(text, s.schema) }
 // reread is look for the reads of listings and watches. These may have no near deadline, and would wait long on a silent
 // connection. So they begin again when another call gets no answer, and scan must forget the rows of an earlier attempt.
 func (s *Store) reread(ctx context.Context, scan func(pgx.Rows) error, sql string, args ...any) error {
-	if deadline, bounded := ctx.Deadline(); bounded && time.Until(deadline) <= longIdle {
+	if deadline, bounded := ctx.Deadline(); bounded && time.Until(deadline) <= connpool.LongIdle {
 		return s.look(ctx, scan, sql, args...)
 	}
 	return s.silence.Watch(ctx, func(ctx context.Context) error { return s.look(ctx, scan, sql, args...) })
@@ -29,7 +28,7 @@ func (s *Store) reread(ctx context.Context, scan func(pgx.Rows) error, sql strin
 
 // look is call for a statement that changes nothing. It waits longer for its turn.
 func (s *Store) look(ctx context.Context, read func(pgx.Rows) error, sql string, args ...any) error {
-	return s.send(ctx, readTurnTimeout, nil, read, sql, args)
+	return s.send(ctx, connpool.ReadTurnTimeout, nil, read, sql, args)
 }
 
 // call runs one statement, which is a transaction of its own, and reads its rows. It repeats a statement that certainly had no effect,
@@ -46,7 +45,7 @@ type statement struct {
 
 // callAfter is call with statements that take locks, and run first in the same transaction. It returns errLocked if one gives up.
 func (s *Store) callAfter(ctx context.Context, before []statement, read func(pgx.Rows) error, sql string, args ...any) error {
-	return s.send(ctx, turnTimeout, before, read, sql, args)
+	return s.send(ctx, connpool.TurnTimeout, before, read, sql, args)
 }
 
 // send is callAfter with the time for which the call waits for its turn.
@@ -57,13 +56,13 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	bounded, cancel := context.WithTimeout(ctx, callTimeout)
+	bounded, cancel := context.WithTimeout(ctx, connpool.CallTimeout)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
 	end, answered := s.silence.BeginAttempt(bounded), true
 	defer func() { end(answered) }()
 	defer s.leaveIfStalled(bounded)()
-	defer s.await(bounded, patience)()
+	defer s.pool.AwaitTurn(bounded, patience)()
 	if s.tables.absent.Load() {
 		if exist, _, err := s.ensure(bounded); err != nil || !exist {
 			return s.fail(ctx, err)
@@ -75,10 +74,10 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 		begun, err := s.query(bounded, read, sql, args, before...)
 		_, noLogin := errors.AsType[*pgconn.ConnectError](err)
 		answered = !noLogin
-		if len(before) > 0 && hasCode(err, lockTimeout) {
+		if len(before) > 0 && pgerr.HasCode(err, pgerr.LockTimeout) {
 			return errLocked
 		}
-		if attempt > connections || err == nil || bounded.Err() != nil {
+		if attempt > connpool.Connections || err == nil || bounded.Err() != nil {
 			return s.fail(ctx, err)
 		}
 		if err := s.mend(bounded, sent, begun, err); err != nil {
@@ -91,34 +90,34 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 // err, or an error that says more.
 func (s *Store) mend(ctx context.Context, sent time.Time, begun bool, err error) error {
 	switch {
-	case hasCode(err, notSerializable): // the default isolation has changed since the start
+	case pgerr.HasCode(err, pgerr.NotSerializable): // the default isolation has changed since the start
 		s.tables.strict.Store(true)
 		return nil
-	case hasCode(err, deadlock):
+	case pgerr.HasCode(err, pgerr.Deadlock):
 		return nil
-	case hasCode(err, noSchema, noTable, noFunction), lacksIdentity(err):
+	case pgerr.HasCode(err, pgerr.NoSchema, pgerr.NoTable, pgerr.NoFunction), pgerr.LacksIdentity(err):
 		// A restore can remove the tables, or bring back older ones. Package revisions notices the loss.
 		exist, _, failure := s.ensure(ctx)
 		switch {
 		case exist && failure == nil:
 			return nil
-		case failure != nil && lacksIdentity(err): // it lasts only if the upgrade can never succeed
+		case failure != nil && pgerr.LacksIdentity(err): // it lasts only if the upgrade can never succeed
 			return failure
 		}
-	case queueIsFull(err):
+	case pgerr.QueueIsFull(err):
 		// The server drops old notifications after a commit that notifies, and none can succeed now. This function drops them, too.
 		var used float64
 		if s.ask(ctx, firstRow(&used), "SELECT pg_notification_queue_usage()") == nil && used < 1 {
 			return nil
 		}
-	case hasCode(err, noRight):
-		if s.pools.relogin(ctx, sent) {
+	case pgerr.HasCode(err, pgerr.NoRight):
+		if s.pool.Relogin(ctx, sent) {
 			return nil
 		}
 		if c, failure := s.inspect(ctx); failure == nil && c.ours {
 			return cmp.Or(s.checkRights(c), err) // it names the one GRANT
 		}
-	case !begun && (unsent(err) || ended(err)): // the connection has died while it was idle
+	case !begun && (pgerr.Unsent(err) || pgerr.Ended(err)): // the connection has died while it was idle
 		return nil
 	}
 	return err
@@ -127,9 +126,9 @@ func (s *Store) mend(ctx context.Context, sent time.Time, begun bool, err error)
 // query runs a statement once. begun is true if a row has arrived, or may still arrive.
 //
 // pgx closes the connection of a cancelled statement. So a statement outlives its caller, until its connection is replaced or for
-// callTimeout. read never runs after query has returned.
+// CallTimeout. read never runs after query has returned.
 func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
-	conn, release, err := s.pools.acquire(ctx)
+	conn, release, err := s.pool.Acquire(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -142,9 +141,9 @@ func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string
 		err   error
 	}
 	var claimed atomic.Bool // by the answer, or by the caller when it gives up
-	g, done := generationOf(conn), make(chan struct{})
-	running, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
-	s.pools.running.Go(func() {
+	current, done := connpool.WhileCurrent(conn), make(chan struct{})
+	running, cancel := context.WithTimeout(context.WithoutCancel(ctx), connpool.CallTimeout)
+	s.pool.Go(func() {
 		defer close(done)
 		defer cancel()
 		defer release()
@@ -161,7 +160,7 @@ func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string
 	case <-ctx.Done():
 		reading := claimed.Swap(true)
 		if !reading {
-			stop := context.AfterFunc(g.ctx, cancel)
+			stop := context.AfterFunc(current, cancel)
 			context.AfterFunc(running, func() { stop() })
 			return true, ctx.Err()
 		}
@@ -182,9 +181,9 @@ func (s *Store) queryOn(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows)
 	default:
 		begun, err = queryPlain(ctx, conn, read, s.sql(sql), args)
 	}
-	if hasCode(err, readOnlyServer) { // a demoted primary keeps its connections; a new one finds the new primary
+	if pgerr.HasCode(err, pgerr.ReadOnlyServer) { // a demoted primary keeps its connections; a new one finds the new primary
 		_ = conn.Close(ctx) // the pool drops it in any case
-		s.pools.retire()
+		s.pool.Retire()
 	}
 	return begun, err
 }
@@ -250,42 +249,6 @@ func readAll(rows pgx.Rows, read func(pgx.Rows) error) (begun bool, err error) {
 	return answer.begun, errors.Join(err, rows.Err())
 }
 
-// unsent reports whether a statement has not left this process. pgx also says so of a connection that closed while it
-// read the answer.
-func unsent(err error) bool { return pgconn.SafeToRetry(err) && !connClosed(err) }
-
-// turnTimeout is how long a call waits for other calls before it asks for a second connection. Opening one
-// takes longer, and a server allows few connections.
-const turnTimeout = 5 * time.Millisecond
-
-// readTurnTimeout replaces turnTimeout for a read that would have to log in. The reads of an idle member come together with its
-// heartbeat, and on a busy machine each of them takes longer than turnTimeout.
-const readTurnTimeout = 50 * time.Millisecond
-
-// singleTurnTimeout replaces both if calls share one connection.
-const singleTurnTimeout = time.Second
-
-// await waits until no other call uses the connection, for a limited time. ctx has a deadline. The caller calls done to
-// let the next call in.
-func (s *Store) await(ctx context.Context, patience time.Duration) (done func()) {
-	limit := turnTimeout
-	switch deadline, _ := ctx.Deadline(); {
-	case s.pools.single:
-		limit = min(singleTurnTimeout, time.Until(deadline)/4)
-	case s.pool.Stat().IdleConns() == 0:
-		limit = max(limit, min(patience, time.Until(deadline)/16)) // the wait must not make the call overdue
-	}
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case s.turn <- struct{}{}:
-		return func() { <-s.turn }
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return func() {}
-}
-
 // answer is the rows of a statement. Once it has begun, the statement may have taken effect.
 type answer struct {
 	pgx.Rows
@@ -300,22 +263,4 @@ func (a *answer) Next() bool {
 	}
 	a.asked = true
 	return a.begun
-}
-
-// ended reports whether an administrator has ended the connection. A statement without an answer was then
-// rolled back.
-func ended(err error) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && e.Code == "57P01" && e.Severity == "FATAL"
-}
-
-var errNotPrimary = errors.New("it is a standby, or read-only")
-
-// onPrimary refuses a server that cannot be written to, so that the next one of the URL is tried.
-func onPrimary(ctx context.Context, conn *pgconn.PgConn) error {
-	err := pgconn.ValidateConnectTargetSessionAttrsReadWrite(ctx, conn)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errNotPrimary, err)
-	}
-	return nil
 }

@@ -17,6 +17,8 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
 // limited is a database whose role may have a limited number of connections.
@@ -133,7 +135,7 @@ func TestAnIdleMemberHasTwoConnectionsAfterABusyTime(t *testing.T) {
 	defer func() { _ = blocker.Close(ctx) }()
 	_, err = blocker.Exec(ctx, "BEGIN; LOCK tenure.entries")
 	must(t, err)
-	const slow = connections - 1
+	const slow = connpool.Connections - 1
 	listed := make(chan error, slow)
 	for range slow {
 		go func() {
@@ -167,7 +169,7 @@ func TestAFullPoolerIsAnOutage(t *testing.T) {
 	t.Parallel()
 	for _, message := range []string{"no more connections allowed (max_client_conn)", "client connections exceeded (max_db_client_connections)"} {
 		e := &pgconn.PgError{Severity: "FATAL", Code: "08P01", Message: message}
-		if remedy, kind := explainLogin(e); !tooMany(e) || !errors.Is(kind, store.ErrUnavailable) || remedy == "" {
+		if remedy, kind := pgerr.ExplainLogin(e); !pgerr.TooMany(e) || !errors.Is(kind, store.ErrUnavailable) || remedy == "" {
 			t.Errorf("%s: %v%s", message, kind, remedy)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 )
 
 func must(t *testing.T, err error) {
@@ -30,7 +31,7 @@ func must(t *testing.T, err error) {
 
 // reconnect makes a call and starts a watch, each on a new connection.
 func reconnect(ctx context.Context, st *Store) error {
-	st.pool.Reset()
+	st.pool.Raw().Reset()
 	l, err := st.List(ctx, store.Keys("a"))
 	if err != nil {
 		return err
@@ -132,30 +133,12 @@ func TestHandlesFollowRenewedCertificates(t *testing.T) {
 	}
 }
 
-func TestFilesDoNotReplaceWhatTheProgramHasSet(t *testing.T) {
-	t.Parallel()
-	certs, err := testenv.NewCerts(t.TempDir())
-	must(t, err)
-	others, err := testenv.NewCerts(t.TempDir())
-	must(t, err)
-	conf, err := pgx.ParseConfig(fmt.Sprintf("host=a password=old sslmode=verify-full sslrootcert=%s sslcert=%s sslkey=%s", certs.CA, certs.Client, certs.ClientKey))
-	must(t, err)
-	own, err := others.TLS(true)
-	must(t, err)
-	conf.Password, conf.TLSConfig = "own", own
-	now := conf.Copy()
-	following(conf)(now)
-	if now.Password != "own" || !now.TLSConfig.RootCAs.Equal(own.RootCAs) || !sameCertificates(now.TLSConfig, own) {
-		t.Error("a login has the password or the certificates of the address")
-	}
-}
-
 func TestAChangedPasswordFile(t *testing.T) {
 	t.Parallel()
 	url, file := newDatabase(t), filepath.Join(t.TempDir(), "pgpass")
 	admin, user := open(t, url, Options{}), fmt.Sprint("user", databases.Add(1))
 	set := func(verb, password string) {
-		_, err := admin.pool.Exec(t.Context(), fmt.Sprintf("%s ROLE %s SUPERUSER LOGIN PASSWORD '%s'", verb, user, password))
+		_, err := admin.pool.Raw().Exec(t.Context(), fmt.Sprintf("%s ROLE %s SUPERUSER LOGIN PASSWORD '%s'", verb, user, password))
 		must(t, errors.Join(err, os.WriteFile(file, []byte("*:*:*:*:"+password+"\n"), 0o600)))
 	}
 	set("CREATE", "old")
@@ -179,9 +162,9 @@ func TestAChangedServiceDoesNotMoveOrWeakenAStore(t *testing.T) {
 		"": "new", "host=a,c": "old", "dbname=other": "old", "user=other": "old", "sslmode=require": "old", "sslmode=disable": "old",
 	} {
 		must(t, os.WriteFile(file, []byte(service), 0o600))
-		conf, err := parseConfig(url)
+		conf, err := dsn.Parse(url)
 		must(t, errors.Join(err, os.WriteFile(file, []byte(service+"password=new\n"+change), 0o600)))
-		must(t, rereading(url)(t.Context(), conf.ConnConfig))
+		must(t, dsn.Rereading(url)(t.Context(), conf.ConnConfig))
 		if got := conf.ConnConfig.Password; got != want {
 			t.Errorf("after %q, a connection has the %s settings", change, got)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -32,7 +33,7 @@ func TestURLsOfApplications(t *testing.T) {
 	} {
 		t.Setenv("PGSSLMODE", c.variable)
 		spelled, err := storeurl.Spell(c.url, Driver())
-		conf, unparsed := parseConfig(spelled)
+		conf, unparsed := dsn.Parse(spelled)
 		if err == nil {
 			err = unparsed
 		}
@@ -43,7 +44,7 @@ func TestURLsOfApplications(t *testing.T) {
 			continue
 		}
 		got, conn := verified, conf.ConnConfig
-		if allowsPlainText(&conn.Config) {
+		if dsn.AllowsPlainText(&conn.Config) {
 			got = plain
 		} else if conn.TLSConfig.InsecureSkipVerify {
 			got = encrypted

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // smallDisk mounts a disk of 2 MB that belongs to the user of the server.
@@ -41,7 +42,7 @@ func TestFullDisk(t *testing.T) {
 	url := newDatabase(t)
 	disk := smallDisk(t)
 	space := "disk" + strings.ToLower(rand.Text())
-	exec1(t, url, "CREATE TABLESPACE "+space+" LOCATION "+literal(disk))
+	exec1(t, url, "CREATE TABLESPACE "+space+" LOCATION "+connpool.Literal(disk))
 	t.Cleanup(func() { exec1(t, url, "DROP SCHEMA tenure CASCADE"); exec1(t, url, "DROP TABLESPACE "+space) })
 	st := open(t, url+"&default_tablespace="+space, Options{})
 	l := campaign(t, st, "a", "x")

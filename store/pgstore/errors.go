@@ -5,61 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/redial"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
-
-// Codes of the server's errors.
-const (
-	readOnlyServer  = "25006"
-	wrongPassword   = "28P01"
-	noDatabase      = "3D000"
-	noSchema        = "3F000"
-	notSerializable = "40001"
-	deadlock        = "40P01"
-	noRight         = "42501"
-	noFunction      = "42883"
-	noTable         = "42P01"
-	wrongState      = "55000"
-	noConnection    = "53300"
-	lockTimeout     = "55P03"
-)
-
-func hasCode(err error, codes ...string) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && slices.Contains(codes, e.Code)
-}
-
-// lacksIdentity reports whether a publication forbids a change, because the table has no replica identity.
-func lacksIdentity(err error) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && e.Code == wrongState && e.Routine == "CheckCmdReplicaIdentity" // the text may be translated
-}
-
-// queueIsFull reports whether the server has rolled back a commit, because it has no room for its notification.
-func queueIsFull(err error) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && e.Code == "54000" && e.File == "async.c"
-}
-
-// tooMany reports whether the server or a pooler has refused a login because it has too many connections.
-func tooMany(err error) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && (e.Code == noConnection || poolerIsFull(e))
-}
-
-func poolerIsFull(e *pgconn.PgError) bool {
-	return poolerSays(e, "no more connections allowed", "connections exceeded")
-}
-
-// poolerSays reads the text, because PgBouncer has one code for all its errors, and for the server's refusals that it passes on.
-func poolerSays(e *pgconn.PgError, texts ...string) bool {
-	return e.Code == "08P01" && slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(e.Message, text) })
-}
 
 // fail maps an error to those of the contract.
 func (s *Store) fail(ctx context.Context, err error) error {
@@ -68,30 +22,26 @@ func (s *Store) fail(ctx context.Context, err error) error {
 		return nil
 	case s.errClosed() != nil:
 		return store.ErrClosed
-	case errors.Is(err, errNoLogin) && errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case errors.Is(err, connpool.ErrNoLogin) && errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return err
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case isContract(err):
 		return err
-	case has[*pgconn.ConnectError](err):
+	case pgerr.Has[*pgconn.ConnectError](err):
 		return s.failLogin(err)
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		switch {
-		case e.Code == noDatabase && s.tables.opened.Load(): // a pooler passes on the failure of its own login; see failLogin
-			return serverError(store.ErrUnavailable, e, "")
+		case e.Code == pgerr.NoDatabase && s.tables.opened.Load(): // a pooler passes on the failure of its own login; see failLogin
+			return pgerr.ServerError(store.ErrUnavailable, e, "")
 		case e.Code == "23502" && slices.Contains([]string{"created", "modified", "revision"}, e.ColumnName): // a restore fills the state last
 			return fmt.Errorf("%w: %s", store.ErrUnavailable, s.noState())
 		}
-		remedy, kind := explain(e, s.schema)
-		return serverError(kind, e, remedy)
+		remedy, kind := pgerr.Explain(e, s.schema)
+		return pgerr.ServerError(kind, e, remedy)
 	}
-	return fmt.Errorf("%w: postgres: %s", store.ErrUnavailable, withoutSecrets(err))
-}
-
-func serverError(kind error, e *pgconn.PgError, remedy string) error {
-	return fmt.Errorf("%w: postgres: %s (SQLSTATE %s)%s", kind, e.Message, e.Code, remedy)
+	return fmt.Errorf("%w: postgres: %s", store.ErrUnavailable, pgerr.WithoutSecrets(err))
 }
 
 func isContract(err error) bool {
@@ -101,79 +51,42 @@ func isContract(err error) bool {
 	}, func(own error) bool { return errors.Is(err, own) })
 }
 
-const onStandby = "; this server is a standby: name all servers in the URL, and add target_session_attrs=read-write"
+// standbyError marks a first login that has found a standby and no primary. It does not wrap pgx's error, which holds the password.
+type standbyError struct{ error }
 
-// passing has the remedies of errors that pass, although others with their code last. The server's source file tells them apart,
-// because the text may be translated.
-var passing = map[[2]string]string{
-	{"54000", "varsup.c"}:    "; run VACUUM in the database that the server names", // out of transaction IDs
-	{"54000", "multixact.c"}: "; run VACUUM in the database that the server names",
-	{"54000", "async.c"}:     "; end the open transaction of the listener that the server's log names", // the queue of notifications is full
-	{"0A000", "plancache.c"}: "",                                                                       // a prepared statement is out of date
-	{"0A000", "predicate.c"}: onStandby,                                                                // serializable is the default
-}
+func (e standbyError) Unwrap() error { return e.error }
 
-// explain returns the remedy for an error of the server, and the matching error of the contract.
-func explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
-	class := e.Code[:min(2, len(e.Code))]
-	login := e.SeverityUnlocalized == "FATAL" || e.Severity == "FATAL"
+// failLogin is the part of fail for logins, the first one and all later ones.
+func (s *Store) failLogin(err error) error {
+	if harm, ok := errors.AsType[connpool.HarmError](err); ok { // an outage, because the publisher may come back, and the store breaks no rule
+		return fmt.Errorf("%w: postgres: %w", store.ErrUnavailable, harm)
+	}
+	remedy, kind := pgerr.ExplainLogin(err)
+	login, _ := errors.AsType[*pgconn.ConnectError](err)
 	switch {
-	case class == "28":
-		return "; check the user, the password and pg_hba.conf" + credentials.HomeAdvice(), store.ErrDenied
-	case e.Code == noDatabase:
-		return "; create the database, or name another one", store.ErrInvalid
-	case login && e.Code == noRight:
-		return "; the user needs the right CONNECT on the database, and the right to change each setting in the URL", store.ErrDenied
-	case login && (class == "22" || class == "42" || e.Code == "55P02"), poolerSays(e, "unsupported startup parameter"):
-		return "; correct this parameter of the URL, or remove it", store.ErrInvalid
-	case poolerSays(e, "no such database"):
-		return "; add the database to the pooler, or name another one", store.ErrInvalid
-	case poolerSays(e, "authentication failed", "no such user", "login rejected", "SSL required", "certificate required", "certificate name mismatch",
-		"wrong password type", "not permitted to log in", "permission denied for database", "pg_hba.conf"),
-		poolerSays(e, `role "`) && poolerSays(e, "does not exist"):
-		return "; check the user, the password, sslmode and the pooler's list of users" + credentials.HomeAdvice(), store.ErrDenied
-	case poolerSays(e, "server_login_retry"):
-		return "; the pooler's log says whether the server is down or refuses the user", store.ErrUnavailable
-	case poolerIsFull(e):
-		return "; raise the pooler's limit of client connections, or close other connections", store.ErrUnavailable
-	case lacksIdentity(e):
-		return "; " + askAdministrator(schema), store.ErrUnsupported
+	case !s.tables.opened.Load():
+	case pgerr.HasCode(err, pgerr.NoDatabase): // a restore drops the database, and makes it again
+		kind = store.ErrUnavailable
+	case connpool.SeveralHosts(login.Config) && !pgerr.SameOnAllHosts(err): // the next login searches, and gets an error for each host
+		kind = store.ErrUnavailable
+	case errors.Is(kind, store.ErrInvalid), errors.Is(kind, store.ErrUnsupported): // the settings have worked, so the server may be changed back
+		kind = redial.LastingError{Err: store.ErrUnavailable}
 	}
-	if remedy, ok := passing[[2]string{e.Code, e.File}]; ok {
-		return remedy, store.ErrUnavailable
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && len(pgerr.OfEachHost(err)) == 1 {
+		return pgerr.ServerError(kind, e, remedy)
 	}
-	switch e.Code {
-	case noRight:
-		return "; " + askAdministrator(schema) + ", and grant the rights that it names", store.ErrDenied
-	case noSchema, noTable, noFunction: // as during a restore
-		return fmt.Sprintf("; the tables in schema %q are gone, or not complete: %s", schema, askAdministrator(schema)), store.ErrUnavailable
-	case "23505": // a restore has filled only some of the tables so far
-		return "", store.ErrUnavailable
-	case readOnlyServer:
-		return onStandby, store.ErrUnavailable
-	case "26000", "42P05":
-		return "; is this a transaction pooler? Connect to the server, or add default_query_exec_mode=exec to the URL", store.ErrUnavailable
-	case "53100":
-		return "; free some space on the server's disk", store.ErrUnavailable
-	case noConnection:
-		return "; raise max_connections or the connection limit of the user or the database, or close other connections", store.ErrUnavailable
-	}
-	switch class {
-	case "0A": // feature not supported
-		return "; Tenure needs PostgreSQL itself, with PL/pgSQL and notifications", store.ErrUnsupported
-	case "54": // program limit exceeded
-		return "; write fewer or smaller values in one commit", store.ErrTooLarge
-	case "09", "20", "21", "22", "23", "27", "2B", "2F", "38", "39", "42", "44", "P0": // data, constraints, triggers, routines and syntax
-		return fmt.Sprintf("; check whether a trigger, a constraint or another change affects the tables in schema %q", schema), store.ErrInvalid
-	}
-	return "", store.ErrUnavailable // connections, transactions, resources, locks, shutdowns, faults of the server, and unknown codes
+	return fmt.Errorf("%w: postgres: %s%s", kind, pgerr.WithoutSecrets(err), remedy)
 }
 
-// askAdministrator returns the remedy for tables that a member may not make or upgrade.
-func askAdministrator(schema string) string {
-	flag := ""
-	if schema != DefaultSchema {
-		flag = " --schema '" + strings.ReplaceAll(schema, "'", `'\''`) + "'"
+// withoutPieces replaces an error of Open if it may show a piece of the password.
+func withoutPieces(err error, address string) error {
+	if !dsn.MayShowPassword(address) {
+		return err
 	}
-	return `let an administrator run the output of "tenure schema postgres` + flag + `"`
+	for _, kind := range []error{store.ErrInvalid, store.ErrDenied, store.ErrUnsupported, store.ErrUnavailable, connpool.ErrNoLogin} {
+		if errors.Is(err, kind) {
+			return fmt.Errorf("%w: postgres: the cause is not shown, because %s", kind, dsn.EscapeAdvice)
+		}
+	}
+	return err
 }

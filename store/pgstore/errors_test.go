@@ -39,7 +39,7 @@ func TestAFullQueueOfNotificationsPasses(t *testing.T) {
 		testenv.Check(t, err)
 	}
 	for i := 0; err == nil && i < 1000; i++ {
-		_, err = st.pool.Exec(ctx, "SELECT pg_notify('mail', repeat('x', 7900))")
+		_, err = st.pool.Raw().Exec(ctx, "SELECT pg_notify('mail', repeat('x', 7900))")
 	}
 	passes(t, st, "transaction of the listener")
 	_, err = st.Renew(ctx, lease.ID)
@@ -63,7 +63,7 @@ func TestTheStagesOfARestorePass(t *testing.T) {
 		administer(t, server(t).URL("postgres"), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '"+name+"'")
 		return tryScript(t, server(t).URL("postgres"), "DROP DATABASE "+name) == nil
 	})
-	st.pools.retire()
+	st.pool.Retire()
 	passes(t, st, "does not exist")
 	openFails(t, address, Options{}, store.ErrInvalid, "create the database")
 }

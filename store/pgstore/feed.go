@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/feed"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 const (
@@ -50,7 +51,7 @@ func (s *Store) join() *feedLoop {
 
 // leave ends a watch. If the server is slow, the feed goes on for a while. A member that has lost its session then needs no login for the next one.
 func (s *Store) leave(f *feedLoop) {
-	slow := s.pools.slow()
+	slow := s.pool.Slow()
 	s.mu.Lock() // prevents a new goroutine during Close
 	defer s.mu.Unlock()
 	if !slow || s.ctx.Err() != nil {
@@ -58,7 +59,7 @@ func (s *Store) leave(f *feedLoop) {
 		return
 	}
 	s.running.Go(func() {
-		retry.Sleep(f.ctx, longIdle)
+		retry.Sleep(f.ctx, connpool.LongIdle)
 		s.feed.Leave(f)
 	})
 }
@@ -109,7 +110,7 @@ func (s *Store) run(f *feedLoop) {
 // all other changes.
 func (s *Store) read(f *feedLoop, from store.Revision, keys []string) (p feed.Page, err error) {
 	err = s.silence.Watch(f.ctx, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, longIdle)
+		ctx, cancel := context.WithTimeout(ctx, connpool.LongIdle)
 		defer cancel()
 		p, err = s.page(ctx, from, valuesOf(keys))
 		return err
@@ -145,7 +146,7 @@ func (s *Store) receive(f *feedLoop) error {
 	if err != nil {
 		return err
 	}
-	defer hangUp(f.ctx, conn)
+	defer connpool.HangUp(f.ctx, conn)
 	last.interval = interval
 	if err := s.resume(f); err != nil { // after LISTEN, so that nothing is missed
 		return err
@@ -163,8 +164,8 @@ func (s *Store) receive(f *feedLoop) error {
 			return f.ctx.Err()
 		case ahead:
 			return errAhead
-		case standingOf(conn.PgConn()).behind(s.pools.hosts.standing().timeline):
-			return errReplaced
+		case s.pool.HasLeft(conn):
+			return connpool.ErrReplaced
 		case err == nil && n.Channel == conn.PgConn().CustomData()[probeKey]:
 			interval, err = checkInterval, subscribe(f.ctx, conn, channel(s.schema))
 			if err == nil {
@@ -190,7 +191,7 @@ func (s *Store) onTimeout(f *feedLoop, interval time.Duration) (time.Duration, e
 	s.mu.Lock()
 	missed := f.hinted > f.tail.Upto() && time.Since(f.hintedAt) >= checkInterval
 	s.mu.Unlock()
-	if missed && !s.pools.slow() { // a slow server may only be late, and polls would keep it slow
+	if missed && !s.pool.Slow() { // a slow server may only be late, and polls would keep it slow
 		interval = pollInterval
 	}
 	if missed || interval == pollInterval {

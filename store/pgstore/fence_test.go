@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx" of database/sql
+	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/fence/fencetest"
@@ -37,7 +37,7 @@ func ledger(t *testing.T, url string) (conn *pgx.Conn, read func() string) {
 	if _, err := conn.Exec(t.Context(), "CREATE TABLE ledger (line text)"); err != nil {
 		t.Fatal(err)
 	}
-	reader := open(t, url, Options{}).pool
+	reader := open(t, url, Options{}).pool.Raw()
 	return conn, func() string {
 		var all string
 		if err := reader.QueryRow(t.Context(), "SELECT coalesce(string_agg(line, ' ' ORDER BY line), '') FROM ledger").Scan(&all); err != nil {
@@ -207,7 +207,7 @@ func frozen(url string) error {
 	if err != nil {
 		return err
 	}
-	return pgx.BeginFunc(ctx, st.pool, func(tx pgx.Tx) error {
+	return pgx.BeginFunc(ctx, st.pool.Raw(), func(tx pgx.Tx) error {
 		if err := st.Fence(ctx, tx, l.Guard().Cond(), l.Until()); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 //
 //   - The user's function runs only after the server has locked the row of the seat at the term's revision. The lock lasts until the
 //     transaction ends, and stops the changes of every release, at every isolation level.
-//   - The gates are taken before the row; see queue.go.
+//   - The gates are taken before the row; see fence_queue.go.
 //   - The limits count from when the transaction has its connection, and also end the fence's own waits. A shorter limit stays.
 //   - No lock, setting or prepared statement outlasts the transaction.
 //   - A refusal never closes a single connection that the caller has passed.

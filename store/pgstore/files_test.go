@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 )
 
 // newHome gives the test an empty home folder, and hides the variables of libpq.
@@ -24,7 +25,7 @@ func newHome(t *testing.T) string {
 	}
 	home := t.TempDir()
 	t.Setenv("HOME", home)
-	if !parsesAsLibpq { // that pgx asks the system for the home folder
+	if !dsn.ParsesAsLibpq { // that pgx asks the system for the home folder
 		t.Setenv("PGPASSFILE", filepath.Join(home, ".pgpass"))
 		t.Setenv("PGSERVICEFILE", filepath.Join(home, ".pg_service.conf"))
 	}
@@ -49,13 +50,13 @@ func TestPasswordAndServiceFilesAsPeopleSaveThem(t *testing.T) {
 			"postgres://u:own@a/?service=s": "a own",
 			"service = 'bare'":              "c any",
 		} {
-			if conf, err := parseConfig(address); err != nil {
+			if conf, err := dsn.Parse(address); err != nil {
 				t.Errorf("%s, %s: %v", form, address, err)
 			} else if got := conf.ConnConfig.Host + " " + conf.ConnConfig.Password; got != want {
 				t.Errorf("%s, %s: got %q, want %q", form, address, got, want)
 			}
 		}
-		if _, err := parseConfig("service=typo"); err == nil || !strings.Contains(err.Error(), "unable to find service") {
+		if _, err := dsn.Parse("service=typo"); err == nil || !strings.Contains(err.Error(), "unable to find service") {
 			t.Errorf("%s, an unknown service: %v", form, err)
 		}
 	}
@@ -68,7 +69,7 @@ func TestMarkedCertificatesFromEverySource(t *testing.T) {
 	must(t, certs.MarkClientFiles())
 	check := func(address string) {
 		t.Helper()
-		if conf, err := parseConfig("host=a sslmode=require " + address); err != nil {
+		if conf, err := dsn.Parse("host=a sslmode=require " + address); err != nil {
 			t.Errorf("%q: %v", address, err)
 		} else if c := conf.ConnConfig.TLSConfig; c.RootCAs == nil || len(c.Certificates) != 1 {
 			t.Errorf("%q: authorities %v, %d certificates", address, c.RootCAs, len(c.Certificates))
@@ -94,10 +95,10 @@ func TestANamedPipeIsReadOnce(t *testing.T) {
 		pipe, done := filepath.Join(home, c.pipe), make(chan error)
 		must(t, syscall.Mkfifo(pipe, 0o600))
 		go func() { done <- os.WriteFile(pipe, []byte(c.content), 0) }()
-		conf, err := parseConfig(c.address)
+		conf, err := dsn.Parse(c.address)
 		must(t, err)
 		must(t, <-done)
-		go func() { done <- rereading(c.address)(t.Context(), conf.ConnConfig) }()
+		go func() { done <- dsn.Rereading(c.address)(t.Context(), conf.ConnConfig) }()
 		select {
 		case err := <-done:
 			if err != nil || conf.ConnConfig.Password != "secret" {

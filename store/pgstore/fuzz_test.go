@@ -10,10 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/newer"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -52,53 +50,14 @@ func FuzzURL(f *testing.F) {
 			t.Fatalf("%q is spelled %q, then %q: %v", url, spelled, again, err)
 		}
 		libpq, _, err := splitPostgres(strings.TrimPrefix(spelled, "postgres:"))
-		if files := filesOf(libpq); err == nil && !files.anyPipe() && !strings.Contains(libpq, "cert") { // it reads no device
-			_, err = parseConfig(libpq)
+		if err == nil && !dsn.NamesPipe(libpq) && !strings.Contains(libpq, "cert") { // it reads no device
+			_, err = dsn.Parse(libpq)
 		}
 		if err == nil || strings.Contains(rest, secret) || strings.Contains(middle, "=") { // then a piece is a parameter
 			return
 		}
 		if err = withoutPieces(fmt.Errorf("%w: %w", store.ErrInvalid, err), libpq); strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: %v", url, err)
-		}
-	})
-}
-
-func FuzzURLParameters(f *testing.F) {
-	f.Add("", "ca.pem")
-	f.Add("u:p?w@a:1,b/db", "/my certs/a+b&c=%.pem")
-	f.Add("h/db?sslrootcert=old&", "")
-	f.Add("h?", "@")
-	f.Fuzz(func(t *testing.T, rest, file string) {
-		address := withParam("postgres://"+rest, "sslrootcert", file)
-		if got := paramsOf(address)["sslrootcert"]; got != file {
-			t.Errorf("%q names %q, want %q", address, got, file)
-		}
-	})
-}
-
-// paramsOf and withParam agree with pgx, which passes unknown settings on to the server.
-func FuzzListsOfSettings(f *testing.F) {
-	f.Add("", "it's")
-	f.Add(`x=1 y = 'a \' x=2'x=3 z=`, `C:\certs\`)
-	f.Add(`y=a\ b\`, "")
-	if !parsesAsLibpq {
-		f.Skip("make test: it has the newest pgx")
-	}
-	var only pgconn.ParseConfigOptions
-	*newer.Field[[]string](&only, "ConnStringAllowedKeys") = []string{"x", "y", "z"} // none names a file
-	f.Fuzz(func(t *testing.T, list, value string) {
-		before, err := pgconn.ParseConfigWithOptions(list, only)
-		if err != nil || libpqURL.MatchString(list) || strings.Contains(value, "\x00") {
-			return
-		}
-		if got, want := paramsOf(list)["x"], before.RuntimeParams["x"]; got != want {
-			t.Errorf("%q has x=%q, want %q", list, got, want)
-		}
-		before.RuntimeParams["x"] = value
-		changed := withParam(list, "x", value)
-		if after, err := pgconn.ParseConfigWithOptions(changed, only); err != nil || !reflect.DeepEqual(after.RuntimeParams, before.RuntimeParams) {
-			t.Errorf("%q with x=%q is %q: %v", list, value, changed, err)
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // logicalSchema needs quotes both as a name and as a text.
@@ -38,12 +39,12 @@ func TestMembersAgreeOnAPublisherOrItsSubscriber(t *testing.T) {
 	warns := func(st *Store) bool { return strings.Contains(st.Warning(), subscriberWarning) }
 	for first, second := range map[*pgtest.Server]*pgtest.Server{publisher: subscriber, subscriber: publisher} {
 		far := testenv.ProxyTo(t, first.Addr())
-		far.Delay(stagger / 2)
+		far.Delay(connpool.Stagger / 2)
 		testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 			began := time.Now()
 			st := open(t, urlAfter(far.Addr, second), opts)
 			switch port := portOf(t, st); {
-			case port != first.Port && time.Since(began) > hostTimeout:
+			case port != first.Port && time.Since(began) > connpool.HostTimeout:
 				return testenv.Latef("the first host has not answered in time")
 			case port != first.Port || warns(st) != (first == subscriber):
 				t.Errorf("the member uses port %d, want %d; its warning is %q", port, first.Port, st.Warning())
@@ -86,7 +87,7 @@ func TestATrialStopsNoSubscription(t *testing.T) {
 		_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
 		return err
 	}
-	refusal := func(err error) bool { return err != nil && strings.Contains(err.Error(), trialRemedy) }
+	refusal := func(err error) bool { return err != nil && strings.Contains(err.Error(), "create an empty database") }
 	try := func(url, schema string, refused bool) {
 		t.Helper()
 		st, err := Open(ctx, url, Options{Schema: schema})

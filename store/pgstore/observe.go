@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // AwaitOverdue observes the listed leases that look overdue; see [store.AwaitOverdue].
@@ -104,7 +105,7 @@ func (s leases) OnReplica(ctx context.Context) (replica bool, err error) {
 // statement may reach another server.
 func (s leases) replicaSQL() string {
 	if s.tables.subscribed.Load() {
-		return "pg_is_in_recovery() OR " + subscribedSQL(literal(s.schema))
+		return "pg_is_in_recovery() OR " + connpool.SubscribedSQL(connpool.Literal(s.schema))
 	}
 	return "pg_is_in_recovery()"
 }

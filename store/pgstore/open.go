@@ -15,12 +15,16 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/batch"
+	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
 	"github.com/tenure-go/tenure/store/internal/feed"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/internal/silence"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
 // Options are the settings of Open, New and FromDB. The zero value works.
@@ -45,17 +49,30 @@ type Options struct {
 	lender  *lender // of FromDB
 }
 
+func (o Options) forPool(ctx context.Context) connpool.Options {
+	pool := connpool.Options{
+		Schema: cmp.Or(o.Schema, DefaultSchema), OneConnection: o.OneConnection, OneIdle: o.oneIdle, LookUp: o.lookUp, Trial: warn.IsTrial(ctx),
+	}
+	if o.Synchronous {
+		pool.Configure = noteCancelledWaits
+	}
+	if o.lender != nil {
+		pool.RenewAccount = o.lender.renew
+	}
+	return pool
+}
+
 // Store is a store in one schema of a PostgreSQL database. It implements store.Store.
 type Store struct {
 	*filteredStore
 	revisionStore *revisions.Store // below filteredStore
 
-	pool        *pgxpool.Pool // of pools
-	pools       *pools
+	pool        *connpool.Pool
 	silence     *silence.Detector
 	schema      string
 	readOnly    bool
 	synchronous bool
+	polls       bool // watches use the connection for calls
 	noHint      bool // see Options
 	settings    recheck.Settings
 	warning     string
@@ -63,7 +80,6 @@ type Store struct {
 	terms       fencedTerms
 	ungated     bool // the user may not take advisory locks
 	observer    *expiry.Observer
-	turn        chan struct{} // holds a token while a call uses the connection
 	commits     batch.Queue[*arguments, reply]
 
 	// All goroutines and calls of the store end with this context.
@@ -94,17 +110,17 @@ type database struct{ *Store }
 // rights; [store.ErrUnsupported] for a server that is too old or lacks TLS; [store.ErrUnavailable] without an answer; and those of
 // ctx.
 func Open(ctx context.Context, url string, opts Options) (*Store, error) {
-	conf, err := parseConfig(url)
+	conf, err := dsn.Parse(url)
 	if err != nil {
-		return nil, withoutPieces(fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err)), url)
+		return nil, withoutPieces(fmt.Errorf("%w: postgres: %s", store.ErrInvalid, pgerr.WithoutSecrets(err)), url)
 	}
-	conf.BeforeConnect, opts.lookUp = rereading(url), filesOf(url).hostaddr == ""
-	notePoolers(conf, !opts.ReadOnly)
+	conf.BeforeConnect, opts.lookUp = dsn.Rereading(url), !dsn.HasHostaddr(url)
+	connpool.NotePoolers(conf, !opts.ReadOnly)
 	s, err := newStore(ctx, conf, opts)
 	if err != nil {
 		return nil, withoutPieces(err, url)
 	}
-	if warning := hostaddrWarning(url); warning != "" {
+	if warning := dsn.HostaddrWarning(url); warning != "" {
 		s.warning = strings.TrimPrefix(s.warning+"; "+warning, "; ")
 	}
 	return s, nil
@@ -117,9 +133,9 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 // again. Close leaves the pool open.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
 	conf := configOfPool(pool)
-	notePoolers(conf, !opts.ReadOnly)
+	connpool.NotePoolers(conf, !opts.ReadOnly)
 	s, err := newStore(ctx, conf, opts)
-	if has[standbyError](err) {
+	if pgerr.Has[standbyError](err) {
 		return newOnStandby(ctx, configOfPool(pool), opts)
 	}
 	return s, err
@@ -128,7 +144,7 @@ func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) 
 // configOfPool returns a copy of the settings of a pool. The pool's own hook comes last, so it decides.
 func configOfPool(pool *pgxpool.Pool) *pgxpool.Config {
 	conf := pool.Config()
-	follow, hook := following(conf.ConnConfig.Copy()), conf.BeforeConnect
+	follow, hook := dsn.Following(conf.ConnConfig.Copy()), conf.BeforeConnect
 	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
 		follow(c)
 		if hook == nil {
@@ -143,15 +159,15 @@ func configOfPool(pool *pgxpool.Pool) *pgxpool.Config {
 // hosts, later logins look for the primary.
 func newOnStandby(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, error) {
 	var opened atomic.Bool
-	if severalHosts(&conf.ConnConfig.Config) {
+	if connpool.SeveralHosts(&conf.ConnConfig.Config) {
 		conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 			if !opened.Load() {
 				return nil
 			}
-			return onPrimary(ctx, conn)
+			return connpool.OnPrimary(ctx, conn)
 		}
 	}
-	notePoolers(conf, false)
+	connpool.NotePoolers(conf, false)
 	s, err := newStore(ctx, conf, opts)
 	if err == nil {
 		opened.Store(true)
@@ -169,18 +185,18 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 	}
 	s := &Store{
 		schema: cmp.Or(opts.Schema, DefaultSchema), readOnly: opts.ReadOnly, synchronous: opts.Synchronous, noHint: opts.noHint,
-		turn: make(chan struct{}, 1), terms: fencedTerms{byGate: map[int64]fencedTerm{}},
+		polls: opts.OneConnection, terms: fencedTerms{byGate: map[int64]fencedTerm{}},
 	}
 	const longest = 63 // bytes, after which PostgreSQL cuts a name
 	if len(s.schema) > longest {
 		return nil, fmt.Errorf("%w: postgres: schema %q has %d bytes; the limit is %d", store.ErrInvalid, s.schema, len(s.schema), longest)
 	}
 	var err error
-	s.pools, err = newPools(ctx, conf, opts)
+	s.pool, err = connpool.New(ctx, conf, opts.forPool(ctx))
 	if err != nil {
-		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err))
+		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, pgerr.WithoutSecrets(err))
 	}
-	s.pool, s.silence = s.pools.own, silence.New(s.pools.doubt)
+	s.silence = silence.New(s.pool.Doubt)
 	s.prepareBatches()
 	s.ctx, s.close = context.WithCancelCause(context.Background())
 	s.observer = expiry.New(leases{database{s}}, opts.ReadOnly)
@@ -201,7 +217,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		s.close(err)
 		s.mu.Unlock()
 		s.running.Wait()
-		s.pools.close()
+		s.pool.Close()
 		return nil, err
 	}
 	s.tables.opened.Store(true)
@@ -248,7 +264,7 @@ func (s *Store) Close() error {
 		s.observer.Close()
 		s.commits.Close()
 		s.running.Wait()
-		s.pools.close()
+		s.pool.Close()
 	})
 	return nil
 }
@@ -259,4 +275,19 @@ func (s *Store) errClosed() error {
 		return store.ErrClosed
 	}
 	return nil
+}
+
+// login opens the first connection. Its error says whether waiting can help.
+func (s *Store) login(ctx context.Context) error {
+	bounded, cancel := context.WithTimeout(ctx, connpool.CallTimeout)
+	defer cancel()
+	_, release, err := s.pool.Acquire(bounded)
+	if err == nil {
+		release()
+		return nil
+	}
+	if errors.Is(err, connpool.ErrNotPrimary) && ctx.Err() == nil {
+		return standbyError{s.fail(ctx, err)}
+	}
+	return s.fail(ctx, err)
 }

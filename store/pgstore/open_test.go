@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 )
 
 func TestWhatIsWrongIsSaid(t *testing.T) {
@@ -63,7 +64,7 @@ func TestARefusedLoginNamesAMissingHome(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	// An older pgx takes the home folder from the account, and names the file.
-	if _, err := parseConfig("service=absent"); !regexp.MustCompile(`set HOME|pg_service.conf|absent`).MatchString(fmt.Sprint(err)) {
+	if _, err := dsn.Parse("service=absent"); !regexp.MustCompile(`set HOME|pg_service.conf|absent`).MatchString(fmt.Sprint(err)) {
 		t.Errorf("a service: got %v", err)
 	}
 }
@@ -104,7 +105,7 @@ func TestTablesMadeByAnAdministrator(t *testing.T) {
 func TestTheNameOfASchemaStaysText(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t)
-	admin := open(t, url, Options{}).pool
+	admin := open(t, url, Options{}).pool.Raw()
 	for _, schema := range []string{"a$$b", "$$_$", `my "tenure"`, "two\nlines\rmore", `back\slash'`} {
 		if _, err := admin.Exec(t.Context(), Schema(schema)+Rights(schema), pgx.QueryExecModeSimpleProtocol); err != nil {
 			t.Errorf("schema %q: %v", schema, err)
@@ -146,8 +147,8 @@ func TestAStandbyIsOnlyForReaders(t *testing.T) {
 func TestAnIdleStoreStaysConnected(t *testing.T) {
 	t.Parallel()
 	st := open(t, newDatabase(t)+"&pool_health_check_period=50ms", Options{})
-	st.pool.Reset() // as when connections reach their age limit
-	testenv.Eventually(t, "a new connection", func() bool { return st.pool.Stat().IdleConns() > 0 })
+	st.pool.Raw().Reset() // as when connections reach their age limit
+	testenv.Eventually(t, "a new connection", func() bool { return st.pool.Raw().Stat().IdleConns() > 0 })
 }
 
 func TestOpenLogsInOnce(t *testing.T) {
@@ -155,7 +156,7 @@ func TestOpenLogsInOnce(t *testing.T) {
 	st := open(t, newDatabase(t), Options{})
 	var n int32
 	testenv.Eventually(t, "the end of all logins", func() bool {
-		stat := st.pool.Stat()
+		stat := st.pool.Raw().Stat()
 		n = stat.TotalConns()
 		return stat.ConstructingConns() == 0
 	})

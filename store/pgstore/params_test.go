@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 )
 
 // failsForGood checks that Open fails for good, and does not show the password.
@@ -42,7 +43,7 @@ func TestParametersOfLibpqAndOfORMs(t *testing.T) {
 		"&load_balance_hosts=random&fallback_application_name=app&ssl_min_protocol_version=TLSv1.2&sslcompression=0&client_encoding=auto"+
 		"&requirepeer=postgres&requiressl=0&replication=false&sslcrl=&cacert=&pgbouncer=true&connection_limit=1&supa=base-pooler.x&work_mem=5MB", Options{})
 	var got string
-	must(t, st.pool.QueryRow(t.Context(), "SELECT current_setting('application_name') || ' ' || current_setting('work_mem')").Scan(&got))
+	must(t, st.pool.Raw().QueryRow(t.Context(), "SELECT current_setting('application_name') || ' ' || current_setting('work_mem')").Scan(&got))
 	if got != "app 5MB" {
 		t.Errorf("the server has the settings %q", got)
 	}
@@ -60,7 +61,7 @@ func TestParametersOfLibpqAndOfORMs(t *testing.T) {
 		failsForGood(t, url+"&"+param, store.ErrInvalid, says)
 	}
 	failsForGood(t, url+"&sslmode=require", store.ErrUnsupported, "ssl=on")
-	if !parsesAsLibpq { // the lowest pgx knows neither, so the server refuses them
+	if !dsn.ParsesAsLibpq { // the lowest pgx knows neither, so the server refuses them
 		failsForGood(t, url+"&channel_binding=require", store.ErrInvalid, "channel_binding")
 		failsForGood(t, url+"&require_auth=md5", store.ErrInvalid, "require_auth")
 		return
@@ -77,7 +78,7 @@ func TestHostaddrKeepsTLS(t *testing.T) {
 		"postgres://u@a:1,b:2/d?hostaddr=::1,::1":  "a [[::1]:1]",
 		"host=a,a port=1,2 hostaddr=127.0.0.1,::1": "a [127.0.0.1:1 [::1]:2]",
 	} {
-		conf, err := parseConfig(withParam(address, "ssl_min_protocol_version", "TLSv1.3"))
+		conf, err := dsn.Parse(dsn.WithParam(address, "ssl_min_protocol_version", "TLSv1.3"))
 		must(t, err)
 		c := conf.ConnConfig
 		found, err := c.LookupFunc(t.Context(), c.Host)

@@ -59,7 +59,7 @@ func TestDirectConnectionsPrepareTheirStatements(t *testing.T) {
 	t.Parallel()
 	var prepared bool
 	st := open(t, newDatabase(t), Options{})
-	must(t, st.pool.QueryRow(t.Context(), "SELECT count(*) > 0 FROM pg_prepared_statements").Scan(&prepared))
+	must(t, st.pool.Raw().QueryRow(t.Context(), "SELECT count(*) > 0 FROM pg_prepared_statements").Scan(&prepared))
 	if !prepared {
 		t.Error("the connection has no prepared statement")
 	}
@@ -70,7 +70,7 @@ func TestTheStartPreparesNoStatement(t *testing.T) {
 	url := newDatabase(t)
 	for _, opts := range []Options{{}, {Synchronous: true}} {
 		var prepared int
-		must(t, open(t, url, opts).pool.QueryRow(t.Context(), "SELECT count(*) FROM pg_prepared_statements", pgx.QueryExecModeExec).Scan(&prepared))
+		must(t, open(t, url, opts).pool.Raw().QueryRow(t.Context(), "SELECT count(*) FROM pg_prepared_statements", pgx.QueryExecModeExec).Scan(&prepared))
 		if prepared > 0 {
 			t.Errorf("%+v: %d statements have each cost a further round trip", opts, prepared)
 		}
@@ -97,7 +97,7 @@ func TestWatchesListenBehindASessionPooler(t *testing.T) {
 		must(t, err)
 		testenv.Eventually(t, "LISTEN", func() bool {
 			var listens bool
-			must(t, other.pool.QueryRow(ctx, `SELECT count(*) > 0 FROM pg_stat_activity WHERE query = 'LISTEN "tenure/s"'`).Scan(&listens))
+			must(t, other.pool.Raw().QueryRow(ctx, `SELECT count(*) > 0 FROM pg_stat_activity WHERE query = 'LISTEN "tenure/s"'`).Scan(&listens))
 			return listens
 		})
 		break

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // listenersSQL counts the connections of feeds. A feed's last statement may be a ping.
@@ -34,7 +35,7 @@ func distantPair(t *testing.T) (primary, standby *pgtest.Server, url string) {
 	t.Helper()
 	primary, standby, url = pair(t)
 	way := testenv.ProxyTo(t, standby.Addr())
-	way.Delay(stagger / 5)
+	way.Delay(connpool.Stagger / 5)
 	return primary, standby, strings.Replace(url, standby.Addr(), way.Addr, 1)
 }
 
@@ -65,7 +66,7 @@ func TestMembersLeaveASynchronousPrimaryThatWasReplaced(t *testing.T) {
 		if !terms[name].Held() {
 			t.Errorf("the term with %s has ended: %v", name, terms[name].Cause())
 		}
-		if st.pools.retire(); portOf(t, st) != standby.Port {
+		if st.pool.Retire(); portOf(t, st) != standby.Port {
 			t.Errorf("the member with %s has returned to the old primary", name)
 		}
 	}
@@ -108,7 +109,7 @@ func TestAStoreLeavesAPrimaryThatStillListsItsStandby(t *testing.T) {
 	var watching sync.WaitGroup
 	t.Cleanup(watching.Wait)
 	watching.Go(func() {
-		for retry.Sleep(t.Context(), stagger) {
+		for retry.Sleep(t.Context(), connpool.Stagger) {
 			if l, err := st.List(t.Context(), store.Keys("a")); err == nil {
 				for ch, err := range st.Watch(t.Context(), "a", l.Revision) {
 					seen.CompareAndSwap(false, err == nil && len(ch.Events) > 0)

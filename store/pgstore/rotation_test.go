@@ -50,7 +50,7 @@ func TestOneHostThatRefusesIsAnOutage(t *testing.T) {
 	administer(t, admin, "ALTER ROLE "+role+" NOLOGIN") // the code is that of pg_hba.conf, which each host has for itself
 	accept := second.Refuse()
 	for range 2 { // the second login searches
-		st.pool.Reset()
+		st.pool.Raw().Reset()
 		passes(t, st, "not permitted to log in")
 	}
 	accept()

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 const (
@@ -47,13 +49,11 @@ func within(sql, schema string) string {
 		return sql
 	}
 	return strings.NewReplacer(
-		"pg_notify('tenure'", "pg_notify("+literal(channel(schema)),
-		`'"tenure"'`, literal(pgx.Identifier{schema}.Sanitize()),
+		"pg_notify('tenure'", "pg_notify("+connpool.Literal(channel(schema)),
+		`'"tenure"'`, connpool.Literal(pgx.Identifier{schema}.Sanitize()),
 		`"tenure"`, pgx.Identifier{schema}.Sanitize(),
 	).Replace(sql)
 }
-
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // channel returns the channel for the notifications of a schema.
 func channel(schema string) string {

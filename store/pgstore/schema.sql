@@ -94,7 +94,7 @@ UPDATE "tenure".state SET timeline = "tenure".timeline_1('') WHERE timeline = ''
 --
 -- Every process with a watch receives the notification. So it has the values only if they are small. Values on a lease get more
 -- room, because a hand-over waits for them. Otherwise it has an outline, with "?" for each value, and a process reads the values
--- that it watches. Older members cannot decode an outline, and read the log. inspect.go looks for the variable "outline".
+-- that it watches. Older members cannot decode an outline, and read the log. schema_inspect.go looks for the variable "outline".
 CREATE OR REPLACE FUNCTION "tenure".write_1(rev bigint, deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[])
 RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE

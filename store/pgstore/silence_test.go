@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // inPool opens a store with a pool of the program.
@@ -46,7 +47,7 @@ func TestSilentConnectionsAreLeft(t *testing.T) {
 			}
 			testenv.Check(t, operatetest.OutlivesSilence(t.Context(), t, st, other, func() {
 				var calls sync.WaitGroup
-				for range connections { // they leave idle connections
+				for range connpool.Connections { // they leave idle connections
 					calls.Go(func() {
 						if err := st.call(t.Context(), nothing, "SELECT pg_sleep(0.2)"); err != nil {
 							t.Error(err)
@@ -150,8 +151,8 @@ func TestOneLostCallRetiresAllConnections(t *testing.T) {
 	url, proxy := newDatabase(t), testenv.ProxyTo(t, server(t).Addr())
 	st := open(t, strings.Replace(url, server(t).Addr(), proxy.Addr, 1), Options{})
 	var releases []func()
-	for range connections {
-		_, release, err := st.pools.acquire(t.Context())
+	for range connpool.Connections {
+		_, release, err := st.pool.Acquire(t.Context())
 		testenv.Check(t, err)
 		releases = append(releases, release)
 	}

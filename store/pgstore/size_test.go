@@ -23,7 +23,7 @@ func TestTablesStaySmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	size := func() (bytes int64) {
-		err := st.pool.QueryRow(t.Context(), `SELECT sum(pg_total_relation_size(c.oid))::bigint FROM pg_class c
+		err := st.pool.Raw().QueryRow(t.Context(), `SELECT sum(pg_total_relation_size(c.oid))::bigint FROM pg_class c
 			JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'tenure' AND relkind = 'r' AND relname <> 'log'`).Scan(&bytes)
 		if err != nil {
 			t.Fatal(err)

@@ -11,11 +11,10 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // behindProxy opens a store whose logins have no time limit that a test could reach.
@@ -85,45 +84,6 @@ func TestAConnectionToAFullServerOutlastsAStall(t *testing.T) {
 	}
 }
 
-func TestAStallLeavesTwoLoginsAndAnAnswerCancelsThem(t *testing.T) {
-	t.Parallel()
-	st, proxy := behindProxy(t, newDatabase(t))
-	proxy.Retarget("")
-	proxy.Cut()
-	testenv.Eventually(t, "five logins", func() bool {
-		expire(t, st, "SELECT")
-		return proxy.Clients() > 5
-	})
-	testenv.Eventually(t, "two logins", func() bool { return st.pool.Stat().ConstructingConns() == 2 })
-	proxy.Heal()
-	backendOf(t, st)
-	testenv.Eventually(t, "no login", func() bool { return st.pool.Stat().ConstructingConns() == 0 })
-}
-
-func TestLoginsAtASilentAddressDoNotHoldUpTheNextOne(t *testing.T) {
-	t.Parallel()
-	st, proxy := behindProxy(t, newDatabase(t))
-	restore := proxy.Swallow()
-	testenv.Eventually(t, "three logins", func() bool {
-		expire(t, st, "SELECT")
-		return proxy.Clients() > 3
-	})
-	restore()
-	backendOf(t, st)
-}
-
-// The earlier calls are cancelled before they are overdue, and no later one comes.
-func TestALoneCallLeavesSilentConnections(t *testing.T) {
-	t.Parallel()
-	st := open(t, newDatabase(t), Options{})
-	for range connections {
-		_, release, err := st.pools.acquire(t.Context())
-		must(t, err)
-		defer release()
-	}
-	backendOf(t, st)
-}
-
 func TestAbandonedStatementsDoNotPileUpBehindATableLock(t *testing.T) {
 	t.Parallel()
 	db := newLimited(t, -1)
@@ -135,14 +95,14 @@ func TestAbandonedStatementsDoNotPileUpBehindATableLock(t *testing.T) {
 		for _, pid := range db.blocked() {
 			seen[pid] = true
 		}
-		return len(seen) > connections
+		return len(seen) > connpool.Connections
 	})
-	st.pools.doubt()
+	st.pool.Doubt()
 	testenv.Eventually(t, "their end", func() bool {
 		backendOf(t, st)
-		return len(db.blocked()) <= 1 || time.Since(began) >= callTimeout
+		return len(db.blocked()) <= 1 || time.Since(began) >= connpool.CallTimeout
 	})
-	if took := time.Since(began); took >= callTimeout {
+	if took := time.Since(began); took >= connpool.CallTimeout {
 		t.Errorf("the statements have waited for %v", took)
 	}
 }
@@ -194,40 +154,14 @@ func TestTheConnectionForNotificationsOutlastsAStall(t *testing.T) {
 	must(t, testenv.Retry(t, func(testenv.Scale) error {
 		conn, interval, err := st.listen(t.Context())
 		must(t, err)
-		defer hangUp(t.Context(), conn)
+		defer connpool.HangUp(t.Context(), conn)
 		proxy.Cut()
 		defer proxy.Heal()
-		defer time.AfterFunc(pingTimeout+time.Second, proxy.Heal).Stop()
+		defer time.AfterFunc(connpool.PingTimeout+time.Second, proxy.Heal).Stop()
 		if err := st.ping(t.Context(), conn, &pinger{}, interval); err != nil {
 			return testenv.Latef("%w", err)
 		}
 		return nil
-	}))
-}
-
-func TestASlowLoginGetsMoreTime(t *testing.T) {
-	t.Parallel()
-	t.Run("one host", func(t *testing.T) { slowLoginGetsMoreTime(t, "", loginTimeout) })
-	t.Run("two hosts", func(t *testing.T) { slowLoginGetsMoreTime(t, ","+testenv.ProxyTo(t, "").Addr, hostTimeout) })
-}
-
-func slowLoginGetsMoreTime(t *testing.T, otherHosts string, tooShort time.Duration) {
-	t.Helper()
-	slow := testenv.ProxyTo(t, server(t).Addr())
-	conf, err := parseConfig(strings.Replace(newDatabase(t), server(t).Addr(), slow.Addr+otherHosts, 1))
-	must(t, err)
-	conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if deadline, _ := ctx.Deadline(); time.Until(deadline) <= tooShort {
-			slow.Silence()
-		}
-		return conn.Ping(ctx)
-	}
-	must(t, testenv.Retry(t, func(testenv.Scale) error {
-		st, err := newStore(t.Context(), conf.Copy(), Options{})
-		if err != nil {
-			return testenv.Latef("%w", err)
-		}
-		return st.Close()
 	}))
 }
 
@@ -239,42 +173,11 @@ func afterAStall(t *testing.T) (*Store, *testenv.Proxy) {
 	proxy.Cut()
 	testenv.Eventually(t, "a slow login", func() bool {
 		expire(t, st, "SELECT")
-		return st.pools.slow()
+		return st.pool.Slow()
 	})
 	proxy.Heal()
-	testenv.Eventually(t, "no login", func() bool { return st.pool.Stat().ConstructingConns() == 0 })
+	testenv.Eventually(t, "no login", func() bool { return st.pool.Raw().Stat().ConstructingConns() == 0 })
 	return st, proxy
-}
-
-func TestAServerThatHasAnsweredLateIsSparedLogins(t *testing.T) {
-	t.Parallel()
-	st, proxy := afterAStall(t)
-	began, clients := time.Now(), proxy.Clients()
-	_, release, err := st.pools.acquire(t.Context())
-	must(t, err)
-	defer release()
-	st.pools.doubt()
-	ended := make(chan error, 1)
-	proxy.Retarget(server(t).Addr())
-	go func() { ended <- st.call(t.Context(), nothing, "SELECT") }()
-	testenv.Eventually(t, "a login", func() bool { return proxy.Clients() > clients })
-	if took := time.Since(began); took < slowLogin {
-		t.Errorf("the store has logged in after %v", took)
-	}
-	must(t, <-ended) // it still leaves a connection that does not answer
-}
-
-func TestAnswersCancelASlowLoginOnlyOnce(t *testing.T) {
-	t.Parallel()
-	var ls logins
-	for _, want := range []bool{true, false} {
-		cancelled := false
-		ls.running = []*login{{began: time.Now().Add(-slowLogin), cancel: func() { cancelled = true }}}
-		ls.backOff()
-		if cancelled != want {
-			t.Errorf("cancelled is %v, want %v", cancelled, want)
-		}
-	}
 }
 
 func TestTheFeedOfASlowServerOutlivesItsWatchAndDoesNotPoll(t *testing.T) {
@@ -286,33 +189,14 @@ func TestTheFeedOfASlowServerOutlivesItsWatchAndDoesNotPoll(t *testing.T) {
 		must(t, err)
 		break
 	}
-	if st.feed.Reader() == nil && st.pools.slow() && time.Since(began) < longIdle {
+	if st.feed.Reader() == nil && st.pool.Slow() && time.Since(began) < connpool.LongIdle {
 		t.Error("the next watch has to log in")
 	}
 	interval, err := st.onTimeout(&feedLoop{ctx: t.Context(), hinted: 1}, checkInterval)
 	must(t, err)
-	if interval != checkInterval && st.pools.slow() {
+	if interval != checkInterval && st.pool.Slow() {
 		t.Errorf("after a late notification the feed polls every %v", interval)
 	}
-}
-
-func TestAnIdleConnectionOutlastsASlowPing(t *testing.T) {
-	t.Parallel()
-	st, proxy := behindProxy(t, newDatabase(t))
-	conn, release, err := st.pools.acquire(t.Context())
-	must(t, err)
-	closes := st.pool.Config().ShouldPing(t.Context(), pgxpool.ShouldPingParams{Conn: conn, IdleDuration: time.Hour})
-	release()
-	if closes {
-		t.Fatal("the pool sends the ping, and closes a slow connection")
-	}
-	proxy.Retarget("")
-	proxy.Cut()
-	clients, ended := proxy.Clients(), make(chan error, 1)
-	go func() { ended <- st.call(t.Context(), nothing, "SELECT") }()
-	testenv.Eventually(t, "a login", func() bool { return proxy.Clients() > clients })
-	proxy.Heal()
-	must(t, <-ended)
 }
 
 func TestATimeoutNamesTheLogin(t *testing.T) {
@@ -325,32 +209,4 @@ func TestATimeoutNamesTheLogin(t *testing.T) {
 		_, err := st.Renew(ctx, 1)
 		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "login has not ended at "+proxy.Addr)
 	})
-}
-
-func TestASlowLoginDoesNotReplaceAConnectionThatIsAsSlow(t *testing.T) {
-	t.Parallel()
-	db := newLimited(t, -1)
-	conf, err := pgxpool.ParseConfig(db.url)
-	must(t, err)
-	var delay atomic.Int64
-	conf.BeforeConnect = func(context.Context, *pgx.ConnConfig) error {
-		time.Sleep(time.Duration(delay.Load())) // as in the queue of a pooler
-		return nil
-	}
-	pool, err := pgxpool.NewWithConfig(t.Context(), conf)
-	must(t, err)
-	t.Cleanup(pool.Close)
-	st, err := New(t.Context(), pool, Options{})
-	must(t, err)
-	testenv.CloseAtEnd(t, st)
-	delay.Store(int64(2 * time.Second))
-
-	old, release, err := st.pools.acquire(t.Context())
-	must(t, err)
-	defer release()
-	st.pools.doubt()
-	backendOf(t, st)
-	if generationOf(old).ctx.Err() != nil {
-		t.Error("the new connection has replaced the busy one")
-	}
 }

@@ -14,6 +14,9 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/handle"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
 // FromDB opens the store in the database of db, which GORM, sqlx and ent also have. It returns the same errors as [Open]. db must use
@@ -34,18 +37,18 @@ func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 	}
 	conf, err := pgxpool.ParseConfig("") // pgx takes no other Config
 	if err != nil {
-		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, withoutSecrets(err))
+		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, pgerr.WithoutSecrets(err))
 	}
 	conf.ConnConfig, conf.BeforeConnect = l.latest.Load().conf.Copy(), l.apply
 	if validate := conf.ConnConfig.ValidateConnect; validate != nil && !opts.ReadOnly {
 		conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-			if err := validate(ctx, conn); err != nil && !has[*pgconn.NotPreferredError](err) { // the program may prefer a standby
+			if err := validate(ctx, conn); err != nil && !pgerr.Has[*pgconn.NotPreferredError](err) { // the program may prefer a standby
 				return err
 			}
-			return onPrimary(ctx, conn)
+			return connpool.OnPrimary(ctx, conn)
 		}
 	}
-	notePoolers(conf, !opts.ReadOnly)
+	connpool.NotePoolers(conf, !opts.ReadOnly)
 	opts.lender = l
 	return newStore(ctx, conf, opts)
 }
@@ -69,7 +72,7 @@ func (l *lender) apply(_ context.Context, c *pgx.ConnConfig) error {
 	now := a.conf.Copy()
 	a.follow(now)
 	c.User, c.Password = now.User, now.Password
-	setServers(&c.Config, servers(&now.Config))
+	dsn.SetServers(&c.Config, dsn.Servers(&now.Config))
 	if a.role != "none" {
 		c.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 			if now.AfterConnect != nil {
@@ -85,7 +88,7 @@ func (l *lender) apply(_ context.Context, c *pgx.ConnConfig) error {
 
 // learn takes the account of the next connection that db lends.
 func (l *lender) learn(ctx context.Context, db *sql.DB) error {
-	bounded, cancel := context.WithTimeout(ctx, loginTimeout)
+	bounded, cancel := context.WithTimeout(ctx, connpool.LoginTimeout)
 	defer cancel()
 	conn, err := db.Conn(bounded)
 	if err != nil {
@@ -103,7 +106,7 @@ func (l *lender) learn(ctx context.Context, db *sql.DB) error {
 	if err := conn.QueryRowContext(bounded, "SHOW role", pgx.QueryExecModeExec).Scan(&a.role); err != nil { // the mode passes a pooler
 		return failDB(ctx, db, err)
 	}
-	a.follow = following(a.conf)
+	a.follow = dsn.Following(a.conf)
 	l.latest.Store(&a)
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 func programDB(t *testing.T, url string, hooks ...stdlib.OptionOpenDB) *sql.DB {
@@ -40,7 +41,7 @@ func fromDB(t *testing.T, db *sql.DB) *Store {
 
 // writeAnew commits on a new connection.
 func writeAnew(ctx context.Context, s *Store) error {
-	s.pools.retire()
+	s.pool.Retire()
 	_, err := s.Commit(ctx, store.Tx{Then: []store.Op{store.Put("k", []byte{0, 255}, store.NoLease)}})
 	return err
 }
@@ -108,7 +109,7 @@ func TestTheHooksOfADBGiveThePasswordAndTheRole(t *testing.T) {
 		rotate()
 		listener, _, err := s.listen(t.Context())
 		testenv.Check(t, err)
-		hangUp(t.Context(), listener)
+		connpool.HangUp(t.Context(), listener)
 
 		exec1(t, url, "ALTER ROLE "+user+" PASSWORD 'unknown to the hook'")
 		for range 3 {

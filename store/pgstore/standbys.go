@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // A spare standby is one beyond those that must confirm a commit, as with ANY 1 of two. It may lack acknowledged commits. If it is
@@ -25,9 +24,7 @@ const (
 	// recountPause is the time between two counts while a standby is missing.
 	recountPause = 100 * time.Millisecond
 
-	// Any user sees these columns. Only logical replication connects to a database.
-	connectedSQL = `(SELECT count(*) FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid) WHERE a.datid IS NULL AND r.application_name <> 'pg_basebackup')`
-	standbysSQL  = `SELECT current_setting('synchronous_standby_names'), ` + connectedSQL + `,
+	standbysSQL = `SELECT current_setting('synchronous_standby_names'), ` + connpool.ConnectedSQL + `,
 		(SELECT value FROM "tenure".entries WHERE substr(key, 1, 1000) = $1 AND key = $1)`
 )
 
@@ -50,25 +47,8 @@ func (s *Store) countStandbys(ctx context.Context) (n standbys, err error) {
 	if errors.Is(err, store.ErrDenied) { // an administrator has hidden the views
 		err = s.call(ctx, firstRow(&names), `SELECT current_setting('synchronous_standby_names')`)
 	}
-	n.required, n.listed = parseStandbyNames(names)
+	n.required, n.listed = connpool.ParseStandbyNames(names)
 	return n, err
-}
-
-var (
-	quotedName   = regexp.MustCompile(`"[^"]*"`)
-	standbyCount = regexp.MustCompile(`(?i)^\s*(?:ANY|FIRST)?\s*(\d{1,9})\s*\(`)
-)
-
-// parseStandbyNames reads a value of synchronous_standby_names, such as "ANY 1 (a, b)" or "a, b".
-func parseStandbyNames(value string) (required, listed int) {
-	if strings.TrimSpace(value) == "" {
-		return 0, 0
-	}
-	value, required = quotedName.ReplaceAllString(value, "name"), 1
-	if match := standbyCount.FindStringSubmatch(value); match != nil {
-		required, _ = strconv.Atoi(match[1]) // the pattern admits only numbers
-	}
-	return required, 1 + strings.Count(value, ",")
 }
 
 // replicated is the store over a server with synchronous standbys.

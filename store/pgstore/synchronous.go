@@ -3,12 +3,15 @@ package pgstore
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // A server that waits for a synchronous standby has committed already, and cannot roll back. If somebody cancels the statement or
@@ -46,9 +49,6 @@ func waitWasCancelled(conn *pgx.Conn) bool {
 const synchronousHint = "postgres: the server replicates synchronously, but synchronous=on is not set, so jobs and free elections wait for their TTL " +
 	"after a failover: add synchronous=on to the URL of all members if only a synchronous standby is ever promoted, or else synchronous=off"
 
-// waitsForStandbys reads a value of synchronous_commit.
-func waitsForStandbys(commit string) bool { return commit != "off" && commit != "local" }
-
 // checkReplication compares the server's settings with Options.Synchronous. It also notes whether the tables are subscribed.
 func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
 	var standbys, commit, lack string
@@ -62,7 +62,7 @@ func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err er
 	switch {
 	case standbys == "":
 		lack = "synchronous_standby_names is empty"
-	case !waitsForStandbys(commit):
+	case !connpool.WaitsForStandbys(commit):
 		lack = "synchronous_commit is " + commit
 	case !s.synchronous && !s.noHint:
 		v.Warning = synchronousHint
@@ -73,4 +73,38 @@ func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err er
 			"remove synchronous=on, unless the storage itself replicates each commit"
 	}
 	return v, nil
+}
+
+const subscriberWarning = "postgres: the server is a logical subscriber of Tenure's tables, so another member may lead on the publisher, " +
+	"and writes here can stop the subscription: restart this member with only the publisher in its URL, or drop the subscription if the switch is over"
+
+// leaveIfStalled looks for a newer primary while a call hangs. ctx has the call's deadline. The caller calls ended after the call.
+func (s *Store) leaveIfStalled(ctx context.Context) (ended func()) {
+	timeline, synchronous := s.pool.Server()
+	if !synchronous {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	deadline, _ := ctx.Deadline()
+	look := func() {
+		for again := true; again; again = retry.Sleep(ctx, connpool.StallTime) {
+			if now, _ := s.pool.Server(); now != timeline {
+				return
+			}
+			if s.pool.Advance(s.ctx) { // a login may take longer than the call has left
+				s.silence.Lost(time.Now())
+			}
+		}
+	}
+	timer := time.AfterFunc(min(connpool.StallTime, max(time.Until(deadline)*3/4, connpool.StallTime/4)), func() {
+		s.mu.Lock() // prevents a new goroutine during Close
+		defer s.mu.Unlock()
+		if s.ctx.Err() == nil {
+			s.running.Go(look)
+		}
+	})
+	return func() {
+		timer.Stop()
+		cancel()
+	}
 }

@@ -43,7 +43,7 @@ func TestACancelledWaitForTheStandbyIsAnUnknownOutcome(t *testing.T) {
 		}
 	}
 	standby.Kill()
-	admin := open(t, url, Options{}).pool
+	admin := open(t, url, Options{}).pool.Raw()
 	for _, w := range writes {
 		done := make(chan error, 1)
 		go func() { done <- w.do() }()

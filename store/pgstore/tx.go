@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
 // Tx calls fn in a transaction that commits only while the term t is current. db is a pool or a connection of yours, to the
@@ -78,7 +79,7 @@ func (s *Store) txInPool(ctx context.Context, pool *pgxpool.Pool, t tenure.Term,
 	defer conn.Release()
 	tx, refusal := s.beginWithFence(ctx, conn.Conn(), guard.Cond(), s.limit(t, guard))
 	if isReadOnly(refusal) {
-		hangUp(ctx, conn.Conn()) // the pool drops it; a new connection may find a primary
+		connpool.HangUp(ctx, conn.Conn()) // the pool drops it; a new connection may find a primary
 	}
 	if refusal != nil {
 		return refusal, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
 // poolLag is how long the program's pool may fail while the store answers. After that the pool is at fault, and a leader that
@@ -50,7 +51,7 @@ func (o *outageWait) wait(ctx context.Context) bool {
 // also have talked to other servers.
 func (o *outageWait) explains(ctx context.Context, err error) bool {
 	v, ok := o.term.(verifier)
-	return ended(err) || isOutage(err) && ok && errors.Is(v.Verify(ctx), store.ErrUnavailable)
+	return pgerr.Ended(err) || isOutage(err) && ok && errors.Is(v.Verify(ctx), store.ErrUnavailable)
 }
 
 // reconnects reports whether a handle of the program may replace a dead connection.
@@ -65,13 +66,13 @@ func reconnects(db any) bool {
 // isOutage reports whether an error of any driver says that the server is out of reach, stops, starts, is full or is a standby.
 func isOutage(err error) bool {
 	if code := sqlState(err); code != "" {
-		return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57P") || code == readOnlyServer || code == noConnection
+		return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57P") || code == pgerr.ReadOnlyServer || code == pgerr.NoConnection
 	}
-	broken := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, driver.ErrBadConn) || connClosed(err)
-	return broken || has[*net.OpError](err) || has[*pgconn.ConnectError](err)
+	broken := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, driver.ErrBadConn) || pgerr.ConnClosed(err)
+	return broken || pgerr.Has[*net.OpError](err) || pgerr.Has[*pgconn.ConnectError](err)
 }
 
-func isReadOnly(err error) bool { return sqlState(err) == readOnlyServer }
+func isReadOnly(err error) bool { return sqlState(err) == pgerr.ReadOnlyServer }
 
 // sqlState returns the server's code in an error of any driver, or "".
 func sqlState(err error) string {

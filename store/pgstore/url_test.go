@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
@@ -43,11 +44,11 @@ func TestURLsOfPostgres(t *testing.T) {
 	if got := storeurl.Redacted("postgres://u:secret@h/d?password=secret&x=1"); strings.Contains(got, "secret") {
 		t.Errorf("shown as %q", got)
 	}
-	here, _ := spellURL("postgres://h/d?sslcert=a.pem&sslrootcert=system")
+	here, _ := dsn.SpellURL("postgres://h/d?sslcert=a.pem&sslrootcert=system")
 	if !strings.Contains(here, "sslcert=%2F") || !strings.Contains(here, "sslrootcert=system") {
 		t.Errorf("elsewhere it is %q", here)
 	}
-	if got, _ := spellURL("postgres://h/d?sslcert=/my%20certs/a+b"); !strings.HasSuffix(got, "=%2Fmy%20certs%2Fa%2Bb") {
+	if got, _ := dsn.SpellURL("postgres://h/d?sslcert=/my%20certs/a+b"); !strings.HasSuffix(got, "=%2Fmy%20certs%2Fa%2Bb") {
 		t.Errorf("a space and a plus sign become %q", got)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -1,0 +1,69 @@
+package pgstore
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
+)
+
+const (
+	// sharedInterval is how often a feed without a connection of its own reads the log.
+	sharedInterval = 200 * time.Millisecond
+	// listenPause is about how long a feed polls after the server has refused its connection as one too many.
+	listenPause = 10 * time.Second
+)
+
+// follow fills the tail until the feed ends: from notifications if the store may have a connection for them, else by polling.
+func (s *Store) follow(f *feedLoop) error {
+	if s.polls {
+		return s.poll(f.ctx, f)
+	}
+	for {
+		if err := s.receive(f); !pgerr.TooMany(err) {
+			return err
+		}
+		pause, cancel := context.WithTimeout(f.ctx, retry.Around(listenPause))
+		err := s.poll(pause, f)
+		cancel()
+		if err != nil || f.ctx.Err() != nil {
+			return cmp.Or(err, f.ctx.Err())
+		}
+	}
+}
+
+// poll reads the log over the connection for calls, until ctx ends or a read fails.
+func (s *Store) poll(ctx context.Context, f *feedLoop) error {
+	next := time.NewTimer(sharedInterval)
+	defer next.Stop()
+	for {
+		if err := s.resume(f); err != nil {
+			return err
+		}
+		next.Reset(sharedInterval)
+		select {
+		case <-next.C:
+		case <-f.news:
+		case <-ctx.Done():
+			return f.ctx.Err()
+		}
+		s.mu.Lock()
+		ahead := f.ahead
+		s.mu.Unlock()
+		if ahead {
+			return errAhead
+		}
+	}
+}
+
+// nudge makes a feed that polls read the log now. So the watches of a store see its own commits at once.
+func (s *Store) nudge() {
+	if f := s.feed.Reader(); f != nil {
+		select {
+		case f.news <- struct{}{}:
+		default:
+		}
+	}
+}

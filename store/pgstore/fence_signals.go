@@ -1,0 +1,64 @@
+package pgstore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// signalsSQL returns the rights of fence_queue.go and fence_holders.go that the user lacks. Everybody has them, unless they were revoked.
+const signalsSQL = `SELECT current_user::text,
+	ARRAY(SELECT 'EXECUTE ON FUNCTION ' || f FROM unnest('{pg_advisory_xact_lock(bigint),pg_advisory_xact_lock_shared(bigint)}'::text[]) f
+		WHERE NOT has_function_privilege(f, 'EXECUTE')),
+	ARRAY(SELECT 'EXECUTE ON FUNCTION ' || oid::regprocedure FROM pg_proc
+			WHERE proname IN ('pg_terminate_backend', 'pg_lock_status') AND pronamespace = 'pg_catalog'::regnamespace
+			AND NOT has_function_privilege(oid, 'EXECUTE')
+		UNION ALL SELECT 'SELECT ON ' || v FROM unnest('{pg_locks,pg_stat_activity}'::text[]) v WHERE NOT has_table_privilege(v, 'SELECT'))`
+
+// strangersSQL returns the users that may run fenced transactions, and whose backends this one may not terminate. Superusers and the
+// owner of the tables are often only administrators. So they count only while a program of theirs is connected that may be a member.
+const strangersSQL = `SELECT r.rolname::text, r.rolsuper FROM pg_roles r, pg_class c
+	WHERE c.oid = to_regclass('"tenure"' || '.entries') AND r.rolcanlogin
+	AND NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
+	AND (r.rolsuper OR NOT pg_has_role(r.oid, 'USAGE') AND NOT pg_has_role('pg_signal_backend', 'USAGE'))
+	AND (r.rolname = session_user OR has_any_column_privilege(r.oid, c.oid, 'UPDATE') AND (NOT pg_has_role(r.oid, c.relowner, 'USAGE')
+		OR EXISTS (SELECT FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
+			AND (application_name = 'tenure' OR r.oid = c.relowner AND application_name NOT IN ('psql', 'pg_dump')))))
+	ORDER BY r.rolsuper, 1 LIMIT 5`
+
+// checkSignals returns a warning if this member could not get past the fenced transactions of another one.
+func (s *Store) checkSignals(ctx context.Context) (warning string, err error) {
+	var user string
+	var forGates, forSignals []string
+	if err := s.call(ctx, firstRow(&user, &forGates, &forSignals), signalsSQL); err != nil {
+		return "", err
+	}
+	s.ungated = len(forGates) > 0
+	const frozen = "postgres: a leader that freezes in Store.Tx can block its election, because user %q "
+	to := " TO " + pgx.Identifier{user}.Sanitize()
+	if lacks := slices.Concat(forGates, forSignals); len(lacks) > 0 {
+		return fmt.Sprintf(frozen+"lacks rights; let an administrator run: GRANT %s%s", user, strings.Join(lacks, to+"; GRANT "), to), nil
+	}
+	var strangers []string
+	var name string
+	var super bool // the last one
+	err = s.call(ctx, func(rows pgx.Rows) error {
+		strangers = nil
+		_, err := pgx.ForEachRow(rows, []any{&name, &super}, func() error {
+			strangers = append(strangers, fmt.Sprintf("%q", name))
+			return nil
+		})
+		return err
+	}, strangersSQL)
+	if err != nil || len(strangers) == 0 {
+		return "", err
+	}
+	remedy := "let all members use one user, or let an administrator run: GRANT pg_signal_backend" + to
+	if super {
+		remedy = "let all members use one user that is no superuser"
+	}
+	return fmt.Sprintf(frozen+"may not terminate the backends of %s; %s", user, strings.Join(strangers, ", "), remedy), nil
+}

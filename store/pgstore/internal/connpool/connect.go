@@ -1,0 +1,184 @@
+package connpool
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/tenure-go/tenure/internal/retry"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
+)
+
+const (
+	slowLogin   = time.Second // a healthy server needs less
+	loginMemory = time.Minute // how long the store remembers a slow login
+)
+
+// logins has the state of the logins for calls. doc.go has their rules.
+type logins struct {
+	running      []*login      // the oldest comes first
+	failed       login         // the latest one whose error calls get
+	began, ended time.Time     // the latest of each
+	took         time.Duration // by the latest success, or by a longer one that was cancelled since
+	backoff      time.Duration // the age of the login that an answer has cancelled; a success resets it
+	fullUntil    time.Time
+}
+
+type login struct {
+	began  time.Time
+	cancel context.CancelFunc // never called after a success, because it would close the connection
+	err    error
+	adds   bool // all connections have answered since it began, so it replaces none
+}
+
+// cancel ends all logins.
+func (ls *logins) cancel() {
+	for _, l := range ls.running {
+		l.cancel()
+		ls.took, ls.ended = max(ls.took, time.Since(l.began)), time.Now()
+	}
+	ls.running = nil
+}
+
+// backOff is called when all connections have answered. A cancelled login stays in the server's queue and delays the next one,
+// so a store that always cancelled would never get another connection from a slow server.
+func (ls *logins) backOff() {
+	if ls.recentBackoff() < slowLogin {
+		ls.backoff = ls.age()
+		ls.cancel()
+	}
+	for _, l := range ls.running {
+		l.adds = true
+	}
+}
+
+// age returns how long the oldest login has run.
+func (ls *logins) age() time.Duration {
+	if len(ls.running) == 0 {
+		return 0
+	}
+	return time.Since(ls.running[0].began)
+}
+
+func (ls *logins) recentBackoff() time.Duration {
+	if time.Since(ls.ended) > loginMemory {
+		return 0
+	}
+	return ls.backoff
+}
+
+// Slow reports whether a login hangs, or has just done so while the connections worked.
+func (p *Pool) Slow() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.logins.recentBackoff(), p.logins.age()) >= slowLogin
+}
+
+// startLogin starts a login for a waiting call, if one is due. It returns an error if the call should give up.
+func (p *Pool) startLogin(ctx context.Context, arrived time.Time) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	g, ls, now := p.current, &p.logins, time.Now()
+	if now.Sub(ls.ended) > loginMemory {
+		ls.took, ls.backoff = 0, 0
+	}
+	patience, silence := ls.took, QueueTimeout
+	if deadline, bounded := ctx.Deadline(); bounded {
+		patience, silence = min(patience, deadline.Sub(arrived)/4), min(silence, deadline.Sub(arrived)/2)
+	}
+	switch {
+	case p.ctx.Err() != nil:
+		return store.ErrClosed
+	case p.own.Stat().IdleConns() > 0:
+		return nil
+	case !ls.failed.began.Before(arrived):
+		return ls.failed.err
+	case g.busy > 0 && (len(ls.running) > 0 || now.Sub(arrived) < ls.backoff) && min(now.Sub(g.quiet), now.Sub(ls.began)) < min(ls.backoff, silence):
+		return nil
+	case p.rest.holds(g):
+		return nil
+	case g.urgent:
+	case len(ls.running) > 0, g.busy > 0 && now.Before(ls.fullUntil):
+		return nil
+	case g.busy == 0, g.suspects > 0:
+	case g.busy >= Connections, now.Sub(arrived) < patience:
+		return nil
+	}
+	if len(ls.running) > 1 {
+		ls.running[1].cancel()
+		ls.running = ls.running[:1]
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	l := &login{began: now, cancel: cancel}
+	ls.running, ls.began, g.urgent = append(ls.running, l), now, false
+	p.running.Go(func() { p.connect(ctx, l) })
+	return nil
+}
+
+// connect runs a login. It passes the connection straight to the first call, because a hook of the pool may drop each released one.
+func (p *Pool) connect(ctx context.Context, l *login) {
+	defer p.wake()
+	pooled, err := withAccount(ctx, p, func(ctx context.Context) (*pgxpool.Conn, error) {
+		return p.own.Acquire(context.WithValue(context.WithoutCancel(ctx), loginContext{}, ctx)) // or the pool would keep a closed socket
+	})
+	lent, replaces := p.endLogin(ctx, l, pooled, err)
+	if replaces {
+		for _, old := range p.own.AcquireAllIdle(ctx) {
+			p.lend(old).release() // closes it
+		}
+	}
+	if lent.conn != nil {
+		select {
+		case p.fresh <- lent:
+		default:
+			lent.release()
+		}
+	} else if err == nil {
+		HangUp(ctx, pooled.Conn()) // the pool drops it
+		pooled.Release()
+	}
+}
+
+// endLogin records the result of a login. It lends the connection, unless the login was cancelled.
+func (p *Pool) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, err error) (lent loan, replaces bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ls := &p.logins
+	ls.running = slices.DeleteFunc(ls.running, func(other *login) bool { return other == l })
+	switch {
+	case err == nil && generationOf(pooled.Conn()) != nil: // an old connection has become idle first
+		lent = p.lendLocked(pooled)
+	case ctx.Err() != nil:
+	case err == nil:
+		ls.cancel()
+		ls.took, ls.backoff, ls.ended, p.current.urgent = time.Since(l.began), 0, time.Now(), false
+		p.spares.loggedIn(ls.took)
+		replaces = p.current.suspects > 0 && !l.adds && !p.current.mayBeSlow(ls.took)
+		if replaces {
+			p.nextGeneration()
+		}
+		lent = p.lendLocked(pooled)
+	case pgerr.TooMany(err) && p.current.busy+int(p.own.Stat().IdleConns()) > 0:
+		ls.fullUntil = time.Now().Add(retry.Around(fullPause))
+	case p.limit.raisedSince(l.began): // the next one has more time
+	default:
+		ls.failed = login{began: l.began, err: err}
+	}
+	return lent, replaces
+}
+
+// Dedicated logs in as the pool would, for a connection that receives notifications. The caller closes it.
+func (p *Pool) Dedicated(ctx context.Context) (*pgx.Conn, error) {
+	return withAccount(ctx, p, func(ctx context.Context) (*pgx.Conn, error) {
+		conf := p.own.Config() // a copy
+		if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
+			return nil, err
+		}
+		conf.ConnConfig.OnNotification = nil // a handler of the program would take the notifications
+		return pgx.ConnectConfig(ctx, conf.ConnConfig)
+	})
+}

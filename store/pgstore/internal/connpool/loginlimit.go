@@ -1,0 +1,58 @@
+package connpool
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// loginLimit triples the time for logins, for loginMemory, after one has timed out although its server had begun to answer. A silent
+// address does not count: the next one would be tried later.
+type loginLimit struct {
+	raised atomic.Pointer[time.Time]
+}
+
+func (l *loginLimit) raisedSince(t time.Time) bool {
+	at := l.raised.Load()
+	return at != nil && at.After(t)
+}
+
+// apply adds the rule to the settings of one login.
+func (l *loginLimit) apply(conf *pgconn.Config) {
+	if l.raisedSince(time.Now().Add(-loginMemory)) {
+		conf.ConnectTimeout *= 3
+		return
+	}
+	dial := conf.DialFunc
+	conf.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		deadline, _ := ctx.Deadline() // ctx itself may end with the dial
+		return &limitedSocket{Conn: conn, limit: l, deadline: deadline}, nil
+	}
+}
+
+type limitedSocket struct {
+	net.Conn
+	limit    *loginLimit
+	deadline time.Time // of the login; a timeout at another time is that of a statement
+	heard    atomic.Bool
+}
+
+// Read implements net.Conn.
+func (s *limitedSocket) Read(b []byte) (int, error) {
+	n, err := s.Conn.Read(b)
+	if err == nil {
+		s.heard.Store(true)
+	} else if s.heard.Load() && errors.Is(err, os.ErrDeadlineExceeded) && time.Since(s.deadline).Abs() < time.Second {
+		s.limit.raised.Store(new(time.Now()))
+	}
+	return n, err
+}

@@ -1,0 +1,118 @@
+package connpool
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
+)
+
+// probe is the result of one login of a search.
+type probe struct {
+	choice
+	place int // in the order of the search
+	role  logicalRole
+	ended bool
+	err   error
+}
+
+func (p probe) pending() bool { return !p.ended }
+
+func (p probe) mayWork() bool { return p.err == nil }
+
+// doubtful reports whether another primary may have replaced the server.
+func (p probe) doubtful(timeline uint64) bool { return p.stalled || p.behind(timeline) }
+
+// replaces reports whether p is better than a host before it. The timelines of a publisher and its subscriber are unrelated.
+func (p probe) replaces(earlier probe, timeline uint64) bool {
+	if p.role != noLogicalRole && !earlier.doubtful(timeline) || p.role == logicalSubscriber && earlier.role != logicalSubscriber {
+		return false
+	}
+	return p.timeline > earlier.timeline
+}
+
+// bestProbe returns the best host so far, or nil. It is final if the search need not wait for the others.
+func bestProbe(all []probe, timeline uint64) (best *probe, final bool) {
+	for i, p := range all {
+		if p.ended && p.err == nil && (best == nil || p.replaces(*best, timeline)) {
+			best = &all[i]
+		}
+	}
+	if best == nil || best.doubtful(timeline) {
+		return best, false
+	}
+	return best, best.role == noLogicalRole || !slices.ContainsFunc(all[:best.place], probe.pending)
+}
+
+// search returns the first host that accepts a login. It begins with best, and tries the next host when the one before has
+// failed or takes long. If a server is stalled or has less than this timeline, the other hosts get HostTimeout to show a higher one.
+// If it takes part in logical replication, the hosts before it get that time to answer.
+func (h *hosts) search(ctx context.Context, conf *pgconn.Config, best host, timeline uint64) (choice, error) {
+	var all []probe
+	first, others := split(conf, best)
+	for _, s := range append(first, others...) {
+		if !slices.ContainsFunc(all, func(p probe) bool { return p.host == hostOf(s) }) {
+			all = append(all, probe{choice: choice{host: hostOf(s)}, place: len(all)})
+		}
+	}
+	var logins sync.WaitGroup
+	defer logins.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs, ended := make([]error, len(all)), make(chan probe, len(all))
+	next := time.NewTimer(0)
+	defer next.Stop()
+	var found *probe
+	var enough <-chan time.Time
+	for begun := 0; slices.ContainsFunc(all, probe.pending); {
+		select {
+		case <-next.C:
+			if begun < len(all) {
+				p, contested := all[begun], slices.ContainsFunc(all[:begun], probe.mayWork)
+				logins.Go(func() { ended <- h.try(ctx, conf, p, contested, timeline) })
+				begun++
+				next.Reset(Stagger)
+			}
+		case p := <-ended:
+			all[p.place], errs[p.place] = p, p.err
+			switch better, final := bestProbe(all, timeline); {
+			case final:
+				return better.choice, nil
+			case better != found:
+				found, enough = better, time.After(HostTimeout)
+			}
+			next.Reset(0)
+		case <-enough:
+			return found.choice, nil
+		}
+	}
+	if found == nil {
+		return choice{}, errors.Join(errs...)
+	}
+	return found.choice, nil
+}
+
+// try logs in and out. The pool cannot take over a connection. A host is contested unless all hosts before it have failed.
+// The role costs a round trip, so try asks for it only if the search may have to compare two hosts.
+func (h *hosts) try(ctx context.Context, conf *pgconn.Config, p probe, contested bool, timeline uint64) probe {
+	conf = conf.Copy()
+	its, _ := split(conf, p.host)
+	dsn.SetServers(conf, its)
+	conf.AfterConnect = nil
+	conn, err := pgconn.ConnectConfig(ctx, conf)
+	p.ended, p.err = true, err
+	if err != nil {
+		return p
+	}
+	defer func() { _ = conn.Close(ctx) }() // nothing was written
+	p.standing = standingOf(conn)
+	if contested || p.doubtful(timeline) {
+		p.role = askLogicalRole(ctx, conn, h.schema)
+	}
+	return p
+}

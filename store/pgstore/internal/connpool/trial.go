@@ -1,0 +1,55 @@
+package connpool
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// trialRemedy names no other schema, because a publication may include that one, too.
+const trialRemedy = "to test this server, create an empty database on it, and name that in the URL"
+
+// HarmError says why "tenure verify" and "tenure bench" must not write to a server.
+type HarmError struct{ error }
+
+// guardTrial makes a login fail if writes could stop a subscription. Each login checks, because a later one may reach another server.
+// The check follows the choice of a host, so a trial never tests another host in place of the one that members would use.
+func guardTrial(conf *pgconn.Config, schema string) {
+	after := conf.AfterConnect
+	conf.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		if err := checkTrial(ctx, conn, schema); err != nil || after == nil {
+			return err
+		}
+		return after(ctx, conn)
+	}
+}
+
+func checkTrial(ctx context.Context, conn *pgconn.PgConn, schema string) error {
+	ctx, cancel := context.WithTimeout(ctx, LoginTimeout)
+	defer cancel()
+	switch subscribed, err := catalogShows(ctx, conn, SubscribedSQL(Literal(schema))); {
+	case err != nil:
+		return err
+	case subscribed:
+		return HarmError{fmt.Errorf("the server is a logical subscriber of the tables in schema %q, and a write to them can stop the subscription; %s",
+			schema, trialRemedy)}
+	}
+	if published, err := publishesNewTables(ctx, conn, schema); !published {
+		return err
+	}
+	return HarmError{fmt.Errorf("schema %q has no tables of Tenure yet, and a publication would include them, which stops each subscriber that lacks them; %s",
+		schema, trialRemedy)}
+}
+
+// publishesNewTables reports whether the store's tables are absent, and a subscriber may get their rows as soon as they are made.
+func publishesNewTables(ctx context.Context, conn *pgconn.PgConn, schema string) (bool, error) {
+	if possible, err := catalogShows(ctx, conn, "NOT EXISTS ("+tablesSQL(Literal(schema))+") AND "+slotSQL); !possible {
+		return false, err
+	}
+	if all, err := catalogShows(ctx, conn, "EXISTS (SELECT FROM pg_publication WHERE puballtables)"); all || err != nil {
+		return all, err
+	}
+	// Servers before version 15 lack this catalog.
+	return catalogShows(ctx, conn, "EXISTS (SELECT FROM pg_publication_namespace JOIN pg_namespace n ON n.oid = pnnspid WHERE nspname = "+Literal(schema)+")")
+}

@@ -1,0 +1,164 @@
+// Package dsn turns a URL or a list of settings into the configuration of pgx. It reads the files that they name, and opens no connection.
+package dsn
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/jackc/pgpassfile"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/tenure-go/tenure/internal/credentials"
+)
+
+// Parse is pgxpool.ParseConfig, but knows more parameters, and also reads files with a byte-order mark, in UTF-16, or in DER.
+func Parse(address string) (*pgxpool.Config, error) {
+	address, err := forLibpq(address)
+	if err != nil {
+		return nil, err
+	}
+	c := conversion{address: address, files: filesOf(address)}
+	if err := c.files.checkSizes(); err != nil {
+		return nil, err
+	}
+	if c.files.hostaddr != "" && c.files.host == "" && !urlWithHost.MatchString(address) {
+		c.set("host", c.files.hostaddr) // pgx would choose a Unix socket, and no TLS
+	}
+	defer c.removeCopies()
+	// A bad file counts only if pgx fails, too: it may not need the file, or may have the key's passphrase.
+	bad := cmp.Or(c.service(), c.authorities(), c.pair(), c.passwords())
+	conf, err := parsePool(c.address)
+	if err != nil {
+		err = withoutAddress(err)
+		bad = cmp.Or(adviceFor(err), bad)
+		if bad != nil {
+			err = fmt.Errorf("%w; %w", err, bad)
+		}
+		return nil, err
+	}
+	if errors.Is(bad, errNoCopy) { // pgx may have skipped a part of the original
+		return nil, bad
+	}
+	for _, add := range c.secrets {
+		add(&conf.ConnConfig.Config)
+	}
+	return conf, applyLeftovers(conf.ConnConfig)
+}
+
+// conversion changes an address so that pgx reads only plain files. Secrets never go to disk.
+type conversion struct {
+	address string
+	files   files
+	copies  []string               // temporary files
+	secrets []func(*pgconn.Config) // each adds a secret to the parsed address
+}
+
+func (c *conversion) set(param, value string) { c.address = WithParam(c.address, param, value) }
+
+var errNoCopy = errors.New("cannot convert")
+
+// useCopy sets a parameter to a temporary file with the converted content of the original.
+func (c *conversion) useCopy(param, original string, content []byte) error {
+	file, err := os.CreateTemp("", "tenure-"+param+"-")
+	if err == nil {
+		c.copies = append(c.copies, file.Name())
+		_, err = file.Write(content)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("%w %s: %w; save it as ASCII text", errNoCopy, original, err)
+	}
+	c.set(param, file.Name())
+	return nil
+}
+
+func (c *conversion) removeCopies() {
+	for _, name := range c.copies {
+		_ = os.Remove(name) // it holds no secret
+	}
+}
+
+func (c *conversion) service() error {
+	if !c.files.convertServices {
+		return nil
+	}
+	if c.files.service == nil {
+		c.set("servicefile", os.DevNull) // pgx reports the unknown service
+		return nil
+	}
+	text := fmt.Appendf(nil, "[%s]\n", c.files.service.Name)
+	for name, value := range c.files.service.Settings {
+		switch {
+		case name == "password" && value != "":
+			placeholder := rand.Text() // the address can override it
+			text = fmt.Appendf(text, "%s=%s\n", name, placeholder)
+			c.secrets = append(c.secrets, func(conf *pgconn.Config) {
+				if conf.Password == placeholder {
+					conf.Password = value
+				}
+			})
+		case name == "sslpassword":
+			c.set(name, cmp.Or(paramsOf(c.address)[name], value))
+		default:
+			text = fmt.Appendf(text, "%s=%s\n", name, value)
+		}
+	}
+	return c.useCopy("servicefile", c.files.services, text)
+}
+
+// authorities gives pgx a file, because sslmode=require verifies the server only if sslrootcert names one.
+func (c *conversion) authorities() error {
+	text, err := credentials.MendAuthorities(c.files.authorities)
+	if text == nil {
+		return err
+	}
+	return c.useCopy("sslrootcert", c.files.authorities, text)
+}
+
+func (c *conversion) pair() error {
+	cert, key, err := credentials.MendPair(c.files.cert, c.files.key)
+	if cert == nil {
+		return err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return err
+	}
+	c.set("sslcert", "")
+	c.set("sslkey", "")
+	c.secrets = append(c.secrets, func(conf *pgconn.Config) {
+		for _, s := range Servers(conf) {
+			if s.TLSConfig != nil {
+				s.TLSConfig.Certificates = []tls.Certificate{pair}
+			}
+		}
+	})
+	return nil
+}
+
+func (c *conversion) passwords() error {
+	text, converted := credentials.MendText(c.files.passwords)
+	if !converted {
+		return nil
+	}
+	entries, err := pgpassfile.ParsePassfile(bytes.NewReader(text))
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.files.passwords, err)
+	}
+	c.set("passfile", "")
+	c.secrets = append(c.secrets, func(conf *pgconn.Config) {
+		host := conf.Host
+		if network, _ := pgconn.NetworkAddress(host, conf.Port); network == "unix" {
+			host = "localhost"
+		}
+		conf.Password = cmp.Or(conf.Password, entries.FindPassword(host, strconv.Itoa(int(conf.Port)), conf.Database, conf.User))
+	})
+	return nil
+}

@@ -1,0 +1,157 @@
+// Package pgerr sorts the errors of PostgreSQL, of poolers and of pgx into those of package store, and knows their remedies.
+package pgerr
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/store"
+)
+
+// Codes of the server's errors.
+const (
+	ReadOnlyServer  = "25006"
+	wrongPassword   = "28P01"
+	NoDatabase      = "3D000"
+	NoSchema        = "3F000"
+	NotSerializable = "40001"
+	Deadlock        = "40P01"
+	NoRight         = "42501"
+	NoFunction      = "42883"
+	NoTable         = "42P01"
+	WrongState      = "55000"
+	NoConnection    = "53300"
+	LockTimeout     = "55P03"
+)
+
+// HasCode reports whether the server has answered with one of these codes.
+func HasCode(err error, codes ...string) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains(codes, e.Code)
+}
+
+// LacksIdentity reports whether a publication forbids a change, because the table has no replica identity.
+func LacksIdentity(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.Code == WrongState && e.Routine == "CheckCmdReplicaIdentity" // the text may be translated
+}
+
+// QueueIsFull reports whether the server has rolled back a commit, because it has no room for its notification.
+func QueueIsFull(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.Code == "54000" && e.File == "async.c"
+}
+
+// TooMany reports whether the server or a pooler has refused a login because it has too many connections.
+func TooMany(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (e.Code == NoConnection || poolerIsFull(e))
+}
+
+func poolerIsFull(e *pgconn.PgError) bool {
+	return poolerSays(e, "no more connections allowed", "connections exceeded")
+}
+
+// poolerSays reads the text, because PgBouncer has one code for all its errors, and for the server's refusals that it passes on.
+func poolerSays(e *pgconn.PgError, texts ...string) bool {
+	return e.Code == "08P01" && slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(e.Message, text) })
+}
+
+// ServerError returns an error of a kind, with the message of the server and a remedy.
+func ServerError(kind error, e *pgconn.PgError, remedy string) error {
+	return fmt.Errorf("%w: postgres: %s (SQLSTATE %s)%s", kind, e.Message, e.Code, remedy)
+}
+
+const onStandby = "; this server is a standby: name all servers in the URL, and add target_session_attrs=read-write"
+
+// passing has the remedies of errors that pass, although others with their code last. The server's source file tells them apart,
+// because the text may be translated.
+var passing = map[[2]string]string{
+	{"54000", "varsup.c"}:    "; run VACUUM in the database that the server names", // out of transaction IDs
+	{"54000", "multixact.c"}: "; run VACUUM in the database that the server names",
+	{"54000", "async.c"}:     "; end the open transaction of the listener that the server's log names", // the queue of notifications is full
+	{"0A000", "plancache.c"}: "",                                                                       // a prepared statement is out of date
+	{"0A000", "predicate.c"}: onStandby,                                                                // serializable is the default
+}
+
+// Explain returns the remedy for an error of the server, and the matching error of the contract.
+func Explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
+	class := e.Code[:min(2, len(e.Code))]
+	login := e.SeverityUnlocalized == "FATAL" || e.Severity == "FATAL"
+	switch {
+	case class == "28":
+		return "; check the user, the password and pg_hba.conf" + credentials.HomeAdvice(), store.ErrDenied
+	case e.Code == NoDatabase:
+		return "; create the database, or name another one", store.ErrInvalid
+	case login && e.Code == NoRight:
+		return "; the user needs the right CONNECT on the database, and the right to change each setting in the URL", store.ErrDenied
+	case login && (class == "22" || class == "42" || e.Code == "55P02"), poolerSays(e, "unsupported startup parameter"):
+		return "; correct this parameter of the URL, or remove it", store.ErrInvalid
+	case poolerSays(e, "no such database"):
+		return "; add the database to the pooler, or name another one", store.ErrInvalid
+	case poolerSays(e, "authentication failed", "no such user", "login rejected", "SSL required", "certificate required", "certificate name mismatch",
+		"wrong password type", "not permitted to log in", "permission denied for database", "pg_hba.conf"),
+		poolerSays(e, `role "`) && poolerSays(e, "does not exist"):
+		return "; check the user, the password, sslmode and the pooler's list of users" + credentials.HomeAdvice(), store.ErrDenied
+	case poolerSays(e, "server_login_retry"):
+		return "; the pooler's log says whether the server is down or refuses the user", store.ErrUnavailable
+	case poolerIsFull(e):
+		return "; raise the pooler's limit of client connections, or close other connections", store.ErrUnavailable
+	case LacksIdentity(e):
+		return "; " + AskAdministrator(schema), store.ErrUnsupported
+	}
+	if remedy, ok := passing[[2]string{e.Code, e.File}]; ok {
+		return remedy, store.ErrUnavailable
+	}
+	switch e.Code {
+	case NoRight:
+		return "; " + AskAdministrator(schema) + ", and grant the rights that it names", store.ErrDenied
+	case NoSchema, NoTable, NoFunction: // as during a restore
+		return fmt.Sprintf("; the tables in schema %q are gone, or not complete: %s", schema, AskAdministrator(schema)), store.ErrUnavailable
+	case "23505": // a restore has filled only some of the tables so far
+		return "", store.ErrUnavailable
+	case ReadOnlyServer:
+		return onStandby, store.ErrUnavailable
+	case "26000", "42P05":
+		return "; is this a transaction pooler? Connect to the server, or add default_query_exec_mode=exec to the URL", store.ErrUnavailable
+	case "53100":
+		return "; free some space on the server's disk", store.ErrUnavailable
+	case NoConnection:
+		return "; raise max_connections or the connection limit of the user or the database, or close other connections", store.ErrUnavailable
+	}
+	switch class {
+	case "0A": // feature not supported
+		return "; Tenure needs PostgreSQL itself, with PL/pgSQL and notifications", store.ErrUnsupported
+	case "54": // program limit exceeded
+		return "; write fewer or smaller values in one commit", store.ErrTooLarge
+	case "09", "20", "21", "22", "23", "27", "2B", "2F", "38", "39", "42", "44", "P0": // data, constraints, triggers, routines and syntax
+		return fmt.Sprintf("; check whether a trigger, a constraint or another change affects the tables in schema %q", schema), store.ErrInvalid
+	}
+	return "", store.ErrUnavailable // connections, transactions, resources, locks, shutdowns, faults of the server, and unknown codes
+}
+
+// usualSchema is the default of "tenure schema".
+const usualSchema = "tenure"
+
+// AskAdministrator returns the remedy for tables that a member may not make or upgrade.
+func AskAdministrator(schema string) string {
+	flag := ""
+	if schema != usualSchema {
+		flag = " --schema '" + strings.ReplaceAll(schema, "'", `'\''`) + "'"
+	}
+	return `let an administrator run the output of "tenure schema postgres` + flag + `"`
+}
+
+// HidesCatalog reports whether a server lacks a catalog, or keeps it from this user.
+func HidesCatalog(err error) bool { return HasCode(err, NoRight, NoTable, "0A000") }
+
+// Refused reports whether the server has rolled back a statement, and can take the next one.
+func Refused(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.SeverityUnlocalized == "ERROR" && e.Code != ReadOnlyServer
+}

@@ -1,0 +1,180 @@
+package pgstore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
+)
+
+// catalog is what the server says of a schema and of the user's rights in it.
+type catalog struct {
+	version   int // as server_version_num has it
+	isolation string
+	user      string
+	database  string
+
+	schema    bool     // the schema exists
+	usage     bool     // the user may use the schema
+	create    bool     // the user may create objects in the schema, or the schema if there is none
+	taken     []string // those names of the store's tables and indexes that any relation or type has
+	ours      bool     // the table state is that of a store
+	owner     bool     // the user owns the table entries
+	identity  bool     // the table entries has a replica identity
+	indexed   bool     // list_1 finds each row by an index
+	outlines  bool     // write_1 leaves large values out of its notifications
+	fence     bool     // fence_1 exists
+	rights    []string // on tables, such as "DELETE log"
+	functions []string // of the store
+	forbidden []string // functions that the user may not call
+
+	subscribed bool // a subscription has one of the tables
+}
+
+func (c catalog) hasStrictIsolation() bool {
+	return c.isolation == "serializable" || c.isolation == "repeatable read"
+}
+
+// hasSlowFunctions reports whether an upgrade would make the store faster.
+func (c catalog) hasSlowFunctions() bool { return !c.indexed || !c.outlines || !c.fence }
+
+// catalogSQL needs no rights.
+const catalogSQL = `WITH ns AS (SELECT oid FROM pg_namespace WHERE nspname = $1::text::name),
+	rel AS (SELECT oid, relname, relkind, relowner, relreplident FROM pg_class
+		WHERE relnamespace = (SELECT oid FROM ns) AND relname = ANY ('{state,leases,entries,log,entries_key,entries_lease}')),
+	fn AS (SELECT oid, proname, proconfig, prosrc FROM pg_proc
+		WHERE pronamespace = (SELECT oid FROM ns) AND proname = ANY ($2::text[]::name[]))
+	SELECT current_setting('server_version_num')::int, current_setting('default_transaction_isolation'), current_user::text, current_database()::text,
+		EXISTS (SELECT FROM ns),
+		EXISTS (SELECT FROM ns WHERE has_schema_privilege(oid, 'USAGE')),
+		coalesce((SELECT has_schema_privilege(oid, 'CREATE') FROM ns), has_database_privilege(current_database(), 'CREATE')),
+		ARRAY(SELECT relname::text FROM rel UNION SELECT typname::text FROM pg_type
+			WHERE typnamespace = (SELECT oid FROM ns) AND typname = ANY ('{state,leases,entries,log}') ORDER BY 1),
+		EXISTS (SELECT FROM pg_attribute WHERE attrelid = (SELECT oid FROM rel WHERE relname = 'state') AND attname = 'compacted'),
+		EXISTS (SELECT FROM rel WHERE relname = 'entries' AND pg_has_role(relowner, 'USAGE')),
+		EXISTS (SELECT FROM rel WHERE relname = 'entries' AND relreplident IN ('f', 'i')),
+		EXISTS (SELECT FROM fn WHERE proname = 'list_1' AND 'enable_seqscan=off' = ANY (proconfig)),
+		EXISTS (SELECT FROM fn WHERE proname = 'write_1' AND strpos(prosrc, 'outline') > 0),
+		EXISTS (SELECT FROM pg_proc WHERE pronamespace = (SELECT oid FROM ns) AND proname = '` + fenceFunction + `'),
+		ARRAY(SELECT p || ' ' || relname FROM rel, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p
+			WHERE CASE WHEN relkind <> 'r' THEN false WHEN p = 'DELETE' THEN has_table_privilege(oid, p) ELSE has_any_column_privilege(oid, p) END),
+		ARRAY(SELECT proname::text FROM fn),
+		ARRAY(SELECT proname::text FROM fn WHERE NOT has_function_privilege(oid, 'EXECUTE'))`
+
+// publishedSQL is not part of catalogSQL, because few starts need it. A primary key that an administrator has added is an identity, too.
+const publishedSQL = `SELECT EXISTS (SELECT FROM pg_publication_tables t JOIN pg_publication p USING (pubname)
+		WHERE t.schemaname = $1::text::name AND t.tablename = 'entries' AND (p.pubupdate OR p.pubdelete))
+	AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass('"tenure"' || '.entries') AND (indisprimary OR indisreplident))
+	AND (SELECT relreplident <> 'f' FROM pg_class WHERE oid = to_regclass('"tenure"' || '.entries'))`
+
+// timelineFunction is missing in a schema that needs the upgrade.
+const timelineFunction = "timeline_1"
+
+var (
+	tableNames = []string{"state", "leases", "entries", "log"}
+	// memberRights are the rights on each table that a member uses. A reader needs only SELECT.
+	memberRights = map[string][]string{
+		"state":   {"SELECT", "UPDATE"},
+		"leases":  {"SELECT", "INSERT", "UPDATE", "DELETE"},
+		"entries": {"SELECT", "INSERT", "UPDATE", "DELETE"},
+		"log":     {"SELECT", "INSERT", "DELETE"},
+	}
+	memberFunctions = []string{"list_1", "commit_1", "write_1", "free_1", "compact_1", "end_1", "promoted_1", timelineFunction}
+	readerFunctions = []string{"list_1"}
+)
+
+// inspect reads the catalog.
+func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
+	read := firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
+		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.outlines, &c.fence, &c.rights, &c.functions, &c.forbidden, &c.subscribed)
+	ask := func() error { return s.ask(ctx, read, catalogSQL+s.tables.subscribedColumn(), s.schema, s.functions()) }
+	if err = ask(); pgerr.HidesCatalog(err) && !pgerr.Has[*pgconn.ConnectError](err) {
+		s.tables.subscriptionsHidden.Store(true)
+		err = ask()
+	}
+	return c, err
+}
+
+// ask runs a statement once. Unlike call, it does not need the tables.
+func (s *Store) ask(ctx context.Context, read func(pgx.Rows) error, sql string, args ...any) error {
+	_, err := s.query(ctx, read, sql, args)
+	return err
+}
+
+// functions returns the functions that this handle calls.
+func (s *Store) functions() []string {
+	if s.readOnly {
+		return readerFunctions
+	}
+	return memberFunctions
+}
+
+// lacking returns the names in want that are not in have.
+func lacking(want, have []string) []string {
+	return slices.DeleteFunc(slices.Clone(want), func(name string) bool { return slices.Contains(have, name) })
+}
+
+// checkNames returns an error unless the schema has all tables of a store, or none of their names.
+func (s *Store) checkNames(c catalog) error {
+	if !c.ours && len(c.taken) > 0 {
+		return fmt.Errorf("%w: postgres: schema %q has a table or type that Tenure has not made, and Tenure needs its name: %s; "+
+			"give Tenure a schema of its own, with schema=NAME in the URL or with Options.Schema", store.ErrInvalid, s.schema, strings.Join(c.taken, ", "))
+	}
+	if gone := lacking(tableNames, c.taken); c.ours && len(gone) > 0 {
+		return fmt.Errorf("%w: postgres: schema %q lacks some tables of its store: %s; check whether a restore still runs, or somebody has dropped them",
+			store.ErrInvalid, s.schema, strings.Join(gone, ", "))
+	}
+	return nil
+}
+
+// checkRights returns an error with the statements that grant the missing rights. Some rights are first used long after the start.
+func (s *Store) checkRights(c catalog) error {
+	schema := pgx.Identifier{s.schema}.Sanitize()
+	var grants []string
+	if c.schema && !c.usage {
+		grants = append(grants, "USAGE ON SCHEMA "+schema)
+	}
+	switch {
+	case c.ours:
+		for _, table := range tableNames {
+			missing := slices.DeleteFunc(slices.Clone(memberRights[table]), func(right string) bool {
+				return s.readOnly && right != "SELECT" || slices.Contains(c.rights, right+" "+table)
+			})
+			if len(missing) > 0 {
+				grants = append(grants, strings.Join(missing, ", ")+" ON "+schema+"."+table)
+			}
+		}
+		if len(c.forbidden) > 0 {
+			grants = append(grants, "EXECUTE ON FUNCTION "+schema+"."+strings.Join(c.forbidden, ", "+schema+"."))
+		}
+	case !c.create && c.schema:
+		grants = append(grants, "CREATE ON SCHEMA "+schema)
+	case !c.create:
+		return fmt.Errorf("%w: postgres: user %q lacks the right CREATE on database %q, and there is no schema %q; %s, or this: CREATE SCHEMA %s AUTHORIZATION %s",
+			store.ErrDenied, c.user, c.database, s.schema, pgerr.AskAdministrator(s.schema), schema, pgx.Identifier{c.user}.Sanitize())
+	}
+	if len(grants) == 0 {
+		return nil
+	}
+	remedy := "let an administrator run"
+	if !c.ours {
+		remedy = pgerr.AskAdministrator(s.schema) + " and grant the rights that it names, or run"
+	}
+	to := " TO " + pgx.Identifier{c.user}.Sanitize()
+	return fmt.Errorf("%w: postgres: user %q lacks rights; %s: GRANT %s%s", store.ErrDenied, c.user, remedy, strings.Join(grants, to+"; GRANT "), to)
+}
+
+// subscribedColumn adds SubscribedSQL to a statement whose first argument is the schema. That saves a round trip.
+func (t *tables) subscribedColumn() string {
+	if t.subscriptionsHidden.Load() {
+		return ", $1::text IS NULL" // false, but it uses the argument
+	}
+	return ", " + connpool.SubscribedSQL("$1::text::name")
+}

@@ -1,0 +1,190 @@
+package pgstore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
+)
+
+// tables is what a store knows of its tables.
+type tables struct {
+	warning string      // from the start
+	opened  atomic.Bool // the start has succeeded
+	absent  atomic.Bool // a reader has not seen the tables yet
+	strict  atomic.Bool // the default isolation is stricter than read committed
+
+	fenceFunction atomic.Bool // fence_1 should exist, and no call has missed it
+
+	subscribed          atomic.Bool // at the latest check, a subscription had one of the tables
+	subscriptionsHidden atomic.Bool // the server has refused that check
+}
+
+// addWarning returns the store's other warning together with that of the tables.
+func (t *tables) addWarning(other string) string {
+	if other == "" || t.warning == "" {
+		return other + t.warning
+	}
+	return other + "; " + t.warning
+}
+
+// prepare is ensure for the start.
+func (s *Store) prepare(ctx context.Context) error {
+	bounded, cancel := context.WithTimeout(ctx, connpool.CallTimeout)
+	defer cancel()
+	exist, warning, err := s.ensure(bounded)
+	s.tables.warning = warning
+	s.tables.absent.Store(!exist)
+	if err == nil && !s.readOnly {
+		warning, err = s.checkSignals(bounded)
+		s.tables.warning = s.tables.addWarning(warning)
+	}
+	return s.fail(ctx, err)
+}
+
+// ensure checks that this program can use the tables. A member makes or upgrades them if necessary.
+//
+//	the schema has                 a member                                       a reader
+//	no tables                      makes them                                     sees an empty store
+//	tables without timeline_1      upgrades them, or warns if it cannot do that   uses them
+//	a list_1 that scans            upgrades it if it can                          uses it
+//	a write_1 without outlines     upgrades it if it can                          uses it
+//	no fence_1                     adds it if it can                              does without
+//	today's tables                 uses them                                      uses them
+//	other objects of these names   fails                                          fails
+//
+// Other processes may do the same at the same time. Each change is one transaction, and a process that loses looks again.
+func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err error) {
+	const attempts = 3
+	var failure error // of the latest change
+	for attempt := 0; ; attempt++ {
+		c, err := s.inspect(ctx)
+		if err != nil {
+			return false, "", err
+		}
+		if c.hasStrictIsolation() {
+			s.tables.strict.Store(true)
+		}
+		if err := s.check(ctx, c); err != nil {
+			return false, "", err
+		}
+		s.tables.fenceFunction.Store(c.fence)
+		s.tables.subscribed.Store(c.subscribed)
+		missing := lacking(s.functions(), c.functions)
+		usable := c.ours && len(missing) == 0 && (c.identity || s.readOnly)
+		mayUpgrade := !s.readOnly && c.owner && c.create
+		switch {
+		case s.readOnly && !c.ours:
+			return false, fmt.Sprintf("postgres: database %q has no tables of Tenure in schema %q, so the store is empty; the first member makes them",
+				c.database, s.schema), nil
+		case usable:
+			if mayUpgrade && c.hasSlowFunctions() {
+				_ = s.install(ctx)                 // the older functions work, and the next start tries again
+				s.tables.fenceFunction.Store(true) // after a failure, another member has most likely been faster
+			}
+			return true, "", nil
+		case c.ours && !mayUpgrade:
+			warning, err := s.checkOld(ctx, missing, "this user may not upgrade them")
+			return true, warning, err
+		case attempt == attempts:
+			warning, err := s.giveUpInstall(ctx, c, missing, failure)
+			return c.ours, warning, err
+		}
+		if failure = s.install(ctx); failure != nil && !pgerr.Refused(failure) {
+			return false, "", failure
+		}
+	}
+}
+
+// giveUpInstall returns the result of ensure if the tables are still old or absent after the last attempt. failure is the error
+// of that attempt, or nil.
+func (s *Store) giveUpInstall(ctx context.Context, c catalog, missing []string, failure error) (warning string, err error) {
+	if !c.ours {
+		return "", cmp.Or(failure, fmt.Errorf("%w: postgres: schema %q: others drop its tables all the time", store.ErrUnavailable, s.schema))
+	}
+	warning, err = s.checkOld(ctx, missing, fmt.Sprintf("the upgrade has failed (%v)", failure))
+	if err != nil && pgerr.HasCode(failure, pgerr.LockTimeout, pgerr.Deadlock) { // a later attempt may get the lock
+		err = fmt.Errorf("%w: postgres: the tables in schema %q need an upgrade, and a long transaction or a backup uses them",
+			store.ErrUnavailable, s.schema)
+	}
+	return warning, err
+}
+
+// check returns an error if this program cannot use the server, the schema or the tables.
+func (s *Store) check(ctx context.Context, c catalog) error {
+	if c.version < oldest {
+		return fmt.Errorf("%w: PostgreSQL %d: Tenure needs version %d or newer", store.ErrUnsupported, c.version/10000, oldest/10000)
+	}
+	if c.ours && c.usage && slices.Contains(c.rights, "SELECT state") { // first, because another format may have other tables
+		var found int
+		switch err := s.ask(ctx, firstRow(&found), `SELECT format FROM "tenure".state`); {
+		case err != nil:
+			return err
+		case found == 0:
+			return fmt.Errorf("%w: %s", store.ErrInvalid, s.noState())
+		case found > format:
+			return fmt.Errorf("%w: schema %q has format %d, and this program uses format %d; upgrade this program",
+				store.ErrUnsupported, s.schema, found, format)
+		}
+	}
+	if err := s.checkNames(c); err != nil || s.readOnly && !c.ours {
+		return err
+	}
+	return s.checkRights(c)
+}
+
+// noState describes a table state that shows no row.
+func (s *Store) noState() string {
+	return fmt.Sprintf("postgres: the table state in schema %q shows no row; "+
+		"check whether a restore still runs, row-level security hides the row, or somebody has emptied the table", s.schema)
+}
+
+// install makes or upgrades the tables and functions.
+func (s *Store) install(ctx context.Context) error {
+	conn, release, err := s.pool.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	// One message is one transaction, so a client that freezes holds no lock.
+	_, err = conn.PgConn().Exec(ctx, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n"+Schema(s.schema)).ReadAll()
+	if pgerr.HasCode(err, pgerr.ReadOnlyServer) {
+		s.pool.Retire()
+	}
+	waitWasCancelled(conn) // members make the tables again if a failover loses them
+	return err
+}
+
+// checkOld returns a warning for tables that stay as they are, or an error if they cannot work. missing names the functions that they lack.
+func (s *Store) checkOld(ctx context.Context, missing []string, reason string) (warning string, err error) {
+	old := fmt.Sprintf("postgres: the tables in schema %q need an upgrade, and %s", s.schema, reason)
+	lasting := func(cause string) error {
+		return fmt.Errorf("%w: %s; %s; %s", store.ErrUnsupported, old, cause, pgerr.AskAdministrator(s.schema))
+	}
+	if needed := lacking(missing, []string{timelineFunction}); len(needed) > 0 {
+		return "", lasting("these functions are missing: " + strings.Join(needed, ", "))
+	}
+	var published bool
+	if err := s.ask(ctx, firstRow(&published), publishedSQL, s.schema); err != nil {
+		return "", err
+	}
+	if published {
+		return "", lasting("a publication has the table entries, which has no replica identity")
+	}
+	if len(missing) > 0 {
+		err := s.ask(ctx, nothing, "SELECT CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END")
+		if pgerr.HasCode(err, pgerr.WrongState, pgerr.NoRight, pgerr.NoFunction, "0A000") {
+			return "", lasting("they need pg_current_wal_lsn(), which this server refuses")
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return old + "; a publication FOR ALL TABLES would stop all elections; " + pgerr.AskAdministrator(s.schema), nil
+}
