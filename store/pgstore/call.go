@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -26,9 +25,9 @@ func (s *Store) reread(ctx context.Context, scan func(pgx.Rows) error, sql strin
 	return s.silence.Watch(ctx, func(ctx context.Context) error { return s.look(ctx, scan, sql, args...) })
 }
 
-// look is call for a statement that changes nothing. It waits longer for its turn.
+// look is call for a statement that changes nothing. It may ride behind another one, and waits longer for its turn.
 func (s *Store) look(ctx context.Context, read func(pgx.Rows) error, sql string, args ...any) error {
-	return s.send(ctx, connpool.ReadTurnTimeout, nil, read, sql, args)
+	return s.send(ctx, &request{statement: statement{sql, args}, read: read, readOnly: true})
 }
 
 // call runs one statement, which is a transaction of its own, and reads its rows. It repeats a statement that certainly had no effect,
@@ -37,7 +36,7 @@ func (s *Store) call(ctx context.Context, read func(pgx.Rows) error, sql string,
 	return s.callAfter(ctx, nil, read, sql, args...)
 }
 
-// statement is a statement whose result does not matter.
+// statement is SQL with its arguments.
 type statement struct {
 	sql  string
 	args []any
@@ -45,11 +44,11 @@ type statement struct {
 
 // callAfter is call with statements that take locks, and run first in the same transaction. It returns errLocked if one gives up.
 func (s *Store) callAfter(ctx context.Context, before []statement, read func(pgx.Rows) error, sql string, args ...any) error {
-	return s.send(ctx, connpool.TurnTimeout, before, read, sql, args)
+	return s.send(ctx, &request{statement: statement{sql, args}, before: before, read: read})
 }
 
-// send is callAfter with the time for which the call waits for its turn.
-func (s *Store) send(ctx context.Context, patience time.Duration, before []statement, read func(pgx.Rows) error, sql string, args []any) error {
+// send runs a request, and repeats it as call says.
+func (s *Store) send(ctx context.Context, r *request) error {
 	if err := s.errClosed(); err != nil {
 		return err
 	}
@@ -62,7 +61,7 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 	end, answered := s.silence.BeginAttempt(bounded), true
 	defer func() { end(answered) }()
 	defer s.leaveIfStalled(bounded)()
-	defer s.pool.AwaitTurn(bounded, patience)()
+	defer s.enqueue(bounded, r)()
 	if s.tables.absent.Load() {
 		if exist, _, err := s.ensure(bounded); err != nil || !exist {
 			return s.fail(ctx, err)
@@ -71,10 +70,10 @@ func (s *Store) send(ctx context.Context, patience time.Duration, before []state
 	}
 	for attempt := 0; ; attempt++ {
 		sent := time.Now()
-		begun, err := s.query(bounded, read, sql, args, before...)
+		begun, err := s.query(bounded, r)
 		_, noLogin := errors.AsType[*pgconn.ConnectError](err)
 		answered = !noLogin
-		if len(before) > 0 && pgerr.HasCode(err, pgerr.LockTimeout) {
+		if len(r.before) > 0 && pgerr.HasCode(err, pgerr.LockTimeout) {
 			return errLocked
 		}
 		if attempt > connpool.Connections || err == nil || bounded.Err() != nil {
@@ -121,146 +120,4 @@ func (s *Store) mend(ctx context.Context, sent time.Time, begun bool, err error)
 		return nil
 	}
 	return err
-}
-
-// query runs a statement once. begun is true if a row has arrived, or may still arrive.
-//
-// pgx closes the connection of a cancelled statement. So a statement outlives its caller, until its connection is replaced or for
-// CallTimeout. read never runs after query has returned.
-func (s *Store) query(ctx context.Context, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
-	conn, release, err := s.pool.Acquire(ctx)
-	if err != nil {
-		return false, err
-	}
-	if len(before) > 0 { // it must leave the queue for a fence's lock with its caller
-		defer release()
-		return s.queryOn(ctx, conn, read, sql, args, before...)
-	}
-	var result struct {
-		begun bool
-		err   error
-	}
-	var claimed atomic.Bool // by the answer, or by the caller when it gives up
-	current, done := connpool.WhileCurrent(conn), make(chan struct{})
-	running, cancel := context.WithTimeout(context.WithoutCancel(ctx), connpool.CallTimeout)
-	s.pool.Go(func() {
-		defer close(done)
-		defer cancel()
-		defer release()
-		result.begun, result.err = s.queryOn(running, conn, func(rows pgx.Rows) error {
-			abandoned := claimed.Swap(true)
-			if abandoned {
-				return nil
-			}
-			return read(rows)
-		}, sql, args)
-	})
-	select {
-	case <-done:
-	case <-ctx.Done():
-		reading := claimed.Swap(true)
-		if !reading {
-			stop := context.AfterFunc(current, cancel)
-			context.AfterFunc(running, func() { stop() })
-			return true, ctx.Err()
-		}
-		cancel()
-		<-done
-	}
-	return result.begun, result.err
-}
-
-// queryOn is query on a given connection, which the end of ctx closes.
-func (s *Store) queryOn(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) error, sql string, args []any, before ...statement) (begun bool, err error) {
-	starting := !s.tables.opened.Load() // these statements only read, and run once
-	switch strict := s.tables.strict.Load() || len(before) > 0; {
-	case strict, s.synchronous && !starting:
-		begun, err = s.queryBatch(ctx, conn, strict, read, s.sql(sql), args, before...)
-	case starting && conn.Config().DefaultQueryExecMode != pgx.QueryExecModeSimpleProtocol: // preparing takes a round trip
-		begun, err = queryPlain(ctx, conn, read, s.sql(sql), append([]any{pgx.QueryExecModeExec}, args...))
-	default:
-		begun, err = queryPlain(ctx, conn, read, s.sql(sql), args)
-	}
-	if pgerr.HasCode(err, pgerr.ReadOnlyServer) { // a demoted primary keeps its connections; a new one finds the new primary
-		_ = conn.Close(ctx) // the pool drops it in any case
-		s.pool.Retire()
-	}
-	return begun, err
-}
-
-// queryBatch is queryPlain with settings. They hold for one transaction, so they pass a pooler. All statements travel together,
-// so a client that freezes leaves no transaction open.
-//
-// The functions wait for the lock of state, and must then see the commits of others. If the default isolation is stricter than
-// read committed, the server refuses that.
-func (s *Store) queryBatch(ctx context.Context, conn *pgx.Conn, strict bool, read func(pgx.Rows) error, sql string, args []any,
-	before ...statement,
-) (begun bool, err error) {
-	var batch pgx.Batch
-	if strict {
-		batch.Queue("BEGIN ISOLATION LEVEL READ COMMITTED")
-	}
-	if s.synchronous {
-		batch.Queue(warningsSQL)
-	}
-	for _, b := range before {
-		batch.Queue(s.sql(b.sql), b.args...)
-	}
-	batch.Queue(sql, args...).Query(func(rows pgx.Rows) (err error) {
-		begun, err = readAll(rows, read)
-		return err
-	})
-	if strict {
-		batch.Queue("COMMIT")
-	}
-	err = conn.SendBatch(ctx, &batch).Close()
-	if waitWasCancelled(conn) {
-		return true, errUnreplicated
-	}
-	if !conn.IsClosed() && conn.PgConn().TxStatus() == 'E' { // the server has skipped the COMMIT
-		_, _ = conn.Exec(ctx, "ROLLBACK") // if this fails, the pool drops the connection
-	}
-	return begun, err
-}
-
-func queryPlain(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) error, sql string, args []any) (begun bool, err error) {
-	rows, err := conn.Query(ctx, sql, args...)
-	if err != nil {
-		return false, err
-	}
-	return readAll(rows, read)
-}
-
-// firstRow returns a function that scans the first row, if there is one.
-func firstRow(into ...any) func(pgx.Rows) error {
-	return func(rows pgx.Rows) error {
-		if !rows.Next() {
-			return rows.Err()
-		}
-		return rows.Scan(into...)
-	}
-}
-
-// readAll reads and closes rows. It calls read only when the server has answered. begun is true if a row has arrived.
-func readAll(rows pgx.Rows, read func(pgx.Rows) error) (begun bool, err error) {
-	answer := &answer{Rows: rows, begun: rows.Next()}
-	err = read(answer)
-	rows.Close()
-	return answer.begun, errors.Join(err, rows.Err())
-}
-
-// answer is the rows of a statement. Once it has begun, the statement may have taken effect.
-type answer struct {
-	pgx.Rows
-	begun bool // the result of the first Rows.Next
-	asked bool // Next has returned that result
-}
-
-// Next implements pgx.Rows.
-func (a *answer) Next() bool {
-	if a.asked {
-		return a.Rows.Next()
-	}
-	a.asked = true
-	return a.begun
 }

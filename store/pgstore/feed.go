@@ -14,6 +14,8 @@ import (
 )
 
 const (
+	// feedLinger is how long a feed outlives its last watch.
+	feedLinger = time.Second
 	// checkInterval is how often a feed checks for missed notifications.
 	checkInterval = time.Second
 	// pollInterval replaces checkInterval where notifications do not arrive, as on a standby or behind a transaction pooler.
@@ -49,17 +51,21 @@ func (s *Store) join() *feedLoop {
 	})
 }
 
-// leave ends a watch. If the server is slow, the feed goes on for a while. A member that has lost its session then needs no login for the next one.
+// leave ends a watch. The feed goes on for a while, so that the next try needs no login. If the server is slow, it also waits for the
+// next session of a member that has lost one.
 func (s *Store) leave(f *feedLoop) {
-	slow := s.pool.Slow()
+	linger := feedLinger
+	if s.pool.Slow() {
+		linger = connpool.LongIdle
+	}
 	s.mu.Lock() // prevents a new goroutine during Close
 	defer s.mu.Unlock()
-	if !slow || s.ctx.Err() != nil {
+	if s.ctx.Err() != nil {
 		s.feed.Leave(f)
 		return
 	}
 	s.running.Go(func() {
-		retry.Sleep(f.ctx, connpool.LongIdle)
+		retry.Sleep(f.ctx, linger)
 		s.feed.Leave(f)
 	})
 }
@@ -146,7 +152,7 @@ func (s *Store) receive(f *feedLoop) error {
 	if err != nil {
 		return err
 	}
-	defer connpool.HangUp(f.ctx, conn)
+	defer s.pool.CloseDedicated(f.ctx, conn)
 	last.interval = interval
 	if err := s.resume(f); err != nil { // after LISTEN, so that nothing is missed
 		return err

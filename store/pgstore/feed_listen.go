@@ -33,7 +33,7 @@ func (s *Store) listen(ctx context.Context) (*pgx.Conn, time.Duration, error) {
 	case pgerr.HasCode(err, pgerr.ReadOnlyServer): // a standby has no notifications
 		return conn, pollInterval, nil
 	case err != nil:
-		connpool.HangUp(ctx, conn)
+		s.pool.CloseDedicated(ctx, conn)
 		return nil, 0, err
 	}
 	return conn, interval, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// signalsSQL returns the rights of fence_queue.go and fence_holders.go that the user lacks. Everybody has them, unless they were revoked.
-const signalsSQL = `SELECT current_user::text,
+// signalsColumns are the rights of fence_queue.go and fence_holders.go that the user lacks. Everybody has them, unless they were revoked.
+const signalsColumns = `
 	ARRAY(SELECT 'EXECUTE ON FUNCTION ' || f FROM unnest('{pg_advisory_xact_lock(bigint),pg_advisory_xact_lock_shared(bigint)}'::text[]) f
 		WHERE NOT has_function_privilege(f, 'EXECUTE')),
 	ARRAY(SELECT 'EXECUTE ON FUNCTION ' || oid::regprocedure FROM pg_proc
@@ -30,16 +30,12 @@ const strangersSQL = `SELECT r.rolname::text, r.rolsuper FROM pg_roles r, pg_cla
 	ORDER BY r.rolsuper, 1 LIMIT 5`
 
 // checkSignals returns a warning if this member could not get past the fenced transactions of another one.
-func (s *Store) checkSignals(ctx context.Context) (warning string, err error) {
-	var user string
-	var forGates, forSignals []string
-	if err := s.call(ctx, firstRow(&user, &forGates, &forSignals), signalsSQL); err != nil {
-		return "", err
-	}
-	s.ungated = len(forGates) > 0
+func (s *Store) checkSignals(ctx context.Context, c catalog) (warning string, err error) {
+	user := c.user
+	s.ungated = len(c.forGates) > 0
 	const frozen = "postgres: a leader that freezes in Store.Tx can block its election, because user %q "
 	to := " TO " + pgx.Identifier{user}.Sanitize()
-	if lacks := slices.Concat(forGates, forSignals); len(lacks) > 0 {
+	if lacks := slices.Concat(c.forGates, c.forSignals); len(lacks) > 0 {
 		return fmt.Sprintf(frozen+"lacks rights; let an administrator run: GRANT %s%s", user, strings.Join(lacks, to+"; GRANT "), to), nil
 	}
 	var strangers []string

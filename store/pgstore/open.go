@@ -80,6 +80,7 @@ type Store struct {
 	terms       fencedTerms
 	ungated     bool // the user may not take advisory locks
 	observer    *expiry.Observer
+	waiting     waitingCalls
 	commits     batch.Queue[*arguments, reply]
 
 	// All goroutines and calls of the store end with this context.
@@ -206,11 +207,7 @@ func newStore(ctx context.Context, conf *pgxpool.Config, opts Options) (*Store, 
 		err = s.prepare(ctx)
 	}
 	if err == nil && !s.readOnly {
-		var first recheck.Verdict
-		if s.synchronous || !s.noHint {
-			first, err = s.checkReplication(ctx)
-		}
-		s.settings.Start(first, s.checkReplication)
+		s.settings.Start(s.judgeReplication(s.tables.atStart.standbys, s.tables.atStart.commit), s.checkReplication)
 	}
 	if err != nil {
 		s.mu.Lock() // prevents a new goroutine

@@ -35,7 +35,9 @@ type catalog struct {
 	functions []string // of the store
 	forbidden []string // functions that the user may not call
 
-	subscribed bool // a subscription has one of the tables
+	forGates, forSignals []string // see signalsColumns
+	standbys, commit     string   // see replicationColumns
+	subscribed           bool     // a subscription has one of the tables
 }
 
 func (c catalog) hasStrictIsolation() bool {
@@ -66,7 +68,8 @@ const catalogSQL = `WITH ns AS (SELECT oid FROM pg_namespace WHERE nspname = $1:
 		ARRAY(SELECT p || ' ' || relname FROM rel, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p
 			WHERE CASE WHEN relkind <> 'r' THEN false WHEN p = 'DELETE' THEN has_table_privilege(oid, p) ELSE has_any_column_privilege(oid, p) END),
 		ARRAY(SELECT proname::text FROM fn),
-		ARRAY(SELECT proname::text FROM fn WHERE NOT has_function_privilege(oid, 'EXECUTE'))`
+		ARRAY(SELECT proname::text FROM fn WHERE NOT has_function_privilege(oid, 'EXECUTE')),
+		` + replicationColumns + "," + signalsColumns
 
 // publishedSQL is not part of catalogSQL, because few starts need it. A primary key that an administrator has added is an identity, too.
 const publishedSQL = `SELECT EXISTS (SELECT FROM pg_publication_tables t JOIN pg_publication p USING (pubname)
@@ -93,7 +96,8 @@ var (
 // inspect reads the catalog.
 func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
 	read := firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
-		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.outlines, &c.fence, &c.rights, &c.functions, &c.forbidden, &c.subscribed)
+		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.outlines, &c.fence, &c.rights, &c.functions, &c.forbidden,
+		&c.standbys, &c.commit, &c.forGates, &c.forSignals, &c.subscribed)
 	ask := func() error { return s.ask(ctx, read, catalogSQL+s.tables.subscribedColumn(), s.schema, s.functions()) }
 	if err = ask(); pgerr.HidesCatalog(err) && !pgerr.Has[*pgconn.ConnectError](err) {
 		s.tables.subscriptionsHidden.Store(true)
@@ -104,7 +108,7 @@ func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
 
 // ask runs a statement once. Unlike call, it does not need the tables.
 func (s *Store) ask(ctx context.Context, read func(pgx.Rows) error, sql string, args ...any) error {
-	_, err := s.query(ctx, read, sql, args)
+	_, err := s.query(ctx, &request{statement: statement{sql, args}, read: read, waiting: ctx})
 	return err
 }
 

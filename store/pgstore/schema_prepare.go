@@ -15,7 +15,8 @@ import (
 
 // tables is what a store knows of its tables.
 type tables struct {
-	warning string      // from the start
+	warning string // from the start
+	atStart catalog
 	opened  atomic.Bool // the start has succeeded
 	absent  atomic.Bool // a reader has not seen the tables yet
 	strict  atomic.Bool // the default isolation is stricter than read committed
@@ -42,7 +43,7 @@ func (s *Store) prepare(ctx context.Context) error {
 	s.tables.warning = warning
 	s.tables.absent.Store(!exist)
 	if err == nil && !s.readOnly {
-		warning, err = s.checkSignals(bounded)
+		warning, err = s.checkSignals(bounded, s.tables.atStart)
 		s.tables.warning = s.tables.addWarning(warning)
 	}
 	return s.fail(ctx, err)
@@ -67,6 +68,9 @@ func (s *Store) ensure(ctx context.Context) (exist bool, warning string, err err
 		c, err := s.inspect(ctx)
 		if err != nil {
 			return false, "", err
+		}
+		if !s.tables.opened.Load() {
+			s.tables.atStart = c
 		}
 		if c.hasStrictIsolation() {
 			s.tables.strict.Store(true)

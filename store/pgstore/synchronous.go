@@ -49,16 +49,23 @@ func waitWasCancelled(conn *pgx.Conn) bool {
 const synchronousHint = "postgres: the server replicates synchronously, but synchronous=on is not set, so jobs and free elections wait for their TTL " +
 	"after a failover: add synchronous=on to the URL of all members if only a synchronous standby is ever promoted, or else synchronous=off"
 
+const replicationColumns = `current_setting('synchronous_standby_names'), current_setting('synchronous_commit')`
+
 // checkReplication compares the server's settings with Options.Synchronous. It also notes whether the tables are subscribed.
 func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
-	var standbys, commit, lack string
+	var standbys, commit string
 	var subscribed bool
-	err = s.call(ctx, firstRow(&standbys, &commit, &subscribed),
-		"SELECT current_setting('synchronous_standby_names'), current_setting('synchronous_commit')"+s.tables.subscribedColumn(), s.schema)
+	err = s.call(ctx, firstRow(&standbys, &commit, &subscribed), "SELECT "+replicationColumns+s.tables.subscribedColumn(), s.schema)
 	if err != nil {
 		return v, err
 	}
 	s.tables.subscribed.Store(subscribed)
+	return s.judgeReplication(standbys, commit), nil
+}
+
+// judgeReplication takes the values of replicationColumns.
+func (s *Store) judgeReplication(standbys, commit string) (v recheck.Verdict) {
+	var lack string
 	switch {
 	case standbys == "":
 		lack = "synchronous_standby_names is empty"
@@ -72,7 +79,7 @@ func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err er
 		v.Warning = "postgres: synchronous=on is set, but " + lack + ", so two members may lead after a failover: " +
 			"remove synchronous=on, unless the storage itself replicates each commit"
 	}
-	return v, nil
+	return v
 }
 
 const subscriberWarning = "postgres: the server is a logical subscriber of Tenure's tables, so another member may lead on the publisher, " +

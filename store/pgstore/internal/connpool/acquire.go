@@ -27,6 +27,10 @@ const (
 	generationKey = "tenure: generation"
 	// uncheckedKey marks a connection that needs a ping before its use.
 	uncheckedKey = "tenure: unchecked"
+	// pingedKey marks a connection whose last request was that ping.
+	pingedKey = "tenure: pinged"
+	// unusedKey marks a loan without a statement.
+	unusedKey = "tenure: unused"
 )
 
 // generation is the connections that are replaced together. Pool.mu guards its counts.
@@ -70,8 +74,8 @@ func generationOf(conn *pgx.Conn) *generation {
 // WhileCurrent returns a context that ends when a lent connection is replaced.
 func WhileCurrent(conn *pgx.Conn) context.Context { return generationOf(conn).ctx }
 
-// Acquire returns a connection for one statement. The caller calls release after it.
-func (p *Pool) Acquire(ctx context.Context) (conn *pgx.Conn, release func(), err error) {
+// take is Acquire without the program's hook.
+func (p *Pool) take(ctx context.Context) (conn *pgx.Conn, release func(), err error) {
 	arrived := time.Now()
 	select {
 	case p.queue <- struct{}{}:
@@ -95,6 +99,7 @@ func (p *Pool) Acquire(ctx context.Context) (conn *pgx.Conn, release func(), err
 			case <-ctx.Done():
 			}
 		default:
+			p.renewIfOld(ctx)
 			return l.conn, l.release, nil
 		}
 	}
@@ -177,9 +182,15 @@ func (p *Pool) lendLocked(pooled *pgxpool.Conn) loan {
 	g.busy++
 	p.spares.note(g.busy)
 	doubts, lent := g.doubts, time.Now()
-	return loan{conn, func() {
+	l := loan{conn: conn}
+	l.release = func() {
+		unused := takeMark(conn, unusedKey)
+		if unused && p.hasDoubtedSince(g, doubts) { // a suspect must answer first
+			p.ping(l, 0)
+			return
+		}
 		answered := !conn.IsClosed()
-		if g.ctx.Err() != nil || p.single && p.own.Stat().IdleConns() > 0 {
+		if g.ctx.Err() != nil || p.turns.shareOne() && p.own.Stat().IdleConns() > 0 {
 			HangUp(g.ctx, conn) // the pool drops it
 		}
 		pooled.Release()
@@ -187,9 +198,9 @@ func (p *Pool) lendLocked(pooled *pgxpool.Conn) loan {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		g.busy--
-		if answered {
-			g.quiet = time.Now()
-			p.rest.answered(g.quiet.Sub(lent), p.logins.age())
+		if answered && !unused {
+			g.quiet, p.lastAnswer = time.Now(), time.Since(lent)
+			p.rest.answered(p.lastAnswer, p.logins.age())
 		}
 		if answered && doubts != g.doubts && g == p.current {
 			g.suspects--
@@ -198,7 +209,24 @@ func (p *Pool) lendLocked(pooled *pgxpool.Conn) loan {
 				p.logins.backOff()
 			}
 		}
-	}}
+	}
+	return l
+}
+
+func (p *Pool) hasDoubtedSince(g *generation, doubts int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return g.doubts != doubts
+}
+
+// MarkUnused precedes the release of a connection that has run no statement. That release says nothing about the server.
+func MarkUnused(conn *pgx.Conn) { conn.PgConn().CustomData()[unusedKey] = true }
+
+// LastAnswer returns how long the last statement or ping has taken.
+func (p *Pool) LastAnswer() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lastAnswer
 }
 
 // Doubt keeps calls off each present connection until it has answered.
@@ -222,6 +250,7 @@ func (p *Pool) Doubt() {
 // ping releases a connection when it has answered, and then closes the channel.
 func (p *Pool) ping(l loan, delay time.Duration) <-chan struct{} {
 	delete(l.conn.PgConn().CustomData(), uncheckedKey)
+	l.conn.PgConn().CustomData()[pingedKey] = true
 	done := make(chan struct{})
 	p.running.Go(func() {
 		defer close(done)
@@ -251,6 +280,7 @@ func (p *Pool) nextGeneration() {
 	if p.current != nil {
 		p.current.end()
 	}
+	p.lifetime.begin()
 	p.current = &generation{}
 	p.current.ctx, p.current.end = context.WithCancel(p.ctx)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/tenure-go/tenure/internal/retry"
@@ -33,6 +32,7 @@ type login struct {
 	cancel context.CancelFunc // never called after a success, because it would close the connection
 	err    error
 	adds   bool // all connections have answered since it began, so it replaces none
+	renews bool // the connections are only old, so no call gets its error
 }
 
 // cancel ends all logins.
@@ -112,11 +112,18 @@ func (p *Pool) startLogin(ctx context.Context, arrived time.Time) error {
 		ls.running[1].cancel()
 		ls.running = ls.running[:1]
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	l := &login{began: now, cancel: cancel}
-	ls.running, ls.began, g.urgent = append(ls.running, l), now, false
-	p.running.Go(func() { p.connect(ctx, l) })
+	p.beginLogin(ctx)
 	return nil
+}
+
+// beginLogin needs p.mu.
+func (p *Pool) beginLogin(ctx context.Context) *login {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	l := &login{began: time.Now(), cancel: cancel}
+	p.logins.running, p.logins.began = append(p.logins.running, l), l.began
+	p.current.urgent = false
+	p.running.Go(func() { p.connect(ctx, l) })
+	return l
 }
 
 // connect runs a login. It passes the connection straight to the first call, because a hook of the pool may drop each released one.
@@ -157,28 +164,17 @@ func (p *Pool) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, err
 		ls.cancel()
 		ls.took, ls.backoff, ls.ended, p.current.urgent = time.Since(l.began), 0, time.Now(), false
 		p.spares.loggedIn(ls.took)
-		replaces = p.current.suspects > 0 && !l.adds && !p.current.mayBeSlow(ls.took)
+		replaces = l.renews || p.current.suspects > 0 && !l.adds && !p.current.mayBeSlow(ls.took)
 		if replaces {
 			p.nextGeneration()
 		}
 		lent = p.lendLocked(pooled)
 	case pgerr.TooMany(err) && p.current.busy+int(p.own.Stat().IdleConns()) > 0:
 		ls.fullUntil = time.Now().Add(retry.Around(fullPause))
+	case l.renews:
 	case p.limit.raisedSince(l.began): // the next one has more time
 	default:
 		ls.failed = login{began: l.began, err: err}
 	}
 	return lent, replaces
-}
-
-// Dedicated logs in as the pool would, for a connection that receives notifications. The caller closes it.
-func (p *Pool) Dedicated(ctx context.Context) (*pgx.Conn, error) {
-	return withAccount(ctx, p, func(ctx context.Context) (*pgx.Conn, error) {
-		conf := p.own.Config() // a copy
-		if err := conf.BeforeConnect(ctx, conf.ConnConfig); err != nil {
-			return nil, err
-		}
-		conf.ConnConfig.OnNotification = nil // a handler of the program would take the notifications
-		return pgx.ConnectConfig(ctx, conf.ConnConfig)
-	})
 }

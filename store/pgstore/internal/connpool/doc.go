@@ -14,6 +14,7 @@
 //	a call waits during a backoff                  logs in only after the time of the cancelled login, or if the answers stop
 //	the last suspect answers during a backoff      lets the logins go on, to add a connection
 //	an answer and a login both take seconds        rests; see type rest
+//	the connections reach their lifetime           logs in, and begins a new generation only after a success
 //	a server turns out not to be the primary       begins a new generation at once
 //	a login fails                                  fails the calls that are older, unless they can wait for a busy connection to a full server
 //
@@ -23,11 +24,12 @@
 //   - No call gets a suspect before it has answered.
 //   - At most two logins run: the oldest, because the server may be slow, and the newest, because the address may have been silent.
 //   - A login outlives the call that has started it, but not the pool.
+//   - The program's hook PrepareConn runs outside the queue, and ends with its call or its connection.
 //
 // # Files
 //
-//	lending        pool.go, acquire.go, turn.go, spares.go
-//	when to log in connect.go, loginlimit.go, rest.go
+//	lending        pool.go, acquire.go, turn.go, spares.go, hooks.go
+//	when to log in connect.go, loginlimit.go, rest.go, lifetime.go
 //	as which user  rotation.go
 //	at which host  hosts.go, search.go, readonly.go, replaced.go, standbys.go, logical.go, trial.go
 //	poolers        pooler.go

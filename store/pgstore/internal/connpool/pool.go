@@ -37,7 +37,7 @@ const (
 // Options are the settings of a Pool, besides those of pgx.
 type Options struct {
 	Schema string // of the store's tables
-	// With either of these, calls share one connection, unless one of them is overdue.
+	// With either of these, calls share one connection, unless one of them is overdue. With only OneIdle, a crowd of calls gets more.
 	OneConnection, OneIdle bool
 	LookUp                 bool // neither the program nor hostaddr says how to find addresses
 	Trial                  bool // the store only tests the server; see guardTrial
@@ -56,30 +56,33 @@ type Pool struct {
 	spares   spares
 	limit    loginLimit
 	accepted atomic.Pointer[dsn.Identity] // by the latest login
-	single   bool                         // calls share one connection, unless one is overdue
-	cut      context.CancelFunc           // closes all sockets of the own pool
+	turns    turns
+	cut      context.CancelFunc // closes all sockets of the own pool
 
-	renewAccount func(context.Context) error // see Options
+	renewAccount func(context.Context) error                    // see Options
+	prepare      func(context.Context, *pgx.Conn) (bool, error) // the program's hook, or nil
 
 	ctx     context.Context // ends when close begins
 	stop    context.CancelFunc
 	running sync.WaitGroup // logins, pings and statements
-	turn    chan struct{}  // holds a token while a call uses the connection
 	queue   chan struct{}  // holds the token of the first call that waits for a connection
 	changed chan struct{}  // wakes that call
 	fresh   chan loan      // gives it a new connection
 
-	mu      sync.Mutex
-	current *generation
-	logins  logins
-	rest    rest
+	mu         sync.Mutex
+	current    *generation
+	logins     logins
+	rest       rest
+	lifetime   lifetime
+	lastAnswer time.Duration
 
 	reloggedIn time.Time // see relogin
 }
 
 // New makes the own pool from conf, which it changes. It opens no connection.
 func New(ctx context.Context, conf *pgxpool.Config, opts Options) (*Pool, error) {
-	p := &Pool{renewAccount: opts.RenewAccount, single: opts.OneConnection || opts.OneIdle, turn: make(chan struct{}, 1)}
+	p := &Pool{renewAccount: opts.RenewAccount}
+	p.turns = turns{token: make(chan struct{}, 1), oneConnection: opts.OneConnection, oneIdle: opts.OneIdle}
 	p.queue, p.changed, p.fresh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan loan)
 	p.hosts.schema = opts.Schema
 	open, cut := context.WithCancel(context.Background())
@@ -88,12 +91,8 @@ func New(ctx context.Context, conf *pgxpool.Config, opts Options) (*Pool, error)
 	}
 	conf.MaxConns, conf.MinIdleConns = poolSize, 0
 	conf.MinConns = 1 // a store that ends the session of a dead process must not have to log in first
-	conf.ShouldPing = func(_ context.Context, c pgxpool.ShouldPingParams) bool {
-		if c.IdleDuration > LongIdle { // heartbeats come sooner, and are repeated if a connection has died
-			c.Conn.PgConn().CustomData()[uncheckedKey] = true
-		}
-		return false // the pool would close a connection whose ping is slow
-	}
+	p.takeOverHooks(conf)
+	p.lifetime = takeOverLifetime(conf)
 	fixed := conf.ConnConfig.ConnectTimeout != 0
 	if SeveralHosts(&conf.ConnConfig.Config) {
 		conf.ConnConfig.ConnectTimeout = cmp.Or(conf.ConnConfig.ConnectTimeout, HostTimeout)

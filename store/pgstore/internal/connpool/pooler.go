@@ -30,10 +30,7 @@ func IsProxied(conn *pgconn.PgConn) bool { return conn.CustomData()[proxiedKey] 
 // later ones prepare no statements. With primary, a login also refuses a server that cannot be written to.
 func NotePoolers(conf *pgxpool.Config, primary bool) {
 	var seen atomic.Bool
-	before, prepare := conf.BeforeConnect, conf.PrepareConn
-	if old := conf.BeforeAcquire; prepare == nil && old != nil { //nolint:staticcheck // programs still set it, and PrepareConn hides it
-		prepare = func(ctx context.Context, conn *pgx.Conn) (bool, error) { return old(ctx, conn), nil } //nolint:unparam // the type of PrepareConn
-	}
+	before := conf.BeforeConnect
 	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
 		if before != nil {
 			if err := before(ctx, c); err != nil {
@@ -66,16 +63,15 @@ func NotePoolers(conf *pgxpool.Config, primary bool) {
 		}
 		return nil
 	}
-	conf.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		switch {
-		case IsProxied(conn.PgConn()) && conn.PgConn().CustomData()[unpreparedKey] == nil:
-			return false, nil
-		case prepare != nil:
-			return prepare(ctx, conn)
-		}
-		return true, nil
-	}
 }
+
+// suitsPooler is false for a connection that would prepare statements behind a pooler.
+func suitsPooler(conn *pgconn.PgConn) bool {
+	return !IsProxied(conn) || conn.CustomData()[unpreparedKey] != nil
+}
+
+// ForPrimary must begin each statement. Pgpool-II would otherwise send reads to a standby, which lags. Nothing shows Pgpool at a login.
+const ForPrimary = "/*NO LOAD BALANCE*/ "
 
 // inspect asks in one round trip what a new connection leads to.
 func inspect(ctx context.Context, conn *pgconn.PgConn) (proxied, readOnly bool, err error) {
@@ -88,7 +84,7 @@ func inspect(ctx context.Context, conn *pgconn.PgConn) (proxied, readOnly bool, 
 
 // onlyRow returns the row of a statement that runs during a login.
 func onlyRow(ctx context.Context, conn *pgconn.PgConn, columns int, sql string) ([][]byte, error) {
-	results, err := conn.Exec(ctx, sql).ReadAll()
+	results, err := conn.Exec(ctx, ForPrimary+sql).ReadAll()
 	if err != nil {
 		return nil, err
 	}

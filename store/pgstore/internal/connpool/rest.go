@@ -12,14 +12,20 @@ const (
 // make working connections look silent, which causes further logins.
 //
 // A rest begins when a statement is answered late while a login hangs, too. It ends when answers are quick again, or after loginMemory.
-// It does not apply to a store that has no connection, or whose connections have been silent for restSilence.
+// It does not apply to a store that has no connection, or whose connections have been silent half again as long as the slowest
+// answer, or for restSilence.
 type rest struct {
-	until time.Time
-	quick int // answers since the last slow one
+	until   time.Time
+	quick   int           // answers since the last slow one
+	slowest time.Duration // answer of this rest
 }
 
 // answered takes the time of a statement, and the age of the oldest login.
 func (r *rest) answered(took, login time.Duration) {
+	if time.Now().After(r.until) {
+		r.slowest = 0
+	}
+	r.slowest = max(r.slowest, took)
 	r.quick++
 	if took >= quickAnswer {
 		r.quick = 0
@@ -34,5 +40,5 @@ func (r *rest) answered(took, login time.Duration) {
 
 // holds reports whether a call must wait for the connections of g.
 func (r *rest) holds(g *generation) bool {
-	return time.Now().Before(r.until) && g.busy > 0 && time.Since(g.quiet) < restSilence
+	return time.Now().Before(r.until) && g.busy > 0 && time.Since(g.quiet) < min(r.slowest*3/2, restSilence)
 }

@@ -14,13 +14,14 @@ func TestAServerIsSparedLoginsOnlyWhileItRecoversFromAStall(t *testing.T) {
 		later, silent    time.Duration // the time until the last answer, and since
 		rests            bool
 	}{
-		"a stall":               {statement: stall, login: stall, rests: true},
-		"some quick reads":      {statement: stall, login: stall, quick: 6, silent: 10 * time.Second, rests: true},
-		"quick again":           {statement: stall, login: stall, quick: 10},
-		"silent since":          {statement: stall, login: stall, silent: 20 * time.Second},
-		"a minute later":        {statement: stall, login: stall, later: time.Minute},
-		"a slow disk or a lock": {statement: stall},
-		"a slow link":           {statement: time.Second, login: stall},
+		"a stall":                          {statement: stall, login: stall, rests: true},
+		"some quick reads":                 {statement: stall, login: stall, quick: 6, silent: 10 * time.Second, rests: true},
+		"quick again":                      {statement: stall, login: stall, quick: 10},
+		"silent since":                     {statement: stall, login: stall, silent: 20 * time.Second},
+		"silent for longer than the stall": {statement: stall, login: stall, silent: 13 * time.Second},
+		"a minute later":                   {statement: stall, login: stall, later: time.Minute},
+		"a slow disk or a lock":            {statement: stall},
+		"a slow link":                      {statement: time.Second, login: stall},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var r rest
