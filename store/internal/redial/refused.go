@@ -16,14 +16,8 @@ const refusedAge = 3 * time.Second
 // refusedPause is the least time between dials that the server refuses.
 const refusedPause = time.Second
 
-// LastingError is an outage that needs a person. It is no store.ErrDenied, because the request may have taken effect.
-type LastingError struct{ Err error }
-
-func (e LastingError) Error() string { return e.Err.Error() }
-func (e LastingError) Unwrap() error { return e.Err }
-
-// Lasting tells package errclass that the error needs a person.
-func (LastingError) Lasting() bool { return true }
+// LastingError is the name that released drivers use.
+type LastingError = errclass.LastingError
 
 // refusal returns the error of the last dial, if that needs a person.
 func (l *Link[C]) refusal() error {
@@ -39,7 +33,7 @@ func (l *Link[C]) withRefusal(err error) error {
 	if refusal == nil || !errclass.Of(err).Outage {
 		return err
 	}
-	return LastingError{fmt.Errorf("%w; a new connection: %s", err, refusal.Error())}
+	return errclass.LastingError{Err: fmt.Errorf("%w; a new connection: %s", err, refusal.Error())}
 }
 
 // outdated reports whether a new connection may be spared a refusal.
