@@ -9,18 +9,26 @@ import (
 	"reflect"
 )
 
-// Setting returns an unexported field of the struct to which owner points. The field must never change. ok is false if this version
+// Setting returns an unexported field of the struct to which owner points. The field must not change meanwhile. ok is false if this version
 // of the library has no such field, so callers need a way without it.
 func Setting[T any](owner any, name string) (value T, ok bool) {
+	if p := field[T](owner, name); p != nil {
+		return *p, true
+	}
+	return value, false
+}
+
+// field returns the address of a field, or nil.
+func field[T any](owner any, name string) *T {
 	pointer := reflect.ValueOf(owner)
 	if pointer.Kind() != reflect.Pointer || pointer.Elem().Kind() != reflect.Struct {
-		return value, false
+		return nil
 	}
-	field := pointer.Elem().FieldByName(name)
-	if !field.IsValid() || field.Type() != reflect.TypeFor[T]() {
-		return value, false
+	f := pointer.Elem().FieldByName(name)
+	if !f.IsValid() || f.Type() != reflect.TypeFor[T]() {
+		return nil
 	}
-	return *(*T)(field.Addr().UnsafePointer()), true
+	return (*T)(f.Addr().UnsafePointer())
 }
 
 // Connector returns the connector of db, which has the program's address, credentials and hooks. Package sql does not export it.

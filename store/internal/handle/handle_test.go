@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"testing"
+	"time"
 )
 
 type closable struct {
@@ -39,5 +40,15 @@ func TestASettingThatIsMissingOrDiffers(t *testing.T) {
 	}
 	if n, ok := Setting[int](&settings{7}, "n"); !ok || n != 7 {
 		t.Errorf("got %d, %v", n, ok)
+	}
+}
+
+func TestTheLifetimesOfADBAreFound(t *testing.T) {
+	db := sql.OpenDB(new(closable))
+	defer db.Close()
+	db.SetConnMaxLifetime(time.Hour)
+	db.SetConnMaxIdleTime(time.Minute)
+	if total, idle := Lifetimes(db); total != time.Hour || idle != time.Minute {
+		t.Errorf("got %v and %v", total, idle)
 	}
 }
