@@ -174,3 +174,14 @@ func TestAFullPoolerIsAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchesInQuickSuccessionShareALogin(t *testing.T) {
+	t.Parallel()
+	st := open(t, newDatabase(t), Options{})
+	f := st.join()
+	left := time.Now()
+	st.leave(f)
+	if st.join() != f && time.Since(left) < feedLinger {
+		t.Error("the second watch has a new feed")
+	}
+}

@@ -57,7 +57,9 @@
 //
 // Notifications have the keys of all commits, and the values of small ones. The store reads other values only for its watches.
 //
-// Commits that arrive while another one is in flight share one statement, and so one sync of the server's disk.
+// Commits that arrive while another one is in flight share one statement, and so one sync of the server's disk. Reads that wait for a
+// connection share the round trip of the next statement, except behind a pooler, with Options.Synchronous, or with a stricter default
+// isolation. Writes never wait behind each other in a pipeline.
 //
 // With Options.OneConnection, watches read over the connection for calls instead. A store does the same for some seconds if the server
 // refuses the connection for notifications as one too many. Calls then also share the connections that the store has.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
@@ -70,7 +70,7 @@ func (s *Store) failLogin(err error) error {
 	case connpool.SeveralHosts(login.Config) && !pgerr.SameOnAllHosts(err): // the next login searches, and gets an error for each host
 		kind = store.ErrUnavailable
 	case errors.Is(kind, store.ErrInvalid), errors.Is(kind, store.ErrUnsupported): // the settings have worked, so the server may be changed back
-		kind = redial.LastingError{Err: store.ErrUnavailable}
+		kind = errclass.LastingError{Err: store.ErrUnavailable}
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && len(pgerr.OfEachHost(err)) == 1 {
 		return pgerr.ServerError(kind, e, remedy)

@@ -132,19 +132,21 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 // The store opens connections of its own, as with Open, and takes none from the pool. So a heartbeat never waits for the
 // program's queries. If the pool has its password or certificates from files that its DSN names, each new connection reads them
 // again. Close leaves the pool open.
+//
+// The store chooses the number of its connections itself. One that has reached MaxConnLifetime serves until a new login succeeds.
+// The connection for notifications has no such limit. With PrepareConn or a tracer, reads share no round trips.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
-	conf := configOfPool(pool)
+	conf := followingFiles(pool.Config())
 	connpool.NotePoolers(conf, !opts.ReadOnly)
 	s, err := newStore(ctx, conf, opts)
 	if pgerr.Has[standbyError](err) {
-		return newOnStandby(ctx, configOfPool(pool), opts)
+		return newOnStandby(ctx, followingFiles(pool.Config()), opts)
 	}
 	return s, err
 }
 
-// configOfPool returns a copy of the settings of a pool. The pool's own hook comes last, so it decides.
-func configOfPool(pool *pgxpool.Pool) *pgxpool.Config {
-	conf := pool.Config()
+// followingFiles makes each login with conf read renewed files. The pool's own hook comes last, so it decides.
+func followingFiles(conf *pgxpool.Config) *pgxpool.Config {
 	follow, hook := dsn.Following(conf.ConnConfig.Copy()), conf.BeforeConnect
 	conf.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
 		follow(c)

@@ -55,16 +55,6 @@ func TestElectionsBehindATransactionPooler(t *testing.T) {
 	failsForGood(t, url+"&work_mem=5MB", store.ErrInvalid, "work_mem")
 }
 
-func TestDirectConnectionsPrepareTheirStatements(t *testing.T) {
-	t.Parallel()
-	var prepared bool
-	st := open(t, newDatabase(t), Options{})
-	must(t, st.pool.Raw().QueryRow(t.Context(), "SELECT count(*) > 0 FROM pg_prepared_statements").Scan(&prepared))
-	if !prepared {
-		t.Error("the connection has no prepared statement")
-	}
-}
-
 func TestTheStartPreparesNoStatement(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t)
@@ -129,6 +119,18 @@ func TestWatchesBehindATransactionPooler(t *testing.T) {
 		case <-seen:
 		case <-ctx.Done():
 			t.Fatal("a change was never seen")
+		}
+	}
+}
+
+func TestStatementsAskPgpoolForThePrimary(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	for _, opts := range []Options{{}, {Synchronous: true}, {ReadOnly: true}} {
+		var marked bool
+		must(t, open(t, url, opts).look(t.Context(), firstRow(&marked), "SELECT starts_with(current_query(), '/*NO LOAD BALANCE*/')"))
+		if !marked {
+			t.Errorf("%+v: Pgpool would send reads to a standby", opts)
 		}
 	}
 }

@@ -97,8 +97,8 @@ func TestAbandonedStatementsDoNotPileUpBehindATableLock(t *testing.T) {
 		}
 		return len(seen) > connpool.Connections
 	})
-	st.pool.Doubt()
 	testenv.Eventually(t, "their end", func() bool {
+		st.pool.Doubt() // each time, because a login that a busy machine slows down replaces nothing
 		backendOf(t, st)
 		return len(db.blocked()) <= 1 || time.Since(began) >= connpool.CallTimeout
 	})

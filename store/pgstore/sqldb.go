@@ -1,6 +1,7 @@
 package pgstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -23,10 +24,10 @@ import (
 // the driver github.com/jackc/pgx/v5/stdlib; another one is refused with [store.ErrInvalid].
 //
 // The store borrows a connection for a moment, and opens connections of its own with the same settings and role. So a heartbeat
-// never waits for the program's queries. It follows renewed files as [New] does. Whenever a login or a right is refused, it
-// logs in as db does, and takes the credentials that the hook BeforeConnect has set. Close leaves db open.
+// never waits for the program's queries. It follows renewed files and the lifetime of connections as [New] does. Close leaves db open.
 //
-// If db comes from stdlib.OpenDBFromPool, the hooks belong to that pool: give it to [New].
+// If db comes from stdlib.OpenDB or OpenDBFromPool, the store runs its hooks. A wrapper around the connector hides them. The store then
+// logs in as db does whenever a login or a right is refused, and takes the credentials and the role that the hooks have set.
 func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 	if db == nil {
 		return nil, fmt.Errorf("%w: postgres: db is nil: pass the result of sql.Open, or call OpenURL", store.ErrInvalid)
@@ -40,6 +41,16 @@ func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 		return nil, fmt.Errorf("%w: postgres: %s", store.ErrInvalid, pgerr.WithoutSecrets(err))
 	}
 	conf.ConnConfig, conf.BeforeConnect = l.latest.Load().conf.Copy(), l.apply
+	if hooked := configOfConnector(db, conf); hooked != nil {
+		conf = hooked
+	} else {
+		opts.lender = l
+	}
+	if !isProgramsHook(conf.AfterConnect) {
+		conf.AfterConnect = l.setRole
+	}
+	lifetime, idleTime := handle.Lifetimes(db)
+	conf.MaxConnLifetime, conf.MaxConnIdleTime = cmp.Or(lifetime, conf.MaxConnLifetime), cmp.Or(idleTime, conf.MaxConnIdleTime)
 	if validate := conf.ConnConfig.ValidateConnect; validate != nil && !opts.ReadOnly {
 		conf.ConnConfig.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 			if err := validate(ctx, conn); err != nil && !pgerr.Has[*pgconn.NotPreferredError](err) { // the program may prefer a standby
@@ -49,11 +60,10 @@ func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 		}
 	}
 	connpool.NotePoolers(conf, !opts.ReadOnly)
-	opts.lender = l
 	return newStore(ctx, conf, opts)
 }
 
-// lender learns from the connections of a program's DB how to log in. Only its connector can run the hooks of the program.
+// lender learns from the connections of a program's DB how to log in. It serves a DB whose hooks are hidden.
 type lender struct {
 	db     *sql.DB
 	latest atomic.Pointer[account]
@@ -73,17 +83,16 @@ func (l *lender) apply(_ context.Context, c *pgx.ConnConfig) error {
 	a.follow(now)
 	c.User, c.Password = now.User, now.Password
 	dsn.SetServers(&c.Config, dsn.Servers(&now.Config))
-	if a.role != "none" {
-		c.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-			if now.AfterConnect != nil {
-				if err := now.AfterConnect(ctx, conn); err != nil {
-					return err
-				}
-			}
-			return conn.Exec(ctx, "SET ROLE "+pgx.Identifier{a.role}.Sanitize()).Close()
-		}
-	}
 	return nil
+}
+
+// setRole gives a new connection the role of the latest account.
+func (l *lender) setRole(ctx context.Context, conn *pgx.Conn) error {
+	role := l.latest.Load().role
+	if role == "none" {
+		return nil
+	}
+	return conn.PgConn().Exec(ctx, "SET ROLE "+pgx.Identifier{role}.Sanitize()).Close()
 }
 
 // learn takes the account of the next connection that db lends.

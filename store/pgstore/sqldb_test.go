@@ -19,6 +19,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/handle"
 	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
@@ -66,7 +67,7 @@ func TestAnExhaustedDBDelaysNothingAndStaysOpen(t *testing.T) {
 func TestTheHooksOfADBGiveThePasswordAndTheRole(t *testing.T) {
 	t.Parallel()
 	const idle = 6
-	for _, limit := range []int{0, idle} {
+	for round, limit := range []int{0, idle, idle} {
 		url, user := newDatabase(t), "u"+strings.ToLower(rand.Text())
 		exec1(t, url, "CREATE ROLE "+user+"_owner SUPERUSER")
 		exec1(t, url, "CREATE ROLE "+user+" LOGIN NOINHERIT IN ROLE "+user+"_owner")
@@ -82,6 +83,10 @@ func TestTheHooksOfADBGiveThePasswordAndTheRole(t *testing.T) {
 		}), stdlib.OptionAfterConnect(func(ctx context.Context, c *pgx.Conn) error {
 			return c.PgConn().Exec(ctx, "SET ROLE "+user+"_owner").Close()
 		}))
+		if connector, _ := handle.Connector(db); round < 2 { // a wrapper hides the hooks
+			db = handle.OpenDB(connector)
+			testenv.CloseAtEnd(t, db)
+		}
 		db.SetMaxOpenConns(limit)
 		db.SetMaxIdleConns(idle)
 		var conns []*sql.Conn

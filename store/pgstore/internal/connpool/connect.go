@@ -14,7 +14,7 @@ import (
 
 const (
 	slowLogin   = time.Second // a healthy server needs less
-	loginMemory = time.Minute // how long the store remembers a slow login
+	loginMemory = retry.LoginMemory
 )
 
 // logins has the state of the logins for calls. doc.go has their rules.
@@ -172,7 +172,7 @@ func (p *Pool) endLogin(ctx context.Context, l *login, pooled *pgxpool.Conn, err
 	case pgerr.TooMany(err) && p.current.busy+int(p.own.Stat().IdleConns()) > 0:
 		ls.fullUntil = time.Now().Add(retry.Around(fullPause))
 	case l.renews:
-	case p.limit.raisedSince(l.began): // the next one has more time
+	case p.limit.RaisedSince(l.began): // the next one has more time
 	default:
 		ls.failed = login{began: l.began, err: err}
 	}

@@ -20,21 +20,36 @@ const (
 
 var errAllRefused = errors.New("the pool's hook PrepareConn or BeforeAcquire refuses each connection; correct that hook")
 
+// Prepare is the type of the hook PrepareConn.
+type Prepare = func(context.Context, *pgx.Conn) (keep bool, err error)
+
+// PrepareHook returns the hook that pgxpool would run before each use of a connection, or nil.
+func PrepareHook(conf *pgxpool.Config) Prepare {
+	if old := conf.BeforeAcquire; conf.PrepareConn == nil && old != nil { //nolint:staticcheck // programs still set it
+		return func(ctx context.Context, conn *pgx.Conn) (bool, error) { return old(ctx, conn), nil }
+	}
+	return conf.PrepareConn
+}
+
 // takeOverHooks moves PrepareConn from conf to p, and adapts the hooks that depend on it.
 func (p *Pool) takeOverHooks(conf *pgxpool.Config) {
-	p.prepare = conf.PrepareConn
-	if old := conf.BeforeAcquire; p.prepare == nil && old != nil { //nolint:staticcheck // programs still set it, and PrepareConn hides it
-		p.prepare = func(ctx context.Context, conn *pgx.Conn) (bool, error) { return old(ctx, conn), nil }
-	}
+	p.prepare = PrepareHook(conf)
 	conf.PrepareConn = func(_ context.Context, conn *pgx.Conn) (bool, error) { return suitsPooler(conn.PgConn()), nil }
 	if after := conf.AfterRelease; after != nil && p.prepare != nil { // the two hooks may be a pair, and a ping runs neither
 		conf.AfterRelease = func(conn *pgx.Conn) bool { return !takeMark(conn, hookedKey) || after(conn) }
 	}
+	if after := conf.AfterConnect; after != nil {
+		conf.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
+			ctx, cancel := context.WithTimeout(ctx, CallTimeout) // pgxpool gives it no deadline
+			defer cancel()
+			return after(ctx, conn)
+		}
+	}
 	shouldPing := conf.ShouldPing
 	conf.ShouldPing = func(ctx context.Context, c pgxpool.ShouldPingParams) bool {
 		idleForLong := c.IdleDuration > LongIdle // heartbeats come sooner, and are repeated if a connection has died
-		justPinged := takeMark(c.Conn, pingedKey)
-		if idleForLong || !justPinged && shouldPing != nil && shouldPing(ctx, c) {
+		justAnswered := takeMark(c.Conn, pingedKey) || generationOf(c.Conn) == nil
+		if idleForLong || !justAnswered && shouldPing != nil && shouldPing(ctx, c) {
 			c.Conn.PgConn().CustomData()[uncheckedKey] = true
 		}
 		return false // pgxpool would close a connection whose ping is slow

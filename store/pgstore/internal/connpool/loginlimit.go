@@ -9,23 +9,18 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
-// loginLimit triples the time for logins, for loginMemory, after one has timed out although its server had begun to answer. A silent
-// address does not count: the next one would be tried later.
-type loginLimit struct {
-	raised atomic.Pointer[time.Time]
-}
-
-func (l *loginLimit) raisedSince(t time.Time) bool {
-	at := l.raised.Load()
-	return at != nil && at.After(t)
-}
+// loginLimit gives logins more time after one has timed out although its server had begun to answer. A silent address does not
+// count: the next one would be tried later.
+type loginLimit struct{ retry.LoginLimit }
 
 // apply adds the rule to the settings of one login.
 func (l *loginLimit) apply(conf *pgconn.Config) {
-	if l.raisedSince(time.Now().Add(-loginMemory)) {
-		conf.ConnectTimeout *= 3
+	if limit := l.Next(conf.ConnectTimeout); limit > conf.ConnectTimeout {
+		conf.ConnectTimeout = limit
 		return
 	}
 	dial := conf.DialFunc
@@ -52,7 +47,7 @@ func (s *limitedSocket) Read(b []byte) (int, error) {
 	if err == nil {
 		s.heard.Store(true)
 	} else if s.heard.Load() && errors.Is(err, os.ErrDeadlineExceeded) && time.Since(s.deadline).Abs() < time.Second {
-		s.limit.raised.Store(new(time.Now()))
+		s.limit.Raise()
 	}
 	return n, err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/pgstore/internal/dsn"
 )
@@ -68,7 +69,7 @@ func explainHost(err error) (remedy string, kind error) {
 		return "; the server's certificate must be valid, have the URL's host name, and come from an authority in cacert=FILE", store.ErrDenied
 	case says("server refused TLS"):
 		return "; set ssl=on in the server, or change sslmode", store.ErrUnsupported
-	case Has[*net.OpError](e) && says("remote error: tls:") && !says("tls: internal error"):
+	case Has[*net.OpError](e) && credentials.SaysRefusedHandshake(e.Error()):
 		return "; check the client certificate (cert=FILE and certkey=FILE) and the versions of TLS", store.ErrDenied
 	}
 	return "", store.ErrUnavailable
