@@ -110,6 +110,7 @@ type Options struct {
 	//
 	// A call that waits has no session, so it is no deputy, and PeerListen gives a warning. It takes the seat only after Health has
 	// succeeded. If the store refuses its first read, the call returns the store's error, whatever the RefusalLimit.
+	// After a crash, the ID or the LockFile frees the seat at once. The repeat still waits about half a TTL for a late result.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time
