@@ -41,18 +41,18 @@ func TestAHookOnASilentConnectionHoldsUpNoCall(t *testing.T) {
 func TestHooksComeInPairs(t *testing.T) {
 	t.Parallel()
 	conf := configAt(t, server(t).Addr())
-	var prepared, released, connected, closed, asked atomic.Int32
+	var prepared, released, asked atomic.Int32
 	conf.PrepareConn = func(context.Context, *pgx.Conn) (bool, error) { return prepared.Add(1) > 0, nil }
 	conf.AfterRelease = func(*pgx.Conn) bool { return released.Add(1) > 0 }
-	conf.AfterConnect = func(context.Context, *pgx.Conn) error { connected.Add(1); return nil }
-	conf.BeforeClose = func(*pgx.Conn) { closed.Add(1) }
+	conf.AfterConnect = func(_ context.Context, c *pgx.Conn) error { c.PgConn().CustomData()["connected"] = true; return nil }
+	conf.BeforeClose = func(c *pgx.Conn) { c.PgConn().CustomData()["closed"] = true }
 	conf.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return asked.Add(1) > 0 }
 	p := open(t, conf)
 	listener, err := p.Dedicated(t.Context())
 	testenv.Check(t, err)
 	p.CloseDedicated(t.Context(), listener)
-	if connected.Load() != 2 || closed.Load() != 1 {
-		t.Errorf("with the connection for notifications: %d connected, %d closed", connected.Load(), closed.Load())
+	if !takeMark(listener, "connected") || !takeMark(listener, "closed") {
+		t.Error("the connection for notifications has missed a hook")
 	}
 	testenv.Eventually(t, "an idle connection", func() bool { return p.own.Stat().IdleConns() > 0 })
 	backendOf(t, p)
