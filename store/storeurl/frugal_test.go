@@ -24,11 +24,17 @@ type server struct {
 	data         atomic.Pointer[regstore.Memory]
 	refusal      atomic.Pointer[error]
 	open, logins atomic.Int64
+	swapTakes    atomic.Int64 // a time.Duration
 }
 
 type connection struct {
 	regstore.Registers
 	server *server
+}
+
+func (c connection) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	time.Sleep(time.Duration(c.server.swapTakes.Load())) // of virtual time
+	return c.Registers.Swap(ctx, name, old, value)
 }
 
 func (c connection) Close() error {
@@ -188,5 +194,18 @@ func TestAFrugalStoreEndsTheLeaseOfADeadHolderWithAWrongClock(t *testing.T) {
 		if time.Since(began) < frugalTTL {
 			t.Errorf("the lease has ended after %v", time.Since(began))
 		}
+	})
+}
+
+// A job's poller pauses for the time of two reads before it looks at the effect of a commit.
+func TestAFarFrugalStoreStaysOpenForTheReadAfterACommit(t *testing.T) {
+	withFrugalStore(t, func(t *testing.T, s *server, st store.Store) {
+		const trip = 200 * time.Millisecond
+		s.swapTakes.Store(int64(trip))
+		got(st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}}))(t)
+		s.expect(t, 2*trip, 1, "after a commit")
+		s.expect(t, time.Second, 0, "later")
+		got(st.List(t.Context(), store.Keys("a")))(t)
+		s.expect(t, trip/4, 0, "after a listing")
 	})
 }

@@ -16,6 +16,7 @@
 //
 // The timer runs for a moment, so that requests which follow each other share a handle. It runs longer while a lease of this
 // store may live, and after store.ErrWentBack, because the hold after a loss ends only if a handle observes it.
+// After a commit it runs for a few round trips.
 //
 // # Invariants
 //

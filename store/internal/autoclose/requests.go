@@ -32,10 +32,22 @@ func (s *Store) noteHold(err error) error {
 	return err
 }
 
+// noteCommit keeps the handle for the read that usually follows a commit. A poller first pauses for the time of two reads, which is
+// longer than linger if the store is far.
+func (s *Store) noteCommit(took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.followUp = time.Now().Add(min(3*took, lingerFirst))
+}
+
 // Commit implements store.Store.
 func (s *Store) Commit(ctx context.Context, tx store.Tx) (res store.Result, err error) {
 	err = s.use(ctx, func(handle store.Store) error {
+		began := time.Now()
 		res, err = handle.Commit(ctx, tx)
+		if err == nil {
+			s.noteCommit(time.Since(began))
+		}
 		return s.noteHold(err)
 	})
 	return res, err

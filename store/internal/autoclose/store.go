@@ -16,7 +16,7 @@ import (
 // How long an unused handle stays open.
 const (
 	linger      = 20 * time.Millisecond
-	lingerFirst = time.Second // before the first request
+	lingerFirst = time.Second // before the first request, and at most after a commit
 	lingerHold  = time.Minute // after store.ErrWentBack, unless a later request succeeds
 )
 
@@ -38,6 +38,7 @@ type Store struct {
 	users     int
 	uses      int // counts the requests, so that an old timer does nothing
 	timer     *time.Timer
+	followUp  time.Time // the handle stays open until then; see noteCommit
 	examining bool
 	held      bool // the store has gone back, and no listing or commit has succeeded since
 	leases    map[store.LeaseID]lease
@@ -129,7 +130,7 @@ func (s *Store) release() {
 	if s.users > 0 || s.resting || s.ctx.Err() != nil {
 		return
 	}
-	wait := linger
+	wait := max(linger, time.Until(s.followUp))
 	if s.held {
 		wait = lingerHold
 	}
