@@ -7,6 +7,7 @@ import (
 	"database/sql/driver"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/tenure-go/tenure/store"
 )
@@ -18,9 +19,12 @@ type conn struct {
 	first      int64 // the host at which its login began
 	host       int64
 	settings   map[string]string // behind a proxy they may be those of a replica
+	began      time.Time         // its login
+	lagging    bool              // its node of Galera was not synced at the login
 
 	state    connState       // guarded by the pool's mu
 	answered bool            // since the last overdue call; also guarded by mu
+	unused   *time.Timer     // see closeIfUnused; also guarded by mu
 	life     context.Context // of its login and its statements; nil for the connection of a survey
 	cancel   context.CancelFunc
 	late     <-chan error // the result of a statement that its call has left
@@ -33,7 +37,7 @@ const sessionSQL = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TA
 
 const settingsSQL = `SHOW %s VARIABLES WHERE Variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'binlog_format', 'sync_binlog',
 	'innodb_flush_log_at_trx_commit', 'tx_isolation', 'transaction_isolation', 'wsrep_on', 'rpl_semi_sync_master_enabled', 'rpl_semi_sync_source_enabled',
-	'group_replication_group_name', 'group_replication_single_primary_mode', 'binlog_annotate_row_events', 'ndb_connectstring')`
+	'group_replication_group_name', 'group_replication_single_primary_mode', 'binlog_annotate_row_events', 'ndb_connectstring', 'wsrep_cluster_name')`
 
 // setUp makes the session independent of the server's defaults, and refuses a server that cannot hold a store.
 func (c *conn) setUp(ctx context.Context, used bool) (err error) {
@@ -78,7 +82,12 @@ func checkSettings(s map[string]string) error {
 }
 
 func (c *conn) readSettings(ctx context.Context, scope string) (map[string]string, error) {
-	rows, err := c.QueryContext(ctx, fmt.Sprintf(settingsSQL, scope))
+	return c.show(ctx, fmt.Sprintf(settingsSQL, scope))
+}
+
+// show returns the result of a statement whose rows have a name and a value.
+func (c *conn) show(ctx context.Context, statement string) (map[string]string, error) {
+	rows, err := c.QueryContext(ctx, statement)
 	if err != nil {
 		return nil, err
 	}
@@ -122,9 +131,12 @@ func (c *conn) intact() string {
 	return "@@autocommit"
 }
 
-// alive reports, without a request, whether the server has left an idle connection open.
+// alive reports, without a request, whether the server has left an idle connection open, and the program's driver accepts it.
 func (c *conn) alive(ctx context.Context) bool {
 	return c.Raw(func(raw any) error {
+		if v, ok := raw.(driver.Validator); ok && !v.IsValid() {
+			return driver.ErrBadConn
+		}
 		if r, ok := raw.(driver.SessionResetter); ok {
 			return r.ResetSession(ctx)
 		}

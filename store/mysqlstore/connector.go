@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/tenure-go/tenure/internal/credentials"
 )
 
 // connector logs in at one host.
@@ -39,10 +41,12 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 	return conn, err
 }
 
-// connectWith logs in once. It replaces the logger of conf.
+// connectWith logs in once.
 func connectWith(ctx context.Context, conf *mysql.Config) (driver.Conn, error) {
 	var log alertLog
+	conf = conf.Clone()
 	conf.Logger = &log
+	finished := resetUnfinished(conf)
 	once, err := mysql.NewConnector(conf)
 	if err != nil {
 		return nil, err
@@ -51,6 +55,7 @@ func connectWith(ctx context.Context, conf *mysql.Config) (driver.Conn, error) {
 	if err != nil {
 		return nil, cmp.Or(log.alert, err)
 	}
+	finished()
 	return conn, nil
 }
 
@@ -61,7 +66,7 @@ type alertLog struct{ alert error }
 // Print implements mysql.Logger.
 func (l *alertLog) Print(values ...any) {
 	for _, v := range values {
-		if err, ok := v.(error); ok && refusedHandshake(err) {
+		if err, ok := v.(error); ok && credentials.RefusesHandshake(err) {
 			l.alert = err
 		}
 	}

@@ -119,3 +119,24 @@ func TestAProxyMayRefuseCompoundStatements(t *testing.T) {
 	st := opened(t, proxy.URL+"?name="+rand.Text())
 	testenv.Check(t, errors.Join(put(t.Context(), st, "a"), put(t.Context(), st, "b")))
 }
+
+func TestAStartReadsTheBookOnce(t *testing.T) {
+	t.Parallel()
+	name := "?name=" + rand.Text()
+	testenv.Check(t, put(t.Context(), opened(t, server(t).URL()+name), "k"))
+	var reads atomic.Int64
+	proxy := storeenv.BalanceMySQL(t, func(_ int, statement string) string {
+		if strings.Contains(statement, literal(regstore.Book)) {
+			reads.Add(1)
+		}
+		return statement
+	}, server(t))
+	st := opened(t, proxy.URL+name)
+	if n := reads.Load(); n != 1 {
+		t.Errorf("%d reads", n)
+	}
+	testenv.Check(t, put(t.Context(), opened(t, server(t).URL()+name), "later"))
+	if l, err := st.List(t.Context(), store.Keys("k", "later")); err != nil || len(l.Entries) != 2 {
+		t.Errorf("the first listing has %v, %v", l.Entries, err)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -27,6 +28,7 @@ const (
 	errNoDatabase      = 1049
 	errNoColumn        = 1054
 	errDuplicate       = 1062
+	errHostBlocked     = 1129
 	errHostDenied      = 1130
 	errTableDenied     = 1142
 	errColumnDenied    = 1143
@@ -98,9 +100,6 @@ type requestError struct {
 func (e *requestError) Error() string   { return fmt.Sprintf("%v: mysql: %v%s", e.kind, e.cause, e.help) }
 func (e *requestError) Unwrap() []error { return []error{e.kind, e.cause} }
 
-// Lasting marks the outages that need a person; see package errclass.
-func (e *requestError) Lasting() bool { return untrusted(e.cause) }
-
 func refusal(kind error, format string, args ...any) error {
 	return &requestError{kind: kind, cause: fmt.Errorf(format, args...)}
 }
@@ -128,14 +127,18 @@ func (r *registers) fail(err error) error {
 		kind = store.ErrDenied
 	case oneOf(err, errNoColumn):
 		kind, help = store.ErrInvalid, "; Tenure has not made the table "+r.table+": rename it, or use another database"
+	case oneOf(err, errHostBlocked):
+		help = "; the server refuses all programs at this address, because too many logins were broken off: " +
+			"an administrator must run TRUNCATE TABLE performance_schema.host_cache on MySQL or FLUSH HOSTS on MariaDB, and should raise max_connect_errors"
 	case tooMany(err):
 		help = "; " + r.limitHelp(err)
-	case refusedHandshake(err):
+	case credentials.RefusesHandshake(err):
 		kind, help = store.ErrDenied, "; check the client certificate (cert=FILE and certkey=FILE) and the versions of TLS"
 	case untrusted(err):
 		help, _ = trustHelp(err)
+		err = errclass.LastingError{Err: err}
 	case oneOf(err, errLockTimeout):
-		help = "; a backup or an open transaction locks the table, or this node of Galera is cut off"
+		help = "; a backup or an open transaction locks the table, or this node is cut off from its cluster" + leaveMinority
 	case oneOf(err, errOptionPrevents, errReadOnlyTx, errReadOnlyMode):
 		help = "; the server is read-only" + usePrimary
 	case errors.Is(err, context.DeadlineExceeded):
@@ -143,6 +146,9 @@ func (r *registers) fail(err error) error {
 	}
 	return &requestError{kind, err, help}
 }
+
+// leaveMinority is the remedy for an isolated primary. By default it looks writable for ever, while its commits hang and hold their locks.
+const leaveMinority = "; with Group Replication, set group_replication_unreachable_majority_timeout, so that an isolated primary steps down"
 
 // limitHelp names the limit that the server has enforced, and the ways to stay within it. MySQL and MariaDB have different names for
 // the hourly quotas.
@@ -197,7 +203,7 @@ func (r *registers) grant(err error) string {
 // outages: a restore drops the database, and a server may show a wrong certificate for a while.
 func atStart(err error) error {
 	switch f, ok := errors.AsType[*requestError](err); {
-	case ok && f.Lasting():
+	case ok && untrusted(err):
 		_, weaker := trustHelp(err) // bad advice once the stricter mode has worked
 		return &requestError{store.ErrInvalid, f.cause, f.help + weaker}
 	case ok && oneOf(err, errNoDatabase):

@@ -5,6 +5,9 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/retry"
 )
 
 const (
@@ -23,7 +26,7 @@ type login struct {
 // startLogin is called under mu.
 func (p *pool) startLogin(ctx context.Context) login {
 	p.cancelLogins(1)
-	c := &conn{generation: p.current, first: p.first.Load()}
+	c := &conn{generation: p.current, first: p.first.Load(), began: time.Now()}
 	c.life, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	l := login{c.first, make(chan error, 1)}
 	p.conns = append(p.conns, c)
@@ -55,20 +58,24 @@ func (p *pool) cancelLogins(keep int) {
 // skip makes the next login begin after a host.
 func (p *pool) skip(host int64) { p.first.CompareAndSwap(host, (host+1)%int64(len(p.hosts))) }
 
-// login connects c to the first host that accepts it. If all hosts are too slow, it tries them again with twice the time.
+// login connects c to the first host that accepts it. If all hosts are too slow, it tries them again with more time.
 func (p *pool) login(ctx context.Context, c *conn) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, longestLogin)
 	defer cancel()
 	var unfit error // a refusal because of the settings of one host; it counts only if all hosts have one
-	hosts, slow := int64(len(p.hosts)), true
+	hosts, slow, limit := int64(len(p.hosts)), true, loginTime
 	for i := int64(0); i < hosts || slow && hosts > 1; i++ {
 		c.host = (c.first + i) % hosts
-		began, limit := time.Now(), loginTime<<(i/hosts)
+		if i > 0 && i%hosts == 0 {
+			limit = retry.LongerLogin(limit)
+		}
+		began := time.Now()
 		failure := p.loginAt(ctx, c, limit)
 		switch {
 		case failure == nil:
+			p.preferSynced(ctx, c)
 			return nil
-		case untrusted(failure), refusedHandshake(failure), oneOf(failure, errNeedsTLS, errHostDenied):
+		case untrusted(failure), credentials.RefusesHandshake(failure), oneOf(failure, errNeedsTLS, errHostDenied):
 			unfit = failure
 		case number(err) == 0: // a server's answer says more than the silence of another one
 			err = failure
@@ -95,7 +102,11 @@ func (p *pool) loginAt(ctx context.Context, c *conn, limit time.Duration) (err e
 	if err != nil {
 		return err
 	}
-	if err = c.setUp(ctx, p.borrowed); err != nil {
+	err = c.setUp(ctx, p.borrowed)
+	if err == nil && p.hasOtherNodes(c) {
+		c.lagging, err = c.desynced(ctx)
+	}
+	if err != nil {
 		c.discard()
 	}
 	return err

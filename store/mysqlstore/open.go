@@ -53,8 +53,9 @@ func (s Store) Capabilities() store.Capabilities {
 }
 
 // Open opens a store in the database that db has selected. db must use github.com/go-sql-driver/mysql. The store opens two
-// connections of its own, with the settings and hooks of db. So heartbeats never wait for the program's queries. The pool, the logger, and
-// the timeouts for reads and writes of db do not apply. Close leaves db open.
+// connections of its own, with the settings and hooks of db. So heartbeats never wait for the program's queries. The size of the pool, the
+// logger, and the timeouts for reads and writes of db do not apply. A connection that has reached its lifetime serves until a new one
+// works. Close leaves db open.
 //
 // Open fails if the server does not answer, is a replica, or refuses this client. Only [store.ErrUnavailable] is worth another try.
 // For a URL of the command tenure, call [OpenURL].
@@ -62,13 +63,24 @@ func Open(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 	if db == nil {
 		return nil, fmt.Errorf("%w: mysql: db is nil: pass the result of sql.Open, or call OpenURL", store.ErrInvalid)
 	}
-	if given, ok := handle.Connector(db); ok {
-		return open(ctx, newPool([]*sql.DB{handle.OpenDB(forStore(given))}, false), opts)
+	p, err := poolLike(db)
+	if err != nil {
+		return nil, err
 	}
-	if most := db.Stats().MaxOpenConnections; most > 0 && most <= connections {
+	return open(ctx, p, opts)
+}
+
+// poolLike returns a pool with the settings and hooks of a program's DB.
+func poolLike(db *sql.DB) (*pool, error) {
+	host := db
+	if given, ok := handle.Connector(db); ok {
+		host = openHost(forStore(given))
+	} else if most := db.Stats().MaxOpenConnections; most > 0 && most <= connections {
 		return nil, fmt.Errorf("%w: mysql: SetMaxOpenConns is %d, and the store keeps %d connections for itself: allow more", store.ErrInvalid, most, connections)
 	}
-	return open(ctx, newPool([]*sql.DB{db}, true), opts)
+	p := newPool([]*sql.DB{host}, host == db)
+	p.program = db
+	return p, nil
 }
 
 // forStore returns a connector like the program's, but with the logger and the timeouts of a URL: the store returns each error, and
@@ -80,10 +92,24 @@ func forStore(given driver.Connector) driver.Connector {
 	}
 	conf = conf.Clone()
 	conf.ReadTimeout, conf.WriteTimeout = 0, 0
+	boundHook(conf)
 	if _, err := mysql.NewConnector(conf); err != nil { // the program has deregistered a key since
 		return given
 	}
 	return &connector{conf: conf}
+}
+
+// boundHook limits the program's BeforeConnect, because a keeper gives some logins much more time. A hook that hangs may hold a lock.
+func boundHook(conf *mysql.Config) {
+	hook, _ := handle.Setting[func(context.Context, *mysql.Config) error](conf, "beforeConnect")
+	if hook == nil {
+		return
+	}
+	_ = conf.Apply(mysql.BeforeConnect(func(ctx context.Context, conf *mysql.Config) error { // this option never fails
+		ctx, cancel := context.WithTimeout(ctx, longestLogin)
+		defer cancel()
+		return hook(ctx, conf)
+	}))
 }
 
 const (
@@ -111,6 +137,7 @@ func open(ctx context.Context, p *pool, opts Options) (*Store, error) {
 	// A new primary may show a seat that another member has taken since. So a member confirms its seat with a write, and writes
 	// wait after a failover.
 	s.Store = regstore.New(r, regstore.Options{Name: "mysql", PowerLoss: powerLoss(settings), VisibleEarly: true, Format: opts.format})
+	r.opening.Store(true)
 	if err := s.Reach(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -137,7 +164,7 @@ func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings
 	var first row
 	err = r.do(ctx, func(ctx context.Context, c *conn) (err error) {
 		settings = c.settings
-		if first, err = r.read(ctx, c, regstore.Book, noValue); err != nil || opts.ReadOnly {
+		if first, err = r.read(ctx, c, regstore.Book, "value"); err != nil || opts.ReadOnly {
 			return err
 		}
 		if first.writer != first.server { // so the usual start costs no further login
@@ -156,5 +183,6 @@ func connect(ctx context.Context, p *pool, opts Options) (r *registers, settings
 	if err != nil {
 		return nil, nil, errors.Join(atStart(err), p.close())
 	}
+	r.book.Store(&sharedRead{row: first})
 	return r, settings, nil
 }

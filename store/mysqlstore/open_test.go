@@ -8,12 +8,15 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -77,6 +80,35 @@ func TestTheTimeoutsOfADBDoNotApply(t *testing.T) {
 	st, err := Open(t.Context(), db, Options{Name: "hasty" + rand.Text()})
 	testenv.Check(t, err)
 	testenv.Check(t, errors.Join(put(t.Context(), st, "k"), st.Close()))
+}
+
+func TestTheHooksOfADBApplyToEachLogin(t *testing.T) {
+	t.Parallel()
+	conf, err := mysql.ParseDSN(server(t).DSN())
+	testenv.Check(t, err)
+	addr, password := conf.Addr, conf.Passwd
+	conf.Net, conf.Passwd = "only with the dialer", "only with the hook"
+	conf.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", addr)
+	}
+	testenv.Check(t, conf.Apply(mysql.BeforeConnect(func(_ context.Context, conf *mysql.Config) error {
+		conf.Passwd = password
+		return nil
+	})))
+	hooked, err := mysql.NewConnector(conf)
+	testenv.Check(t, err)
+	db := sql.OpenDB(hooked)
+	testenv.CloseAtEnd(t, db)
+	for _, readOnly := range []bool{false, true} {
+		st, err := Open(t.Context(), db, Options{Name: "hooked", ReadOnly: readOnly})
+		testenv.Check(t, err)
+		testenv.CloseAtEnd(t, st)
+		for range keepEvery {
+			st.registers.pool.retire(st.registers.pool.generation())
+			_, err := st.List(t.Context(), store.Keys("k"))
+			testenv.Check(t, err)
+		}
+	}
 }
 
 func TestAFullDBDelaysNothing(t *testing.T) {

@@ -28,6 +28,8 @@ import (
 //	a login succeeds               all older generations are retired
 //	the server is not the primary  all generations are retired
 //	a right is missing             the same, at most once in reloginPause
+//	a lifetime ends                a generation begins with a login, and the older ones serve meanwhile
+//	a lock times out on Galera     the same, if there is another host
 //
 // Logins can keep a small server overloaded. So during a backoff, a generation begins only at the second overdue call without an answer
 // in between, and the logins end as soon as enough connections have answered. One is not enough, because a former primary may answer
@@ -56,7 +58,8 @@ const (
 // own DB, and it cannot give up connections that are in use and silent.
 type pool struct {
 	hosts    []*sql.DB
-	borrowed bool // the program owns hosts[0], because package sql has hidden its connector
+	borrowed bool    // the program owns hosts[0], because package sql has hidden its connector
+	program  *sql.DB // has the lifetimes of connections; nil with a URL
 	names    lookup.Resolver
 	silence  *silence.Detector
 	first    atomic.Int64   // the index of the host for the next login
@@ -69,6 +72,7 @@ type pool struct {
 	overdue         time.Time     // of the first overdue call since the last answer
 	backoff         time.Time     // its end
 	reloggedIn      time.Time     // see relogin
+	replaced        time.Time     // see replace
 	changed         chan struct{} // closed when waiting calls should look again
 	closed          bool
 }
@@ -176,7 +180,11 @@ func (p *pool) use(ctx context.Context, f func(*conn) error) error {
 		if err != nil {
 			return err
 		}
+		p.replaceIfOld(ctx, c)
 		err = f(c)
+		if number(err) == errLockTimeout && p.hasOtherNodes(c) {
+			p.replace(ctx, c, reloginPause)
+		}
 		answered = !broken(err)
 		leave := notPrimary(err)
 		if leave {
@@ -318,11 +326,13 @@ func (p *pool) noteAnswer(c *conn) {
 
 // put makes a connection idle, or closes it.
 func (p *pool) put(c *conn, usable bool) {
+	idleTime := p.idleTime()
 	p.change(func() {
 		usable = usable && c.life.Err() == nil && slices.Contains(p.conns, c)
 		if usable {
 			p.retireBefore(c.generation)
 			p.noteAnswer(c)
+			p.closeIfUnused(c, idleTime)
 		} else {
 			p.conns = slices.DeleteFunc(p.conns, func(other *conn) bool { return other == c })
 		}

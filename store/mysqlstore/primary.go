@@ -89,7 +89,7 @@ func (r *registers) choosePrimary(ctx context.Context) error {
 			r.pool.first.Store(int64(i))
 		default:
 			return refusal(store.ErrInvalid, "the URL names two writable servers, %s and %s, and each would elect a leader: "+
-				"set read_only on all but the primary, or take the others out of the URL", primary, server)
+				"set read_only on all but the primary, or take the others out of the URL%s", primary, server, leaveMinority)
 		}
 	}
 	return nil

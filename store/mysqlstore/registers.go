@@ -53,6 +53,7 @@ import (
 //
 //   - Of several updates of a row from one version, one succeeds, also on different nodes of Galera.
 //   - A compound statement of MariaDB reports the rows that its UPDATE has changed, and only that UPDATE is logged.
+//   - A node of Galera under FLUSH TABLES WITH READ LOCK does not show the state Synced.
 //   - FOR UPDATE does not lock the rows of subqueries.
 //   - Two servers differ in their host name, port or server_id.
 //   - The status variable Slaves_running of MariaDB, and performance_schema.replication_applier_status of MySQL, show a replica.
@@ -78,8 +79,9 @@ type registers struct {
 	pollTook    atomic.Int64  // the time.Duration of the last poll
 	hurry       chan struct{} // wakes the poll when a watch of the seats begins
 
-	reads atomic.Int64               // counts the requests of Refresh
-	book  atomic.Pointer[sharedRead] // the last one for the book that has succeeded
+	reads   atomic.Int64               // counts the requests of Refresh
+	book    atomic.Pointer[sharedRead] // the last one for the book that has succeeded
+	opening atomic.Bool                // the next call of Refresh comes from open, which has just read the book
 
 	stalled atomic.Pointer[conn] // of a write that has hung; see leaveStalled
 
@@ -137,6 +139,10 @@ func (r *registers) Load(ctx context.Context, name string) ([]byte, regstore.Ver
 
 // Refresh implements regstore.Refresher.
 func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
+	opening := r.opening.Swap(false)
+	if b := r.book.Load(); opening && name == regstore.Book {
+		return b.value, b.version, nil
+	}
 	arrived := r.reads.Load()
 	var got row
 	err := r.do(ctx, func(ctx context.Context, c *conn) (err error) {

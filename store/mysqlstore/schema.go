@@ -56,8 +56,8 @@ func (r *registers) locate(ctx context.Context, c *conn) error {
 // checkTable finds a missing right now, and not at the first hand-over. It also refuses a table that a crash can empty.
 func (r *registers) checkTable(ctx context.Context, c *conn) error {
 	for _, statement := range []string{
-		"INSERT INTO " + r.table + " (store, name, format, version, server, value) SELECT '', '', 0, '', '', '' FROM DUAL" + c.onlyOn(""),
-		"UPDATE " + r.table + " SET version = ''" + r.noRow(c),
+		"INSERT INTO " + r.table + " (store, name, format, version, server, value) SELECT '', '', 0, '', '', '' FROM DUAL" + c.onlyOn("") +
+			" ON DUPLICATE KEY UPDATE version = ''",
 		"DELETE FROM " + r.table + r.noRow(c),
 	} {
 		if _, err := c.ExecContext(ctx, statement); err != nil {

@@ -27,6 +27,7 @@ type fakeServer struct {
 	refusal      error     // of logins
 	stalled      time.Time // until then
 	silent       int       // the connections up to this number
+	invalid      int       // the connection with this number
 	logins, open int
 }
 
@@ -79,6 +80,11 @@ func (c *fakeConn) QueryContext(ctx context.Context, _ string, _ []driver.NamedV
 	return noRows{}, c.Ping(ctx)
 }
 
+func (c *fakeConn) IsValid() (valid bool) {
+	c.server.with(func() { valid = c.number != c.server.invalid })
+	return valid
+}
+
 func (c *fakeConn) Close() error {
 	c.server.with(func() { c.server.open-- })
 	return nil
@@ -104,14 +110,16 @@ func overFakes(t *testing.T, test func(t *testing.T, write func(limit time.Durat
 				t.Errorf("close took %v, and left %d connections: %v", time.Since(began), servers[0].open, err)
 			}
 		}()
-		test(t, func(limit time.Duration) error {
-			ctx, cancel := context.WithTimeout(t.Context(), limit)
-			defer cancel()
-			return p.use(ctx, func(c *conn) error {
-				_, err := affects(ctx, c, "")
-				return err
-			})
-		})
+		test(t, func(limit time.Duration) error { return writeWithin(t, p, limit) })
+	})
+}
+
+func writeWithin(t *testing.T, p *pool, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	return p.use(ctx, func(c *conn) error {
+		_, err := affects(ctx, c, "")
+		return err
 	})
 }
 
@@ -234,4 +242,11 @@ func TestAStallCostsFewLoginsAndNoConnection(t *testing.T) {
 			}
 		})
 	}, s)
+}
+
+func TestLoginsAtSeveralHostsGrowAsInOtherDrivers(t *testing.T) {
+	t.Parallel()
+	overFakes(t, func(t *testing.T, write func(time.Duration) error) {
+		testenv.Check(t, write(15*time.Second))
+	}, &fakeServer{loginTakes: 8 * time.Second}, &fakeServer{loginTakes: 8 * time.Second})
 }

@@ -28,7 +28,7 @@ func TestTwoWritableServersAreRefused(t *testing.T) {
 		if err == nil {
 			testenv.Check(t, st.Close())
 		}
-		return errors.Is(err, store.ErrInvalid) && strings.Contains(err.Error(), "two writable servers")
+		return errors.Is(err, store.ErrInvalid) && strings.Contains(err.Error(), "two writable servers") && strings.Contains(err.Error(), leaveMinority)
 	})
 	b.Must(t, "SET GLOBAL read_only = 1")
 	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -85,4 +85,14 @@ func TestAStatementBehindALockEndsSoonAndIsRepeated(t *testing.T) {
 		_, err := c.ExecContext(ctx, lock)
 		return err
 	}))
+}
+
+func TestAStartNoticesEachMissingRight(t *testing.T) {
+	t.Parallel()
+	for right := range strings.SplitSeq(memberRights, ", ") {
+		name, url := isolated(t, "")
+		server(t).Must(t, "REVOKE "+right+" ON "+name+".* FROM "+name)
+		_, err := OpenURL(t.Context(), url)
+		wantError(t, err, store.ErrDenied, "GRANT")
+	}
 }

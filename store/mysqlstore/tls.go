@@ -160,12 +160,6 @@ func verify(chain []*x509.Certificate, t *tls.Config, mode tlsMode) error {
 	return nil
 }
 
-// refusedHandshake reports whether the server has refused this client's TLS. Package tls has no public type for the alerts of a peer.
-func refusedHandshake(err error) bool {
-	alert, ok := errors.AsType[*net.OpError](err)
-	return ok && alert.Op == "remote error" && !strings.Contains(alert.Error(), "internal error")
-}
-
 // untrusted reports whether this client has refused the server's TLS.
 func untrusted(err error) bool {
 	_, failed := errors.AsType[*tls.CertificateVerificationError](err)

@@ -3,7 +3,6 @@ package mysqlstore
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"database/sql/driver"
 	"errors"
 	"fmt"
@@ -246,7 +245,7 @@ func (u mysqlURL) pool() (*pool, error) {
 		}})
 	}
 	for _, c := range connectors {
-		p.hosts = append(p.hosts, sql.OpenDB(c))
+		p.hosts = append(p.hosts, openHost(c))
 	}
 	return p, nil
 }
