@@ -42,7 +42,7 @@
 // Errors carry two marks as methods. They survive wrapping with %w.
 //
 //	method                   set by                    read by                   if it is dropped
-//	Lasting                  etcdstore; sqlitestore    errclass                  a member never gives up on that error
+//	Lasting                  errclass.LastingError     errclass.Of               a member never gives up on that error
 //	Ordered                  once                      the log of "tenure cron"  a time that a pause has skipped is a warning
 //
 // The result of a job's function can carry an [End].

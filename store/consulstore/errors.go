@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -60,6 +61,9 @@ func (r *registers) fail(err error) error {
 	case answer.Code == http.StatusRequestEntityTooLarge:
 		kind = store.ErrTooLarge
 	}
+	if setting == wrong {
+		kind = errclass.LastingError{Err: kind}
+	}
 	return &failure{kind, err, help, setting}
 }
 
@@ -78,9 +82,6 @@ const (
 	doubtful
 	wrong
 )
-
-// Lasting tells a member that this outage needs a person.
-func (f *failure) Lasting() bool { return f.setting == wrong }
 
 func (f *failure) Error() string   { return fmt.Sprintf("%v: consul: %v%s", f.kind, f.cause, f.help) }
 func (f *failure) Unwrap() []error { return []error{f.kind, f.cause} }

@@ -5,24 +5,25 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"google.golang.org/grpc/credentials"
+	grpccreds "google.golang.org/grpc/credentials"
+
+	"github.com/tenure-go/tenure/internal/credentials"
 )
 
 // handshaker gives each connection the present authorities, and notes how its handshake has ended.
 type handshaker struct {
-	credentials.TransportCredentials
+	grpccreds.TransportCredentials
 	secure  *security
 	present func() *tls.Config
 }
 
-// ClientHandshake implements credentials.TransportCredentials.
-func (h handshaker) ClientHandshake(ctx context.Context, endpoint string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn, info, err := credentials.NewTLS(h.secure.config(h.present())).ClientHandshake(ctx, endpoint, raw)
+// ClientHandshake implements grpccreds.TransportCredentials.
+func (h handshaker) ClientHandshake(ctx context.Context, endpoint string, raw net.Conn) (net.Conn, grpccreds.AuthInfo, error) {
+	conn, info, err := grpccreds.NewTLS(h.secure.config(h.present())).ClientHandshake(ctx, endpoint, raw)
 	if ctx.Err() == nil {
 		h.secure.mu.Lock()
 		defer h.secure.mu.Unlock()
@@ -55,15 +56,15 @@ func (c *alerted) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	hungUp := errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) // so a read cannot block
 	if hungUp && !c.answered.Load() {
-		if _, alert := c.Conn.Read(make([]byte, 1)); alert != nil && strings.Contains(alert.Error(), tlsAlert) {
+		if _, alert := c.Conn.Read(make([]byte, 1)); credentials.RefusesHandshake(alert) {
 			return n, alert
 		}
 	}
 	return n, err
 }
 
-// Clone implements credentials.TransportCredentials.
-func (h handshaker) Clone() credentials.TransportCredentials { return h }
+// Clone implements grpccreds.TransportCredentials.
+func (h handshaker) Clone() grpccreds.TransportCredentials { return h }
 
 // handshake is the last one with an endpoint.
 type handshake struct {

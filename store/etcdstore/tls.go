@@ -12,8 +12,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
 // security is the TLS configuration of a handle, and what is known about why servers refuse it.
@@ -106,7 +107,6 @@ var tlsRemedies = []struct{ text, remedy string }{
 
 const (
 	notTLS    = "tls: first record does not look like a TLS handshake"
-	tlsAlert  = "remote error: tls: "
 	wrongName = "connect to a name that the server's certificate has, or have it issued for this one, too"
 )
 
@@ -126,7 +126,7 @@ func (s *security) explain(err error) error {
 	text := err.Error()
 	reached, untrusted := s.ofMostServers()
 	if untrusted && distrusted(text) {
-		err = redial.LastingError{Err: err}
+		err = errclass.LastingError{Err: err}
 	}
 	for _, r := range tlsRemedies {
 		if strings.Contains(text, r.text) {
@@ -141,8 +141,10 @@ func (s *security) explain(err error) error {
 	switch {
 	case s.plain:
 		return fmt.Errorf("%w; the server hung up at once: if it speaks TLS, connect with https", err)
+	case why != "" && (expired || reached && credentials.SaysRefusedHandshake(text)):
+		return errclass.LastingError{Err: &unwelcome{fmt.Errorf("%w; %s", err, why), true}}
 	case why != "":
-		return &unwelcome{fmt.Errorf("%w; %s", err, why), expired || reached && strings.Contains(text, tlsAlert)}
+		return &unwelcome{fmt.Errorf("%w; %s", err, why), false}
 	case !strings.Contains(text, "preface"): // the preface comes after the handshake
 		return fmt.Errorf("%w; the server hung up during the TLS handshake: if it speaks plain text, connect with http", err)
 	}
@@ -192,9 +194,6 @@ type unwelcome struct {
 }
 
 func (e *unwelcome) Unwrap() error { return e.error }
-
-// Lasting tells a member that this error is a refusal, and no outage.
-func (e *unwelcome) Lasting() bool { return e.certain }
 
 func (e *unwelcome) Is(target error) bool {
 	return target == store.ErrDenied || e.certain && target == ErrCertificate

@@ -60,10 +60,6 @@ func namesOf(opts Options) names {
 	return n
 }
 
-// slowLogin replaces the client's limit of 2 s after that has been too short. It is not the default, because the client holds its lock
-// for that long when it connects again to a silent server.
-const slowLogin = 7 * time.Second
-
 // unansweredPings makes the client keep a silent connection for two minutes. The link replaces it much sooner, but only with one that works.
 const unansweredPings = int(2 * time.Minute / requestTime)
 
@@ -73,8 +69,8 @@ func (s *servers) connect(ctx context.Context, address string, before *connectio
 	defer context.AfterFunc(ctx, abort)()
 	all := []nats.Option{nats.Name("tenure"), nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.PingInterval(requestTime)}
 	all = append(all, nats.MaxPingsOutstanding(unansweredPings))
-	if s.slow.Load() {
-		all = append(all, nats.Timeout(slowLogin))
+	if s.slow.Load() { // not always, because the client holds its lock for that long when it connects again to a silent server
+		all = append(all, nats.Timeout(retry.LongerLogin(nats.DefaultTimeout)))
 	}
 	for _, option := range s.opts.Connect {
 		all = append(all, func(o *nats.Options) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/tenure-go/tenure/internal/credentials"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -107,7 +108,7 @@ func kindOf(err error) (remedy string, kind error) {
 	op, ok := errors.AsType[*net.OpError](err)
 	switch {
 	case !ok:
-	case op.Op == "remote error" && (strings.Contains(op.Error(), "certificate") || strings.Contains(op.Error(), "handshake failure")): // an alert has no exported type
+	case credentials.RefusesCertificate(err):
 		return "the server wants a client certificate that it trusts: give one with cert=FILE and certkey=FILE", store.ErrDenied
 	case op.Op == "dial" && op.Net == "unix" && errors.Is(err, fs.ErrPermission):
 		return "this user may not use the socket: check its group, and the server's setting unixsocketperm", store.ErrDenied

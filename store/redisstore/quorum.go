@@ -10,9 +10,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
-	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
@@ -128,7 +128,7 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 		n, err := copies.Int()
 		switch {
 		case answered(err, unknownCommand), answered(err, noPermission):
-			return redial.LastingError{Err: fmt.Errorf("%w: redis: the server refuses WAIT, so %s", store.ErrUnavailable, withoutWait)}
+			return errclass.LastingError{Err: fmt.Errorf("%w: redis: the server refuses WAIT, so %s", store.ErrUnavailable, withoutWait)}
 		case err != nil:
 			return fmt.Errorf("%w: redis: no replica has confirmed a write: %w", store.ErrUnavailable, err)
 		case n < needed:

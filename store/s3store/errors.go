@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tenure-go/tenure/internal/credentials"
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -19,11 +20,7 @@ type requestError struct {
 	// atStart, if not nil, replaces kind until the store has worked. A wrong setting then needs a person. Later the same cause is an
 	// outage: a server may lack its bucket for a while.
 	atStart error
-	lasting bool // that outage needs a person, too
 }
-
-// Lasting makes a member end if the error does not pass.
-func (e *requestError) Lasting() bool { return e.lasting }
 
 func (e *requestError) Error() string {
 	if e.help == "" {
@@ -51,7 +48,9 @@ func noAnswer(err error) error {
 	} else if credentials.RefusesCertificate(err) {
 		e.atStart, e.help = store.ErrDenied, "the server wants a valid client certificate: give one with cert= and certkey="
 	}
-	e.lasting = e.atStart != nil
+	if e.atStart != nil {
+		e.kind = errclass.LastingError{Err: e.kind}
+	}
 	return e
 }
 
@@ -88,7 +87,9 @@ func (c *client) explain(q request, a answer) error {
 		e.help += c.encryptionHelp(q)
 	case strings.HasPrefix(a.Code, "KMS."):
 		e.atStart, e.help = store.ErrInvalid, "kms_key_id= or the bucket must name a key that is enabled, and in the bucket's region"
-		e.lasting = a.is("KMS.DisabledException", "KMS.NotFoundException", "KMS.KMSInvalidStateException")
+		if a.is("KMS.DisabledException", "KMS.NotFoundException", "KMS.KMSInvalidStateException") {
+			e.kind = errclass.LastingError{Err: e.kind}
+		}
 	case a.status == http.StatusRequestEntityTooLarge, a.is("EntityTooLarge"):
 		e.kind, e.help = store.ErrTooLarge, fmt.Sprintf("let the server and its proxies accept %d bytes", headerSize+limit)
 	case a.Code == "":

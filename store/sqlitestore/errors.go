@@ -10,6 +10,7 @@ import (
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"github.com/tenure-go/tenure/internal/errclass"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -20,14 +21,8 @@ var (
 	ErrFile = fmt.Errorf("%w", store.ErrUnavailable)
 	// ErrUnusable is an ErrFile that only a person can mend: the file is corrupt, its disk or folder is gone, or this user
 	// may not use it.
-	ErrUnusable = fmt.Errorf("%w", lasting{ErrFile})
+	ErrUnusable = fmt.Errorf("%w", errclass.LastingError{Err: ErrFile})
 )
-
-// lasting tells a member that an error is a refusal, and no outage.
-type lasting struct{ error }
-
-func (e lasting) Unwrap() error { return e.error }
-func (lasting) Lasting() bool   { return true }
 
 // diskFullError is the ErrFile of a full disk.
 type diskFullError struct{ error }
