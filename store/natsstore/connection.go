@@ -90,7 +90,8 @@ func (s *servers) connect(ctx context.Context, address string, before *connectio
 			}
 		}
 		if o.CustomDialer == nil {
-			o.CustomDialer = &dialer{life: life, base: cmp.Or(o.Dialer, &net.Dialer{Timeout: cmp.Or(o.Timeout, nats.DefaultTimeout)})}
+			o.CustomDialer = newDialer(life, o, &s.names)
+			o.SkipHostLookup = true // nothing could end the client's own lookup
 		}
 		return nil
 	})
@@ -150,30 +151,4 @@ func (c *connection) unconnected(ctx context.Context) error {
 		return fmt.Errorf("%w; one server: %s", err, last.Error())
 	}
 	return err
-}
-
-// dialer opens sockets that close when life ends. The client takes no context, and holds its lock while it waits for a server.
-type dialer struct {
-	life context.Context
-	base *net.Dialer
-}
-
-// Dial implements nats.CustomDialer.
-func (d *dialer) Dial(network, address string) (net.Conn, error) {
-	conn, err := d.base.DialContext(d.life, network, address)
-	if err != nil {
-		return nil, err
-	}
-	return &socket{conn, context.AfterFunc(d.life, func() { _ = conn.Close() })}, nil // the client sees the end
-}
-
-type socket struct {
-	net.Conn
-	forget func() bool
-}
-
-// Close implements net.Conn.
-func (s *socket) Close() error {
-	s.forget()
-	return s.Conn.Close()
 }

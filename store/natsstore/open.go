@@ -101,10 +101,11 @@ func connect(ctx context.Context, address string, opts Options) (*registers, err
 	all := &servers{given: splitServers(address), opts: opts}
 	link, err := redial.Open(ctx, all.dial)
 	if err != nil {
+		all.names.Close()
 		return nil, err
 	}
 	all.link.Store(link)
-	r := &registers{link: link}
+	r := &registers{link: link, names: &all.names}
 	r.admission.tried, r.admission.end = context.WithCancel(context.Background()) //nolint:fatcontext // it runs once
 	r.BookMirror = regstore.NewBookMirror(number, r.Load, r.same, r.follow)
 	return r, nil

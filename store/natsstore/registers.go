@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/redial"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -30,6 +31,7 @@ const (
 type registers struct {
 	settings  recheck.Settings
 	link      *redial.Link[*connection]
+	names     *lookup.Resolver
 	admission admission
 	*regstore.BookMirror
 }
@@ -169,6 +171,7 @@ func (r *registers) Limit() int {
 
 // Close implements regstore.Registers.
 func (r *registers) Close() error {
+	r.names.Close() // first, because the client holds its lock during a lookup
 	r.Stop()
 	r.link.Close()
 	r.settings.Close()

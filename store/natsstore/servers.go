@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -21,6 +22,7 @@ type servers struct {
 	opts   Options
 	link   atomic.Pointer[redial.Link[*connection]] // nil until the store is open
 	logins logins
+	names  lookup.Resolver
 	slow   atomic.Bool // the last login needed more time than the client allows by default
 }
 
