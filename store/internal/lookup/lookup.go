@@ -13,7 +13,6 @@ package lookup
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -76,9 +75,8 @@ func (r *Resolver) Host(ctx context.Context, host string) ([]string, error) {
 			if q.previous.err == nil && time.Since(q.previous.at) < recent {
 				return slices.Clone(q.previous.addresses), nil
 			}
-		case <-ctx.Done():
-			text := fmt.Sprintf("no answer after %v", time.Since(q.began).Round(100*time.Millisecond))
-			return nil, &net.DNSError{Name: host, Err: text, IsTimeout: true, UnwrapErr: ctx.Err()}
+		case <-ctx.Done(): // the text has no duration, because a log would take each one for a new problem
+			return nil, &net.DNSError{Name: host, Err: "no answer in time", IsTimeout: true, UnwrapErr: ctx.Err()}
 		}
 	}
 }

@@ -42,7 +42,7 @@ func resolver(t *testing.T, replies ...reply) *Resolver {
 func TestWhatEachAttemptGets(t *testing.T) {
 	const (
 		first, second = "192.0.2.1", "192.0.2.2"
-		late, gone    = "lookup db: no answer after 3s", "lookup db: no such host"
+		late, gone    = "lookup db: no answer in time", "lookup db: no such host"
 		slow          = 5 * time.Second
 	)
 	for name, c := range map[string]struct {
@@ -54,6 +54,7 @@ func TestWhatEachAttemptGets(t *testing.T) {
 		"the answer that came too late": {[]reply{{slow, first}, {slow, first}}, slow, []string{late, first}},
 		"a quick failover at once":      {[]reply{{0, first}, {overdue / 2, second}}, 0, []string{first, second}},
 		"a slow failover a lookup late": {[]reply{{0, first}, {slow, second}, {slow, second}}, slow, []string{first, first, second}},
+		"the same error each time":      {[]reply{{time.Hour, first}}, 0, []string{late, late, late}},
 		"no old answer":                 {[]reply{{0, first}, {slow, second}}, recent, []string{first, late}},
 		"no address of a removed name":  {[]reply{{0, first}, {0, ""}, {slow, ""}}, 0, []string{first, gone, late}},
 		"a new lookup after the limit":  {[]reply{{time.Hour, first}, {0, second}}, limit, []string{late, second}},
