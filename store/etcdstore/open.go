@@ -139,6 +139,7 @@ func New(ctx context.Context, client *clientv3.Client, prefix string) (*Store, e
 func connect(ctx context.Context, client *clientv3.Client, conf Config) (*Store, error) {
 	dialing, cancel := context.WithTimeout(ctx, conf.DialTimeout)
 	defer cancel()
+	client.ActiveConnection().Connect() // now, so that its handshake runs beside those of askAll
 	// First without a login, whose error would hide why no server can be reached.
 	found, err := askAll(dialing, client, nil)
 	if err != nil {

@@ -3,6 +3,7 @@ package etcdstore
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,4 +43,28 @@ func TestADeadlineDuringTheSecondAttemptKeepsTheFirstError(t *testing.T) {
 	if _, err := Open(ctx, Config{Endpoints: []string{deaf(t)}}); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestOpenConnectsWhileItAsksForTheVersions(t *testing.T) {
+	t.Parallel()
+	conf := named(t, Config{Endpoints: []string{"http://" + (&fake{version: "3.7.3"}).serve(t)}, DialTimeout: patience})
+	var waiting atomic.Int32
+	both, meet := context.WithCancel(t.Context())
+	defer meet()
+	quick := conf.lookup
+	conf.lookup = func(ctx context.Context, host string) ([]string, error) { // it answers only after two dials have run together
+		defer waiting.Add(-1)
+		if waiting.Add(1) == 2 {
+			meet()
+		}
+		select {
+		case <-both.Done():
+			return quick(ctx, host)
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	s, err := Open(t.Context(), conf)
+	testenv.Check(t, err)
+	testenv.Check(t, s.Close())
 }
