@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 // apart calls use with another client of the same server, for commands that block. Only their contexts limit them. They fail
@@ -14,6 +15,8 @@ func (m *master) apart(ctx context.Context, use func(*master) error) error {
 	defer end()
 	conf := m.conf
 	conf.ReadTimeout, conf.MinIdleConns = -1, 0
+	// Notifications of maintenance cost a round trip, and do not work with commands that block.
+	conf.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	dialing, cancel := context.WithTimeout(ctx, quiet+2*m.dialTime+requestTime)
 	defer cancel()
 	own, err := dialIf(dialing, conf, m.names, func(_ context.Context, own *master) error {

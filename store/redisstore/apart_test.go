@@ -44,6 +44,7 @@ func TestTheEndOfAWatchLogsNothing(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
+			s.full.raw.feed.Retire(s.full.raw.feed.Reader()) // as at the end of readerLinger
 			break
 		}
 		writer.Wait()

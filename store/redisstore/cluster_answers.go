@@ -64,7 +64,11 @@ func cutNodes(u *url.URL) (nodes []string, rest *url.URL, err error) {
 
 // inCluster reports whether the server is a node of a Redis Cluster. No ACL rule denies HELLO.
 func (m *master) inCluster(ctx context.Context) (bool, error) {
-	hello, err := m.Do(ctx, "HELLO").Result()
+	answer := m.hello
+	if answer == nil || answer.Err() != nil {
+		answer = m.Do(ctx, "HELLO")
+	}
+	hello, err := answer.Result()
 	if err != nil && !answered(err, unknownCommand) && !answered(err, noPermission) && (!isGeneral(err) || lasting(fail(err))) {
 		return false, fail(err)
 	}

@@ -31,6 +31,7 @@ const (
 // dialer reports no failure. It returns a connection that gives the error to its first request.
 func complete(conf *redis.Options, names *lookup.Resolver) *redis.Options {
 	conf.ReadTimeout, conf.DialTimeout = cmp.Or(conf.ReadTimeout, readTime), cmp.Or(conf.DialTimeout, connectTime)
+	conf.DisableIdentity = conf.DisableIdentity || conf.IdentitySuffix == "" // the name of go-redis would cost each login a round trip
 	dial, tries, pause := conf.Dialer, conf.DialerRetries, cmp.Or(conf.DialerRetryTimeout, 100*time.Millisecond)
 	if dial == nil {
 		dial = newDialer(conf, names)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +21,8 @@ var errReplica = fmt.Errorf("%w: redis: the server is a replica; give the addres
 // master is a client of a server that was the master when the client connected.
 type master struct {
 	*redis.Client
-	roleCommand string // tells whether the server is the master; empty: this user may call none
+	roleCommand string     // tells whether the server is the master; empty: this user may call none
+	hello       *redis.Cmd // the answer to HELLO, from findRole on
 	dialTime    time.Duration
 	requests    requests
 	online      atomic.Int64  // the number of replicas in the last answer to ROLE
@@ -73,10 +75,13 @@ func loginName(user, password string) string {
 
 // findRole chooses roleCommand. A user may lack the right to call ROLE, and Redis 5 has no HELLO.
 func (m *master) findRole(ctx context.Context) error {
-	for _, command := range []string{"ROLE", "HELLO"} {
-		role := m.Do(ctx, command)
+	p := m.Pipeline()
+	first := p.Do(ctx, "ROLE")
+	m.hello = p.Do(ctx, "HELLO") // always, because it spares inCluster a round trip
+	execute(ctx, p)
+	for _, role := range []*redis.Cmd{first, m.hello} {
 		if role.Err() == nil {
-			m.roleCommand = command
+			m.roleCommand = strings.ToUpper(role.Name())
 			return m.checkRole(role)
 		}
 		err := fail(role.Err())

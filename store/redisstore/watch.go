@@ -18,12 +18,14 @@ const (
 	blockTime = 2 * time.Second
 	// gapPause keeps the reader from spinning on the log of a store whose other keys were deleted.
 	gapPause = 200 * time.Millisecond
+	// readerLinger is how long the reader outlasts a watch. The next watch, such as that of the next TryLead, then needs no login.
+	readerLinger = time.Second
 )
 
 // errOtherHistory ends the watches of a store that has lost commits.
 var errOtherHistory = fmt.Errorf("%w: redis: the store was restored, emptied or failed over", store.ErrCompacted)
 
-// reader is the one goroutine that reads the log for all watches of a handle. It runs while there are watches.
+// reader is the one goroutine that reads the log for all watches of a handle. It runs while there are watches, and for readerLinger afterwards.
 type reader struct {
 	feed.Tail
 	ready chan struct{} // closed when the tail is valid, or has ended
@@ -37,7 +39,7 @@ func (k *rawStore) Watch(ctx context.Context, prefix string, after store.Revisio
 		if err != nil {
 			return err
 		}
-		defer k.feed.Leave(r)
+		defer k.leave(r)
 		defer k.observer.Watching()()
 		select {
 		case <-r.ready:
@@ -65,6 +67,20 @@ func (k *rawStore) join(ctx context.Context) (*reader, error) {
 		k.running.Go(func() { k.run(ctx, r) })
 		return r
 	}), nil
+}
+
+// leave gives up a watch's share of the reader, after readerLinger.
+func (k *rawStore) leave(r *reader) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.ctx.Err() != nil {
+		k.feed.Leave(r)
+		return
+	}
+	k.running.Go(func() {
+		retry.Sleep(k.ctx, readerLinger)
+		k.feed.Leave(r)
+	})
 }
 
 // run fills the tail until a new connection fails. The marks show whether that connection continues the history.
