@@ -22,6 +22,15 @@ func (l *Link[C]) patience(ctx context.Context) time.Duration {
 	return max(usual, min(l.slowness(), left/2))
 }
 
+// hasNoTime reports whether a call will end before it is overdue, and sooner than the server has just answered another one. Its timeout
+// then says nothing about the connection.
+func (l *Link[C]) hasNoTime(ctx context.Context) bool {
+	deadline, bounded := ctx.Deadline()
+	heard := l.heard.Load()
+	return bounded && heard != nil && time.Since(*heard) < l.slowness() &&
+		time.Until(deadline) < min(l.patience(ctx), time.Duration(l.lastAnswer.Load()))
+}
+
 func unanswered(ctx context.Context) error {
 	return fmt.Errorf("%w: the server has not answered: %w", store.ErrUnavailable, ctx.Err())
 }
@@ -43,6 +52,9 @@ func Do[C io.Closer, T any](ctx context.Context, l *Link[C], request func(contex
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c := call[C, T]{link: l, request: request, answers: make(chan answer[T])}
+	if l.hasNoTime(ctx) {
+		c.excused, _ = ctx.Deadline()
+	}
 	if !c.send(ctx) {
 		return none, store.ErrClosed
 	}
@@ -101,6 +113,7 @@ type call[C io.Closer, T any] struct {
 	answers chan answer[T]
 	used    []*held[C]
 	joined  *search
+	excused time.Time // the deadline of a call that has no time, or zero
 }
 
 func (c *call[C, T]) newest() *held[C] { return c.used[len(c.used)-1] }
@@ -124,6 +137,7 @@ func (c *call[C, T]) send(ctx context.Context) bool {
 		value, err := c.request(ctx, h.conn)
 		if err == nil {
 			l.lastAnswer.Store(int64(time.Since(sent)))
+			l.heard.Store(new(time.Now()))
 			l.lastDial.Store(nil)
 		}
 		select {
@@ -135,6 +149,9 @@ func (c *call[C, T]) send(ctx context.Context) bool {
 }
 
 func (c *call[C, T]) suspect(pause time.Duration) {
+	if !c.excused.IsZero() && time.Until(c.excused) <= 0 {
+		return
+	}
 	s := c.link.suspect(c.newest(), pause)
 	c.withdraw() // a call counts once
 	c.joined = s

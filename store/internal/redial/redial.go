@@ -47,6 +47,8 @@ type Link[C io.Closer] struct {
 	running sync.WaitGroup
 	// lastAnswer is the duration of the last request that has succeeded.
 	lastAnswer atomic.Int64
+	// heard is the time of that answer, or nil.
+	heard atomic.Pointer[time.Time]
 	// failing says that the last search has used up its time.
 	failing atomic.Bool
 	// lastDial is the result of the last dial, until a request succeeds.

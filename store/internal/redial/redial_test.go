@@ -173,3 +173,36 @@ func TestARefusalReplacesOnlyAnOldConnection(t *testing.T) {
 		}
 	})
 }
+
+func TestACallThatHadNoTimeCostsNoLogin(t *testing.T) {
+	t.Parallel()
+	const trip = 200 * time.Millisecond
+	for name, c := range map[string]struct {
+		pause, limit time.Duration // after the last answer; of the call
+		dials        bool
+	}{
+		"no time":                     {0, trip / 4, false},
+		"enough time":                 {0, 2 * trip, true},
+		"no time, but a long silence": {slowestPause, trip / 4, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var dials, open atomic.Int32
+			l, err := Open(t.Context(), func(context.Context, int) (conn, error) { return conn{int(dials.Add(1)), &open}, nil })
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer l.Close()
+			if _, err := Do(t.Context(), l, func(ctx context.Context, _ conn) (bool, error) { return pass(ctx, trip), nil }); err != nil {
+				t.Fatal(err)
+			}
+			pass(t.Context(), c.pause)
+			ctx, cancel := context.WithTimeout(t.Context(), c.limit)
+			defer cancel()
+			_, err = Do(ctx, l, func(ctx context.Context, _ conn) (bool, error) { return pass(ctx, time.Hour), store.ErrUnavailable })
+			synctest.Wait()
+			if dialled := dials.Load() > 1; dialled != c.dials || !errors.Is(err, store.ErrUnavailable) {
+				t.Errorf("%s: %d dials: %v", name, dials.Load(), err)
+			}
+		})
+	}
+}
