@@ -3,10 +3,13 @@ package redial
 import (
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -99,4 +102,34 @@ func TestClosingEndsARequestThatLingers(t *testing.T) {
 	if l.end != nil {
 		t.Error("the request still lingers")
 	}
+}
+
+func TestOneRequestLingersForAMinute(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var open atomic.Int32
+		l := &Lingering{Transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			open.Add(1)
+			go func() { _, _ = io.Copy(io.Discard, server); open.Add(-1) }()
+			return client, nil
+		}}}
+		defer l.CloseIdleConnections()
+		for range 3 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://store.test", http.NoBody)
+			testenv.Check(t, err)
+			if _, err := l.RoundTrip(req); err == nil { //nolint:bodyclose // there is none
+				t.Error("a silent server has answered")
+			}
+			cancel()
+		}
+		for minutes, want := range []int32{1, 0} {
+			synctest.Wait()
+			if got := open.Load(); got != want {
+				t.Errorf("after %d minutes, %d requests linger; want %d", minutes, got, want)
+			}
+			pass(t.Context(), time.Minute)
+		}
+	})
 }

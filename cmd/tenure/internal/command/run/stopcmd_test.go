@@ -23,6 +23,20 @@ func TestStopCommandRunsBeforeTheCampaignAndBeforeTheHandOver(t *testing.T) {
 	})
 }
 
+func TestAStopCommandWithinItsTimeIsNoOverrun(t *testing.T) {
+	for _, mode := range []string{"", "--slots 1", "--shards 1"} {
+		simulate(t, func(w *world) {
+			a := w.start("a", mode+" --ttl 6m --stop-cmd long -- stubborn")
+			w.pass(2 * time.Minute)
+			w.working("a")
+			w.drain("a")
+			w.pass(2 * time.Minute)
+			w.saw("2m10s a: long starts", "3m10s a: long exits 0")
+			a.never("drain time")
+		})
+	}
+}
+
 func TestStopCommandRunsForTheShardsOfTheFlagsAndOfTheStore(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.start("a", "--shard-names 'x,y'")
