@@ -33,9 +33,6 @@ func (l *LoginLimit) Next(base time.Duration) time.Duration {
 // Raise notes that the base was too short for a login.
 func (l *LoginLimit) Raise() { l.raised.Store(new(time.Now())) }
 
-// Reset forgets the slow logins.
-func (l *LoginLimit) Reset() { l.raised.Store(nil) }
-
 // RaisedSince reports whether Raise was called after t.
 func (l *LoginLimit) RaisedSince(t time.Time) bool {
 	at := l.raised.Load()

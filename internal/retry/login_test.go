@@ -22,8 +22,5 @@ func TestLoginsGetMoreTimeForAWhileAfterASlowOne(t *testing.T) {
 		expect(2*time.Second, 7*time.Second)
 		time.Sleep(LoginMemory) // virtual
 		expect(time.Second, time.Second)
-		l.Raise()
-		l.Reset()
-		expect(time.Second, time.Second)
 	})
 }
