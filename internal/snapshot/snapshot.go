@@ -2,7 +2,7 @@
 // /v1/elections and the metrics only render its result, so they agree about a store. The package also builds the JSON forms
 // that the command and the HTTP routes share.
 //
-// Each part has its own reads, so the store may change between two parts. These rules decide then:
+// The parts share few requests, but the store may change between two of them. These rules decide then:
 //
 //   - An election with a member or a pause is no outage, and neither is a job or a group.
 //   - A job or a paused election is not failing. A group whose election is failing is at least degraded.
@@ -23,6 +23,7 @@ import (
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/name"
 	"github.com/tenure-go/tenure/internal/outage"
+	"github.com/tenure-go/tenure/internal/prefetch"
 	"github.com/tenure-go/tenure/internal/readiness"
 	"github.com/tenure-go/tenure/internal/unstopped"
 	"github.com/tenure-go/tenure/once"
@@ -88,6 +89,14 @@ func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 			return Snapshot{}, err
 		}
 	}
+	needs := prefetch.Needs(st, func(st store.Store) { new(results).readDetails(ctx, st, parts) })
+	r.readDetails(ctx, prefetch.With(st, needs), parts)
+	return r.merge().withWaits(waits()), err
+}
+
+// readDetails reads the parts other than Elections. The elections have a request of their own, so that they are shown even if
+// the records of jobs take too long.
+func (r *results) readDetails(ctx context.Context, st store.Store, parts Parts) {
 	if parts&Jobs != 0 {
 		r.jobs, r.jobsErr = once.Jobs(ctx, st)
 	}
@@ -103,15 +112,20 @@ func Read(ctx context.Context, st store.Store, parts Parts) (Snapshot, error) {
 	if parts&Drains != 0 {
 		r.drains, r.drainsErr = ReadDrains(ctx, st)
 	}
-	return r.merge().withWaits(waits()), err
 }
 
 // Complete returns the entry of one election, whose status the caller has read. With an error the entry may lack its
 // group, job, outage, drains or unstopped work. Its drains include those that no running member obeys.
 func Complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
 	ctx, waits := failover.Notice(ctx, st)
-	e, err := identify(ctx, st, s)
+	needs := prefetch.Needs(st, func(st store.Store) { _, _ = complete(ctx, st, s) }) // only the queries count
+	e, err := complete(ctx, prefetch.With(st, needs), s)
 	e.setWait(waits())
+	return e, err
+}
+
+func complete(ctx context.Context, st store.Store, s tenure.Status) (Entry, error) {
+	e, err := identify(ctx, st, s)
 	if !Readable(err) && !errors.Is(err, store.ErrDenied) {
 		return e, err
 	}

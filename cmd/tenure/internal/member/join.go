@@ -11,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/prefetch"
 	"github.com/tenure-go/tenure/internal/warn"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
@@ -25,7 +26,13 @@ type Member struct {
 	st   store.Store
 
 	stopReasons func()
+
+	prefetched   store.Store // has the first read of LogWait; nil after that
+	prefetchedAt time.Time
 }
+
+// freshFor is the age up to which the log may name a leader from the read of Join. The stop of leftover work can come between them.
+const freshFor = time.Second
 
 // Join makes this process a member of its election or group. It logs and shows (with --listen) the events of the member, including
 // those while it waits to join. The options come from Process.Options.
@@ -42,10 +49,12 @@ func (p *Process) Join(ctx context.Context, st store.Store, url string, opts ten
 	}
 	joined := &Member{Member: m, site: site, p: p, st: st, stopReasons: func() {}}
 	if name := p.Log.Election; !p.inGroup {
-		if group := GroupOf(ctx, st, name, opts.TTL); group != "" {
+		joined.prefetched = prefetch.With(st, p.Log.ElectionReasons(m.ID()).Query())
+		if group := GroupOf(ctx, joined.prefetched, name, opts.TTL); group != "" {
 			err := fmt.Errorf("%s: join it with \"tenure run\" and --shards or --slots, or choose another name", cli.GroupText(name, group))
 			return nil, errors.Join(err, joined.Close())
 		}
+		joined.prefetchedAt = time.Now()
 	}
 	site.joined(m)
 	return joined, nil
@@ -86,6 +95,10 @@ func (m *Member) LogWait(ctx context.Context, what string) {
 	if m.p.inGroup {
 		reasons = m.p.Log.GroupReasons(m.ID())
 	}
+	if time.Since(m.prefetchedAt) < freshFor {
+		reasons.Prefetched = m.prefetched
+	}
+	m.prefetched = nil
 	m.stopReasons = reasons.Follow(ctx, m.st, "member "+cli.Plain(m.ID())+" waits "+what)
 }
 

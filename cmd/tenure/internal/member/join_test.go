@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
+	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -140,5 +141,38 @@ func TestCloseOfAMemberClosesItsPort(t *testing.T) {
 	}
 	if open() {
 		t.Error("the port is open although the member could not join")
+	}
+}
+
+// seatReads counts the listings that select the seat or the group of the election "n".
+type seatReads struct {
+	store.Store
+	n atomic.Int32
+}
+
+func (s *seatReads) List(ctx context.Context, q store.Query) (store.Listing, error) {
+	if q.Selects(keyspace.SeatKey("n")) || q.Selects(keyspace.GroupKey("n")) {
+		s.n.Add(1)
+	}
+	return s.Store.List(ctx, q)
+}
+
+func TestOnlyAPromptFirstWaitSharesTheReadOfJoin(t *testing.T) {
+	t.Parallel()
+	for delay, want := range map[time.Duration]int32{0: 1, time.Minute: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			p, st := newProcess(Flags{TTL: time.Second}), &seatReads{Store: memstore.New()}
+			p.Log.Quiet = false
+			m, err := p.Join(t.Context(), st, "mem:", p.Options("a"))
+			testenv.Check(t, err)
+			time.Sleep(delay) // in virtual time
+			for waits := range int32(2) {
+				m.LogWait(t.Context(), "to lead")
+				if got := st.n.Load(); got != want+waits {
+					t.Errorf("wait %d after %v: %d reads, want %d", waits+1, delay, got, want+waits)
+				}
+			}
+			testenv.Check(t, m.Close())
+		})
 	}
 }

@@ -1,11 +1,13 @@
 package memberlog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
 	"maps"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -33,6 +35,8 @@ type Reasons struct {
 	Seat, Leads string
 	// WarnOfOrders logs the orders even if the log is quiet.
 	WarnOfOrders bool
+	// Prefetched answers the first read of Follow, unless it is nil.
+	Prefetched store.Store
 
 	mu           sync.Mutex
 	orders       map[string]string // by key: the text that the log has
@@ -45,20 +49,29 @@ type Reasons struct {
 	entry func(key string) *store.Entry // finds an order as of the last read; nil before the first one
 }
 
+// Query returns the first read of Follow.
+func (r *Reasons) Query() (q store.Query) {
+	if !r.Log.Quiet || r.WarnOfOrders {
+		q.Prefixes = []string{keyspace.ControlPrefix}
+	}
+	if r.Seat != "" && !r.Log.Quiet {
+		q.Keys = []string{keyspace.SeatKey(r.Seat)}
+	}
+	return q
+}
+
 // Follow logs the first line of a wait, and then each change of the reasons until stop is called. first may be empty. If the store
 // answers within readTimeout, that line also names the leader, and the orders are logged before Follow returns.
 //
 // It makes one read, and then watches. A quiet log needs neither.
 func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (stop func()) {
-	if r.Log.Quiet && !r.WarnOfOrders {
+	q := r.Query()
+	prefixes := slices.Concat(q.Prefixes, q.Keys)
+	if len(prefixes) == 0 {
 		return func() {}
 	}
-	prefixes := []string{keyspace.ControlPrefix}
-	if r.Seat != "" && !r.Log.Quiet {
-		prefixes = append(prefixes, keyspace.SeatKey(r.Seat))
-	}
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
-	listing, err := st.List(reading, store.Query{Prefixes: prefixes[:1], Keys: prefixes[1:]}) // the member reports a store in trouble
+	listing, err := cmp.Or(r.Prefetched, st).List(reading, q) // the member reports a store in trouble
 	cancel()
 	if holder := holderOf(listing.Entry(keyspace.SeatKey(r.Seat))); holder != "" && holder != r.Member {
 		r.holder, r.told = holder, holder

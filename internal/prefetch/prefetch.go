@@ -1,0 +1,89 @@
+// Package prefetch lets readers that follow each other share one request, because each request to a distant store costs a round trip.
+package prefetch
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/tenure-go/tenure/store"
+)
+
+// With returns a view of st whose first listing also reads the entries of later. That answer serves each further listing that it
+// covers, so drop the view when the readers are done. If the shared request fails, each reader sends its own, and gets its own error.
+//
+// Only one call of List may run at a time.
+func With(st store.Store, later store.Query) store.Store { return &view{Store: st, query: later} }
+
+// Needs returns all that read lists in an empty store. Its listings do not reach st.
+func Needs(st store.Store, read func(store.Store)) store.Query {
+	r := &recorder{Store: st}
+	read(r)
+	return r.query
+}
+
+type recorder struct {
+	store.Store
+	query store.Query
+}
+
+// List implements store.Store.
+func (r *recorder) List(_ context.Context, q store.Query) (store.Listing, error) {
+	r.query = union(r.query, q)
+	return store.Listing{}, nil
+}
+
+type view struct {
+	store.Store
+	query  store.Query
+	asked  bool
+	answer *store.Listing // to query; nil unless the shared request has succeeded
+}
+
+// List implements store.Store.
+func (v *view) List(ctx context.Context, q store.Query) (store.Listing, error) {
+	if !v.asked {
+		v.asked, v.query = true, union(q, v.query)
+		l, err := v.Store.List(ctx, v.query)
+		if err == nil {
+			v.answer = &l
+		} else if ctx.Err() != nil || covers(q, v.query) {
+			return store.Listing{}, err
+		}
+	}
+	if v.answer == nil || !covers(v.query, q) {
+		return v.Store.List(ctx, q)
+	}
+	l := store.Listing{Revision: v.answer.Revision}
+	for _, e := range v.answer.Entries {
+		if q.Selects(e.Key) {
+			l.Entries = append(l.Entries, e)
+		}
+	}
+	return l, nil
+}
+
+// union returns a query that selects each entry of a and b once.
+func union(a, b store.Query) (all store.Query) {
+	for _, prefix := range slices.Sorted(slices.Values(slices.Concat(a.Prefixes, b.Prefixes))) {
+		if !all.Selects(prefix) {
+			all.Prefixes = append(all.Prefixes, prefix)
+		}
+	}
+	for _, key := range slices.Concat(a.Keys, b.Keys) {
+		if !all.Selects(key) {
+			all.Keys = append(all.Keys, key)
+		}
+	}
+	return all
+}
+
+// covers reports whether wide selects each key that q selects.
+func covers(wide, q store.Query) bool {
+	for _, prefix := range q.Prefixes {
+		if !slices.ContainsFunc(wide.Prefixes, func(p string) bool { return strings.HasPrefix(prefix, p) }) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(q.Keys, func(key string) bool { return !wide.Selects(key) })
+}
