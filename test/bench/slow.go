@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -25,10 +26,7 @@ type slowing struct {
 	atOnce int // days on all stores; one day of HTTP runs beside them
 }
 
-// The table of slow days compares today's code with this release, the last one with fixed time limits.
-const oldRelease = "0.7.0"
-
-// slowStore is a column of that table.
+// slowStore is a column of the table of slow days.
 type slowStore struct {
 	kind   storeenv.Kind
 	http   bool
@@ -48,7 +46,8 @@ var slowStores = []slowStore{
 
 // slow compares leaders and new candidates whose way to the store is slow. The flag -artifacts keeps their logs.
 func (b *bench) slow(t *testing.T) *table {
-	p, old, today := b.slowing, buildOld(t), build(t, ".", nil, "./candidates")
+	oldRelease, commit := lastRelease(t)
+	p, old, today := b.slowing, buildOld(t, commit), build(t, ".", nil, "./candidates")
 	columns, servers := []string{"day"}, map[storeenv.Kind]*storeenv.Store{}
 	for _, s := range slowStores {
 		columns = append(columns, titles[s.kind])
@@ -74,17 +73,29 @@ func (b *bench) slow(t *testing.T) *table {
 	return newTable(method, columns...).fill(t, true, jobs)
 }
 
-// buildOld builds the command candidates in the tree of the old release. That has a fixed path, so that Go's cache serves later runs.
-func buildOld(t *testing.T) string {
-	tree := filepath.Join(os.TempDir(), "tenure-bench-"+oldRelease)
+// lastRelease returns the last row of the manual's table of releases.
+func lastRelease(t *testing.T) (version, commit string) {
+	const page = "../../docs/upgrading.md"
+	text, err := os.ReadFile(page)
+	testenv.Check(t, err)
+	rows := regexp.MustCompile("(?m)^[|] ([0-9.]+) [|] `([0-9a-f]+)` [|]").FindAllStringSubmatch(string(text), -1)
+	if len(rows) == 0 {
+		t.Fatalf("%s has no table of releases", page)
+	}
+	last := rows[len(rows)-1]
+	return last[1], last[2]
+}
+
+// buildOld builds the command candidates in the tree of a release. That has a fixed path, so that Go's cache serves later runs.
+func buildOld(t *testing.T, commit string) string {
+	tree := filepath.Join(os.TempDir(), "tenure-bench-"+commit)
 	testenv.Check(t, os.RemoveAll(tree))
 	testenv.Check(t, os.Mkdir(tree, 0o700))
 	defer func() { testenv.Check(t, os.RemoveAll(tree)) }()
-	commit, err := testenv.Command("../../tools/released/commit", oldRelease).Output()
-	testenv.Check(t, err)
-	if out, err := testenv.Command("../../tools/released/unpack", strings.TrimSpace(string(commit)), tree).CombinedOutput(); err != nil {
+	if out, err := testenv.Command("../../tools/released/unpack", commit, tree).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	testenv.Check(t, os.RemoveAll(tree+"/test/bench/candidates"))
 	testenv.Check(t, os.CopyFS(tree+"/test/bench/candidates", os.DirFS("candidates")))
 	return build(t, tree+"/test/bench", nil, "./candidates")
 }
