@@ -104,6 +104,7 @@ var parts = []part{
 	{"nodes", (*bench).nodes, false},
 	{"raft", (*bench).raft, false},
 	{"serve", (*bench).serve, false},
+	{"trips", (*bench).trips, false},
 	{"slow", (*bench).slow, false},
 	{"shards", (*bench).shards, false}, // this one and the next three are the last, because they leave shared servers running
 	{"stores", (*bench).stores, false},
