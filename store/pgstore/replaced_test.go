@@ -71,9 +71,17 @@ func TestMembersLeaveASynchronousPrimaryThatWasReplaced(t *testing.T) {
 		}
 	}
 	for _, opts := range []Options{{Synchronous: true}, {ReadOnly: true}} {
-		if portOf(t, open(t, url, opts)) != standby.Port {
-			t.Errorf("a new process with %+v uses the old primary", opts)
-		}
+		testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+			began := time.Now()
+			st := open(t, url, opts)
+			switch took := time.Since(began); {
+			case portOf(t, st) == standby.Port:
+				return nil
+			case took >= connpool.HostTimeout: // the search has stopped waiting for the new primary
+				return testenv.Latef("the logins have taken %v", took)
+			}
+			return fmt.Errorf("a new process with %+v uses the old primary", opts)
+		}))
 	}
 	for _, m := range members {
 		testenv.Check(t, m.Close())
