@@ -135,6 +135,7 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 //
 // The store chooses the number of its connections itself. One that has reached MaxConnLifetime serves until a new login succeeds.
 // The connection for notifications has no such limit. With PrepareConn or a tracer, reads share no round trips.
+// ShouldPing is not asked about a connection that has been idle for less than a round trip.
 func New(ctx context.Context, pool *pgxpool.Pool, opts Options) (*Store, error) {
 	conf := followingFiles(pool.Config())
 	connpool.NotePoolers(conf, !opts.ReadOnly)

@@ -27,8 +27,6 @@ const (
 	generationKey = "tenure: generation"
 	// uncheckedKey marks a connection that needs a ping before its use.
 	uncheckedKey = "tenure: unchecked"
-	// pingedKey marks a connection whose last request was that ping.
-	pingedKey = "tenure: pinged"
 	// unusedKey marks a loan without a statement.
 	unusedKey = "tenure: unused"
 )
@@ -250,7 +248,6 @@ func (p *Pool) Doubt() {
 // ping releases a connection when it has answered, and then closes the channel.
 func (p *Pool) ping(l loan, delay time.Duration) <-chan struct{} {
 	delete(l.conn.PgConn().CustomData(), uncheckedKey)
-	l.conn.PgConn().CustomData()[pingedKey] = true
 	done := make(chan struct{})
 	p.running.Go(func() {
 		defer close(done)

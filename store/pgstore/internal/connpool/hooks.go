@@ -15,6 +15,7 @@ import (
 // Keys in the custom data of a connection.
 const (
 	hookedKey = "tenure: hooked" // PrepareConn has run since the last release
+	pingKey   = "tenure: ping"   // ShouldPing has asked for a ping
 	bareKey   = "tenure: bare"   // the result of IsBare
 )
 
@@ -47,10 +48,13 @@ func (p *Pool) takeOverHooks(conf *pgxpool.Config) {
 	}
 	shouldPing := conf.ShouldPing
 	conf.ShouldPing = func(ctx context.Context, c pgxpool.ShouldPingParams) bool {
-		idleForLong := c.IdleDuration > LongIdle // heartbeats come sooner, and are repeated if a connection has died
-		justAnswered := takeMark(c.Conn, pingedKey) || generationOf(c.Conn) == nil
-		if idleForLong || !justAnswered && shouldPing != nil && shouldPing(ctx, c) {
+		switch {
+		case c.IdleDuration > LongIdle: // heartbeats come sooner, and are repeated if a connection has died
 			c.Conn.PgConn().CustomData()[uncheckedKey] = true
+		case shouldPing == nil, generationOf(c.Conn) == nil:
+		case c.IdleDuration < p.LastAnswer(): // it has just answered, and pings would halve the rate of a busy pool
+		case shouldPing(ctx, c):
+			c.Conn.PgConn().CustomData()[pingKey] = true
 		}
 		return false // pgxpool would close a connection whose ping is slow
 	}
@@ -67,6 +71,9 @@ func takeMark(conn *pgx.Conn, key string) bool {
 func (p *Pool) Acquire(ctx context.Context) (conn *pgx.Conn, release func(), err error) {
 	for range poolSize {
 		conn, release, err = p.take(ctx)
+		if err == nil && takeMark(conn, pingKey) && !p.answersPing(ctx, conn, release) {
+			continue
+		}
 		if err != nil || p.prepare == nil {
 			return conn, release, err
 		}
@@ -84,6 +91,29 @@ func (p *Pool) Acquire(ctx context.Context) (conn *pgx.Conn, release func(), err
 		}
 	}
 	return nil, nil, errAllRefused
+}
+
+// answersPing sends the ping that the program has asked for. If that fails or ctx ends first, the connection is released after the ping.
+func (p *Pool) answersPing(ctx context.Context, conn *pgx.Conn, release func()) bool {
+	answered := make(chan bool)
+	keepOrRelease := func() {
+		defer close(answered)
+		if !conn.IsClosed() && WhileCurrent(conn).Err() == nil {
+			select {
+			case answered <- true:
+				return
+			case <-ctx.Done():
+			}
+		}
+		release()
+	}
+	p.ping(loan{conn, keepOrRelease}, 0)
+	select {
+	case ok := <-answered:
+		return ok
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // runPrepare runs the program's hook until the connection is replaced. The call then takes a new connection.

@@ -41,12 +41,11 @@ func TestAHookOnASilentConnectionHoldsUpNoCall(t *testing.T) {
 func TestHooksComeInPairs(t *testing.T) {
 	t.Parallel()
 	conf := configAt(t, server(t).Addr())
-	var prepared, released, asked atomic.Int32
+	var prepared, released atomic.Int32
 	conf.PrepareConn = func(context.Context, *pgx.Conn) (bool, error) { return prepared.Add(1) > 0, nil }
 	conf.AfterRelease = func(*pgx.Conn) bool { return released.Add(1) > 0 }
 	conf.AfterConnect = func(_ context.Context, c *pgx.Conn) error { c.PgConn().CustomData()["connected"] = true; return nil }
 	conf.BeforeClose = func(c *pgx.Conn) { c.PgConn().CustomData()["closed"] = true }
-	conf.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return asked.Add(1) > 0 }
 	p := open(t, conf)
 	listener, err := p.Dedicated(t.Context())
 	testenv.Check(t, err)
@@ -55,10 +54,11 @@ func TestHooksComeInPairs(t *testing.T) {
 		t.Error("the connection for notifications has missed a hook")
 	}
 	testenv.Eventually(t, "an idle connection", func() bool { return p.own.Stat().IdleConns() > 0 })
+	p.Doubt() // its ping runs neither hook
 	backendOf(t, p)
 	p.Close()
-	if prepared.Load() != 2 || released.Load() != 2 || asked.Load() == 0 {
-		t.Errorf("two calls: %d prepared, %d released, %d times asked for a ping", prepared.Load(), released.Load(), asked.Load())
+	if prepared.Load() != 2 || released.Load() != 2 {
+		t.Errorf("two calls: %d prepared, %d released", prepared.Load(), released.Load())
 	}
 }
 
@@ -98,4 +98,20 @@ func TestOnlyACrowdGetsMoreThanTheIdleConnection(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestThePingsOfAProgramRunOutsideTheQueue(t *testing.T) {
+	t.Parallel()
+	proxy := testenv.ProxyTo(t, server(t).Addr())
+	conf := configAt(t, proxy.Addr)
+	var asked atomic.Bool
+	conf.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { asked.Store(true); return true }
+	p := open(t, conf)
+	time.Sleep(p.LastAnswer()) // a connection that has just answered gets no ping
+	proxy.Cut()
+	ended := make(chan error, 1)
+	go func() { ended <- call(t.Context(), p) }()
+	testenv.Eventually(t, "a free queue during the ping", func() bool { return asked.Load() && len(p.queue) == 0 && len(ended) == 0 })
+	proxy.Heal()
+	testenv.Check(t, <-ended)
 }
