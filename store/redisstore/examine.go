@@ -24,7 +24,7 @@ var globs = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 func (r *registers) explain(err error) error {
 	switch {
 	case answered(err, noPermission) && errors.Is(err, store.ErrDenied):
-		return fmt.Errorf("%w; add the missing rules with ACL SETUSER: a member needs ~%[2]s &%[2]s %s", err, globs.Replace(r.key), commands)
+		return fmt.Errorf("%w; add the missing rules with ACL SETUSER: a member needs ~%[2]s &%[2]s %s"+nameAdvice, err, globs.Replace(r.key), commands)
 	case answered(err, "WRONGTYPE"):
 		return r.foreign("is no hash")
 	}

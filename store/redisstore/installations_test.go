@@ -74,6 +74,7 @@ func TestTheRightsOfAMember(t *testing.T) {
 	}
 
 	grant(rules)
+	wantError(t, use(t.Context(), url+"?client_name=web"), store.ErrDenied, "+client|setname")
 	do(t, s, "ACL LOG RESET")
 	testenv.Check(t, use(t.Context(), url))
 	r, err := connect(t.Context(), url, Options{})

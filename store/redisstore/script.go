@@ -34,6 +34,7 @@ const (
 	writeCommands = "+hset +hdel +zadd +zrem +zlexcount +xadd +xtrim +unlink +wait"
 	// A Redis Cluster also needs these.
 	clusterCommands = "+asking +cluster|nodes"
+	nameAdvice      = "; a client name also needs +client|setname"
 )
 
 // newMark returns a random number above zero.
@@ -134,7 +135,7 @@ func (k *rawStore) explain(ctx context.Context, err error) error {
 	case stopped != nil && !errors.Is(err, stopped):
 		return fmt.Errorf("%w: %w", stopped, err)
 	case answered(err, noPermission) && errors.Is(err, store.ErrDenied):
-		return fmt.Errorf("%w; add the missing rules with ACL SETUSER: a member needs ~tenure:{%s}:* %s %s, and in a Redis Cluster %s",
+		return fmt.Errorf("%w; add the missing rules with ACL SETUSER: a member needs ~tenure:{%s}:* %s %s, and in a Redis Cluster %s"+nameAdvice,
 			err, globs.Replace(k.name), readCommands, writeCommands, clusterCommands)
 	case answered(err, "WRONGTYPE"), answered(err, "TENURE foreign"):
 		return fmt.Errorf("%w: redis: another program uses a key that begins with tenure:{%s}: choose another name with name=NAME or Options.Name",
