@@ -81,7 +81,7 @@ func (b *bench) trips(t *testing.T) *table {
 		all = append(all, func() { t.Run(string(kind), func(t *testing.T) { counted[i] = b.countTrips(t, kind) }) })
 	}
 	runAll(true, all...)
-	tab := newTable(fmt.Sprintf("Sequential round trips of %d ms each. The lowest of %d counts.", roundTrip.Milliseconds(), tripSamples), columns...)
+	tab := newTable(fmt.Sprintf("Sequential round trips of %d ms each. The median of %d counts.", roundTrip.Milliseconds(), tripSamples), columns...)
 	for _, row := range budgets {
 		cells := []any{row.operation}
 		for i, most := range row.budget {
@@ -91,7 +91,7 @@ func (b *bench) trips(t *testing.T) *table {
 				continue
 			}
 			lowest := slices.Min(counts)
-			cells = append(cells, lowest)
+			cells = append(cells, slices.Sorted(slices.Values(counts))[len(counts)/2])
 			if most > 0 && lowest > most {
 				t.Errorf("%s: %s: %v round trips, want at most %d", titles[farKinds[i]], row.operation, counts, most)
 			} else if slices.Max(counts) > lowest {
