@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/hashicorp/go-hclog v1.6.2
 	github.com/hashicorp/raft v1.7.3
-	github.com/tenure-go/tenure v0.0.0-20270102142316-e6cc1ca15c17
+	github.com/tenure-go/tenure v0.0.0-20270102190343-4dfe822e526d
 )
 
 require (

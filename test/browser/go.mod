@@ -5,8 +5,8 @@ go 1.26.0
 require (
 	github.com/chromedp/cdproto v0.161.4
 	github.com/chromedp/chromedp v0.24.8
-	github.com/tenure-go/tenure v0.0.0-20270102142316-e6cc1ca15c17
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270102142316-e6cc1ca15c17
+	github.com/tenure-go/tenure v0.0.0-20270102190343-4dfe822e526d
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270102190343-4dfe822e526d
 )
 
 require (
