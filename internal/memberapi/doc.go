@@ -25,6 +25,9 @@
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.stuckKey       the agent                 shard.Run                 the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
+//	connpool.idleOnly        the pool of pgstore       its hook BeforeConnect    the same
+//	connpool.loginContext    the pool of pgstore       its hook BeforeConnect    the same
+//	connpool.identityKey     the pool of pgstore       its hook BeforeConnect    the same
 //
 // Packages tenure, once and kubestore set these variables when they are initialised, because internal packages cannot import them:
 //
