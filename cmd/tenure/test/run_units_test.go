@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -174,6 +175,7 @@ func TestUnitsAreVerified(t *testing.T) {
 	}
 	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"), filepath.Join(dir, "tenure-unit@app.service"),
 		filepath.Join(dir, "tenure-cron@shop.service"), filepath.Join(dir, "tenure-serve.service")).CombinedOutput()
+	out = regexp.MustCompile(`(?m)^(/usr)?/lib/systemd/system/.*\n`).ReplaceAll(out, nil) // it also reads the units of other packages
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v: %s", err, out)
 	}
