@@ -156,8 +156,8 @@ func (b *bench) countTrips(t *testing.T, kind storeenv.Kind) map[operation][]int
 
 // withEachWork takes all samples, with work that ends at different points of a heartbeat.
 func withEachWork(count func(work time.Duration)) {
-	for i := range time.Duration(tripSamples) {
-		count(time.Second + i*2*time.Second/tripSamples)
+	for i := range tripSamples {
+		count(time.Second + time.Duration(i)*2*time.Second/tripSamples)
 	}
 }
 

@@ -35,8 +35,8 @@ func (f *farStore) countLibrary() {
 	testenv.CloseAtEnd(f.t, st)
 	f.countMember(ctx, st, link)
 	const day = 24 * time.Hour
-	for i := range time.Duration(tripSamples) {
-		opts := once.Options{Clock: func() time.Time { return time.Now().Add(i * day) }}
+	for i := range tripSamples {
+		opts := once.Options{Clock: func() time.Time { return time.Now().Add(time.Duration(i) * day) }}
 		f.countCall(ctx, doStart, doEnd, link, func(work func() error) error {
 			_, err := once.Do(ctx, st, "daily", once.Every(day), func(context.Context, once.Run) error { return work() }, opts)
 			return err
