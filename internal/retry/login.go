@@ -16,8 +16,8 @@ const (
 // the time of a slow lookup. The step is large, because a login that is given up costs the server as much as one that succeeds.
 func LongerLogin(limit time.Duration) time.Duration { return max(limitGrowth*limit, limit+slowLookup) }
 
-// LoginLimit gives the logins of one handle the time of LongerLogin, for LoginMemory after a slow one. That time is not the default,
-// because a silent address costs all of it. The zero value is ready for use.
+// LoginLimit raises the timeout of a handle's logins after a slow login, and keeps it raised for LoginMemory. The default stays
+// short, because a login at a silent address waits for the whole timeout. The zero value is ready for use.
 type LoginLimit struct {
 	raised atomic.Pointer[time.Time]
 }

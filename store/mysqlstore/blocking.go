@@ -17,7 +17,7 @@ import (
 // at a silent address, which looks the same. So the pace stays, and two measures keep the count low:
 //
 //   - An unfinished login ends with a TCP reset, also if the process dies. The server then cannot learn the address of the queued
-//     connection. That needs access to the socket, and a proxy may turn the reset into an orderly close.
+//     connection. The store can reset only its own sockets, and a proxy may turn the reset into an orderly close.
 //   - Some logins go on after the pool has given them up. Each of them that succeeds sets the count to zero.
 
 // resetUnfinished makes the connection of one login with conf close with a reset, until the caller calls finished. Without a DialFunc it

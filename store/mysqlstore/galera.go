@@ -19,7 +19,8 @@ func (c *conn) desynced(ctx context.Context) (bool, error) {
 	return shown && state != synced, nil
 }
 
-// preferSynced moves a new connection to a synced node of the same cluster. If there is none, c stays: many backups lock nothing.
+// preferSynced moves a new connection to a synced node of the same cluster. If no node is synced, c keeps its node,
+// because many backups take no locks.
 func (p *pool) preferSynced(ctx context.Context, c *conn) {
 	hosts := int64(len(p.hosts))
 	for i := int64(1); c.lagging && i < hosts; i++ {

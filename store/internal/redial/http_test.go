@@ -95,7 +95,7 @@ func TestClosingEndsARequestThatLingers(t *testing.T) {
 	l := &Lingering{Transport: &http.Transport{}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, server.URL, http.NoBody)
 	testenv.Check(t, err)
-	if _, err := l.RoundTrip(req); err == nil || l.end == nil { //nolint:bodyclose // there is none
+	if _, err := l.RoundTrip(req); err == nil || l.end == nil { //nolint:bodyclose // a failed request has no body
 		t.Errorf("the request does not linger: %v", err)
 	}
 	l.CloseIdleConnections()
@@ -119,7 +119,7 @@ func TestOneRequestLingersForAMinute(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://store.test", http.NoBody)
 			testenv.Check(t, err)
-			if _, err := l.RoundTrip(req); err == nil { //nolint:bodyclose // there is none
+			if _, err := l.RoundTrip(req); err == nil { //nolint:bodyclose // a failed request has no body
 				t.Error("a silent server has answered")
 			}
 			cancel()

@@ -38,7 +38,7 @@ func (s *Store) usable() (known, bool) {
 	return s.known, s.fresh && !s.lockedOut(s.known)
 }
 
-// awaitReader lets one read of the record serve all calls. That read may hang, so the others wait only briefly.
+// awaitReader waits while another call reads the record, so that calls share one request. The wait is short, because the request may hang.
 func (s *Store) awaitReader(ctx context.Context) (done func()) {
 	limit := time.Second
 	if deadline, ok := ctx.Deadline(); ok {
