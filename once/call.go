@@ -1,20 +1,14 @@
 package once
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"os"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/batch"
-	"github.com/tenure-go/tenure/internal/failover"
-	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/memberapi"
-	"github.com/tenure-go/tenure/internal/name"
-	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/once/internal/schedule"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -33,7 +27,7 @@ import (
 // is not paused, and the host is not drained. It ends when the record is final, or when the job has not begun in time.
 // The seat of a dead host becomes free on every store, because a handle observes the leases of the keys that it reads.
 //
-// Read loop.go for the states of a call, turn.go for its steps as the leader, and tries.go for retries. The design of the
+// Read call_loop.go for the states of a call, call_turn.go for its steps as the leader, and call_retries.go for retries. The design of the
 // Scheduler begins in scheduler_replica.go.
 //
 // # Invariants
@@ -41,9 +35,9 @@ import (
 //   - Each write requires that the record is as it was read. So a request that comes late has no effect,
 //     and a host that was paused cannot record a run that another has done.
 //   - Only the leader writes records: each write requires the seat at the token of the term. The exceptions are
-//     restored records, an order to stop (stop.go), additions to an ended run (amend.go),
-//     and the result of a run, which only its own host writes (result.go).
-//   - A run without a seat counts as lost only after its host has had time to write a result (uptime.go).
+//     restored records, an order to stop (call_run_stop.go), additions to an ended run (call_run_amend.go),
+//     and the result of a run, which only its own host writes (call_run_result.go).
+//   - A run without a seat counts as lost only after its host has had time to write a result (call_outage.go).
 //   - The function is called only after "running" was written, and in the same term. So no two runs
 //     overlap, whatever their scheduled times, if the guarantees of package tenure hold.
 //   - The commit that writes "running" for a scheduled run requires that the host is not drained.
@@ -93,7 +87,7 @@ import (
 //	                                 that has not seen it can run the job again
 
 // call holds the settings for one run of a job: for Do, Now or Again, or for one scheduled time of a Scheduler's task.
-// No field changes after do has begun, so all goroutines of the call may read it. loop.go has its states.
+// No field changes after do has begun, so all goroutines of the call may read it. call_loop.go has its states.
 type call struct {
 	st   store.Store
 	job  string
@@ -118,7 +112,7 @@ type call struct {
 	recordOrders *recordOrders
 	// mayBegin is the last check of a Scheduler before a run; nil in other calls.
 	mayBegin func(jobState, tenure.Token) bool
-	// onDetach takes over the detached work of a run (detached.go); nil unless the call is of a Scheduler.
+	// onDetach takes over the detached work of a run (call_run_detached.go); nil unless the call is of a Scheduler.
 	onDetach func(place, Record, *memberapi.Detached)
 }
 
@@ -176,41 +170,12 @@ func newCall(st store.Store, job string, work func(context.Context, Run) error, 
 	return &call{st: st, job: job, work: work, opts: opts, called: time.Now(), limit: opts.WaitTimeout, stop: context.Background()}, nil
 }
 
-// withDefaultLease fills in the TTL and the heartbeat of a member without a TTL.
-func withDefaultLease(member tenure.Options, st store.Store) tenure.Options {
-	if member.TTL != 0 {
-		return member
-	}
-	member.TTL = max(joblease.TTL, st.Capabilities().MinTTL)
-	if member.Heartbeat == 0 {
-		member.Heartbeat = joblease.DefaultHeartbeat(member) // Join reports invalid options
-	}
-	return member
-}
-
-// identity checks the names of a host and its member, and fills in the defaults.
-func identity(host, member string) (string, string, error) {
-	if host == "" {
-		host, _ = os.Hostname()
-		if name.Check("host", host, tenure.MaxName) != nil {
-			host = "host" // as in tenure.NewID
-		}
-	}
-	if member == "" {
-		member = tenure.NewID()
-	}
-	if err := cmp.Or(name.Check("host", host, tenure.MaxName), name.Check("member id", member, tenure.MaxName)); err != nil {
-		return "", "", invalid("%w", err)
-	}
-	return host, member, nil
-}
-
 // plan makes c the call for the scheduled time of a start at now.
 func (c *call) plan(s Schedule, now time.Time) error {
 	if s == nil {
 		return invalid("nil schedule; give one, such as Every(time.Hour)")
 	}
-	at, next, err := timeOfStart(s, now)
+	at, next, err := schedule.TimeOfStart(s, now)
 	if err == nil {
 		c.planAt(s, at, next, now)
 	}
@@ -227,72 +192,3 @@ func (c *call) planAt(s Schedule, at, next, now time.Time) {
 
 // now returns the time as records have it, for people to read.
 func (c *call) now() time.Time { return c.opts.Clock().UTC().Truncate(time.Millisecond) }
-
-// specIn returns the job's spec from a listing, or nil.
-func (c *call) specIn(l *store.Listing) *store.Entry {
-	if e := l.Entry(keyspace.DataPrefix + keyspace.JobSpecKey(c.job)); e != nil {
-		return new(asData(*e))
-	}
-	return nil
-}
-
-// register records the job's schedule, unless the store has it. The job does not wait for this. If the store makes
-// the job wait, register returns the pause before another try, and otherwise 0.
-func (c *call) register(ctx context.Context, known *store.Entry) (again time.Duration) {
-	disagreement, err := register(ctx, c.st, c.job, c.schedule, c.opts.Host, c.opts.Clock(), known)
-	if d := failover.DelayOf(err); d != nil {
-		return max(d.Left(), time.Second)
-	}
-	c.warn(disagreement)
-	if ctx.Err() == nil {
-		c.warn(err)
-	}
-	return 0
-}
-
-func (c *call) warn(err error) {
-	switch {
-	case err == nil:
-	case c.opts.Warn != nil:
-		c.opts.Warn(err)
-	default:
-		logProblem(c.opts.Member, c.job, err)
-	}
-}
-
-// logProblem stands in for a missing Warn function.
-func logProblem(member tenure.Options, job string, err error) {
-	if !warn.IsLostOrder(err) { // the Logger has got it already
-		warn.Logger(member.Logger).Warn("a job needs attention", "job", job, "member", member.ID, "error", err)
-	}
-}
-
-// trouble returns a function that reports the failures of a request that the call repeats. The requests
-// of a member do not need it, because the member reports them.
-func (c *call) trouble(request string) func(error) {
-	return troubleOf(c.sessionless, c.opts.Member, c.job, request).failed
-}
-
-// trouble reports the failures of one kind of request, and their end.
-type trouble struct {
-	sessionless  memberapi.Sessionless
-	member       tenure.Options
-	job, request string
-	failures     *warn.Failures
-}
-
-func troubleOf(sessionless memberapi.Sessionless, member tenure.Options, job, request string) *trouble {
-	return &trouble{sessionless, member, job, request, warn.NewFailures(member.Logger, member.TTL)}
-}
-
-func (t *trouble) failed(err error) {
-	if e, ok := errors.AsType[*tenure.Error](err); ok && e.Op == t.request { // logs name the request themselves
-		err = e.Err
-	}
-	t.failures.Add(t.member.ID, t.request, err)
-	if trace := t.member.Trace; trace != nil && trace.Trouble != nil {
-		t.sessionless.Notify(func() { trace.Trouble(t.job, t.request, err) })
-	}
-}
-
-func (t *trouble) answered() { t.failures.Answered(t.member.ID) }

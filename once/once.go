@@ -10,8 +10,18 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/memberapi"
-	"github.com/tenure-go/tenure/store"
 )
+
+// The files of this package form five groups, and the first word of a file's name is its group:
+//
+//	record     the stored formats: runs, schedules and replicas. This file and schedule.go belong here, too.
+//	status     reads and judges jobs, and takes the orders of operators: Jobs, Delete and Request
+//	call       handles one scheduled time on one host: it waits (call_loop), leads (call_turn) and runs the job (call_run)
+//	do         Do, Now and Again: one call with a member of its own
+//	scheduler  Scheduler: many calls that share one member
+//
+// Each group uses only the groups above it, and scheduler does not use do. A test in test/repo keeps that order.
+// Package internal/schedule parses schedules and finds their times. The design begins in call.go.
 
 // Errors of Do.
 var (
@@ -118,50 +128,14 @@ type Options struct {
 	private memberapi.Call // only the command sets it
 }
 
-func init() { //nolint:gochecknoinits // package memberapi cannot import this one
-	memberapi.SetCall = func(opts any, c memberapi.Call) { opts.(*Options).private = c }
-	memberapi.SetScheduler = func(opts any, s memberapi.Scheduler) { opts.(*SchedulerOptions).private = s }
-	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
-}
-
-// Do calls work if the job has not run yet for the present scheduled time. Call it at each
-// scheduled time, in as many processes as you like, with the same store, job and schedule. One of
-// them calls work. The others wait until it has ended, so that one of them can take over, and return
-// its record. A call that waits has no session: it reads the store once per heartbeat.
-//
-// The scheduled time is the last one that is not after the start of the call, by the clock of this
-// host. But a start that comes less than 5 s before a scheduled time, and less than a tenth of the
-// interval, is for that time.
-//
-// The context of work ends when ctx ends, and when this process may no longer run the job. A result
-// that comes afterwards does not count, and the run is lost. If work returns nil before that, the job is
-// done. Any other result is a failure, except [ErrUnable] and [ErrLost]: with the latter, work says
-// itself that the run was lost. If the store is away when work returns, Do waits for it and records the result.
-// It gives up 30 s after the end of ctx.
-//
-// "tenure jobs NAME --stop" ends the context of work too. The run has then failed, and no host tries it again.
-//
-// The name of the job is that of its election: operators see who runs it with tenure.View. The name of a group
-// of package shard is refused with tenure.ErrInvalid.
-//
-// Do returns the last record of the scheduled time that it knows. Errors: that of work; [ErrMissed];
-// [ErrLost]; [ErrTimeout]; tenure.ErrInvalid; tenure.ErrCorrupt; and those of the store and of ctx. A failure on
-// another host is not an error, because the call there has returned one.
-func Do(ctx context.Context, st store.Store, job string, s Schedule, work func(context.Context, Run) error, opts Options) (Record, error) {
-	c, err := newCall(st, job, work, opts)
-	if err == nil {
-		err = c.plan(s, c.opts.Clock())
-	}
-	if err != nil {
-		return Record{}, withJob(job, err)
-	}
-	return c.doStandalone(ctx)
-}
-
 // withJob adds the name of the job to an error.
 func withJob(job string, err error) error {
 	if _, has := errors.AsType[*tenure.Error](err); err == nil || has {
 		return err
 	}
 	return &tenure.Error{Op: "run", Election: job, Err: err}
+}
+
+func invalid(format string, args ...any) error {
+	return fmt.Errorf("%w: %w", tenure.ErrInvalid, fmt.Errorf(format, args...))
 }

@@ -2,11 +2,9 @@ package once
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -69,27 +67,6 @@ const (
 	// requestTimeout limits each request to the store.
 	requestTimeout = 10 * time.Second
 )
-
-// Records asks the store for the runs of a job, by rising scheduled time: those of the last 50
-// scheduled times, or fewer in a small store. Errors: tenure.ErrInvalid, tenure.ErrCorrupt, and those of the store and of ctx.
-// With an ErrCorrupt it also returns all records that can be read.
-func Records(ctx context.Context, st store.Store, job string) ([]Record, error) {
-	keys, err := readJob(ctx, st, job)
-	var records []Record
-	if keys != nil {
-		for _, r := range keys.runs {
-			if r.scheduled {
-				records = append(records, r.Record)
-			}
-		}
-		slices.SortFunc(records, func(a, b Record) int { return a.At.Compare(b.At) }) // keys with fractions of a second sort differently
-		err = keys.recordErr
-	}
-	if err != nil {
-		return records, &tenure.Error{Op: "read runs of", Election: job, Err: err}
-	}
-	return records, nil
-}
 
 func checkJob(job string) error {
 	if err := name.Check("job name", job, tenure.MaxName); err != nil {

@@ -1,12 +1,9 @@
 package once
 
 import (
-	"errors"
-	"fmt"
 	"time"
 
-	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/once/internal/schedule"
 )
 
 // Schedule computes the scheduled times of a job. Next returns the first one after t, or the zero
@@ -19,74 +16,35 @@ type Schedule interface {
 
 // Every returns a schedule with one time in each period. Periods are counted in UTC from Monday, 1
 // January of the year 1: hours begin at full hours, days at 00:00 UTC, weeks on Monday.
-func Every(period time.Duration) Schedule { return every(period) }
+func Every(period time.Duration) Schedule { return schedule.Every(period) }
 
-type every time.Duration
+// Parse reads a schedule:
+//
+//	0 3 * * 1-5                  minute, hour, day, month and weekday, as in a crontab
+//	*/10 0 3 * * 1-5 *           with the second in front and the year at the end, as in supercronic
+//	0 3 * * 1-5 2030             with a year; other text in the last of six fields is ambiguous, and refused
+//	@daily                       also @hourly, @midnight, @weekly, @monthly, @yearly and @annually
+//	@every 1d                    see Every and ParsePeriod; periods count in UTC, whatever the zone
+//	CRON_TZ=Asia/Tokyo @daily    a zone in front, also as TZ=, replaces the argument
+//
+// A nil zone is that of this host. The times are those of Debian's cron, also when the clocks change:
+// a job with a fixed time runs once in such a night. Programs for hosts without zone files import
+// time/tzdata. All errors match tenure.ErrInvalid.
+func Parse(text string, zone *time.Location) (Schedule, error) { return schedule.Parse(text, zone) }
 
-func (e every) Next(t time.Time) time.Time {
-	p := time.Duration(e)
-	return t.Truncate(p).Add(p)
-}
+// ParsePeriod reads a period as time.ParseDuration does, and knows two more units: d is 24 hours, and
+// w is 7 days. Examples: 90s, 1d, 1d12h, 2w. A period is longer than 0s. All errors match
+// tenure.ErrInvalid.
+func ParsePeriod(text string) (time.Duration, error) { return schedule.ParsePeriod(text) }
 
-// maxLookBack is how far back to look for a scheduled time. February 29 can be 8 years away.
-const maxLookBack = 10 * 366 * 24 * time.Hour
+// Describe returns the text of a schedule of [Parse] or [Every], and the name of its time zone. For
+// the zone of this host that is the real name, such as Europe/Berlin, or "unnamed" if the host does
+// not tell it. Both are empty for any other schedule.
+func Describe(s Schedule) (text, zone string) { return schedule.Describe(s) }
 
-// timeOfStart returns the scheduled time that a start at now is for, and the one after it, which is zero if
-// there is none. It passes only times in the zone of now to the schedule, which may depend on it.
-func timeOfStart(s Schedule, now time.Time) (at, next time.Time, err error) {
-	if e, ok := s.(every); ok && e <= 0 {
-		return at, next, invalid("period of %v; it must be longer than 0s", time.Duration(e))
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
 	}
-	if y := now.Year(); y < 1 || y > 9998 {
-		return at, next, invalid("clock in the year %d; correct it", y)
-	}
-	at, next, err = latestTime(s, now)
-	if err != nil || next.IsZero() {
-		return at, next, err
-	}
-	if middle := s.Next(at.Add(next.Sub(at) / 2)); !middle.Equal(next) {
-		return at, next, invalid("schedule whose times depend on when it is asked, as those of \"@every\" do: after %v it has %v, and then %v; use Every",
-			at, next, middle)
-	}
-	if jobrecord.IsEarlyStart(now, next, s.Next) {
-		return next, s.Next(next), nil
-	}
-	return at, next, nil
-}
-
-// errNoTimeYet means that a schedule has no past time. Do fails with it, but a scheduler can wait for the next time.
-var errNoTimeYet = errors.New("schedule whose years have no time in the recent past; correct them, or this host's clock")
-
-// latestTime returns the last scheduled time that is not after now, and the one after it.
-func latestTime(s Schedule, now time.Time) (at, next time.Time, err error) {
-	passed := func(t time.Time) bool { return !t.IsZero() && !t.After(now) }
-	for back := time.Minute; !passed(at); back *= 2 {
-		if back > maxLookBack {
-			if c, ok := s.(*crontab); ok && c.years != nil {
-				return time.Time{}, s.Next(now), invalid("%w", errNoTimeYet)
-			}
-			return at, next, invalid("schedule without a time in the last 10 years; correct it, or this host's clock, which says %v", now)
-		}
-		at = s.Next(now.Add(-back))
-	}
-	for none := now; ; { // no time from none to now
-		next = s.Next(at)
-		if !passed(next) {
-			return at, next, nil
-		}
-		if !next.After(at) {
-			return at, next, invalid("schedule that returns %v as the next time after %v; it must be later", next, at)
-		}
-		at = next
-		middle := at.Add(none.Sub(at) / 2)
-		if t := s.Next(middle); passed(t) && t.After(at) {
-			at = t
-		} else {
-			none = middle
-		}
-	}
-}
-
-func invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: %w", tenure.ErrInvalid, fmt.Errorf(format, args...))
+	return a
 }

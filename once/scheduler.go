@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/once/internal/schedule"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -35,20 +37,6 @@ type Task struct {
 	// Grace, if not 0, replaces SchedulerOptions.Grace for this task.
 	Grace  time.Duration
 	Source Source // optional
-}
-
-// Source says where a task comes from. The store keeps it with the job, so it must not hold secrets.
-type Source struct {
-	Scope   string `json:"scope,omitempty"` // SchedulerOptions.Scope; a scheduler ignores the value in a Task
-	File    string `json:"file,omitempty"`
-	Line    int    `json:"line,omitempty"`
-	Command string `json:"command,omitempty"` // for people to read; nothing runs it
-	// ID identifies a task whose Name is derived, and may change. The task keeps the job that has its ID.
-	ID string `json:"id,omitempty"`
-	// Digest is a short digest of all that the task does. Schedulers warn if theirs differ for one job.
-	Digest string `json:"digest,omitempty"`
-	// Label tells people what a task does if its Name does not, such as "manage.py clearsessions". Metrics show it too.
-	Label string `json:"label,omitempty"`
 }
 
 // SchedulerOptions are the settings of a [Scheduler]. The zero value works.
@@ -179,7 +167,7 @@ func (s *Scheduler) check(t Task) error {
 		return invalid("grace of %v; it must not be negative", t.Grace)
 	}
 	now := s.opts.Clock()
-	if err := c.plan(t.Schedule, now); err != nil && (t.Schedule == nil || hasPastTime(t.Schedule, now)) {
+	if err := c.plan(t.Schedule, now); err != nil && (t.Schedule == nil || schedule.HasPastTime(t.Schedule, now)) {
 		return err
 	}
 	return checkJob(scoped(s.opts.Scope, t.Name))
@@ -273,4 +261,10 @@ func (s *Scheduler) currentTasks(stop context.Context) *taskSet {
 	set.tasks = s.tasks
 	set.valid, s.invalidate = context.WithCancel(stop)
 	return set
+}
+
+func init() { //nolint:gochecknoinits // package memberapi cannot import this one
+	memberapi.SetCall = func(opts any, c memberapi.Call) { opts.(*Options).private = c }
+	memberapi.SetScheduler = func(opts any, s memberapi.Scheduler) { opts.(*SchedulerOptions).private = s }
+	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
 }

@@ -202,9 +202,6 @@ func (r *replica) runTrigger(ctx context.Context, table *taskTable, d *trigger, 
 	}
 }
 
-// schedulerStopped begins the cause with which the grace ends.
-const schedulerStopped = "the scheduler has stopped: "
-
 // withGrace returns a context that ends a grace after the scheduler has stopped.
 func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context.Context, release func()) {
 	ctx, abort := context.WithCancelCause(ctx)

@@ -11,7 +11,7 @@ import (
 
 // Replicas must agree on their order, or each run waits. So they take the failures from the records that they all follow. A failure
 // counts while the store has its record, and for at least failureMemory. A new replica finds those of deleted records among
-// the copies of older.go.
+// the copies of record_archive.go.
 
 // failureMemory is how long a frequent job avoids a replica.
 const failureMemory = 24 * time.Hour

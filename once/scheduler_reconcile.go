@@ -18,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure/internal/memberapi"
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/once/internal/schedule"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -39,8 +40,6 @@ import (
 // Each one also follows the run, and closes its record if it is lost.
 
 const (
-	// headerKey orders the commits of all reconciliations. Its value is a header.
-	headerKey = keyspace.DataPrefix + keyspace.JobNames
 	// groupsPrefix has the keys that mark groups of shards, whose names no job may take.
 	groupsPrefix = keyspace.DataPrefix + keyspace.Shards
 	// changesAtOnce is the most changes in one commit of a reconciliation.
@@ -421,4 +420,19 @@ func (g *reconciler) warnOnce(job, topic string, err error) {
 // firstWarning returns true once for each job and topic.
 func (g *reconciler) firstWarning(job, topic string) bool {
 	return g.warned.Due(job+"\x00"+topic, warn.Forever)
+}
+
+// newPeer returns the announcement of tasks, which are by job.
+func newPeer(info replicaInfo, scope string, tasks map[string]Task) peer {
+	p := peer{replicaInfo: info, Scope: scope, digests: map[jobHash]digestHash{}}
+	var items [][]byte
+	for job, t := range tasks {
+		h, digest, times := hashJob(job), hashDigest(t.Source.Digest), hashDigest(schedule.Fingerprint(t.Schedule))
+		p.digests[h], items = digest, append(items, slices.Concat(h[:], digest[:], times[:]))
+	}
+	slices.SortFunc(items, bytes.Compare)
+	for _, item := range items {
+		p.Jobs, p.Schedules = append(p.Jobs, item[:announcedSize]...), append(p.Schedules, item[announcedSize:]...)
+	}
+	return p
 }

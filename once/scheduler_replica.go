@@ -23,13 +23,13 @@ import (
 // requests. At most 64 campaign at a time (fewer in a store below 512 KiB), unless a campaign takes more than a second.
 // In a small store they take each step together, so that their commits share a write.
 //
-// Each scheduler announces itself with a key on its lease, until it stops. The job's failures (failures.go), and then a hash of
+// Each scheduler announces itself with a key on its lease, until it stops. The job's failures (record_failures.go), and then a hash of
 // the job and the member, put the schedulers that are not drained in an order. The first one campaigns at once, and each
 // further one when the seat has been free for 2 s more. So the others step in for a scheduler that is slow or cut
 // off. They watch the keys, and step in at once when a lease is revoked. The order only saves
 // requests: the election decides who runs.
 //
-// scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_memory.go restores
+// scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go restores
 // an emptied store. The files scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from reading the jobs of
 // other services.
 
@@ -100,14 +100,6 @@ func setMember(set map[string]bool, key string, in bool) {
 		set[key] = true
 	} else {
 		delete(set, key)
-	}
-}
-
-// signal fills a channel with room for one value.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }
 

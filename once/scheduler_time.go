@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/once/internal/schedule"
 )
 
 // When a scheduler starts, gets a task, or wakes up after a time has passed, it looks at the latest time alone:
@@ -82,9 +83,8 @@ func (r *replica) startCalls(stop, jobs context.Context) {
 func (dp *dispatcher) tick(now time.Time, step time.Duration) {
 	for job, e := range dp.entries {
 		s := dp.taskTable.tasks[job].Schedule
-		c, _ := s.(*crontab)
 		// As under Debian's cron, a small step neither skips nor repeats a job with a fixed time.
-		fixed := c != nil && !c.wildcard && step.Abs() < largeStep
+		fixed := schedule.HasFixedTime(s) && step.Abs() < largeStep
 		rewinds := step < 0 && !fixed
 		mayHaveTimesAgain := step >= largeStep && e.next.IsZero() // a wrong clock may have hidden them
 		if rewinds || mayHaveTimesAgain {
@@ -133,7 +133,7 @@ func (dp *dispatcher) replace(table *taskTable, now time.Time) {
 // counts as a repeat.
 func (dp *dispatcher) advance(job string, now time.Time) (d trigger, ok bool) {
 	e, s := dp.entries[job], dp.taskTable.tasks[job].Schedule
-	at, next, err := latestTime(s, now)
+	at, next, err := schedule.Latest(s, now)
 	if err != nil && (at.IsZero() || at.After(now)) { // no past time
 		at, next, err = time.Time{}, s.Next(now), nil
 	}
@@ -155,12 +155,6 @@ func (dp *dispatcher) advance(job string, now time.Time) (d trigger, ok bool) {
 	}
 	e.last, e.next = at, next
 	return d, true
-}
-
-// hasPastTime reports whether s has a time that latestTime finds.
-func hasPastTime(s Schedule, now time.Time) bool {
-	at, _, _ := latestTime(s, now) // it also returns a time with an error
-	return !at.IsZero() && !at.After(now)
 }
 
 // serveRequests starts a call for each new request for a job of this replica, and one that follows each requested run.

@@ -65,7 +65,7 @@ pods: $(etcd) kube-node released #: the image and every manifest on a real kubel
 
 # No round runs the following targets.
 
-# Those of one package or file: make mutants ONLY=once/result.go. The scale makes the sample complete.
+# Those of one package or file: make mutants ONLY=once/call_run_result.go. The scale makes the sample complete.
 .PHONY: mutants
 mutants: #: remove each guard of safety, and expect a quick test to fail
 	TENURE_SCALE=1000 $(gotest) -count=1 -v -timeout 60m -run 'TestGuards/$(ONLY)' ./test/mutants $(FLAGS)

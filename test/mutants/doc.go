@@ -10,6 +10,6 @@
 // fail a test. A survivor needs a test that shows the harm, or an entry in redundant.txt.
 //
 //	make mutants                                 # all
-//	make mutants ONLY=once/result.go             # those of a file; "tenure" is the root, and ":LINE" may follow
+//	make mutants ONLY=once/call_run_result.go    # those of a file; "tenure" is the root, and ":LINE" may follow
 //	make mutants ONLY=shard FLAGS='-by Frozen'   # only these tests judge
 package mutants

@@ -23,7 +23,7 @@
 //
 //	event                                effect
 //	-----------------------------------  ----------------------------------------------------------------------
-//	the run ends by itself               a success replaces the order; a failure takes it over (once/stop.go)
+//	the run ends by itself               a success replaces the order; a failure takes it over (once/call_run_stop.go)
 //	a retry begins                       the commit fails, and the next one is for the new try
 //	the host is dead, frozen or cut off  its lease ends, and the record counts as lost, with the order
 //	a reply is lost                      Stop writes again, with the record as it reads it then

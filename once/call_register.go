@@ -1,0 +1,128 @@
+package once
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/failover"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/once/internal/schedule"
+	"github.com/tenure-go/tenure/store"
+)
+
+// specIn returns the job's spec from a listing, or nil.
+func (c *call) specIn(l *store.Listing) *store.Entry {
+	if e := l.Entry(keyspace.DataPrefix + keyspace.JobSpecKey(c.job)); e != nil {
+		return new(asData(*e))
+	}
+	return nil
+}
+
+// register records the job's schedule, unless the store has it. The job does not wait for this. If the store makes
+// the job wait, register returns the pause before another try, and otherwise 0.
+func (c *call) register(ctx context.Context, known *store.Entry) (again time.Duration) {
+	disagreement, err := register(ctx, c.st, c.job, c.schedule, c.opts.Host, c.opts.Clock(), known)
+	if d := failover.DelayOf(err); d != nil {
+		return max(d.Left(), time.Second)
+	}
+	c.warn(disagreement)
+	if ctx.Err() == nil {
+		c.warn(err)
+	}
+	return 0
+}
+
+// register records the schedule of a job, unless the store has it. known is the entry of specKey as read, or nil.
+// disagreement is not nil if another schedule was recorded. The job runs whatever the results are.
+func register(ctx context.Context, st store.Store, job string, s Schedule, host string, now time.Time, known *store.Entry) (disagreement, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	key := keyspace.JobSpecKey(job)
+	for range 3 { // other hosts start in the same moment
+		var value []byte
+		if value, disagreement, err = nextSpec(ctx, st, job, s, host, now, known); err != nil || value == nil {
+			break
+		}
+		tx := compareAndSwap(key, known, value)
+		var res store.Result
+		if res, err = tenure.Data(st).Commit(ctx, tx); errors.Is(err, store.ErrConflict) {
+			continue
+		}
+		if err != nil || res.Committed {
+			break
+		}
+		known = res.Entry(key)
+	}
+	if err != nil {
+		err = fmt.Errorf("the schedule is not recorded, so missed times may not show: %w", err)
+	}
+	return disagreement, err
+}
+
+// nextSpec returns the value that replaces known, or nil if known stays.
+func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host string, now time.Time, known *store.Entry) (value []byte, disagreement, err error) {
+	p := newSpec(s, host, now)
+	if known == nil {
+		value, err = json.Marshal(p)
+		return value, nil, err
+	}
+	old, unreadable := decodeSpec(known.Value)
+	p.missMarks = old.missMarks
+	switch {
+	case errors.Is(unreadable, errNewerSpec):
+		return nil, nil, nil
+	case unreadable != nil:
+	case !old.agrees(s, now):
+		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; the job can run twice or be skipped "+
+			"until all hosts have the same; after a change on all hosts, this warning does not return", p, old.Host, old)
+		p.Missed, err = missedBefore(ctx, st, job, s, now)
+		if err != nil {
+			return nil, disagreement, err
+		}
+	case !old.hasTimeList():
+		return nil, nil, nil
+	case p.hasTimeList():
+		// Drop the times after those of this host. Otherwise a clock that was once ahead would fill the list.
+		noted := slices.Clone(old.Times)
+		earlier := slices.DeleteFunc(old.Times, func(t time.Time) bool { return len(p.Times) > 0 && !t.Before(p.Times[0]) })
+		merged := last(append(earlier, p.Times...), maxNoted)
+		if slices.EqualFunc(merged, noted, time.Time.Equal) {
+			return nil, nil, nil
+		}
+		old.Times = merged
+		p = old
+	default: // this host has a text for the schedule, which replaces the list of times
+		p.Missed, _ = missedBefore(ctx, st, job, s, now) // record the text even if the missed times cannot be read
+	}
+	if value, err = json.Marshal(p); bytes.Equal(value, known.Value) {
+		return nil, disagreement, nil
+	}
+	return value, disagreement, err
+}
+
+// missedBefore returns the missed times that remain when s replaces the recorded schedule. Nobody knows when the hosts
+// were changed, except that it was after the last run. So a later time counts only if both schedules have it.
+func missedBefore(ctx context.Context, st store.Store, job string, s Schedule, now time.Time) ([]time.Time, error) {
+	found, err := readJobs(ctx, st, job)
+	if err != nil || found[job] == nil {
+		return nil, err
+	}
+	j := found[job].job(now)
+	present, _, _ := schedule.TimeOfStart(s, now) // its run may have begun by now
+	var lastRun time.Time
+	for _, r := range j.Runs {
+		if !r.ByHand && r.At.Before(now) && !r.At.Equal(present) {
+			lastRun = r.At
+		}
+	}
+	return last(slices.DeleteFunc(j.Missed, func(t time.Time) bool {
+		certain := t.Before(lastRun) || slices.ContainsFunc(found[job].spec.Missed, t.Equal)
+		return !certain && (t.Equal(present) || !hasTime(s, t.In(now.Location())))
+	}), maxNoted), nil
+}

@@ -1,0 +1,59 @@
+package once
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/store"
+)
+
+// runByHand chooses the place of the record, and runs the job.
+func (t *turn) runByHand(ctx context.Context, js jobState) (err error) {
+	if js.withdrawn {
+		return errStopped
+	}
+	if t.isLate() {
+		return t.missedError(js)
+	}
+	at, prefix, entries := t.at, keyspace.HandRunsOf(t.job), js.byHand
+	var before Record // as readers see it
+	if t.again {
+		r, err := t.recordOf(entryOf(js.scheduled, keyOf(t.job, at)))
+		if err != nil {
+			return err
+		}
+		if r.awaitsCommand() {
+			l, err := t.awaitList(ctx, store.Keys(keyspace.MemberKey(r.Member)), nil)
+			if err != nil {
+				return err
+			}
+			r = r.judge(t.job, &l)
+		}
+		if r.State != Done && !r.marks.DetachedAlive {
+			before = r
+			prefix, entries = keyspace.RunsOf(t.job), js.scheduled
+		}
+	} else {
+		at = t.now()
+		for entryOf(entries, prefix+stamp(at)) != nil || entryOf(js.scheduled, keyOf(t.job, at)) != nil {
+			at = at.Add(time.Millisecond)
+		}
+	}
+	t.place, t.last.At = placeAt(prefix, at), at
+	js.entry = entryOf(entries, prefix+stamp(at))
+	js.record, err = t.recordOf(js.entry)
+	if err != nil {
+		return err
+	}
+	return t.run(ctx, js, cmp.Or(before, js.record))
+}
+
+// recordOf decodes an entry, which may be nil.
+func (c *call) recordOf(e *store.Entry) (Record, error) {
+	if e == nil {
+		return Record{}, nil
+	}
+	return decode(c.job, *e)
+}

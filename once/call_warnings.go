@@ -1,0 +1,56 @@
+package once
+
+import (
+	"errors"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/memberapi"
+	"github.com/tenure-go/tenure/internal/warn"
+)
+
+func (c *call) warn(err error) {
+	switch {
+	case err == nil:
+	case c.opts.Warn != nil:
+		c.opts.Warn(err)
+	default:
+		logProblem(c.opts.Member, c.job, err)
+	}
+}
+
+// logProblem stands in for a missing Warn function.
+func logProblem(member tenure.Options, job string, err error) {
+	if !warn.IsLostOrder(err) { // the Logger has got it already
+		warn.Logger(member.Logger).Warn("a job needs attention", "job", job, "member", member.ID, "error", err)
+	}
+}
+
+// trouble returns a function that reports the failures of a request that the call repeats. The requests
+// of a member do not need it, because the member reports them.
+func (c *call) trouble(request string) func(error) {
+	return troubleOf(c.sessionless, c.opts.Member, c.job, request).failed
+}
+
+// trouble reports the failures of one kind of request, and their end.
+type trouble struct {
+	sessionless  memberapi.Sessionless
+	member       tenure.Options
+	job, request string
+	failures     *warn.Failures
+}
+
+func troubleOf(sessionless memberapi.Sessionless, member tenure.Options, job, request string) *trouble {
+	return &trouble{sessionless, member, job, request, warn.NewFailures(member.Logger, member.TTL)}
+}
+
+func (t *trouble) failed(err error) {
+	if e, ok := errors.AsType[*tenure.Error](err); ok && e.Op == t.request { // logs name the request themselves
+		err = e.Err
+	}
+	t.failures.Add(t.member.ID, t.request, err)
+	if trace := t.member.Trace; trace != nil && trace.Trouble != nil {
+		t.sessionless.Notify(func() { trace.Trouble(t.job, t.request, err) })
+	}
+}
+
+func (t *trouble) answered() { t.failures.Answered(t.member.ID) }

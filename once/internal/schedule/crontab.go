@@ -1,0 +1,226 @@
+package schedule
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/cronfields"
+)
+
+// crontab is a schedule as it stands in a crontab. It has the times at which the cron of Debian, Red
+// Hat and their relatives starts a job, also in the nights in which the clocks change.
+type crontab struct {
+	minutes, hours, days, months, weekdays uint64 // one bit for each value
+	seconds, years                         []int  // in their order; years is nil for every year
+	// both: the day and the weekday must match, because one of them begins with "*". Otherwise one of
+	// the two is enough.
+	both bool
+	// wildcard: the minute or the hour begins with "*". When the clocks change, such a job keeps its
+	// interval. Any other job runs exactly once: at once if its time is skipped, and not again if its
+	// time is repeated.
+	wildcard bool
+	zone     *time.Location
+
+	text     string // with single spaces, and as cronfields.Normalize spells it
+	zoneName string // empty if other hosts cannot load the zone by a name
+}
+
+var crontabWords = map[string]string{
+	"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@monthly": "0 0 1 * *", "@weekly": "0 0 * * 0",
+	"@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@hourly": "0 * * * *",
+}
+
+// The positions in a schedule of seven fields.
+const (
+	secondField = iota
+	minuteField
+	hourField
+	dayField
+	monthField
+	weekdayField
+	yearField
+)
+
+// parseCrontab reads a schedule such as "0 3 * * 1-5" or "@daily". The text has single spaces.
+func parseCrontab(text string, zone *time.Location) (*crontab, error) {
+	fields, err := splitCrontab(text)
+	if err != nil {
+		return nil, err
+	}
+	fields = cronfields.Normalize(fields)
+	if !strings.HasPrefix(text, "@") {
+		text = strings.Join(fields, " ")
+	}
+	if len(fields) == 5 {
+		fields = slices.Concat([]string{"0"}, fields, []string{"*"})
+	}
+	var values [7][]int
+	for i, f := range cronfields.Layout(len(fields)) {
+		values[i], err = f.Values(fields[i])
+		if err != nil {
+			return nil, err
+		}
+	}
+	c := &crontab{
+		zone: zone, text: text, zoneName: nameOf(zone),
+		seconds: values[secondField], minutes: bitSet(values[minuteField]), hours: bitSet(values[hourField]),
+		days: bitSet(values[dayField]), months: bitSet(values[monthField]), weekdays: bitSet(values[weekdayField]),
+	}
+	from := time.Now()
+	if fields[yearField] != "*" {
+		c.years, from = values[yearField], time.Time{} // a stored schedule stays readable after its last year
+	}
+	if c.weekdays&(1<<7) != 0 {
+		c.weekdays |= 1 // Sunday is 0 and 7
+	}
+	star := func(i int) bool { return fields[i][0] == '*' }
+	c.both = star(dayField) || star(weekdayField)
+	c.wildcard = star(minuteField) || star(hourField)
+	if c.Next(from).IsZero() {
+		return nil, fmt.Errorf("%q %w", text, cronfields.ErrNoDay)
+	}
+	return c, nil
+}
+
+// splitCrontab returns the five, six or seven fields of a schedule. It expands a word such as "@daily".
+func splitCrontab(text string) ([]string, error) {
+	isWord, expansion := strings.HasPrefix(text, "@"), crontabWords[strings.ToLower(text)]
+	fields := strings.Fields(cmp.Or(expansion, text))
+	switch {
+	case strings.EqualFold(text, "@reboot"):
+		return nil, fmt.Errorf("%q names no time that all hosts share: want @hourly, @daily, @weekly, @monthly or @yearly", text)
+	case isWord && len(fields) == 1:
+		return nil, fmt.Errorf("%q names no time: want @hourly, @daily, @weekly, @monthly or @yearly", text)
+	case isWord && expansion == "":
+		return nil, fmt.Errorf("%q has more than one word: want a word such as @daily alone", text)
+	case len(fields) == 6:
+		if err := cronfields.CheckSix(fields); err != nil {
+			return nil, err
+		}
+	case len(fields) == 1:
+		return nil, fmt.Errorf("%q has 1 field: want the five of a crontab, minute hour day month weekday, in quotation marks", text)
+	case len(fields) != 5 && len(fields) != 7:
+		return nil, fmt.Errorf("%q has %d fields: want the five of a crontab, minute hour day month weekday, in quotation marks", text, len(fields))
+	}
+	return fields, nil
+}
+
+func bitSet(values []int) (bits uint64) {
+	for _, v := range values {
+		bits |= 1 << v
+	}
+	return bits
+}
+
+// String returns the schedule as Parse reads it, without the zone.
+func (c *crontab) String() string { return c.text }
+
+// Next implements Schedule.
+func (c *crontab) Next(t time.Time) time.Time {
+	latest := time.Duration(c.seconds[len(c.seconds)-1]) * time.Second
+	minute := c.nextMinute(t.Add(-latest)) // the first one whose last time is after t
+	for _, second := range c.seconds {
+		if at := minute.Add(time.Duration(second) * time.Second); !minute.IsZero() && at.After(t) {
+			return at
+		}
+	}
+	return time.Time{}
+}
+
+// nextMinute returns the start of the first minute after t in which the job runs, or the zero time.
+func (c *crontab) nextMinute(t time.Time) time.Time {
+	if c.years != nil && t.Year() < 1969 {
+		t = time.Date(1969, 1, 1, 0, 0, 0, 0, time.UTC) // a Duration cannot span three centuries
+	}
+	local := t.In(c.zone)
+	// The clocks of the zone may have skipped or repeated a part of the day before.
+	day := time.Date(local.Year(), local.Month(), local.Day()-1, 0, 0, 0, 0, time.UTC)
+	for range max(10, len(c.years)) * 366 {
+		if i, named := slices.BinarySearch(c.years, day.Year()); c.years != nil && !named {
+			if i == len(c.years) {
+				break
+			}
+			day = time.Date(c.years[i], 1, 1, 0, 0, 0, 0, time.UTC)
+		}
+		if c.on(day) {
+			if next := c.firstAfter(local, day); !next.IsZero() {
+				return next
+			}
+		}
+		day = day.AddDate(0, 0, 1)
+	}
+	return time.Time{}
+}
+
+// on reports whether the job runs on a day.
+func (c *crontab) on(day time.Time) bool {
+	date := c.days&(1<<day.Day()) != 0
+	weekday := c.weekdays&(1<<int(day.Weekday())) != 0
+	month := c.months&(1<<int(day.Month())) != 0
+	if c.both {
+		return month && date && weekday
+	}
+	return month && (date || weekday)
+}
+
+// firstAfter returns the first time of a day that is after t, or the zero time. The day is given as
+// midnight in UTC, and so are the readings of its clocks.
+func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
+	begin, end := t.ZoneBounds()
+	stableOffset := t.Sub(begin) > widestZone && (end.IsZero() || end.Sub(t) > widestZone) // the clocks do not change soon
+	_, offset := t.Zone()
+	midnight := day.Sub(t) - time.Duration(offset)*time.Second // from t until then
+	for hour := range 24 {
+		for minute := 0; minute < 60 && c.hours&(1<<hour) != 0; minute++ {
+			since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute
+			left := midnight + since
+			passed := left <= 0 && stableOffset || left < -widestZone // no change of the clocks can bring it back
+			if c.minutes&(1<<minute) == 0 || passed {
+				continue
+			}
+			reading := day.Add(since)
+			for _, at := range c.moments(reading) {
+				if at.After(t) && (first.IsZero() || at.Before(first)) {
+					first = at
+				}
+			}
+			if !first.IsZero() && (stableOffset || reading.Sub(first) > widestZone) {
+				return first
+			}
+		}
+	}
+	return first
+}
+
+// widestZone is more than any zone differs from UTC, together with the longest change of its clocks.
+const widestZone = 30 * time.Hour
+
+// moments returns when the job runs for a reading of the clocks in the zone. Most readings come once.
+func (c *crontab) moments(reading time.Time) (found []time.Time) {
+	for t := reading.Add(-widestZone).In(c.zone); ; {
+		_, offset := t.Zone()
+		begin, end := t.ZoneBounds()
+		at := reading.Add(-time.Duration(offset) * time.Second)
+		switch {
+		case at.Before(begin) && !c.wildcard && len(found) == 0:
+			return []time.Time{begin} // the clocks skip it
+		case !at.Before(begin) && (end.IsZero() || at.Before(end)):
+			found = append(found, at)
+		}
+		lastOffset := end.IsZero() || end.Sub(reading) > widestZone // no later offset of the zone can have this reading
+		hasOnlyRun := len(found) > 0 && !c.wildcard
+		if lastOffset || hasOnlyRun {
+			return found
+		}
+		t = end
+	}
+}
+
+// HasFixedTime reports whether s is a crontab that names its hour and its minute.
+func HasFixedTime(s Schedule) bool {
+	c, ok := s.(*crontab)
+	return ok && !c.wildcard
+}

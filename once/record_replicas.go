@@ -1,0 +1,149 @@
+package once
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/store"
+)
+
+// replicaInfo is the value under keyspace.ReplicasPrefix. It only decides which replica tries first.
+type replicaInfo struct {
+	Format int    `json:"v"`
+	Host   string `json:"host"`
+	Member string `json:"member"`
+}
+
+func (p replicaInfo) isDrained(l *store.Listing) bool {
+	return l.Entry(keyspace.DrainKey(p.Host)) != nil || l.Entry(keyspace.DrainKey(p.Member)) != nil
+}
+
+// peer is a scheduler's announcement of its jobs.
+type peer struct {
+	replicaInfo
+	Scope string `json:"scope,omitempty"`
+	Jobs  []byte `json:"jobs"` // for each job a jobHash and a digestHash, sorted
+	// Schedules has a digestHash for each item of Jobs. Earlier releases leave out this field and the next.
+	Schedules []byte    `json:"schedules,omitempty"`
+	Since     time.Time `json:"since,omitzero"` // when Jobs or Schedules last changed
+	// Refused is the reason of Scheduler.Refuse.
+	Refused string `json:"refused,omitempty"`
+
+	digests, schedules map[jobHash]digestHash // schedules only from decodePeer
+	created, modified  store.Revision         // only from peersIn
+}
+
+type (
+	jobHash    [6]byte
+	digestHash [3]byte // zero: the task has no digest
+)
+
+const announcedSize = len(jobHash{}) + len(digestHash{})
+
+func hashJob(job string) jobHash {
+	sum := sha256.Sum256([]byte(job))
+	return jobHash(sum[:])
+}
+
+func hashDigest(digest string) digestHash {
+	if digest == "" {
+		return digestHash{}
+	}
+	sum := sha256.Sum256([]byte(digest))
+	return digestHash(sum[:])
+}
+
+func decodePeer(value []byte) (p peer, ok bool) {
+	if json.Unmarshal(value, &p) != nil || p.Format != format || len(p.Jobs)%announcedSize != 0 {
+		return peer{}, false
+	}
+	p.digests, p.schedules = map[jobHash]digestHash{}, map[jobHash]digestHash{}
+	rest := p.Schedules
+	for item := range slices.Chunk(p.Jobs, announcedSize) {
+		p.digests[jobHash(item)] = digestHash(item[len(jobHash{}):])
+		if len(rest) >= len(digestHash{}) {
+			p.schedules[jobHash(item)], rest = digestHash(rest), rest[len(digestHash{}):]
+		}
+	}
+	return p, true
+}
+
+func (p peer) has(job string) bool {
+	_, ok := p.digests[hashJob(job)]
+	return ok
+}
+
+func (p peer) sharesJob(other peer) bool {
+	for job := range p.digests {
+		if _, has := other.digests[job]; has {
+			return true
+		}
+	}
+	return false
+}
+
+// mayDuplicate reports whether p has no scope, and a replica with a scope has a task with one of p's digests.
+func (p peer) mayDuplicate(other peer) bool {
+	if p.Scope != "" || other.Scope == "" {
+		return false
+	}
+	digests := map[digestHash]bool{}
+	for _, digest := range p.digests {
+		digests[digest] = digest != digestHash{}
+	}
+	for _, digest := range other.digests {
+		if digests[digest] {
+			return true
+		}
+	}
+	return false
+}
+
+// peersIn returns the announcements that can be read, by member.
+func peersIn(l *store.Listing) map[string]peer { return peersUnder(l, keyspace.ReplicaJobsPrefix) }
+
+func peersUnder(l *store.Listing, prefix string) map[string]peer {
+	peers := map[string]peer{}
+	for _, e := range l.Entries {
+		if !strings.HasPrefix(e.Key, prefix) {
+			continue
+		}
+		if p, ok := decodePeer(e.Value); ok {
+			p.created, p.modified = e.Created, e.Modified
+			peers[p.Member] = p
+		}
+	}
+	return peers
+}
+
+// hostsWith returns the sorted hosts of the peers that have a job.
+func hostsWith(peers map[string]peer, job string) (hosts []string) {
+	for _, p := range peers {
+		if p.has(job) {
+			hosts = append(hosts, p.Host)
+		}
+	}
+	slices.Sort(hosts)
+	return hosts
+}
+
+// refusals returns the reasons of the peers that have a job and keep outdated tasks, by host.
+func refusals(peers map[string]peer, job string) (reasons map[string]string) {
+	for _, p := range peers {
+		if p.Refused == "" || !p.has(job) {
+			continue
+		}
+		if reasons == nil {
+			reasons = map[string]string{}
+		}
+		reasons[p.Host] = max(reasons[p.Host], p.Refused) // the same one at each read
+	}
+	return reasons
+}
+
+// headerKey orders the commits of all reconciliations. Its value is a header.
+const headerKey = keyspace.DataPrefix + keyspace.JobNames

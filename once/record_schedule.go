@@ -1,0 +1,142 @@
+package once
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/once/internal/schedule"
+)
+
+// spec is the schedule that is recorded with a job. It is for readers, and never decides who runs.
+//
+// A host that has other times replaces the spec, and warns. So a change on all hosts causes one warning, while hosts
+// that keep disagreeing replace each other's spec, and keep warning. A host that agrees writes nothing.
+type spec struct {
+	Format int    `json:"v"`
+	Text   string `json:"schedule,omitempty"`
+	Zone   string `json:"zone,omitempty"`
+	Host   string `json:"host,omitempty"`
+	// Since is when the schedule was recorded. Only later times can be missed.
+	Since time.Time `json:"since"`
+	// Times stands in for a schedule that readers cannot compute: the last times that hosts were called for, and the next one.
+	Times schedule.List `json:"times,omitempty"`
+	// Missed has the missed times of earlier schedules.
+	Missed []time.Time `json:"missed,omitempty"`
+	// Trimmed is the latest time whose record a small store has deleted to make room. Package capacity writes it.
+	Trimmed time.Time `json:"trimmed,omitzero"`
+	missMarks
+}
+
+// maxNoted is the most times in each list of a spec.
+const maxNoted = 10
+
+// errNewerSpec: hosts leave such a spec alone.
+var errNewerSpec = errors.New("a newer version has written it; upgrade")
+
+func decodeSpec(value []byte) (spec, error) {
+	var p spec
+	switch err := json.Unmarshal(value, &p); {
+	case p.Format > format:
+		return spec{}, errNewerSpec
+	case err != nil:
+		return spec{}, err
+	case p.Format != format:
+		return spec{}, fmt.Errorf("it has format %d", p.Format)
+	}
+	slices.SortFunc(p.Times, time.Time.Compare)
+	return p, nil
+}
+
+// hasTimeList reports whether the spec has a list of times in place of a text that readers can parse.
+func (p spec) hasTimeList() bool { return p.Text == "" || p.Zone == schedule.UnnamedZone }
+
+// schedule returns the times of the spec.
+func (p spec) schedule() (Schedule, error) {
+	if p.hasTimeList() {
+		return p.Times, nil
+	}
+	zone, err := schedule.LoadZone(p.Zone)
+	if err != nil {
+		return nil, err
+	}
+	s, err := schedule.ParseStored(p.Text, zone)
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// agrees reports whether s has the times of the spec, as far as this host can tell.
+func (p spec) agrees(s Schedule, now time.Time) bool {
+	if p.hasTimeList() {
+		return !slices.ContainsFunc(p.Times, func(t time.Time) bool { return !hasTime(s, t.In(now.Location())) })
+	}
+	if text, zone := Describe(s); text == p.Text && zone == p.Zone {
+		return true
+	}
+	recorded, err := p.schedule()
+	return err == nil && schedule.SameTimes(recorded, s, now)
+}
+
+// hasTime reports whether t is a time of s.
+func hasTime(s Schedule, t time.Time) bool { return s.Next(t.Add(-time.Nanosecond)).Equal(t) }
+
+// String describes the schedule in a warning.
+func (p spec) String() string {
+	switch {
+	case !p.hasTimeList():
+		return fmt.Sprintf("the schedule %q in the time zone %q", p.Text, p.Zone)
+	case len(p.Times) == 0:
+		return "a schedule without times"
+	case p.Text == "":
+		return "a schedule with the time " + stamp(p.Times[len(p.Times)-1])
+	}
+	return fmt.Sprintf("the schedule %q in an unnamed time zone, with the time %s", p.Text, stamp(p.Times[len(p.Times)-1]))
+}
+
+// newSpec describes s as of now.
+func newSpec(s Schedule, host string, now time.Time) spec {
+	p := spec{Format: format, Host: shorten(host), Since: now.UTC().Truncate(time.Millisecond)}
+	p.Text, p.Zone = Describe(s)
+	if p.hasTimeList() {
+		at, next, _ := schedule.TimeOfStart(s, now) // the caller reports an invalid schedule
+		p.Times = slices.DeleteFunc(schedule.List{at.UTC(), next.UTC()}, time.Time.IsZero)
+	}
+	return p
+}
+
+// last returns the last n elements of s.
+func last[S ~[]E, E any](s S, n int) S { return s[max(len(s)-n, 0):] }
+
+// storedSpec is a spec in the store. Earlier releases report a text of seven fields as damage, so it has a key that they
+// ignore. They then list the job and its runs without a schedule.
+type storedSpec struct {
+	plainSpec
+	SevenFields string `json:"schedule7,omitempty"`
+}
+
+// plainSpec is a spec without its methods.
+type plainSpec spec
+
+// MarshalJSON implements json.Marshaler.
+func (p spec) MarshalJSON() ([]byte, error) {
+	s := storedSpec{plainSpec: plainSpec(p)}
+	if len(strings.Fields(p.Text)) == 7 {
+		s.Text, s.SevenFields = "", p.Text
+	}
+	return json.Marshal(s)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *spec) UnmarshalJSON(value []byte) error {
+	var s storedSpec
+	err := json.Unmarshal(value, &s)
+	s.Text = cmp.Or(s.Text, s.SevenFields)
+	*p = spec(s.plainSpec)
+	return err
+}

@@ -1,0 +1,81 @@
+package once
+
+import (
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
+	"github.com/tenure-go/tenure/store"
+)
+
+// judge returns a stored record as all readers get it. The listing must have the job's seat and the members. Retries go by the
+// stored state instead, as they do in earlier releases.
+//
+//	the stored record                   its term lives, or, if detached, its replica  it is gone
+//	----------------------------------  --------------------------------------------  ----------
+//	running                             running                                       lost
+//	done, and its command goes on       running                                       lost
+//	ended, with background processes    as stored, with a note                        as stored
+func (r Record) judge(job string, l *store.Listing) Record {
+	if r.State == Running && r.Token != leadingToken(l, job) {
+		r.State = Lost
+	}
+	r.marks.DetachedAlive = r.marks.Detached != "" && l.Entry(keyspace.MemberKey(r.Member)) != nil
+	switch {
+	case r.awaitsCommand() && r.marks.DetachedAlive:
+		r.State, r.Ended, r.Note = Running, time.Time{}, jobrecord.GoesOn
+	case r.awaitsCommand():
+		r.State, r.Ended, r.Note, r.Error = Lost, time.Time{}, jobrecord.Overlapped, "its replica has gone without recording the result"
+	case r.marks.DetachedAlive:
+		r = r.withNote(jobrecord.InBackground)
+	}
+	return r
+}
+
+// withNote returns the record with a further note, unless it ends with that one.
+func (r Record) withNote(text string) Record {
+	if !strings.HasSuffix(r.Note, text) {
+		r.Note = strings.TrimPrefix(r.Note+"; "+text, "; ")
+	}
+	return r
+}
+
+func (r Record) awaitsCommand() bool {
+	return r.State == Done && r.marks.Detached == jobrecord.DetachedCommand
+}
+
+// leadingToken returns the token of the job's leader, or 0 if it has none.
+func leadingToken(l *store.Listing, job string) tenure.Token {
+	e := l.Entry(keyspace.SeatKey(job))
+	if e == nil {
+		return 0
+	}
+	if seat, _ := keyspace.DecodeSeat(e.Value); seat.Vacancy != nil { // the token does not depend on the value
+		return 0
+	}
+	return e.Modified
+}
+
+// isUnfinished reports whether a stored record has no end, or awaits a retry.
+func (r Record) isUnfinished() bool { return r.State == Running || !r.marks.RetryAt.IsZero() }
+
+func (r Record) isUnsuccessful() bool { return r.State == Failed || r.State == Lost }
+
+// lost returns a running record as it is after the end of its term.
+func (r Record) lost() Record {
+	r.State, r.marks.Limit = Lost, 0
+	if !r.marks.Stopped {
+		r.marks.Losses++
+	}
+	return r
+}
+
+// stops returns how many runs up to r an orderly stop has cut off.
+func (r Record) stops() int {
+	if r.marks.Stopped {
+		return r.marks.Stops + 1
+	}
+	return r.marks.Stops
+}

@@ -1,0 +1,360 @@
+package once
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/name"
+	"github.com/tenure-go/tenure/store"
+)
+
+// ErrNoJob means that the store has neither a schedule nor a run of the job.
+var ErrNoJob = errors.New("once: no such job")
+
+// Job is what the store has about a job, judged by the clock of the reader.
+type Job struct {
+	Name string
+	// Schedule and Zone are those that a host has recorded last; see [Describe]. They are empty if the schedule is from
+	// outside this package, or if all hosts are of a release that records none.
+	Schedule, Zone string
+
+	// Runs has the runs of the last 50 scheduled times and the last 10 of Now, by rising time. The last 3 that have failed, the last 3
+	// that were lost, and the last 3 that were repeated are there even if they are older.
+	Runs        []Record
+	Last        *Record   // the run that began last, unless Again has repeated an older time; nil: there was no run
+	LastEnded   *Record   // the same among the runs that have ended
+	LastSuccess time.Time // when the last of Runs with the state Done has ended; zero if no run has that state
+
+	Next time.Time // the next scheduled time; zero if it is unknown
+	// Due is the first scheduled time after the last run. It is in the past while a run is awaited, and zero if it is unknown.
+	Due time.Time
+	// Late means that Due has passed by more than an allowance, also if an earlier run still goes on. The allowance is the
+	// interval of the schedule, but at least 5 s and at most 2 min. With Every, hosts may start at any point of a period,
+	// so the delay of the last run is added. A paused job is never late. A run by hand ends the lateness.
+	Late bool
+	// Missed has the last 50 scheduled times without a run, in rising order. A time counts when it has passed by more than the
+	// allowance, or a later one has a run. It goes back no further than Runs, once older records have been deleted.
+	Missed []time.Time
+	// LastMissed is the latest missed time, or zero. If a Scheduler or [ClaimMissed] has seen it, it outlasts Missed.
+	LastMissed time.Time
+	Paused     bool // an operator has paused the election of the job, or has moved it to another store
+
+	Source Source // as a [Scheduler] has recorded it last
+	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time.
+	Retired  bool
+	Replicas []string  // the hosts of the live schedulers that have the job, sorted; those of earlier releases do not tell
+	RetryAt  time.Time // when the last scheduled run is tried again, also after a run by hand; zero unless a retry is awaited
+	// Refused has the reason of each host in Replicas that keeps outdated tasks; see [Scheduler.Refuse].
+	Refused map[string]string
+	// Stopping has the sorted hosts of the schedulers that have the job, but only wait for their last runs. They are not in Replicas.
+	Stopping []string
+	// Unattended means that the job's last scheduler has been gone for longer than a restart takes: 3 to 5 minutes.
+	// A paused or retired job is never unattended.
+	Unattended bool
+	// Difference tells people which schedulers have different schedules or digests for the job, or lack it. It is empty if
+	// all agree. Drained hosts do not count.
+	Difference string
+	// Diverged means that Difference has outlasted a rollout: it is more than an hour old. A scheduler that lacks the job
+	// counts only if it has a scope. A paused job is never diverged.
+	Diverged bool
+
+	// Err is not nil if a key of the job cannot be read. The other fields have the rest.
+	Err error
+
+	causes       map[int64]string // of the missed times, by UnixNano
+	failedBefore bool             // the run that ended before LastEnded has failed or was lost
+	mending      bool             // Last goes on, and is a run of Again in the place of a run that has failed or was lost
+}
+
+// Failed reports whether the last run that has ended has failed or was lost. The first failure after a success does not count while
+// it awaits a retry. A failed job stays failed until a run succeeds, or the job is retired.
+// A run that goes on for 5 s after its time limit has failed, too.
+func (j Job) Failed() bool {
+	if r := j.Last; r != nil && r.State == Running && (r.TimedOut || j.mending) {
+		return !j.Retired
+	}
+	r := cmp.Or(j.LastEnded, j.Last)
+	if r == nil || j.Retired {
+		return false
+	}
+	awaitsRetry := !j.RetryAt.IsZero() && !r.ByHand
+	return r.isUnsuccessful() && (!awaitsRetry || j.failedBefore)
+}
+
+// Jobs asks the store for all jobs, in one request. They are sorted by name, and numbers in names as numbers. Errors:
+// tenure.ErrCorrupt, and those of the store and of ctx. With an ErrCorrupt it also returns all jobs; see Job.Err.
+func Jobs(ctx context.Context, st store.Store) ([]Job, error) {
+	found, err := readJobs(ctx, st, "")
+	if err != nil {
+		return nil, &tenure.Error{Op: "list jobs", Err: err}
+	}
+	now := time.Now()
+	jobs := make([]Job, 0, len(found))
+	for _, k := range found {
+		jobs = append(jobs, k.job(now))
+	}
+	slices.SortFunc(jobs, func(a, b Job) int { return name.Compare(a.Name, b.Name) })
+	var errs []error
+	for _, j := range jobs {
+		errs = append(errs, j.Err)
+	}
+	return jobs, errors.Join(errs...)
+}
+
+// ReadJob asks the store for one job. Errors: [ErrNoJob], tenure.ErrInvalid, and those of Jobs. With a tenure.ErrCorrupt it
+// also returns all that can be read.
+func ReadJob(ctx context.Context, st store.Store, job string) (Job, error) {
+	keys, err := readJob(ctx, st, job)
+	if err == nil && keys == nil {
+		err = ErrNoJob
+	}
+	if err != nil {
+		return Job{}, &tenure.Error{Op: "read runs of", Election: job, Err: err}
+	}
+	j := keys.job(time.Now())
+	return j, j.Err
+}
+
+// readJob returns the keys of one job, or nil if the store has none.
+func readJob(ctx context.Context, st store.Store, job string) (*jobKeys, error) {
+	if err := checkJob(job); err != nil {
+		return nil, err
+	}
+	found, err := readJobs(ctx, st, job)
+	return found[job], err
+}
+
+// jobKeys holds the decoded keys of one job.
+type jobKeys struct {
+	name      string
+	spec      spec // Format is 0 if the job has none
+	hasSpec   bool // also if it cannot be read
+	origin    origin
+	replicas  []string
+	runs      []storedRun
+	output    map[string]string // by the stamp of Record.At
+	leading   tenure.Token      // 0: the job has no leader
+	paused    bool
+	err       error // of the first key that cannot be read
+	recordErr error // the same among the records of scheduled times
+
+	specRevision  store.Revision
+	refused       map[string]string
+	listing       *store.Listing // from which the keys come
+	older         []store.Entry  // from keyspace.OlderRunsKey
+	pause         *store.Entry
+	order         string         // the pause, or the drains if all replicas have one, as the cause of a missed time
+	oldestReplica store.Revision // at which it has announced its jobs; 0: the job has none
+
+	stopping   []string
+	lastSeen   time.Time // with a replica; zero if it is unknown
+	difference difference
+}
+
+func (k *jobKeys) isRetired() bool { return !k.hasSpec && !k.origin.Retired.IsZero() }
+
+type storedRun struct {
+	Record
+	scheduled bool // the record is that of a scheduled time
+}
+
+// keysOfJob selects all keys of a job that are on no lease, and its seat.
+func keysOfJob(job string) store.Query {
+	return store.Query{
+		Keys:     []string{keyspace.SeatKey(job), keyspace.PauseKey(job)},
+		Prefixes: []string{keyspace.DataPrefix + keyspace.RunsOf(job), keyspace.DataPrefix + keyspace.NotesOf(job)},
+	}
+}
+
+// readJobs reads one job, or all if the name is empty. Seats and records are of one revision, so a running record
+// that is not of the present term was lost.
+func readJobs(ctx context.Context, st store.Store, job string) (map[string]*jobKeys, error) {
+	if st == nil {
+		return nil, invalid("nil store; open one first")
+	}
+	q := store.Prefix(keyspace.DataPrefix+keyspace.JobRuns, keyspace.DataPrefix+keyspace.JobNotes, keyspace.LeadersPrefix, keyspace.PausePrefix)
+	if job != "" {
+		q = keysOfJob(job)
+	}
+	q.Prefixes = append(q.Prefixes, keyspace.ReplicaJobsPrefix, keyspace.StoppingPrefix, keyspace.LastSeenPrefix, keyspace.DrainPrefix, keyspace.MembersPrefix)
+	return listJobs(ctx, st, q)
+}
+
+// listJobs reads the jobs, the replicas and the orders that q selects.
+func listJobs(ctx context.Context, st store.Store, q store.Query) (map[string]*jobKeys, error) {
+	l, err := listWithin(ctx, st, q)
+	if err != nil {
+		return nil, err
+	}
+	found, peers := jobsIn(&l), peersIn(&l)
+	stopping, seen, differences := peersUnder(&l, keyspace.StoppingPrefix), lastSeenIn(&l), newComparison(&l, peers)
+	for job, k := range found {
+		k.stopping, k.lastSeen, k.difference = hostsWith(stopping, job), seen[hashJob(job)], differences.of(job)
+		k.replicas, k.refused = hostsWith(peers, job), refusals(peers, job)
+		k.setObstacles(&l, peers)
+	}
+	return found, nil
+}
+
+// jobsIn decodes the keys of jobs in a listing.
+func jobsIn(l *store.Listing) map[string]*jobKeys {
+	found := map[string]*jobKeys{}
+	for _, e := range l.Entries {
+		key, isData := strings.CutPrefix(e.Key, keyspace.DataPrefix)
+		parts := strings.SplitN(key, "/", 3)
+		underJobs := parts[0]+"/" == keyspace.JobRuns || parts[0]+"/" == keyspace.JobNotes
+		namesJob := len(parts) == 3 && parts[1] != ""
+		if !isData || !underJobs || !namesJob {
+			continue
+		}
+		job := keyspace.Unescape(parts[1])
+		if found[job] == nil {
+			pause := l.Entry(keyspace.PauseKey(job))
+			found[job] = &jobKeys{name: job, output: map[string]string{}, pause: pause, paused: pause != nil, leading: leadingToken(l, job), listing: l}
+		}
+		e.Key = key
+		found[job].add(e)
+	}
+	return found
+}
+
+// add decodes one key, as seen through tenure.Data. It skips the notes of newer versions.
+func (k *jobKeys) add(e store.Entry) {
+	var err error
+	switch scheduled := strings.HasPrefix(e.Key, keyspace.JobRuns); {
+	case scheduled, strings.HasPrefix(e.Key, keyspace.HandRunsOf(k.name)):
+		var r Record
+		if r, err = decode(k.name, e); err == nil {
+			k.runs = append(k.runs, storedRun{r.judge(k.name, k.listing), scheduled})
+		} else if scheduled {
+			k.recordErr = cmp.Or(k.recordErr, err)
+		}
+	case e.Key == keyspace.OlderRunsKey(k.name):
+		k.older = decodeOlder(e.Value)
+	case strings.HasPrefix(e.Key, keyspace.OutputsOf(k.name)):
+		k.output[strings.TrimPrefix(e.Key, keyspace.OutputsOf(k.name))] = string(e.Value)
+	case e.Key == keyspace.JobSourceKey(k.name):
+		k.origin = decodeOrigin(e.Value)
+	case e.Key == keyspace.JobSpecKey(k.name):
+		k.hasSpec, k.specRevision = true, e.Modified
+		k.spec, err = decodeSpec(e.Value)
+		if err != nil {
+			err = k.unreadableSpec(err)
+		}
+	}
+	k.err = cmp.Or(k.err, err)
+}
+
+func (k *jobKeys) unreadableSpec(why error) error {
+	return fmt.Errorf("%w: the schedule under the key %q cannot be read: %w", tenure.ErrCorrupt, keyspace.DataPrefix+keyspace.JobSpecKey(k.name), why)
+}
+
+// job computes the state of the job at the time now.
+func (k *jobKeys) job(now time.Time) Job {
+	j := Job{Name: k.name, Schedule: k.spec.Text, Zone: k.spec.Zone, Paused: k.paused, Source: k.origin.Source, Replicas: k.replicas, Refused: k.refused}
+	j.Retired = k.isRetired()
+	if j.Retired {
+		j.Schedule, j.Zone = k.origin.Text, k.origin.Zone
+	}
+	// Tokens give the order in which the runs began, whatever the clocks of their hosts say.
+	slices.SortFunc(k.runs, func(a, b storedRun) int { return cmp.Or(cmp.Compare(a.Token, b.Token), a.Began.Compare(b.Began)) })
+	for _, run := range k.runs {
+		r := run.Record
+		switch r.State {
+		case Running:
+			r.TimedOut = r.hangs(now)
+		case Failed:
+			r.Output = k.output[stamp(r.At)]
+		case Done:
+			j.LastSuccess = r.Ended
+		}
+		j.Runs = append(j.Runs, r)
+		if !r.ByHand {
+			j.RetryAt = r.marks.RetryAt
+		}
+		repeated := run.scheduled && r.ByHand // by Again
+		if repeated && j.Last != nil && r.At.Before(j.Last.At) {
+			continue // the repetition of an older time says nothing about the newest one
+		}
+		j.Last = &r
+		j.mending = repeated && r.State == Running && r.earlier != ""
+		if r.State != Running {
+			j.failedBefore = j.LastEnded != nil && j.LastEnded.isUnsuccessful()
+			j.LastEnded = &r
+		}
+	}
+	j.Runs = append(j.Runs, k.olderRuns()...)
+	slices.SortStableFunc(j.Runs, func(a, b Record) int { return a.At.Compare(b.At) })
+	// A retry that is overdue will not come, for example because all hosts are dead.
+	retryOverdue := !j.Paused && now.Sub(j.RetryAt) >= maxAllowance && !j.heldUpByHand(now)
+	if j.Retired || retryOverdue {
+		j.RetryAt = time.Time{}
+	}
+	err := k.err
+	if s, unreadable := k.spec.schedule(); unreadable != nil {
+		err = cmp.Or(err, k.unreadableSpec(unreadable))
+	} else {
+		k.setLateness(&j, s, now)
+		k.setCauses(&j, s)
+	}
+	j.Stopping, j.Difference = k.stopping, k.difference.text
+	j.Unattended, j.Diverged = k.isUnattended(j, now), !j.Paused && k.difference.outlastsRollout(now)
+	if err != nil {
+		j.Err = &tenure.Error{Op: "read runs of", Election: k.name, Err: err}
+	}
+	return j
+}
+
+// heldUpByHand reports whether a run by hand has kept the retry waiting until a moment ago.
+func (j Job) heldUpByHand(now time.Time) bool {
+	r := j.Last
+	if r == nil || !r.ByHand {
+		return false
+	}
+	beganBeforeOverdue := r.Began.Sub(j.RetryAt) < maxAllowance
+	recent := r.State == Running || now.Sub(r.Ended) < maxAllowance
+	return beganBeforeOverdue && recent
+}
+
+// olderRuns returns the copies whose times have no newer record.
+func (k *jobKeys) olderRuns() (runs []Record) {
+	for _, e := range k.older {
+		r, err := decode(k.name, e)
+		if err != nil || slices.ContainsFunc(k.runs, func(newer storedRun) bool { return newer.At.Equal(r.At) }) {
+			continue
+		}
+		if r.State == Failed {
+			r.Output = k.output[stamp(r.At)]
+		}
+		runs = append(runs, r.judge(k.name, k.listing))
+	}
+	return runs
+}
+
+// Records asks the store for the runs of a job, by rising scheduled time: those of the last 50
+// scheduled times, or fewer in a small store. Errors: tenure.ErrInvalid, tenure.ErrCorrupt, and those of the store and of ctx.
+// With an ErrCorrupt it also returns all records that can be read.
+func Records(ctx context.Context, st store.Store, job string) ([]Record, error) {
+	keys, err := readJob(ctx, st, job)
+	var records []Record
+	if keys != nil {
+		for _, r := range keys.runs {
+			if r.scheduled {
+				records = append(records, r.Record)
+			}
+		}
+		slices.SortFunc(records, func(a, b Record) int { return a.At.Compare(b.At) }) // keys with fractions of a second sort differently
+		err = keys.recordErr
+	}
+	if err != nil {
+		return records, &tenure.Error{Op: "read runs of", Election: job, Err: err}
+	}
+	return records, nil
+}

@@ -1,0 +1,131 @@
+package once
+
+import (
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/once/internal/schedule"
+)
+
+// setLateness sets Next, Due, Late, Missed and LastMissed. k.runs is in the order in which the runs began.
+func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
+	if k.spec.Format == 0 {
+		return
+	}
+	runs := slices.DeleteFunc(slices.Clone(k.runs), func(r storedRun) bool { return isFuture(r.At, now) })
+	since := k.spec.Since
+	if isFuture(since, now) && len(runs) > 0 {
+		since = runs[0].At
+	}
+	newest := since
+	for _, r := range runs {
+		newest = later(newest, r.At)
+	}
+	j.Next, j.Due = s.Next(now).UTC(), s.Next(newest).UTC()
+	overdueBefore := now.Add(-allowance(s, j.Due)).Add(-lastStartDelay(s, runs))
+	j.Late = !j.Paused && !j.Due.IsZero() && j.Due.Before(overdueBefore)
+
+	tooLateBefore := overdueBefore
+	for _, r := range runs {
+		if !r.ByHand && !r.At.After(now) {
+			tooLateBefore = later(tooLateBefore, r.At) // no run begins after the next time
+		}
+	}
+	expected := timesBetween(s, later(since, k.horizon(runs)), tooLateBefore, 2*keptRuns)
+	k.setMissed(j, expected, runs, now)
+}
+
+// setMissed sets Missed and LastMissed. It takes the expected times and the recorded misses, and leaves out those with a run.
+func (k *jobKeys) setMissed(j *Job, expected []time.Time, runs []storedRun, now time.Time) {
+	ran := map[int64]bool{}
+	for _, r := range runs {
+		if r.scheduled {
+			ran[r.At.UnixNano()] = true
+		}
+	}
+	mayHaveRun := func(t time.Time) bool {
+		trimmed := !t.After(k.spec.Trimmed) && !isFuture(k.spec.Trimmed, now)
+		return ran[t.UnixNano()] || trimmed
+	}
+	j.Missed = last(slices.DeleteFunc(slices.Concat(k.spec.Missed, expected), mayHaveRun), keptRuns)
+
+	recorded := k.spec.LastMissed
+	madeUp := ran[recorded.UnixNano()] && !failedByHand(runs, recorded)
+	if !madeUp && !isFuture(recorded, now) {
+		j.LastMissed = recorded
+	}
+	for _, t := range j.Missed {
+		j.LastMissed = later(j.LastMissed, t)
+	}
+}
+
+// isFuture reports whether t comes from a host whose clock is ahead. Such a time says nothing about the present.
+func isFuture(t, now time.Time) bool { return t.Sub(now) > maxAllowance }
+
+// failedByHand reports whether a run by hand for a scheduled time has failed or was lost.
+func failedByHand(runs []storedRun, at time.Time) bool {
+	return slices.ContainsFunc(runs, func(r storedRun) bool { return r.scheduled && r.At.Equal(at) && r.ByHand && r.isUnsuccessful() })
+}
+
+// lastStartDelay returns how far into its period the last automatic run began. It is zero unless s comes from Every.
+func lastStartDelay(s Schedule, runs []storedRun) time.Duration {
+	period, periodic := s.(schedule.Every)
+	for _, r := range slices.Backward(runs) {
+		if periodic && !r.ByHand {
+			return min(max(r.Began.Sub(r.At), 0), time.Duration(period))
+		}
+	}
+	return 0
+}
+
+// allowance returns how long the run for a scheduled time may take to begin.
+func allowance(s Schedule, at time.Time) time.Duration {
+	if next := s.Next(at); !next.IsZero() {
+		return min(max(next.Sub(at), minAllowance), maxAllowance)
+	}
+	return maxAllowance
+}
+
+// horizon returns the time up to which records may have been deleted, or zero. Records go in the order of their
+// writing. It takes the latest time of the first few, because a host whose clock is behind may have written one.
+func (k *jobKeys) horizon(runs []storedRun) (t time.Time) {
+	scheduled := 0
+	for _, r := range k.runs {
+		if r.scheduled {
+			scheduled++
+		}
+	}
+	if scheduled < keptRuns {
+		return t
+	}
+	looked := 0
+	for _, r := range runs {
+		if !r.ByHand && looked < 3 {
+			t, looked = later(t, r.At), looked+1
+		}
+	}
+	return t
+}
+
+// timesBetween returns the last n times of s after from and before until. Its cost does not depend on how long ago from is.
+func timesBetween(s Schedule, from, until time.Time, n int) (found []time.Time) {
+	from = later(from, until.Add(-schedule.MaxLookBack))
+	span := until.Sub(from)
+	back := span
+	for t, i := s.Next(until), 0; !t.IsZero() && i < 2; i++ {
+		next := s.Next(t)
+		if interval := next.Sub(t); interval > 0 && interval < back/time.Duration(n+1) {
+			back = interval * time.Duration(n+1)
+		}
+		t = next
+	}
+	for ; ; back = min(2*back, span) {
+		found = found[:0]
+		for t := s.Next(until.Add(-back)); !t.IsZero() && t.Before(until); t = s.Next(t) {
+			found = append(found, t.UTC())
+		}
+		if len(found) >= n || back >= span {
+			return last(found, n)
+		}
+	}
+}

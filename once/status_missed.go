@@ -1,0 +1,162 @@
+package once
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/keyspace"
+	"github.com/tenure-go/tenure/internal/warn"
+	"github.com/tenure-go/tenure/store"
+)
+
+// Missed is a report of scheduled times that have got no run.
+type Missed struct {
+	Job    string      // as Run.Job
+	Times  []time.Time // in rising order; the last 50 at most
+	Reason string      // for people: the times, and the cause as far as it is known
+}
+
+// ClaimMissed returns the missed times of a job that no host has reported yet, and marks them as reported. So at most one
+// caller gets each time. Call it after [Do]; a Scheduler has Task.Missed instead. A time counts 5 s after the next one, or
+// when a later one has a run. The times of a pause count after its end. ClaimMissed waits up to 10 s for the store.
+//
+// Errors: tenure.ErrInvalid, and those of the store and of ctx.
+func ClaimMissed(ctx context.Context, st store.Store, job string) (m Missed, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	c := claim{st: st, reports: true}
+	if err = store.Await(ctx, func(ctx context.Context) error {
+		k, err := readJob(ctx, st, job)
+		if k != nil {
+			m, err = c.take(ctx, k, time.Now())
+		}
+		if errors.Is(err, store.ErrConflict) {
+			return fmt.Errorf("%w: %w", store.ErrUnavailable, err) // try again
+		}
+		return err
+	}, nil); err != nil {
+		return Missed{}, &tenure.Error{Op: "claim missed times of", Election: job, Err: err}
+	}
+	return m, nil
+}
+
+// noteTimeout limits the attempt of a call without a Scheduler to store the cause of a missed time.
+const noteTimeout = 2 * time.Second
+
+// claim moves the marks of a job. Each commit requires the spec as it was read, so only one claim gets each time.
+type claim struct {
+	st          store.Store
+	reports     bool      // without it, the claim leaves Reported to hosts that have a hook
+	givenUp     time.Time // this time counts although the next one has not come
+	knownCauses knownCauses
+
+	id   string      // of the commits whose results are unknown
+	sent []time.Time // the times of the last one
+}
+
+// mark returns the time up to which the claim has nothing to do.
+func (c *claim) mark(p spec, now time.Time) time.Time {
+	t := p.LastMissed
+	if c.reports {
+		t = p.Reported
+	}
+	if t.Sub(now) > maxAllowance { // from a clock that was ahead
+		return time.Time{}
+	}
+	return t
+}
+
+// take stores the causes of missed times, moves the marks past the times that can get no run any more, and returns these. In a
+// pause it returns none, and leaves them to a later report. After an error, call it with newer keys.
+func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, error) {
+	j, p := k.job(now), k.spec
+	if c.id != "" && p.Reporter == c.id { // the reply was lost
+		return c.report(j, slices.DeleteFunc(c.sent, p.Reported.Before)), nil
+	}
+	s, unreadable := p.schedule()
+	if moved := k.paused && !warn.IsOperatorOrder(k.pause); unreadable != nil || moved || p.Format == 0 {
+		return Missed{}, nil //nolint:nilerr // Job.Err reports it
+	}
+	reports, mark := c.reports, c.mark(p, now)
+	if k.paused {
+		reports, mark = false, new(claim).mark(p, now)
+	}
+	p.Gaps = k.gapsWith(j.Missed, s, c.knownCauses, detailOf(c.st))
+	explains := !slices.EqualFunc(p.Gaps, k.spec.Gaps, gap.equal)
+	fresh := slices.DeleteFunc(j.Missed, func(t time.Time) bool {
+		next := s.Next(t)
+		nextHasPassed := !next.IsZero() && now.Sub(next) >= minAllowance
+		over := nextHasPassed || k.hasRunFrom(t, now) || !t.After(c.givenUp)
+		return !over || !t.After(mark)
+	})
+	if len(fresh) == 0 && !explains {
+		return Missed{}, nil
+	}
+	if len(fresh) > 0 {
+		p.LastMissed = fresh[len(fresh)-1]
+		if reports {
+			c.id, c.sent = cmp.Or(c.id, rand.Text()[:8]), fresh
+			p.Reported, p.Reporter = p.LastMissed, c.id
+		}
+	}
+	err := c.commit(ctx, k, p)
+	if errors.Is(err, store.ErrTooLarge) && explains { // a full store still takes the marks
+		p.Gaps = k.spec.Gaps
+		err = nil
+		if len(fresh) > 0 {
+			err = c.commit(ctx, k, p)
+		}
+	}
+	if err != nil {
+		return Missed{}, err
+	}
+	k.spec = p
+	if k.paused {
+		return Missed{}, nil
+	}
+	return c.report(k.job(now), fresh), nil
+}
+
+// commit replaces the spec with p, if the spec and the pause are as read, and the time that p adds as missed still has no run.
+func (c *claim) commit(ctx context.Context, k *jobKeys, p spec) error {
+	key := keyspace.DataPrefix + keyspace.JobSpecKey(k.name)
+	conds := []store.Cond{store.ModifiedAt(key, k.specRevision), store.Absent(keyspace.PauseKey(k.name))}
+	if k.paused {
+		conds[1] = store.ModifiedAt(k.pause.Key, k.pause.Modified)
+	}
+	if !p.LastMissed.Equal(k.spec.LastMissed) || !p.Reported.Equal(k.spec.Reported) {
+		conds = append(conds, store.Absent(keyspace.DataPrefix+keyOf(k.name, p.LastMissed)))
+	}
+	res, err := commitWithin(ctx, c.st, store.Tx{If: conds, Then: []store.Op{store.Put(key, keyspace.Encode(p), store.NoLease)}})
+	if err == nil && !res.Committed {
+		return store.ErrConflict
+	}
+	return err
+}
+
+// report returns the report of the times that a commit has claimed.
+func (c *claim) report(j Job, missed []time.Time) Missed {
+	c.id, c.sent = "", nil
+	if len(missed) == 0 {
+		return Missed{}
+	}
+	latest := missed[len(missed)-1]
+	which := stamp(latest)
+	if n := len(missed); n >= keptRuns {
+		which = fmt.Sprintf("%d or more times up to %s", n, which)
+	} else if n > 1 {
+		which = fmt.Sprintf("%d times from %s to %s", n, stamp(missed[0]), which)
+	}
+	return Missed{Job: j.Name, Times: missed, Reason: "missed " + which + ": " + j.causesOf(missed)}
+}
+
+// hasRunFrom reports whether t or a later scheduled time up to now has a run.
+func (k *jobKeys) hasRunFrom(t, now time.Time) bool {
+	return slices.ContainsFunc(k.runs, func(r storedRun) bool { return r.scheduled && !r.At.Before(t) && !r.At.After(now) })
+}
