@@ -207,6 +207,8 @@ func (l *loop) onPoll(p poll) {
 		l.end(nil)
 	case l.isFinal(js) && !l.mustConfirm(js.record):
 		l.endWaiting(js.record, nil)
+	case l.stop.Err() != nil && l.pending == nil:
+		l.onStop()
 	case l.state == waiting:
 		l.pauseOrCampaign(js, &p)
 	case l.isSeatOutOfReach(js):
@@ -258,6 +260,7 @@ func (l *loop) pauseOrCampaign(js jobState, p *poll) {
 	}
 	switch {
 	case pause > 0:
+		l.explainPause(js, pause)
 		l.freeSince, l.timer = time.Time{}, time.After(pause)
 	case l.needsCampaign(js):
 		l.campaignAfterDelay(p)

@@ -1,6 +1,7 @@
 package once
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -103,4 +104,15 @@ func (p *progress) pauseLeft(js jobState) time.Duration {
 		return p.poller.storeUptime.left()
 	}
 	return p.timeLeft(js.record)
+}
+
+// explainPause reports the wait for the result of a run that has lost its seat, once for each run. Nothing else shows that wait.
+func (p *progress) explainPause(js jobState, pause time.Duration) {
+	r := js.record
+	if js.taken() || !p.mayGetResult(r) || p.awaited.Equal(r.Began) {
+		return
+	}
+	p.awaited = r.Began
+	p.warn(fmt.Errorf("the run for %s on %s has lost its term without a result; this host waits %v for a late result before it counts the run as lost",
+		stamp(r.At), r.hostName(), max(pause.Round(time.Second), time.Second)))
 }

@@ -24,6 +24,7 @@ type progress struct {
 	closed   Record       // for Options.Finished, if the store has got it
 	cutOff   Record       // the call's last run that was cut off, with the cause
 	logged   tenure.Token // of the last run whose result logResult has logged
+	awaited  time.Time    // Record.Began of the last run that explainPause has reported
 	heldBy   *jobState    // the last poll, if it has shown no record, and an order or another run in the way
 	obstacle error        // why the last campaign could not begin: a full store, or a failed health check
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -78,6 +79,7 @@ type Scheduler struct {
 	sessionless memberapi.Sessionless
 
 	refusals chan struct{} // signals a call of Refuse
+	sets     atomic.Int64  // counts the calls of Set; changes only under mu
 
 	mu         sync.Mutex
 	tasks      []Task             // nil before the first Set
@@ -139,6 +141,7 @@ func (s *Scheduler) Set(tasks []Task) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tasks, s.refused = tasks, ""
+	s.sets.Add(1)
 	s.invalidate()
 	return nil
 }
@@ -194,7 +197,8 @@ func (s *Scheduler) warn(job string, err error) {
 	}
 }
 
-// Run runs the tasks until ctx ends. Then no job begins any more, and the contexts of running jobs end
+// Run runs the tasks until ctx ends. A job that was already due then still begins, unless another replica can
+// take it; SchedulerOptions.Warn reports if it cannot begin. No other job begins. The contexts of running jobs end
 // after SchedulerOptions.Grace. Such a run is lost, so another replica may repeat it. Run returns nil when
 // all jobs have returned. It outlasts lost sessions and outages of the store, also at its start.
 //
@@ -220,6 +224,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	announced := make(chan struct{}, 1)
 	helpers.Go(func() { r.keepSeen(helping, announced) })
 	helpers.Go(func() {
+		defer close(r.left)
 		if err := r.reconcileLoop(stop, announced); stop.Err() == nil {
 			fatal = err
 			fail(err)
@@ -248,9 +253,10 @@ func (s *Scheduler) setRunning(running bool) bool {
 
 // taskSet is the tasks of one Set.
 type taskSet struct {
-	tasks []Task
-	valid context.Context // ends at the next Set, or when the scheduler stops
-	since time.Time       // when the scheduler took them
+	tasks  []Task
+	number int64           // of the call of Set
+	valid  context.Context // ends at the next Set, or when the scheduler stops
+	since  time.Time       // when the scheduler took them
 }
 
 // currentTasks returns the tasks of the last Set.
@@ -258,7 +264,7 @@ func (s *Scheduler) currentTasks(stop context.Context) *taskSet {
 	set := &taskSet{since: s.opts.Clock()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	set.tasks = s.tasks
+	set.tasks, set.number = s.tasks, s.sets.Load()
 	set.valid, s.invalidate = context.WithCancel(stop)
 	return set
 }

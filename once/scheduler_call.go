@@ -177,14 +177,19 @@ func (r *replica) runTrigger(ctx context.Context, table *taskTable, d *trigger, 
 			*p = newProgress(c)
 			p.ran = d.state == triggerFollowing // a call by hand begins no second run
 		}
-		graced, release := r.withGrace(ctx, cmp.Or(t.Grace, r.opts.Grace))
+		grace := cmp.Or(t.Grace, r.opts.Grace)
+		graced, release := r.withGrace(ctx, grace)
 		err = p.do(graced)
 		d.aborted = graced.Err() != nil
 		release()
+		if d.aborted && !p.ran && err != nil { // a short grace can end the call before it notices the stop
+			err = errStopped
+		}
 		needsNextTable := errors.Is(err, errStopped) && !d.isDeclined() && table.valid.Err() != nil
 		if !needsNextTable {
 			return err
 		}
+		set := table.set
 		var late <-chan time.Time // triggers must not pile up while the store is away
 		if p.seen.revision == 0 && c.limit != 0 {
 			late = time.After(c.limit - time.Since(called))
@@ -193,22 +198,12 @@ func (r *replica) runTrigger(ctx context.Context, table *taskTable, d *trigger, 
 			select {
 			case <-table.replaced:
 			case <-r.stop.Done():
-				return errStopped
+				return tc.runLastCall(ctx, set, p, grace)
 			case <-late:
 				return withJob(d.job, p.missedError(jobState{}, briefError{errors.New("this host waits for the store"), causeOutage}))
 			}
 			table = table.next
 		}
-	}
-}
-
-// withGrace returns a context that ends a grace after the scheduler has stopped.
-func (r *replica) withGrace(ctx context.Context, grace time.Duration) (_ context.Context, release func()) {
-	ctx, abort := context.WithCancelCause(ctx)
-	unhook := r.shutdown.AfterGrace(ctx, grace, func(cause error) { abort(fmt.Errorf(schedulerStopped+"%w", cause)) })
-	return ctx, func() {
-		unhook()
-		abort(nil)
 	}
 }
 
@@ -325,7 +320,10 @@ func (tc *taskCall) handOver() time.Duration {
 
 func (*taskCall) settle() time.Duration { return 0 }
 
-func (tc *taskCall) runBegun() { tc.release() }
+func (tc *taskCall) runBegun() {
+	tc.r.runs.Store(tc.job, tc)
+	tc.release()
+}
 
 func (tc *taskCall) slots() chan<- struct{} { return tc.r.starts }
 
@@ -340,6 +338,7 @@ func (tc *taskCall) campaign(ctx context.Context, forRun bool, takeTurn func(con
 	turns := 0
 	err := tc.r.member.Lead(ctx, tc.c.job, func(ctx context.Context, t tenure.Term) error {
 		turns++
+		defer tc.r.runs.CompareAndDelete(tc.job, tc)
 		return takeTurn(ctx, t)
 	}, tenure.LeadOptions{})
 	if turns == 0 && errors.Is(err, tenure.ErrAlreadyCandidate) { // for another time of the job

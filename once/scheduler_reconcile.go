@@ -50,9 +50,10 @@ const (
 	lookEvery = 24 * time.Hour
 )
 
-// taskTable is the tasks of a replica by their jobs. No run begins with it after valid has ended.
+// taskTable is the tasks of a replica by their jobs. No run begins with it after valid has ended, except in a lastCall.
 type taskTable struct {
 	tasks  map[string]Task
+	set    int64 // taskSet.number
 	valid  context.Context
 	waited time.Duration // for the store, since the scheduler took the tasks
 
@@ -166,9 +167,11 @@ func (g *reconciler) leave(ctx context.Context) {
 		ops = append(ops, store.Put(keyspace.StoppingPrefix+keyspace.Escape(g.opts.Member.ID), stopping, g.ownLease))
 	}
 	memberapi.MemberOf(g.member).Absence.Do(ctx, func(ctx context.Context) {
-		if _, err := g.st.Commit(ctx, store.Tx{Then: ops}); err != nil && ctx.Err() == nil { // a full store may refuse the copy
-			_, _ = g.st.Commit(ctx, store.Tx{Then: ops[:2]}) // otherwise the lease ends them
+		_, err := g.st.Commit(ctx, store.Tx{Then: ops})
+		if err != nil && ctx.Err() == nil { // a full store may refuse the copy
+			_, err = g.st.Commit(ctx, store.Tx{Then: ops[:2]}) // otherwise the lease ends them
 		}
+		g.withdrawn = err == nil
 	})
 }
 
@@ -345,7 +348,7 @@ func (g *reconciler) publish(ctx context.Context, tasks map[string]Task, lease s
 	old := g.taskTable
 	if old.valid == nil || old.valid.Err() != nil || !maps.EqualFunc(old.tasks, tasks, func(a, b Task) bool { return a.Name == b.Name }) {
 		g.invalidate()
-		g.taskTable, g.lease = &taskTable{tasks: tasks, replaced: make(chan struct{})}, store.NoLease
+		g.taskTable, g.lease = &taskTable{tasks: tasks, set: g.set.number, replaced: make(chan struct{})}, store.NoLease
 		g.taskTable.valid, g.invalidate = context.WithCancel(g.set.valid)
 		if !g.set.since.IsZero() {
 			g.taskTable.waited, g.set.since = g.opts.Clock().Sub(g.set.since), time.Time{}

@@ -31,7 +31,7 @@ import (
 //
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go restores
 // an emptied store. The files scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from reading the jobs of
-// other services.
+// other services. scheduler_stop.go begins the jobs that were due at the stop.
 
 // maxAuditReads is how many audits of a scheduler read the store at a time.
 const maxAuditReads = 2
@@ -48,6 +48,10 @@ type replica struct {
 	calls             sync.WaitGroup
 	watches           sync.WaitGroup // those that reconcileLoop starts
 	member            *tenure.Member // set before the first task table
+	runs              sync.Map       // the *taskCall of each job that runs here
+
+	left      chan struct{} // closed at the end of reconcileLoop
+	withdrawn bool          // the store has deleted the announcement; read it after left
 
 	taskTables         chan *taskTable // from reconcileLoop to startCalls
 	changed, requested chan struct{}   // from the watches to reconcileLoop, and to startCalls
@@ -70,7 +74,7 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r := &replica{
 		Scheduler: s, stop: stop, shutdown: memberapi.NewShutdown(stop, s.opts.private.Hurry), poller: poller, trouble: trouble,
 		starts: make(chan struct{}, w.starts), registers: make(chan struct{}, w.registers),
-		taskTables: make(chan *taskTable), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
+		left: make(chan struct{}), taskTables: make(chan *taskTable), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}
 	r.reads.Send, r.reads.Size = r.listTogether, func(store.Query) float64 { return 1 / float64(w.turns) }
 	r.peers.Store(new(map[string]peer))
@@ -110,8 +114,19 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		sum := sha256.Sum256([]byte(job + "\x00" + member))
 		return sum[:]
 	}
-	own, peers := weight(r.opts.Member.ID), *r.peers.Load()
+	own := weight(r.opts.Member.ID)
 	failed, self := r.failures.of(job, r.opts.Clock()), contender{r.opts.Host, r.opts.Member.ID}
+	for _, p := range r.contenders(job, l) {
+		if cmp.Or(failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
+			before++
+		}
+	}
+	return before
+}
+
+// contenders returns the other replicas of a poll that may have the job, and are not drained.
+func (r *replica) contenders(job string, l *store.Listing) (others []replicaInfo) {
+	peers := *r.peers.Load()
 	for _, e := range l.Entries {
 		var p replicaInfo
 		if !strings.HasPrefix(e.Key, keyspace.ReplicasPrefix) || json.Unmarshal(e.Value, &p) != nil {
@@ -120,9 +135,9 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 		if known, ok := peers[p.Member]; ok && !known.has(job) {
 			continue
 		}
-		if !p.isDrained(l) && cmp.Or(failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
-			before++
+		if !p.isDrained(l) {
+			others = append(others, p)
 		}
 	}
-	return before
+	return others
 }

@@ -26,9 +26,10 @@ type fleet struct {
 	takes time.Duration // each run
 	live  sync.WaitGroup
 
-	mu    sync.Mutex
-	runs  []fleetRun
-	ended []string // "HOST STATE", or "HOST ERROR"
+	mu       sync.Mutex
+	runs     []fleetRun
+	ended    []string // "HOST STATE", or "HOST ERROR"
+	warnings []string
 }
 
 type fleetRun struct {
@@ -40,12 +41,13 @@ type fleetRun struct {
 // scheduler is one replica of a fleet.
 type scheduler struct {
 	*once.Scheduler
-	f     *fleet
-	name  string
-	st    *faultstore.Store
-	stop  context.CancelFunc
-	lease atomic.Int64
-	off   atomic.Int64 // of its clock
+	f        *fleet
+	name     string
+	st       *faultstore.Store
+	stop     context.CancelFunc
+	returned chan struct{} // closed after Run
+	lease    atomic.Int64
+	off      atomic.Int64 // of its clock
 }
 
 func inFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
@@ -61,12 +63,17 @@ func inFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 
 // start starts a replica with hourly jobs.
 func (f *fleet) start(name string, catchUp bool, jobs ...string) *scheduler {
-	s := &scheduler{f: f, name: name, st: faultstore.New(f.st.Open())}
+	s := &scheduler{f: f, name: name, st: faultstore.New(f.st.Open()), returned: make(chan struct{})}
 	var err error
 	s.Scheduler, err = once.NewScheduler(s.st, once.SchedulerOptions{
 		Host: name, Grace: time.Minute,
 		Member: tenure.Options{ID: "member-" + name, TTL: time.Minute, Trace: &tenure.Trace{SessionStarted: func(i tenure.SessionInfo) { s.lease.Store(int64(i.Lease)) }}},
 		Clock:  func() time.Time { return time.Now().Add(time.Duration(s.off.Load())) },
+		Warn: func(_ string, err error) {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.warnings = append(f.warnings, err.Error())
+		},
 		Ended: func(_ string, r once.Record, err error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -81,6 +88,7 @@ func (f *fleet) start(name string, catchUp bool, jobs ...string) *scheduler {
 	var ctx context.Context
 	ctx, s.stop = context.WithCancel(f.t.Context())
 	f.live.Go(func() {
+		defer close(s.returned)
 		defer s.st.Close()
 		if err := s.Run(ctx); err != nil {
 			f.t.Error(err)
@@ -344,5 +352,22 @@ func TestRunEndsWhenTheMemberIsInvalid(t *testing.T) {
 		if err := s.Run(t.Context()); !errors.Is(err, tenure.ErrInvalid) {
 			t.Error(err)
 		}
+	})
+}
+
+func TestACallThatWaitsForALateResultSaysSoOnce(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.takes = 10 * time.Minute
+		a := f.start("a", false, "x")
+		until(t, "1h1m")
+		b := f.start("b", false, "x")
+		until(t, "1h2m")
+		f.expectWarnings(0, "late result") // the run goes on
+		b.stopWithin(time.Second)
+		a.kill()
+		f.start("c", false, "x")
+		until(t, "1h4m")
+		f.expect("x@1 x@1")
+		f.expectWarnings(1, "late result")
 	})
 }

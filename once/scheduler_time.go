@@ -77,6 +77,8 @@ func (r *replica) startCalls(stop, jobs context.Context) {
 		case <-stop.Done():
 		}
 	}
+	now := r.opts.Clock().Round(0)
+	dp.tick(now, now.Sub(before)) // on a busy host, the stop can overtake the timer
 }
 
 // tick starts the calls that are due. The clock has moved by step since the last tick.

@@ -9,7 +9,7 @@
 //	opening    HUP or USR2               remembered until the store answers
 //	running    HUP or USR2               read the file; replace all jobs, or none
 //	running    the file changes          the same, when it has stayed unchanged for a while
-//	any        TERM, INT or QUIT         stopping: no job begins; running ones may finish, and background processes get the grace
+//	any        TERM, INT or QUIT         stopping: only jobs that were already due may begin; running ones may finish, and background processes get the grace
 //	stopping   systemd shuts down        without --grace: running jobs have 30 s more
 //	stopping   the last process is gone  write the remaining output, and exit with 0
 //	stopping   another of these          exit at once; the guard kills the jobs

@@ -22,7 +22,7 @@ func (d *daemon) explainStop(ctx, stop context.Context) {
 	name := func(jobs []string, work string) {
 		for _, job := range jobs {
 			if logged.Due(job+"\x00"+work, remindEvery) {
-				d.log.Info("stopping", job, "the stop waits for %s; no job begins on this replica meanwhile", work)
+				d.log.Info("stopping", job, "the stop waits for %s; this replica takes no new scheduled time meanwhile", work)
 			}
 		}
 	}
