@@ -22,21 +22,3 @@ func displacedRights() []byte {
 	}
 	return unix.UnixRights(displaced...)
 }
-
-// withDisplaced returns the guard's streams, and each received descriptor at the number that it has in the parent. It returns nil if one is
-// missing.
-func withDisplaced(numbers []int, received []uintptr) []uintptr {
-	if len(received) != len(numbers) {
-		return nil
-	}
-	const closed = ^uintptr(0)
-	files := slices.Clone(ownStreams)
-	for _, fd := range []int{commandFD, reportFD} {
-		file := closed
-		if i := slices.Index(numbers, fd); i >= 0 {
-			file = received[i]
-		}
-		files = append(files, file)
-	}
-	return files
-}

@@ -8,6 +8,27 @@
 //	run ──commands (fd 3)──▶ guard ──▶ CMD, in a process group of its own
 //	    ◀──reports (fd 4)───         ╰─▶ processes that CMD starts
 //
+// # Files
+//
+// The files supervisor*.go run only in the guard's own process, which begins at [Main]. The parent calls nothing in them.
+//
+//	process  files                                    job
+//	-------  ---------------------------------------  ----------------------------------------------------
+//	guard    supervisor, supervisor_main              the loop, and its set-up
+//	         supervisor_{lines,alarm,parent,poll}     its events: commands, deadlines, the parent's death
+//	         supervisor_{run,start}                   the start of CMD
+//	         supervisor_{group,lineage,continued}     CMD's groups and descendants
+//	         supervisor_stopper                       stop commands
+//	         supervisor_{release,deadterms}           the session and the terms of a dead parent
+//	parent   guard, pool*, process, session           the types that callers use
+//	         terminal, termios, displaced             the terminal and the descriptors that CMD gets
+//	         collect, orphans                         the processes that the parent inherits
+//	both     protocol, deadline, exit, release,       the messages and their values
+//	         stopcommand, log
+//	         lineage, killer                          the walk and the kill of a process tree
+//	         hostlock, holder                         the host lock of a stop command
+//	         program, sys, clock                      the search in PATH, and system calls
+//
 // # Guarantees
 //
 // CMD and every process in its group end

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,6 +50,13 @@ func firstHidden(all []descendant) int {
 	}
 	return 0
 }
+
+// Indexes into the result of statFields; see proc_pid_stat(5).
+const statState, statParent, statGroup, statStart, statExit = 0, 1, 2, 19, 49
+
+// statFields returns the fields of a file /proc/PID/stat that follow the name. The name is in parentheses, and can itself contain
+// any characters, including parentheses.
+func statFields(stat []byte) [][]byte { return bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) }
 
 // noProcess is the result of statOf for a number that no process has.
 const noProcess = "-"

@@ -3,15 +3,12 @@
 package guard
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 )
 
 // defaultPath applies if PATH is not set. It is that of cron.
@@ -46,41 +43,6 @@ func checkExecutable(file string) error {
 	_, err := exec.LookPath(file)
 	if lookup, ok := errors.AsType[*exec.Error](err); ok {
 		return lookup.Err // callers name the program
-	}
-	return err
-}
-
-// execute starts a file that FindProgram has found. As under cron and flock, a script without "#!" runs in /bin/sh.
-func execute(file string, args []string, attr *syscall.ProcAttr) (pid int, err error) {
-	pid, err = syscall.ForkExec(file, args, attr)
-	switch {
-	case errors.Is(err, syscall.ENOENT):
-		return 0, fmt.Errorf(`its interpreter: %w; check the "#!" line and line endings of a script, or the C library of a binary`, err)
-	case !errors.Is(err, syscall.ENOEXEC):
-		return pid, err
-	}
-	if err = checkScript(file); err != nil {
-		return 0, err
-	}
-	const shell = "/bin/sh"
-	pid, err = syscall.ForkExec(shell, append([]string{shell, "--", file}, args[1:]...), attr)
-	if err != nil {
-		return 0, fmt.Errorf(`a script without "#!" needs %s: %w`, shell, err)
-	}
-	return pid, nil
-}
-
-// checkScript refuses a binary, whose bytes a shell would take for commands. As in bash, only the first line counts, because a script
-// may end in an archive.
-func checkScript(file string) error {
-	f, err := os.Open(file)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // only read
-	head, err := io.ReadAll(io.LimitReader(f, 128))
-	if line, _, _ := bytes.Cut(head, []byte("\n")); bytes.Contains(line, []byte{0}) {
-		return fmt.Errorf("%w: the binary is for another processor or system, or is damaged", syscall.ENOEXEC)
 	}
 	return err
 }

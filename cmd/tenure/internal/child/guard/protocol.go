@@ -19,6 +19,12 @@ import (
 // can be replaced while the parent runs. So the guard reports its version.
 const protocolVersion = 4
 
+// Descriptors that the guard process gets from its parent.
+const (
+	commandFD = 3
+	reportFD  = 4
+)
+
 // maxLine is the maximum length of a line in bytes. On Linux, a command line and its environment
 // have at most 6 MiB, and JSON can double that.
 const maxLine = 16 << 20
@@ -185,6 +191,13 @@ const (
 	opStopping = "stopping" // CMD's groups are empty, and its stop command begins
 	opProgress = "progress" // the work has not stopped
 )
+
+func exited(status syscall.WaitStatus) report {
+	if status.Signaled() {
+		return report{Op: opExited, Signal: int(status.Signal())}
+	}
+	return report{Op: opExited, Code: status.ExitStatus()}
+}
 
 // exit returns the end of the main process that an opExited reports.
 func (r report) exit() Exit { return Exit{Code: r.Code, Signal: syscall.Signal(r.Signal)} }

@@ -91,17 +91,6 @@ func livesIn(pid, pgid int) bool {
 	return group == strconv.Itoa(pgid) && state != "Z" && state != "X"
 }
 
-// dieWithThread makes the kernel kill the child when the thread that forks it ends. The caller
-// must keep that thread alive.
-func dieWithThread(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.SIGKILL }
-
-// unblockSignals clears the signal mask of this thread, because a child inherits it. Go keeps the
-// mask that the program was started with.
-func unblockSignals() {
-	var none unix.Sigset_t
-	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &none, nil)
-}
-
 // inBackground calls f with SIGTTOU blocked. Otherwise a process in the background would be
 // stopped when it changes its terminal.
 func inBackground(f func() error) error {

@@ -17,9 +17,6 @@ func releaseOrphans() {}
 // EPERM for zombies.
 func groupDead(pgid int) bool { return syscall.Kill(-pgid, 0) != nil }
 
-func dieWithThread(*syscall.SysProcAttr) {}
-func unblockSignals()                    {}
-
 // inBackground calls f with SIGTTOU ignored. Otherwise a process in the background would be
 // stopped when it changes its terminal.
 func inBackground(f func() error) error {

@@ -19,25 +19,6 @@ func bootNow() int64 {
 	return ts.Nano()
 }
 
-// pollable returns a poll entry for each of fds that is not negative.
-func pollable(fds []int) []unix.PollFd {
-	polled := make([]unix.PollFd, 0, len(fds))
-	for _, fd := range fds {
-		if fd >= 0 {
-			polled = append(polled, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
-		}
-	}
-	return polled
-}
-
-// poll waits for input, for at most timeout milliseconds. A negative timeout means no limit.
-func poll(fds []unix.PollFd, timeout int) error {
-	if _, err := unix.Poll(fds, timeout); err != nil && !errors.Is(err, syscall.EINTR) {
-		return fmt.Errorf("poll: %w", err)
-	}
-	return nil
-}
-
 // groupPoll is how often a group is checked for members that this process cannot wait for.
 const groupPoll = 10 * time.Millisecond
 
@@ -65,14 +46,7 @@ func ownSession() int {
 	return session
 }
 
-// pipe returns a pipe whose reading end does not block. Only the thread that forks may call it.
-func pipe() (r, w int, err error) {
-	var fds [2]int
-	if err := unix.Pipe(fds[:]); err != nil {
-		return 0, 0, fmt.Errorf("pipe: %w", err)
-	}
-	unix.CloseOnExec(fds[0])
-	unix.CloseOnExec(fds[1])
-	_ = unix.SetNonblock(fds[0], true) // fails only for a closed descriptor
-	return fds[0], fds[1], nil
+func isPipe(fd int) bool {
+	var st unix.Stat_t
+	return unix.Fstat(fd, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFIFO
 }

@@ -32,11 +32,6 @@ func lendable() *terminal {
 	return &terminal{fd: 0, own: own, saved: saved}
 }
 
-func isPipe(fd int) bool {
-	var st unix.Stat_t
-	return unix.Fstat(fd, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFIFO
-}
-
 // lend makes pgid the foreground group if the parent's group is in the foreground. The guard
 // already does this when it forks CMD. lend is for a parent that has been in the background since
 // then.

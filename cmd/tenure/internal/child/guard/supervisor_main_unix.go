@@ -17,12 +17,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 )
 
-// Descriptors that the guard process gets from its parent.
-const (
-	commandFD = 3
-	reportFD  = 4
-)
-
 // Main runs the guard process and returns its exit code. The arguments of Start select a hidden
 // subcommand, which calls Main and exits with its result. It does so before it sets up anything
 // else, so that the guard starts fast and stays small. connect opens the store for a Release. If

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"strconv"
@@ -36,10 +35,3 @@ func (p parent) killed() bool {
 	fields := statFields(buf[:n])
 	return len(fields) > statExit && string(fields[statState]) == "Z" && string(fields[statExit]) == strconv.Itoa(int(unix.SIGKILL))
 }
-
-// Indexes into the result of statFields; see proc_pid_stat(5).
-const statState, statParent, statGroup, statStart, statExit = 0, 1, 2, 19, 49
-
-// statFields returns the fields of a file /proc/PID/stat that follow the name. The name is in parentheses, and can itself contain
-// any characters, including parentheses.
-func statFields(stat []byte) [][]byte { return bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) }

@@ -3,15 +3,36 @@
 package guard
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"syscall"
 )
 
 // ownStreams are the standard streams of the guard.
 var ownStreams = []uintptr{0, 1, 2}
+
+// withDisplaced returns the guard's streams, and each received descriptor at the number that it has in the parent. It returns nil if one is
+// missing.
+func withDisplaced(numbers []int, received []uintptr) []uintptr {
+	if len(received) != len(numbers) {
+		return nil
+	}
+	const closed = ^uintptr(0)
+	files := slices.Clone(ownStreams)
+	for _, fd := range []int{commandFD, reportFD} {
+		file := closed
+		if i := slices.Index(numbers, fd); i >= 0 {
+			file = received[i]
+		}
+		files = append(files, file)
+	}
+	return files
+}
 
 // start starts CMD in a process group of its own. After an error, code is the exit code that a
 // shell would return. The caller must have locked its goroutine to its thread.
@@ -56,6 +77,41 @@ func fork(path string, cmd Command, files []uintptr, foreground bool) (int, erro
 	}
 	dieWithThread(attr.Sys)
 	return execute(path, cmd.Args, attr)
+}
+
+// execute starts a file that FindProgram has found. As under cron and flock, a script without "#!" runs in /bin/sh.
+func execute(file string, args []string, attr *syscall.ProcAttr) (pid int, err error) {
+	pid, err = syscall.ForkExec(file, args, attr)
+	switch {
+	case errors.Is(err, syscall.ENOENT):
+		return 0, fmt.Errorf(`its interpreter: %w; check the "#!" line and line endings of a script, or the C library of a binary`, err)
+	case !errors.Is(err, syscall.ENOEXEC):
+		return pid, err
+	}
+	if err = checkScript(file); err != nil {
+		return 0, err
+	}
+	const shell = "/bin/sh"
+	pid, err = syscall.ForkExec(shell, append([]string{shell, "--", file}, args[1:]...), attr)
+	if err != nil {
+		return 0, fmt.Errorf(`a script without "#!" needs %s: %w`, shell, err)
+	}
+	return pid, nil
+}
+
+// checkScript refuses a binary, whose bytes a shell would take for commands. As in bash, only the first line counts, because a script
+// may end in an archive.
+func checkScript(file string) error {
+	f, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // only read
+	head, err := io.ReadAll(io.LimitReader(f, 128))
+	if line, _, _ := bytes.Cut(head, []byte("\n")); bytes.Contains(line, []byte{0}) {
+		return fmt.Errorf("%w: the binary is for another processor or system, or is damaged", syscall.ENOEXEC)
+	}
+	return err
 }
 
 func isDir(dir string) error {

@@ -148,10 +148,3 @@ func stoppedBy(status syscall.WaitStatus) (syscall.Signal, bool) {
 func continued(status syscall.WaitStatus) bool {
 	return status == 0xffff || status == 0x7f|syscall.WaitStatus(syscall.SIGCONT)<<8 || status == syscall.WaitStatus(syscall.SIGCONT)
 }
-
-func exited(status syscall.WaitStatus) report {
-	if status.Signaled() {
-		return report{Op: opExited, Signal: int(status.Signal())}
-	}
-	return report{Op: opExited, Code: status.ExitStatus()}
-}
