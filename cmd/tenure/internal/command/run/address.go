@@ -42,7 +42,7 @@ func (r *runner) watchLinks(ctx context.Context) {
 			r.Log.Warn("health", "%v; this member leaves the addresses to any other that can lead", err)
 		}
 		switch {
-		case err == nil || !r.hasAddresses.Load():
+		case err == nil || !r.term.hasAddresses.Load():
 			excused = time.Now()
 			r.setUnhealthy(&r.health.link, err)
 		case time.Since(excused) >= linkGrace:

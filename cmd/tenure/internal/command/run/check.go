@@ -84,7 +84,7 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 			r.Log.Warn("check", "%s; this member keeps the term while the election is paused", cli.Plain(err.Error()))
 		default:
 			r.giveUp(t, err.Error(), func() {
-				r.checked.failed = true
+				r.term.checked.failed = true
 				r.failed(t, fmt.Errorf("%w: %w", history.ErrCommandFailed, err))
 			})
 			return
@@ -136,7 +136,7 @@ func (r *runner) watchService(ctx context.Context, m memberapi.Member, check fun
 		return nil
 	}, func(err error) {
 		if err == nil {
-			r.checked.served = time.Since(first)
+			r.term.checked.served = time.Since(first)
 			return
 		}
 		stop()
@@ -146,15 +146,15 @@ func (r *runner) watchService(ctx context.Context, m memberapi.Member, check fun
 
 // exitCode returns the exit code of the last term. After a failed check, CMD's own code only says how it has stopped.
 func (r *runner) exitCode() int {
-	if r.checked.failed {
+	if r.term.checked.failed {
 		return cli.ExitRunTimeout
 	}
-	return r.exit.ShellCode()
+	return r.term.exit.ShellCode()
 }
 
 // describeEnd returns the words for the end of CMD in the last term: exit, unless its check has failed.
 func (r *runner) describeEnd(exit string) string {
-	if r.checked.failed {
+	if r.term.checked.failed {
 		return "has failed its --check-cmd"
 	}
 	return exit
@@ -163,7 +163,7 @@ func (r *runner) describeEnd(exit string) string {
 // workedFor returns how long CMD has worked in the last term. With a check, a long start or stop does not count.
 func (r *runner) workedFor(began time.Time) time.Duration {
 	if r.flags.checkCmd != "" {
-		return r.checked.served
+		return r.term.checked.served
 	}
 	return time.Since(began)
 }

@@ -104,7 +104,7 @@ func (r *runner) failBack(ctx context.Context) {
 // readClaim returns the present claim. A member that cannot read the store has none.
 func (r *runner) readClaim(ctx context.Context) claim {
 	healthy := r.health.since.Load()
-	if r.token.Load() != 0 || (r.flags.healthCmd != "" && healthy == nil) {
+	if r.term.token.Load() != 0 || (r.flags.healthCmd != "" && healthy == nil) {
 		return claim{}
 	}
 	s, err := r.view.Status(ctx) // the member's own requests report the trouble

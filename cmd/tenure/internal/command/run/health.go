@@ -55,7 +55,7 @@ func (r *runner) startHealth(ctx context.Context) (wait func()) {
 
 // checkHealth runs --health-cmd once. It is called at each heartbeat, one call at a time.
 func (r *runner) checkHealth(ctx context.Context, limit time.Duration) error {
-	err := r.checker.Run(ctx, r.flags.healthCmd, r.environment(tenure.Token(r.token.Load())), limit)
+	err := r.checker.Run(ctx, r.flags.healthCmd, r.environment(tenure.Token(r.term.token.Load())), limit)
 	if err == nil {
 		r.health.since.CompareAndSwap(nil, new(time.Now()))
 	} else {

@@ -7,11 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/memberapi"
@@ -30,75 +28,9 @@ const (
 	lastStepLimit = 2 * time.Second
 )
 
-// trial is the state of this member's release. Without --release nothing reads it.
-type trial struct {
-	mu       sync.Mutex
-	member   release.Member
-	ready    bool
-	asked    bool // it has asked a leader to hand over
-	fallback bool // see release.State.HasFallback
-
-	whole    bool      // the last read of its pod has shown that all containers run
-	brokenAt time.Time // of the last read that has shown a stopped one
-
-	// The present term. Its work has served from since to until, without a failed check.
-	token        tenure.Token
-	since, until time.Time
-	checkBroken  bool // --check-cmd cannot run
-}
-
-// began records that CMD runs.
-func (t *trial) began(token tenure.Token, checked bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.token, t.checkBroken = token, false
-	t.since, t.until = time.Time{}, time.Time{}
-	if !checked {
-		t.since = time.Now()
-	}
-}
-
-// checked records a result of --check-cmd.
-func (t *trial) checked(err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.checkBroken = errors.Is(err, shellcmd.ErrCannotRun)
-	t.until = time.Now()
-	if err != nil {
-		t.since = time.Time{}
-	} else if t.since.IsZero() {
-		t.since = t.until
-	}
-}
-
-// stopping records that CMD no longer serves in a term. The time of its stop proves nothing.
-func (t *trial) stopping(token tenure.Token) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.token == token {
-		t.token = 0
-	}
-}
-
-// ended records the end of a term's work. cutShort says that this was not its fault.
-func (t *trial) ended(cutShort bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.member.Ended(cutShort)
-}
-
-// leaves records that the member campaigns no more.
-func (t *trial) leaves() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.member.Leaves()
-}
-
 // priority returns the priority of the next campaign.
 func (r *runner) priority() int {
-	r.trial.mu.Lock()
-	defer r.trial.mu.Unlock()
-	if r.flags.release == "" || r.trial.ready {
+	if r.flags.release == "" || r.trial.stands() == proved {
 		return r.flags.Priority
 	}
 	return release.Priority(r.flags.Priority)
@@ -107,7 +39,7 @@ func (r *runner) priority() int {
 // cutShort reports whether a term has ended through no fault of CMD, and by no order of an operator.
 func (r *runner) cutShort(t tenure.Term) bool {
 	lost := errors.Is(t.Cause(), tenure.ErrLost) && !errors.Is(t.Cause(), tenure.ErrDeposed)
-	return !r.checked.failed && (lost || r.Signals.Stopping())
+	return !r.term.checked.failed && (lost || r.Signals.Stopping())
 }
 
 // startRelease applies --release until end is called. The first read comes before the campaign, so that a member of a proved release
@@ -214,12 +146,10 @@ func (r *runner) nextStep(look release.Look) release.Step {
 	if r.flags.checkCmd == "" {
 		until = time.Now()
 	}
-	serves := t.token != 0 && t.token == look.Token() && !t.since.IsZero() && t.whole
+	serves := t.token != 0 && t.token == look.Token() && t.work == workServes && t.pod == podWhole
 	lasted := serves && min(until.Sub(t.since), until.Sub(t.brokenAt)) >= r.flags.trialTime()
 	step := t.member.Next(look.State, lasted)
-	t.ready = step.Phase == release.Ready
-	t.asked = t.asked || step.Transfer
-	t.fallback = look.HasFallback()
+	t.standing = t.standing.after(step, look.HasFallback())
 	return step
 }
 
@@ -230,7 +160,7 @@ func (r *runner) trialGoal() string {
 	switch {
 	case r.flags.checkCmd == "":
 		return fmt.Sprintf("CMD must run for the --check-start of %v", r.flags.trialTime())
-	case r.trial.checkBroken:
+	case r.trial.work == workUncheckable:
 		return "its --check-cmd cannot run, and so proves nothing; correct it"
 	}
 	return fmt.Sprintf("its --check-cmd must pass for %v", r.flags.trialTime())

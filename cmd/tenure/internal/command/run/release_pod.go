@@ -5,7 +5,6 @@ package run
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/history"
@@ -23,26 +22,19 @@ func (r *runner) checkContainers(ctx context.Context) (stopped string, whole boo
 	if r.flags.pod != nil {
 		stopped, err = r.flags.pod.Stopped(ctx)
 	}
-	r.trial.mu.Lock()
-	defer r.trial.mu.Unlock()
-	r.trial.whole = stopped == "" && err == nil
-	if stopped != "" {
-		r.trial.brokenAt = time.Now()
-	}
-	return stopped, r.trial.whole
+	pod := r.trial.sawPod(stopped, err)
+	return stopped, pod == podWhole
 }
 
 // watchContainers ends a trial if a container does not run, and another release can do the work. A lone pod keeps the work, because
 // its other containers may still be starting.
 func (r *runner) watchContainers(ctx context.Context, t tenure.Term) {
 	for r.flags.pod != nil && r.flags.release != "" && retry.Sleep(ctx, releasePause) {
-		r.trial.mu.Lock()
-		ready, replaceable := r.trial.ready, r.trial.asked || r.trial.fallback
-		r.trial.mu.Unlock()
-		if ready {
+		stands := r.trial.stands()
+		if stands == proved {
 			return
 		}
-		if !replaceable {
+		if stands == alone {
 			continue
 		}
 		if name, _ := r.checkContainers(ctx); name != "" && !r.isPaused(ctx) {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -48,19 +47,11 @@ type runner struct {
 	units     *unit.Keeper // nil without --unit
 
 	member *member.Member
-	token  atomic.Int64 // of the current term, or 0
 
 	commands *guarded.Runner // with --shards: runs all commands, and replaces the fields below
 
-	foreground   *member.Foreground
-	working      context.Context // of the present term; ends when its stop command begins
-	exit         *guard.Exit     // of CMD, unless others ended its term first
-	failure      error           // of CMD in its last term, or nil
-	checked      checkResult     // of --check-cmd in the last term
-	gaveUp       bool            // a signal ended the run while it led, and it gave up the leadership
-	hasAddresses atomic.Bool     // the work of a term has begun; see watchLinks
-	givesUp      atomic.Bool     // see giveUp
-	limitReached atomic.Bool     // CMD was stopped because of --max-hold or --max-stopped
+	foreground *member.Foreground
+	term       termState
 }
 
 // run returns the exit code of "tenure run", and an error to report.
@@ -82,17 +73,17 @@ func run(ctx context.Context, f runFlags, election string, argv []string) (int, 
 	}
 	code, err := perform(ctx)
 	switch why := p.Refused(err); {
-	case why != nil && r.exit == nil:
+	case why != nil && r.term.exit == nil:
 		return cli.ExitRunFailed, why
 	case notElected(ctx):
 		return cli.ExitRunTimeout, errors.Join(p.NotElected(f.waitTimeout), err)
 	case p.Signals.Stopping() && err == nil:
 		r.logStop()
-		if f.release != "" && r.exit == nil { // Kubernetes would show each stopped standby as an error
+		if f.release != "" && r.term.exit == nil { // Kubernetes would show each stopped standby as an error
 			code = 0
 		}
-	case err == nil && r.exit != nil && r.failure != nil && !r.checked.failed && r.units == nil:
-		r.logFailure(*r.exit)
+	case err == nil && r.term.exit != nil && r.term.failure != nil && !r.term.checked.failed && r.units == nil:
+		r.logFailure(*r.term.exit)
 	}
 	return code, err
 }
@@ -111,9 +102,9 @@ func (r *runner) logStop() {
 	switch {
 	case r.flags.group.given():
 		r.Log.Info("ended", "stopped by a signal; left the group")
-	case r.exit == nil || r.exit.Killed == guard.NotKilled:
-		r.LogStop(r.gaveUp)
-	case r.exit.Killed == guard.ByDeadline:
+	case r.term.exit == nil || r.term.exit.Killed == guard.NotKilled:
+		r.LogStop(r.term.gaveUp)
+	case r.term.exit.Killed == guard.ByDeadline:
 		r.Log.Info("ended", "stopped by a signal; the lease was not renewed in time, so the command was killed before the end of its grace")
 	default:
 		r.Log.Info("ended", "stopped by a signal; the command was killed, and the term is over")
@@ -194,12 +185,12 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 			return r.Failed(ctx, err)
 		}
 		r.Status.Set("waits to lead %s", r.election)
-		r.exit = nil
+		r.term.exit = nil
 		var began time.Time
 		var token tenure.Token
 		err := r.campaign(ctx, m, func(ctx context.Context, t tenure.Term) error {
 			began, token = time.Now(), t.Token()
-			return r.term(ctx, t)
+			return r.runTerm(ctx, t)
 		})
 		switch {
 		case errors.Is(err, errStopTime) && ctx.Err() == nil:
@@ -212,24 +203,24 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 				return r.Failed(ctx, err)
 			}
 			continue
-		case r.exit == nil:
+		case r.term.exit == nil:
 			return r.Failed(ctx, err)
-		case r.limitReached.Load() && ctx.Err() == nil && r.flags.restart == restartNo:
+		case r.term.limitReached.Load() && ctx.Err() == nil && r.flags.restart == restartNo:
 			return cli.ExitRunTimeout, err
-		case r.limitReached.Load() && ctx.Err() == nil && err == nil:
+		case r.term.limitReached.Load() && ctx.Err() == nil && err == nil:
 			pauses.Reset()
 			continue // now last in line
 		case ctx.Err() != nil || !r.flags.restart.again(r.exitCode()):
 			return r.exitCode(), err
 		}
-		if r.failure != nil {
-			memberapi.MemberOf(m).Failed(r.election, token, r.failure)
+		if r.term.failure != nil {
+			memberapi.MemberOf(m).Failed(r.election, token, r.term.failure)
 		}
 		if r.workedFor(began) > restartMax {
 			pauses.Reset()
 		}
 		wait := pauses.Next()
-		end := r.describeEnd(fmt.Sprintf("ended with exit code %d", r.exit.ShellCode()))
+		end := r.describeEnd(fmt.Sprintf("ended with exit code %d", r.term.exit.ShellCode()))
 		r.Log.Info("restart", "%scampaigning again in %v", r.afterCommand(end), wait.Round(time.Millisecond))
 		if !retry.Sleep(ctx, wait) {
 			return r.exitCode(), nil

@@ -41,7 +41,7 @@ func TestCommandEndsAndTheTermDoes(t *testing.T) {
 			if err := r.ended(guard.Exit{Code: 3}, term); err != nil {
 				t.Fatal(err)
 			}
-			if again := r.exit == nil; again != c.again {
+			if again := r.term.exit == nil; again != c.again {
 				t.Errorf("campaigns again: %v, want %v", again, c.again)
 			}
 			if !term.resigned {

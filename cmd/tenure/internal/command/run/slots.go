@@ -43,19 +43,19 @@ func (r *runner) leadSlot(ctx context.Context, m *tenure.Member, work func(conte
 		r.Status.Set("holds slot %s of %s, token %d", t.Name(), r.election, t.Token())
 		failed = nil
 		err := work(ctx, t)
-		if r.exit == nil && member.EndedByOthers(t.Cause()) {
+		if r.term.exit == nil && member.EndedByOthers(t.Cause()) {
 			r.logEnd("slot", t)
 			return nil
 		}
-		if err == nil && r.exit != nil && r.failure != nil && !r.Signals.Stopping() && r.flags.restart.again(r.exitCode()) {
-			failed, r.exit = r.exit, nil
+		if err == nil && r.term.exit != nil && r.term.failure != nil && !r.Signals.Stopping() && r.flags.restart.again(r.exitCode()) {
+			failed, r.term.exit = r.term.exit, nil
 			r.Log.Warn("restart", "slot %s: command %s; starting it again after a pause", cli.Plain(t.Name()), r.describeEnd(child.Describe(*failed)))
 			if err = r.prepareAgain(t); err == nil {
-				return r.failure // work has resigned, so a waiting member gets the slot
+				return r.term.failure // work has resigned, so a waiting member gets the slot
 			}
 		}
 		done, result = true, err
-		leave(r.failure) // the group's history gets the cause
+		leave(r.term.failure) // the group's history gets the cause
 		return nil
 	})
 	turn <- struct{}{}
@@ -63,7 +63,7 @@ func (r *runner) leadSlot(ctx context.Context, m *tenure.Member, work func(conte
 	case done:
 		return result
 	case failed != nil && r.Signals.Stopping():
-		r.exit = failed // as after a signal in the pause of an election
+		r.term.exit = failed // as after a signal in the pause of an election
 		return member.IgnoreStop(ctx, err)
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/tenure-go/tenure"
@@ -20,6 +21,33 @@ import (
 	"github.com/tenure-go/tenure/internal/retry"
 	"github.com/tenure-go/tenure/shard"
 )
+
+// termState describes the present term, and between two terms the last one. Goroutines that outlive a term use its atomic fields, so the
+// runner never replaces the value.
+type termState struct {
+	token        atomic.Int64    // 0 between two terms
+	working      context.Context // ends when the stop command begins
+	hasAddresses atomic.Bool     // the work has begun; see watchLinks
+	givesUp      atomic.Bool     // see giveUp
+
+	// The outcome, which decides between another campaign and the end of the run.
+	exit         *guard.Exit // of CMD, unless others ended the term first; each campaign clears it
+	failure      error       // of CMD, or nil
+	checked      checkResult // of --check-cmd
+	limitReached atomic.Bool // CMD was stopped because of --max-hold or --max-stopped
+	gaveUp       bool        // a signal ended the run while it led, and it gave up the leadership
+}
+
+// begin records a new term, and forgets the failures and limits of the last one.
+func (s *termState) begin(token tenure.Token) {
+	s.limitReached.Store(false)
+	s.givesUp.Store(false)
+	s.failure, s.checked = nil, checkResult{}
+	s.token.Store(int64(token))
+}
+
+// end records that the term is over. Its outcome stays.
+func (s *termState) end() { s.token.Store(0) }
 
 // ownStreams returns the streams of this process, which CMD shares.
 func ownStreams() guard.Streams { return guard.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr} }
@@ -38,17 +66,14 @@ func (r *runner) newForeground() *member.Foreground {
 	return f
 }
 
-// term runs CMD for one term. It returns after all processes of CMD's group and the pre-stop
+// runTerm runs CMD for one term. It returns after all processes of CMD's group and the pre-stop
 // command have ended.
-func (r *runner) term(ctx context.Context, t tenure.Term) error {
+func (r *runner) runTerm(ctx context.Context, t tenure.Term) error {
 	if !r.wait.elected() {
 		return nil // --wait-timeout has passed, so the election was won too late
 	}
-	r.limitReached.Store(false)
-	r.givesUp.Store(false)
-	r.failure, r.checked = nil, checkResult{}
-	r.token.Store(int64(t.Token()))
-	defer r.token.Store(0)
+	r.term.begin(t.Token())
+	defer r.term.end()
 	r.label.enter(labelPhase{ctx: ctx, term: t})
 	exit, err := r.execute(ctx, t)
 	r.trial.ended(r.cutShort(t))
@@ -74,15 +99,15 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 	if err := r.awaitLinks(ctx); err != nil {
 		return guard.Exit{}, err
 	}
-	r.hasAddresses.Store(true)
-	defer r.hasAddresses.Store(false)
+	r.term.hasAddresses.Store(true)
+	defer r.term.hasAddresses.Store(false)
 	work := r.workFor(r.election)
 	if slot, ok := t.(*shard.Term); ok {
 		work = r.workFor(slot.Election())
 	}
 	working, stopping := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopping()
-	r.working, work.OnStopping = working, stopping
+	r.term.working, work.OnStopping = working, stopping //nolint:fatcontext // derived from ctx, not from the last term
 	cmd := r.command(t)
 	if r.units != nil {
 		unitsEnded, err := r.leadUnits(ctx, t)
@@ -99,13 +124,13 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 
 // failed makes a failure of CMD the recorded cause of a term's end.
 func (r *runner) failed(t tenure.Term, failure error) {
-	r.failure = failure
+	r.term.failure = failure
 	memberapi.NoteIn(t.Context()).End(history.CommandFailed, failure.Error())
 }
 
 // giveUp ends a term whose work no longer serves, so that CMD stops in order. Only the first call of a term records its cause.
 func (r *runner) giveUp(t tenure.Term, why string, record func()) {
-	if r.givesUp.Swap(true) || t.Cause() != nil {
+	if r.term.givesUp.Swap(true) || t.Cause() != nil {
 		return
 	}
 	r.Log.Warn("resigned", "%s; handing over", cli.Plain(why))
@@ -125,13 +150,13 @@ func (r *runner) isPaused(ctx context.Context) bool {
 // started shows with --listen that CMD runs, and applies --max-hold and --check-cmd, until ended is called.
 func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 	hide := sync.OnceFunc(r.member.Works(t))
-	context.AfterFunc(r.working, hide)
+	context.AfterFunc(r.term.working, hide)
 	ctx, cancel := context.WithCancel(ctx)
-	context.AfterFunc(r.working, cancel)
+	context.AfterFunc(r.term.working, cancel)
 	var watchers sync.WaitGroup
 	if r.flags.maxHold != 0 {
 		watchers.Go(func() {
-			if retry.Sleep(ctx, r.flags.maxHold) && r.working.Err() == nil {
+			if retry.Sleep(ctx, r.flags.maxHold) && r.term.working.Err() == nil {
 				r.Log.Info("held", "has led for %v, the --max-hold; handing over", r.flags.maxHold)
 				r.handOver(t)
 			}
@@ -154,7 +179,7 @@ func (r *runner) started(ctx context.Context, t tenure.Term) (ended func()) {
 
 // handOver ends a term that has reached a limit.
 func (r *runner) handOver(t tenure.Term) {
-	r.limitReached.Store(true)
+	r.term.limitReached.Store(true)
 	_ = t.Resign(t.Context()) // returns at once inside Lead
 }
 
@@ -176,10 +201,10 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	if member.EndedByOthers(t.Cause()) && !r.Signals.Stopping() {
 		return r.again(t, child.Describe(exit))
 	}
-	r.exit = &exit
-	r.gaveUp = r.Signals.Stopping() && !errors.Is(t.Cause(), tenure.ErrLost)
+	r.term.exit = &exit
+	r.term.gaveUp = r.Signals.Stopping() && !errors.Is(t.Cause(), tenure.ErrLost)
 	switch {
-	case exit.Killed == guard.ByDeadline && !r.limitReached.Load() && !r.Signals.Stopping():
+	case exit.Killed == guard.ByDeadline && !r.term.limitReached.Load() && !r.Signals.Stopping():
 		if r.flags.stop.Given() {
 			r.Log.Info("lost", "%v; waiting to lead again", errStopTime) // now, because Lead may wait for the store
 			return errStopTime

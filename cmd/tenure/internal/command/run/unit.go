@@ -47,7 +47,7 @@ func (r *runner) leadUnits(ctx context.Context, t tenure.Term) (ended func(), er
 	if err := r.units.Lead(); err != nil {
 		return nil, err
 	}
-	working, done := context.WithCancel(r.working)
+	working, done := context.WithCancel(r.term.working)
 	var watchers sync.WaitGroup
 	watchers.Go(func() { r.ExtendStop(working) })
 	watchers.Go(func() {
@@ -110,7 +110,7 @@ func (r *runner) describeUnits(w *member.Work) {
 			w.Warn("stop-cmd", "killed %s, without an orderly stop", names)
 		case failed:
 			w.Warn("stop-cmd", "stopped %s", names)
-		case r.token.Load() != 0: // otherwise the member begins, and may stop them in order later
+		case r.term.token.Load() != 0: // otherwise the member begins, and may stop them in order later
 			w.Info("stop-cmd", "stopped %s", names)
 		}
 	}
