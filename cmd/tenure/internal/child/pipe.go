@@ -14,6 +14,9 @@ import (
 // maxPipe is the most that a pipe holds, unless an administrator has raised the limit.
 const maxPipe = 1 << 20
 
+// closeWait is how long a pipe may stay open after its child's end without a daemon. A guard or a concurrent fork has it for a moment.
+const closeWait = 200 * time.Millisecond
+
 // Output is a pipe that copies one output stream of a child to a writer.
 type Output struct {
 	File *os.File // the child's end
@@ -49,7 +52,7 @@ func (o *Output) start() {
 			}
 			n, err := o.r.Read(buf)
 			if err != nil {
-				o.drain(buf)
+				o.drain(o.to, buf)
 				return
 			}
 			if _, err := o.to.Write(buf[:n]); errors.Is(err, syscall.EPIPE) {
@@ -75,22 +78,24 @@ func (o *Output) Sync() {
 }
 
 // drain copies what the pipe holds now. It does not wait for the end of the stream, because a daemon
-// that the child has started may keep the pipe open.
-func (o *Output) drain(buf []byte) {
+// that the child has started may keep the pipe open. It reports whether a process does so.
+func (o *Output) drain(to io.Writer, buf []byte) (held bool) {
 	raw, err := o.r.SyscallConn()
 	if err != nil {
-		return
+		return false
 	}
 	_ = raw.Control(func(fd uintptr) { // fails only for a closed file
 		for left := maxPipe; left > 0; {
 			n, _ := syscall.Read(int(fd), buf) // does not block, so it is not interrupted
+			held = n != 0
 			if n <= 0 {
 				return
 			}
-			_, _ = o.to.Write(buf[:n])
+			_, _ = to.Write(buf[:n])
 			left -= n
 		}
 	})
+	return held
 }
 
 // Close copies the rest of the output, and closes the pipe. Call it after the child has ended.
@@ -98,6 +103,20 @@ func (o *Output) Close() {
 	_ = o.File.Close()
 	o.stop()
 	_ = o.r.Close()
+}
+
+// Release is Close for a child whose daemons must not die of a broken pipe. If one still holds the pipe, another process discards the
+// further output, and this one keeps nothing. An error means that the pipe is broken after all.
+func (o *Output) Release() (held bool, err error) {
+	_ = o.File.Close()
+	o.stop()
+	defer func() { _ = o.r.Close() }()
+	_ = o.r.SetReadDeadline(time.Now().Add(closeWait))
+	_, _ = io.Copy(io.Discard, o.r) // a stall of this process also ends it, so drain decides
+	if !o.drain(io.Discard, make([]byte, 4<<10)) {
+		return false, nil
+	}
+	return true, discard(o.r)
 }
 
 // NewInput returns a pipe that holds a text, and a function that closes it.

@@ -41,6 +41,8 @@ type Executor struct {
 	Info, Warn func(event, job, format string, args ...any)
 	// Throttle, if not nil, holds up the output of a running command; see child.NewOutput.
 	Throttle func(ended <-chan struct{})
+
+	daemons daemons
 }
 
 // Job is the command of a job, with its options and streams.

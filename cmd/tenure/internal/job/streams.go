@@ -14,11 +14,13 @@ import (
 type streams struct {
 	guard.Streams
 	pipes             []*child.Output
+	releasePipes      func()
 	closeInput, flush func() // may be nil
 }
 
-func (e *Executor) open(j Job) (s *streams, err error) {
-	s = &streams{Streams: guard.Streams{In: j.Stdin}, flush: j.Flush}
+func (e *Executor) open(j Job) (_ *streams, err error) {
+	s := &streams{Streams: guard.Streams{In: j.Stdin}, flush: j.Flush}
+	s.releasePipes = func() { e.release(j.Name, s.pipes) }
 	if j.Stdin == nil {
 		s.In, s.closeInput, err = child.NewInput(j.Input)
 		if err != nil {
@@ -51,9 +53,7 @@ func (e *Executor) open(j Job) (s *streams, err error) {
 
 // close copies the rest of the output.
 func (s *streams) close() {
-	for _, pipe := range s.pipes {
-		pipe.Close()
-	}
+	s.releasePipes()
 	for _, f := range []func(){s.closeInput, s.flush} {
 		if f != nil {
 			f()
