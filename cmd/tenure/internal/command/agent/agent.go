@@ -25,9 +25,6 @@ import (
 // ones wait in the backlog of the socket.
 const maxRefused = 64
 
-// exitTimeout is how long the store may take to free the seats when the client of --stdio has ended.
-const exitTimeout, exitSteps = 2 * time.Second, 20
-
 // agent has what all clients share.
 type agent struct {
 	release string
@@ -42,6 +39,7 @@ type agent struct {
 	clients      sync.Map                     // has each *client as a key
 	callTroubles troubleLimiter               // for all connections with try, once or leader
 	lastCalls    lastCalls                    // each call has a connection of its own
+	lastStart    atomic.Pointer[time.Time]    // when a call last began its first run
 	lookups      lookups                      // for requests for a leader
 	folder       atomic.Pointer[string]       // of the socket of share
 	openErr      atomic.Pointer[error]        // why the store is not open yet
@@ -131,7 +129,7 @@ func (f *flags) serve(ctx context.Context, stop context.CancelCauseFunc, p *memb
 	defer ended()
 	result := make(chan error, 1)
 	go func() { result <- finish(a.serve(ctx, stdio{make(chan struct{}), ended}, nil)) }() // or the exit ends it
-	return a.awaitExit(input.Done(), result)
+	return a.awaitExit(input.Done(), result, longestStay, releaseLog)
 }
 
 // reach waits for the store. It logs that unless the client does.
@@ -154,30 +152,6 @@ func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, str
 		how = stores.Sparingly
 	}
 	return stores.OpenWithRetry(ctx, url, how, trouble)
-}
-
-// awaitExit returns the result of an agent with --stdio. After the end of its input and of all terms, it gives the store
-// only a short time (A11), because the client may be waiting for the exit. For the result of a job it waits until a further TERM or
-// INT comes, because another host would repeat the run.
-func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error) error {
-	select {
-	case err := <-result:
-		return err
-	case <-inputEnded:
-	}
-	signalled := a.program.signalled.Load()
-	for steps := 0; steps < exitSteps; steps++ { // in steps, so that a stall of this process does not use up the time
-		select {
-		case err := <-result:
-			return err
-		case <-time.After(exitTimeout / exitSteps):
-		}
-		if a.anyClient(func(c *client) bool { return len(c.terms) > 0 }) || a.awaitsRecord() && a.program.signalled.Load() == signalled {
-			steps = -1
-		}
-	}
-	a.log.Warn("trouble", "the store has not answered within %v of the client's end; the next leader may have to wait for the TTL", exitTimeout)
-	return nil
 }
 
 // awaitStore waits until the store is open, and tells the client what it should know of it.

@@ -75,7 +75,7 @@ func (c *client) call(ctx context.Context, r Request, p plan) error {
 	if warning := p.mismatch(r.Job, last.firstCalledAt, called); warning != "" {
 		c.trouble("warning", warning)
 	}
-	delay := newStoreDelay(r)
+	delay := newStoreDelay(r, &c.lastStart)
 	announcing, stop := context.WithCancel(ctx)
 	var announcer sync.WaitGroup
 	defer announcer.Wait()

@@ -98,7 +98,7 @@ func TestTheExitWaitsForTheRecordOfAJobUntilASignal(t *testing.T) {
 		close(ended)
 		began := time.Now()
 		time.AfterFunc(time.Minute, func() { a.program.signalled.Store(new(time.Now())) })
-		testenv.Check(w.T, a.awaitExit(ended, nil))
+		testenv.Check(w.T, a.awaitExit(ended, nil, longestStay, func() {}))
 		if after := time.Since(began); after < time.Minute || after > time.Minute+exitTimeout {
 			w.Errorf("the exit came after %v, and the signal after a minute", after)
 		}
@@ -113,7 +113,7 @@ func TestTheExitWaitsForTermsButNotForTheStore(t *testing.T) {
 		var exit time.Time
 		var exiting sync.WaitGroup
 		exiting.Go(func() {
-			testenv.Check(w.T, a.awaitExit(ended, nil))
+			testenv.Check(w.T, a.awaitExit(ended, nil, longestStay, func() {}))
 			exit = time.Now()
 		})
 		p.work(ttl)
@@ -123,6 +123,20 @@ func TestTheExitWaitsForTermsButNotForTheStore(t *testing.T) {
 		exiting.Wait()
 		if after := exit.Sub(closed); after < exitTimeout/2 || after > exitTimeout {
 			w.Errorf("the exit came %v after the close", after)
+		}
+	})
+}
+
+func TestTheStayForAResultHasALimit(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, ended, result := w.agent(), make(chan struct{}), make(chan error, 1)
+		a.clients.Store(&client{recording: true, first: &Request{Job: "e"}}, nil)
+		close(ended)
+		began := time.Now()
+		defer time.AfterFunc(2*time.Minute, func() { result <- nil }).Stop()
+		testenv.Check(w.T, a.awaitExit(ended, result, time.Minute, func() {}))
+		if after := time.Since(began); after.Round(time.Minute) != time.Minute {
+			w.Errorf("the exit came after %v", after)
 		}
 	})
 }

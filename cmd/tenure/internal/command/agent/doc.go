@@ -79,7 +79,7 @@
 //   - A9. A run is a success only after a promise and a plain or complete done. A close after that done does not undo it.
 //   - A10. The next scheduled time ends only a call whose client has not been offered a run.
 //   - A11. The agent exits without waiting for the store only if its input has ended and no term is left. If the last try of
-//     a job has no record yet, a TERM or INT must also have come after that end.
+//     a job has no record yet, a TERM or INT must also have come after that end, or longestStay must be over.
 //   - A12. The end of a promise ends the run of a patient call only after its time limit, a failure of the connection, or a
 //     loss that is not due to a store outage. After one, the call waits for the client's done, but other hosts may repeat the run.
 //   - A13. After stay, no signal that can be caught ends the agent or a term. TERM and INT cancel the calls that only

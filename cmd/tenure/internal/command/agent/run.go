@@ -31,6 +31,9 @@ func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), conte
 func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 	j.delay.due.Store(false)
 	j.mu.Lock()
+	if !j.runBegun {
+		j.lastStart.Store(new(time.Now()))
+	}
 	j.runBegun, j.idleSince = true, time.Time{}
 	j.mu.Unlock()
 	defer func() {

@@ -25,6 +25,8 @@ const (
 	quietAfterBack = 10 * time.Second
 	// maxWarnings limits the different warnings within remindOfSettingAfter.
 	maxWarnings = 16
+	// crowdedFrom is the number of jobs from which their requests can time out behind each other.
+	crowdedFrom = 8
 )
 
 // troubleLimiter limits the rate of trouble lines. The zero value is ready.
@@ -117,7 +119,7 @@ func (c *client) trace() *tenure.Trace {
 				c.refused(err)
 			case failover.DelayOf(err) != nil: // waits reports it
 			case isUnreachable(err):
-				c.trouble("unreachable", "the store does not answer, and the agent tries again: "+err.Error())
+				c.trouble("unreachable", c.whyUnanswered(err)+", and the agent tries again: "+err.Error())
 			default:
 				c.trouble("warning", err.Error())
 			}
@@ -146,6 +148,22 @@ func (c *client) trace() *tenure.Trace {
 			}
 		},
 	})
+}
+
+// whyUnanswered explains a request that has got no answer. In a crowd of jobs, a time-out does not show that the store is at fault.
+func (a *agent) whyUnanswered(err error) string {
+	jobs := 0
+	if errors.Is(err, context.DeadlineExceeded) {
+		for _, c := range a.allClients() {
+			if c.is(func(c *client) bool { return c.first != nil && c.first.Op == "once" && !c.over() }) {
+				jobs++
+			}
+		}
+	}
+	if jobs < crowdedFrom {
+		return "the store does not answer"
+	}
+	return fmt.Sprintf("%d jobs use the store at once; a request has waited behind the others, or the store does not answer", jobs)
 }
 
 func isUnreachable(err error) bool {
