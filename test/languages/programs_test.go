@@ -40,6 +40,7 @@ var notRestarted = map[string]string{
 	"examples/systemd":        "units, which test/hosts runs",
 	"attempt.py":              "it tries once, and is meant to end with its term",
 	"pm2/ecosystem.config.js": "settings for cron.mjs",
+	"web/app.py":              "it leads only under a server for development",
 	"next/standalone.js":      "settings of a build",
 	"pytest/app.py":           "a unit test over SQLite",
 	"pytest/conftest.py":      "a unit test over SQLite",
@@ -154,6 +155,9 @@ func otherPrograms() []manualProgram {
 			name: "NestJS", sources: []string{"nest-shutdown.ts"}, line: "node nest-shutdown.js", work: finishedRuns,
 			trouble: inJob, install: application, end: "signal: terminated",
 		},
+		{name: "jobs in Go", sources: []string{jobsPage + " go 1"}, line: "./main", work: prints("finished the report"), install: func(s *service) {
+			s.buildPage(jobsPage)
+		}},
 		example("examples/gunicorn", gunicornLine+"app:app", ticks, inTicks, copied((*world).installPython)),
 		example("examples/node-timer", "node server.js", ticks, inTicks, copied((*world).installNode)),
 		example("examples/service", "./main", entries, inTable("ledger"), compiled),
@@ -175,6 +179,11 @@ func projectPrograms(t *testing.T) []manualProgram {
 			install: func(s *service) { s.world = newProject(s.t, "django") },
 		},
 		{
+			name: "FastAPI", sources: []string{"web/main.py"}, work: finishedRuns, trouble: inJob,
+			line:    commands(t, "frameworks", fastAPI),
+			install: func(s *service) { s.world = newWebProject(s.t) },
+		},
+		{
 			name: "Next.js", sources: []string{"next/instrumentation.js", "next/app/leader/route.js"},
 			line: next + "start -H 127.0.0.1", work: answers("/leader", `"leads":true`), end: "exit status 143",
 			install: func(s *service) { s.world = newProject(s.t, "next"); s.shell(next + "build") },
@@ -191,6 +200,12 @@ func projectPrograms(t *testing.T) []manualProgram {
 func (w *world) build(sources ...string) {
 	w.t.Helper()
 	w.run(append([]string{"go", "build", "-C", here(w.t, "."), "-ldflags=-s -w", "-o", filepath.Join(w.dir, "main")}, sources...)...)
+}
+
+// buildPage compiles the first Go block of a page.
+func (w *world) buildPage(page string) {
+	w.t.Helper()
+	w.build(w.write("main.go", []byte(firstCode(w.t, page, "go"))))
 }
 
 func prints(text string) func(*service, *replica) int {

@@ -20,7 +20,7 @@ func commands(t *testing.T, page, heading string) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/guide/" + page + ".md")
 	testenv.Check(t, err)
-	m := regexp.MustCompile("(?s)\n## " + regexp.QuoteMeta(heading) + "\n.*?```sh\n(.*?)```").FindSubmatch(text)
+	m := regexp.MustCompile("(?s)\n###? " + regexp.QuoteMeta(heading) + "\n.*?```sh\n(.*?)```").FindSubmatch(text)
 	if m == nil {
 		t.Fatalf("%s.md has no commands below %q", page, heading)
 	}

@@ -42,6 +42,23 @@ func (w *world) holdRun() (held *run, release func()) {
 	}
 }
 
+// checkTimesSince returns an error for testenv.Retry unless each time since the given run has run once, to its end.
+func (w *world) checkTimesSince(first *run) error {
+	w.t.Helper()
+	last := w.freshRun()
+	w.nextRun(nil) // the last one has had its time
+	runs := w.runs()
+	_, twice, never := countTimes(w.t, runs, first, last)
+	cutOff := slices.ContainsFunc(runs, func(r *run) bool { return r.at <= last.at && !r.ended })
+	switch {
+	case len(twice) > 0 || cutOff:
+		return fmt.Errorf("during the deployments, twice: %v; not ended: %v", twice, never)
+	case len(never) > 0: // on a busy machine, a call can miss its second
+		return testenv.Latef("no run has begun for %v", never)
+	}
+	return nil
+}
+
 // The deployment first restarts the other host, so no call is left that would repeat the run.
 func TestRecipesFinishAJobThatADeploymentMeets(t *testing.T) {
 	round.Only(t, "days")
@@ -89,18 +106,7 @@ func TestRecipeForPM2(t *testing.T) {
 		for range 3 {
 			w.shell(deploy)
 		}
-		last := w.freshRun()
-		w.nextRun(nil) // the last one has had its time
-		runs := w.runs()
-		_, twice, never := countTimes(t, runs, first, last)
-		cutOff := slices.ContainsFunc(runs, func(r *run) bool { return r.at <= last.at && !r.ended })
-		switch {
-		case len(twice) > 0 || cutOff:
-			return fmt.Errorf("during the reloads, twice: %v; not ended: %v", twice, never)
-		case len(never) > 0: // on a busy machine, a call can miss its second
-			return testenv.Latef("no run has begun for %v", never)
-		}
-		return nil
+		return w.checkTimesSince(first)
 	}))
 
 	held, release := w.holdRun()

@@ -238,10 +238,11 @@ func wrongCode(page string, repo *contents) (wrong []string) {
 	return wrong
 }
 
-// whole reports whether code is a sequence of statements or of functions. A part of a test can stop
+// whole reports whether code is a sequence of statements or of functions, or a program. A part of a test can stop
 // anywhere, also inside a block.
 func whole(code string) bool {
-	if !strings.HasPrefix(code, "func ") {
+	code, program := strings.CutPrefix(code, "package main\n")
+	if !program && !strings.HasPrefix(code, "func ") {
 		code = "func _() {\n" + code + "}"
 	}
 	_, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+code, 0)

@@ -3,6 +3,7 @@ package repo_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -19,6 +20,11 @@ func TestTheGuideIsRight(t *testing.T) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
+		}
+		for _, m := range codeBlock.FindAllStringSubmatch(string(text), -1) {
+			if strings.HasPrefix(m[3], "package main\n") {
+				repo.tests += trimmed(m[3]) // test/languages builds each program from its page
+			}
 		}
 		for _, wrong := range wrongCode(string(text), repo) {
 			t.Errorf("%s: %s", page, wrong)

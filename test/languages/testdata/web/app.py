@@ -1,0 +1,13 @@
+import atexit
+
+import tenure
+from flask import Flask
+from werkzeug.serving import is_running_from_reloader
+from work import consume, start_scheduler
+
+app = Flask(__name__)
+
+if is_running_from_reloader():
+    start_scheduler()
+    election = tenure.Election("consumer", consume).start()
+    atexit.register(election.stop)
