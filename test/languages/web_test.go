@@ -93,6 +93,7 @@ func TestRecipeForFastAPI(t *testing.T) {
 	old := startHost()
 	w.awaitTask(old, "first")
 	held, release := w.holdRun()
+	defer func() { _ = os.Remove(filepath.Join(w.dir, "hold")) }() // after a failure, a held run would keep the second host from ending
 	present := startHost()
 	testenv.Check(t, old.Signal(syscall.SIGTERM))
 	w.awaitTask(present, "first") // the hand-over does not wait for the job
