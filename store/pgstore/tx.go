@@ -23,9 +23,13 @@ import (
 //		return err
 //	})
 //
-// Tx commits if fn returns nil, and rolls back otherwise. If the term is over, Tx does not call fn, and the term ends in this
+// Tx commits if fn returns nil, and rolls back otherwise. If the term is lost or released, Tx does not call fn, and the term ends in this
 // process, too. The error is then a [store.ErrConflict] and the cause of the term. Return it from the function of
 // [tenure.Lead], which campaigns again.
+//
+// After a clean end, such as a shutdown or a transfer, the term stays current in the database until the function of Lead has
+// returned. So that function can still save a checkpoint with Tx. Its own context has ended by then, so pass one from
+// [context.WithoutCancel], with a timeout.
 //
 // If the database is away, Tx waits with a pool until it is back, or until the term or ctx ends. It calls fn at most once. So an
 // outage that begins during fn or the commit is a [store.ErrUnavailable], and that commit may have happened.

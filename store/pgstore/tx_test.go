@@ -123,3 +123,33 @@ func TestATransactionInAnotherDatabaseIsRefused(t *testing.T) {
 		t.Errorf("got %v; the term is held: %v", err, l.Held())
 	}
 }
+
+func TestATransactionSavesACheckpointUntilTheWorkHasReturned(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	conn, read := ledger(t, url)
+	st := open(t, url, Options{})
+	m, err := tenure.Join(t.Context(), st, tenure.Options{TTL: time.Hour})
+	testenv.Check(t, err)
+	defer func() { _ = m.Close() }()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var write func(line string) error
+	_ = m.Lead(ctx, "x", func(ctx context.Context, term tenure.Term) error { // ends with stop
+		write = func(line string) error {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testenv.Patience)
+			defer cancel()
+			return st.Tx(ctx, conn, term, func(tx pgx.Tx) error {
+				_, err := tx.Exec(ctx, "INSERT INTO ledger VALUES ($1)", line)
+				return err
+			})
+		}
+		stop()
+		<-term.Context().Done()
+		return write("checkpoint")
+	}, tenure.LeadOptions{})
+	testenv.Check(t, m.Close())
+	if late := write("late"); read() != "checkpoint" || !errors.Is(late, store.ErrConflict) {
+		t.Errorf("the table has %q, and a late transaction returns %v", read(), late)
+	}
+}
