@@ -116,7 +116,7 @@ func open(ctx context.Context, conf Config, secure *security) (*Store, error) {
 // Elections share the client's connections; see "Connections" in the package's documentation. A
 // namespace around the client's KV has no effect.
 //
-// Close leaves the client open. Close the client only after the store. Errors as of Open.
+// Close leaves the client open. Close the client only after the store. It returns the same errors as Open.
 func New(ctx context.Context, client *clientv3.Client, prefix string) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
