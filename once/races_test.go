@@ -344,3 +344,21 @@ func TestAnEmptiedStoreGetsTheNewestRunAndKeepsANewerPause(t *testing.T) {
 		}
 	})
 }
+
+func TestALateDeleteLiftsNoNewerPause(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		_, err := a.do(t.Context(), nothing)
+		noError(t, err)
+		view := tenure.NewView(a, "nightly")
+		noError(t, view.Pause(t.Context(), tenure.Reason{Why: "old"}))
+		b.Inject(faultstore.Fault{Kind: faultstore.Late, Ops: faultstore.OpCommit, Delay: time.Minute})
+		if err := once.Delete(t.Context(), b, "nightly"); err == nil {
+			t.Fatal("Delete has succeeded without an answer")
+		}
+		noError(t, view.Pause(t.Context(), tenure.Reason{Why: "new"}))
+		pass(2 * time.Minute)
+		if len(keysUnder(t, a, keyspace.PauseKey("nightly"))) == 0 {
+			t.Error("the newer pause is gone")
+		}
+	})
+}

@@ -559,3 +559,20 @@ func TestTheHistoryOfWhatCannotBeAnElection(t *testing.T) {
 		}
 	})
 }
+
+func TestAnErrorAfterTheEndOfATermIsNoFailure(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		m, err := tenure.Join(t.Context(), w.st, tenure.Options{History: true})
+		w.must(err)
+		_ = m.Lead(t.Context(), "x", func(ctx context.Context, term tenure.Term) error { // only the history matters
+			_ = term.Resign(ctx) // returns at once
+			return errors.New("interrupted")
+		}, tenure.LeadOptions{})
+		w.must(m.Close())
+		terms, err := w.view("x").History(t.Context())
+		w.must(err)
+		if len(terms) != 1 || strings.Contains(terms[0].Cause, "interrupted") {
+			t.Errorf("the history has %+v", terms)
+		}
+	})
+}
