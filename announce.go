@@ -15,9 +15,10 @@ type Announcement struct {
 	Data   []byte
 }
 
-// Announce publishes data as the announcement of this election, in place of the last one. The
-// announcement is deleted at the end of the term. An announcement of an older term never takes
-// effect after a newer term has begun. A call that has failed never replaces the announcement of a later, successful call.
+// Announce publishes data as the announcement of this election, in place of the last one. The announcement
+// is deleted when the leader gives up or loses its seat. An announcement of an older term never takes
+// effect after a newer term has begun. A call that has failed never replaces the announcement of a later,
+// successful call.
 //
 // Errors: [ErrInvalid] for more than MaxAnnouncement bytes, and otherwise those of Commit.
 func (l *Leadership) Announce(ctx context.Context, data []byte) error {
@@ -57,9 +58,9 @@ func (v *View) Announcement(ctx context.Context) (a Announcement, ok bool, err e
 	return a, ok && err == nil, err
 }
 
-// Announcements yields the present announcement first, or the zero one, and then every change,
-// until ctx ends. If the store has compacted its history in between, only the last change is
-// yielded. The last element is an error, as of Observe.
+// Announcements yields the present announcement first, or the zero one, and then every change, until ctx
+// ends. If the store has compacted its history in between, only the last change is yielded. The last
+// element is an error, one of those that end [View.Observe].
 func (v *View) Announcements(ctx context.Context) iter.Seq2[Announcement, error] {
 	return func(yield func(Announcement, error) bool) {
 		key := keyspace.AnnounceKey(v.election)

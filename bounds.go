@@ -8,53 +8,58 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Bounds has the times that follow from given Options. They are measured on the clock of the
-// member concerned, and assume that all members of an election have the same Options.
+// Bounds has the time limits that follow from a set of Options; see [Options.Bounds]. In the formulas, TTL,
+// Drift and Margin are the fields of Options. The times are measured on the clock of the member concerned,
+// and assume that all members of an election have the same Options.
 //
 // Crash, Death and Clean are how long the protocol waits. The store's own delays, which this library
 // does not know, come on top:
 //
-//   - After a crash: the time that the last renewal took to reach the store; the store's delay
-//     in ending the lease; one watch event, one read and one commit. If the store restarts its
-//     leases after a fail-over of its own, the whole TTL comes on top again.
-//   - After a clean end: one commit and one watch event. A read comes before them if no
-//     candidate was known to wait, if the term was shorter than a Round or 100 ms, or if the
-//     member leads more than 8 elections (it watches the candidates of 8). This read runs while
-//     the function drains, so it often costs no time.
+//   - After a crash: the time that the last renewal took to reach the store; the store's delay in ending
+//     the lease; one watch event, one read and one commit. If the store restarts its leases after a
+//     failover of its own, the whole TTL comes on top again.
+//   - After a clean end: one commit and one watch event. Sometimes the leader must first read the
+//     candidates: if it knows of none that waits, if the term was shorter than a Round or 100 ms, or if it
+//     leads more than 8 elections, because it watches the candidates of only 8. This read runs while the
+//     function stops, so it often costs no time.
 //
-// If a heartbeat makes up for a lost watch event, replace the event by one renewal and one
-// read.
+// If the watch event is lost, the successor learns of the change from its next heartbeat. That takes one
+// renewal and one read instead of the event.
 type Bounds struct {
-	// Round is the time between two heartbeats of a session. Each renews the session and proves
-	// its terms with one read:
+	// Round is the time between two heartbeats of a session. Each heartbeat renews the session, and then reads
+	// the member's seats to prove that it still has them:
 	//
 	//	Options.Heartbeat, by default TTL / 5, but at least 2 s, and at most TTL / 3
 	//
-	// One unanswered heartbeat costs nothing if the next one is answered within Trust - 2 x
-	// Round, which is at least TTL/12.
+	// One unanswered heartbeat ends no term if the next one is answered within Trust - 2 x Round, which is at
+	// least TTL/12.
 	//
-	// Any other request (to enrol, to take a seat, to hand it over) gets a Round, or the shorter of
-	// 3.3 s and TTL/3 if that is more. While the store is slow, it gets up to three times as long.
-	// With a still slower store no member is elected.
+	// Round also sets the timeout of other requests, such as those that take a seat or hand it over. That
+	// timeout is max(Round, min(3.3 s, TTL/3)), and grows to three times as much while the store is slow. If
+	// the store needs even longer, no member is elected.
 	Round time.Duration
-	// Outage is how long the store may be out of reach, at any moment, without the loss of a term.
-	// Subtract the time that two heartbeats take.
+	// Outage is the longest outage of the store that a term survives, no matter when the outage begins. The
+	// value assumes that the store otherwise answers at once. For a slow store, subtract twice its response
+	// time (RoundInfo.Took) yourself.
 	//
 	//	Trust - 2 x Round, at least Round
 	Outage time.Duration
-	// Trust is how long an answered renewal is relied on, counted from before it was sent:
+	// Trust is how long a member counts its session as alive after a successful renewal, measured from just
+	// before it sent that renewal:
 	//
 	//	TTL - TTL x Drift - Margin
 	//
-	// So a leader that cannot reach the store stops this long after its last answered renewal,
-	// at the latest. A read that proves a term is relied on for the same time.
+	// So if a leader cannot reach the store, its term ends at most this long after its last successful
+	// renewal. The term also ends this long after the last read that has shown that the member has the seat.
 	Trust time.Duration
-	// Patience is how long every heartbeat may take without the loss of a term:
+	// Patience is the longest response time of a slow store that a term survives, if all heartbeats take that
+	// long:
 	//
-	//	Trust - Round; if that exceeds 4 Rounds, half of it, but at least 3 Rounds
+	//	Trust - Round                         if that is at most 4 x Round
+	//	max((Trust - Round) / 2, 3 x Round)   otherwise
 	//
-	// A RoundInfo.Took close to it is a warning. If the store falls silent after quick answers,
-	// terms end after Trust - Round at the earliest, and after Trust at the latest.
+	// If RoundInfo.Took comes close to Patience, terms are in danger. If the store falls silent after quick
+	// answers, terms end after Trust - Round at the earliest, and after Trust at the latest.
 	Patience time.Duration
 	// Crash is the longest time to the next term after the leader's host or network has failed,
 	// or after the leader's process has died unnoticed. If the leader was cut off from the store,
@@ -62,9 +67,10 @@ type Bounds struct {
 	//
 	//	TTL + TTL x Drift + Round
 	//
-	// The TTL passes on the store's clock. The Round is needed only if the successor's watch
-	// misses the vacancy, or if the first three candidates in line, which watch the seat, have
-	// all died, too. Each dead candidate before the successor adds a Grace.
+	// The TTL passes on the store's clock. The first three candidates in line watch the seat, so the successor
+	// usually acts at once. The formula adds a Round for a successor that learns of the free seat from its
+	// next heartbeat, because its watch has missed the change, or because those three candidates have died,
+	// too. Each dead candidate before the successor adds a Grace.
 	Crash time.Duration
 	// Death is the longest time to the next term after the leader's process has died, if its host
 	// lives on and the death is noticed there. The guard of "tenure run" notices it, and so does a
@@ -72,23 +78,26 @@ type Bounds struct {
 	//
 	//	Round
 	//
-	// As with Clean, it is needed only if the successor's watch misses the vacancy.
+	// The successor usually acts at once. It takes a Round only if its watch misses that the seat is free.
 	Death time.Duration
 	// Clean is the longest time from the return of the function, after a clean end, to the next
 	// term:
 	//
 	//	Round
 	//
-	// It is needed only if the successor's watch misses the offer. If the seat is handed to a
-	// candidate that has just crashed, it is free again at most Crash after that crash.
+	// The successor usually acts at once. It takes a Round only if its watch misses the hand-over.
+	//
+	// The leader may hand the seat to a candidate that has just crashed. The election then has no working
+	// leader until that candidate's lease ends. The field Crash bounds that wait, counted from the candidate's
+	// crash.
 	Clean time.Duration
-	// Grace is the time between two places in line. After a crash each candidate waits this
-	// much longer than the one before it, so that they do not all try at once:
+	// Grace staggers the candidates. After a crash of the leader, each candidate waits this much longer than
+	// the one before it, so that they do not all try at once:
 	//
 	//	TTL / 50, at least 10 ms, at most 200 ms
 	Grace time.Duration
-	// Drift is the fraction by which the store's clock may run faster than the leader's before
-	// guarantee 1 (One leader) ends:
+	// Drift is the fraction by which the store's clock may run faster than the leader's before two members can
+	// hold a term at the same time:
 	//
 	//	TTL / Trust - 1
 	//
@@ -98,9 +107,10 @@ type Bounds struct {
 	Drift float64
 }
 
-// Bounds returns the times that follow from these options, with the defaults for fields that
-// are not set. It does not know the store. If that grants a longer TTL than requested
-// (SessionInfo.TTL), call Bounds with the granted TTL and with the Margin that the member has.
+// Bounds returns the times that follow from these options, with the defaults for fields that are not set.
+// It does not know the store. If the store grants a longer TTL than requested (SessionInfo.TTL), set TTL to
+// the granted one before you call Bounds. Also set Margin to the member's value, because its default
+// follows from the requested TTL.
 //
 // Errors: [ErrInvalid] for all options that Join would refuse with any store.
 func (o Options) Bounds() (Bounds, error) {

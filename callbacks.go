@@ -18,25 +18,27 @@ import (
 // Run orders its calls of Elected, BeforeRelease, Lost and LeaderChanged, so that the latest
 // call tells a program its present role:
 //
-//   - LeaderChanged is not called while Elected runs, nor between the end of a term and the
-//     return of Lost and BeforeRelease. During a term it reports no other leader, and
-//     afterwards only later changes. Changes that are still unreported when a term begins are
-//     left out.
-//   - Elected is not called while a LeaderChanged runs. If that LeaderChanged does not return
-//     within the LeadOptions.DrainTimeout, the term is refused, so that another member gets the
-//     seat.
-//   - Lost and BeforeRelease do not wait for a LeaderChanged that reports this member's own
-//     term, even if it runs or is about to be called. So an observer never delays a hand-over.
+//   - LeaderChanged is not called while Elected runs, nor between the end of a term and the return of Lost
+//     and BeforeRelease. During this member's term, LeaderChanged reports no other leader. After the term,
+//     it reports only changes that came after the term began. Earlier changes that it has not reported yet
+//     are left out.
+//   - Elected is not called while a LeaderChanged runs. If that LeaderChanged does not return within the
+//     LeadOptions.DrainTimeout, Run gives the term up without calling Elected, so that another member gets
+//     the seat.
+//   - The first rule has one exception. The call of LeaderChanged that reports this member's own election
+//     may overlap with Lost and BeforeRelease. They do not wait for it, so that it cannot delay the
+//     hand-over.
 //
 // Error may be called at the same time as any of them.
 type Callbacks struct {
-	// Elected: a term has begun. Its context ends with the term. An error or a panic refuses
-	// the term: the seat is handed over, and the failure is counted (Options.FlapLimit) and
-	// reported to Error.
+	// Elected: a term has begun. Its context ends with the term. It should start the work and return, because
+	// Lost and LeaderChanged wait for it. The term goes on after it has returned nil. An error or a panic
+	// refuses the term: the seat is handed over, and the failure is counted (Options.FlapLimit) and reported
+	// to Error.
 	Elected func(context.Context, Term) error
-	// BeforeRelease: the term has ended, and the seat is about to be passed on, unless
-	// Term.Cause is an ErrLost. Its context is still alive, and ends after the
-	// LeadOptions.DrainTimeout.
+	// BeforeRelease: the term has ended, and the seat is about to be passed on. It gets a new context, which
+	// ends after the LeadOptions.DrainTimeout. It is also called for a refused term, and for a lost one
+	// (ErrLost), whose seat another member may have already.
 	BeforeRelease func(context.Context, Term) error
 	// Lost: the term has ended, for any cause, and Elected has returned. It is called once for
 	// each Elected that has not refused its term, before BeforeRelease.
@@ -52,11 +54,12 @@ type Callbacks struct {
 	Fatal func(error)
 }
 
-// Run campaigns for an election again and again, and calls the callbacks, until ctx ends or the
-// member is closed. It returns nil when ctx has ended. It always sets Requeue and Retry. It calls the BeforeRelease of the
-// callbacks, and warns if opts has one. The other options and the errors are those of [Member.Lead].
+// Run campaigns for an election again and again, and calls the callbacks, until ctx ends or the member is
+// closed. It returns nil when ctx has ended. It always sets opts.Requeue and opts.Retry. It ignores
+// opts.BeforeRelease with a warning; set Callbacks.BeforeRelease instead. The other options and the errors
+// are those of [Member.Lead].
 //
-// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+// Run does not wait for a first successful health check; see [Options.Health].
 func (c Callbacks) Run(ctx context.Context, m *Member, election string, opts LeadOptions) error {
 	if opts.BeforeRelease != nil {
 		m.logWarning("LeadOptions.BeforeRelease has no effect on Callbacks.Run; set Callbacks.BeforeRelease instead", "election", election)
@@ -76,10 +79,10 @@ func (c Callbacks) Run(ctx context.Context, m *Member, election string, opts Lea
 }
 
 // Observe watches an election without taking part. It calls LeaderChanged with the events of
-// [View.Observe], and Error, one call at a time. It returns nil when ctx has ended, and an error
-// when no more changes can be observed: [ErrInvalid], [store.ErrClosed], or [store.ErrUnsupported].
-// If LeaderChanged panics and Error is nil, Observe ends with the panic as its error.
-// [View.Leader] is as fresh as the last call.
+// [View.Observe], and Error, one call at a time. It returns nil when ctx has ended, and an error when no
+// more changes can be observed: [ErrInvalid], [store.ErrClosed], or [store.ErrUnsupported]. If
+// LeaderChanged panics and Error is nil, Observe ends with the panic as its error. While Observe runs, it
+// keeps the result of v.Leader up to date.
 func (c Callbacks) Observe(ctx context.Context, v *View) error {
 	var panicked error
 	err := v.follow(ctx, func(ev Event) bool {

@@ -25,17 +25,20 @@ import (
 //	 +------------------------------------------------+
 //	        after a clean end, or, in Campaign, a loss
 
-// Campaign waits until this member leads the election. The term lasts until Resign, Close or a
-// loss; ctx limits only the wait. If ctx ends first, nothing stays behind in the store.
-// Campaign waits until the candidate is withdrawn, for at most 5 s, or about 1 s if the store is
-// away. After that the member goes on trying, and a new campaign for the election waits for it. A new campaign also waits for the end of a
-// term that was lost or resigned.
+// Campaign waits until this member leads the election. ctx limits only that wait. The term lasts until you
+// call Resign or Close, or until it ends with an [ErrLost] or [ErrYielded]. Stop your work when the term's
+// context ends, and then call Resign.
 //
-// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
-// But if CampaignOptions.Health has ended the previous campaign, the new one waits until its check succeeds.
+// If ctx ends during the wait, Campaign removes the candidate from the store before it returns. It tries
+// that for at most 5 s, or for about 1 s if the store is unavailable. After that the member keeps trying to
+// remove the candidate in the background. A new campaign of this member for the same election first waits
+// for that clean-up, or for the clean-up after a lost or resigned term.
 //
-// Errors: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed], [ErrDuplicateMember], [ErrConditionFailed],
-// the error of ctx, and errors of the store that another try cannot fix.
+// Campaign does not wait for a first successful health check; see [Options.Health]. But if
+// CampaignOptions.Health has ended the previous campaign, the new one waits until its check succeeds.
+//
+// Errors: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed], [ErrDuplicateMember], [ErrRefused],
+// [ErrConditionFailed], the error of ctx, and errors of the store that another try cannot fix.
 func (m *Member) Campaign(ctx context.Context, election string, opts CampaignOptions) (*Leadership, error) {
 	l, err := m.startCampaign(ctx, election, opts)
 	if err != nil {

@@ -10,9 +10,10 @@ import (
 	"github.com/tenure-go/tenure/internal/warn"
 )
 
-// Causes of a term's end, as Term.Cause returns them. First group: the member ended the term
-// itself. The errors of the second group unwrap to ErrLost, those of the third to ErrYielded.
-// If the end was requested (Depose, Transfer, Drain), the message says by whom and why.
+// Causes of a term's end, as Term.Cause returns them. With ErrResigned and ErrClosed, your program has
+// ended the term. The four errors after ErrLost also match ErrLost with errors.Is, and the five errors
+// after ErrYielded match ErrYielded. If the end was requested (Depose, Transfer, Drain), the message says
+// by whom and why.
 var (
 	// ErrResigned: Resign was called, or the function given to Lead returned.
 	ErrResigned = errors.New("tenure: resigned")
@@ -31,8 +32,8 @@ var (
 	// ErrDeposed: the leader was deposed, to force an election; see View.Depose.
 	ErrDeposed = protocol.ErrDeposed
 
-	// ErrYielded: the term ended cleanly, but its function did not end it. When the function
-	// has returned, the seat is handed over, and the member stays a candidate.
+	// ErrYielded: the term ended cleanly, but its function did not end it. When the function has returned, the
+	// seat is handed over, and Lead campaigns again.
 	ErrYielded = protocol.ErrYielded
 	// ErrTransferred: the seat goes to a named member.
 	ErrTransferred = protocol.ErrTransferred
@@ -58,15 +59,15 @@ var (
 	ErrTaken = errors.New("tenure: the election is taken")
 	// ErrDuplicateMember: another live process has the same member ID.
 	ErrDuplicateMember = errors.New("tenure: duplicate member id")
-	// ErrRefused: the store refuses this member, and the member has given up; see
-	// Options.RefusalLimit. It comes with the error of the store, but never with
-	// store.ErrUnavailable.
+	// ErrRefused: the store refuses this member, and the member has given up; see Options.RefusalLimit. The
+	// error also wraps the store's own error. It never matches store.ErrUnavailable, so a loop that retries
+	// outages ends.
 	ErrRefused = warn.ErrRefused
 	// ErrInvalid: an argument or option cannot be used. The message names it, its limit and
 	// what to do.
 	ErrInvalid = errors.New("tenure: invalid")
-	// ErrDrainTimeout: after the end of its term, the function given to Lead did not return
-	// within its drain time.
+	// ErrDrainTimeout: after the end of its term, the function given to Lead did not return within
+	// LeadOptions.DrainTimeout.
 	ErrDrainTimeout = errors.New("tenure: drain timeout")
 	// ErrNoLeader: the election has no leader.
 	ErrNoLeader = errors.New("tenure: the election has no leader")

@@ -162,7 +162,7 @@ func ExampleLeadership_Commit() {
 	// commit "jobs": tenure: resigned
 }
 
-// A guard belongs in a transaction of your own against the same store.
+// The condition belongs in a transaction of your own against the same store.
 func ExampleLeadership_Guard() {
 	ctx := context.Background()
 	st := memstore.New()

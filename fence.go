@@ -13,9 +13,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Commit applies a transaction to the store only while t is the current term; see
-// [Leadership.Commit]. t is the Term that Lead or shard.Run has given to its function. The keys
-// of tx are as seen through Data.
+// Commit applies a transaction to the store only while t is the current term; see [Leadership.Commit]. t is
+// the Term that Lead or shard.Run has given to its function. The keys of tx are relative to the part of the
+// store that [Data] returns.
 //
 // Errors: those of [Leadership.Commit], and [store.ErrUnsupported] for a term without a store.
 func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
@@ -32,8 +32,10 @@ func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 //	<-ctx.Done()
 //	_, err := tenure.Checkpoint(ctx, t, store.Tx{Then: []store.Op{store.Put("position", position, store.NoLease)}})
 //
-// The end of the term does not cancel the call, so ctx may be the term's own context. The deadline of ctx and
-// any other cancellation apply. After a loss Checkpoint writes nothing.
+// The end of the term does not cancel the call, so ctx may be the term's own context. That also holds if
+// the term has ended because the context of Lead was cancelled, for example by a signal. The deadline of
+// ctx still applies, and so does a cancellation with another cause than that of the term. After a loss
+// Checkpoint writes nothing.
 //
 // A Commit that has returned before the call cannot overwrite the checkpoint, even if the end of the term has cancelled it. If other
 // goroutines commit, wait for them first.
@@ -62,12 +64,12 @@ func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) 
 // GuardOf returns the condition that t is the current term, for transactions of your own client
 // of the store. t is the Term that Lead or shard.Run has given to its function. With etcd:
 //
-//	guard, err := tenure.GuardOf(t)
+//	current, err := tenure.GuardOf(t)
 //	...
-//	res, err := client.Txn(ctx).If(st.Compare(guard.Cond())).Then(...).Commit()
+//	res, err := client.Txn(ctx).If(st.Compare(current.Cond())).Then(...).Commit()
 //
-// The guard does not order the transactions of one term: one that has timed out can take effect after the next one. To prevent that,
-// also compare the revision of the key that you write.
+// The condition does not order the transactions of one term: one that has timed out can take effect after
+// the next one. To prevent that, also compare the revision of the key that you write.
 //
 // Errors: [store.ErrUnsupported] for a term without a store.
 func GuardOf(t Term) (Guard, error) {
@@ -81,14 +83,14 @@ func GuardOf(t Term) (Guard, error) {
 // Guard is the condition that a term is current, for your own transactions against the store
 // that Tenure runs over. Drivers turn it into a condition of the store's own kind.
 type Guard struct {
-	// Key is the key of the seat in the store that was opened.
+	// Key is the key of the seat, including the prefix of any [store.Sub].
 	Key string
 	// Token is the revision at which the seat must have been modified last.
 	Token Token
 }
 
-// Cond returns the guard as a condition for the store that was opened, not for a part of it
-// ([store.Sub]).
+// Cond returns g as a store.Cond. Its key is a full path, so use it with the store that the driver has
+// returned, and not with a [store.Sub] of that store.
 func (g Guard) Cond() store.Cond { return store.ModifiedAt(g.Key, g.Token) }
 
 // Guard returns the condition that this term is current.
@@ -99,15 +101,20 @@ func (l *Leadership) Guard() Guard {
 // Data returns the part of st to which [Leadership.Commit] writes, to read and watch it.
 func Data(st store.Store) store.Store { return store.Sub(st, keyspace.DataPrefix) }
 
-// Commit applies your transaction only while the term is current. This needs no clock. Keys are
-// as seen through Data. A transaction of an older term never takes effect after a newer term
-// has begun, whatever Commit returns.
+// Commit applies your transaction only while the term is current. The store checks that in the same
+// transaction, so the check depends on no clock. The keys are relative to the part of the store that [Data]
+// returns. A transaction of an older term never takes effect after a newer term has begun, whatever Commit
+// returns.
 //
-// Result.Committed is false if a condition of tx did not hold. After an error that is [ErrLost],
-// or the cause of the term's end, nothing was written. Any other error comes from the store.
-// After [store.ErrUnavailable] and after a context's error the outcome is unknown: the transaction may still take effect, but not
-// after a later Commit, [Checkpoint] or Announce of this term has written. Calls that overlap have no order. A transaction with nearly
-// store.Capabilities.MaxOps conditions or reads can take effect after a later one.
+// Result.Committed is false if a condition of tx did not hold. After an error that is [ErrLost], or the
+// cause of the term's end, nothing was written. Any other error comes from the store. After
+// [store.ErrUnavailable] and after a context's error the outcome is unknown: the transaction may still take
+// effect, but not after a later Commit, [Checkpoint] or Announce of this term has written. Calls that
+// overlap have no order.
+//
+// Keeping that order takes a few extra conditions and reads. A transaction with nearly
+// store.Capabilities.MaxOps conditions or reads has no room for them, so after an unknown outcome it can
+// take effect after a later transaction. docs/guarantees.md has the exact sizes.
 func (l *Leadership) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, l.leaseUntil())
 	defer cancel()
@@ -175,7 +182,7 @@ func (l *Leadership) commitData(ctx context.Context, tx store.Tx) (store.Result,
 	return res, nil
 }
 
-// commit applies a transaction under the term's guard. The caller limits its time.
+// commit applies a transaction on the condition that the term is current. The caller limits its time.
 func (l *Leadership) commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	seat := keyspace.SeatKey(l.c.election)
 	sent := l.s.clock.Now()

@@ -17,9 +17,9 @@ import (
 type PastTerm struct {
 	Token    Token
 	Member   string
-	Endpoint string // only the beginning, if it is long; the same for Cause
-	// From and To are when the term began and ended. They are zero if unknown; To also while
-	// the term goes on. If the leader hands over, the term includes the time that its work takes to stop.
+	Endpoint string // a long Endpoint or Cause is truncated
+	// From and To are when the term began and ended. They are zero if unknown. To is also zero while the term
+	// goes on. If the leader hands over, the term includes the time that its work takes to stop.
 	From, To time.Time
 	// Cause is why the term has ended, as text. It is empty while the term goes on.
 	Cause string

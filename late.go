@@ -16,9 +16,9 @@ import (
 // This file has the option ExitIfLate. After the end of a term, the process is in one of these states:
 //
 //	state      next       event
-//	draining   over       the work has stopped
-//	draining   unsafe     the lease no longer protects the work
-//	draining   vacating   the drain time is over
+//	stopping   over       the work has stopped
+//	stopping   unsafe     the lease no longer protects the work
+//	stopping   vacating   the stop time is over
 //	unsafe     over       the work has stopped
 //	unsafe     exiting    half the margin has passed
 //	vacating   exiting    the store has answered, half the vacancy has passed, or the lease no longer protects the work

@@ -30,26 +30,32 @@ func Lead(ctx context.Context, st store.Store, election string, work func(contex
 	return err // not wrapped, for callers that compare without errors.Is
 }
 
-// Lead waits until this member leads the election, and then calls work. The context given to
-// work ends with the term: when ctx ends, after Resign or Close, or when the term is lost. It has the
-// deadline of ctx, so work that returns its error reports a timeout as [context.DeadlineExceeded].
+// Lead waits until this member leads the election, and then calls work. The context given to work ends with
+// the term: when ctx ends, after Resign or Close, or when the term is lost. That context also has the
+// deadline of ctx, and its Err is [context.DeadlineExceeded] when that deadline ends the term.
 // [Member.Leading] returns the same term as a *Leadership, which also has Announce, TransferTo and Verify.
 //
-// When work returns, the seat is handed to the next candidate, and Lead returns the result of
-// work. If work panics, Lead returns a *PanicError. Lead campaigns again only if others have
-// ended the term (its Cause is [ErrLost] or [ErrYielded]), or with LeadOptions.Requeue or Retry. It
-// waits for work to return before that, so work never runs twice at the same time.
+// When work returns, the seat is handed to the next candidate, and Lead returns the result of work. If work
+// panics, Lead returns a *PanicError.
+//
+// If the term was lost or had to be given up (its Cause is an [ErrLost] or [ErrYielded]), Lead does not
+// return. It waits for work to return, campaigns again, and calls work again in its next term.
+// LeadOptions.Requeue and Retry make it campaign again after other ends, too. So one call of Lead never
+// runs work twice at the same time. But after a lost term, another member may begin its work before this
+// member's work has returned.
 //
 // With Options.History, an error or a panic that ends the term is recorded as a failure, with its text. The term's Cause is still
 // [ErrResigned]. [context.Canceled] is no failure.
 //
-// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+// Lead does not wait for a first successful health check; see [Options.Health].
 //
-// If the store is away, Lead tries to hand the seat over until the session ends. With a deputy
-// (Options.PeerListen), it returns about 1 s after ctx has ended and work has returned.
+// If the store is unavailable when work returns, Lead keeps trying to hand the seat over, and returns at
+// the latest when the session ends. If ctx has ended and the member has a deputy (Options.PeerListen), Lead
+// returns after about 1 s, because the deputy can free the seat later.
 //
-// If work does not return within LeadOptions.DrainTimeout after its context was cancelled, Lead
-// calls Trace.Overrun and goes on waiting. LeadOptions.ExitIfLate and ReleaseOverrun are the other choices.
+// If work does not return within LeadOptions.DrainTimeout after its context was cancelled, Lead calls
+// Trace.Overrun and goes on waiting. Set LeadOptions.ExitIfLate to end the process instead, or
+// LeadOptions.ReleaseOverrun to give the seat up while work still runs.
 //
 // Errors, besides those of work: [ErrInvalid], [ErrAlreadyCandidate], [ErrClosed],
 // [ErrDuplicateMember], [ErrRefused], [ErrConditionFailed], [ErrDrainTimeout], the error of ctx if

@@ -15,8 +15,9 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Token is the fencing token of a term. Every term of an election has a higher token than the
-// terms before it, over resignations, crashes, restarts and compactions.
+// Token is the fencing token of a term. Every term of an election has a higher token than the terms before
+// it, even after resignations, crashes, restarts and compactions. If the store loses data, tokens can fall;
+// see docs/guarantees.md.
 type Token = store.Revision
 
 // Term is one term of an election, with this process as the leader. It begins once, and ends
@@ -32,8 +33,10 @@ type Term interface {
 	Held() bool
 	// Token returns the term's fencing token.
 	Token() Token
-	// Until returns the time before which no other member can be elected, whatever happens.
-	// Renewals extend it. After a clean end this still holds until the function has returned.
+	// Until returns the time before which no other member can be elected, even if this process freezes or
+	// loses the store now. Renewals move that time forward. After a clean end, the promise holds until the
+	// member gives the seat up, which Lead does when the function has returned. The promise rests on the
+	// assumptions in docs/guarantees.md: for example, no other client may delete the seat.
 	Until() time.Time
 	// Cause returns why the term has ended: ErrResigned, ErrClosed, the cause of the context
 	// given to Lead, an error that is ErrLost or ErrYielded, or the error of a condition of the
@@ -48,7 +51,7 @@ type Term interface {
 	Resign(ctx context.Context) error
 }
 
-// Leadership is a Term over a store.
+// Leadership is the Term of a Member. It adds methods that use the election's store.
 type Leadership struct {
 	s            *session
 	c            *candidacy
@@ -185,11 +188,11 @@ func (l *Leadership) leave(ctx context.Context, cause error, to protocol.Nominee
 	}
 }
 
-// TransferTo is Resign with a named successor. The member must be in line, or back off. The
-// term ends with [ErrTransferred], and the seat goes to the named member when the function has
-// returned. If that member has gone by then, the seat goes to the first in line. In a function
-// given to Lead, TransferTo returns at once, and this member stays a candidate. Otherwise it
-// waits for the outcome. A transfer to this member itself does nothing.
+// TransferTo is Resign with a named successor. The successor must be a candidate of this election, in the
+// state "waiting" or "aside" (see [Candidate]). The term ends with [ErrTransferred], and the seat goes to
+// the named member when the function has returned. If that member has gone by then, the seat goes to the
+// first in line. In a function given to Lead, TransferTo returns at once, and this member stays a
+// candidate. Otherwise it waits for the outcome. A transfer to this member itself does nothing.
 //
 // Errors: [ErrNotCandidate] and [ErrPaused], after which the term goes on; [ErrWentElsewhere]; the
 // cause of the term's end if it has ended; and those of the store and of ctx.
@@ -227,8 +230,9 @@ func (l *Leadership) transferTo(ctx context.Context, member string) error {
 // moment after the call. An error that is [ErrLost], or the cause of the term's end, means that
 // it is not. Any other error comes from the store.
 //
-// During a failover of a store with store.Capabilities.VisibleEarly, the old primary may answer.
-// Nil then means no more than Held; only a Commit that writes proves the term.
+// Some stores show a write before their standby has it (store.Capabilities.VisibleEarly). During a failover
+// of such a store, the old primary may still answer. A nil result is then no stronger than a true result of
+// Held. Only a successful Commit that writes a key proves that the term is current.
 func (l *Leadership) Verify(ctx context.Context) error {
 	if !l.Held() {
 		return l.fail("verify", l.lossCause())

@@ -367,7 +367,7 @@ func (m *Member) openNextSession() *session {
 	return nil
 }
 
-// Step 5: the end. Close has drained the candidacies before.
+// Step 5: the end. Close has ended the candidacies before.
 
 // closeSession ends the member's last session, after its loop has stopped.
 func (m *Member) closeSession(s *session) {

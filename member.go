@@ -50,7 +50,7 @@ type Member struct {
 	closing       bool
 	err           error // why the member can have no more sessions
 
-	ctx           context.Context // ends when Close has drained every candidacy
+	ctx           context.Context // ends when Close has ended every candidacy
 	cancel        context.CancelFunc
 	deputyCtx     context.Context // ends when the member stops being the deputy of others
 	stopDeputy    context.CancelFunc
@@ -62,17 +62,18 @@ type Member struct {
 	closeErr      error
 }
 
-// Join makes this process a member over st, and returns when the member has a session. The
-// caller closes st, after the member. If an earlier start with the same ID still has a session,
-// most often because its process has just crashed, Join waits until that session has ended: for
-// its TTL and a little more. It ends the session at once if that process is certainly dead: see
-// [Options.OutlivesProcess] and [Options.LockFile]. After a failover or a restore without running
-// members, Join can also take a TTL.
+// Join makes this process a member over st, and returns when the member has a session. The caller closes
+// st, after the member. If an earlier start with the same ID still has a session, most often because its
+// process has just crashed, Join waits until that session has ended: for its TTL and a little more. It ends
+// the session at once if that process is certainly dead: see [Options.OutlivesProcess] and
+// [Options.LockFile]. Join can also take a TTL if the store has failed over or was restored from a backup
+// while no member ran.
 //
 // Errors: [ErrInvalid] for options; [ErrDuplicateMember] if the other process is alive;
-// [store.ErrUnsupported] if the store lacks a capability that elections need; [ErrCorrupt];
-// [ErrRefused]; and those of the store and of ctx. [ErrDuplicateMember] can be wrong if the store
-// has prolonged the old session, as etcd does when it elects a leader. Then try again.
+// [store.ErrUnsupported] if the store lacks a capability that elections need; [ErrCorrupt]; [ErrRefused];
+// and those of the store and of ctx. Join can mistake a dead process for a live one if the store has
+// prolonged the old session, as etcd does when its servers elect a leader. So after ErrDuplicateMember, a
+// second try may succeed.
 func Join(ctx context.Context, st store.Store, opts Options) (*Member, error) {
 	m, err := join(ctx, st, opts, memberapi.JoinIn(ctx))
 	refused := errclass.Of(err).NeedsPerson && !errors.Is(err, ErrInvalid)
@@ -146,11 +147,12 @@ func newMember(st store.Store, opts Options) *Member {
 // ID returns the member's ID.
 func (m *Member) ID() string { return m.opts.ID }
 
-// Healthy returns nil while the member's session is alive. It is for health probes, and reads
-// local state only. Errors: [ErrClosed], [ErrDuplicateMember], [ErrRefused], and [ErrSessionExpired]
-// until a lost session is replaced. Over PostgreSQL the error is a [store.ErrUnavailable] while the
-// member waits for a seat that a dead leader's transaction has locked, and may not end that
-// transaction.
+// Healthy returns nil while the member's session is alive. It is for health probes, and reads local state
+// only. Errors: [ErrClosed], [ErrDuplicateMember], [ErrRefused], and [ErrSessionExpired] until a lost
+// session is replaced.
+//
+// Over PostgreSQL, an open transaction of a dead leader can lock the seat for which this member waits. If
+// the member lacks the right to end that transaction, Healthy returns a [store.ErrUnavailable].
 func (m *Member) Healthy() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -168,15 +170,21 @@ func (m *Member) Healthy() error {
 // running reports whether the member has neither failed for good nor begun to close. Member.mu is held.
 func (m *Member) running() bool { return m.err == nil && !m.closing }
 
-// Close ends the member, in this order: terms end with [ErrClosed]; the functions given to Lead
-// return, within their drain times; each seat is handed over; the session is revoked. Close
-// returns when nothing of the member runs any more. If a function overruns its drain time,
-// Close stops waiting and returns [ErrDrainTimeout]. The seat of that function then ends with the
-// lease, after the TTL. The deputy of a silent member first ends that member's lease, within two
-// peer timeouts.
+// Close ends the member, in this order: terms end with [ErrClosed]; the functions given to Lead return;
+// each seat is handed over; the session is revoked. Close returns when nothing of the member runs any more.
+// It does not wait for the work of a term from Campaign, so stop that work first.
 //
-// If the store is away, Close returns within 2 s, and the member's keys end with its lease. It waits
-// longer only for a function, and for the hand-over of a seat that no deputy would free.
+// If a function does not return, Close waits for the longest LeadOptions.DrainTimeout of the member, plus
+// up to a TTL that it allows for the hand-over. Then it returns [ErrDrainTimeout], and stops renewing the
+// lease without releasing the seat. Another member is elected when the lease expires, even if the function
+// still runs. So exit the process after this error.
+//
+// If this member is the deputy of a member that has fallen silent, Close first waits for up to two peer
+// timeouts to end that member's lease.
+//
+// If the store is unavailable, Close returns within 2 s, and the member's keys are deleted when its lease
+// expires. There are two exceptions: Close still waits for running functions, and a leader without a deputy
+// keeps trying to hand its seat over.
 //
 // Do not call Close from a function given to Lead, or from a Trace. A second call waits for the
 // first and returns the same.

@@ -52,8 +52,12 @@ func (k EventKind) String() string {
 // outage of the store does not end the sequence. The last element is an error: that of ctx,
 // [ErrInvalid], [ErrCorrupt], [store.ErrClosed], or [store.ErrUnsupported].
 //
-// If all members are dead, Vacant follows within two TTLs, except on a replica. The first event may name a dead leader, as
-// [View.Read] may. If a silent leader renews its lease after all, a Gap follows, and Elected with the same token.
+// If all members are dead, Vacant follows within two TTLs, unless the view reads from a standby server of
+// the store. The first event may name a dead leader, as [View.Read] may. If Observe has reported Vacant for
+// a silent leader, and that leader renews its lease after all, Observe yields a Gap and then Elected with
+// the same token as before.
+//
+// Over a store without store.Capabilities.EveryChange, a very short term may be missing without a Gap.
 func (v *View) Observe(ctx context.Context) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		if err := v.follow(ctx, func(ev Event) bool { return yield(ev, nil) }, nil); err != nil {

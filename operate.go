@@ -38,11 +38,11 @@ func (r Reason) order() (keyspace.Order, error) {
 // respond. Token 0 stands for the present leader. Depose returns when the seat is vacant; Wait
 // returns the next leader. If the seat is vacant already, nothing changes.
 //
-// The deposed leader's term ends as soon as its process notices. The successor leads when the
-// deposed member has cleared the seat, or otherwise after that member's TTL x (1 + drift) and
-// the time of a commit. By then the deposed leader has stopped by itself. So no two members
-// lead at once, even if the deposed one hangs while its renewals go on. Other processes wait
-// for its function no longer than that. The deposed member backs off for a TTL.
+// The deposed leader's term ends as soon as its process notices. The successor leads as soon as the deposed
+// member confirms that it has stopped. Without that confirmation, the successor waits for the deposed
+// member's TTL x (1 + Options.Drift) and one commit. By then Term.Held is false in the deposed process, so
+// no two members hold a term at once. But a function that hangs or ignores its context may still run when
+// the successor begins. The deposed member backs off for a TTL.
 //
 // Errors: [ErrNoLeader]; [ErrChanged] if the present leader has another token; [ErrInvalid]; and
 // those of the store and of ctx. After an error of the store other than [store.ErrDenied] the
@@ -106,8 +106,8 @@ func (v *View) vacate(ctx context.Context, seat *store.Entry, order keyspace.Ord
 	return orders.Commit(ctx, v.st, requestTimeout, tx)
 }
 
-// Wait waits for a leader with a token above the given one, and returns it. After 0 that is any
-// leader. Errors as of Observe.
+// Wait waits for a leader with a token above the given one, and returns it. With the token 0, it returns
+// the present leader, or waits for the next one. It returns the same errors as [View.Observe].
 func (v *View) Wait(ctx context.Context, after Token) (Leader, error) {
 	leader, err := v.wait(ctx, after)
 	if err != nil {
@@ -134,34 +134,38 @@ func (v *View) wait(ctx context.Context, after Token) (Leader, error) {
 // Pause keeps any member from being elected until Unpause. A present leader goes on, but when
 // its term ends the seat stays free. Errors: [ErrInvalid], and those of the store and of ctx.
 //
-// If the store does not confirm the write, the error says that the order may still take effect.
-// It can then do so even after a later Unpause; Status shows that.
+// If the store does not confirm the write, the error says that the order may still take effect. The delayed
+// write can then pause the election even after a later Unpause. Use Status to see whether the election is
+// paused.
 func (v *View) Pause(ctx context.Context, reason Reason) error {
 	return v.operate(ctx, "pause", func(ctx context.Context) error {
 		return writeOrder(ctx, v.st, keyspace.PauseKey(v.election), reason)
 	})
 }
 
-// Unpause ends a Pause. If the election is not paused, it does nothing. Errors as of Pause.
-// A call that has failed may still end the pause that it has found, but never that of a later Pause.
+// Unpause ends a Pause. If the election is not paused, it does nothing. It returns the same errors as
+// [View.Pause]. A failed Unpause may still take effect later. It can then end only the pause that existed
+// during the call, and never a later one.
 func (v *View) Unpause(ctx context.Context) error {
 	return v.operate(ctx, "unpause", func(ctx context.Context) error {
 		return orders.Lift(ctx, v.st, requestTimeout, keyspace.PauseKey(v.election))
 	})
 }
 
-// Drain makes a member give up all its seats, each when its function has returned, and take
-// none until Undrain. This applies to all elections, and also after a restart of the member,
-// which need not run now. Drain does not wait until the seats are given up. Errors: [ErrInvalid],
-// and those of the store and of ctx. A call that has failed may still take effect, as with [View.Pause].
+// Drain makes a member give up all its seats, each when its function has returned, and take none until
+// Undrain. This applies to all elections, and stays in force if the member restarts with the same ID. The
+// member need not run at the time of the call. Drain does not wait until the seats are given up. Errors:
+// [ErrInvalid], and those of the store and of ctx. A call that has failed may still take effect, as with
+// [View.Pause].
 func Drain(ctx context.Context, st store.Store, member string, reason Reason) error {
 	return operateOn(ctx, "drain", member, func(ctx context.Context) error {
 		return writeOrder(ctx, st, keyspace.DrainKey(member), reason)
 	})
 }
 
-// Undrain ends a Drain. If the member is not drained, it does nothing. Errors as of Drain.
-// A call that has failed may still end the drain that it has found, but never that of a later Drain.
+// Undrain ends a Drain. If the member is not drained, it does nothing. It returns the same errors as
+// [Drain]. A failed Undrain may still take effect later. It can then end only the drain that existed during
+// the call, and never a later one.
 func Undrain(ctx context.Context, st store.Store, member string) error {
 	return operateOn(ctx, "undrain", member, func(ctx context.Context) error {
 		return orders.Lift(ctx, st, requestTimeout, keyspace.DrainKey(member))

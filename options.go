@@ -58,20 +58,21 @@ type Options struct {
 	// is noticed after this time. At least 100 ms, at most 1 h. Default 10 s, or the shortest
 	// TTL of the store if that is longer. Bounds computes the times that follow from it.
 	TTL time.Duration
-	// Heartbeat is the time between two renewals of the session. With a long TTL and a short
-	// heartbeat, a leader keeps its term while the store is away for most of the TTL: see
-	// Bounds.Outage. At least 10 ms, at most TTL/3. Default TTL/5, but at least 2 s if the TTL
-	// allows that; with PeerListen, at most the PeerTimeout.
+	// Heartbeat is the time between two renewals of the session. With a long TTL and a short heartbeat, a
+	// leader keeps its term while the store is away for most of the TTL: see Bounds.Outage. At least 10 ms, at
+	// most TTL/3. The default is TTL/5 or 2 s, whichever is longer, but no more than TTL/3. With PeerListen,
+	// the default is also no more than the PeerTimeout.
 	Heartbeat time.Duration
-	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with
-	// other members: HOST:PORT, or an IP address for any free port. A leader whose host fails is
-	// then replaced after PeerTimeout instead of the TTL: one other member, its deputy, ends its
-	// session. So all work must stop by Term.Until, also with OutlivesProcess. Members of one
-	// process may share the address, and are then never each other's deputy. If the store cannot
-	// support deputies, the member joins without peers, logs a warning and calls Trace.Trouble.
+	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with other
+	// members: HOST:PORT, or an IP address for any free port. A leader whose host fails is then replaced after
+	// PeerTimeout instead of the TTL: one other member, its deputy, ends its session. Work then cannot count
+	// on the whole TTL: it must stop by Term.Until, even work that outlives the process (OutlivesProcess).
+	// Members of one process may share the address, and are then never each other's deputy. If the store
+	// cannot support deputies, the member joins without peers, logs a warning and calls Trace.Trouble.
 	PeerListen string
-	// PeerAdvertise is the address at which other members reach PeerListen. An IP address alone gets
-	// the port of PeerListen. Default: PeerListen; for a wildcard, the host's only address.
+	// PeerAdvertise is the address at which other members reach PeerListen. An IP address alone gets the port
+	// of PeerListen. The default is PeerListen. If that is a wildcard such as 0.0.0.0, the default is the
+	// host's address, provided that the host has only one.
 	PeerAdvertise string
 	// PeerTimeout is how long a member with PeerListen may be silent before another member ends
 	// its session. A member that pauses this long loses its terms, and its work has a tenth of this
@@ -80,24 +81,25 @@ type Options struct {
 	// Drift is by how much the clock rates of two hosts may differ, as a fraction: the faster
 	// clock runs at most 1 + Drift times as fast as the slower one. Default 0.01, at most 0.1.
 	Drift float64
-	// Margin is how long before the end of its session a leader stops. Its work has this time
-	// to end. Default TTL/10, at most 1 s. Margin and TTL x Drift together may take up to a
-	// quarter of the TTL. The rest is long enough to survive one unanswered renewal.
+	// Margin is the time that work has to stop when the leader cannot renew its lease: the term ends this long
+	// before the lease can expire. The default is TTL/10 or 1 s, whichever is shorter. Margin and TTL x Drift
+	// together may take up to a quarter of the TTL. The rest is long enough to survive one unanswered renewal.
 	Margin time.Duration
-	// Logger gets dangers at the levels Warn and Error, state changes at Info, and retries at Debug.
-	// By default the dangers go to slog.Default, with at most five lines of a kind in ten minutes.
-	// For no log, set slog.New(slog.DiscardHandler).
+	// Logger gets problems at the levels Warn and Error, state changes at Info, and retries at Debug. By
+	// default only the problems go to slog.Default, with at most five lines of a kind in ten minutes. For no
+	// log, set slog.New(slog.DiscardHandler).
 	Logger *slog.Logger
 	// Trace has callbacks for metrics, tests and alerts.
 	Trace *Trace
-	// Health, if not nil, checks whether the member is fit to lead any election. It is called
-	// once per Heartbeat, one call at a time. Its context ends after a third of the TTL,
-	// and Health must return then. An error or a panic is a failure. When Health has failed for
-	// HealthGrace, terms end with ErrUnhealthy and their seats are handed over. The member
-	// takes no seat until a call succeeds.
+	// Health, if not nil, checks whether the member is fit to lead any election. It is called once per
+	// Heartbeat, one call at a time. Its context ends after a third of the TTL, and Health must return then: a
+	// call that hangs does not count as a failure until it returns. An error or a panic is a failure. When
+	// Health has failed for HealthGrace, terms end with ErrUnhealthy and each seat is handed over when its
+	// function has returned. The member takes no seat until a call succeeds.
 	//
-	// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace. Short work would end within
-	// that time, so TryLead, TryCampaign and the jobs of package once begin only after a check has succeeded.
+	// A new member or campaign counts as healthy until its check has failed for HealthGrace, so it can be
+	// elected before any check has succeeded. Short work could finish on a sick host within that time.
+	// Therefore TryLead, TryCampaign and the jobs of package once begin only after a check has succeeded.
 	Health func(context.Context) error
 	// HealthGrace is how long the Health checks may fail before the member stops leading.
 	// Default: the TTL.
@@ -115,12 +117,11 @@ type Options struct {
 	// Terms that cannot be written are left out, and reported to Trace.Trouble.
 	// Default: no terms are recorded.
 	History bool
-	// OutlivesProcess says that something may go on working for this member when its process has
-	// died, for example a child process in a group of its own. The session of a dead process
-	// then always ends after its TTL. By default, a later start with the same ID on the same
-	// host (Linux) ends it at once. It first makes sure that the process is dead, and all of the
-	// process group that it led. OutlivesProcess also keeps a later start from using LockFile for
-	// that.
+	// OutlivesProcess says that something may go on working for this member when its process has died, for
+	// example a child process in a group of its own. The session of a dead process then always ends after its
+	// TTL. By default, a later start with the same ID on the same host (Linux) ends it at once. That start
+	// first makes sure that the old process is dead, and so are all processes of the group that it led. With
+	// OutlivesProcess, a later start does not end the session early, even with a LockFile.
 	OutlivesProcess bool
 	// LockFile names a file, best in the program's data folder, that proves the death of this
 	// process to the next start. That start then ends the session at once, even if it has
@@ -138,9 +139,10 @@ type Options struct {
 	// client certificate has expired, or a file is gone. An outage is no refusal, however long it
 	// lasts, and a member does not end while it has a term.
 	//
-	// Campaign, Lead, Session and Healthy then return ErrRefused, and the caller closes the
-	// member. Join returns ErrRefused after the first refusal. Default: the member tries for
-	// ever. Package service and the command tenure set one minute.
+	// Campaign, Lead, Session and Healthy then return ErrRefused, and the caller closes the member. Join does
+	// not wait for the limit: it returns ErrRefused after the first refusal. By default there is no limit:
+	// Join returns the store's error, and a member that has joined keeps trying for ever. Package service and
+	// the command tenure set one minute.
 	RefusalLimit time.Duration
 }
 
@@ -158,10 +160,9 @@ type CampaignOptions struct {
 	Policy Policy
 	// Health is like Options.Health, but for this election only.
 	Health func(context.Context) error
-	// If lists conditions for leading, on keys as seen through Data. They are checked after the
-	// member has been elected, and before Campaign returns or Lead calls its function. One
-	// transaction checks them together with the term, so at one moment of the term all of them
-	// held.
+	// If lists conditions for leading, on keys relative to the part of the store that [Data] returns. They are
+	// checked after the member has been elected, and before Campaign returns or Lead calls its function. One
+	// transaction checks them together with the term, so at one moment of the term all of them held.
 	//
 	// If a condition does not hold, the term ends, the seat goes to the next in line, and the
 	// campaign ends with ErrConditionFailed. Other members see a short term. If the store does
@@ -171,15 +172,15 @@ type CampaignOptions struct {
 	// A condition that stops holding later does not end the term. If that matters, put the
 	// condition into each Commit.
 	If []store.Cond
-	// Confirm, if not nil, is called after If has been checked, and also before Campaign
-	// returns or Lead calls its function. It is for conditions of any other kind: keys outside
-	// of Data, values, other systems. While it waits, for example until the leader of another
-	// election has gone, the seat stays taken. If it returns an error, the seat is passed on,
-	// and the campaign ends with that error and with ErrConditionFailed. Its context ends with
-	// the term and with the campaign, and Confirm must return then.
+	// Confirm, if not nil, is called once in each term, between the check of If and the moment at which
+	// Campaign returns or Lead calls its function. It is for conditions of any other kind: keys outside of
+	// Data, values, other systems. While it waits, for example until the leader of another election has gone,
+	// the seat stays taken. If it returns an error, the seat is passed on, and the campaign ends with that
+	// error and with ErrConditionFailed. Its context ends with the term and with the campaign, and Confirm
+	// must return then.
 	Confirm func(context.Context, *Leadership) error
-	// ExitIfLate is as in LeadOptions, with a drain time of 30 s. The work counts as stopped when
-	// you call Resign or Member.Close, so call Resign after a lost term, too.
+	// ExitIfLate is as in LeadOptions, with a fixed DrainTimeout of 30 s. The work counts as stopped when you
+	// call Resign or Member.Close, so call Resign after a lost term, too.
 	ExitIfLate bool
 }
 
@@ -196,31 +197,36 @@ type LeadOptions struct {
 	// DrainTimeout is how long the function may take to return after its context was cancelled.
 	// After that Trace.Overrun is called. Default 30 s.
 	DrainTimeout time.Duration
-	// ExitIfLate ends the process with exit code 1 if the function does not return in time. Only an
-	// exit stops work that ignores its context. After a loss, the function has half of
-	// Options.Margin, so the process is gone before another member leads. After any other end it has
-	// the DrainTimeout, and the next member leads a second after that. The Logger gets the reason.
+	// ExitIfLate ends the process with exit code 1 if the function does not return in time. Only an exit stops
+	// work that ignores its context. The Logger gets the reason.
+	//
+	// After a loss, the function has half of Options.Margin, and with peers at most a twentieth of the
+	// PeerTimeout. So a leader that cannot renew its lease is gone before another member leads, unless its
+	// process is frozen. A deposed leader may first use the time up to Term.Until.
+	//
+	// After a clean end, the function has the DrainTimeout, as long as the lease lasts. The next member leads
+	// about a second after the exit.
 	ExitIfLate bool
-	// ReleaseOverrun gives up the seat at the end of the drain time even if the function still
-	// runs, and makes Lead return ErrDrainTimeout. The risk: two functions may then work at the
-	// same time, one of them without holding the term. By default the seat stays taken, but not
-	// held, until the function returns.
+	// ReleaseOverrun gives up the seat at the end of the DrainTimeout even if the function still runs, and
+	// makes Lead return ErrDrainTimeout. The risk: two functions may then work at the same time, one of them
+	// without holding the term. By default the member keeps the seat until the function returns, so no member
+	// leads meanwhile.
 	ReleaseOverrun bool
-	// Requeue keeps the member in line when its function has returned nil, also after
-	// Term.Resign. One commit gives the seat to the next candidate and puts this member at the
-	// end of the line. Lead then ends only with its context, with an error of the function, or
-	// with Close. If no other candidate waits, the function is called again at once.
+	// Requeue keeps the member in line when its function has returned nil, also after Term.Resign. One commit
+	// gives the seat to the next candidate and puts this member at the end of the line. Lead then returns when
+	// its context ends, when the function fails, or with one of its own errors, such as ErrClosed. If no other
+	// candidate waits, the function is called again at once.
 	Requeue bool
 	// Retry keeps the member in line when its function has failed or panicked, or when a
 	// condition does not hold (If, Confirm). The seat is handed over, the failure is counted
 	// (Options.FlapLimit) and reported (Trace.Failed), and Lead campaigns again. So a member
 	// that fails in every term backs off longer and longer, up to a minute.
 	Retry bool
-	// BeforeRelease, if not nil, is called once for each term, after the function has returned
-	// and before the seat is passed on. Its context is still alive, and ends after the
-	// DrainTimeout. Term.Cause returns why the term has ended. If the cause is ErrLost, another
-	// member may already have the seat. An error of BeforeRelease counts as an error of the
-	// function. It is not called for a term whose conditions have failed (If, Confirm).
+	// BeforeRelease, if not nil, is called once for each term, after the function has returned and before the
+	// seat is passed on. It gets a new context, which ends after the DrainTimeout. Term.Cause returns why the
+	// term has ended. If the cause is ErrLost, another member may already have the seat. An error of
+	// BeforeRelease counts as an error of the function. It is not called for a term whose conditions have
+	// failed (If, Confirm).
 	BeforeRelease func(context.Context, Term) error
 
 	failed  func(error) // called whenever Trace.Failed is

@@ -41,13 +41,14 @@ type Identity struct {
 	Endpoint string
 }
 
-// Policy decides which members may lead an election. One goroutine of each candidacy calls its
-// methods, one at a time. They must return what is known without blocking. The policy is asked
-// when Changed signals, when the leader changes, and about once per heartbeat.
+// Policy decides which members may lead an election. Each campaign calls the policy's methods one at a
+// time. The methods must not block, so they should answer from local state. The policy is asked when
+// Changed signals, when the leader changes, and about once per heartbeat.
 //
-// Unknown changes nothing for one TTL, but a member that has just begun to campaign waits for
-// an answer. If ShouldCampaign still returns Unknown after the TTL, the member does not
-// campaign, and its term ends with [ErrIneligible]. Unknown never deposes another leader.
+// After the verdict Unknown, a member keeps to the previous verdict for one TTL. A member that has just
+// begun to campaign has no previous verdict, so it waits for a Yes. If ShouldCampaign still returns Unknown
+// after the TTL, the member does not campaign, and its term ends with [ErrIneligible]. Unknown never
+// deposes another leader.
 type Policy interface {
 	// ShouldCampaign returns whether this member may lead. After No it takes no seat. If it
 	// leads, its term ends with ErrIneligible, and the seat is handed over when its function
@@ -202,8 +203,9 @@ func (p *policyState) verdict(v Verdict) error {
 	return p.c.ineligible // as it was
 }
 
-// Electing is a server that elects a leader among its own kind. The Server of an etcd that a
-// program embeds (embed.Etcd) is one.
+// Electing is one server of a cluster that has its own leader election, such as a Raft cluster. [Beside]
+// uses it to learn which server leads. If your program embeds etcd, the field Server of embed.Etcd
+// implements Electing.
 type Electing interface {
 	// Lead returns the ID of the leader, or 0 while this server knows none.
 	Lead() uint64
@@ -211,8 +213,9 @@ type Electing interface {
 	LeaderChangedNotify() <-chan struct{}
 }
 
-// Beside returns a Policy that keeps the leader of an election in the process whose server
-// leads the cluster of servers. id is the ID of the server in this process:
+// Beside is for programs in which each process embeds one server of a cluster, such as etcd. It returns a
+// Policy that lets a member lead only while the server in its process leads that cluster. id is the ID of
+// the server in this process:
 //
 //	e, err := embed.StartEtcd(conf)
 //	...
@@ -223,10 +226,10 @@ type Electing interface {
 // member beside the new leader takes over. While this server knows no leader, nothing
 // changes for one TTL.
 //
-// Run a member with such a policy beside every server: if none runs beside the leading one,
-// the election has no leader. Open the member's store with the address of its own server
-// alone. A server whose disk hangs still believes that it leads, but it renews no session
-// then, so the term ends.
+// Run a member with such a policy beside every server: if none runs beside the leading one, the election
+// has no leader. Open the member's store with the address of its own server alone. The reason is that a
+// server whose disk hangs still believes that it leads. A member that uses only this server cannot renew
+// its session then, so its term ends.
 //
 // For a server that package embedded has started, use the Policy of that server.
 func Beside(server Electing, id uint64) Policy { return &beside{server: server, id: id} }

@@ -26,39 +26,44 @@ type Trace struct {
 	// one under way or the next one. The time is at most one heartbeat. Warning is called
 	// once each time that a term comes this close to its end.
 	Warning func(TermInfo, time.Duration)
-	// Failed: the function of a term or its BeforeRelease has failed, or a condition of its
-	// campaign (LeadOptions.If, LeadOptions.Confirm), and the member campaigns again: because
-	// of LeadOptions.Retry, or because others have ended the term. If others have ended the
-	// term, context.Canceled and the cause of the end do not count as failures.
+	// Failed: something has failed in a term, and Lead campaigns again instead of returning the error. The
+	// error comes from the function, from BeforeRelease, or from a condition (LeadOptions.If or Confirm). Lead
+	// campaigns again with LeadOptions.Retry, or if others have ended the term. If others have ended the term,
+	// context.Canceled and the cause of the end do not count as failures.
 	Failed func(TermInfo, error)
 	// StoodBack: the member backs off from an election for the given time, because too many of
 	// its terms have ended against its will in the last 5 minutes. flaps is their number; see
 	// Options.FlapLimit.
 	StoodBack func(election string, flaps int, during time.Duration)
-	// Overrun: the function of an ended term still runs after its drain time.
+	// Overrun: the function of an ended term still runs after LeadOptions.DrainTimeout.
 	Overrun func(TermInfo, time.Duration)
-	// Trouble: a request failed and will be tried again. That includes the end of the lease of a
-	// dead process ("end a dead lease"). It is also called when a callback ("callback") or a policy
-	// ("ask policy") has panicked, and when terms will be missing in a history ("leave terms out of
-	// history"), and when the store may have lost a pause or a drain ("keep an order").
-	// It gets each [store.Warning] that arises during or after Join once ("check the store's settings").
-	// The election is empty if the request belongs to the session. A request that only
-	// finds that a lease has ended, or that a watch must list again, is not reported.
+	// Trouble: a request failed and will be tried again. The argument request names it. For example, "end a
+	// dead lease" is the attempt to end the lease of a dead process.
+	//
+	// Trouble also reports other problems, with these values of request: "callback" or "ask policy" after a
+	// panic of a callback or a policy; "leave terms out of history" if terms could not be recorded; "keep an
+	// order" if the store may have lost a pause or a drain; and "check the store's settings", once for each
+	// [store.Warning] that arises during or after Join.
+	//
+	// The election is empty if the request belongs to the session. A request that only finds that a lease has
+	// ended, or that a watch must list again, is not reported.
 	Trouble func(election, request string, err error)
 	// DuplicateWait: Join waits until the session of another owner of the ID has ended, for at
 	// most the given time.
 	DuplicateWait func(id, endpoint string, atMost time.Duration)
-	// Peer: the session's short deadline has moved, or its deputy has changed. It is called only
-	// with Options.PeerListen, about five times in each Options.PeerTimeout.
+	// Peer: PeerInfo.Until has moved, or the session's deputy has changed. It is called only with
+	// Options.PeerListen, about five times in each Options.PeerTimeout.
 	Peer func(PeerInfo)
 }
 
-// PeerInfo describes a session's short lease with its deputy; see Options.PeerListen.
+// PeerInfo describes the deputy of a session, and the deadline that follows from Options.PeerTimeout; see
+// Options.PeerListen.
 type PeerInfo struct {
 	// Deputy is the ID of the member that ends the session when this member falls silent. It is
 	// empty while the session has no deputy.
 	Deputy string
-	// Until is the short deadline. It also applies without a deputy. Term.Until is never later.
+	// Until is the time at which the member's terms end, unless a further heartbeat is answered. It lies at
+	// most one PeerTimeout ahead, even while the session has no deputy. Term.Until is never later.
 	Until time.Time
 }
 
@@ -82,9 +87,9 @@ type RoundInfo struct {
 	// Took is the time from before the renewal was sent until the read was answered, or until
 	// one of them failed.
 	Took time.Duration
-	// Late is how long after its due time the renewal was sent, by the clock (monotonic or
-	// wall) that says more. It is normally close to zero. Otherwise the process was stopped or
-	// got no CPU, the host slept, or the wall clock was set forward.
+	// Late is how long after its due time the renewal was sent, by the monotonic clock or the wall clock,
+	// whichever shows the longer delay. It is normally close to zero. Otherwise the process was stopped or got
+	// no CPU, the host slept, or the wall clock was set forward.
 	Late time.Duration
 	// Until is the session's deadline after this heartbeat.
 	Until time.Time

@@ -11,14 +11,15 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Transfer asks the leader at the given token to hand over to a member that is in line, or
-// backs off. Token 0 stands for the present leader. The leader's function is stopped first,
-// however long it takes to return. Transfer waits for the outcome, and returns the next leader.
-// If the member leads already, it does nothing.
+// Transfer asks the leader at the given token to hand over to the named member. That member must be a
+// candidate in the state "waiting" or "aside" (see [Candidate]). Token 0 stands for the present leader. The
+// leader first cancels its function's context, and waits for the function to return. So a function that
+// hangs blocks the transfer; [View.Depose] does not have that limit. Transfer waits for the outcome, and
+// returns the next leader. If the member leads already, it does nothing.
 //
-// Errors: [ErrNoLeader]; [ErrChanged] as of Depose; [ErrNotCandidate] if the member is not in line;
-// [ErrPaused]; [ErrWentElsewhere] if the member had gone before the seat was handed over;
-// [ErrInvalid]; and those of the store and of ctx. If ctx ends before the leader's function has
+// Errors: [ErrNoLeader]; [ErrChanged] if the present leader has another token; [ErrNotCandidate] if the
+// member is not in line; [ErrPaused]; [ErrWentElsewhere] if the member had gone before the seat was handed
+// over; [ErrInvalid]; and those of the store and of ctx. If ctx ends before the leader's function has
 // returned, the transfer goes on.
 func (v *View) Transfer(ctx context.Context, token Token, to string, reason Reason) (Leader, error) {
 	var leader Leader
@@ -79,8 +80,8 @@ func (v *View) transferred(ctx context.Context, token Token, to string) (Leader,
 	return leader, err
 }
 
-// StatusOf is Status with one candidate only: the given member, if it competes. It takes as
-// long with a thousand candidates as with two. Errors as of Read.
+// StatusOf is Status with one candidate only: the given member, if it competes. It takes as long with a
+// thousand candidates as with two. It returns the same errors as [View.Read].
 func (v *View) StatusOf(ctx context.Context, member string) (Status, error) {
 	l, err := v.lookFor(ctx, member)
 	if err != nil {

@@ -37,19 +37,22 @@ import (
 // calls work at most once. Apart from that it is like [Member.Lead], and returns the result of work. If others end the term
 // before work returns, the error also has the cause, an [ErrLost] or [ErrYielded], even if work returns nil.
 //
-// A try keeps runs from overlapping. A member that tries after work has returned runs it again. For one run for each
-// scheduled time, use package once.
+// TryLead works like a lock: it does not remember that the work was done. A member that calls it after work
+// has returned runs the work again. For one run for each scheduled time, use package once.
 //
-// TryLead waits up to 5 s for a deposed leader to stop. If the leader looks dead, it may observe it for up to a TTL, and then
-// takes its seat; see [store.AwaitOverdue]. It does not back off after lost terms (Options.FlapLimit). It preempts no leader,
-// whatever its Priority. It takes a free seat only if Options.Health has succeeded once, and if LeadOptions.Health succeeds now.
+// TryLead waits up to 5 s for a deposed leader to stop. If the leader's heartbeat is overdue, TryLead may
+// wait for up to a TTL to see whether that leader is dead, and then takes the seat; see
+// [store.AwaitOverdue]. It does not back off after lost terms (Options.FlapLimit). It preempts no leader,
+// whatever its Priority. It takes a free seat only if Options.Health has succeeded once, and if
+// LeadOptions.Health succeeds now.
 //
 // It returns these errors without calling work:
 //
-//   - [ErrTaken]: another member or another call of this member has the election. After an operator's order, it comes with
-//     [ErrPaused] or [ErrDrained].
-//   - [store.ErrUnavailable]: it cannot tell, because a step has had no answer for 5 s, or until the deadline of ctx.
-//     Or the election waits after a failover of the store or a loss of its data.
+//   - [ErrTaken]: another member or another call of this member has the election. If an operator has paused
+//     the election or drained this member, the error also matches [ErrPaused] or [ErrDrained].
+//   - [store.ErrUnavailable]: TryLead cannot tell whether the seat is free, because a request has had no
+//     answer for 5 s, or until the deadline of ctx. It also returns this error while the election waits for
+//     former leaders to stop, after a failover of the store or a loss of its data.
 //   - [ErrNotCandidate], with [ErrUnhealthy] or [ErrIneligible]: the seat is free, but this member may not lead.
 //   - [ErrInvalid], also for LeadOptions.Requeue and Retry, and the other errors of Lead.
 func (m *Member) TryLead(ctx context.Context, election string, work func(context.Context, Term) error, opts LeadOptions) error {

@@ -75,10 +75,10 @@ func NewView(st store.Store, election string) *View {
 	return &View{st: st, election: election}
 }
 
-// Leader returns the leader as last known, without a request to the store. It knows the last
-// read and the last event of Observe through this view, and any later election of a member in
-// this process that uses the same store.Store. It returns false if the election had no leader
-// then.
+// Leader returns the last leader that this view has seen, without a request to the store. A view does not
+// update itself: call [View.Read] first, or keep [View.Observe] running. Without those calls, the view
+// knows only a leader in this process that uses the same store.Store value. Leader returns false if the
+// view knows of no leader.
 func (v *View) Leader() (Leader, bool) {
 	s := v.last.Load()
 	l, isLocal := v.localLeader()
@@ -115,8 +115,9 @@ func (v *View) rememberVacant(rev store.Revision) {
 // Read asks the store for the leader. It returns false if the election has none. Errors:
 // [ErrInvalid], [ErrCorrupt], and those of the store and of ctx.
 //
-// Read does not wait for heartbeats. If all members are dead, it can name a dead leader for about one TTL after the first read
-// through this handle on the store. [store.AwaitOverdue] waits for the proof.
+// Most stores end a dead member's lease only after some process has observed it for a TTL. So if all
+// members are dead, Read can name a dead leader for about one TTL after the first read through this
+// store.Store value. To rule that out, call [store.AwaitOverdue] first, which waits for that time.
 func (v *View) Read(ctx context.Context) (Leader, bool, error) {
 	err := checkName("election name", v.election)
 	if err != nil {
@@ -136,8 +137,8 @@ func (v *View) Read(ctx context.Context) (Leader, bool, error) {
 	return *l.status.Leader, true, nil
 }
 
-// Candidates asks the store for the members that compete: first the leader, then the waiting
-// candidates, next in line first. Errors as of Read.
+// Candidates asks the store for the members that compete: first the leader, then the waiting candidates,
+// next in line first. It returns the same errors as [View.Read].
 func (v *View) Candidates(ctx context.Context) ([]Candidate, error) {
 	s, err := v.Status(ctx)
 	return s.Candidates, err
@@ -156,8 +157,8 @@ type Status struct {
 	Deputy string
 }
 
-// Status asks the store for the leader and the candidates. With an [ErrCorrupt] it also returns
-// all records that can be read. Other errors as of Read.
+// Status asks the store for the leader and the candidates. With an [ErrCorrupt] it also returns all records
+// that can be read. It returns the same errors as [View.Read].
 func (v *View) Status(ctx context.Context) (Status, error) {
 	l, err := v.look(ctx, keyspace.DeputiesPrefix)
 	l.status.addDeputy(l.listing.Entries)

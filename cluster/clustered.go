@@ -27,9 +27,10 @@ var _ Node = (*Clustered)(nil)
 
 // New returns a node of the named cluster. The caller must close st, after the node.
 //
-// The leader is elected in the election with the cluster's name, in which the node has the ID
-// <name>/<id>. Operators can pause it, transfer it and so on, like any other election. Give no service or
-// other election the same name: only one of them would have a leader, and the other one warns.
+// The leader is elected in the election with the cluster's name, in which the node has the ID <name>/<id>.
+// Operators can pause it, transfer it and so on, like any other election. Give no service or other election
+// the same name: its members would compete with the nodes for one leadership. The side that does not lead
+// logs a warning.
 //
 // Errors: tenure.ErrInvalid.
 func New(st store.Store, name, id string, opts Options) (*Clustered, error) {

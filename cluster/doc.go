@@ -11,64 +11,70 @@
 //	err = n.Put(ctx, "load", []byte("0.3"))
 //	loads, err := n.GetAll(ctx, "load") // of every live node
 //
-// Standalone is a Node without a store, for tests and for programs that run alone. A View reads
-// a cluster from outside.
+// A routine is a function of yours that the node calls repeatedly: Options.Leader while it leads, and
+// Options.Follower while another node leads. A node's record describes it to others (see [Info]), and its
+// state is the keys and values that it has published with Put. A session is a lease in the store, which the
+// node keeps renewing. Each node has two sessions: one holds its record and state, and the other its
+// leadership. Package tenure explains terms and tokens.
+//
+// Standalone is a Node without a store, for tests and for programs that run alone. A View reads a cluster
+// from outside.
 //
 // # Guarantees
 //
-//  1. A leader's routine runs only while its node leads, and never while another node's may
-//     still run; see package tenure. On one node no two routines run at a time.
-//  2. A node that loses the leadership keeps its state, because the state is on another session.
-//     A renewal that fails loses nothing.
-//  3. A node publishes the outcome of its last Put or Delete of each key, in the order of the
-//     calls, even if requests and replies are lost or late. Others see a value when Put has
-//     returned. All values disappear in one commit, with the node's record, when the node leaves
-//     or its session ends.
+//  1. A node starts the leader's routine only while it leads, and cancels the routine's context when the
+//     term ends. At a planned hand-over, the next leader waits until the routine has returned. After a lost
+//     term it does not wait, so a routine that is slow to stop can overlap with the next leader's. On one
+//     node no two routines run at a time.
+//  2. The end of a node's leadership does not delete its state, because the state is on the other session.
+//     A single failed renewal ends neither session.
+//  3. For each key, the node's last call of Put or Delete wins, even if requests and replies are lost or
+//     late. Others see a value when Put has returned nil. All values disappear in one commit, with the
+//     node's record, when the node leaves or its session ends.
 //  4. A node whose session was lost gets another and publishes everything again. It reports both
 //     (Trace.Lost, Trace.Rejoined).
-//  5. A watch shows the present state and then every change, in order. If history was lost, it
-//     reports one Gap and then the differences. It ends with an error. A store without
-//     Capabilities.EveryChange (Redis, and those of package regstore) may combine the changes of a key.
+//  5. A watch shows the present state and then every change, in order. If it has missed changes, it reports
+//     one Gap and then the differences from its last state. Its last element is an error that says why it
+//     has ended. A store without Capabilities.EveryChange (such as NATS, Consul, Kubernetes, MySQL and S3)
+//     may report several quick changes of a key as one.
 //
-// State describes a live node. Data that must outlive the node belongs elsewhere, for example in
-// the store through tenure.Commit. Two reads happen at two moments. If an action depends on data
-// that were read, send a token with each write to another system, and let that system refuse old
-// tokens.
+// State describes a live node. Data that must outlive the node belongs elsewhere, for example in the store
+// through tenure.Commit.
+//
+// The nodes and the leader can change between two reads, or between a read and your action. So let the
+// leader send its term's token with each write to another system, and let that system refuse old tokens.
 //
 // # What fails
 //
-//	what fails                noticed by         when                       what your code sees
-//	------------------------  -----------------  -------------------------  ------------------------------
-//	node dies                 the store          NodeTTL after its last     NodeExpired; Deleted of its
-//	                                             renewal                    keys; another leads after TTL
+//   - A node dies. Its record and state are deleted one NodeTTL after its last renewal, or later if no
+//     other node runs (see [View]). Watches report NodeExpired, and Deleted for each of its keys. If the
+//     node led, another node leads after the TTL.
+//   - A node loses the session of its state. It calls Trace.Lost, opens a new session, and calls Trace.Rejoined.
+//   - One renewal fails or hangs. The node keeps its state and its role if the next renewal succeeds in time.
+//   - The store is unreachable. A read or write returns an error when its context ends, or within 10 s. After a
+//     failed Put or Delete, the node keeps trying in the background.
+//   - The reply to a Put is lost. The node writes the value again within a NodeTTL.
+//   - Another client of the store deletes a node's record. The node writes the record again, so watches report
+//     NodeExpired and then NodeJoined.
+//   - Another process takes a node's ID during an outage. When the store is back, the node stops by itself.
+//     Healthy and the other calls then return tenure.ErrDuplicateMember.
+//   - A routine returns an error or panics. Trace.Routine reports that. The node keeps its role, and calls the
+//     routine again after a pause that grows with each failure.
+//   - The store discards old changes that a watch has not seen yet. The watch reports a Gap, and then the
+//     differences between its last state and the present one.
 //
-//	node loses its session    the node           as it ends                 Trace.Lost; then another
-//	                                                                        session, Trace.Rejoined
+// # When a routine hangs
 //
-//	renewal fails, or hangs   the node           at once                    nothing
+// A node does not notice a hanging routine until it has cancelled the routine's context. If the routine still
+// runs Options.DrainTimeout after that, the node calls Trace.Overrun. It starts no other routine until that
+// one has returned, and Stop returns tenure.ErrDrainTimeout.
 //
-//	store is unreachable      each caller        its context, or 10 s       the store's error; Put keeps
-//	                                                                        trying
+// If the follower's routine hangs and the node is elected, the node waits for the DrainTimeout, and then hands
+// the leadership over to another node.
 //
-//	reply to a Put is lost    the node           a NodeTTL, at most         nothing: the node puts it again
-//
-//	record is deleted by      the node           at once                    others see NodeExpired and
-//	another client                                                          NodeJoined
-//
-//	ID is another's after     the node           when the store is back     the node ends by itself with
-//	an outage                                                               ErrDuplicateMember, which
-//	                                                                        Healthy and calls return
-//
-//	routine fails or panics   the node           at once                    Trace.Routine; called again,
-//	                                                                        each time after a longer pause
-//
-//	routine does not return   the node           DrainTimeout after its     Trace.Overrun; Stop returns
-//	                                             context's end              ErrDrainTimeout. Meanwhile the
-//	                                                                        node runs no other routine, and
-//	                                                                        hands the leadership over
-//
-//	history is compacted      the watch          when it starts again       Gap, then the differences
-//	under a watch
+// If the leader's routine hangs, the node does not hand the leadership over, even after a transfer or a failed
+// health check. No other node leads until the routine returns, an operator deposes the node, or its lease ends.
+// Set ExitIfLate in Options.Campaign to end the process after the DrainTimeout instead.
 //
 // # Limits
 //
@@ -76,5 +82,5 @@
 //	key                        1 byte to MaxKey (1 KiB), UTF-8, without NUL
 //	value                      up to MaxValue (512 KiB)
 //	endpoint, version, tags    together up to MaxRecord (64 KiB)
-//	keys of a node             any number; 100 and about 1 MiB in one commit
+//	keys of a node             any number; the node writes them in batches of up to 100 keys and about 1 MiB
 package cluster

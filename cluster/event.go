@@ -41,8 +41,9 @@ func (k EventKind) String() string {
 	}
 }
 
-// Event is one change of the nodes' published values, as Watch yields it. A node publishes its
-// values again after an outage. Unchanged values cause no event.
+// Event is one change of the nodes' published values, as Watch yields it. A node publishes its values again
+// after an outage. That causes no event for a value that is still in the store. If the node has expired
+// meanwhile, its values are Deleted and then Added.
 type Event struct {
 	Kind EventKind
 	// Node and Key are the node and its key, as given to Put.
@@ -50,8 +51,9 @@ type Event struct {
 	// Value is the new value, for Present, Added and Modified. Old is the previous one, for
 	// Modified and Deleted. Do not change them: the watch uses the same memory.
 	Value, Old []byte
-	// Revision is the store's revision of the change. For Ready and Gap, everything up to this
-	// revision has been reported, for Gap together with the events that follow it.
+	// Revision is the store's revision of the change. For Ready, it is the revision of the state that the
+	// watch has just reported. For Gap, it is the revision of the state that results from the differences that
+	// follow.
 	Revision store.Revision
 	// Since, for Gap, is the revision up to which everything had been reported before.
 	Since store.Revision
@@ -113,9 +115,9 @@ type NodeEvent struct {
 	Node Info
 	// Old, for NodeChanged, is the previous record.
 	Old Info
-	// Revision is the store's revision of the change. For NodesReady and NodesGap, everything
-	// up to this revision has been reported, for NodesGap together with the events that follow
-	// it.
+	// Revision is the store's revision of the change. For NodesReady, it is the revision of the state that the
+	// watch has just reported. For NodesGap, it is the revision of the state that results from the differences
+	// that follow.
 	Revision store.Revision
 	// Since, for NodesGap, is the revision up to which everything had been reported before.
 	Since store.Revision

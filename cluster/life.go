@@ -22,10 +22,10 @@ type node struct {
 
 // run is a node from Start to Stop:
 //
-//	opening --> running --> draining --> leaving --> done
+//	opening --> running --> stopping --> leaving --> done
 //
-// Calls are served while the node runs and drains, so a routine that finishes its work can
-// still publish. A run that fails to open has nothing to drain.
+// Calls are served while the node runs and stops, so a routine that finishes its work can still publish. A
+// run that fails to open has nothing to stop.
 type run struct {
 	n     *node
 	view  *View

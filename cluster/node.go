@@ -8,9 +8,10 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Node is one node of a cluster. Clustered and Standalone implement it, and a single node
-// behaves the same in both. All methods are safe for concurrent use. Methods that send requests
-// to the store obey their context. If it has no deadline, they take 10 s at most.
+// Node is one node of a cluster. Clustered and Standalone implement it, so the same program can run with or
+// without a store. All methods are safe for concurrent use. Methods that send requests to the store obey
+// their context. Each read or write also has a timeout of 10 s. Start, Stop and reads that wait for overdue
+// nodes (see [View]) can take longer.
 //
 // All methods can return these errors, besides those that they name: [ErrStopped] before Start
 // and after Stop, [ErrClosed] after Close, tenure.ErrInvalid for an invalid argument,
@@ -29,11 +30,13 @@ type Node interface {
 	// DrainTimeout to return. After that it hands the leadership over, and deletes the node's
 	// record and state from the store.
 	//
-	// Stop returns when nothing of the node runs any more. If ctx ends earlier, Stop returns
-	// its error, and the node continues to stop in the background. If the store is unreachable,
-	// that takes up to the TTL and 10 s longer. Stop returns nil if the node does not run.
+	// Stop returns when nothing of the node runs any more. If ctx ends earlier, Stop returns the error of ctx,
+	// and the node continues to stop in the background. If the store is unreachable, stopping takes longer, by
+	// up to the TTL plus 10 s. Stop returns nil if the node does not run.
 	//
-	// Errors: tenure.ErrDrainTimeout if a routine still runs.
+	// Errors: tenure.ErrDrainTimeout if a routine still runs. If that is the leader's routine, the node does
+	// not hand the leadership over. Another node leads when the lease has expired, even if the routine still
+	// runs, so exit the process after this error.
 	Stop(ctx context.Context) error
 	// Close is like Stop, but final: the node cannot start again. A second call returns nil.
 	// The errors are those of Stop.
@@ -59,16 +62,16 @@ type Node interface {
 	// WatchNodes yields the present nodes, and then every change: nodes that join or leave, and
 	// nodes whose role or record changes. See NodeEvent. It ends with an error, as Watch does.
 	WatchNodes(ctx context.Context) iter.Seq2[NodeEvent, error]
-	// Leader returns the ID of the leader that the node has seen last. It reads local state
-	// only. ok is false if the node has seen no leader, or has seen that the seat is free.
+	// Leader returns the ID of the leader that the node has seen last. It reads local state only. ok is false
+	// if the node has seen no leader, or has seen that the last leader has gone.
 	Leader() (id string, ok bool)
 	// ReadLeader reads the leader from the store. ok is false if the cluster has no leader.
 	ReadLeader(ctx context.Context) (id string, ok bool, err error)
 
-	// Put publishes a value under one of this node's own keys, for as long as the node runs. It
-	// returns when others can see the value. If it returns an error of ctx or of the store, the
-	// node keeps trying until a later Put or Delete of the same key. If the value is unchanged,
-	// watches report no change.
+	// Put publishes a value under one of this node's own keys, for as long as the node runs. It returns when
+	// others can see the value. If it returns an error of ctx or of the store, the node keeps trying in the
+	// background, until it succeeds or a later Put or Delete of the same key replaces the value. If the value
+	// is unchanged, watches report no change.
 	//
 	// Errors: store.ErrTooLarge for more than MaxValue bytes. Nothing has changed then.
 	Put(ctx context.Context, key string, value []byte) error
@@ -81,8 +84,8 @@ type Node interface {
 	// GetFrom reads a key of any node from the store. ok is false if the node does not have the
 	// key. Errors: ErrNoNode.
 	GetFrom(ctx context.Context, id, key string) (value []byte, ok bool, err error)
-	// GetAll reads a key of all nodes from the store, in one read. The result has every live
-	// node by its ID. A node without the key has no Value.
+	// GetAll reads a key of all nodes from the store, in one read. The result has every live node by its ID.
+	// The slice of a node has one Value, or none if the node lacks the key.
 	GetAll(ctx context.Context, key string) (map[string][]Value, error)
 	// GetAllPrefix is like GetAll for all keys that begin with prefix, sorted by key.
 	GetAllPrefix(ctx context.Context, prefix string) (map[string][]Value, error)

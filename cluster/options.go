@@ -66,10 +66,9 @@ type Options struct {
 	// TTL is how long the store keeps the leadership of a node that no longer renews it.
 	// Default 10 s, or the shortest TTL of the store if that is longer. See tenure.Options.
 	TTL time.Duration
-	// NodeTTL is how long the store keeps the record and the state of a node that no longer
-	// renews them. Default 4/5 of the TTL, or the shortest TTL of the store if that is longer.
-	// With the default of 4/5, a new leader usually no longer finds the dead one among the
-	// nodes.
+	// NodeTTL is how long the store keeps the record and the state of a node that no longer renews them.
+	// Default 4/5 of the TTL, or the shortest TTL of the store if that is longer. The default is shorter than
+	// the TTL so that a dead leader has usually left the list of nodes when its successor begins.
 	NodeTTL time.Duration
 	// Heartbeat is the time between two renewals of the leadership and of the node's record. The default
 	// follows from each TTL. See tenure.Options.
@@ -83,9 +82,9 @@ type Options struct {
 	Drift  float64
 	Margin time.Duration
 
-	// Campaign has the options with which the node competes for the leadership. If a condition fails (If, Confirm), the node
-	// backs off and competes again. ExitIfLate applies to the leader's routine, with the DrainTimeout. A new node counts as healthy
-	// until its check has failed for a TTL.
+	// Campaign has the options with which the node competes for the leadership. If a condition fails (If,
+	// Confirm), the node backs off and competes again. ExitIfLate applies to the leader's routine, with the
+	// DrainTimeout. A new node counts as healthy until Campaign.Health has failed for a TTL.
 	Campaign tenure.CampaignOptions
 	// NeverLead keeps the node from competing.
 	NeverLead bool

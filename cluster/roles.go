@@ -134,9 +134,8 @@ func (s *roles) become(role Role) {
 	}
 }
 
-// tick calls a routine until ctx ends. It returns an error if the routine of the node's former
-// role has not returned within its drain time, because the node cannot do the work of its new
-// role then.
+// tick calls a routine until ctx ends. It returns an error if the routine of the node's former role has not
+// returned within the DrainTimeout, because the node cannot do the work of its new role then.
 func (s *roles) tick(ctx context.Context, role Role, routine func(context.Context) error) error {
 	tick := s.r.n.opts.Tick
 	timer := time.NewTimer(0)

@@ -14,16 +14,17 @@ import (
 // standalone is the name of the cluster of one.
 const standalone = "standalone"
 
-// Standalone is a Node that forms a cluster alone. It takes the roles of leader and follower
-// itself, and runs one routine at a time. It needs no store. Use it in tests, and in programs
-// that sometimes run alone.
+// Standalone is a Node that forms a cluster alone. It calls both the leader's and the follower's routine on
+// each tick, one at a time, because no other node would do the follower's work. It needs no store. Use it
+// in tests, and in programs that sometimes run alone.
 type Standalone struct{ *node }
 
 var _ Node = (*Standalone)(nil)
 
-// NewStandalone returns a node that forms a cluster alone. The node has no session and no election, so it ignores these
-// options: TTL, NodeTTL, Heartbeat, PeerListen, PeerAdvertise, PeerTimeout, Drift, Margin, Campaign, Trace.Leadership and
-// Trace.Membership. It warns if Campaign has a check or ExitIfLate, because those would protect the work of a node over a store.
+// NewStandalone returns a node that forms a cluster alone. The node has no session and no election, so it
+// ignores these options: TTL, NodeTTL, Heartbeat, PeerListen, PeerAdvertise, PeerTimeout, Drift, Margin,
+// Campaign, Trace.Leadership and Trace.Membership. It logs a warning if Campaign sets Policy, Health, If,
+// Confirm or ExitIfLate, because you might rely on their protection.
 //
 // Errors: tenure.ErrInvalid.
 func NewStandalone(id string, opts Options) (*Standalone, error) {

@@ -17,11 +17,11 @@ type Trace struct {
 	Role func(Role)
 	// Routine is called when a routine has returned.
 	Routine func(RoutineInfo)
-	// Overrun is called if a routine still runs after its context was cancelled. The duration
-	// is the time since then.
+	// Overrun is called if a routine still runs Options.DrainTimeout after its context was cancelled. The
+	// duration is the time since then.
 	Overrun func(Role, time.Duration)
-	// Lost is called when the node has lost its session. Until Rejoined, others may not see the
-	// node and its state.
+	// Lost is called when the node has lost the session that holds its record and state. Until Rejoined,
+	// others may not see the node and its state.
 	Lost func(error)
 	// Rejoined is called when others see the node and its state again. keys is the number of
 	// keys that it publishes.

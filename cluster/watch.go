@@ -11,12 +11,13 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Watch does the same as Node.Watch. If all nodes are dead, a new handle on the store can show them for one TTL.
+// Watch does the same as Node.Watch. Unlike a read, it does not wait for overdue nodes. So if all nodes are
+// dead, a watch over a newly opened store can show their values for one TTL.
 func (v *View) Watch(ctx context.Context, key string) iter.Seq2[Event, error] {
 	return v.watch(ctx, stateOf(key), checkKey(key))
 }
 
-// WatchPrefix does the same as Node.WatchPrefix. If all nodes are dead, a new handle on the store can show them for one TTL.
+// WatchPrefix does the same as Node.WatchPrefix. It can show the values of dead nodes, as [View.Watch] can.
 func (v *View) WatchPrefix(ctx context.Context, prefix string) iter.Seq2[Event, error] {
 	return v.watch(ctx, stateFrom(prefix), nil)
 }

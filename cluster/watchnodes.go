@@ -13,7 +13,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// WatchNodes does the same as Node.WatchNodes. If all nodes are dead, a new handle on the store can show them for one TTL.
+// WatchNodes does the same as Node.WatchNodes. Unlike a read, it does not wait for overdue nodes. So if all
+// nodes are dead, a watch over a newly opened store can show them for one TTL.
 func (v *View) WatchNodes(ctx context.Context) iter.Seq2[NodeEvent, error] {
 	return func(yield func(NodeEvent, error) bool) {
 		if err := checkName("cluster name", v.name, MaxName); err != nil {
