@@ -120,7 +120,7 @@ func (p *progress) isOpen(r Record) bool {
 	return !r.marks.RetryAt.IsZero() || owesFinished
 }
 
-// isFinal reports whether the scheduled time needs this call no more.
+// isFinal reports whether this call has nothing left to do for the scheduled time.
 func (p *progress) isFinal(js jobState) bool {
 	hasEnded := js.entry != nil && js.record.State != Running
 	return hasEnded && !p.needsRun(js.record) && !p.isOpen(js.record)

@@ -150,7 +150,7 @@ func (t *turn) retryResult(ctx context.Context) (*store.Entry, error) {
 	return nil, errSeatGone
 }
 
-// commitResult writes the result if the record is as read and the guard holds.
+// commitResult writes the result if the record is as read and the given condition holds.
 func (t *turn) commitResult(ctx context.Context, run *store.Entry, guard store.Cond) (*store.Entry, error) {
 	return t.writeFitting(run, func(value []byte, notes []store.Op) (*store.Entry, error) {
 		res, err := within(ctx, resultTimeout(t.opts.Member.TTL), t.st.Commit, store.Tx{

@@ -235,11 +235,16 @@ func (s *standalone) campaign(ctx context.Context, forRun bool, takeTurn func(co
 // host. But a start that comes less than 5 s before a scheduled time, and less than a tenth of the
 // interval, is for that time.
 //
-// The context of work ends when ctx ends, and when this process may no longer run the job. A result
-// that comes afterwards does not count, and the run is lost. If work returns nil before that, the job is
-// done. Any other result is a failure, except [ErrUnable] and [ErrLost]: with the latter, work says
-// itself that the run was lost. If the store is away when work returns, Do waits for it and records the result.
-// It gives up 30 s after the end of ctx.
+// The context of work ends when ctx ends, and when the term of the run ends. The run is then lost, even if work returns
+// nil afterwards. Do waits for work to return in any case. If work returns before that, its result decides:
+//
+//   - With nil, the job is done.
+//   - With [ErrUnable], the run has failed, and another host tries the job.
+//   - With [ErrLost], the run is treated as lost.
+//   - With any other error, or after a panic, the run has failed.
+//
+// If the store is unavailable when work returns, Do waits for the store and then records the result. It gives that up
+// 30 s after the end of ctx.
 //
 // "tenure jobs NAME --stop" ends the context of work too. The run has then failed, and no host tries it again.
 //

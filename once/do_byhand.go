@@ -12,9 +12,9 @@ import (
 // the end of that run; scheduled runs wait for this one in the same way. Run.At is the time at which
 // the run begins. The last 10 records of such runs are kept, apart from those of scheduled times.
 //
-// Now calls work at most once, so the options for retries have no effect, and give a warning. It waits while
-// the job's election is paused, without a limit unless Options.WaitTimeout sets one. A drain of Options.Host does not stop it.
-// All else is as for [Do].
+// Now calls work at most once, so the options for retries have no effect; Retries and RetryDelay give a warning. Now
+// waits while the job's election is paused, without a limit unless Options.WaitTimeout sets one. A drain of
+// Options.Host does not stop it. In all other respects Now behaves like [Do].
 func Now(ctx context.Context, st store.Store, job string, work func(context.Context, Run) error, opts Options) (Record, error) {
 	c, err := newHandCall(st, job, work, opts)
 	if err != nil {
@@ -27,9 +27,9 @@ func Now(ctx context.Context, st store.Store, job string, work func(context.Cont
 // Again is like [Now], but runs the job for a past scheduled time, whatever the record of that time says.
 // It does not know the schedule, so the caller must make sure that at is one of its times.
 //
-// The run replaces the record of that time, so a success makes up for a failed, lost or missed run. But "done"
-// is final: after a success the run gets a record like those of Now, with at as its time. So if it
-// fails, no host that waits runs the job once more.
+// If that time was missed, or its run has failed or was lost, the new run becomes the record of that time. If the time
+// already has a recorded success, that record stays, and the new run gets a separate record like those of Now, with at
+// as its time. Otherwise a failure of the new run could make waiting hosts repeat a job that was done.
 func Again(ctx context.Context, st store.Store, job string, at time.Time, work func(context.Context, Run) error, opts Options) (Record, error) {
 	c, err := newHandCall(st, job, work, opts)
 	if err == nil {

@@ -9,23 +9,37 @@
 // [Parse] reads the schedules of a crontab. [Now], [Again] and [Request] run a job by hand, and [Jobs] reports
 // past runs. The commands "tenure cron", "tenure once" and "tenure jobs" do the same without Go.
 //
+// # Runs
+//
+// Each job has an election with the job's name. A host runs the job only while it leads that election, so each run has
+// a term and a fencing token. The store keeps a [Record] for each scheduled time. A run is done if your function
+// returns nil, and has failed if it returns an error. A run is lost if it was cut off, so that nobody knows how much of
+// its work it did. If a scheduled time gets several runs, each is called a try.
+//
 // # Guarantees
 //
-//   - Two runs of a job never overlap, as long as the guarantees of package tenure hold.
-//   - After a recorded success, no host runs the job again for that time, except by hand.
-//   - The first try begins before the next scheduled time, or not at all. If a run outlasts several
-//     times, only the last of them gets a run.
+//   - Two runs of a job do not overlap, as long as the guarantees of package tenure hold and your function returns when
+//     its context ends. If a host loses its term, for example because it is frozen or cannot reach the store, the next
+//     run does not wait for the function on that host. So fence your writes with the token of [Run.Term].
+//   - While the store has the record of a success, no host runs the job again for that scheduled time, except by hand.
+//   - The first try begins before the next scheduled time, or not at all. If several scheduled times pass during a long
+//     run, only the last of them gets a run.
 //
 // # When a job can run twice
 //
 // Make your job safe to repeat. It can run again for the same time in these cases:
 //
-//   - A host dies before it has recorded the end of its run, or it alone loses the store. Another host then runs
-//     the job, unless [Options.Retry] refuses. The same holds if a stop or an operator cuts the run off.
-//   - The store is away during a run for longer than its lease lasts: 22 s by default. A run that ends
-//     before that is not repeated, however long the outage goes on.
-//   - The store loses the record, for example in a restore from a backup, and a host has not seen the run.
-//   - The clock of a host is so far behind that the store no longer has the record of its time.
+//   - A host dies before it has recorded the end of its run, or it cannot reach the store while the other hosts can.
+//     The run is lost, and another host repeats it, unless [Options.Retry] refuses.
+//   - The program shuts down and cancels the run, or an operator uses Drain, Depose or Transfer on the member that
+//     runs the job. Such a run is lost, too. To end a run without a repeat, use "tenure jobs NAME --stop".
+//   - The store is unavailable for so long that the term of the run ends. With the default TTL of 30 s, a term outlasts
+//     an outage of 22 s. A run that ends within its term is not repeated, however long the outage goes on, provided
+//     that its host stays up and reaches the store again about as soon as the others do.
+//   - The store loses the record, for example in a restore from a backup, and one of the hosts has not seen that
+//     record.
+//   - The clock of a host is so far behind that the store has already deleted the record of the time that the host asks
+//     for.
 //
 // By default, a job that returns an error is not tried again; see [Options.Retries]. Retries and later times prefer a host
 // on which the job has not just failed.

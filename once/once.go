@@ -27,11 +27,13 @@ import (
 var (
 	// ErrMissed: the job has not begun in time, here or elsewhere.
 	ErrMissed = errors.New("once: the job has not begun in time")
-	// ErrLost: the run was cut off, and the job does not run again for this scheduled time. It may
-	// have done some of its work, or all of it. Only one of the calls for this time returns it.
+	// ErrLost: the run was cut off, and may have done some of its work, or all of it. The call that gives the scheduled
+	// time up returns ErrLost; the calls on other hosts return the record without an error. Your function can also return
+	// ErrLost, to have its run treated as lost. Another host may then repeat the run.
 	ErrLost = errors.New("once: the run was lost")
-	// ErrUnable is for the function given to Do: it has done nothing, because this host cannot do
-	// the job. The run is recorded as failed, and the next host that waits tries it, whatever Options.Retry says.
+	// ErrUnable is an error for your function to return. It says that the function has done nothing, because this host
+	// cannot do the job. The run is recorded as failed, and another waiting host tries the job, whatever Options.Retry
+	// says.
 	ErrUnable = errors.New(jobrecord.UnableTag)
 	// ErrTimeout is the cause of the function's context after Options.Timeout. The run has failed.
 	ErrTimeout = errors.New("once: the run has reached its time limit")
@@ -56,7 +58,7 @@ func (e *ExitError) Error() string { return fmt.Sprintf("exit code %d", e.Code) 
 type Run struct {
 	At time.Time // the scheduled time, in UTC
 	// Term is the term in which the job runs. Give its token to the systems that the job writes to,
-	// so that they can refuse a host that was paused.
+	// so that they can refuse the late writes of a host that was frozen.
 	Term tenure.Term
 	Job  string // the name of the job in the store; a [Scheduler] may choose another one than Task.Name
 	Try  int    // 1 for the first run for this time; see Record.Tries
@@ -74,33 +76,44 @@ func (r Run) Note(text string) {
 
 // Options are the settings of Do. The zero value works.
 type Options struct {
-	// Retry says whether the job runs again for the same scheduled time, after the given run was
-	// lost or has failed. The next host that waits asks it. By default the job runs again after a run
-	// that was lost, and after one that has failed only with Retries. Retry must be safe for concurrent use.
+	// Retry decides whether the job may run again for the same scheduled time. It gets the record of a run that was lost or
+	// has failed. If Retry is nil, a lost run is repeated, and a failed run is repeated only if Retries is above 0. Each
+	// host may call Retry several times for one record, and it must be safe for concurrent use.
 	Retry func(Record) bool
-	// Retries is how many further tries a scheduled time gets, on any host, if Retry agrees. With 0, each host
-	// tries once after a failure, and the time is given up after 3 lost tries. A try does not count if the
-	// end of ctx, a drain or a transfer has cut it off. No retry of a failed run begins after the next time.
+	// Retries is how many further tries a scheduled time gets after its first one, on all hosts together. Retry can refuse
+	// each of them. After a failed run, these retries end at the next scheduled time.
+	//
+	// With the default of 0, a failed run is not repeated, and a lost run is repeated until 3 tries have been lost. If
+	// Retries is 0 and your own Retry function accepts a failed run, each host that has not tried yet gets one try, even
+	// after the next scheduled time.
+	//
+	// A try does not count if a shutdown, a drain or a transfer has cut it off. A [Scheduler] makes this exception 10 times
+	// for one scheduled time, because the job itself may be causing the shutdowns.
 	Retries int
 	// RetryDelay is the pause between the end of a try and the next one. With 0, the pauses between Retries
 	// double from 1 s up to a minute, but the retry after the first lost try begins at once.
 	RetryDelay time.Duration
-	// Finished, if not nil, gets the final record of a scheduled time or of a run by hand, with its output: the
-	// job is done, or has failed or was lost for good. Only the host that has made the record final calls it,
-	// at most once, after it has given the seat back. Its context does not end with that of the call, so Finished
-	// must limit its own time. The call waits for it. If other hosts may still try a failed job, the call first
-	// gives them a heartbeat and a few seconds.
+	// Finished, if not nil, gets the final record of a scheduled time or of a run by hand, with its output. A record is
+	// final when the job is done, or when it has failed or was lost and no further try follows. If a try is left that only
+	// another host can take, this host waits a heartbeat and a few seconds for that try to begin, and otherwise makes the
+	// record final.
+	//
+	// Only the host that has made the record final calls Finished, after the end of its term. So Finished is called at most
+	// once for each record, unless the store loses that record, and not at all if the host dies first. Do waits for
+	// Finished, and does not cancel its context, so Finished must limit its own time.
 	Finished func(context.Context, Record)
-	// WaitTimeout is how long the job may take to begin, on any host. By default it has until the
-	// next scheduled time, which is the limit in any case. If a dead host holds the job's seat, the
-	// call may wait a TTL longer: see store.AwaitOverdue.
+	// WaitTimeout is how long the job may take to begin, on any host. After that the call returns [ErrMissed]. By default
+	// the job has until the next scheduled time, which is the limit in any case. If a dead host still leads the job's
+	// election, the call may wait for that host's lease to end, and then for another WaitTimeout; see store.AwaitOverdue.
 	WaitTimeout time.Duration
-	// Timeout is how long a run may take; 0: no limit. Then the context of the function ends with
-	// the cause [ErrTimeout], and the run has failed, whatever the function returns. If the function
-	// does not return, it keeps the job from running elsewhere, and Job.Failed reports it after 5 s.
+	// Timeout is how long a run may take; 0 means no limit. At the limit, the context of the function ends with the cause
+	// [ErrTimeout], and the run has failed, whatever the function returns. A function that does not return keeps the job
+	// from running elsewhere, and [Job.Failed] reports it after 5 s. If the term is lost before the function returns, the
+	// run is lost, and another host can repeat it.
 	Timeout time.Duration
-	// Previous is the record that an earlier call of Do has returned for this job, or zero. If it is an ended run for
-	// the same scheduled time, and the store has lost it, it still counts, and the call writes it again.
+	// Previous is the record that an earlier call of Do has returned for this job, or zero. It protects against a store
+	// that loses data. If Previous shows an ended run for the same scheduled time, and the store lacks that record, Do
+	// writes the record again and acts as if it had found it there.
 	Previous Record
 	// Host names this host, in records and for drains: after tenure.Drain with this name the call
 	// leaves the job to other hosts, but a run that has begun goes on. All calls on a host can share
@@ -110,17 +123,24 @@ type Options struct {
 	// zone, the store has no room for the schedule or the output, or it has lost a pause or a drain.
 	// It must be safe for concurrent use. Without it, the member's Logger gets these problems.
 	Warn func(error)
-	// Waiting, if not nil, is called once, when the call has read the store and has found that the
-	// job may still need this host.
+	// Waiting, if not nil, tells you that this host now stands by to run the job or to take it over, for example for a line
+	// in your log. It is called once, after the first read of the store, unless that read shows that nothing is left to do
+	// for the scheduled time.
 	Waiting func()
 	// Member has the settings of the member that campaigns and runs the job for this call. The member
 	// exists only for that time. Its ID must not be that of another call that may still run, so it is
 	// best left empty. With History, only terms in which the job has run are recorded.
 	// Without a TTL, the member has one of 30 s and a heartbeat of 3.3 s, so a run outlasts an outage of the store of 22 s.
 	//
-	// A call that waits has no session, so it is no deputy, and PeerListen gives a warning. It takes the seat only after Health has
-	// succeeded. If the store refuses its first read, the call returns the store's error, whatever the RefusalLimit.
-	// After a crash, the ID or the LockFile frees the seat at once. The repeat still waits about half a TTL for a late result.
+	// While a call waits for another host, it has no member. So some settings act differently here:
+	//
+	//   - PeerListen gives a warning, because a waiting call cannot watch the running host as its deputy.
+	//   - Health must succeed before the call campaigns for a run.
+	//   - RefusalLimit does not apply to the first read. If the store refuses that read, the call returns the store's
+	//     error.
+	//   - A fixed ID or a LockFile lets a program that restarts after a crash end its old term without waiting for the TTL.
+	//     It still waits about half a TTL before it repeats the run, because the host of a run that looks lost gets that
+	//     time to record a result.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time

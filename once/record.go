@@ -35,7 +35,7 @@ type Record struct {
 	// Began and Ended come from the clock of the member's host, and are for people to read.
 	Began, Ended time.Time
 	Error        string // why the run has failed, or was lost if that is known; only the beginning, if it is long
-	// Host is Options.Host of the call that ran the job. Records of earlier releases have none.
+	// Host is Options.Host of the call that ran the job. It is empty if the record names no host.
 	Host string
 	// ExitCode is that of a failed run whose function returned an [ExitError].
 	ExitCode int
@@ -44,7 +44,7 @@ type Record struct {
 	ByHand   bool // [Now], [Again] or [Request] started the run
 	TimedOut bool // the run has failed because it reached Options.Timeout; in a [Job] also if it still runs 5 s later
 	// Tries counts the runs for this time, with this one. It leaves out earlier runs that an orderly stop has cut off, or
-	// that could not start. Records of earlier releases have 0.
+	// that could not start. It is 0 if the record has no count.
 	Tries int
 	Note  string // from [Run.Note], or of a hook that has failed; only the beginning, if it is long
 

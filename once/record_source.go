@@ -32,7 +32,8 @@ type Source struct {
 	File    string `json:"file,omitempty"`
 	Line    int    `json:"line,omitempty"`
 	Command string `json:"command,omitempty"` // for people to read; nothing runs it
-	// ID identifies a task whose Name is derived, and may change. The task keeps the job that has its ID.
+	// ID is a stable identity for a task whose Name is generated and may change. If the store has a job with this ID, the
+	// task continues that job under its old name.
 	ID string `json:"id,omitempty"`
 	// Digest is a short digest of all that the task does. Schedulers warn if theirs differ for one job.
 	Digest string `json:"digest,omitempty"`

@@ -13,7 +13,7 @@ import (
 
 // Earlier returns the runs for the same time that this one has followed, the oldest first: the first one and the last four, or fewer in
 // a small store. Each has failed or was lost. It has its host, its times, the number of its try, the beginning of its error, and the
-// end of its kept output. Members of earlier releases do not pass them on.
+// end of its kept output.
 func (r Record) Earlier() []Record {
 	var runs []Record
 	for _, s := range r.starts() {

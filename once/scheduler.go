@@ -27,9 +27,9 @@ type Task struct {
 	Retries                          int
 	RetryDelay, WaitTimeout, Timeout time.Duration
 	Finished                         func(context.Context, Record)
-	// Missed, if not nil, gets the scheduled times that have got no run, whatever the cause. At most one replica gets
-	// each time: when the time can run no more, the store answers, and the job is not paused. Like Finished, it
-	// must limit its own time.
+	// Missed, if not nil, gets the scheduled times that have had no run, whatever the cause. At most one replica gets each
+	// time. A time is reported when no run can begin for it any more. The report waits while the store is unavailable or
+	// the job is paused. Like Finished, Missed must limit its own time.
 	Missed func(context.Context, Missed)
 	// CatchUp runs the job for its latest time, if that time passed while no scheduler ran.
 	// By default such a time is skipped, unless it is less than a minute ago. Times
@@ -48,18 +48,28 @@ type SchedulerOptions struct {
 	Member tenure.Options
 	// Host is as in [Options].
 	Host string
-	// Scope names the set of tasks. Schedulers with different scopes share no job: a new job gets the name
-	// SCOPE/NAME, and an existing one without a scope is adopted if its Source.Digest is the same or empty. A
-	// scheduler retires the jobs of its scope that no live scheduler has. A scope has no slash.
+	// Scope names this set of tasks, so that several services can use the same task names in one store. Schedulers with
+	// different scopes share no job, and a new job gets the name SCOPE/NAME. A scope must not contain a slash.
+	//
+	// You can add a scope later. If the store already has a task's job without a scope, the scheduler takes that job into
+	// its scope, with its name and its records. But if that job has a Source.Digest that differs from the task's, it counts
+	// as other work, and the task gets a new job.
+	//
+	// A scheduler retires each job of its scope for which no live scheduler has a task; see [Job.Retired].
 	Scope string
 	// Grace is how long running jobs may go on after the context of Run has ended. A job that takes longer is cancelled, and
-	// another replica repeats it. Keep the grace below the time after which the process is killed: 30 s in Kubernetes, and 10 s in
+	// another replica may repeat it. Keep the grace below the time after which the process is killed: 30 s in Kubernetes, and 10 s in
 	// Docker. Default 20 s. To cancel jobs at once, set time.Nanosecond.
 	Grace time.Duration
-	// Ended, if not nil, gets what Do would return, when a scheduled time needs this scheduler no more.
-	// So it also gets the runs of other hosts: compare Record.Member with Member.ID. It is not called for
-	// skipped times, or for times that still wait when the scheduler stops. Ended and Warn get the name of
-	// Run.Job, and must be safe for concurrent use. Without Ended, the member's Logger gets the errors.
+	// Ended, if not nil, is called when this scheduler has finished with a scheduled time: the job has run, here or on
+	// another host, and no try is left for this scheduler; or the time was missed. Ended gets the record and the error that
+	// [Do] would return. To recognize the runs of this scheduler, compare Record.Member with Member.ID.
+	//
+	// Ended is not called for a time that was skipped (see [Task.CatchUp]). When the scheduler stops, Ended is called for
+	// an unfinished time only if its last try ran here; another replica may still repeat that try.
+	//
+	// Ended and Warn get the job's name as in Run.Job, and must be safe for concurrent use. Without Ended, the member's
+	// Logger gets the errors.
 	Ended func(job string, r Record, err error)
 	// Warn is as in [Options]. The job is empty if the problem concerns all jobs.
 	Warn func(job string, err error)
@@ -120,9 +130,11 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 	return &Scheduler{st: st, opts: opts, sessionless: memberapi.SessionlessOf(st, opts.Member), invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
 }
 
-// Set replaces all tasks, before or during Run. Running jobs go on, also those that are not in tasks. Times
-// that wait, also for a retry, get the new task. The job of a task that is gone retires when no live scheduler has it.
-// A schedule need not have a past or a next time. Errors: tenure.ErrInvalid, after which the old tasks stay.
+// Set replaces all tasks, before or during Run. A run that has begun goes on with its old task, even if that task was
+// removed. A run or a retry that has not begun yet uses the new task. The job of a removed task retires when no live
+// scheduler has that task. Set also accepts a schedule whose times all lie in the future, or all in the past.
+//
+// Errors: tenure.ErrInvalid, after which the old tasks stay.
 func (s *Scheduler) Set(tasks []Task) error {
 	tasks = append([]Task{}, tasks...)
 	names := map[string]bool{}
@@ -197,10 +209,15 @@ func (s *Scheduler) warn(job string, err error) {
 	}
 }
 
-// Run runs the tasks until ctx ends. A job that was already due then still begins, unless another replica can
-// take it; SchedulerOptions.Warn reports if it cannot begin. No other job begins. The contexts of running jobs end
-// after SchedulerOptions.Grace. Such a run is lost, so another replica may repeat it. Run returns nil when
-// all jobs have returned. It outlasts lost sessions and outages of the store, also at its start.
+// Run runs the tasks until ctx ends. It outlasts lost sessions and outages of the store, also at its start.
+//
+// When ctx ends, running jobs get SchedulerOptions.Grace to finish, and then their contexts end. A run that is
+// cancelled in this way is lost, so another replica may repeat it. Run returns nil when the functions of all jobs have
+// returned, so a function that hangs keeps Run from returning.
+//
+// No job begins after the end of ctx, with one exception. If a job's scheduled time has already come, and no other
+// replica can take the job, this scheduler still starts it, so that the shutdown does not skip a run.
+// SchedulerOptions.Warn reports such a job if it cannot begin.
 //
 // Errors: those of tenure.Join and tenure.Member.Close that another try cannot fix, and tenure.ErrInvalid
 // if Run is running already.

@@ -21,8 +21,8 @@ var ErrNoJob = errors.New("once: no such job")
 // Job is what the store has about a job, judged by the clock of the reader.
 type Job struct {
 	Name string
-	// Schedule and Zone are those that a host has recorded last; see [Describe]. They are empty if the schedule is from
-	// outside this package, or if all hosts are of a release that records none.
+	// Schedule and Zone are those that a host has recorded last; see [Describe]. They are empty if no host has recorded a
+	// schedule, or if the schedule comes from neither [Parse] nor [Every].
 	Schedule, Zone string
 
 	// Runs has the runs of the last 50 scheduled times and the last 10 of Now, by rising time. The last 3 that have failed, the last 3
@@ -35,21 +35,26 @@ type Job struct {
 	Next time.Time // the next scheduled time; zero if it is unknown
 	// Due is the first scheduled time after the last run. It is in the past while a run is awaited, and zero if it is unknown.
 	Due time.Time
-	// Late means that Due has passed by more than an allowance, also if an earlier run still goes on. The allowance is the
-	// interval of the schedule, but at least 5 s and at most 2 min. With Every, hosts may start at any point of a period,
-	// so the delay of the last run is added. A paused job is never late. A run by hand ends the lateness.
+	// Late means that Due has passed by more than an allowance, even if the cause is an earlier run that still goes on. The
+	// allowance is the interval of the schedule, but at least 5 s and at most 2 min. A paused job is never late. A run of
+	// [Now] or [Request] ends the lateness.
+	//
+	// With [Every], the allowance grows by the delay with which the last run began, because your own timer may call Do at
+	// any point of a period. For example, an hourly job that last began at 10:20 is late after 11:22.
 	Late bool
-	// Missed has the last 50 scheduled times without a run, in rising order. A time counts when it has passed by more than the
-	// allowance, or a later one has a run. It goes back no further than Runs, once older records have been deleted.
+	// Missed has the last 50 scheduled times without a run, in rising order. A time is listed when it has passed by more
+	// than the allowance of Late, or when a later time has a run. It leaves the list if it gets a run after all. Once old
+	// records have been deleted, the list goes back no further than Runs.
 	Missed []time.Time
-	// LastMissed is the latest missed time, or zero. If a Scheduler or [ClaimMissed] has seen it, it outlasts Missed.
+	// LastMissed is the latest missed time, or zero. If a Scheduler or [ClaimMissed] has noticed that time, it stays here
+	// even when it has become too old for Missed.
 	LastMissed time.Time
 	Paused     bool // an operator has paused the election of the job, or has moved it to another store
 
 	Source Source // as a [Scheduler] has recorded it last
 	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time.
 	Retired  bool
-	Replicas []string  // the hosts of the live schedulers that have the job, sorted; those of earlier releases do not tell
+	Replicas []string  // the hosts of the live schedulers that have the job, sorted
 	RetryAt  time.Time // when the last scheduled run is tried again, also after a run by hand; zero unless a retry is awaited
 	// Refused has the reason of each host in Replicas that keeps outdated tasks; see [Scheduler.Refuse].
 	Refused map[string]string

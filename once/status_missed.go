@@ -22,9 +22,12 @@ type Missed struct {
 	Reason string      // for people: the times, and the cause as far as it is known
 }
 
-// ClaimMissed returns the missed times of a job that no host has reported yet, and marks them as reported. So at most one
-// caller gets each time. Call it after [Do]; a Scheduler has Task.Missed instead. A time counts 5 s after the next one, or
-// when a later one has a run. The times of a pause count after its end. ClaimMissed waits up to 10 s for the store.
+// ClaimMissed returns the missed times of a job that no host has reported yet, and marks them in the store as reported.
+// So at most one caller gets each time. Call it after [Do]; a Scheduler has Task.Missed instead.
+//
+// ClaimMissed returns a time only when no run can begin for it any more: 5 s after the following scheduled time, or as
+// soon as a later time has a run. [Job.Missed] can show the time earlier. While the job is paused, ClaimMissed returns
+// nothing, and leaves the missed times to a call after the pause. It waits up to 10 s for the store.
 //
 // Errors: tenure.ErrInvalid, and those of the store and of ctx.
 func ClaimMissed(ctx context.Context, st store.Store, job string) (m Missed, err error) {

@@ -25,8 +25,9 @@ const requestTTL = 5 * time.Second
 // Request makes one live [Scheduler] run a job by hand, at most once, with its own task. The store carries only the name of
 // the job. If the job runs, the request waits for the end of that run.
 //
-// Request returns the record when the run has begun or, with wait, when it has ended. A run that has failed or was lost is no
-// error. The end of ctx or of this process withdraws the request, but a run that has begun goes on.
+// Request returns the record when the run has begun or, if wait is true, when it has ended. A run that has failed or
+// was lost is no error. The end of ctx withdraws the request. If this process dies, the request expires after about
+// 5 s. In both cases a run that has begun goes on.
 //
 // Errors: [ErrNoJob], [ErrNoReplica], tenure.ErrPaused, [ErrMissed] if the store has dropped the request,
 // tenure.ErrInvalid, and those of the store and of ctx. The record is not zero if the run is known to have begun.

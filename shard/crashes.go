@@ -39,7 +39,7 @@ type crash struct {
 	until time.Time // the end of the report
 }
 
-// crashes counts the deaths of holders. The lock of the mirror guards it.
+// crashes counts the deaths of holders. The lock of the mirror protects it.
 type crashes struct {
 	streaks  map[string]crashStreak // by shard
 	reported map[string]crash

@@ -1,8 +1,10 @@
 // Package shard divides work among the replicas of a service. Use it when one leader cannot do all the
 // work, but each part, such as a tenant or a partition of a queue, needs a single owner.
 //
-// The parts are the shards of a group. They are spread evenly over the live members, and move only
-// when they must. Each shard has one holder at a time, and a fencing token.
+// The parts are the shards of a group. They are spread evenly over the live members. A shard stays with its member
+// unless there is a reason to move it, such as an uneven spread, repeated failures or an operator's order. Each shard
+// has at most one holder at a time. The time for which a member holds a shard is a [Term], and each term has a fencing
+// token.
 //
 // Every replica calls [Run], which calls your function for each shard that the replica gets:
 //
@@ -11,9 +13,9 @@
 //			return consume(ctx, t.Index()) // return when ctx ends
 //		})
 //
-// When a shard must move, its context ends, and the next holder starts after your function has
-// returned. If the holder is frozen, cut off or deposed, the next one may start before that. So write
-// with [Term.Commit], or let your database check [Term.Token].
+// When a shard must move, the context of your function ends, and the next holder starts after the function has
+// returned. The next holder may start before that if the old one is frozen, is cut off from the store, is deposed, or
+// is closed while the function hangs. So write with [Term.Commit], or let your database check [Term.Token].
 //
 // # Kinds of groups
 //

@@ -18,7 +18,7 @@ import (
 //	healthy -> failing   the function returns an error or panics; the holder writes a failure record
 //	failing -> healthy   a call returns nil or lasts for a while, or the shard is removed; the record is deleted
 //	failing -> watched   the back-off is over, but earlier calls have failed later than that; see streak.go
-//	any     -> stuck     the function outlasts the drain time; the holder names the shard in its own key until it returns
+//	any     -> stuck     the function outlasts DrainTimeout; the holder names the shard in its own key until it returns
 //
 // The record also names the members that have given the shard up, after failures, Resign or Depose. The planner
 // prefers others.

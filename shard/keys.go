@@ -112,7 +112,7 @@ type memberRecord struct {
 	Leaving  bool   `json:"leaving,omitempty"`
 	Level    int    `json:"level,omitempty"`
 	Slots    bool   `json:"slots,omitempty"` // it runs with Options.Slots
-	// Stuck has the end of each term whose function has outlasted the drain time, by shard.
+	// Stuck has the end of each term whose function has outlasted DrainTimeout, by shard.
 	Stuck map[string]time.Time `json:"stuck,omitempty"`
 	// Crashing has the shards whose holders keep dying; see crashes.go.
 	Crashing map[string]crash `json:"crashing,omitempty"`

@@ -46,7 +46,9 @@ type Map struct {
 
 // Follow reads a group, and returns a Map that follows it until ctx ends or Close is called. It needs no member and no lease.
 // The group may be created later: until then no shard has a holder, and [Map.Err] returns [ErrNoGroup].
-// If all members are dead, a new handle on the store can show them for one TTL.
+//
+// Some stores end a lease only after a client has watched it for a whole TTL. So if all members are dead and st was
+// just opened, the Map can still show them as holders for one TTL.
 //
 // Errors: [tenure.ErrInvalid], and those of the store and of ctx in the first read. [store.Await] waits for a store that is away.
 func Follow(ctx context.Context, st store.Store, group string) (*Map, error) {

@@ -13,12 +13,14 @@ import (
 )
 
 // Transfer moves a shard to the member with the ID to, and waits until that member has it. The present term ends with
-// [tenure.ErrTransferred], and the next begins when its function has returned. The planner then evens out the members with
-// other shards. A transfer to the holder does nothing. If ctx ends first, the order stays.
+// [tenure.ErrTransferred], and the next term begins when the old holder's function has returned. If that function
+// hangs, the transfer waits; [Depose] ends the wait. The planner then moves other shards to even out the members. A
+// transfer to the present holder does nothing. If ctx ends during the wait, the transfer stays in the store and can
+// still take effect.
 //
-// Errors: [ErrNoGroup]; [tenure.ErrPaused]; [tenure.ErrNotCandidate] if the member is absent, leaves or is at its Max;
-// [tenure.ErrWentElsewhere]; [tenure.ErrInvalid] for an unknown shard, or if the holder, the target or the planner runs a release
-// without orders; and those of the store and of ctx.
+// Errors: [ErrNoGroup]; [tenure.ErrPaused]; [tenure.ErrNotCandidate] if the target is absent, is leaving or is at its
+// Max; [tenure.ErrWentElsewhere]; [tenure.ErrInvalid] for an unknown shard, or if the holder, the target or the planner
+// must be upgraded to support transfers; and those of the store and of ctx.
 func Transfer(ctx context.Context, st store.Store, group, shard, to string) error {
 	return failedShard("transfer shard", group, shard, sendOrder(ctx, st, group, shard, func(g reading, o *order) (bool, error) {
 		if _, ok := g.index(shard); !ok {
@@ -46,12 +48,13 @@ func Transfer(ctx context.Context, st store.Store, group, shard, to string) erro
 }
 
 // Depose ends the term of a shard with [tenure.ErrDeposed], and waits until the holder has given the shard back. The
-// holder does that when the function has returned, or after its TTL. So a function that hangs may still run beside the
-// next term, and only a fence keeps it from writing. The planner prefers another member. If ctx ends first, the order stays.
+// holder does that when its function has returned, or after a little more than one TTL. So a function that hangs may
+// still run beside the next term, and only a fence keeps it from writing. The planner prefers another member for the
+// next term. If ctx ends during the wait, the order stays in the store and can still take effect.
 //
-// Errors: [ErrNoGroup]; [tenure.ErrPaused]; [tenure.ErrNoLeader] if the shard has no holder; [tenure.ErrChanged] if another term
-// has begun meanwhile; [tenure.ErrInvalid] for an unknown shard, or if the holder runs a release without orders; and those of
-// the store and of ctx.
+// Errors: [ErrNoGroup]; [tenure.ErrPaused]; [tenure.ErrNoLeader] if the shard has no holder; [tenure.ErrChanged] if
+// another term has begun meanwhile; [tenure.ErrInvalid] for an unknown shard, or if the holder must be upgraded to
+// support Depose; and those of the store and of ctx.
 func Depose(ctx context.Context, st store.Store, group, shard string) error {
 	var first store.Revision
 	return failedShard("depose shard", group, shard, sendOrder(ctx, st, group, shard, func(g reading, o *order) (bool, error) {

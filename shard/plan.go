@@ -35,7 +35,7 @@ type inputs struct {
 	quarantined map[store.LeaseID]int   // members on which most shards have failed, and how many they may try now
 	homes       []home
 	maxMoves    int // 0: no limit
-	maxOps      int // conditions and writes in a commit, including the guard of the planner's term; 0: no limit
+	maxOps      int // conditions and writes in a commit, including the condition of the planner's term; 0: no limit
 	maxNamed    int // shards that a plan may name
 }
 
@@ -110,7 +110,7 @@ func (s *state) newDraft(o inputs) *draft {
 	}
 	r.vacant, r.ops = r.free, 2*r.free
 	if o.maxOps > 0 {
-		r.ops = max(o.maxOps-3, 2) // the spec, the plan and the guard take the others
+		r.ops = max(o.maxOps-3, 2) // the spec, the plan and the term's condition take the others
 	}
 	if s.stored.Slots { // the job of a removed slot counts until it has stopped
 		r.vacant = max(s.spec.Len()-len(s.seats), 0)
@@ -340,7 +340,7 @@ func prefer(a, b bool) int {
 	return 1
 }
 
-// tx returns the transaction of a decision, as seen through tenure.Data, without a guard. It requires that the seats are absent,
+// tx returns the transaction of a decision, as seen through tenure.Data, without the term's condition. It requires that the seats are absent,
 // and that the spec, the plan and the receivers' keys are as in the state.
 func (s *state) tx(d decision) store.Tx {
 	tx := store.Tx{

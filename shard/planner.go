@@ -89,7 +89,7 @@ func (p *planner) decide() (tx store.Tx, version int, again <-chan time.Time) {
 	return tx, m.version, again
 }
 
-// send commits tx under the guard of the term. tenure.Commit would not do, because the pause lies outside of tenure.Data.
+// send commits tx on the condition that the term is current. tenure.Commit would not do, because the pause lies outside of tenure.Data.
 func (p *planner) send(ctx context.Context, tx store.Tx, version int) error {
 	tx.If = append(tx.If, store.ModifiedAt(keyspace.SeatKey(p.group), p.term.Token()))
 	tx.Else = []string{p.pauseKey}

@@ -23,8 +23,9 @@ import (
 // DefaultSettle is the default of Options.Settle.
 const DefaultSettle = 30 * time.Second
 
-// ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options, or from those
-// that the member remembers. The warnings that the store has lost the shards or the pause match it, too.
+// ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options, or from those that
+// the member remembers. A member also warns if the store has lost a group's shards or its pause, for example in a
+// restore. Those warnings have their own texts, but errors.Is matches them with ErrSpecDiffers.
 var ErrSpecDiffers = errors.New("shard: the stored shards differ from this member's")
 
 // lossError is a warning that the store has lost data. It matches ErrSpecDiffers, because programs test for that, but lacks its text.
@@ -38,10 +39,12 @@ type Options struct {
 	// others gets the warning [ErrSpecDiffers]. [Set] changes them.
 	Count int
 	Names []string
-	// Slots is the number of members that may work at a time. Each holds at most one slot, and the others wait in line. A
-	// member that starts with fewer slots than the group has lowers the stored number; in a paused group it first waits for
-	// the end of the pause, with the warning [tenure.ErrPaused]. With more, it gets the warning [ErrSpecDiffers]; [Set] raises the
-	// number. A group has either slots or shards.
+	// Slots is the number of members that may work at a time. Each member holds at most one slot, and the others wait for a
+	// free one. A group has either slots or shards.
+	//
+	// If this value differs from the stored number, the lower one wins. A member with a lower value stores that value when
+	// it starts. If the group is paused, it first waits for the end of the pause, with the warning [tenure.ErrPaused]. A
+	// member with a higher value gets the warning [ErrSpecDiffers]. To raise the number, call [Set].
 	Slots int
 	// Weight is this member's share: with a weight of 2 it holds twice as many shards as a member with 1. Default 1, at
 	// most [MaxWeight].
@@ -49,17 +52,22 @@ type Options struct {
 	// Max is the most shards that this member holds at a time. Shards for which no member has room stay without a holder.
 	// Default: no limit.
 	Max int
-	// MaxMoves is the most shards that move from live holders at a time, to even out the members. A move counts until its
-	// new term is Settle old. Shards without a holder never wait. The planner's value counts. Default: no limit.
+	// MaxMoves is the most shards that move from live holders at a time, to even out the members. A move counts against
+	// this limit until the new holder has had the shard for Settle. The limit does not apply to shards without a holder.
+	// The group uses the value of the member that is the planner. Default: no limit.
 	MaxMoves int
-	// Settle is how long a member must be in the group before shards are taken from live holders for it. It gets free
-	// shards at once. So a rolling restart moves a shard once, and a member in a crash loop takes nothing from the others.
-	// While no member is older than Settle, the group balances at once. A group without holders first waits until no
-	// member has joined for about a second, at most for 5 s or Settle. The planner's value counts, so give all members
-	// the same. Default 30 s.
+	// Settle is how long a new member must be in the group before the planner takes shards from other members for it.
+	// Shards without a holder can go to the new member before that. So a rolling restart moves a shard once, and a member
+	// in a crash loop takes nothing from settled members. The group uses the planner's value, so give all members the same.
+	// Default 30 s.
+	//
+	// Two rules help when all members start together. If no shard has a holder, the planner waits for further members
+	// before it gives out shards: until none has joined for about a second, but no longer than the shorter of 5 s and
+	// Settle. And while all members are newer than Settle, the planner evens them out without waiting.
 	Settle time.Duration
-	// DrainTimeout is how long a function may take to return after its term has ended. After that it is reported, and
-	// keeps its shard until it returns. Default 30 s.
+	// DrainTimeout is how long your function may take to return after its term has ended. After that, Warn and
+	// [Status.Troubles] report the shard as stuck. The timeout does not free the shard: the member keeps it until the
+	// function returns, the member's lease ends, or you call [Depose]. Default 30 s.
 	DrainTimeout time.Duration
 	// Warn, if not nil, gets the problems that do not end Run: [ErrSpecDiffers], errors and panics of your function,
 	// [tenure.ErrDrainTimeout], [tenure.ErrCorrupt], and [store.ErrTooLarge] if the store is full. It is called like the
@@ -96,27 +104,44 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// Run makes m a member of a group, and calls work for each shard that it gets, each on a goroutine of its own. It creates
-// the group if necessary. The context of work ends with the shard's term. The next holder starts only after work has
-// returned, unless the cause is [tenure.ErrLost].
+// Run makes m a member of a group, and calls work for each shard that m gets, each on a goroutine of its own. It
+// creates the group if necessary. The context of work ends with the shard's term. The next holder starts only after
+// work has returned, with these exceptions:
 //
-// If work returns, fails or panics while its term lasts, it is called again with the same term. The pause is about a second
-// after nil, and grows from 100 ms to a minute with each error, over all terms and members. After three errors the shard goes
-// to another member, if one has room and has not given it up lately. Once the pause exceeds about 10 s, one error is
-// enough, and any member will do. [Term.Resign] gives a shard back at once.
-// [Status.Troubles] shows a failing shard until a call returns nil, or has lasted for a while: twice as long as the last
-// failed one, from 10 s to a minute. After three failures in a row, each within 15 minutes, the limit of a minute no longer applies.
+//   - The term is lost (see [tenure.ErrLost]), for example because the lease of m has ended, or through [Depose]. That
+//     can also happen while work is still stopping after a clean end. [Term.Cause] then keeps the first cause.
+//   - m is closed, and work does not return within Options.DrainTimeout. The shard is then free when the lease of m
+//     ends.
+//
+// If work returns, fails or panics while its term lasts, Run calls it again with the same term. To give the shard back
+// instead, call [Term.Resign] and return. After nil, the next call comes within about a second. After an error or a
+// panic, Run waits for a back-off that doubles with each failure, from 100 ms up to a minute. The back-off belongs to
+// the shard, so the next holder continues it.
+//
+// After three failures in a row in one term, the shard moves to another member, if one has room and has not given this
+// shard up lately. Once the back-off has grown beyond about 10 s, the shard moves after every failure, even to a member
+// on which it has failed before.
+//
+// [Status.Troubles] shows the shard as failing until a call of work returns nil, or has run for long enough to count as
+// healthy. That takes twice as long as the last failed call ran, but at least 10 s and at most a minute. After three
+// failures in a row, each within 15 minutes, it can take up to 30 minutes, so that work which fails every few minutes
+// stays visible.
 //
 // A member that is drained or unhealthy gives its shards back, and joins again when that is over. While the election with the
 // group's name is paused, holders keep their shards, and no shard gets a new holder. If the store is emptied, the
 // members write the pause again, or warn that it is lost.
 //
-// The options of m apply. With tenure.Options.History, m records no terms of shards.
-// A new member or campaign counts as healthy until its check has failed for Options.HealthGrace.
+// The [tenure.Options] of m apply to its shards too, except that History records no terms of shards. If m has a Health
+// check, it can get shards before that check has succeeded: it counts as healthy until the check has failed for
+// [tenure.Options.HealthGrace].
 //
-// Run returns when ctx ends or m is closed, after all calls of work have returned and the shards are given back. If the store
-// is away, a holder or planner without a deputy tries until its session has ended. For any other member Run returns after about a
-// second, and m goes on leaving the group until it is closed.
+// Run returns when ctx ends or m is closed, after all calls of work have returned and the shards are given back. If
+// work hangs, Run goes on waiting after the end of ctx. Only closing m limits that wait, to Options.DrainTimeout.
+//
+// If the store is unavailable at that time, a member that holds shards or is the planner keeps trying to hand them over
+// until its session has ended. Run does not wait that long if m has nothing to hand over, or if m has a deputy, which
+// is a peer that ends its lease when it is gone (see [tenure.Options.PeerListen]). Run then returns after about a
+// second, and m keeps trying to remove its keys in the background until it is closed.
 //
 // Errors: that of ctx; [tenure.ErrClosed]; [tenure.ErrInvalid], also if the name belongs to an election or a job;
 // [tenure.ErrAlreadyCandidate] if m runs this group already; [tenure.ErrDrainTimeout] if Close has stopped waiting for work;
@@ -127,7 +152,7 @@ func Run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 
 // Holding returns the term in which m holds the shard of a key now; see [Spec.Of]. It returns false if m does not hold that
 // shard, or does not run the group. A handler calls it before it serves a key, because the sender's [Map] may lag behind.
-// It sends no request. The term can end at any time, so work under its context, and give its token to what you write to.
+// It sends no request. The term can end at any time, so work under its context, and fence your writes with its token.
 func Holding(m *tenure.Member, group, key string) (*Term, bool) {
 	found, _ := runs.Load(runKey{m, group})
 	r, ok := found.(*runner)

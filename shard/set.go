@@ -30,10 +30,13 @@ const requestTimeout = 10 * time.Second
 
 // Set creates a group, or changes its shards while the members run.
 //
-// If the count changes, keys belong to other shards. So all shards stop before any starts again. If names are added or
-// removed, the other shards go on, except for those that must move to keep the members even. In a group with slots, Count
-// is their new number: free slots go first, and then those with the newest terms. A group cannot switch between a count
-// and names: stop its members, and [Delete] it first.
+// If the count changes, keys belong to other shards. So the terms of all shards end, and no shard starts again until
+// all are free. [Run] lists the cases in which a shard becomes free while its function still runs. If names are added
+// or removed, the other shards go on, except for those that must move to keep the members even. A group cannot switch
+// between a count and names: stop its members, and Delete it first.
+//
+// In a group with slots, spec.Count is the new number of slots. To lower the number, Set first removes free slots, and
+// then the slots whose terms began last.
 //
 // While the group is paused, removed shards stop, and added ones wait. A new count would stop all shards for the rest of
 // the pause, so Set refuses it with [tenure.ErrPaused].

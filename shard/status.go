@@ -18,8 +18,8 @@ import (
 type Status struct {
 	Group string
 	Spec  Spec // empty if it cannot be read
-	// Slots says that the group has slots; see Options.Slots. Spec.Names has their numbers. Slots that
-	// only members of an older release use have a Spec.Count instead, and all stop when it changes.
+	// Slots says that the group has slots; see Options.Slots. Spec.Len returns how many. Although [Set] takes a count, Spec
+	// normally lists the slots by number in Names, because the numbers can have gaps after slots were removed.
 	Slots bool
 	// Troubles has the shards that are failing or stuck, sorted by name. Its length is limited: a group records about 1,024
 	// failing shards, or 64 over a small store, and each member 64 stuck ones.
@@ -37,8 +37,8 @@ type Trouble struct {
 	Shard string
 	// Member is the member on which the shard is stuck, or has failed last. A failing shard may have moved since.
 	Member string
-	// Stuck says that the term has ended, and that its function has outlasted the drain time. After [Depose], another member
-	// may hold the shard meanwhile.
+	// Stuck says that the term has ended, and that its function has not returned within Options.DrainTimeout. After
+	// [Depose], another member may hold the shard meanwhile.
 	Stuck bool
 	// Since is the time of the first failure in a row, or the end of the stuck term, by the clock of the holder.
 	Since time.Time
@@ -82,7 +82,8 @@ func groupQuery(group string) store.Query {
 	return store.Query{Keys: []string{keyspace.SeatKey(group), keyspace.PauseKey(group)}, Prefixes: []string{storeKey(keyspace.GroupOf(group))}}
 }
 
-// Groups asks the store for all groups, in one request, and sorts them by name. Errors as of [Read], except for ErrNoGroup.
+// Groups asks the store for all groups, in one request, and sorts them by name. It returns the same errors as [Read],
+// except for ErrNoGroup.
 func Groups(ctx context.Context, st store.Store) ([]Status, error) {
 	if st == nil {
 		return nil, failed("list shards", "", errNilStore)
@@ -94,8 +95,8 @@ func Groups(ctx context.Context, st store.Store) ([]Status, error) {
 	return statuses(l)
 }
 
-// IsPart reports whether an election belongs to one of the groups: it elects the planner, or a member holds its shards in
-// it. Lists of elections leave those out, and show the group instead.
+// IsPart reports whether an election is an internal part of one of the groups. A group uses one election to choose its
+// planner, and one more for each of its members. Use IsPart to leave those out of a list of elections.
 func IsPart(election string, groups []Status) bool {
 	return slices.ContainsFunc(groups, func(g Status) bool {
 		return election == g.Group || strings.HasPrefix(election, keyspace.GroupMembers(g.Group))

@@ -17,8 +17,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Causes of the end of a shard's term, besides those of an election's term. Both are a
-// [tenure.ErrYielded]: the member keeps the shard until its function has returned.
+// Causes of the end of a shard's term, besides those of an election's term. Both match [tenure.ErrYielded], so they are
+// clean ends: the next holder waits for your function to return, as [Run] describes.
 var (
 	// ErrRebalanced: the shard moves to a member that has fewer, or away from one on which it keeps failing.
 	ErrRebalanced = fmt.Errorf("%w: the shard moves to another member", tenure.ErrYielded)
@@ -52,10 +52,13 @@ func (t *Term) Group() string { return t.group }
 // Name returns the name of the shard. In a group with a count, that is its index in decimal.
 func (t *Term) Name() string { return t.name }
 
-// Index returns the number of the shard, from 0 to Count - 1. In a group with names, it is the
-// position of the name when the term began, so two terms can have the same. In a group with slots,
-// it is the number of the slot, which can exceed Count - 1 if the slot has been held, or was
-// transferred, since their number was lowered.
+// Index returns the number of the shard, from 0 to Count - 1.
+//
+// In a group with names, it is the position that the name had when the term began. Positions shift when the names
+// change, so the terms of two shards can have the same index.
+//
+// In a group with slots, it is the number of the slot. A slot that is in use keeps its number when the group shrinks,
+// and also in a transfer. So the index can then be Count or higher.
 func (t *Term) Index() int { return t.index }
 
 // Count returns the number of shards in the group when the term began. A change of the count ends
@@ -73,15 +76,17 @@ func (t *Term) Context() context.Context { return t.ctx }
 // Different shards may have the same token.
 func (t *Term) Token() tenure.Token { return t.token }
 
-// Epoch returns a number that is below all tokens of the group's present count, and above all tokens of earlier counts. A
-// new count moves keys to other shards, so a fence must refuse every token of the group below the highest epoch that it has
-// seen. In a group with names or slots, it is 0.
+// Epoch lets a fence refuse the holders from before a change of the group's count. A new count moves keys to other
+// shards, so it is not enough to compare the tokens of one shard. All tokens from before the change are below the
+// epoch, and all tokens since then are above it. So a fence must refuse every token of the group that is below the
+// highest epoch that it has seen. In a group with names or slots, the epoch is 0.
 func (t *Term) Epoch() tenure.Token { return t.epoch }
 
 // Held implements tenure.Term. It reads the clock, sends no request and allocates nothing.
 func (t *Term) Held() bool { return t.ctx.Err() == nil && t.member.Held() }
 
-// Until returns the time before which no other member can get the shard. Renewals extend it.
+// Until returns the time before which no other member can get the shard, unless this member gives it back. Renewals of
+// the member's lease extend that time. To learn whether the term still lasts, call [Term.Held].
 func (t *Term) Until() time.Time { return t.limit(t.member.Until()) }
 
 // leaseUntil is Until by the lease alone. It limits the requests that the store itself fences.
@@ -125,8 +130,9 @@ func (t *Term) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	return res, nil
 }
 
-// Checkpoint is Commit that also works while the term ends cleanly, until its function has returned. It never works
-// after a cause that is [tenure.ErrLost]. As with [tenure.Checkpoint], ctx may be the term's own context.
+// Checkpoint is like [Term.Commit], but also works after a clean end of the term, until your function has returned. Use
+// it to save progress for the next holder. It never works once the term is lost (see [tenure.ErrLost]), even if the
+// loss follows a clean end. As with [tenure.Checkpoint], ctx may be the term's own context.
 func (t *Term) Checkpoint(ctx context.Context, tx store.Tx) (store.Result, error) {
 	ctx, cancel := termctx.IgnoreEnd(ctx, t.Cause)
 	defer cancel()
