@@ -139,8 +139,8 @@ type Options struct {
 	//   - RefusalLimit does not apply to the first read. If the store refuses that read, the call returns the store's
 	//     error.
 	//   - A fixed ID or a LockFile lets a program that restarts after a crash end its old term without waiting for the TTL.
-	//     It still waits about half a TTL before it repeats the run, because the host of a run that looks lost gets that
-	//     time to record a result.
+	//     It still waits before it repeats the run, about 15 s with the default TTL, because the host of a run that looks
+	//     lost gets that time to record a result.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time

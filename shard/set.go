@@ -33,7 +33,7 @@ const requestTimeout = 10 * time.Second
 // If the count changes, keys belong to other shards. So the terms of all shards end, and no shard starts again until
 // all are free. [Run] lists the cases in which a shard becomes free while its function still runs. If names are added
 // or removed, the other shards go on, except for those that must move to keep the members even. A group cannot switch
-// between a count and names: stop its members, and Delete it first.
+// between a count and names: stop its members, and [Delete] it first.
 //
 // In a group with slots, spec.Count is the new number of slots. To lower the number, Set first removes free slots, and
 // then the slots whose terms began last.
