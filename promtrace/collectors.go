@@ -36,7 +36,7 @@ func newCollectors() *collectors {
 		ended:          counters("tenure_terms_ended_total", "Terms of the member that have ended, by reason.", "election", "reason"),
 		warnings:       counters("tenure_term_warnings_total", "Times that a term was about to end without a renewal.", "election"),
 		failures:       counters("tenure_term_failures_total", "Functions of terms that failed and are called again.", "election"),
-		overruns:       counters("tenure_term_overruns_total", "Functions of ended terms that ran on after their drain time.", "election"),
+		overruns:       counters("tenure_term_overruns_total", "Functions of ended terms that ran on after their stop time.", "election"),
 		standBacks:     counters("tenure_stand_backs_total", "Times that the member stood back because its terms do not last.", "election"),
 	}
 }

@@ -36,7 +36,7 @@
 //	                                              unhealthy, condition_failed or other
 //	tenure_term_warnings_total         counter    terms that were about to end without a renewal
 //	tenure_term_failures_total         counter    functions and commands that failed, and are started again
-//	tenure_term_overruns_total         counter    functions that ran on after their drain time
+//	tenure_term_overruns_total         counter    functions that ran on after their stop time
 //	tenure_stand_backs_total           counter    times that the member stood back because it flaps
 //	tenure_wait_seconds                gauge      the rest of its wait, by cause: failover or loss; absent without a wait,
 //	                                              and with an empty election if all its work waits
@@ -97,7 +97,7 @@
 //	                                                  members ended cleanly, and only as many slots as members wait
 //	tenure_group_working_shards                gauge  those with a holder that are neither failing nor stuck
 //	tenure_group_failing_shards                gauge  their work has failed, and has not lasted since
-//	tenure_group_stuck_shards                  gauge  their work goes on after its drain time
+//	tenure_group_stuck_shards                  gauge  their work goes on after its stop time
 //	tenure_group_members                       gauge
 //	tenure_group_paused                        gauge  1 while the group is paused
 //	tenure_group_wait_seconds                  gauge  by cause, while moves wait after a failover or a loss of data

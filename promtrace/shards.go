@@ -17,7 +17,7 @@ var (
 	groupUnserved = groupDesc("tenure_group_unserved_shards", "Shards without a holder, unless the group is paused or stopped; free slots for which a member waits.")
 	groupWorking  = groupDesc("tenure_group_working_shards", "Shards or slots that have a holder, and are neither failing nor stuck.")
 	groupFailing  = groupDesc("tenure_group_failing_shards", "Shards whose work has failed, and has not lasted since.")
-	groupStuck    = groupDesc("tenure_group_stuck_shards", "Shards whose work goes on after its drain time.")
+	groupStuck    = groupDesc("tenure_group_stuck_shards", "Shards whose work goes on after its stop time.")
 	groupMembers  = groupDesc("tenure_group_members", "Members of the group.")
 	groupPaused   = groupDesc("tenure_group_paused", "1 while the group is paused.")
 	memberShards  = groupDesc("tenure_group_member_shards", "Shards or slots that a member holds.", "member")

@@ -44,7 +44,7 @@ var failures = map[string][]string{
 	"the function hangs, and its session is renewed":              {"TestAMemberThatIsUnwellForATTLHandsItsSeatsOver", "TestAHungLeaderWhoseRenewalsGoOnIsDeposedWithoutAnOverlap"},
 	"terms end again and again":                                   {"TestAMemberThatFlapsStandsBack"},
 	"a `Policy` cannot tell":                                      {"TestAPolicySaysWhoCampaigns"},
-	"the function overruns its drain time":                        {"TestAFunctionThatOverrunsKeepsTheSeatAndIsReported", "TestReleaseOverrunGivesTheSeatUp", "TestCloseIsBoundedWhenAFunctionOverruns"},
+	"the function overruns its stop time":                         {"TestAFunctionThatOverrunsKeepsTheSeatAndIsReported", "TestReleaseOverrunGivesTheSeatUp", "TestCloseIsBoundedWhenAFunctionOverruns"},
 	"the first candidate in line is dead too":                     {"TestEachDeadCandidateInLineCostsAGrace", "TestACandidateThatDoesNotTakeItsTurnIsPassedOver"},
 	"the successor dies while it gets the seat":                   {"TestASeatHandedToACandidateThatHasJustCrashedIsFreeWithinABound"},
 	"a member restarts with the ID that it had":                   {"TestARestartAfterACrashWaitsAndJoins"},

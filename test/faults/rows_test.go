@@ -116,7 +116,7 @@ var rows = []row{
 	{fails: "the function hangs, and its session is renewed", test: "TestAHungLeaderWhoseRenewalsGoOnIsDeposedWithoutAnOverlap"},
 	{fails: "terms end again and again", test: "TestAMemberThatFlapsStandsBack"},
 	{fails: "a `Policy` cannot tell", test: "TestAPolicySaysWhoCampaigns"},
-	{fails: "the function overruns its drain time", test: "TestAFunctionThatOverrunsKeepsTheSeatAndIsReported"},
+	{fails: "the function overruns its stop time", test: "TestAFunctionThatOverrunsKeepsTheSeatAndIsReported"},
 	{fails: "the first candidate in line is dead too", faults: []fault{
 		{name: "two-killed", run: twoKilled},
 		{name: "standby-killed", run: standbyKilled},
