@@ -186,6 +186,7 @@ func TestCronSaysWhyItWaitsForItsStore(t *testing.T) {
 	w.letGo()
 	p.signal(syscall.SIGTERM)
 	p.stderr.await(p, "n: waits for the store to record")
+	p.stderr.await(p, "for up to a day")
 	p.stderr.await(p, "the store has not answered for ")
 	server.Restart() // or the guard would wait for it, too
 }

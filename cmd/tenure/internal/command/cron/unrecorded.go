@@ -51,8 +51,8 @@ func (u *unrecorded) explain(l *log) {
 	for job, r := range runs {
 		if time.Since(r.ended) > recordPatience && !errors.Is(r.Term.Cause(), tenure.ErrResigned) { // it resigns after the record
 			u.remove(job, r.At)
-			l.Warn("stopping", job, "waits for the store to record the end of the run for %s; "+
-				"if this process is killed first, the run counts as lost and may be repeated", r.At.Format(time.RFC3339))
+			l.Warn("stopping", job, "waits for the store to record the end of the run for %s, for up to a day, or until 30s after a given --grace; "+
+				"if a second signal or a kill comes first, the run counts as lost and may be repeated", r.At.Format(time.RFC3339))
 		}
 	}
 }
