@@ -18,10 +18,8 @@ import (
 //   - After a crash: the time that the last renewal took to reach the store; the store's delay in ending
 //     the lease; one watch event, one read and one commit. If the store restarts its leases after a
 //     failover of its own, the whole TTL comes on top again.
-//   - After a clean end: one commit and one watch event. Sometimes the leader must first read the
-//     candidates: if it knows of none that waits, if the term was shorter than a Round or 100 ms, or if it
-//     leads more than 8 elections, because it watches the candidates of only 8. This read runs while the
-//     function stops, so it often costs no time.
+//   - After a clean end: one commit and one watch event. Sometimes the leader must first read the list of
+//     candidates. It does that while its function stops, so the read often costs no time.
 //
 // If the watch event is lost, the successor learns of the change from its next heartbeat. That takes one
 // renewal and one read instead of the event.
@@ -34,9 +32,9 @@ type Bounds struct {
 	// One unanswered heartbeat ends no term if the next one is answered within Trust - 2 x Round, which is at
 	// least TTL/12.
 	//
-	// Round also sets the timeout of other requests, such as those that take a seat or hand it over. That
-	// timeout is max(Round, min(3.3 s, TTL/3)), and grows to three times as much while the store is slow. If
-	// the store needs even longer, no member is elected.
+	// Other requests, such as those that take a seat or hand it over, time out after one Round. If Round is
+	// shorter than 3.3 s, they get 3.3 s, but at most TTL / 3. While the store is slow, the member allows up
+	// to three times as long. If the store needs even longer, no member is elected.
 	Round time.Duration
 	// Outage is the longest outage of the store that a term survives, no matter when the outage begins. The
 	// value assumes that the store otherwise answers at once. For a slow store, subtract twice its response
@@ -61,16 +59,15 @@ type Bounds struct {
 	// If RoundInfo.Took comes close to Patience, terms are in danger. If the store falls silent after quick
 	// answers, terms end after Trust - Round at the earliest, and after Trust at the latest.
 	Patience time.Duration
-	// Crash is the longest time to the next term after the leader's host or network has failed,
-	// or after the leader's process has died unnoticed. If the leader was cut off from the store,
-	// it counts from its last renewal.
+	// Crash is the longest time to the next term after the leader's host or network has failed, or after the
+	// leader's process has died unnoticed. If the leader was cut off from the store, the time counts from its
+	// last renewal. The value assumes that the next candidate is alive. Add a Grace for each dead candidate at
+	// the front of the line.
 	//
 	//	TTL + TTL x Drift + Round
 	//
-	// The TTL passes on the store's clock. The first three candidates in line watch the seat, so the successor
-	// usually acts at once. The formula adds a Round for a successor that learns of the free seat from its
-	// next heartbeat, because its watch has missed the change, or because those three candidates have died,
-	// too. Each dead candidate before the successor adds a Grace.
+	// The TTL passes on the store's clock. The successor usually sees the free seat at once, through a watch.
+	// Otherwise it finds out with its next heartbeat, so the formula adds a Round.
 	Crash time.Duration
 	// Death is the longest time to the next term after the leader's process has died, if its host
 	// lives on and the death is noticed there. The guard of "tenure run" notices it, and so does a
@@ -108,9 +105,10 @@ type Bounds struct {
 }
 
 // Bounds returns the times that follow from these options, with the defaults for fields that are not set.
-// It does not know the store. If the store grants a longer TTL than requested (SessionInfo.TTL), set TTL to
-// the granted one before you call Bounds. Also set Margin to the member's value, because its default
-// follows from the requested TTL.
+//
+// A store may grant a longer TTL than the member has requested; see SessionInfo.TTL. To get the times of
+// such a member, set TTL to the granted value. Set Margin explicitly, too: the member derives its default
+// Margin from the requested TTL, but Bounds would derive it from the granted one.
 //
 // Errors: [ErrInvalid] for all options that Join would refuse with any store.
 func (o Options) Bounds() (Bounds, error) {

@@ -19,9 +19,8 @@ import (
 // call tells a program its present role:
 //
 //   - LeaderChanged is not called while Elected runs, nor between the end of a term and the return of Lost
-//     and BeforeRelease. During this member's term, LeaderChanged reports no other leader. After the term,
-//     it reports only changes that came after the term began. Earlier changes that it has not reported yet
-//     are left out.
+//     and BeforeRelease. During this member's term, LeaderChanged reports no other leader. Once this member
+//     is elected, Run drops all older changes that it has not reported yet.
 //   - Elected is not called while a LeaderChanged runs. If that LeaderChanged does not return within the
 //     LeadOptions.DrainTimeout, Run gives the term up without calling Elected, so that another member gets
 //     the seat.
@@ -40,8 +39,8 @@ type Callbacks struct {
 	// ends after the LeadOptions.DrainTimeout. It is also called for a refused term, and for a lost one
 	// (ErrLost), whose seat another member may have already.
 	BeforeRelease func(context.Context, Term) error
-	// Lost: the term has ended, for any cause, and Elected has returned. It is called once for
-	// each Elected that has not refused its term, before BeforeRelease.
+	// Lost: the term has ended, and Elected has returned. Despite its name, Lost is also called after a clean
+	// end. It is called once for each Elected that has not refused its term, before BeforeRelease.
 	Lost func(Term, error)
 	// LeaderChanged: the election has this leader, or none. It is called with the present state
 	// first, and then after every change.

@@ -15,7 +15,7 @@
 //   - A member is a process that takes part. While it waits to lead, it is a candidate: it campaigns.
 //   - A term is the time for which one member leads. Its token is a number that rises with each term.
 //   - A session is a member's lease in the store. Each heartbeat renews the lease. Without a heartbeat, the
-//     lease ends after its TTL (time to live), and the member's terms end with it.
+//     member's terms end within the TTL (time to live) of the lease, and the lease then expires.
 //   - The seat is the record in the store that names the leader. No other member is elected while the seat is
 //     taken. After a clean end of its term, a member keeps the seat until its work has stopped.
 //   - A hand-over is the write with which a member gives its seat to the next candidate.

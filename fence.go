@@ -17,7 +17,8 @@ import (
 // the Term that Lead or shard.Run has given to its function. The keys of tx are relative to the part of the
 // store that [Data] returns.
 //
-// Errors: those of [Leadership.Commit], and [store.ErrUnsupported] for a term without a store.
+// Errors: those of [Leadership.Commit], and [store.ErrUnsupported] if the seat of t is not in a store, as
+// with a term of package raftlead.
 func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 	l, err := asStoreTerm(t)
 	if err != nil {
@@ -33,9 +34,9 @@ func Commit(ctx context.Context, t Term, tx store.Tx) (store.Result, error) {
 //	_, err := tenure.Checkpoint(ctx, t, store.Tx{Then: []store.Op{store.Put("position", position, store.NoLease)}})
 //
 // The end of the term does not cancel the call, so ctx may be the term's own context. That also holds if
-// the term has ended because the context of Lead was cancelled, for example by a signal. The deadline of
-// ctx still applies, and so does a cancellation with another cause than that of the term. After a loss
-// Checkpoint writes nothing.
+// the term has ended because the context of Lead was cancelled, for example by a signal. The call still
+// ends at the deadline of ctx, or if ctx is cancelled for an unrelated reason. After a loss Checkpoint
+// writes nothing.
 //
 // A Commit that has returned before the call cannot overwrite the checkpoint, even if the end of the term has cancelled it. If other
 // goroutines commit, wait for them first.
@@ -71,7 +72,7 @@ func Checkpoint(ctx context.Context, t Term, tx store.Tx) (store.Result, error) 
 // The condition does not order the transactions of one term: one that has timed out can take effect after
 // the next one. To prevent that, also compare the revision of the key that you write.
 //
-// Errors: [store.ErrUnsupported] for a term without a store.
+// Errors: [store.ErrUnsupported] if the seat of t is not in a store, as with a term of package raftlead.
 func GuardOf(t Term) (Guard, error) {
 	l, err := asStoreTerm(t)
 	if err != nil {
@@ -106,11 +107,12 @@ func Data(st store.Store) store.Store { return store.Sub(st, keyspace.DataPrefix
 // returns. A transaction of an older term never takes effect after a newer term has begun, whatever Commit
 // returns.
 //
-// Result.Committed is false if a condition of tx did not hold. After an error that is [ErrLost], or the
-// cause of the term's end, nothing was written. Any other error comes from the store. After
-// [store.ErrUnavailable] and after a context's error the outcome is unknown: the transaction may still take
-// effect, but not after a later Commit, [Checkpoint] or Announce of this term has written. Calls that
-// overlap have no order.
+// Result.Committed is false if a condition of tx did not hold. If the term is over, Commit writes nothing,
+// and its error matches [ErrLost] or Term.Cause. Any other error comes from the store or from ctx.
+//
+// After [store.ErrUnavailable] and after a context's error the outcome is unknown: the transaction may
+// still take effect, but not after a later Commit, [Checkpoint] or Announce of this term has written. Calls
+// that overlap have no order.
 //
 // Keeping that order takes a few extra conditions and reads. A transaction with nearly
 // store.Capabilities.MaxOps conditions or reads has no room for them, so after an unknown outcome it can

@@ -109,8 +109,8 @@ func endOpenTerms(terms []PastTerm, leading Token) {
 	}
 }
 
-// ClearHistory deletes the history of the election, which is never deleted otherwise. Members
-// that lead now record their terms again when these end. Errors: [ErrInvalid], and those of the
+// ClearHistory deletes the history of the election. A history does not expire when the members have gone.
+// Members that lead now record their terms again when these end. Errors: [ErrInvalid], and those of the
 // store and of ctx.
 func (v *View) ClearHistory(ctx context.Context) error {
 	return v.operate(ctx, "clear history of", func(ctx context.Context) error {

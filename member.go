@@ -182,9 +182,9 @@ func (m *Member) running() bool { return m.err == nil && !m.closing }
 // If this member is the deputy of a member that has fallen silent, Close first waits for up to two peer
 // timeouts to end that member's lease.
 //
-// If the store is unavailable, Close returns within 2 s, and the member's keys are deleted when its lease
-// expires. There are two exceptions: Close still waits for running functions, and a leader without a deputy
-// keeps trying to hand its seat over.
+// If the store is unavailable, Close still waits for running functions. A leader without a deputy then
+// keeps trying to hand its seat over, at most until its session ends, which can take a TTL. For any other
+// member, Close gives up on the store within 2 s. The member's keys are deleted when its lease expires.
 //
 // Do not call Close from a function given to Lead, or from a Trace. A second call waits for the
 // first and returns the same.

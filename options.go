@@ -65,8 +65,10 @@ type Options struct {
 	Heartbeat time.Duration
 	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with other
 	// members: HOST:PORT, or an IP address for any free port. A leader whose host fails is then replaced after
-	// PeerTimeout instead of the TTL: one other member, its deputy, ends its session. Work then cannot count
-	// on the whole TTL: it must stop by Term.Until, even work that outlives the process (OutlivesProcess).
+	// PeerTimeout instead of the TTL: one other member, its deputy, ends its session. So all work must stop by
+	// Term.Until, which is then at most a PeerTimeout away. The deputy does not wait longer for a member with
+	// OutlivesProcess.
+	//
 	// Members of one process may share the address, and are then never each other's deputy. If the store
 	// cannot support deputies, the member joins without peers, logs a warning and calls Trace.Trouble.
 	PeerListen string
@@ -74,9 +76,9 @@ type Options struct {
 	// of PeerListen. The default is PeerListen. If that is a wildcard such as 0.0.0.0, the default is the
 	// host's address, provided that the host has only one.
 	PeerAdvertise string
-	// PeerTimeout is how long a member with PeerListen may be silent before another member ends
-	// its session. A member that pauses this long loses its terms, and its work has a tenth of this
-	// time to stop. At least 100 ms, and less than the TTL. Default 3 s.
+	// PeerTimeout is how long a member with PeerListen may be silent before another member ends its session. A
+	// member that pauses this long loses its terms, and another member can lead a tenth of this time after
+	// their end. At least 100 ms, and less than the TTL. Default 3 s.
 	PeerTimeout time.Duration
 	// Drift is by how much the clock rates of two hosts may differ, as a fraction: the faster
 	// clock runs at most 1 + Drift times as fast as the slower one. Default 0.01, at most 0.1.
@@ -118,10 +120,12 @@ type Options struct {
 	// Default: no terms are recorded.
 	History bool
 	// OutlivesProcess says that something may go on working for this member when its process has died, for
-	// example a child process in a group of its own. The session of a dead process then always ends after its
-	// TTL. By default, a later start with the same ID on the same host (Linux) ends it at once. That start
-	// first makes sure that the old process is dead, and so are all processes of the group that it led. With
-	// OutlivesProcess, a later start does not end the session early, even with a LockFile.
+	// example a child process in a group of its own.
+	//
+	// By default, a later start with the same ID on the same host (Linux) ends the session of a dead process
+	// at once. That start first makes sure that the old process is dead, and so are all processes of the group
+	// that it led. With OutlivesProcess, a later start waits for the old session to expire, even with a
+	// LockFile. A deputy can still end the session before its TTL; see PeerListen.
 	OutlivesProcess bool
 	// LockFile names a file, best in the program's data folder, that proves the death of this
 	// process to the next start. That start then ends the session at once, even if it has
@@ -200,9 +204,10 @@ type LeadOptions struct {
 	// ExitIfLate ends the process with exit code 1 if the function does not return in time. Only an exit stops
 	// work that ignores its context. The Logger gets the reason.
 	//
-	// After a loss, the function has half of Options.Margin, and with peers at most a twentieth of the
-	// PeerTimeout. So a leader that cannot renew its lease is gone before another member leads, unless its
-	// process is frozen. A deposed leader may first use the time up to Term.Until.
+	// After a loss, the process exits halfway through the safety margin, unless the function has returned.
+	// That margin is Options.Margin; with Options.PeerListen it is at most a tenth of the PeerTimeout. So a
+	// leader that cannot renew its lease is gone before another member leads, unless its process is frozen. A
+	// deposed leader gets more time, because its successor waits: its margin begins at Term.Until.
 	//
 	// After a clean end, the function has the DrainTimeout, as long as the lease lasts. The next member leads
 	// about a second after the exit.

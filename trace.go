@@ -28,8 +28,9 @@ type Trace struct {
 	Warning func(TermInfo, time.Duration)
 	// Failed: something has failed in a term, and Lead campaigns again instead of returning the error. The
 	// error comes from the function, from BeforeRelease, or from a condition (LeadOptions.If or Confirm). Lead
-	// campaigns again with LeadOptions.Retry, or if others have ended the term. If others have ended the term,
-	// context.Canceled and the cause of the end do not count as failures.
+	// goes on like this if LeadOptions.Retry is set, or if the term has ended with ErrLost or ErrYielded.
+	// After such an end, a function that returns context.Canceled or Term.Cause has only stopped, and has not
+	// failed.
 	Failed func(TermInfo, error)
 	// StoodBack: the member backs off from an election for the given time, because too many of
 	// its terms have ended against its will in the last 5 minutes. flaps is their number; see
@@ -45,8 +46,8 @@ type Trace struct {
 	// order" if the store may have lost a pause or a drain; and "check the store's settings", once for each
 	// [store.Warning] that arises during or after Join.
 	//
-	// The election is empty if the request belongs to the session. A request that only finds that a lease has
-	// ended, or that a watch must list again, is not reported.
+	// The election is empty if the request belongs to the session. Two routine errors are not reported:
+	// store.ErrLeaseNotFound and store.ErrCompacted.
 	Trouble func(election, request string, err error)
 	// DuplicateWait: Join waits until the session of another owner of the ID has ended, for at
 	// most the given time.
@@ -62,8 +63,10 @@ type PeerInfo struct {
 	// Deputy is the ID of the member that ends the session when this member falls silent. It is
 	// empty while the session has no deputy.
 	Deputy string
-	// Until is the time at which the member's terms end, unless a further heartbeat is answered. It lies at
-	// most one PeerTimeout ahead, even while the session has no deputy. Term.Until is never later.
+	// Until is the time at which the member's terms end if its process freezes now. It lies at most one
+	// PeerTimeout ahead, and Term.Until is never later. Each answer of the deputy extends it. A member without
+	// a deputy extends it by itself. Neither needs an answer from the store while the lease lasts, so a term
+	// can survive an outage of the store that is longer than the PeerTimeout.
 	Until time.Time
 }
 

@@ -33,9 +33,10 @@ import (
 //   - T4. ErrTaken follows only an answer of the store.
 //   - T5. Each state before leading has a time limit.
 
-// TryLead calls work if this member can lead the election now, and otherwise returns [ErrTaken]. It never gets in line, and
-// calls work at most once. Apart from that it is like [Member.Lead], and returns the result of work. If others end the term
-// before work returns, the error also has the cause, an [ErrLost] or [ErrYielded], even if work returns nil.
+// TryLead calls work if this member can lead the election now, and otherwise returns [ErrTaken]. It never
+// gets in line, and calls work at most once. Apart from that it is like [Member.Lead], and returns the
+// result of work. If the term ends with an [ErrLost] or [ErrYielded] before work returns, TryLead returns
+// an error that matches this cause, even if work returns nil.
 //
 // TryLead works like a lock: it does not remember that the work was done. A member that calls it after work
 // has returned runs the work again. For one run for each scheduled time, use package once.

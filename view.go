@@ -115,9 +115,9 @@ func (v *View) rememberVacant(rev store.Revision) {
 // Read asks the store for the leader. It returns false if the election has none. Errors:
 // [ErrInvalid], [ErrCorrupt], and those of the store and of ctx.
 //
-// Most stores end a dead member's lease only after some process has observed it for a TTL. So if all
-// members are dead, Read can name a dead leader for about one TTL after the first read through this
-// store.Store value. To rule that out, call [store.AwaitOverdue] first, which waits for that time.
+// Read can name a leader that has died. Most stores do not expire a lease by themselves: a client does it,
+// after it has seen no heartbeat for a TTL. If all members are dead, that wait begins only with your first
+// read from the newly opened store. To avoid a long-dead leader, call [store.AwaitOverdue] first.
 func (v *View) Read(ctx context.Context) (Leader, bool, error) {
 	err := checkName("election name", v.election)
 	if err != nil {

@@ -29,8 +29,8 @@ var _ Node = (*Clustered)(nil)
 //
 // The leader is elected in the election with the cluster's name, in which the node has the ID <name>/<id>.
 // Operators can pause it, transfer it and so on, like any other election. Give no service or other election
-// the same name: its members would compete with the nodes for one leadership. The side that does not lead
-// logs a warning.
+// the same name: its members would compete with the nodes for one leadership. After such a mistake, the
+// waiting nodes or members log a warning.
 //
 // Errors: tenure.ErrInvalid.
 func New(st store.Store, name, id string, opts Options) (*Clustered, error) {

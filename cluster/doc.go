@@ -12,10 +12,10 @@
 //	loads, err := n.GetAll(ctx, "load") // of every live node
 //
 // A routine is a function of yours that the node calls repeatedly: Options.Leader while it leads, and
-// Options.Follower while another node leads. A node's record describes it to others (see [Info]), and its
-// state is the keys and values that it has published with Put. A session is a lease in the store, which the
-// node keeps renewing. Each node has two sessions: one holds its record and state, and the other its
-// leadership. Package tenure explains terms and tokens.
+// Options.Follower while it has the role [Follower]. A node's record describes it to others (see [Info]),
+// and its state is the keys and values that it has published with Put. A session is a lease in the store,
+// which the node keeps renewing. Each node has two sessions: one holds its record and state, and the other
+// its leadership. Package tenure explains terms and tokens.
 //
 // Standalone is a Node without a store, for tests and for programs that run alone. A View reads a cluster
 // from outside.
@@ -53,7 +53,8 @@
 //   - One renewal fails or hangs. The node keeps its state and its role if the next renewal succeeds in time.
 //   - The store is unreachable. A read or write returns an error when its context ends, or within 10 s. After a
 //     failed Put or Delete, the node keeps trying in the background.
-//   - The reply to a Put is lost. The node writes the value again within a NodeTTL.
+//   - The reply to a Put is lost. The node waits up to a NodeTTL for the reply, and then writes the value
+//     again.
 //   - Another client of the store deletes a node's record. The node writes the record again, so watches report
 //     NodeExpired and then NodeJoined.
 //   - Another process takes a node's ID during an outage. When the store is back, the node stops by itself.

@@ -52,8 +52,7 @@ type Event struct {
 	// Modified and Deleted. Do not change them: the watch uses the same memory.
 	Value, Old []byte
 	// Revision is the store's revision of the change. For Ready, it is the revision of the state that the
-	// watch has just reported. For Gap, it is the revision of the state that results from the differences that
-	// follow.
+	// watch has just reported. For Gap, it is the revision at which the watch has read the state again.
 	Revision store.Revision
 	// Since, for Gap, is the revision up to which everything had been reported before.
 	Since store.Revision
@@ -116,8 +115,7 @@ type NodeEvent struct {
 	// Old, for NodeChanged, is the previous record.
 	Old Info
 	// Revision is the store's revision of the change. For NodesReady, it is the revision of the state that the
-	// watch has just reported. For NodesGap, it is the revision of the state that results from the differences
-	// that follow.
+	// watch has just reported. For NodesGap, it is the revision at which the watch has read the nodes again.
 	Revision store.Revision
 	// Since, for NodesGap, is the revision up to which everything had been reported before.
 	Since store.Revision

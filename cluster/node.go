@@ -53,9 +53,9 @@ type Node interface {
 	Self() Info
 	// SetTags replaces the node's tags, and returns when others see the new ones.
 	SetTags(ctx context.Context, tags map[string]string) error
-	// Nodes reads all live nodes from the store, sorted by ID. With a tenure.ErrCorrupt it also
-	// returns the nodes whose records can be read. Soon after Start, reads of other nodes may wait
-	// for up to a TTL, to leave out nodes that died before; see View.
+	// Nodes reads all live nodes from the store, sorted by ID. With a tenure.ErrCorrupt it also returns the
+	// nodes whose records can be read. Soon after Start, reads of other nodes may wait for up to a NodeTTL, to
+	// leave out nodes that died before; see View.
 	Nodes(ctx context.Context) ([]Info, error)
 	// Node reads one node from the store. It returns false if no live node has this ID.
 	Node(ctx context.Context, id string) (Info, bool, error)
@@ -103,11 +103,12 @@ type Role string
 
 // The roles.
 const (
-	// Unknown: the node has seen no leader yet, or none since its own last term.
+	// Unknown: the node has seen no leader yet, or none since its own last term. It calls neither routine.
 	Unknown Role = ""
 	// Leader: the node leads.
 	Leader Role = "leader"
-	// Follower: the node does not lead.
+	// Follower: the node has seen another node lead. It stays a follower until it is elected, even while the
+	// cluster has no leader. A [Standalone] node with NeverLead also has this role.
 	Follower Role = "follower"
 )
 

@@ -16,13 +16,14 @@ import (
 const requestTimeout = 10 * time.Second
 
 // View reads and watches a cluster from outside, and can change the state of a running node. It is not a
-// node itself, and has no lease. All methods are safe for concurrent use. Methods with the name of a Node
-// method do the same, and return the same errors.
+// node itself, and has no lease. All methods are safe for concurrent use. The methods that read or watch
+// work like the Node methods of the same name, and return the same errors.
 //
-// SQLite and etcd end the lease of a dead node by themselves. In the other stores, a dead node stays until
-// another process has seen no heartbeat from it for a whole NodeTTL. So if a node's heartbeat is overdue, a
-// read waits for up to that time, and leaves the node out unless the node sends a heartbeat meanwhile. If
-// the deadline of ctx comes earlier, the read returns just before it, and may show dead nodes.
+// SQLite and etcd end the lease of a dead node by themselves. In the other stores, a client must do that:
+// it watches the node for a whole NodeTTL, and ends the lease if no heartbeat comes. So if a node's
+// heartbeat is overdue, a read waits for up to that time, and leaves the node out unless the node sends a
+// heartbeat meanwhile. If the deadline of ctx comes earlier, the read returns just before it, and may show
+// dead nodes.
 type View struct {
 	name   string
 	root   store.Store // of all clusters and elections

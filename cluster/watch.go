@@ -12,7 +12,7 @@ import (
 )
 
 // Watch does the same as Node.Watch. Unlike a read, it does not wait for overdue nodes. So if all nodes are
-// dead, a watch over a newly opened store can show their values for one TTL.
+// dead, a watch over a newly opened store can show their values for one NodeTTL.
 func (v *View) Watch(ctx context.Context, key string) iter.Seq2[Event, error] {
 	return v.watch(ctx, stateOf(key), checkKey(key))
 }

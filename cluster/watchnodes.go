@@ -14,7 +14,7 @@ import (
 )
 
 // WatchNodes does the same as Node.WatchNodes. Unlike a read, it does not wait for overdue nodes. So if all
-// nodes are dead, a watch over a newly opened store can show them for one TTL.
+// nodes are dead, a watch over a newly opened store can show them for one NodeTTL.
 func (v *View) WatchNodes(ctx context.Context) iter.Seq2[NodeEvent, error] {
 	return func(yield func(NodeEvent, error) bool) {
 		if err := checkName("cluster name", v.name, MaxName); err != nil {

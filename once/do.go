@@ -231,9 +231,9 @@ func (s *standalone) campaign(ctx context.Context, forRun bool, takeTurn func(co
 // them calls work. The others wait until it has ended, so that one of them can take over, and return
 // its record. A call that waits has no session: it reads the store once per heartbeat.
 //
-// The scheduled time is the last one that is not after the start of the call, by the clock of this
-// host. But a start that comes less than 5 s before a scheduled time, and less than a tenth of the
-// interval, is for that time.
+// A call is for the most recent scheduled time, by the clock of this host. A timer may fire a little early, so a call
+// that starts less than 5 s before a scheduled time is for that coming time. If the interval is shorter than 50 s,
+// this tolerance is a tenth of the interval.
 //
 // The context of work ends when ctx ends, and when the term of the run ends. The run is then lost, even if work returns
 // nil afterwards. Do waits for work to return in any case. If work returns before that, its result decides:

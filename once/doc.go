@@ -33,9 +33,10 @@
 //     The run is lost, and another host repeats it, unless [Options.Retry] refuses.
 //   - The program shuts down and cancels the run, or an operator uses Drain, Depose or Transfer on the member that
 //     runs the job. Such a run is lost, too. To end a run without a repeat, use "tenure jobs NAME --stop".
-//   - The store is unavailable for so long that the term of the run ends. With the default TTL of 30 s, a term outlasts
-//     an outage of 22 s. A run that ends within its term is not repeated, however long the outage goes on, provided
-//     that its host stays up and reaches the store again about as soon as the others do.
+//   - The store is unavailable for so long that the term of the run ends. With the default TTL of 30 s, a term
+//     outlasts an outage of 22 s. If the run finishes before its term ends, its host records the result when the
+//     store is back. The other hosts wait a short time for that result, and repeat the run only if it does not
+//     arrive.
 //   - The store loses the record, for example in a restore from a backup, and one of the hosts has not seen that
 //     record.
 //   - The clock of a host is so far behind that the store has already deleted the record of the time that the host asks
@@ -51,7 +52,7 @@
 //
 // # Limits
 //
-// The store keeps the last 50 records of each job. A store with a size limit deletes older ones when room
-// is short, but keeps the last two and the last success. If it has no room for a new job, that job fails
-// with [store.ErrTooLarge].
+// The store keeps the records of a job's last 50 scheduled times, and a few others; see [Job.Runs]. A store with a
+// size limit deletes older ones when room is short, but keeps the last two and the last success. If it has no room
+// for a new job, that job fails with [store.ErrTooLarge].
 package once

@@ -27,13 +27,13 @@ import (
 var (
 	// ErrMissed: the job has not begun in time, here or elsewhere.
 	ErrMissed = errors.New("once: the job has not begun in time")
-	// ErrLost: the run was cut off, and may have done some of its work, or all of it. The call that gives the scheduled
-	// time up returns ErrLost; the calls on other hosts return the record without an error. Your function can also return
-	// ErrLost, to have its run treated as lost. Another host may then repeat the run.
+	// ErrLost: the run was cut off, and may have done some of its work, or all of it. If no further try follows, one
+	// call returns ErrLost, and the calls on other hosts return the record without an error. Your function can also
+	// return ErrLost, to have its run treated as lost. Another host may then repeat the run.
 	ErrLost = errors.New("once: the run was lost")
 	// ErrUnable is an error for your function to return. It says that the function has done nothing, because this host
 	// cannot do the job. The run is recorded as failed, and another waiting host tries the job, whatever Options.Retry
-	// says.
+	// and Options.Retries say.
 	ErrUnable = errors.New(jobrecord.UnableTag)
 	// ErrTimeout is the cause of the function's context after Options.Timeout. The run has failed.
 	ErrTimeout = errors.New("once: the run has reached its time limit")
@@ -83,9 +83,8 @@ type Options struct {
 	// Retries is how many further tries a scheduled time gets after its first one, on all hosts together. Retry can refuse
 	// each of them. After a failed run, these retries end at the next scheduled time.
 	//
-	// With the default of 0, a failed run is not repeated, and a lost run is repeated until 3 tries have been lost. If
-	// Retries is 0 and your own Retry function accepts a failed run, each host that has not tried yet gets one try, even
-	// after the next scheduled time.
+	// With the default of 0, another host repeats a lost run, until 3 tries have been lost. A failed run is repeated
+	// only after [ErrUnable], or if you set Retry and it returns true. Each waiting host then tries at most once.
 	//
 	// A try does not count if a shutdown, a drain or a transfer has cut it off. A [Scheduler] makes this exception 10 times
 	// for one scheduled time, because the job itself may be causing the shutdowns.
@@ -94,9 +93,9 @@ type Options struct {
 	// double from 1 s up to a minute, but the retry after the first lost try begins at once.
 	RetryDelay time.Duration
 	// Finished, if not nil, gets the final record of a scheduled time or of a run by hand, with its output. A record is
-	// final when the job is done, or when it has failed or was lost and no further try follows. If a try is left that only
-	// another host can take, this host waits a heartbeat and a few seconds for that try to begin, and otherwise makes the
-	// record final.
+	// final when the job is done, or when it has failed or was lost and no further try follows. Finished can come a
+	// heartbeat and a few seconds after the run, because this host may first wait to see whether another host tries
+	// again.
 	//
 	// Only the host that has made the record final calls Finished, after the end of its term. So Finished is called at most
 	// once for each record, unless the store loses that record, and not at all if the host dies first. Do waits for
@@ -138,9 +137,9 @@ type Options struct {
 	//   - Health must succeed before the call campaigns for a run.
 	//   - RefusalLimit does not apply to the first read. If the store refuses that read, the call returns the store's
 	//     error.
-	//   - A fixed ID or a LockFile lets a program that restarts after a crash end its old term without waiting for the TTL.
-	//     It still waits before it repeats the run, about 15 s with the default TTL, because the host of a run that looks
-	//     lost gets that time to record a result.
+	//   - With a fixed ID or a LockFile, a program that restarts after a crash repeats its lost run sooner: after about
+	//     15 s with the default TTL. The remaining wait applies to every run that looks lost, because its host may still
+	//     record a result.
 	Member tenure.Options
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time

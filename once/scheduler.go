@@ -62,11 +62,13 @@ type SchedulerOptions struct {
 	// Docker. Default 20 s. To cancel jobs at once, set time.Nanosecond.
 	Grace time.Duration
 	// Ended, if not nil, is called when this scheduler has finished with a scheduled time: the job has run, here or on
-	// another host, and no try is left for this scheduler; or the time was missed. Ended gets the record and the error that
-	// [Do] would return. To recognize the runs of this scheduler, compare Record.Member with Member.ID.
+	// another host, and no try is left for this scheduler; or the time was missed. Ended gets the record and the error
+	// that [Do] would return. To recognize the runs of this scheduler, set Member.ID to a value from tenure.NewID, and
+	// compare Record.Member with it.
 	//
-	// Ended is not called for a time that was skipped (see [Task.CatchUp]). When the scheduler stops, Ended is called for
-	// an unfinished time only if its last try ran here; another replica may still repeat that try.
+	// Ended is not called for a time that was skipped (see [Task.CatchUp]). During a shutdown, Ended can get a record
+	// that is not final: this scheduler has run the latest try, and another replica may still repeat it. Ended is not
+	// called for other times that the shutdown leaves unfinished.
 	//
 	// Ended and Warn get the job's name as in Run.Job, and must be safe for concurrent use. Without Ended, the member's
 	// Logger gets the errors.

@@ -66,8 +66,9 @@ type Job struct {
 	// Difference tells people which schedulers have different schedules or digests for the job, or lack it. It is empty if
 	// all agree. Drained hosts do not count.
 	Difference string
-	// Diverged means that Difference has outlasted a rollout: it is more than an hour old. A scheduler that lacks the job
-	// counts only if it has a scope. A paused job is never diverged.
+	// Diverged means that Difference has outlasted a rollout: it is more than an hour old. Schedulers without a
+	// SchedulerOptions.Scope may have different sets of jobs, so a job that one of them lacks does not count as
+	// diverged. A paused job is never diverged.
 	Diverged bool
 
 	// Err is not nil if a key of the job cannot be read. The other fields have the rest.

@@ -24,7 +24,8 @@ const deletesAtOnce = 32
 // election. It also works in a full store. Remove the job from all hosts first: a host that still has the job records it
 // again, and can repeat the run for the present time.
 //
-// The mark that package move leaves in the old store stays, because it keeps forgotten hosts from running the job there.
+// If the job was moved from st to another store (see package move), it stays paused in st. So a host that still uses
+// st cannot run it.
 //
 // Errors: [ErrNoJob], [ErrRunning], tenure.ErrInvalid, and those of the store and of ctx. After an error, a part of the
 // job may be left; call Delete again.

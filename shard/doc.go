@@ -15,7 +15,8 @@
 //
 // When a shard must move, the context of your function ends, and the next holder starts after the function has
 // returned. The next holder may start before that if the old one is frozen, is cut off from the store, is deposed, or
-// is closed while the function hangs. So write with [Term.Commit], or let your database check [Term.Token].
+// is closed while the function hangs. So write with [Term.Commit], or let your database check [Term.Token]. If the
+// group's count can change, the database must also check [Term.Epoch].
 //
 // # Kinds of groups
 //

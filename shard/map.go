@@ -107,7 +107,8 @@ func (m *Map) Spec() Spec {
 	return m.state.spec.clone()
 }
 
-// Err returns nil while the Map follows its group. These errors pass when their cause does:
+// Err returns nil while the Map follows its group. The following errors are temporary, and the Map recovers by itself
+// once the cause is gone:
 //
 //   - [ErrStale]: the Map answers with the last known holders. It notices a silent store within 15 s.
 //   - [ErrNoGroup]: the group does not exist.

@@ -23,9 +23,9 @@ import (
 // DefaultSettle is the default of Options.Settle.
 const DefaultSettle = 30 * time.Second
 
-// ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options, or from those that
-// the member remembers. A member also warns if the store has lost a group's shards or its pause, for example in a
-// restore. Those warnings have their own texts, but errors.Is matches them with ErrSpecDiffers.
+// ErrSpecDiffers is the warning that the stored shards of a group differ from those of the Options. A member also
+// warns if the store has lost a group's shards or its pause, for example in a restore. Those warnings have their own
+// texts, but errors.Is matches them with ErrSpecDiffers.
 var ErrSpecDiffers = errors.New("shard: the stored shards differ from this member's")
 
 // lossError is a warning that the store has lost data. It matches ErrSpecDiffers, because programs test for that, but lacks its text.
@@ -62,8 +62,8 @@ type Options struct {
 	// Default 30 s.
 	//
 	// Two rules help when all members start together. If no shard has a holder, the planner waits for further members
-	// before it gives out shards: until none has joined for about a second, but no longer than the shorter of 5 s and
-	// Settle. And while all members are newer than Settle, the planner evens them out without waiting.
+	// before it gives out shards, until none has joined for about a second. It waits at most 5 s, or Settle if that is
+	// shorter. And while all members are newer than Settle, the planner evens them out without waiting.
 	Settle time.Duration
 	// DrainTimeout is how long your function may take to return after its term has ended. After that, Warn and
 	// [Status.Troubles] report the shard as stuck. The timeout does not free the shard: the member keeps it until the
@@ -108,8 +108,9 @@ func (o Options) withDefaults() (Options, error) {
 // creates the group if necessary. The context of work ends with the shard's term. The next holder starts only after
 // work has returned, with these exceptions:
 //
-//   - The term is lost (see [tenure.ErrLost]), for example because the lease of m has ended, or through [Depose]. That
-//     can also happen while work is still stopping after a clean end. [Term.Cause] then keeps the first cause.
+//   - The term is lost (see [tenure.ErrLost]), for example because the lease of m has ended. [Depose] also causes a
+//     loss, but gives work about one TTL to return. A loss can also happen while work is still stopping after a clean
+//     end. [Term.Cause] then keeps the first cause.
 //   - m is closed, and work does not return within Options.DrainTimeout. The shard is then free when the lease of m
 //     ends.
 //
@@ -122,10 +123,10 @@ func (o Options) withDefaults() (Options, error) {
 // shard up lately. Once the back-off has grown beyond about 10 s, the shard moves after every failure, even to a member
 // on which it has failed before.
 //
-// [Status.Troubles] shows the shard as failing until a call of work returns nil, or has run for long enough to count as
-// healthy. That takes twice as long as the last failed call ran, but at least 10 s and at most a minute. After three
-// failures in a row, each within 15 minutes, it can take up to 30 minutes, so that work which fails every few minutes
-// stays visible.
+// [Status.Troubles] shows the shard as failing until a call of work returns nil, or has run for long enough to count
+// as healthy. That takes twice as long as the last failed call ran, but at least 10 s and at most a minute. Work that
+// keeps failing every few minutes must run for longer, up to 30 minutes, so that it does not look healthy between its
+// failures.
 //
 // A member that is drained or unhealthy gives its shards back, and joins again when that is over. While the election with the
 // group's name is paused, holders keep their shards, and no shard gets a new holder. If the store is emptied, the
@@ -138,10 +139,10 @@ func (o Options) withDefaults() (Options, error) {
 // Run returns when ctx ends or m is closed, after all calls of work have returned and the shards are given back. If
 // work hangs, Run goes on waiting after the end of ctx. Only closing m limits that wait, to Options.DrainTimeout.
 //
-// If the store is unavailable at that time, a member that holds shards or is the planner keeps trying to hand them over
-// until its session has ended. Run does not wait that long if m has nothing to hand over, or if m has a deputy, which
-// is a peer that ends its lease when it is gone (see [tenure.Options.PeerListen]). Run then returns after about a
-// second, and m keeps trying to remove its keys in the background until it is closed.
+// If the store is unavailable while Run stops, Run keeps trying to hand over the shards of m and its role as planner.
+// That can last until the session of m ends. Run returns after about a second if m has nothing to hand over, or if a
+// deputy can free the shards later (see [tenure.Options.PeerListen]). In both cases, m keeps trying to remove its
+// keys in the background until it is closed.
 //
 // Errors: that of ctx; [tenure.ErrClosed]; [tenure.ErrInvalid], also if the name belongs to an election or a job;
 // [tenure.ErrAlreadyCandidate] if m runs this group already; [tenure.ErrDrainTimeout] if Close has stopped waiting for work;

@@ -18,8 +18,8 @@ import (
 type Status struct {
 	Group string
 	Spec  Spec // empty if it cannot be read
-	// Slots says that the group has slots; see Options.Slots. Spec.Len returns how many. Although [Set] takes a count, Spec
-	// normally lists the slots by number in Names, because the numbers can have gaps after slots were removed.
+	// Slots says that the group has slots; see Options.Slots. Spec.Len returns how many. Spec.Names normally lists the
+	// numbers of the slots, which can have gaps after the group has shrunk.
 	Slots bool
 	// Troubles has the shards that are failing or stuck, sorted by name. Its length is limited: a group records about 1,024
 	// failing shards, or 64 over a small store, and each member 64 stuck ones.

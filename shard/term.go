@@ -52,7 +52,7 @@ func (t *Term) Group() string { return t.group }
 // Name returns the name of the shard. In a group with a count, that is its index in decimal.
 func (t *Term) Name() string { return t.name }
 
-// Index returns the number of the shard, from 0 to Count - 1.
+// Index returns the number of the shard. In a group with Options.Count, it is between 0 and Count - 1.
 //
 // In a group with names, it is the position that the name had when the term began. Positions shift when the names
 // change, so the terms of two shards can have the same index.
@@ -78,8 +78,8 @@ func (t *Term) Token() tenure.Token { return t.token }
 
 // Epoch lets a fence refuse the holders from before a change of the group's count. A new count moves keys to other
 // shards, so it is not enough to compare the tokens of one shard. All tokens from before the change are below the
-// epoch, and all tokens since then are above it. So a fence must refuse every token of the group that is below the
-// highest epoch that it has seen. In a group with names or slots, the epoch is 0.
+// epoch, and all tokens since then are above it. So send the epoch with each write. The fence remembers the highest
+// epoch for the whole group, and refuses any token below it. In a group with names or slots, the epoch is 0.
 func (t *Term) Epoch() tenure.Token { return t.epoch }
 
 // Held implements tenure.Term. It reads the clock, sends no request and allocates nothing.
