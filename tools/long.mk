@@ -67,7 +67,7 @@ pods: $(etcd) kube-node released #: the image and every manifest on a real kubel
 
 # Those of one package or file: make mutants ONLY=once/call_run_result.go. The scale makes the sample complete.
 .PHONY: mutants
-mutants: #: remove each guard of safety, and expect a quick test to fail
+mutants: #: remove each safety check, and expect a quick test to fail
 	TENURE_SCALE=1000 $(gotest) -count=1 -v -timeout 60m -run 'TestGuards/$(ONLY)' ./test/mutants $(FLAGS)
 
 # One table, by the name in its marker: make benchmarks ONLY=stores
@@ -75,12 +75,11 @@ mutants: #: remove each guard of safety, and expect a quick test to fail
 # Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'
 .PHONY: benchmarks
 benchmarks: build etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs root on an idle Linux
+ifneq ($(ONLY),promotions)
 	cd test/bench && GOWORK=off $(gotest) -count=1 -v -timeout 120m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
-ifeq ($(ONLY),) # these two only print their tables
-	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 30m -parallel 4 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test
-	peers=$$(mktemp -d) && trap 'rm -rf "$$peers"' EXIT && \
-	npm install --prefix "$$peers" --ignore-scripts --no-audit --no-fund etcd3@1.1.2 redlock@5.0.0-beta.2 ioredis@6 && \
-	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 60m -run '^TestComparison$$' ./test/clients -tenure $(CURDIR)/tenure -peers "$$peers"
+endif
+ifeq ($(filter-out promotions,$(ONLY)),)
+	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 30m -parallel 4 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -page '$(abspath $(PAGE))'
 endif
 
 .PHONY: bench

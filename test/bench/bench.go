@@ -9,12 +9,15 @@ package bench
 
 import (
 	"crypto/rand"
-	"fmt"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/joblease"
 )
 
 // plan says how much to measure.
@@ -23,42 +26,37 @@ type plan struct {
 	samples    int  // of a time that is cheap to measure
 	failOvers  int
 	candidates int           // the only size of an election in the comparisons; 0: their own sizes
-	crowd      int           // the members of a large election, and the nodes of a cluster
-	elections  int           // on one session
-	others     []int         // the numbers of other elections in a store, in rising order
+	crowd      int           // the members of a large election
 	settle     time.Duration // how long members run before they count as idle
+	jobsSettle time.Duration // the same for schedulers, whose TTL is longer
 	ttl        time.Duration // of idle members, and of the takeovers that are compared
 	window     time.Duration // how long idle members are counted
 	idling     time.Duration // the same for the costs of all stores, which include the check of the settings once a minute
-	busy       time.Duration // how long a rate is measured
 	past       int           // runs of each job before a measurement
 	working    working
 	hosting    hosting
 	sharding   sharding
-	restarting restarting
 	slowing    slowing
 }
 
 var (
 	full = plan{
-		timed: true, samples: 24, failOvers: 3, crowd: 50, elections: 1000, others: []int{10, 10_000},
-		ttl: 10 * time.Second, settle: 22 * time.Second, window: 20 * time.Second, busy: 3 * time.Second, idling: time.Minute,
-		working:    working{replicas: 3, jobs: 20, rounds: 2},
-		past:       fullPast,
-		hosting:    hosting{services: []int{3, 10, 30}, jobs: 10, rounds: 3},
-		sharding:   sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
-		restarting: restarting{members: 6, shards: 48, apart: 200 * time.Millisecond, settle: 3 * time.Second},
-		slowing:    slowing{trials: 3, length: 40 * time.Second, atOnce: 1},
+		timed: true, samples: 24, failOvers: 3, crowd: 50, jobsSettle: 2*joblease.TTL + 2*time.Second,
+		ttl: tenure.DefaultTTL, settle: 22 * time.Second, window: 20 * time.Second, idling: time.Minute,
+		working:  working{replicas: 3, jobs: 20, rounds: 2},
+		past:     fullPast,
+		hosting:  hosting{services: []int{3, 30}, jobs: 10, rounds: 3},
+		sharding: sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
+		slowing:  slowing{trials: 3, length: 40 * time.Second, atOnce: 2},
 	}
 	short = plan{
-		samples: 2, failOvers: 1, candidates: 2, crowd: 4, elections: 10, others: []int{10},
-		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, busy: time.Second, idling: 4 * time.Second,
-		working:    working{replicas: 2, jobs: 2, rounds: 1},
-		past:       2,
-		hosting:    hosting{services: []int{2}, jobs: 2, rounds: 1},
-		sharding:   sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
-		restarting: restarting{members: 2, shards: 4, settle: 100 * time.Millisecond},
-		slowing:    slowing{trials: 1, length: 20 * time.Second, atOnce: 3},
+		samples: 2, failOvers: 1, candidates: 2, crowd: 4, jobsSettle: 4 * time.Second,
+		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, idling: 4 * time.Second,
+		working:  working{replicas: 2, jobs: 2, rounds: 1},
+		past:     2,
+		hosting:  hosting{services: []int{2}, jobs: 2, rounds: 1},
+		sharding: sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
+		slowing:  slowing{trials: 1, length: 20 * time.Second, atOnce: 3, lastRelease: true},
 	}
 )
 
@@ -92,18 +90,9 @@ type part struct {
 
 var parts = []part{
 	{"commands", (*bench).commands, false},
-	{"etcd", (*bench).etcd, false},
-	{"postgres", (*bench).postgres, false},
-	{"redis", (*bench).redis, false},
-	{"kubernetes", (*bench).kubernetes, false},
-	{"many", (*bench).many, false},
-	{"neighbours", (*bench).neighbours, false},
+	{"hand-overs", (*bench).rivalHandOvers, false},
 	{"cron", (*bench).cron, false},
 	{"programs", (*bench).programs, false},
-	{"agent", (*bench).agent, false},
-	{"nodes", (*bench).nodes, false},
-	{"raft", (*bench).raft, false},
-	{"serve", (*bench).serve, false},
 	{"trips", (*bench).trips, false},
 	{"slow", (*bench).slow, false},
 	{"shards", (*bench).shards, false}, // this one and the next three are the last, because they leave shared servers running
@@ -111,13 +100,12 @@ var parts = []part{
 	{"costs", (*bench).costs, false},
 	{"outages", (*bench).outages, false},
 	{"services", (*bench).services, true},
-	{"restarts", (*bench).restarts, true},
-	{"requests", (*bench).requests, true},
+	{"month", (*bench).month, true},
 }
 
 // needsCommand reports whether the measurement may run the command tenure.
 func (p part) needsCommand() bool {
-	return !slices.Contains([]string{"shards", "restarts", "services", "neighbours", "many", "requests", "costs", "slow"}, p.name)
+	return !slices.Contains([]string{"shards", "services", "month", "costs", "slow"}, p.name)
 }
 
 // newName returns a name that nothing else on a server has.
@@ -141,6 +129,17 @@ func runAll(together bool, all ...func()) {
 	running.Wait()
 }
 
+// each calls f for all numbers below n, at the same time.
+func each(n int, f func(i int) error) error {
+	errs := make([]error, n)
+	var running sync.WaitGroup
+	for i := range n {
+		running.Go(func() { errs[i] = f(i) })
+	}
+	running.Wait()
+	return errors.Join(errs...)
+}
+
 // fill runs jobs as subtests, at the same time or in turn, and adds their rows in order. A job whose
 // server is missing adds none.
 func (tab *table) fill(t *testing.T, together bool, jobs []job) *table {
@@ -157,6 +156,3 @@ func (tab *table) fill(t *testing.T, together bool, jobs []job) *table {
 	}
 	return tab
 }
-
-// spread describes the cells that show a sample.
-func spread(n int) string { return fmt.Sprintf("Median / 90th percentile of %d", n) }

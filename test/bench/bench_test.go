@@ -25,7 +25,6 @@ var (
 	samplesFlag    = flag.Int("samples", 0, "another number of hand-overs")
 	candidatesFlag = flag.Int("candidates", 0, "another size of an election in the comparisons")
 	commandFlag    = flag.String("command", "", "measure this tenure, such as an earlier one, instead of building the command")
-	othersFlag     = flag.Int("others", 0, "another number of other elections in the store, such as 100000")
 )
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m, len(parts))) }
@@ -42,9 +41,6 @@ func TestTables(t *testing.T) {
 		t.Setenv(testenv.RequireEnv, "all") // a table must not lose rows
 	}
 	b.samples, b.candidates = cmp.Or(*samplesFlag, b.samples), cmp.Or(*candidatesFlag, b.candidates)
-	if *othersFlag > 0 {
-		b.others = []int{*othersFlag}
-	}
 	chosen := parts
 	if *onlyFlag != "" {
 		names := strings.Split(*onlyFlag, ",")

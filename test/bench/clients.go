@@ -12,7 +12,6 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/etcdstore"
 )
 
 func newClient(endpoints []string, opts ...grpc.DialOption) (*clientv3.Client, error) {
@@ -33,25 +32,6 @@ func openClients(endpoints []string, n int, closers *[]func() error, opts ...grp
 		clients = append(clients, c)
 	}
 	return clients, nil
-}
-
-// openStores opens the stores that n candidates share. They use the same kind of client as the
-// other contenders.
-func openStores(ctx context.Context, endpoints []string, prefix string, n int, closers *[]func() error, opts ...grpc.DialOption) ([]store.Store, error) {
-	clients, err := openClients(endpoints, n, closers, opts...)
-	if err != nil {
-		return nil, err
-	}
-	var stores []store.Store
-	for _, c := range clients {
-		st, err := etcdstore.New(ctx, c, prefix)
-		if err != nil {
-			return nil, err
-		}
-		*closers = append(*closers, st.Close) // a second call does nothing
-		stores = append(stores, st)
-	}
-	return stores, nil
 }
 
 // joinPatiently retries while the store is unavailable, as a program does. On a busy machine the first request can time out.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
@@ -46,14 +47,10 @@ type benchmark struct{ HandOver, FailOver, BeyondTTL figures }
 var spoiled = regexp.MustCompile(`elected within|in line within|no answer within|although the leader lived|deadline exceeded|` +
 	regexp.QuoteMeta(store.ErrUnavailable.Error()))
 
-// run runs "tenure bench". A TTL of 0 means the command's default. Unless times count, a spoiled run
-// returns no figures.
+// run runs "tenure bench". Unless times count, a spoiled run returns no figures.
 func (b *bench) run(t *testing.T, s *storeenv.Store, members, handOvers, failOvers int, ttl time.Duration) (found benchmark) {
 	cmd := exec.CommandContext(t.Context(), b.tenure, "bench", "--json", "--quiet", "--store", s.URL, fmt.Sprint("--members=", members),
-		fmt.Sprint("--hand-overs=", handOvers), fmt.Sprint("--fail-overs=", failOvers))
-	if ttl != 0 {
-		cmd.Args = append(cmd.Args, "--ttl", ttl.String())
-	}
+		fmt.Sprint("--hand-overs=", handOvers), fmt.Sprint("--fail-overs=", failOvers), "--ttl", ttl.String())
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -73,7 +70,7 @@ func (b *bench) run(t *testing.T, s *storeenv.Store, members, handOvers, failOve
 
 // handOvers measures Tenure's hand-overs in an election with that many candidates.
 func (b *bench) handOvers(t *testing.T, s *storeenv.Store, candidates int) figures {
-	return b.run(t, s, candidates, b.samples, 0, handOverTTL).HandOver
+	return b.run(t, s, candidates, b.samples, 0, tenure.DefaultTTL).HandOver
 }
 
 // worker is the work of a process that leads.

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"google.golang.org/grpc"
 )
+
+const concurrencyTitle = "etcd's `concurrency`"
 
 // concurrencyPackage is etcd's own election package.
 type concurrencyPackage struct {
@@ -82,4 +85,22 @@ func (f *concurrencyField) crash(ctx context.Context) (time.Duration, error) {
 	crashed := time.Now()
 	f.sessions[f.leader].Orphan()
 	return f.replaced(ctx, crashed)
+}
+
+// countSent counts the messages that a client sends on streams. An idle candidate sends no others.
+func countSent(sent *atomic.Int64) grpc.DialOption {
+	return grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+		s, err := open(ctx, desc, cc, method, opts...)
+		return countedStream{s, sent}, err
+	})
+}
+
+type countedStream struct {
+	grpc.ClientStream
+	sent *atomic.Int64
+}
+
+func (s countedStream) SendMsg(m any) error {
+	s.sent.Add(1)
+	return s.ClientStream.SendMsg(m)
 }

@@ -18,7 +18,7 @@ type costRow struct {
 
 // costs counts the load of idle members and of jobs, on all stores at once.
 func (b *bench) costs(t *testing.T) *table {
-	rows, clientGo := map[storeenv.Kind]*costRow{}, &costRow{}
+	rows, clientGo, concurrency := map[storeenv.Kind]*costRow{}, &costRow{}, &costRow{}
 	var idlers []func()
 	idle := func(name string, kind storeenv.Kind, r *costRow, join func(*testing.T, *watched, int)) {
 		idlers = append(idlers,
@@ -30,24 +30,25 @@ func (b *bench) costs(t *testing.T) *table {
 		idle(string(kind), kind, rows[kind], b.joinTenure)
 	}
 	idle("client-go", storeenv.Kube, clientGo, b.joinClientGo)
+	idle("concurrency", storeenv.Etcd, concurrency, b.joinConcurrency)
 	b.runCosts(t, rows)
 	runAll(true, idlers...)
 
 	w := b.working
-	method := fmt.Sprintf("Idle members are counted for %.0f s, from %v after their start, with a TTL of %v.", b.idling.Seconds(), b.settle, b.ttl)
-	if kube := rows[storeenv.Kube]; clientGo.few.bytes() > 0 && clientGo.crowd.bytes() > 0 {
-		method += fmt.Sprintf("\nOver Kubernetes they move %.1f and %.1f times the bytes of client-go.",
-			kube.few.bytes()/clientGo.few.bytes(), kube.crowd.bytes()/clientGo.crowd.bytes())
-	}
-	method += fmt.Sprintf("\nMean of %d runs, after %d earlier ones of each job: %d replicas have %d jobs that are due together.",
-		w.rounds*w.jobs, b.past, w.replicas, w.jobs)
-	tab := newTable(method, "store", fmt.Sprintf("idle requests, among 3 / %d", b.crowd), "idle bytes", "requests for a run", "kB written for a run", "kB read for a run")
+	method := fmt.Sprintf("Idle members are counted for %s. A run is the mean of %d runs: %d replicas have %d jobs that are due together.",
+		asSetting(b.idling), w.rounds*w.jobs, w.replicas, w.jobs)
+	tab := newTable(method, "an idle minute of one member", "requests, among 3 members", fmt.Sprint("requests, among ", b.crowd),
+		"traffic, among 3 members", fmt.Sprint("traffic, among ", b.crowd))
+	runs := newTable("", "one run of a job", "requests", "written", "read")
+	tab.more = []*table{runs}
 	for _, kind := range kinds {
 		if r := rows[kind]; *r != (costRow{}) { // else the server is missing
-			r.addTo(tab, titles[kind])
+			r.addIdle(tab, titles[kind])
+			runs.row(titles[kind], whole(r.run.requests), inKilobytes(r.run.sent), r.traffic(r.run.received))
 		}
 	}
-	clientGo.addTo(tab, "client-go, to compare")
+	clientGo.addIdle(tab, "client-go, to compare")
+	concurrency.addIdle(tab, concurrencyTitle+", to compare")
 	return tab
 }
 
@@ -72,7 +73,7 @@ func (b *bench) runCosts(t *testing.T, rows map[storeenv.Kind]*costRow) {
 		all = append(all, func() {
 			defer ready() // the subtest may be skipped
 			t.Run("run-"+string(kind), func(t *testing.T) {
-				s := aged(t, kind, past)
+				s := aged(t, storeenv.Shared(t, kind), past)
 				ready()
 				ageing.Wait()
 				rows[kind].run = b.runCost(t, s, ahead)
@@ -82,17 +83,13 @@ func (b *bench) runCosts(t *testing.T, rows map[storeenv.Kind]*costRow) {
 	runAll(true, all...)
 }
 
-func (r *costRow) addTo(tab *table, title string) {
-	run := func(figure float64) string {
-		if figure == 0 {
-			return ""
-		}
-		return fmt.Sprintf("%.1f", figure)
+func (r *costRow) addIdle(tab *table, title string) {
+	tab.row(title, whole(r.few.requests), whole(r.crowd.requests), r.traffic(r.few.bytes()), r.traffic(r.crowd.bytes()))
+}
+
+func (r *costRow) traffic(bytes float64) string {
+	if r.few.received == 0 { // the store is a file
+		return "no network"
 	}
-	var bytes string
-	if r.few.received > 0 { // not a file
-		bytes = fmt.Sprintf("%.0f / %.0f kB", r.few.bytes()/1e3, r.crowd.bytes()/1e3)
-	}
-	tab.row(title, fmt.Sprintf("%.0f / %.0f", r.few.requests, r.crowd.requests), bytes,
-		run(r.run.requests), run(r.run.sent/1e3), run(r.run.received/1e3))
+	return inKilobytes(bytes)
 }

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"iter"
@@ -72,9 +73,16 @@ func (s weighing) Commit(ctx context.Context, tx store.Tx) (store.Result, error)
 type flow struct {
 	writes, bytes atomic.Int64
 	connections   atomic.Int64 // that are open
+	gets, puts    atomic.Int64 // requests of plain HTTP
 }
 
 func (f *flow) Write(b []byte) (int, error) {
+	switch {
+	case bytes.HasPrefix(b, []byte("GET /")), bytes.HasPrefix(b, []byte("HEAD /")):
+		f.gets.Add(1)
+	case bytes.HasPrefix(b, []byte("PUT /")):
+		f.puts.Add(1)
+	}
 	f.writes.Add(1)
 	f.bytes.Add(int64(len(b)))
 	return len(b), nil

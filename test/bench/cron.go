@@ -30,7 +30,7 @@ func (b *bench) cron(t *testing.T) *table {
 		c = crontab{jobs: 1000, rounds: 3, period: 20, lead: 5}
 	}
 	method := fmt.Sprintf("%d jobs with %d earlier runs each, median of %d times. The idle memory is read %d s after a time.", c.jobs, b.past, c.rounds, c.period-1)
-	tab := newTable(method, "daemon", "median start", "last start", "idle RSS", "RSS of its guard", "PSS of both", "anonymous, of both")
+	tab := newTable(method, "daemon", "half of the jobs have started after", "all have started after", "idle memory (PSS)", "of that, anonymous memory")
 	supercronic, err := testenv.Built{Target: "supercronic", Program: "supercronic"}.Path()
 	testenv.Check(t, err)
 	s, names := b.store(t, storeenv.Postgres), jobsOf("shop", c.jobs)
@@ -72,14 +72,11 @@ func (c crontab) measure(t *testing.T, title string, first time.Time, line ...st
 			memories = append(memories, footprintOf(t, daemon.Cmd.Process.Pid))
 		}
 	}
-	slices.SortFunc(memories, func(a, b footprint) int { return int(a.rss - b.rss) })
-	m, guard := memories[len(memories)/2], "none"
+	slices.SortFunc(memories, func(a, b footprint) int { return int(a.pss - b.pss) })
+	m := memories[len(memories)/2]
 	mebibytes := func(kB float64) string { return fmt.Sprintf("%.0f MiB", kB/1024) }
-	if m.guard > 0 {
-		guard = mebibytes(m.guard)
-	}
 	seconds := func(s sample) string { return fmt.Sprintf("%.2f s", s.p(50).Seconds()) }
-	return []any{title, seconds(medians), seconds(lasts), mebibytes(m.rss), guard, mebibytes(m.pss), mebibytes(m.anonymous)}
+	return []any{title, seconds(medians), seconds(lasts), mebibytes(m.pss), mebibytes(m.anonymous)}
 }
 
 // startsIn returns how long after a time each job has first started, within a period.
@@ -100,26 +97,22 @@ func startsIn(t *testing.T, log string, at time.Time, period time.Duration) (sta
 	return starts
 }
 
-// footprint is the memory of a daemon, in kB.
-type footprint struct {
-	rss, guard     float64 // the RSS of each process
-	pss, anonymous float64 // of both
-}
+// footprint is the memory of a daemon and its guard, in kB.
+type footprint struct{ pss, anonymous float64 }
 
 func footprintOf(t *testing.T, pid int) (f footprint) {
-	add := func(pid string) (rss float64) {
+	add := func(pid string) {
 		file := pid + "/smaps_rollup"
 		f.pss += measured.Kilobytes(t, file, "Pss")
 		f.anonymous += measured.Kilobytes(t, file, "Anonymous")
-		return measured.Kilobytes(t, file, "Rss")
 	}
-	f.rss = add(strconv.Itoa(pid))
+	add(strconv.Itoa(pid))
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // the pattern is valid
 	for _, list := range lists {
 		children, _ := os.ReadFile(list) // the thread may have ended
 		for child := range strings.FieldsSeq(string(children)) {
 			if args, _ := os.ReadFile("/proc/" + child + "/cmdline"); strings.Contains(string(args), "\x00__guard") {
-				f.guard = add(child)
+				add(child)
 			}
 		}
 	}

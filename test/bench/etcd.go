@@ -8,22 +8,20 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // etcd compares hand-overs with those of etcd's own election package.
-func (b *bench) etcd(t *testing.T) *table {
-	s := b.store(t, storeenv.Etcd)
-	tab := newTable(spread(b.samples)+".", "candidates", "floor", "Tenure", "times the floor", "etcd's package")
+func (b *bench) etcd(t *testing.T, s *storeenv.Store, tab *table) {
 	floor := put(t, endpointsOf(s), b.samples)
 	for _, n := range b.sizes(2, 100) {
 		ours := b.handOvers(t, s, n)
-		tab.row(n, floor, ours, ours.times(floor), handOvers(t, b.samples, func() (field, error) {
-			return concurrencyPackage{endpointsOf(s), handOverTTL, nil}.enrol(t.Context(), n)
-		}))
+		tab.row(titles[s.Kind], n, concurrencyTitle, ours, handOvers(t, b.samples, func() (field, error) {
+			return concurrencyPackage{endpointsOf(s), tenure.DefaultTTL, nil}.enrol(t.Context(), n)
+		}), floor)
 	}
-	return tab
 }
 
 // put measures the time from a call that writes a key until a watch through another server shows

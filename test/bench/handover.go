@@ -2,19 +2,33 @@ package bench
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 const (
-	// handOverTTL is so long that renewals hardly disturb the hand-overs.
-	handOverTTL = 30 * time.Second
-	work        = 5 * time.Millisecond   // how long a leader's work takes to end
-	term        = 150 * time.Millisecond // as in "tenure bench"
+	work = 5 * time.Millisecond   // how long a leader's work takes to end
+	term = 150 * time.Millisecond // as in "tenure bench"
 )
+
+// rivalHandOvers compares the hand-overs of Tenure with those of other libraries over the same server.
+func (b *bench) rivalHandOvers(t *testing.T) *table {
+	tab := newTable(fmt.Sprintf("Medians of %d hand-overs, and of as many writes for the floor.", b.samples),
+		"store", "candidates", "rival", "Tenure's hand-over", "the rival's hand-over", "floor")
+	over := func(kind storeenv.Kind, addRows func(*testing.T, *storeenv.Store, *table)) {
+		t.Run(string(kind), func(t *testing.T) { addRows(t, b.store(t, kind), tab) })
+	}
+	over(storeenv.Etcd, b.etcd)
+	over(storeenv.Postgres, b.postgres)
+	over(storeenv.RedisFull, b.redis)
+	over(storeenv.Kube, b.kubernetes)
+	return tab
+}
 
 // handOvers measures the hand-overs of a rival that does not poll: its server notifies the next candidate.
 func handOvers(t *testing.T, rounds int, enrol func() (field, error)) sample {

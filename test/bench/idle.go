@@ -1,11 +1,11 @@
 package bench
 
 import (
-	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"k8s.io/client-go/rest"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -21,11 +21,6 @@ func (l load) bytes() float64 { return l.sent + l.received }
 func (l load) times(f float64) load { return load{l.requests * f, l.sent * f, l.received * f} }
 
 func (l load) plus(o load) load { return l.minus(o.times(-1)) }
-
-// String shows a difference that the noise has made negative as 0.
-func (l load) String() string {
-	return fmt.Sprintf("%.1f requests, %.1f kB", max(l.requests, 0), max(l.bytes(), 0)/1e3)
-}
 
 func (l load) minus(o load) load {
 	return load{l.requests - o.requests, l.sent - o.sent, l.received - o.received}
@@ -105,6 +100,12 @@ func (b *bench) joinClientGo(t *testing.T, w *watched, n int) {
 	f, err := b.enrolClientGo(t.Context(), w.kubeConfig(), n)
 	testenv.Check(t, err)
 	t.Cleanup(func() { testenv.Check(t, f.close()) })
+}
+
+func (b *bench) joinConcurrency(t *testing.T, w *watched, n int) {
+	f, err := concurrencyPackage{[]string{"http://" + w.addr}, b.ttl, []grpc.DialOption{countSent(&w.calls)}}.enrol(t.Context(), n)
+	testenv.Check(t, err)
+	t.Cleanup(func() { _ = f.close() }) // the counts are complete
 }
 
 // idle returns the load of one among n members in a minute in which nothing happens.

@@ -18,7 +18,7 @@ import (
 // working is a plan for the cost of a run.
 type working struct {
 	replicas, jobs int
-	rounds         int // scheduled times that are counted; as many pass before them
+	rounds         int // scheduled times that are counted
 }
 
 // schedulers have the same jobs, which do nothing. Their records are like those of "tenure cron".
@@ -29,15 +29,15 @@ type schedulers struct {
 	stop func()
 }
 
-// schedule starts a scheduler on each handle, with a clock that is ahead. In the full plan, it has the default heartbeat of jobs.
-func (b *bench) schedule(t *testing.T, stores []store.Store, scope string, jobs int, ttl, ahead time.Duration) *schedulers {
+// schedule starts a scheduler on each handle, with a clock that is ahead. It has the default TTL and heartbeat of jobs.
+func schedule(t *testing.T, stores []store.Store, scope string, jobs int, ahead time.Duration) *schedulers {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	s := &schedulers{jobs: jobs, stop: func() { cancel(); running.Wait() }}
 	t.Cleanup(s.stop)
 	for i, st := range stores {
 		one, err := once.NewScheduler(st, once.SchedulerOptions{
-			Member: tenure.Options{TTL: ttl, Heartbeat: b.ttl / 3, History: true}, Host: fmt.Sprint("host-", i), Scope: scope,
+			Member: tenure.Options{History: true}, Host: fmt.Sprint("host-", i), Scope: scope,
 			Clock: func() time.Time { return time.Now().Add(ahead) },
 			// The count of runs shows the failures. Changes of the schedule cause warnings.
 			Ended: func(string, once.Record, error) {}, Warn: func(string, error) {},
@@ -87,9 +87,8 @@ func (s *schedulers) set(t *testing.T, scheduleOf func(job int) once.Schedule) {
 	}
 }
 
-// aged returns a store with as much of a past as it keeps.
-func aged(t *testing.T, kind storeenv.Kind, pastFor func(t *testing.T, size int) store.Listing) *storeenv.Store {
-	s := storeenv.Shared(t, kind)
+// aged gives a store as much of a past as it keeps.
+func aged(t *testing.T, s *storeenv.Store, pastFor func(t *testing.T, size int) store.Listing) *storeenv.Store {
 	st, err := dial(t.Context(), s, addrOf(s))
 	testenv.Check(t, err)
 	defer func() { testenv.Check(t, st.Close()) }()
@@ -97,13 +96,13 @@ func aged(t *testing.T, kind storeenv.Kind, pastFor func(t *testing.T, size int)
 	return s
 }
 
-// runCost returns what one run adds to the load of idle replicas. The jobs are due once in each TTL, so that each period has the
-// same heartbeats.
+// runCost returns what one run adds to the load of idle replicas. The jobs are due once in three heartbeats, so that each period
+// has the same idle load.
 func (b *bench) runCost(t *testing.T, s *storeenv.Store, ahead time.Duration) load {
 	w, counted := watch(t, s), time.Duration(b.working.rounds)*b.ttl
-	replicas := b.schedule(t, w.open(t, b.working.replicas), "shop", b.working.jobs, b.ttl, ahead)
+	replicas := schedule(t, w.open(t, b.working.replicas), "shop", b.working.jobs, ahead)
 	replicas.every(t, b.ttl)
-	due := time.Now().Add(ahead + counted + b.ttl).Truncate(b.ttl).Add(-ahead)
+	due := time.Now().Add(ahead + b.jobsSettle + b.ttl).Truncate(b.ttl).Add(-ahead)
 	drain(t.Context(), time.Until(due)-time.Second)
 	before := replicas.runs.Load()
 	busy := w.during(t, counted)

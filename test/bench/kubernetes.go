@@ -22,17 +22,14 @@ import (
 )
 
 // kubernetes compares hand-overs over a real API server.
-func (b *bench) kubernetes(t *testing.T) *table {
-	s := b.store(t, storeenv.Kube)
-	tab := newTable(spread(b.samples)+".", "candidates", "floor", "Tenure", "times the floor", "client-go")
+func (b *bench) kubernetes(t *testing.T, s *storeenv.Store, tab *table) {
 	floor := updated(t, kubeConfig(s, addrOf(s)), b.samples)
 	for _, n := range b.sizes(2, 10) {
 		ours := b.handOvers(t, s, n)
-		tab.row(n, floor, ours, ours.times(floor), polledHandOvers(t, b.samples, 6, b.clientGoTimes().longestPause(), func() (field, error) {
+		tab.row(titles[s.Kind], n, "client-go", ours, polledHandOvers(t, b.samples, 6, b.clientGoTimes().longestPause(), func() (field, error) {
 			return b.enrolClientGo(t.Context(), kubeConfig(s, addrOf(s)), n)
-		}))
+		}), floor)
 	}
-	return tab
 }
 
 // updated measures the time from a call that updates a Lease until a watch shows it.
@@ -92,6 +89,8 @@ func (p plan) clientGoTimes() clientGoTimes {
 func (times clientGoTimes) longestPause() time.Duration {
 	return time.Duration(float64(times.retry) * (1 + leaderelection.JitterFactor))
 }
+
+var errCut = errors.New("cut off")
 
 // clientGoField has candidates of client-go's package leaderelection.
 type clientGoField struct {

@@ -68,13 +68,13 @@ func (b *bench) outages(t *testing.T) *table {
 			var takeovers sample
 			runAll(true, func() { outage = b.longestOutage(t, r) }, func() { takeovers = b.hostFailures(t, r) })
 			if len(takeovers) == 0 {
-				return []any{titles[r.kind], r.name, r.settings, outage, noSample}
+				return []any{titles[r.kind], r.name, asSetting(r.ttl), r.settings, outage, noSample, noSample}
 			}
-			return []any{titles[r.kind], r.name, r.settings, outage, fmt.Sprintf("%.2f / %.2f s", takeovers.p(50).Seconds(), takeovers.p(100).Seconds())}
+			return []any{titles[r.kind], r.name, asSetting(r.ttl), r.settings, outage, inSeconds(takeovers.p(50).Seconds()), inSeconds(takeovers.p(100).Seconds())}
 		}})
 	}
-	method := fmt.Sprintf("Outages grow by a twelfth of the TTL, and begin just before a renewal. Takeover: median / longest of %d.", b.hostFailuresOfEach())
-	return newTable(method, "store", "election", "settings", "longest outage survived", "takeover after a host fails").fill(t, true, jobs)
+	method := fmt.Sprintf("Outages grow by a twelfth of the TTL, and begin just before a renewal. Each row has %d failed hosts.", b.hostFailuresOfEach())
+	return newTable(method, "store", "election", "TTL", "other settings", "longest outage survived", "median takeover", "longest takeover").fill(t, true, jobs)
 }
 
 func (p plan) hostFailuresOfEach() int { return 2*p.failOvers - 1 }
@@ -144,11 +144,11 @@ func trials(t *testing.T, name string, n int, trial func(*testing.T, int)) {
 
 // members are processes of "tenure run", with peers if there is a timeout. A host's failure freezes the process, and cuts its link.
 func (b *bench) members(kind storeenv.Kind, ttl, heartbeat, timeout time.Duration) rival {
-	r := rival{kind: kind, name: "Tenure", settings: "TTL " + asSetting(ttl), ttl: ttl, renewal: heartbeat, shortest: 5}
+	r := rival{kind: kind, name: "Tenure", settings: "none", ttl: ttl, renewal: heartbeat, shortest: 5}
 	flags := []string{"--ttl", ttl.String()}
 	if timeout != 0 {
 		r.name, r.shortest, r.quick = "Tenure with peers", 9, true
-		r.settings += ", peer timeout " + asSetting(timeout)
+		r.settings = "peer timeout " + asSetting(timeout)
 		flags = append(flags, "--peer-listen", "127.0.0.1", "--peer-timeout", timeout.String())
 	}
 	r.enrol = func(t *testing.T, s *storeenv.Store, n int) (e exposed) {
@@ -201,7 +201,7 @@ func isOnlyWorker(t *testing.T, file string) bool {
 }
 
 func etcdsPackage(ttl time.Duration) rival {
-	return rival{storeenv.Etcd, "etcd's package", "TTL " + asSetting(ttl), ttl, ttl / 3, 4, false, func(t *testing.T, s *storeenv.Store, n int) exposed {
+	return rival{storeenv.Etcd, concurrencyTitle, "none", ttl, ttl / 3, 4, false, func(t *testing.T, s *storeenv.Store, n int) exposed {
 		proxy := testenv.ProxyTo(t, addrOf(s))
 		f, err := concurrencyPackage{[]string{"http://" + proxy.Addr}, ttl, nil}.enrol(t.Context(), n)
 		testenv.Check(t, err)
@@ -218,7 +218,7 @@ func etcdsPackage(ttl time.Duration) rival {
 }
 
 func clientGo(times clientGoTimes) rival {
-	settings := fmt.Sprintf("%s, %s, %s", asSetting(times.lease), asSetting(times.renew), asSetting(times.retry))
+	settings := fmt.Sprintf("renew deadline %s, retry period %s", asSetting(times.renew), asSetting(times.retry))
 	return rival{storeenv.Kube, "client-go", settings, times.lease, times.retry, 4, false, func(t *testing.T, s *storeenv.Store, n int) exposed {
 		proxy := testenv.ProxyTo(t, addrOf(s))
 		f, err := times.enrol(t.Context(), kubeConfig(s, proxy.Addr), n)

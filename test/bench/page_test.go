@@ -19,7 +19,7 @@ func TestPageChangesOnlyBetweenTheMarkersOfOneTable(t *testing.T) {
 	tab := newTable("Ten times.", "store", "time")
 	tab.row("SQLite", s)
 	got, err := measured.Replace(before+"old\n"+after, "a", tab.markdown())
-	want := before + "| store | time |\n|---|---|\n| SQLite | 5.0 / 9.0 ms |\n\n*Ten times.*\n" + after
+	want := before + "| store | time |\n|---|---|\n| SQLite | 5.0 ms |\n\n*Ten times.*\n" + after
 	if err != nil || got != want {
 		t.Errorf("got %q, %v\nwant %q", got, err, want)
 	}
@@ -44,6 +44,7 @@ func TestThePageHasExactlyTheTablesThatAreMeasured(t *testing.T) {
 		"ordinary-recipes",                             // test/interop
 		"ordinary-address", "ordinary-units", "podman", // test/hosts
 		"ordinary-pods", "service-pods", // test/pods
+		"promotions", // cmd/tenure/test
 	}
 	for _, p := range parts {
 		names = append(names, p.name)

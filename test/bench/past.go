@@ -69,7 +69,7 @@ func (b *bench) pastOfReplicas(t *testing.T, size int) store.Listing {
 	w := b.working
 	length := b.ttl * time.Duration(b.past)
 	return lived(t, time.Now().Truncate(b.ttl).Add(-length-b.ttl/2), func(t *testing.T, st store.Store) {
-		s := b.schedule(t, slices.Repeat([]store.Store{sized{st, size}}, w.replicas), "shop", w.jobs, b.ttl, 0)
+		s := schedule(t, slices.Repeat([]store.Store{sized{st, size}}, w.replicas), "shop", w.jobs, 0)
 		s.every(t, b.ttl)
 		drain(t.Context(), length)
 		s.stop()

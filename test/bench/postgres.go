@@ -16,21 +16,17 @@ import (
 )
 
 // postgres compares hand-overs with those of other solutions over PostgreSQL.
-func (b *bench) postgres(t *testing.T) *table {
-	ctx, s := t.Context(), b.store(t, storeenv.Postgres)
-	url := s.Server.(*pgtest.Server).URL("postgres")
-	tab := newTable(spread(b.samples)+".", "candidates", "floor, with as many listeners", "Tenure", "times the floor",
-		"`pg_advisory_lock`", "River", "`pg_try_advisory_lock` every second")
+func (b *bench) postgres(t *testing.T, s *storeenv.Store, tab *table) {
+	ctx, url := t.Context(), s.Server.(*pgtest.Server).URL("postgres")
 	for _, n := range b.sizes(2, 100) {
 		var floor sample
 		testenv.Check(t, notified(ctx, url, n, b.samples, &floor))
 		ours := b.handOvers(t, s, n)
-		tab.row(n, floor, ours, ours.times(floor),
-			handOvers(t, b.samples, func() (field, error) { return enrolAdvisory(ctx, url, n, blockingLock) }),
-			handOvers(t, b.samples, func() (field, error) { return enrolRiver(ctx, url, n) }),
-			polledHandOvers(t, b.samples, 2, advisoryRetry, func() (field, error) { return enrolAdvisory(ctx, url, n, polledLock) }))
+		blocking := handOvers(t, b.samples, func() (field, error) { return enrolAdvisory(ctx, url, n, blockingLock) })
+		polled := polledHandOvers(t, b.samples, 2, advisoryRetry, func() (field, error) { return enrolAdvisory(ctx, url, n, polledLock) })
+		tab.row(titles[s.Kind], n, "`pg_advisory_lock`", ours, blocking, floor)
+		tab.row(titles[s.Kind], n, "`pg_try_advisory_lock` every second", ours, polled, floor)
 	}
-	return tab
 }
 
 // notified measures the time from a call that updates one row to the notification of another

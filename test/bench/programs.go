@@ -3,8 +3,6 @@ package bench
 import (
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -28,14 +26,14 @@ func (b *bench) programs(t *testing.T) *table {
 	for _, p := range []struct{ title, tag, where string }{
 		{"the store in memory", "memory", "-"}, {"SQLite", "sqlite", addrOf(file)}, {"etcd", "etcd", addrOf(etcd)},
 	} {
-		add("with "+p.title+" alone", always([]string{build(t, ".", nil, "-tags", p.tag, "./testdata/member"), p.where}))
+		add("a Go program with "+p.title, always([]string{build(t, ".", nil, "-tags", p.tag, "./testdata/member"), p.where}))
 	}
 	add("`tenure run` over SQLite", b.runLine(file))
 	add("`tenure run` over etcd", b.runLine(etcd))
 	add("`tenure run` over Consul", b.runLine(consul))
 	add("`flock -o`, to compare", always(flockLine(t, nil)))
 	add("`consul lock`, to compare", always(consulLockLine(t, consul)))
-	method := fmt.Sprintf("%s starts. CPU over %v, as a share of one core.", spread(b.few()), b.window/2)
+	method := fmt.Sprintf("Median of %d starts. CPU over %s, as a share of one core.", b.few(), asSetting(b.window/2))
 	return newTable(method, "program", "binary", "start", "memory, waiting", "CPU, waiting", "CPU, leading").fill(t, true, jobs)
 }
 
@@ -71,38 +69,3 @@ func (b *bench) resting(t *testing.T, line func() []string) []any {
 	share := func(used time.Duration) string { return fmt.Sprintf("%.2f %%", 100*used.Seconds()/span.Seconds()) }
 	return []any{resident(t, waiting.Process), share(cpu(waiting) - waited), share(cpu(leader) - led)}
 }
-
-// serve measures how long new servers of "tenure serve" need until one serves, and until the first
-// leader works.
-func (b *bench) serve(t *testing.T) *table {
-	tab := newTable(fmt.Sprintf("Median of %d.", b.failOvers), "servers", "the first server serves", "the first leader works")
-	for _, n := range []int{1, 3} {
-		var serving, leading sample
-		for range b.failOvers {
-			ok := t.Run(strconv.Itoa(n), func(t *testing.T) {
-				addrs := testenv.Addresses(t, 2*n)
-				clients := addrs[:n]
-				var peers []string
-				for i, addr := range addrs[n:] {
-					peers = append(peers, fmt.Sprintf("s%d=%s", i, addr))
-				}
-				serves, works, began := make(chan printed, n), make(chan printed, 1), time.Now()
-				for i, addr := range clients {
-					server := start(t, serves, b.tenure, "serve", "--name", fmt.Sprint("s", i), "--data", t.TempDir(),
-						"--client", addr, "--peers", strings.Join(peers, ","))
-					t.Cleanup(server.Kill) // a clean end waits for the other servers
-				}
-				serving.add(receive(t, serves, "a server serves").at.Sub(began))
-				start(t, works, b.runLine(&storeenv.Store{URL: "etcd://" + strings.Join(clients, ",")})()...)
-				leading.add(receive(t, works, "a leader works").at.Sub(began))
-			})
-			if !ok {
-				t.FailNow()
-			}
-		}
-		tab.row(n, inSeconds(serving.p(50).Seconds()), inSeconds(leading.p(50).Seconds()))
-	}
-	return tab
-}
-
-func inSeconds(s float64) string { return fmt.Sprintf("%.1f s", s) }

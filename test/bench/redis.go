@@ -12,7 +12,6 @@ import (
 	"github.com/bsm/redislock"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
@@ -20,54 +19,13 @@ import (
 // lockRetry is the time between two attempts in redislock's own examples.
 const lockRetry = 100 * time.Millisecond
 
-// mostInOldForm is the largest number of candidates that is measured over the old form, and with redislock.
-const mostInOldForm = 10
-
-// redis compares hand-overs in a store that has other elections with those of the old form and of redislock.
-func (b *bench) redis(t *testing.T) *table {
-	ctx, s := t.Context(), b.store(t, storeenv.RedisFull)
-	old := &storeenv.Store{Kind: storeenv.Redis, Name: newName(), Server: s.Server}
-	old.URL = "redis://" + addrOf(s) + "/?key=" + old.Name
-	tab := newTable(spread(b.samples)+".",
-		"other elections", "candidates", "floor, with as many readers", "Tenure", "times the floor", "without `name=`", "redislock, which tries every 100 ms")
-	floors, held := map[int]sample{}, 0
-	for _, n := range b.sizes(2, 10, 100) {
-		floors[n] = streamed(t, addrOf(s), b.samples, n)
+// redis compares hand-overs with those of redislock.
+func (b *bench) redis(t *testing.T, s *storeenv.Store, tab *table) {
+	for _, n := range b.sizes(2, 10) {
+		floor, ours := streamed(t, addrOf(s), b.samples, n), b.handOvers(t, s, n)
+		lock := polledHandOvers(t, b.samples, 2, lockRetry, func() (field, error) { return enrolLock(t.Context(), addrOf(s), n) })
+		tab.row(titles[s.Kind], n, fmt.Sprintf("redislock every %d ms", lockRetry.Milliseconds()), ours, lock, floor)
 	}
-	for _, others := range b.others {
-		holdMore(t, s, others-held)
-		held = others
-		small := others <= 100 // as many as the old form takes
-		if small {
-			holdMore(t, old, others)
-		}
-		for _, n := range b.sizes(2, 10, 100) {
-			ours := b.handOvers(t, s, n)
-			var before, lock any = "", ""
-			if small && n <= mostInOldForm {
-				before = b.handOvers(t, old, n)
-				lock = polledHandOvers(t, b.samples, 2, lockRetry, func() (field, error) { return enrolLock(ctx, addrOf(s), n) })
-			}
-			tab.row(others, n, floors[n], ours, ours.times(floors[n]), before, lock)
-		}
-	}
-	return tab
-}
-
-// holderTTL is so long that no heartbeat falls into the measurement, and no request times out.
-const holderTTL = 10 * time.Minute
-
-// holdMore lets one member win n more elections, and hold them until the end of the test. Several
-// members would take much longer, because each receives the commits of all others.
-func holdMore(t *testing.T, s *storeenv.Store, n int) {
-	st := open(t, s, addrOf(s))
-	m, err := joinPatiently(t.Context(), st, tenure.Options{ID: newName(), TTL: holderTTL})
-	testenv.Check(t, err)
-	t.Cleanup(func() { _, _ = st.Close(), m.Close() }) // without goodbye, so the member reports the closed store
-	testenv.Check(t, each(n, func(i int) error {
-		_, err := m.Campaign(t.Context(), fmt.Sprint(m.ID(), "-", i), tenure.CampaignOptions{})
-		return err
-	}))
 }
 
 // streamed measures the time from a call of XADD until the blocking XREAD of another client returns.

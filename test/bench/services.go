@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -20,7 +19,7 @@ import (
 type hosting struct {
 	services []int // in rising order
 	jobs     int   // of each service
-	rounds   int   // runs of each job of one service, and restarts of that service
+	rounds   int   // runs of each job of one service
 }
 
 // services counts what services cost each other in one store. Each row has a store of its own, and all rows run at once.
@@ -40,32 +39,28 @@ func (b *bench) services(t *testing.T) *table {
 			jobs = append(jobs, job{fmt.Sprint(kind, "-", n), func(t *testing.T) []any {
 				s := storeenv.Shared(t, kind)
 				c := b.host(t, s, addrOf(s), n, pasts[n]).count(t)
-				return []any{titles[kind], n, c.connections, c.idle, c.run.store, c.run.bystander, c.restart.store, c.restart.bystander}
+				return []any{titles[kind], n, c.connections, whole(c.idle.requests), inKilobytes(c.idle.bytes()),
+					inKilobytes(c.run.store.bytes()), inKilobytes(c.run.bystander.bytes())}
 			}})
 		}
 	}
 	jobs = append(jobs, job{"pgbouncer", func(t *testing.T) []any { return b.pooledServices(t, most, pasts[most]) }})
-	method := fmt.Sprintf("Each service has one replica, and %d jobs with %d earlier runs each. The TTL is %v. Idle for %.0f s. Mean of %d runs, and median of %d restarts.",
-		p.jobs, b.past, b.serviceTTL(), b.idling.Seconds(), p.rounds*p.jobs, p.rounds)
-	return newTable(method, "store", "services", "connections", "an idle minute, each service",
-		"a run: the store", "a run: a bystander", "a restart: the store", "a restart: a bystander").fill(t, true, jobs)
+	method := fmt.Sprintf("Each service has one replica and %d jobs. Idle services are counted for %s. A run is the mean of %d runs.",
+		p.jobs, asSetting(b.idling), p.rounds*p.jobs)
+	return newTable(method, "store", "services", "connections of all services", "requests of a service in an idle minute", "its traffic in that minute",
+		"traffic of a run, at the store", "traffic of a run, at each other service").fill(t, true, jobs)
 }
 
-// pooledServices puts PgBouncer in transaction mode before the server. The services run their jobs and restart as in the other rows.
-// Their polls vary by more than that costs, so those cells stay empty.
+// pooledServices puts PgBouncer in transaction mode before the server. The services run their jobs as in the other rows.
+// Their polls vary by more than that costs, so those cells have no figure.
 func (b *bench) pooledServices(t *testing.T, n int, past store.Listing) []any {
 	s := storeenv.Own(t, storeenv.Postgres)
 	server := s.Server.(*pgtest.Server)
 	pooler := testenv.Own(t, server.Pool)
 	c := b.host(t, s, pooler.Addr, n, past).count(t)
-	backends, err := server.SQL(t.Context(), "SELECT count(*) - 1 FROM pg_stat_activity WHERE backend_type = 'client backend'")
-	testenv.Check(t, err)
-	return []any{"PgBouncer", n, fmt.Sprintf("%d, and %s to the server", c.connections, strings.TrimSpace(backends)), c.idle, "", "", "", ""}
+	const hidden = "hidden by the polls"
+	return []any{"PgBouncer", n, c.connections, whole(c.idle.requests), inKilobytes(c.idle.bytes()), hidden, hidden}
 }
-
-// serviceTTL lets more than a hundred schedulers start on a small machine. The default of jobs is longer still, and has the same heartbeat,
-// but its members need a minute until they are idle.
-func (p plan) serviceTTL() time.Duration { return 2 * p.ttl }
 
 func scopeOf(service int) string { return fmt.Sprint("service", service) }
 
@@ -76,7 +71,7 @@ type service struct {
 	st   store.Store
 }
 
-// company has the services of one store. The first one runs jobs and restarts, and the others stand by.
+// company has the services of one store. The first one runs jobs, and the others stand by.
 type company struct {
 	*bench
 	services []*service
@@ -102,7 +97,7 @@ func (b *bench) host(t *testing.T, s *storeenv.Store, addr string, n int, past s
 func (c *company) start(t *testing.T, i int) {
 	s := c.services[i]
 	s.st = open(t, s.link.Store, s.link.addr)
-	s.schedulers = c.schedule(t, []store.Store{s.st}, scopeOf(i), c.hosting.jobs, c.serviceTTL(), 0)
+	s.schedulers = schedule(t, []store.Store{s.st}, scopeOf(i), c.hosting.jobs, 0)
 	s.every(t, never)
 	testenv.Eventually(t, "a service has started", func() bool {
 		drain(t.Context(), 100*time.Millisecond) // each question costs the server some reads
@@ -135,29 +130,28 @@ func (c *company) total() burden {
 	return burden{others.plus(c.services[0].link.total()), others.times(1 / float64(len(c.services)-1))}
 }
 
-// periods returns the burden of some periods, which all have three heartbeats. Each begins with a call of event.
-func (c *company) periods(t *testing.T, n int, event func()) (all []burden) {
+// periods returns the burden of some periods, which all have three heartbeats.
+func (c *company) periods(t *testing.T, n int) (all []burden) {
 	for range n {
 		before, end := c.total(), time.Now().Add(c.ttl)
-		event()
 		drain(t.Context(), time.Until(end))
 		all = append(all, c.total().minus(before))
 	}
 	return all
 }
 
-// companyCosts are the figures of a row. Those of a run and of a restart come on top of the idle load.
+// companyCosts are the figures of a row. Those of a run come on top of the idle load.
 type companyCosts struct {
-	connections  int64
-	idle         load
-	run, restart burden
+	connections int64
+	idle        load
+	run         burden
 }
 
 func (c *company) count(t *testing.T) (costs companyCosts) {
 	p, first := c.hosting, c.services[0]
-	drain(t.Context(), 2*c.settle) // for two TTLs after its start, a member checks the leases that it has listed
+	drain(t.Context(), c.jobsSettle) // for two TTLs after its start, a member checks the leases that it has listed
 	before, n := c.total(), max(int(c.idling/c.ttl), 1)
-	quiet := median(c.periods(t, n, func() {})) // lacks the check of the settings, which comes once a minute
+	quiet := median(c.periods(t, n)) // lacks the check of the settings, which comes once a minute
 	costs.idle = c.total().minus(before).store.times(1 / (float64(n) * c.ttl.Minutes() * float64(len(c.services))))
 	for _, s := range c.services {
 		costs.connections += s.link.sent.connections.Load()
@@ -166,7 +160,7 @@ func (c *company) count(t *testing.T) (costs companyCosts) {
 	first.inTurn(t, c.ttl)
 	drain(t.Context(), c.ttl/4) // until the store has the new schedules
 	before, runs := c.total(), -first.runs.Load()
-	c.periods(t, p.rounds, func() {})
+	c.periods(t, p.rounds)
 	runs += first.runs.Load()
 	costs.run = c.total().minus(before).minus(quiet.times(float64(p.rounds))).times(1 / float64(max(runs, 1)))
 	if want := int64(p.rounds * p.jobs); c.timed && (runs < want-1 || runs > want+1) { // a run at an edge may count or not
@@ -174,12 +168,6 @@ func (c *company) count(t *testing.T) (costs companyCosts) {
 	}
 	first.every(t, never)
 	drain(t.Context(), c.ttl/4)
-
-	costs.restart = median(c.periods(t, p.rounds, func() {
-		first.stop()
-		testenv.Check(t, first.st.Close())
-		c.start(t, 0)
-	})).minus(quiet)
 	c.checkAllWork(t)
 	return costs
 }

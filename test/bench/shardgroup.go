@@ -12,7 +12,7 @@ import (
 
 // sharer is a member of a group, in any system. It reports the shards that it gets and loses to its group.
 type sharer struct {
-	id    string       // it stays after a restart
+	id    string
 	leave func() error // it may be called again
 	// beat gets a value when the server has answered a heartbeat. It is nil if the system does not tell.
 	beat chan struct{}
@@ -73,24 +73,23 @@ func (g *group) take() (moves int, gaps sample, lastAt time.Time) {
 }
 
 // add connects a member.
-func (g *group) add(addr, id string) (start func() error) {
-	s := &sharer{id: id, leave: func() error { return nil }}
+func (g *group) add(addr string) (start func() error) {
+	s := &sharer{id: newName(), leave: func() error { return nil }}
 	g.members = append(g.members, s)
 	g.leaves = append(g.leaves, func() { _ = s.leave() }) // the measurement is complete
 	return g.prepare(addr, s)
 }
 
-// join starts one member for each address, all at once. It returns the time after they have connected.
-func (g *group) join(addrs ...string) (began time.Time, err error) {
+// join starts one member for each address, all at once.
+func (g *group) join(addrs ...string) error {
 	var starts []func()
 	errs := make([]error, len(addrs))
 	for i, addr := range addrs {
-		start := g.add(addr, newName())
+		start := g.add(addr)
 		starts = append(starts, func() { errs[i] = start() })
 	}
-	began = time.Now()
 	runAll(true, starts...)
-	return began, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
 // close makes all members leave. Call it before the test closes their stores, or each waits for its TTL.
@@ -98,8 +97,7 @@ func (g *group) close() { runAll(true, g.leaves...) }
 
 // grow starts n more members.
 func (g *group) grow(n int) error {
-	_, err := g.join(slices.Repeat([]string{g.server.addr}, n)...)
-	return err
+	return g.join(slices.Repeat([]string{g.server.addr}, n)...)
 }
 
 // fill starts n more members, and waits until they have their shares.

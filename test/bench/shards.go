@@ -17,7 +17,7 @@ import (
 // sharding says how much the table of shards measures.
 type sharding struct {
 	members, shards int
-	few, many       int           // the shards of idle groups; many also those of a start
+	few, many       int           // the shards of idle groups
 	rounds          int           // of a leave and a join
 	step            time.Duration // between a start and a stop in a rolling restart
 }
@@ -48,21 +48,17 @@ func (b *bench) shards(t *testing.T) *table {
 		{"kafka-tuned", "Kafka, heartbeat 100 ms", "", b.ttl, 100 * time.Millisecond},
 	}
 	rows := []shardRow{
-		{"gaps", []string{"gap at a leave", "gap at a join"}, true, b.shardGaps},
-		{"start-first", []string{"moves per shard in a rolling restart, start first"}, false, b.roll(true)},
-		{"stop-first", []string{"the same, stop first"}, false, b.roll(false)},
-		{"host", []string{"a host fails"}, false, b.shardHostFails},
-		{"idle-few", []string{fmt.Sprintf("an idle minute of a member, %d shards", p.few)}, false, b.shardsIdle(p.few)},
-		{"idle-many", []string{fmt.Sprintf("the same, %d shards", p.many)}, false, b.shardsIdle(p.many)},
-		{"start", []string{fmt.Sprintf("%d shards start", p.many)}, true, b.shardsStart},
+		{"gaps", []string{"gap when a member leaves", "gap when a member joins"}, true, b.shardGaps},
+		{"start-first", []string{"moves of a shard in a rollout that starts each new member first"}, false, b.roll(true)},
+		{"stop-first", []string{"moves of a shard in a rollout that stops each old member first"}, false, b.roll(false)},
+		{"host", []string{"TTL", "takeover after a host fails"}, false, b.shardHostFails},
+		{"idle-few", idleTitles(p.few), false, b.shardsIdle(p.few)},
+		{"idle-many", idleTitles(p.many), false, b.shardsIdle(p.many)},
 	}
 	var cells sync.Map // by the titles of row and column
 	var inTurn, together []func()
 	for _, row := range rows {
 		for _, sys := range systems {
-			if row.name == "start" && sys.kind != storeenv.Etcd {
-				continue
-			}
 			measure := func() {
 				t.Run(row.name+"-"+sys.name, func(t *testing.T) {
 					found, err := row.measure(t, sys)
@@ -89,14 +85,15 @@ func (b *bench) shards(t *testing.T) *table {
 	for _, sys := range systems {
 		columns = append(columns, sys.title)
 	}
-	tab := newTable(fmt.Sprintf("Median / 90th percentile of the shards that move in %d leaves and %d joins. All else once.\n", p.rounds, p.rounds)+
-		fmt.Sprintf("A restart starts or stops a member every %v, with a `Settle` of %v. Idle members are counted for %v.", p.step, p.settle(), b.window),
+	tab := newTable(fmt.Sprintf("A gap is the median of the shards that move in %d leaves and %d joins. All else is measured once.\n", p.rounds, p.rounds)+
+		fmt.Sprintf("A rollout starts or stops a member every %s, with a `Settle` of %s. Idle members are counted for %s.",
+			asSetting(p.step), asSetting(p.settle()), asSetting(b.window)),
 		columns...)
 	for _, row := range rows {
 		for _, title := range row.titles {
 			line := []any{title}
 			for _, sys := range systems {
-				cell, _ := cells.LoadOrStore(title+sys.title, "")
+				cell, _ := cells.LoadOrStore(title+sys.title, noSample)
 				line = append(line, cell)
 			}
 			tab.row(line...)
@@ -201,7 +198,7 @@ func (b *bench) shardHostFails(t *testing.T, sys system) ([]string, error) {
 	g := b.group(t, sys, setting{shards: p.shards})
 	defer g.close()
 	proxy := testenv.ProxyTo(t, g.server.addr)
-	if _, err := g.join(proxy.Addr); err != nil {
+	if err := g.join(proxy.Addr); err != nil {
 		return nil, err
 	}
 	defer proxy.Heal() // before the member leaves
@@ -225,7 +222,12 @@ func (b *bench) shardHostFails(t *testing.T, sys system) ([]string, error) {
 	cut := time.Now()
 	err := g.awaitEven()
 	_, _, lastAt := g.take()
-	return []string{fmt.Sprintf("%.2f s, with a TTL of %.0f s", lastAt.Sub(cut).Seconds(), sys.ttl.Seconds())}, err
+	return []string{asSetting(sys.ttl), inSeconds(lastAt.Sub(cut).Seconds())}, err
+}
+
+func idleTitles(shards int) []string {
+	rest := fmt.Sprintf(" of a member in an idle minute, with %d shards", shards)
+	return []string{"requests" + rest, "traffic" + rest}
 }
 
 // shardsIdle counts the requests and bytes of a member while nothing happens.
@@ -241,21 +243,6 @@ func (b *bench) shardsIdle(shards int) func(*testing.T, system) ([]string, error
 		requests, bytes, began := w.requests(), w.total().bytes(), time.Now()
 		drain(t.Context(), b.window)
 		minutes := time.Since(began).Minutes() * float64(b.sharding.members)
-		return []string{fmt.Sprintf("%.0f requests, %.0f kB", float64(w.requests()-requests)/minutes, (w.total().bytes()-bytes)/minutes/1e3)}, nil
+		return []string{whole(float64(w.requests()-requests) / minutes), inKilobytes((w.total().bytes() - bytes) / minutes)}, nil
 	}
-}
-
-// shardsStart starts all members at once, and measures until each works on its share.
-func (b *bench) shardsStart(t *testing.T, sys system) ([]string, error) {
-	p := b.sharding
-	g := b.group(t, sys, setting{shards: p.many, alone: true})
-	defer g.close()
-	began, err := g.join(slices.Repeat([]string{g.server.addr}, p.members)...)
-	if err != nil {
-		return nil, err
-	}
-	err = g.awaitEven()
-	moves, _, lastAt := g.take()
-	t.Logf("%d moves", moves)
-	return []string{fmt.Sprintf("%.2f s", lastAt.Sub(began).Seconds())}, err
 }

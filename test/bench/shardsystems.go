@@ -5,13 +5,11 @@ import (
 	"errors"
 	"net"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -35,12 +33,10 @@ type system struct {
 
 // setting describes the group of one measurement.
 type setting struct {
-	shards int
-	settle time.Duration // shard.Options.Settle
-	alone  bool          // times count, so the group gets a server of its own
-	// inSession, if not nil, gives the members of Kafka an instance ID. It says whether those that start still have a session.
-	inSession *atomic.Bool
-	counted   bool // requests and bytes count
+	shards  int
+	settle  time.Duration // shard.Options.Settle
+	alone   bool          // times count, so the group gets a server of its own
+	counted bool          // requests and bytes count
 }
 
 // group returns a group without members.
@@ -51,9 +47,6 @@ func (b *bench) group(t *testing.T, sys system, set setting) *group {
 		testenv.Check(t, err)
 		t.Cleanup(broker.Close)
 		w.addr = broker.ListenAddrs()[0]
-		if set.inSession != nil {
-			keepAssignments(broker, set.inSession)
-		}
 	} else {
 		if set.alone {
 			w.Store = b.store(t, sys.kind)
@@ -68,7 +61,7 @@ func (b *bench) group(t *testing.T, sys system, set setting) *group {
 	g := newGroup(t, w, set.shards)
 	g.prepare = func(addr string, s *sharer) func() error {
 		if sys.kind == "" {
-			return func() error { return g.consume(sys, set, addr, s) }
+			return func() error { return g.consume(sys, addr, s) }
 		}
 		return g.prepareTenure(sys, set, addr, s)
 	}
@@ -118,7 +111,7 @@ const topic = "orders"
 
 // consume starts a member of a Kafka consumer group, with the default balancer: cooperative and sticky.
 // It fetches no records, so only the group's own work counts.
-func (g *group) consume(sys system, set setting, addr string, s *sharer) error {
+func (g *group) consume(sys system, addr string, s *sharer) error {
 	report := func(to func(*sharer, int)) func(context.Context, *kgo.Client, map[string][]int32) {
 		return func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 			for _, p := range partitions[topic] {
@@ -134,9 +127,6 @@ func (g *group) consume(sys system, set setting, addr string, s *sharer) error {
 			return new(net.Dialer).DialContext(ctx, network, addr)
 		}),
 	}
-	if set.inSession != nil {
-		opts = append(opts, kgo.InstanceID(s.id))
-	}
 	client, err := kgo.NewClient(opts...)
 	if err != nil {
 		return err
@@ -144,20 +134,4 @@ func (g *group) consume(sys system, set setting, addr string, s *sharer) error {
 	client.PauseFetchTopics(topic)
 	s.leave = sync.OnceValue(func() error { client.Close(); return nil })
 	return nil
-}
-
-// keepAssignments lets a static member that restarts within its session keep its partitions, as in Kafka (KIP-345). kfake
-// does that only if the member joins with the same metadata, and a new process no longer lists its partitions there.
-func keepAssignments(broker *kfake.Cluster, inSession *atomic.Bool) {
-	last := map[string][]kmsg.JoinGroupRequestProtocol{} // the broker handles one request at a time
-	broker.ControlKey(kmsg.JoinGroup.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		broker.KeepControl()
-		if join, ok := req.(*kmsg.JoinGroupRequest); ok && join.InstanceID != nil {
-			if before := last[*join.InstanceID]; before != nil && join.MemberID == "" && inSession.Load() {
-				join.Protocols = before
-			}
-			last[*join.InstanceID] = join.Protocols
-		}
-		return nil, nil, false
-	})
 }

@@ -21,12 +21,14 @@ import (
 
 // slowing says how much of the slow days to measure.
 type slowing struct {
-	trials int // of each contender in a cell
+	trials int // of each contender on one day
 	length time.Duration
 	atOnce int // days on all stores; one day of HTTP runs beside them
+	// lastRelease adds columns for the last release, in which a regression shows. The manual does not have them.
+	lastRelease bool
 }
 
-// slowStore is a column of the table of slow days.
+// slowStore has one of the tables of slow days.
 type slowStore struct {
 	kind   storeenv.Kind
 	http   bool
@@ -44,33 +46,47 @@ var slowStores = []slowStore{
 	{storeenv.S3, true, nil},
 }
 
+var rivalTitles = map[string]string{
+	"advisory-lock": "an advisory lock", "redislock": "redislock", "concurrency": concurrencyTitle, "client-go": "client-go",
+	"client-go-defaults": "client-go at its usual 15 s", "consul-lock": "Consul's `Lock`", "get-lock": "`GET_LOCK`",
+}
+
+// version is the command candidates, built with one version of Tenure.
+type version struct{ name, title, program string }
+
 // slow compares leaders and new candidates whose way to the store is slow. The flag -artifacts keeps their logs.
 func (b *bench) slow(t *testing.T) *table {
-	oldRelease, commit := lastRelease(t)
-	p, old, today := b.slowing, buildOld(t, commit), build(t, ".", nil, "./candidates")
-	columns, servers := []string{"day"}, map[storeenv.Kind]*storeenv.Store{}
+	p, versions := b.slowing, []version{{"today", "Tenure", build(t, ".", nil, "./candidates")}}
+	if p.lastRelease {
+		release, commit := lastRelease(t)
+		versions = append(versions, version{"old", "Tenure " + release, buildOld(t, commit)})
+	}
+	servers := map[storeenv.Kind]*storeenv.Store{}
 	for _, s := range slowStores {
-		columns = append(columns, titles[s.kind])
 		if s.kind == storeenv.Consul { // all candidates come from one address
 			servers[s.kind] = &storeenv.Store{Kind: s.kind, Server: consultest.New(t, 1, "-hcl", "limits { http_max_conns_per_client = 5000 }")[0]}
 		} else {
 			servers[s.kind] = storeenv.Own(t, s.kind)
 		}
 	}
-	var jobs []job
+	var all []func()
+	days := make([]slowResults, len(slowDays))
 	lanes := map[bool]chan struct{}{false: make(chan struct{}, p.atOnce), true: make(chan struct{}, 1)}
-	for _, day := range slowDays {
-		jobs = append(jobs, job{day.name, func(t *testing.T) []any {
-			slots := lanes[day.needsHTTP()]
-			slots <- struct{}{}
-			t.Cleanup(func() { <-slots })
-			h := newSlowHost(t, day)
-			return b.slowRow(t, servers, h.start(t, old, "old"), h.start(t, today, "today"))
-		}})
+	for i, day := range slowDays {
+		all = append(all, func() {
+			t.Run(day.name, func(t *testing.T) {
+				if day.extra == 0 {
+					drain(t.Context(), time.Second) // the long days go first, so that the lanes end together
+				}
+				slots := lanes[day.needsHTTP()]
+				slots <- struct{}{}
+				t.Cleanup(func() { <-slots })
+				days[i] = b.measureDay(t, day, servers, versions)
+			})
+		})
 	}
-	method := fmt.Sprintf("%s / today / the rival. First line: the leaders, of %d, that lost their term in %s, with any overlaps in brackets.\n"+
-		"Second line: the median seconds until a new member leads; a dash means not within that time, or within 120 s under delays.", oldRelease, p.trials, asSetting(p.length))
-	return newTable(method, columns...).fill(t, true, jobs)
+	runAll(true, all...)
+	return b.slowTables(days)
 }
 
 // lastRelease returns the last row of the manual's table of releases.
@@ -100,24 +116,32 @@ func buildOld(t *testing.T, commit string) string {
 	return build(t, tree+"/test/bench", nil, "./candidates")
 }
 
-func (b *bench) slowRow(t *testing.T, servers map[storeenv.Kind]*storeenv.Store, old, today *crowd) []any {
-	row, day := []any{today.host.title}, today.host.slowDay
+// slowResults has the contenders of one day, by store.
+type slowResults map[storeenv.Kind][]*tally
+
+// measureDay runs all trials of a day at once. The rivals run in the process of the first version.
+func (b *bench) measureDay(t *testing.T, day slowDay, servers map[storeenv.Kind]*storeenv.Store, versions []version) slowResults {
+	h, results := newSlowHost(t, day), slowResults{}
+	var crowds []*crowd
+	for _, v := range versions {
+		crowds = append(crowds, h.start(t, v.program, v.name))
+	}
 	var all []func()
-	for column, s := range slowStores {
+	for place, s := range slowStores {
 		if day.needsHTTP() && !s.http {
-			row = append(row, "")
 			continue
 		}
-		cell := slowCell{{crowd: old, system: "tenure"}, {crowd: today, system: "tenure"}}
-		for _, rival := range s.rivals {
-			cell = append(cell, &tally{crowd: today, system: rival})
+		for i, v := range versions {
+			results[s.kind] = append(results[s.kind], &tally{crowd: crowds[i], system: "tenure", title: v.title})
 		}
-		row = append(row, cell)
-		for _, c := range cell {
+		for _, rival := range s.rivals {
+			results[s.kind] = append(results[s.kind], &tally{crowd: crowds[0], system: rival, title: rivalTitles[rival]})
+		}
+		for _, c := range results[s.kind] {
 			for i := range b.slowing.trials {
 				all = append(all, func() {
 					t.Run(fmt.Sprint(s.kind, "/", c.name, "-", c.system, "/", i), func(t *testing.T) {
-						drain(t.Context(), time.Duration(i*len(slowStores)+column)*time.Second/4) // or the starts take all processors
+						drain(t.Context(), time.Duration(i*len(slowStores)+place)*time.Second/4) // or the starts take all processors
 						b.slowTrial(t, c, servers[s.kind].Neighbour(t), i)
 					})
 				})
@@ -125,7 +149,7 @@ func (b *bench) slowRow(t *testing.T, servers map[storeenv.Kind]*storeenv.Store,
 		}
 	}
 	runAll(true, all...)
-	return row
+	return results
 }
 
 // slowTrial lets the day meet a leader, and a new candidate for a free election. The leader's competitor stays healthy, so it takes
@@ -160,9 +184,7 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	}
 	drain(t.Context(), b.slowing.length)
 	lost := isLost()
-	if b.timed {
-		drain(t.Context(), h.extra)
-	}
+	drain(t.Context(), b.extraOn(h.slowDay))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,39 +205,24 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	}
 }
 
+// extraOn returns how much longer than the leader a new candidate is watched.
+func (p plan) extraOn(day slowDay) time.Duration {
+	if !p.timed {
+		return 0
+	}
+	return day.extra
+}
+
 const notElected = time.Hour
 
-// tally has the results of one contender in a cell.
+// tally has the results of one contender on one day.
 type tally struct {
 	*crowd
-	system string
+	system, title string
 
 	mu             sync.Mutex
 	lost, overlaps int
 	elected        sample
-}
-
-type slowCell []*tally
-
-func (cell slowCell) String() string {
-	var terms, times []string
-	for _, c := range cell {
-		if len(c.elected) == 0 {
-			return noSample
-		}
-		lost, took := fmt.Sprint(c.lost), "–"
-		if c.overlaps > 0 {
-			lost += fmt.Sprintf("(%d)", c.overlaps)
-		}
-		if median := c.elected.p(50); median != notElected {
-			took = fmt.Sprintf("%.0f", median.Seconds())
-		}
-		terms, times = append(terms, lost), append(times, took)
-	}
-	if !cell[0].host.admitsNew() {
-		return strings.Join(terms, "/")
-	}
-	return strings.Join(terms, "/") + "<br>" + strings.Join(times, "/") + " s"
 }
 
 // crowd is a process of the command candidates.

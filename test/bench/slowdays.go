@@ -9,7 +9,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// slowDay is a row of the table of slow days: what happens on the way between one candidate and its store.
+// slowDay is a row of the tables of slow days: what happens on the way between one candidate and its store.
 type slowDay struct {
 	name, title string
 	loss        int           // percent of the packets, in each direction
@@ -28,16 +28,16 @@ func (d slowDay) needsHTTP() bool { return d.status != 0 || d.write != 0 }
 func (d slowDay) admitsNew() bool { return d.silent < len(nameServers) }
 
 var slowDays = []slowDay{
-	{name: "loss10", title: "10 % loss", loss: 10},
-	{name: "loss30", title: "30 % loss", loss: 30},
+	{name: "loss10", title: "10 % of the packets are lost", loss: 10},
+	{name: "loss30", title: "30 % of the packets are lost", loss: 30},
 	{name: "far", title: "a round trip of 2 s", delay: time.Second, extra: 80 * time.Second},
 	{name: "stalls", title: "stalls of 4 to 8 s", disturb: stalls(4*time.Second, 8*time.Second)},
-	{name: "hole", title: "open connections become black holes", disturb: blackHoles(0)},
-	{name: "address", title: "the same, and for 3 s the address accepts and stays silent", disturb: blackHoles(3 * time.Second)},
+	{name: "hole", title: "open connections go silent", disturb: blackHoles(0)},
+	{name: "address", title: "open connections go silent, and so do those of the next 3 s", disturb: blackHoles(3 * time.Second)},
 	{name: "first-name", title: "the first name server is silent", silent: 1},
 	{name: "all-names", title: "all name servers are silent; stalls of 3 to 4 s", silent: 2, disturb: stalls(3*time.Second, 4*time.Second)},
-	{name: "500", title: "half of the answers are 500", status: http.StatusInternalServerError},
-	{name: "429", title: "half of the answers are 429", status: http.StatusTooManyRequests},
+	{name: "500", title: "half of the answers have the status 500", status: http.StatusInternalServerError},
+	{name: "429", title: "half of the answers have the status 429", status: http.StatusTooManyRequests},
 	{name: "writes", title: "writes take 2.5 s", write: 2500 * time.Millisecond, extra: 80 * time.Second},
 }
 

@@ -28,7 +28,6 @@ type storeRow struct {
 // hand-overs and kills. Failed hosts mostly wait, so all stores have them at once.
 func (b *bench) stores(t *testing.T) *table {
 	rows := map[storeenv.Kind]*storeRow{}
-	var flock sample
 	for _, kind := range kinds {
 		rows[kind] = &storeRow{}
 	}
@@ -39,52 +38,46 @@ func (b *bench) stores(t *testing.T) *table {
 		}
 		return func() { runAll(together, all...) }
 	}
-	flocks := func(t *testing.T) {
-		line := flockLine(t, nil)
-		flock = successions(t, syscall.SIGKILL, b.samples, always(line))
-	}
 	runAll(!b.timed,
-		func() { t.Run("times-flock", flocks) },
 		phase("times", !b.timed, b.timeStore),
 		phase("fits", true, fits), // also starts the shared servers, which would disturb the next phase
 		phase("hosts", true, b.failHosts))
 
-	method := fmt.Sprintf("%s changes and hand-overs, and of %d kills. Median of %d failed hosts.", spread(b.samples), b.few(), b.failOvers)
-	tab := newTable(method, "store", "floor", "hand-over", "times the floor", "`tenure run` is killed", "times `flock`", "takeover, from the last renewal", "what fits")
+	method := fmt.Sprintf("Medians of %d writes, %[1]d hand-overs, %d kills and %d failed hosts.", b.samples, b.few(), b.failOvers)
+	tab := newTable(method, "store", "floor", "hand-over", "hand-over, 90th percentile", "takeover after `tenure run` is killed",
+		"takeover after a host fails, beyond the TTL", "what fits")
 	for _, kind := range kinds {
 		if r := rows[kind]; r.fits != "" {
-			tab.row(titles[kind], r.floor, r.handOver, r.handOver.times(r.floor), r.killed, r.killed.figures().times(flock),
-				r.failedHost(), r.fits)
+			floor := r.floor.String()
+			if isPolled(kind) {
+				floor = "depends on the next poll"
+			}
+			tab.row(titles[kind], floor, r.handOver, r.handOver.tail(), r.killed, r.beyondTTL, r.fits)
 		}
 	}
-	tab.row("`flock -o`, to compare", "", "", "", flock, "", "", "")
 	return tab
 }
 
-func (r *storeRow) failedHost() string {
-	if r.beyondTTL == (figures{}) {
-		return noSample
-	}
-	return fmt.Sprintf("TTL + %.0f ms", 1000*r.beyondTTL.P50)
-}
+// isPolled reports whether a store sends no notifications. It has no floor then, because a successor polls more often than a watcher.
+func isPolled(kind storeenv.Kind) bool { return kind == storeenv.MySQL || kind == storeenv.S3 }
 
 // timeStore measures the times that other work on the machine would disturb.
 func (b *bench) timeStore(t *testing.T, kind storeenv.Kind, r *storeRow) {
 	s := b.store(t, kind)
-	t.Run("floor", func(t *testing.T) { r.floor = seen(t, s, b.samples) }) // its clients end here, or they would get each hand-over
+	if !isPolled(kind) {
+		t.Run("floor", func(t *testing.T) { r.floor = seen(t, s, b.samples) }) // its clients end here, or they would get each hand-over
+	}
 	r.handOver = b.handOvers(t, s, 3)
 	r.killed = successions(t, syscall.SIGKILL, b.few(), b.runLine(s))
 	t.Logf("floor %v, hand-over %v, killed %v", r.floor, r.handOver, r.killed) // for a run of single stores
 }
 
 func (b *bench) failHosts(t *testing.T, kind storeenv.Kind, r *storeRow) {
-	ttl := b.ttl // long enough for a busy machine
 	if b.timed {
-		ttl = 0 // the shortest, because the time beyond the TTL counts
-		// Spread the stores over one TTL, or all would start their processes at the same moment.
+		// Spread the stores over a second, or all would start their processes at the same moment.
 		drain(t.Context(), time.Second*time.Duration(slices.Index(kinds, kind))/time.Duration(len(kinds)))
 	}
-	r.beyondTTL = b.run(t, storeenv.Shared(t, kind), 3, 0, b.failOvers, ttl).BeyondTTL
+	r.beyondTTL = b.run(t, storeenv.Shared(t, kind), 3, 0, b.failOvers, b.ttl).BeyondTTL
 }
 
 // fits asks a store for its size. The tests of regstore show how many elections and jobs the smallest size keeps.
@@ -143,18 +136,20 @@ func consulLockLine(t *testing.T, s *storeenv.Store) []string {
 	return []string{binary, "lock", "-http-addr=http://" + addrOf(s), newName(), worker}
 }
 
-// commands compares "tenure run" with other commands that run a program under a lock. The table of all stores has the kills.
+// commands compares "tenure run" with other commands that run a program under a lock.
 func (b *bench) commands(t *testing.T) *table {
 	compare := func(kind storeenv.Kind, signal string, sig syscall.Signal, name string, other func(*testing.T, *storeenv.Store) []string) job {
 		return job{string(kind) + "-" + signal, func(t *testing.T) []any {
 			s := b.store(t, kind)
 			line := other(t, s)
 			ours := successions(t, sig, b.few(), b.runLine(s))
-			return []any{titles[kind], signal, ours, name, successions(t, sig, b.few(), always(line))}
+			return []any{titles[kind], signal, name, ours, successions(t, sig, b.few(), always(line))}
 		}}
 	}
-	return newTable(spread(b.few())+".", "store", "signal", "`tenure run`", "other command", "its time").fill(t, !b.timed, []job{
+	method := fmt.Sprintf("Median of %d signals.", b.few())
+	return newTable(method, "Tenure's store", "signal", "rival", "time of `tenure run`", "time of the rival").fill(t, !b.timed, []job{
 		compare(storeenv.SQLite, "TERM", syscall.SIGTERM, "`flock -o`", flockLine),
+		compare(storeenv.SQLite, "KILL", syscall.SIGKILL, "`flock -o`", flockLine),
 		compare(storeenv.Consul, "TERM", syscall.SIGTERM, "`consul lock`", consulLockLine),
 	})
 }

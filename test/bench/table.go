@@ -33,26 +33,36 @@ func (s sample) String() string { return s.figures().String() }
 // figures are percentiles in seconds, as "tenure bench --json" prints them.
 type figures struct{ P50, P90 float64 }
 
-func (f figures) String() string {
-	if f == (figures{}) {
+// String returns the median.
+func (f figures) String() string { return inMilliseconds(f.P50) }
+
+// tail returns the 90th percentile.
+func (f figures) tail() string { return inMilliseconds(f.P90) }
+
+func inMilliseconds(seconds float64) string {
+	switch {
+	case seconds == 0:
 		return noSample
+	case seconds < 0.01:
+		return fmt.Sprintf("%.1f ms", 1000*seconds)
 	}
-	return fmt.Sprintf("%.1f / %.1f ms", 1000*f.P50, 1000*f.P90)
+	return fmt.Sprintf("%.0f ms", 1000*seconds)
 }
 
-// times returns the median as a multiple of the floor's.
-func (f figures) times(floor sample) string {
-	if f == (figures{}) || len(floor) == 0 {
-		return noSample
-	}
-	return fmt.Sprintf("%.1f", f.P50/floor.p(50).Seconds())
-}
+func inSeconds(s float64) string { return fmt.Sprintf("%.1f s", s) }
+
+// inKilobytes shows a difference that the noise has made negative as 0.
+func inKilobytes(bytes float64) string { return fmt.Sprintf("%.0f kB", max(bytes, 0)/1e3) }
+
+// whole rounds a mean count.
+func whole(count float64) string { return fmt.Sprintf("%.0f", max(count, 0)) }
 
 // table is a table of the page.
 type table struct {
 	method  string // the sample sizes, in sentences
 	columns []string
 	rows    [][]string
+	more    []*table // they follow this table, and share its method
 }
 
 func newTable(method string, columns ...string) *table {
@@ -70,10 +80,13 @@ func (tab *table) row(cells ...any) {
 // markdown returns the table, and below it the method.
 func (tab *table) markdown() string {
 	var s strings.Builder
-	fmt.Fprintf(&s, "| %s |\n|%s\n", strings.Join(tab.columns, " | "), strings.Repeat("---|", len(tab.columns)))
-	for _, row := range tab.rows {
-		fmt.Fprintf(&s, "| %s |\n", strings.Join(row, " | "))
+	for _, one := range append([]*table{tab}, tab.more...) {
+		fmt.Fprintf(&s, "| %s |\n|%s\n", strings.Join(one.columns, " | "), strings.Repeat("---|", len(one.columns)))
+		for _, row := range one.rows {
+			fmt.Fprintf(&s, "| %s |\n", strings.Join(row, " | "))
+		}
+		s.WriteString("\n")
 	}
-	fmt.Fprintf(&s, "\n*%s*\n", tab.method)
+	fmt.Fprintf(&s, "*%s*\n", tab.method)
 	return s.String()
 }

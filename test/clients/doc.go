@@ -10,11 +10,7 @@
 // The tests whose names begin with TestRelease pair the clients and the agent of today with those of a
 // release. tools/clients runs them for the last release.
 //
-// Two more tests run real agents, and only on request. Both need the command in -tenure:
+// TestCampaign runs real agents, and only on request. It needs the command in -tenure:
 //
 //	TENURE_SCALE=1 go test ./test/clients -v -count 1 -run TestCampaign -tenure PATH
-//	go test ./test/clients -v -count 1 -run TestComparison -tenure PATH -peers DIR
-//
-// DIR is a folder outside the checkout in which you have run
-// "npm install etcd3@1.1.2 redlock@5.0.0-beta.2 ioredis@6".
 package clients

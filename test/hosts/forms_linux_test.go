@@ -18,7 +18,7 @@ type form struct {
 var forms = []form{
 	{"container", "`.container`", []string{"one"}},
 	{"pod", "`.pod`", []string{"one", "two"}},
-	{"part", "part", []string{"one"}},
+	{"part", "`.container` with `PartOf=`", []string{"one"}},
 	{"run", "`podman run`", []string{"one"}},
 }
 
@@ -33,19 +33,20 @@ func TestEachFormOfPodman(t *testing.T) {
 	for _, f := range forms {
 		for _, flags := range []string{"default", "peers"} {
 			for _, s := range systems {
-				row := &[]string{f.title, flags}
+				ends, begins := &[]string{f.title, flags, "the work ends after"}, &[]string{f.title, flags, "the next host works after"}
 				if s == debian13 { // the page shows one system
-					rows = append(rows, row)
+					rows = append(rows, ends, begins)
 				}
 				t.Run(f.name+"/"+flags+"/"+s.systemd, func(t *testing.T) {
-					*row = append(*row, newGuest(t, s).strikeForm(f, flags == "peers")...)
-					t.Log(measured.TableRow(*row))
+					ended, began := newGuest(t, s).strikeForm(f, flags == "peers")
+					*ends, *begins = append(*ends, ended...), append(*begins, began...)
+					t.Log(measured.TableRow(*ends) + measured.TableRow(*begins))
 				})
 			}
 		}
 	}
 	t.Cleanup(func() { // after the parallel subtests
-		head := []string{"form", "flags"}
+		head := []string{"form", "flags", "time"}
 		for _, f := range strikes {
 			head = append(head, f.name)
 		}
@@ -60,8 +61,8 @@ func TestEachFormOfPodman(t *testing.T) {
 	})
 }
 
-// strikeForm returns a cell for each strike.
-func (g *guest) strikeForm(f form, peers bool) (cells []string) {
+// strikeForm returns two cells for each strike: the times until the work ends, and until the next host works.
+func (g *guest) strikeForm(f form, peers bool) (ends, begins []string) {
 	g.run("/mnt/podman-form " + f.name)
 	var othersFlags []string
 	if peers {
@@ -78,10 +79,11 @@ func (g *guest) strikeForm(f form, peers bool) (cells []string) {
 			}
 			ended, began := g.survive(s)
 			g.awaitToken(f.containers)
-			cells = append(cells, fmt.Sprintf("%.1f, %.1f", ended.Seconds(), began.Seconds()))
+			ends = append(ends, fmt.Sprintf("%.1f s", ended.Seconds()))
+			begins = append(begins, fmt.Sprintf("%.1f s", began.Seconds()))
 		})
 	}
-	return cells
+	return ends, begins
 }
 
 // awaitToken waits until each container works with the token of the guest's term.

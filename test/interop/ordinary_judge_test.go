@@ -144,7 +144,8 @@ func TestAPauseThatIsALittleLongerHasItsReason(t *testing.T) {
 	short, long := outcome{pause: 10 * time.Second}, outcome{pause: 11 * time.Second}
 	var v measured.Verdict
 	v.AddTable([][]measured.Pair{{weigh("a rollout", s, short, long, nil)}, {weigh(killEvent, s, long, short, nil)}})
-	want := "| a rollout | no work for 10.0 s | no work for 11.0 s |\n| " + killEvent + " | no work for 11.0 s (1) | no work for 10.0 s |\n\n1. Tenure tells"
+	want := "| a rollout | no work for 10.0 s | no work for 11.0 s |\n| " + killEvent + " | no work for 11.0 s | no work for 10.0 s |\n\n" +
+		"Where Tenure does worse, and why:\n\n- **" + killEvent + "** (" + redsyncOurs + "):\n  Tenure tells"
 	if got := v.Markdown(); !strings.Contains(got, want) || len(v.Faults) > 0 {
 		t.Errorf("got\n%s\nand the faults %q, want no fault and\n%s", got, v.Faults, want)
 	}

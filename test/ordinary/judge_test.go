@@ -135,15 +135,19 @@ func TestTheTableMarksEachWorseCell(t *testing.T) {
 	}, []price{{"outage", []string{"ours"}, []work{dailyJob}, never, 0, "No time runs twice."}})
 	const want = `| event | ours | theirs |
 |---|---|---|
-| outage | **daily job: never** (1) | no harm |
+| outage | **daily job: never** | no harm |
 | deployment | **daily job: never** (worse) | no harm |
 | reboot | daily job: 60 s late | daily job: never |
-| kill | daily job: 4 s late (2) | no harm |
+| kill | daily job: 4 s late | no harm |
 
 No harm on either side: upgrade.
 
-1. No time runs twice.
-2. ` + measured.Noise + "\n"
+Where Tenure does worse, and why:
+
+- **outage** (ours):
+  No time runs twice.
+- **kill** (ours):
+  ` + measured.Noise + "\n"
 	if got := v.Markdown(); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

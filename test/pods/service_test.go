@@ -69,7 +69,8 @@ func TestTheServiceFollowsTheLeader(t *testing.T) {
 	transfer := func(pod string) {
 		m.kubectl("exec", pod, "-c", "app", "--", "/opt/tenure/tenure", "transfer", "app", "--to", m.standby(), "--yes")
 	}
-	table := "| hand-overs | failed requests in each | time until requests succeed again | a pod that has stopped gets requests for |\n|---|---|---|---|\n"
+	table := "| hand-overs | failed requests, median | failed requests, maximum | requests fail for, median | requests fail for, maximum | a pod that has stopped gets requests for |\n" +
+		"|---|---|---|---|---|---|\n"
 	for _, kind := range []struct {
 		name   string
 		count  int
@@ -115,8 +116,8 @@ func TestTheServiceFollowsTheLeader(t *testing.T) {
 		}
 		slices.Sort(failed)
 		slices.Sort(down)
-		table += fmt.Sprintf("| %s | %d / %d | %.1f / %s | %s |\n",
-			kind.name, failed[kind.count/2], slices.Max(failed), down[kind.count/2].Seconds(), seconds(slices.Max(down)), seconds(stale))
+		table += fmt.Sprintf("| %s | %d | %d | %s | %s | %s |\n",
+			kind.name, failed[kind.count/2], slices.Max(failed), seconds(down[kind.count/2]), seconds(slices.Max(down)), seconds(stale))
 	}
-	publish(t, "service-pods", true, fmt.Sprintf("%s\n*Median / maximum, of %d requests a second, %s.*\n", table, time.Second/visitEvery, load(t)))
+	publish(t, "service-pods", true, fmt.Sprintf("%s\n*With %d requests a second, %s.*\n", table, time.Second/visitEvery, load(t)))
 }

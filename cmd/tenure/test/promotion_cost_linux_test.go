@@ -1,15 +1,19 @@
 package test
 
 import (
+	"flag"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/joblease"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/round"
+	"github.com/tenure-go/tenure/internal/testenv/measured"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
+
+var pageFlag = flag.String("page", "", "run TestTheCostOfASwitchover, and write its table to this file")
 
 // switchover is a row of the table "Promotions" in docs/benchmarks.md.
 type switchover struct {
@@ -27,7 +31,7 @@ type switchoverCost struct {
 
 // TestTheCostOfASwitchover measures promotions that lose nothing. Each strike has its own servers, so it hits no deputy of the other.
 func TestTheCostOfASwitchover(t *testing.T) {
-	if !round.On() {
+	if *pageFlag == "" {
 		t.Skip(`"make benchmarks" runs this test`)
 	}
 	rows := []switchover{
@@ -46,21 +50,26 @@ func TestTheCostOfASwitchover(t *testing.T) {
 	}
 	t.Cleanup(func() {
 		var table strings.Builder
+		table.WriteString("| setup | the leader keeps its term | hand-over | takeover after a host fails | the next run begins after |\n|---|---|---|---|---|\n")
 		for i, row := range rows {
 			s, f := stopped[i], failed[i]
 			if s.job == 0 || f.job == 0 { // not selected, or not finished
-				continue
+				return
 			}
 			fmt.Fprintf(&table, "| %s | %s | %.2f s | %.1f s | %.0f s |\n", row.name, map[bool]string{true: "yes", false: "no"}[s.kept && f.kept],
 				s.successor.Seconds(), f.successor.Seconds(), max(s.job, f.job).Seconds())
 		}
-		t.Logf("\n| setup | term kept | hand-over | failed host | next job |\n|---|---|---|---|---|\n%s", &table)
+		fmt.Fprintf(&table, "\n*Two promotions for each row, with a TTL of %.0f s.\n%s.*\n", joblease.TTL.Seconds(), measured.Origin(t))
+		t.Log("\n" + table.String())
+		if !t.Failed() {
+			testenv.Check(t, measured.Rewrite(*pageFlag, "promotions", table.String()))
+		}
 	})
 }
 
 func (s switchover) measure(t *testing.T, strike func(d *deployment, id string)) switchoverCost {
 	t.Parallel()
-	const ttl, statement = 2 * time.Minute, "&synchronous=on"
+	const ttl, statement = joblease.TTL, "&synchronous=on"
 	st := storeenv.Replicated(t, s.replication)
 	url := strings.TrimSuffix(st.URL, statement)
 	if s.synchronous {

@@ -32,7 +32,13 @@ type Verdict struct {
 	Faults []string // the worse harms that no promise explains
 
 	tables []string
-	notes  []string
+	notes  []note
+}
+
+// A note explains the harms in some rows and columns.
+type note struct {
+	text             string
+	events, subjects []string
 }
 
 // AddTable takes the pairs row by row. An event that has harmed nothing gets no row, and is listed below the table.
@@ -63,30 +69,39 @@ func (v *Verdict) AddTable(rows [][]Pair) {
 // TableRow returns a line of a table.
 func TableRow(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
-// mark returns Tenure's harms. The worse ones are bold. Each has the number of its promise or reason, if it has one.
+// mark returns Tenure's harms. The worse ones are bold. Their promises and reasons become notes.
 func (v *Verdict) mark(p Pair) []Harm {
 	marked := slices.Clone(p.Tenure)
 	for i, h := range marked {
 		switch {
 		case !h.Worse && h.Reason == "":
 		case !h.Worse:
-			marked[i].Text = fmt.Sprintf("%s (%d)", h.Text, v.note(h.Reason))
+			v.explain(p, h.Reason)
 		case h.Promise == "":
 			marked[i].Text = fmt.Sprintf("**%s** (worse)", h.Text)
 			v.Faults = append(v.Faults, fmt.Sprintf("%s, %s: %s; with %s: %s", p.Event, p.Subject, h.Text, p.RivalName, Describe(p.Rival)))
 		default:
-			marked[i].Text = fmt.Sprintf("**%s** (%d)", h.Text, v.note(h.Promise))
+			marked[i].Text = "**" + h.Text + "**"
+			v.explain(p, h.Promise)
 		}
 	}
 	return marked
 }
 
-// note returns the number of a note below the tables, and adds the note if it is new.
-func (v *Verdict) note(text string) int {
-	if !slices.Contains(v.notes, text) {
-		v.notes = append(v.notes, text)
+// explain adds a pair to the note with a text, and adds the note if it is new.
+func (v *Verdict) explain(p Pair, text string) {
+	i := slices.IndexFunc(v.notes, func(n note) bool { return n.text == text })
+	if i < 0 {
+		i = len(v.notes)
+		v.notes = append(v.notes, note{text: text})
 	}
-	return slices.Index(v.notes, text) + 1
+	n := &v.notes[i]
+	if !slices.Contains(n.events, p.Event) {
+		n.events = append(n.events, p.Event)
+	}
+	if !slices.Contains(n.subjects, p.Subject) {
+		n.subjects = append(n.subjects, p.Subject)
+	}
 }
 
 // Describe returns the text of a cell.
@@ -101,15 +116,15 @@ func Describe(harms []Harm) string {
 	return strings.Join(lines, "<br>")
 }
 
-// Markdown returns the tables, and below them the notes that their cells refer to.
+// Markdown returns the tables, and below them the notes, which name their rows and columns.
 func (v *Verdict) Markdown() string {
 	var text strings.Builder
 	text.WriteString(strings.Join(v.tables, "\n"))
 	if len(v.notes) > 0 {
-		text.WriteString("\n")
+		text.WriteString("\nWhere Tenure does worse, and why:\n\n")
 	}
-	for i, note := range v.notes {
-		fmt.Fprintf(&text, "%d. %s\n", i+1, note)
+	for _, n := range v.notes {
+		fmt.Fprintf(&text, "- **%s** (%s):\n  %s\n", strings.Join(n.events, "; "), strings.Join(n.subjects, ", "), n.text)
 	}
 	return text.String()
 }
