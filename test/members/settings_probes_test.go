@@ -17,12 +17,13 @@ func setHealth(h *host)       { h.member.Health = h.health }
 func setLockFile(h *host)     { h.member.LockFile = h.c.file("lock") }
 func setPreemptAfter(h *host) { h.lead.PreemptAfter = time.Second }
 
-const graceAtTheStart = "A new member or campaign counts as healthy until its check has failed for Options.HealthGrace."
-
 var (
-	noDeputy = exception{"once.Do", "warns", "A call that waits has no session, so it is no deputy, and PeerListen gives a warning."}
+	noFirstCheck   = exception{"Lead Campaign Callbacks", "no", "does not wait for a first successful health check"}
+	healthyAtFirst = exception{"service shard", "no", "counts as healthy until"}
+
+	noDeputy = exception{"once.Do", "warns", "PeerListen gives a warning"}
 	oneTerm  = exception{"TryLead", "refused", "[ErrInvalid], also for LeadOptions.Requeue and Retry"}
-	requeues = exception{"Callbacks", "always", "It always sets Requeue and Retry."}
+	requeues = exception{"Callbacks", "always", "It always sets opts.Requeue and opts.Retry."}
 )
 
 var probes = []probe{
@@ -56,7 +57,7 @@ var probes = []probe{
 	},
 	{field: "Options.Trace", set: setBadTrace, scenes: bothPhases(keepsThePromisesOfATrace)},
 	{field: "Options.Health", set: setHealth, scenes: []scene{
-		sickAtTheStart(exception{"Lead Campaign Callbacks service shard", "no", graceAtTheStart}), waiting(waitsWhileSick), working(stopsWhenSick),
+		sickAtTheStart(noFirstCheck, healthyAtFirst), waiting(waitsWhileSick), working(stopsWhenSick),
 	}},
 	{field: "Options.HealthGrace", base: setHealth, set: func(h *host) { h.member.HealthGrace = period }, scenes: inEachTerm(not(stopsWhenSick))},
 	{
@@ -68,7 +69,7 @@ var probes = []probe{
 		field: "Options.History", set: func(h *host) { h.member.History = true },
 		scenes: inEachTerm(recordsItsTerm,
 			exception{"service", "always", "History is always on."},
-			exception{"shard", "no", "With tenure.Options.History, m records no terms of shards."},
+			exception{"shard", "no", "History records no terms of shards"},
 		),
 	},
 	{
@@ -91,8 +92,8 @@ var probes = []probe{
 	},
 	{field: "Lead.Health", set: func(h *host) { h.lead.Health = h.health }, scenes: []scene{
 		sickAtTheStart(
-			exception{"Lead Campaign Callbacks service", "no", graceAtTheStart},
-			exception{"cluster", "no", "A new node counts as healthy until its check has failed for a TTL."},
+			noFirstCheck, healthyAtFirst,
+			exception{"cluster", "no", "A new node counts as healthy until Campaign.Health has failed for a TTL."},
 		),
 		waiting(waitsWhileSick), working(stopsWhenSick),
 	}},
@@ -111,6 +112,6 @@ var probes = []probe{
 	{field: "Lead.Retry", set: func(h *host) { h.lead.Retry = true }, scenes: inEachTerm(worksAgainAfter(errWork), oneTerm, requeues)},
 	{
 		field: "Lead.BeforeRelease", set: setRelease, warning: "BeforeRelease has no effect",
-		scenes: inEachTerm(cleansUp, exception{"Callbacks", "warns", "It calls the BeforeRelease of the callbacks, and warns if opts has one."}),
+		scenes: inEachTerm(cleansUp, exception{"Callbacks", "warns", "It ignores opts.BeforeRelease with a warning"}),
 	},
 }
