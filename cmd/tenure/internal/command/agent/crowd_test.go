@@ -4,6 +4,7 @@ package agent
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,7 +25,9 @@ func (a *testAgent) crowd(jobs int) (peers []*peer) {
 
 func TestAProgramThatStopsBeginsAllDueJobsOfALongQueue(t *testing.T) {
 	testenv.Slow(t)
-	inWorld(t, func(w *world) {
+	// The race detector crashes if two threads fire timers of one bubble at once (go.dev/issue/78156). This crowd makes that likely.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	runWorld(t, func(w *world) {
 		const jobs = 140
 		a, began := w.agent(), time.Now()
 		a.program.keepsAgent.Store(true)

@@ -40,6 +40,11 @@ type world struct {
 
 func inWorld(t *testing.T, f func(w *world)) {
 	t.Parallel()
+	runWorld(t, f)
+}
+
+// runWorld is inWorld for a test that cannot run in parallel.
+func runWorld(t *testing.T, f func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{T: t, st: memstore.New()}
 		w.view = tenure.NewView(w.st, "e")
