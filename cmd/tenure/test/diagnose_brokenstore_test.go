@@ -57,7 +57,7 @@ type flaw struct {
 
 var flaws = map[string]flaw{
 	"none": {rules: nil, apply: func(*brokenStore) {}},
-	"short-leases": {rules: []string{"expiry/granted", "expiry/renewed", "lease/at-least"}, apply: func(b *brokenStore) {
+	"short-leases": {rules: []string{"expiry/granted", "expiry/read-only", "expiry/renewed", "lease/at-least"}, apply: func(b *brokenStore) {
 		b.grant = func(ctx context.Context, ttl time.Duration) (store.Lease, error) {
 			lease, err := b.Store.Grant(ctx, ttl*7/10)
 			if err == nil && ttl < 10*time.Second {
