@@ -10,11 +10,13 @@ import (
 
 // This test needs a kernel of its own. systemd learns of a kill for memory only from the controller of cgroups v2, and many machines
 // cannot pass that controller on to a host in namespaces.
+//
+// It runs alone. Before the kill, the lack of memory stalls the whole unit for about 6 s. Beside the other hosts the emulator is ten
+// times as slow, and a stall beyond the TTL ends every job.
 func TestAJobWithoutMemoryEndsNoOther(t *testing.T) {
 	if *files == "" {
 		t.Skip(`"make hosts" runs this test`)
 	}
-	t.Parallel()
 	vm, err := filepath.Abs("vm")
 	testenv.Check(t, err)
 	var console testenv.Output
