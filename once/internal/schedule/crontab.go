@@ -169,7 +169,7 @@ func (c *crontab) on(day time.Time) bool {
 // firstAfter returns the first time of a day that is after t, or the zero time. The day is given as
 // midnight in UTC, and so are the readings of its clocks.
 func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
-	begin, end := t.ZoneBounds()
+	begin, end := zoneBounds(t)
 	stableOffset := t.Sub(begin) > widestZone && (end.IsZero() || end.Sub(t) > widestZone) // the clocks do not change soon
 	_, offset := t.Zone()
 	midnight := day.Sub(t) - time.Duration(offset)*time.Second // from t until then
@@ -202,7 +202,7 @@ const widestZone = 30 * time.Hour
 func (c *crontab) moments(reading time.Time) (found []time.Time) {
 	for t := reading.Add(-widestZone).In(c.zone); ; {
 		_, offset := t.Zone()
-		begin, end := t.ZoneBounds()
+		begin, end := zoneBounds(t)
 		at := reading.Add(-time.Duration(offset) * time.Second)
 		switch {
 		case at.Before(begin) && !c.wildcard && len(found) == 0:
@@ -217,6 +217,16 @@ func (c *crontab) moments(reading time.Time) (found []time.Time) {
 		}
 		t = end
 	}
+}
+
+// zoneBounds is t.ZoneBounds, with an end that is zero or after t. Where a zone's file has only a rule, package time ends each year
+// after 365 days. On the last day of a leap year, that end has passed.
+func zoneBounds(t time.Time) (begin, end time.Time) {
+	begin, end = t.ZoneBounds()
+	if !end.IsZero() && !end.After(t) {
+		end = end.Add(24 * time.Hour)
+	}
+	return begin, end
 }
 
 // HasFixedTime reports whether s is a crontab that names its hour and its minute.

@@ -179,3 +179,27 @@ func FuzzCrontab(f *testing.F) {
 		}
 	})
 }
+
+// Slim zone files, such as those of time/tzdata, have only a rule for 2028. All files have only a rule for 2072.
+func TestSchedulesPassTheEndOfALeapYear(t *testing.T) {
+	for _, name := range []string{"Europe/Berlin", "America/New_York", "Australia/Sydney"} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for text, period := range map[string]time.Duration{"0 3 * * *": 24 * time.Hour, "0 * * * *": time.Hour} {
+			s, err := Parse(text, zone)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, year := range []int{2028, 2072} {
+				end := time.Date(year+1, time.January, 4, 0, 0, 0, 0, zone)
+				for at := time.Date(year, time.December, 27, 3, 0, 0, 0, zone); at.Before(end); at = at.Add(period) {
+					if got, want := s.Next(at), at.Add(period); !got.Equal(want) {
+						t.Fatalf("%q in %s: after %v comes %v, want %v", text, name, at, got, want)
+					}
+				}
+			}
+		}
+	}
+}

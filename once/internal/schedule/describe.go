@@ -76,7 +76,7 @@ func sameZone(a, b *time.Location, now time.Time) bool {
 		}
 		next := end
 		for _, zone := range []*time.Location{a, b} {
-			if _, change := t.In(zone).ZoneBounds(); change.After(t) && change.Before(next) {
+			if _, change := zoneBounds(t.In(zone)); change.After(t) && change.Before(next) {
 				next = change
 			}
 		}

@@ -79,7 +79,7 @@ func TestTimesOfAgain(t *testing.T) {
 
 // FuzzAgain checks that --again accepts only past times of the schedule.
 func FuzzAgain(f *testing.F) {
-	for _, text := range []string{"2026-12-21", "2026-12-21 03:00", "2026-12-21T02:00:00.5Z", "0000-01-01", "9999-12-31 03:00 utc", ""} {
+	for _, text := range []string{"2026-12-21", "2026-12-21 03:00", "2026-12-21T02:00:00.5Z", "0000-01-01", "9999-12-31 03:00 utc", "2072-12-31", ""} {
 		f.Add(text)
 	}
 	p, now := planOf(f, "0 3 * * *", "Europe/Berlin"), time.Date(2026, time.December, 22, 0, 0, 0, 0, time.UTC)
