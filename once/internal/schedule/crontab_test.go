@@ -188,10 +188,7 @@ func TestSchedulesPassTheEndOfALeapYear(t *testing.T) {
 			t.Fatal(err)
 		}
 		for text, period := range map[string]time.Duration{"0 3 * * *": 24 * time.Hour, "0 * * * *": time.Hour} {
-			s, err := Parse(text, zone)
-			if err != nil {
-				t.Fatal(err)
-			}
+			s := parsed(t, "CRON_TZ="+name+" "+text)
 			for _, year := range []int{2028, 2072} {
 				end := time.Date(year+1, time.January, 4, 0, 0, 0, 0, zone)
 				for at := time.Date(year, time.December, 27, 3, 0, 0, 0, zone); at.Before(end); at = at.Add(period) {
