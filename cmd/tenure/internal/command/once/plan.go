@@ -68,7 +68,7 @@ func (f *onceFlags) plan(given func(flag string) bool, now time.Time) (p plan, e
 		}
 	}
 	if given("again") {
-		if _, _, err := jobopt.ParseTime(f.again, p.zone); err != nil {
+		if _, err := jobopt.ParseTime(f.again); err != nil {
 			return p, err
 		}
 	}

@@ -5,30 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
-
-// ParseTime reads --again: a date, then a time with or without seconds, then a zone. Only the date is
-// required; day reports that it stands alone.
-func ParseTime(text string, zone *time.Location) (t time.Time, day bool, err error) {
-	clean := strings.Join(strings.Fields(strings.ToUpper(text)), " ")
-	if t, err := time.ParseInLocation(time.DateOnly, clean, zone); err == nil {
-		return t, true, nil
-	}
-	for _, clock := range []string{" 15:04:05", " 15:04", "T15:04:05", "T15:04"} {
-		for _, offset := range []string{"", "Z07:00", " Z07:00", "Z0700", " Z0700"} {
-			if t, err := time.ParseInLocation(time.DateOnly+clock+offset, strings.Replace(clean, " UTC", "Z", 1), zone); err == nil {
-				return t, false, nil
-			}
-		}
-	}
-	return t, false, fmt.Errorf(`invalid --again %q: want a time such as "2026-12-21 03:00", 2026-12-21T03:00:00Z or 2026-12-21`, text)
-}
 
 // Again is the flag --again.
 type Again struct {
@@ -62,32 +44,84 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 // Past is Time without a store. A known time need not be on the schedule, which may
 // have changed since.
 func (a Again) Past(known []time.Time, now time.Time) (time.Time, error) {
-	text := a.Text
-	at, day, err := ParseTime(text, a.Zone)
+	typed, err := ParseTime(a.Text)
 	if err != nil {
-		return at, err
+		return time.Time{}, err
 	}
-	show := func(t time.Time) string { return t.In(a.Zone).Format(time.RFC3339) }
-	var next time.Time // the first scheduled time that is not before at
-	if a.Schedule != nil {
-		next = a.Schedule.Next(at.Add(-time.Nanosecond))
-	}
-	if end := at.AddDate(0, 0, 1); day {
-		switch {
-		case a.Schedule == nil:
-			return at, fmt.Errorf(`invalid --again %q: the job's schedule is unknown; add the time, as in "%s 03:00"`, text, at.Format(time.DateOnly))
-		case next.IsZero() || !next.Before(end):
-			return at, fmt.Errorf(`invalid --again %q: the schedule has no time on that day; "tenure jobs NAME" lists the past times`, text)
-		case a.Schedule.Next(next).Before(end):
-			return at, fmt.Errorf(`invalid --again %q: that day has no single scheduled time; add the time, as in %s`, text, show(next))
-		}
-		at = next
+	at := typed.value
+	switch {
+	case !typed.hasClock:
+		at, err = a.onDay(typed.value)
+	case !typed.hasOffset:
+		at, err = a.atLocalTime(typed.value, known)
 	}
 	switch {
+	case err != nil:
+		return at, err
 	case at.After(now):
-		return at, fmt.Errorf("invalid --again %q: %s is in the future; want a past time", text, show(at))
-	case a.Schedule != nil && !next.Equal(at) && !slices.ContainsFunc(known, at.Equal):
-		return at, fmt.Errorf(`invalid --again %q: %s is not on the schedule, whose next time is %s; "tenure jobs NAME" lists the past times`, text, show(at), show(next))
+		return at, a.invalid("%s is in the future; want a past time", a.show(at))
+	case a.Schedule == nil || a.isJobTime(at, known):
+		return at, nil
+	case a.firstFrom(at).IsZero():
+		return at, a.invalid("%s is not on the schedule; %s", a.show(at), seeJobs)
+	}
+	return at, a.invalid("%s is not on the schedule, whose next time is %s; %s", a.show(at), a.show(a.firstFrom(at)), seeJobs)
+}
+
+const seeJobs = `"tenure jobs NAME" lists the past times`
+
+// onDay returns the only scheduled time of a date.
+func (a Again) onDay(date time.Time) (time.Time, error) {
+	if a.Schedule == nil {
+		return time.Time{}, a.invalid(`the job's schedule is unknown; add the time, as in "%s 03:00"`, date.Format(time.DateOnly))
+	}
+	begin, _, _ := instants(date, a.Zone)
+	end, _, _ := instants(date.AddDate(0, 0, 1), a.Zone)
+	within := func(t time.Time) bool { return !t.IsZero() && t.Before(end) }
+	at := a.firstFrom(begin)
+	switch {
+	case !within(at):
+		return at, a.invalid("the schedule has no time on that day; %s", seeJobs)
+	case within(a.Schedule.Next(at)):
+		return at, a.invalid("that day has no single scheduled time; add the time, as in %s", a.show(at))
 	}
 	return at, nil
+}
+
+// atLocalTime returns the instant that a time without an offset means. If the clocks repeat that time, the job's own times decide.
+func (a Again) atLocalTime(local time.Time, known []time.Time) (time.Time, error) {
+	first, last, exists := instants(local, a.Zone)
+	firstFits, lastFits := a.isJobTime(first, known), a.isJobTime(last, known)
+	switch {
+	case !exists && a.firstFrom(first).IsZero():
+		return first, a.invalid("the zone's clocks skip that time; %s", seeJobs)
+	case !exists:
+		return first, a.invalid("the zone's clocks skip that time; for the job's next time, write %s", a.show(a.firstFrom(first)))
+	case first.Equal(last), firstFits && !lastFits:
+		return first, nil
+	case lastFits && !firstFits:
+		return last, nil
+	case !firstFits && a.Schedule != nil:
+		return first, nil // Past reports that it is not on the schedule
+	}
+	return first, a.invalid("the zone's clocks show that time twice; write %s or %s", a.show(first), a.show(last))
+}
+
+// firstFrom returns the first scheduled time that is not before t, or the zero time.
+func (a Again) firstFrom(t time.Time) time.Time {
+	if a.Schedule == nil {
+		return time.Time{}
+	}
+	return a.Schedule.Next(t.Add(-time.Nanosecond))
+}
+
+// isJobTime reports whether t is on the schedule, or among the known times.
+func (a Again) isJobTime(t time.Time, known []time.Time) bool {
+	return a.firstFrom(t).Equal(t) || slices.ContainsFunc(known, t.Equal)
+}
+
+func (a Again) show(t time.Time) string { return t.In(a.Zone).Format(time.RFC3339) }
+
+func (a Again) invalid(format string, args ...any) error {
+	return fmt.Errorf("invalid --again %q: %s", a.Text, fmt.Sprintf(format, args...))
 }
