@@ -29,7 +29,7 @@ func Every(period time.Duration) Schedule { return schedule.Every(period) }
 //
 // A nil zone is that of this host. The times are those of Debian's cron, also when the clocks change:
 // a job with a fixed time runs once in such a night. Programs for hosts without zone files import
-// time/tzdata. All errors match tenure.ErrInvalid.
+// time/tzdata. A crontab schedule without years needs a time in the next 10 years. All errors match tenure.ErrInvalid.
 func Parse(text string, zone *time.Location) (Schedule, error) { return schedule.Parse(text, zone) }
 
 // ParsePeriod reads a period as time.ParseDuration does, and knows two more units: d is 24 hours, and
