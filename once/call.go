@@ -58,8 +58,8 @@ import (
 // Clocks choose the time of a run, and never its host. Two hosts whose clocks differ compute the same
 // times, and the later one finds the record. A host whose clock is a year ahead does the job for times
 // of the next year. This neither blocks the present times nor removes their records: the 50 records
-// that were written last are kept, whatever their times. So a host runs a job again only if its clock
-// is so far behind that the record of its time is gone.
+// that were written last are kept, whatever their times. Only a run of Again counts as old as its time.
+// So a host runs a job again only if its clock is so far behind that the record of its time is gone.
 //
 // # What fails
 //

@@ -20,7 +20,7 @@ type jobState struct {
 	seat, pause, drain *store.Entry
 	withdrawn          bool // the call's request is gone, and not because the call has taken it
 
-	scheduled, byHand, outputs []store.Entry // only from observeAll
+	scheduled, byHand, outputs []store.Entry // only from observeAll, in the order of deletion
 	older                      []byte        // the value of keyspace.OlderRunsKey; only from observeAll
 	header                     *store.Entry  // only from observeAll, for a Scheduler
 	trimmed                    time.Time     // spec.Trimmed; only from observeAll
@@ -110,6 +110,7 @@ func (p *progress) observe(l *store.Listing) (js jobState, err error) {
 func (p *progress) observeAll(l *store.Listing) (jobState, error) {
 	js, err := p.observe(l)
 	js.scheduled, js.byHand, js.outputs = dataUnder(l, keyspace.RunsOf(p.job)), dataUnder(l, keyspace.HandRunsOf(p.job)), dataUnder(l, keyspace.OutputsOf(p.job))
+	sortForDeletion(p.job, js.scheduled)
 	if e := entryOf(js.outputs, keyspace.OlderRunsKey(p.job)); e != nil {
 		js.older = e.Value
 		js.outputs = slices.DeleteFunc(js.outputs, func(e store.Entry) bool { return e.Key == keyspace.OlderRunsKey(p.job) })

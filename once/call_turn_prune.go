@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/keyspace"
 	"github.com/tenure-go/tenure/internal/keyspace/jobrecord"
@@ -96,6 +97,30 @@ func withoutValues(entries []store.Entry) []store.Entry {
 		entries[i].Value = nil
 	}
 	return entries
+}
+
+// sortForDeletion takes the records of scheduled times in the order of their writing. It moves each run of Again ahead of the
+// records of later times, so that a backfill displaces its own records instead of the newest ones. The last keptByHand records
+// keep their places, because their callers may still be waiting to read them.
+func sortForDeletion(job string, records []store.Entry) {
+	timeOf := func(e store.Entry) time.Time {
+		_, stamp := keyspace.CutLast(e.Key)
+		at, _ := time.Parse(time.RFC3339Nano, stamp) // a foreign key stays in its place, because decode refuses it
+		return at
+	}
+	for i := 1; i < len(records)-keptByHand; i++ {
+		e, at, place := records[i], timeOf(records[i]), i
+		for place > 0 && timeOf(records[place-1]).After(at) {
+			place--
+		}
+		if place == i {
+			continue
+		}
+		if r, err := decode(job, e); err == nil && r.ByHand {
+			copy(records[place+1:], records[place:i])
+			records[place] = e
+		}
+	}
 }
 
 // trim returns the deletions of the oldest entries, so that limit entries are left with the one under key.

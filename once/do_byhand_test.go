@@ -95,6 +95,79 @@ func TestAgain(t *testing.T) {
 	})
 }
 
+func TestABackfillKeepsTheRecordsOfNewerTimes(t *testing.T) {
+	for _, c := range []struct {
+		name            string
+		age, recent     int // the hours with a regular run, and how many of them must keep their records
+		failed, mended  bool
+		newestTimeFirst bool
+	}{
+		{name: "new job", age: 1, recent: 1},
+		{name: "old job", age: 60, recent: 39},
+		{name: "backwards", age: 60, recent: 39, newestTimeFirst: true},
+		{name: "failed", age: 1, recent: 1, failed: true},
+		{name: "mended by hand", age: 2, recent: 2, failed: true, mended: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, a, late, _ *host) {
+				work := nothing
+				if c.failed {
+					work = exits(1, "no space")
+				}
+				var newest once.Record
+				for range c.age {
+					pass(time.Hour)
+					newest, _ = a.do(t.Context(), work)
+				}
+				again := func(hoursAgo int) {
+					_, err := once.Again(t.Context(), a, "nightly", newest.At.Add(-time.Duration(hoursAgo)*time.Hour), nothing, a.opts)
+					noError(t, err)
+				}
+				if c.mended {
+					again(0)
+				}
+				for i := range 70 {
+					if c.newestTimeFirst {
+						again(100 + i)
+					} else {
+						again(170 - i)
+					}
+				}
+
+				var j journal
+				_, _ = late.do(t.Context(), j.work("late", 0, nil))
+				j.expect(t, "")
+				if job := jobIn(t, a, "nightly"); job.Failed() != (c.failed && !c.mended) || !job.Last.At.Equal(newest.At) || len(job.Missed) > 0 {
+					t.Errorf("failed: %v; the last run is for %v; missed: %v", job.Failed(), job.Last.At, job.Missed)
+				}
+				records, err := once.Records(t.Context(), a, "nightly")
+				noError(t, err)
+				if want := newest.At.Add(-time.Duration(c.recent-1) * time.Hour); len(records) != kept || !records[kept-c.recent].At.Equal(want) {
+					t.Errorf("%d records; want %d, with each time from %v on", len(records), kept, want)
+				}
+			})
+		})
+	}
+}
+
+func TestTheResultOfABackfillOutlastsTheNextRuns(t *testing.T) {
+	bubble(t, func(t *testing.T, a, _, _ *host) {
+		old := time.Now().Add(-time.Hour).Truncate(time.Hour)
+		for n := range kept + 5 {
+			pass(time.Hour)
+			_, err := a.do(t.Context(), nothing)
+			noError(t, err)
+			if n == kept {
+				_, err = once.Again(t.Context(), a, "nightly", old, nothing, a.opts)
+				noError(t, err)
+			}
+		}
+		if first := jobIn(t, a, "nightly").Runs[0]; !first.At.Equal(old) {
+			t.Errorf("the first run is for %v, want %v", first.At, old)
+		}
+	})
+}
+
 func TestARunByHandGivesUpAfterItsWaitTimeout(t *testing.T) {
 	bubble(t, func(t *testing.T, a, b, _ *host) {
 		var j journal

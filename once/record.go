@@ -56,7 +56,7 @@ type Record struct {
 
 const (
 	// keptRuns is the number of scheduled times whose records are kept for a job. The records that were
-	// written first go first, whatever their time. A small store may keep fewer: see package capacity.
+	// written first go first, whatever their time; sortForDeletion has the exception. A small store may keep fewer: see package capacity.
 	keptRuns = 50
 	// keptByHand and keptOutputs are the same for the records under keyspace.HandRunsOf, and for outputs.
 	keptByHand, keptOutputs = 10, 3

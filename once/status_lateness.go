@@ -86,7 +86,7 @@ func allowance(s Schedule, at time.Time) time.Duration {
 	return maxAllowance
 }
 
-// horizon returns the time up to which records may have been deleted, or zero. Records go in the order of their
+// horizon returns the time up to which records may have been deleted, or zero. Regular runs go in the order of their
 // writing. It takes the latest time of the first few, because a host whose clock is behind may have written one.
 func (k *jobKeys) horizon(runs []storedRun) (t time.Time) {
 	scheduled := 0
