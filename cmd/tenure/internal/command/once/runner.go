@@ -161,7 +161,7 @@ func (r *runner) call(ctx context.Context, st store.Store, opts once.Options) (o
 		return once.Now(ctx, st, r.name, work, opts)
 	case r.f.again != "":
 		again := r.plan.again(r.f.again)
-		again.OwnZone = r.f.job.Zone != ""
+		again.OwnZone = r.f.job.Zone != "" || again.Schedule != nil && os.Getenv(cronZoneEnv) != ""
 		at, err := again.Time(ctx, st, r.name)
 		if err != nil {
 			return once.Record{}, err

@@ -18,7 +18,12 @@ type Again struct {
 	Schedule once.Schedule  // nil: the one that the store has for the job
 	Zone     *time.Location // of a Text without an offset
 	OwnZone  bool           // the user has chosen Zone, so that of the stored schedule does not replace it
+
+	otherZone bool // the job's zone has no name, and differs from Zone
 }
+
+// unnamedZone is once.Job.Zone for a host that does not tell the name of its zone.
+const unnamedZone = "unnamed"
 
 // Time returns the scheduled time that the flag names for a job.
 func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time, error) {
@@ -26,19 +31,48 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 	if err != nil && !errors.Is(err, once.ErrNoJob) && !errors.Is(err, tenure.ErrCorrupt) {
 		return time.Time{}, err
 	}
-	if zone, err := time.LoadLocation(job.Zone); err == nil && a.Schedule == nil {
-		if s, err := once.Parse(job.Schedule, zone); err == nil { // a Go program may have any schedule
-			a.Schedule = s
-			if !a.OwnZone {
-				a.Zone = zone
-			}
-		}
-	}
 	known := slices.Clone(job.Missed)
 	for _, r := range job.Runs {
 		known = append(known, r.At)
 	}
-	return a.Past(known, time.Now())
+	return a.withScheduleOf(job).Past(known, time.Now())
+}
+
+// withScheduleOf adds the schedule that the store has for the job. If the user has only repeated its text, it supplies the zone.
+func (a Again) withScheduleOf(job once.Job) Again {
+	if text, _ := once.Describe(a.Schedule); a.Schedule != nil && (a.OwnZone || text != job.Schedule) {
+		return a
+	}
+	zone, err := time.LoadLocation(job.Zone)
+	if job.Zone == unnamedZone {
+		zone, err = a.Zone, nil
+	}
+	if err != nil {
+		return a
+	}
+	s, err := once.Parse(job.Schedule, zone)
+	if err != nil { // a Go program may have any schedule
+		return a
+	}
+	if job.Zone == unnamedZone && !a.OwnZone && !hasLastRun(s, job) {
+		a.Schedule, a.otherZone = nil, true
+		return a
+	}
+	a.Schedule = s
+	if !a.OwnZone {
+		a.Zone = zone
+	}
+	return a
+}
+
+// hasLastRun reports whether the job's last regular run, if it has one, was for a time of s.
+func hasLastRun(s once.Schedule, job once.Job) bool {
+	for _, r := range slices.Backward(job.Runs) {
+		if !r.ByHand {
+			return Again{Schedule: s}.isJobTime(r.At, nil)
+		}
+	}
+	return true
 }
 
 // Past is Time without a store. A known time need not be on the schedule, which may
@@ -50,6 +84,8 @@ func (a Again) Past(known []time.Time, now time.Time) (time.Time, error) {
 	}
 	at := typed.value
 	switch {
+	case a.otherZone && !typed.hasOffset:
+		err = a.invalid("the job's hosts have not recorded the name of their time zone; add the offset, as in %sT03:00:00+01:00", at.Format(time.DateOnly))
 	case !typed.hasClock:
 		at, err = a.onDay(typed.value)
 	case !typed.hasOffset:
