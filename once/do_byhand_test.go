@@ -150,6 +150,32 @@ func TestABackfillKeepsTheRecordsOfNewerTimes(t *testing.T) {
 	}
 }
 
+func TestABackfillOfALongOutageLeavesNoMissedTime(t *testing.T) {
+	for order, hourOf := range map[string]func(n int) int{
+		"oldest first": func(n int) int { return 1 + n },
+		"newest first": func(n int) int { return 80 - n },
+	} {
+		t.Run(order, func(t *testing.T) {
+			bubble(t, func(t *testing.T, a, _, _ *host) {
+				first, err := a.do(t.Context(), nothing)
+				noError(t, err)
+				pass(time.Until(first.At.Add(80*time.Hour + 30*time.Minute)))
+				for n := range 80 {
+					_, err := once.Again(t.Context(), a, "nightly", first.At.Add(time.Duration(hourOf(n))*time.Hour), nothing, a.opts)
+					noError(t, err)
+				}
+				if missed := jobIn(t, a, "nightly").Missed; len(missed) > 0 {
+					t.Errorf("%d times from %v are missed", len(missed), missed[0])
+				}
+				pass(2 * time.Hour)
+				if missed := jobIn(t, a, "nightly").Missed; len(missed) != 2 {
+					t.Errorf("two hours later, %d times are missed, want 2", len(missed))
+				}
+			})
+		})
+	}
+}
+
 func TestTheResultOfABackfillOutlastsTheNextRuns(t *testing.T) {
 	bubble(t, func(t *testing.T, a, _, _ *host) {
 		old := time.Now().Add(-time.Hour).Truncate(time.Hour)

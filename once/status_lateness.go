@@ -89,13 +89,13 @@ func allowance(s Schedule, at time.Time) time.Duration {
 // horizon returns the time up to which records may have been deleted, or zero. Regular runs go in the order of their
 // writing. It takes the latest time of the first few, because a host whose clock is behind may have written one.
 func (k *jobKeys) horizon(runs []storedRun) (t time.Time) {
-	scheduled := 0
+	var times []time.Time
 	for _, r := range k.runs {
 		if r.scheduled {
-			scheduled++
+			times = append(times, r.At)
 		}
 	}
-	if scheduled < keptRuns {
+	if len(times) < keptRuns {
 		return t
 	}
 	looked := 0
@@ -103,6 +103,11 @@ func (k *jobKeys) horizon(runs []storedRun) (t time.Time) {
 		if !r.ByHand && looked < 3 {
 			t, looked = later(t, r.At), looked+1
 		}
+	}
+	onlyBackfill := !slices.ContainsFunc(k.runs, func(r storedRun) bool { return !r.ByHand })
+	if onlyBackfill { // its last records may be for earlier times than the deleted ones: see sortForDeletion
+		slices.SortFunc(times, time.Time.Compare)
+		return times[keptByHand+1]
 	}
 	return t
 }
