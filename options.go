@@ -111,7 +111,8 @@ type Options struct {
 	// long each further time, up to a minute. A term counts if it was lost, if it ended with
 	// ErrUnhealthy, or if its function failed and will be called again. While the member backs
 	// off, it takes the seat only if a transfer names it. Such a transfer also resets the
-	// count. Default 3. With a negative limit the member counts, but never backs off.
+	// count. Default 3. With a negative limit the member counts these terms, but does not back
+	// off because of them.
 	FlapLimit int
 	// History makes the member record its terms for View.History. They stay in the store
 	// when all members have gone. This costs two more commits per term, and

@@ -8,8 +8,8 @@ import (
 
 // Trace is a set of callbacks for metrics, tests and alerts. Each may be nil. They are called
 // one at a time, in the order of the events, on a goroutine apart from the protocol. So a slow
-// callback delays only other callbacks and log lines. Callbacks must return, and must not call
-// Close. A panic in a callback is reported to Trouble and to the Logger, as a *PanicError.
+// callback delays only other callbacks, log lines and Close. Callbacks must return, and must not
+// call Close. A panic in a callback is reported to Trouble and to the Logger, as a *PanicError.
 type Trace struct {
 	// SessionStarted: a lease was granted. A member that loses its session makes a new one.
 	SessionStarted func(SessionInfo)

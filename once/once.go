@@ -77,8 +77,8 @@ func (r Run) Note(text string) {
 // Options are the settings of Do. The zero value works.
 type Options struct {
 	// Retry decides whether the job may run again for the same scheduled time. It gets the record of a run that was lost or
-	// has failed. If Retry is nil, a lost run is repeated, and a failed run is repeated only if Retries is above 0. Each
-	// host may call Retry several times for one record, and it must be safe for concurrent use.
+	// has failed. If Retry is nil, a lost run is repeated, and a failed run is repeated only after [ErrUnable], or if Retries
+	// is above 0. Each host may call Retry several times for one record, and it must be safe for concurrent use.
 	Retry func(Record) bool
 	// Retries is how many further tries a scheduled time gets after its first one, on all hosts together. Retry can refuse
 	// each of them. After a failed run, these retries end at the next scheduled time.

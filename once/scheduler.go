@@ -28,12 +28,12 @@ type Task struct {
 	RetryDelay, WaitTimeout, Timeout time.Duration
 	Finished                         func(context.Context, Record)
 	// Missed, if not nil, gets the scheduled times that have had no run, whatever the cause. At most one replica gets each
-	// time. A time is reported when no run can begin for it any more. The report waits while the store is unavailable or
-	// the job is paused. Like Finished, Missed must limit its own time.
+	// time, unless the store loses data. A time is reported when no run can begin for it any more. The report waits while
+	// the store is unavailable or the job is paused. Like Finished, Missed must limit its own time.
 	Missed func(context.Context, Missed)
 	// CatchUp runs the job for its latest time, if that time passed while no scheduler ran.
-	// By default such a time is skipped, unless it is less than a minute ago. Times
-	// from before the store had the job with this schedule never run.
+	// By default such a time is skipped, unless it is less than a minute ago. A scheduler catches up
+	// on a time only if the store already had the job with this schedule at that time.
 	CatchUp bool
 	// Grace, if not 0, replaces SchedulerOptions.Grace for this task.
 	Grace  time.Duration

@@ -26,7 +26,8 @@ type Job struct {
 	Schedule, Zone string
 
 	// Runs has the runs of the last 50 scheduled times and the last 10 of Now, by rising time. The last 3 that have failed, the last 3
-	// that were lost, and the last 3 that were repeated are there even if they are older.
+	// that were lost, and the last 3 that were repeated are there even if they are older. Runs of Again for still older times
+	// can displace the oldest 11 of the 50.
 	Runs        []Record
 	Last        *Record   // the run that began last, unless Again has repeated an older time; nil: there was no run
 	LastEnded   *Record   // the same among the runs that have ended

@@ -23,7 +23,7 @@ type Missed struct {
 }
 
 // ClaimMissed returns the missed times of a job that no host has reported yet, and marks them in the store as reported.
-// So at most one caller gets each time. Call it after [Do]; a Scheduler has Task.Missed instead.
+// So at most one caller gets each time, unless the store loses data. Call it after [Do]; a Scheduler has Task.Missed instead.
 //
 // ClaimMissed returns a time only when no run can begin for it any more: 5 s after the following scheduled time, or as
 // soon as a later time has a run. [Job.Missed] can show the time earlier. While the job is paused, ClaimMissed returns
