@@ -8,7 +8,7 @@ import (
 
 // Trace has callbacks for metrics, tests and alerts. Each may be nil. They are called one at a
 // time, in the order of the events, on a goroutine of their own. So a slow callback delays only
-// other callbacks and log lines. Callbacks must return, and must not call Stop or Close.
+// other callbacks, log lines and Close. Callbacks must return, and must not call Stop or Close.
 type Trace struct {
 	// Leadership and Membership are the traces of the node's two sessions: the one with which
 	// it campaigns, and the one that holds its record and state.
