@@ -14,46 +14,54 @@ import (
 
 // The test is not parallel, because it replaces the resolver of the process.
 func TestSilentNameServersDelayNeitherOpenNorClose(t *testing.T) {
-	gateway := testenv.ProxyTo(t, hostOf(address(t)))
+	server := hostOf(address(t))
 	const unknown = "store.test:4222"
-	// silently calls a function, and expects it to return although its lookup never does. asked ends when that lookup begins.
-	silently := func(what string, call func(asked context.Context)) {
-		asked, ask := context.WithCancel(t.Context())
-		defer ask()
-		released, returned := make(chan struct{}), make(chan struct{})
-		defer func(r *net.Resolver) { net.DefaultResolver = r }(net.DefaultResolver)
-		net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-			ask()
-			<-released
-			return nil, net.ErrClosed
-		}}
-		go func() { defer close(returned); call(asked) }()
-		select {
-		case <-returned:
-		case <-time.After(min(testenv.Patience, 20*time.Second)): // a lookup ends by itself after 30 s
-			t.Errorf("%s waits for the name servers", what)
-		}
-		close(released)
-		<-returned
+	t.Run("Open", func(t *testing.T) {
+		withSilentNameServers(t, func(asked context.Context) {
+			if _, err := connect(asked, unknown, Options{}); err == nil {
+				t.Error("a store without a server has opened")
+			}
+		})
+	})
+	t.Run("Close", func(t *testing.T) {
+		withSilentNameServers(t, func(asked context.Context) {
+			gateway := testenv.ProxyTo(t, server) // it reads the resolver, so it must begin after the replacement, and end first
+			r, err := connect(t.Context(), gateway.Addr+","+unknown, Options{Name: "no-names", Connect: []nats.Option{nats.DontRandomize()}})
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			gateway.Retarget("")
+			gateway.Break()
+			<-asked.Done()
+			_ = r.Changed(asked, regstore.Book, "") // it starts the mirror, which waits for the client's lock
+			time.Sleep(20 * time.Millisecond)       // a mirror that starts later only makes the test weaker
+			if err := r.Close(); err != nil {
+				t.Error(err)
+			}
+		})
+	})
+}
+
+// withSilentNameServers calls a function, and expects it to return although its lookup never does. asked ends when that lookup begins.
+// The resolver of the process stays replaced until the test has cleaned up.
+func withSilentNameServers(t *testing.T, call func(asked context.Context)) {
+	t.Helper()
+	asked, ask := context.WithCancel(t.Context())
+	defer ask()
+	released := make(chan struct{})
+	usual := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = usual })
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		ask()
+		<-released
+		return nil, net.ErrClosed
+	}}
+	// A lookup ends by itself after 30 s.
+	limit := time.AfterFunc(min(testenv.Patience, 20*time.Second), func() { close(released) })
+	call(asked)
+	if !limit.Stop() {
+		t.Fatal("the call waits for the name servers")
 	}
-	silently("Open", func(asked context.Context) {
-		if _, err := connect(asked, unknown, Options{}); err == nil {
-			t.Error("a store without a server has opened")
-		}
-	})
-	silently("Close", func(asked context.Context) {
-		r, err := connect(t.Context(), gateway.Addr+","+unknown, Options{Name: "no-names", Connect: []nats.Option{nats.DontRandomize()}})
-		if err != nil {
-			t.Error(err)
-			return
-		}
-		gateway.Retarget("")
-		gateway.Break()
-		<-asked.Done()
-		_ = r.Changed(asked, regstore.Book, "") // it starts the mirror, which waits for the client's lock
-		time.Sleep(20 * time.Millisecond)       // a mirror that starts later only makes the test weaker
-		if err := r.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	close(released)
 }
