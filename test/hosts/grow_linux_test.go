@@ -66,8 +66,12 @@ func (c *cluster) grow() {
 		c.copySetUp(h)
 	}
 	c.a.run(fromManual(c.t, "open to peers"))
+	logOfB, logOfC := newsOf(c.b), newsOf(c.c)
 	c.b.run(fromManual(c.t, "add a server"))
 	c.c.run(fromManual(c.t, "add a server"))
+	// The set-up replaces the certificates. A server that misses them during its start ends, and this systemctl restarts nothing.
+	logOfB.await("b serves")
+	logOfC.await("c serves")
 	c.awaitHealth()
 	for _, h := range c.servers {
 		h.run("sh set-up.sh")
