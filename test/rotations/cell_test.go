@@ -103,6 +103,9 @@ func (c *cell) awaitRefusal(t *testing.T) {
 				return false
 			}
 		case <-time.After(time.Minute):
+			if strings.Contains(probe.out.String(), "waits to lead") { // it has joined in those seconds, so it waits longer
+				return false
+			}
 		}
 		if !probe.endedWith(c.cause) {
 			t.Errorf("a new process with the old login does not end with %q:\n%s", c.cause, &probe.out)
