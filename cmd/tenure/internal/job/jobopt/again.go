@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -38,9 +39,10 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 	return a.withScheduleOf(job).Past(known, time.Now())
 }
 
-// withScheduleOf adds the schedule that the store has for the job. If the user has only repeated its text, it supplies the zone.
+// withScheduleOf adds the schedule that the store has for the job. If the user has given a crontab schedule, it supplies only the zone.
 func (a Again) withScheduleOf(job once.Job) Again {
-	if text, _ := once.Describe(a.Schedule); a.Schedule != nil && (a.OwnZone || text != job.Schedule) {
+	typed, _ := once.Describe(a.Schedule)
+	if a.Schedule != nil && (a.OwnZone || isPeriod(typed) || isPeriod(job.Schedule)) {
 		return a
 	}
 	zone, err := time.LoadLocation(job.Zone)
@@ -58,12 +60,18 @@ func (a Again) withScheduleOf(job once.Job) Again {
 		a.Schedule, a.otherZone = nil, true
 		return a
 	}
+	if own, err := once.Parse(typed, zone); err == nil {
+		s = own
+	}
 	a.Schedule = s
 	if !a.OwnZone {
 		a.Zone = zone
 	}
 	return a
 }
+
+// isPeriod reports whether the text of once.Describe is that of once.Every, which has no zone to choose.
+func isPeriod(text string) bool { return strings.HasPrefix(text, "@every") }
 
 // hasLastRun reports whether the job's last regular run, if it has one, was for a time of s.
 func hasLastRun(s once.Schedule, job once.Job) bool {
