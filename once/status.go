@@ -29,7 +29,7 @@ type Job struct {
 	// that were lost, and the last 3 that were repeated are there even if they are older. Runs of Again for still older times
 	// can displace the oldest 11 of the 50.
 	Runs        []Record
-	Last        *Record   // the run that began last, unless Again has repeated an older time; nil: there was no run
+	Last        *Record   // the run that began last, apart from successes of Again for older times; nil: there was no run
 	LastEnded   *Record   // the same among the runs that have ended
 	LastSuccess time.Time // when the last of Runs with the state Done has ended; zero if no run has that state
 
@@ -77,11 +77,12 @@ type Job struct {
 
 	causes       map[int64]string // of the missed times, by UnixNano
 	failedBefore bool             // the run that ended before LastEnded has failed or was lost
-	mending      bool             // Last goes on, and is a run of Again in the place of a run that has failed or was lost
+	mending      bool             // Last goes on, and is a run of Again in the place of a failure that still counts
 }
 
 // Failed reports whether the last run that has ended has failed or was lost. The first failure after a success does not count while
-// it awaits a retry. A failed job stays failed until a run succeeds, or the job is retired.
+// it awaits a retry. A failed job stays failed until a run succeeds, or the job is retired. A success of [Again] for an older time
+// clears only a failure of that same time.
 // A run that goes on for 5 s after its time limit has failed, too.
 func (j Job) Failed() bool {
 	if r := j.Last; r != nil && r.State == Running && (r.TimedOut || j.mending) {
@@ -170,6 +171,12 @@ func (k *jobKeys) isRetired() bool { return !k.hasSpec && !k.origin.Retired.IsZe
 type storedRun struct {
 	Record
 	scheduled bool // the record is that of a scheduled time
+}
+
+// isAgain reports whether the run is one of Again. Its repeat of a success is stored like a run of Now, but Now takes
+// its own start as its time.
+func (r storedRun) isAgain() bool {
+	return r.ByHand && (r.scheduled || r.Began.Sub(r.At) >= time.Second)
 }
 
 // keysOfJob selects all keys of a job that are on no lease, and its seat.
@@ -272,6 +279,7 @@ func (k *jobKeys) job(now time.Time) Job {
 	}
 	// Tokens give the order in which the runs began, whatever the clocks of their hosts say.
 	slices.SortFunc(k.runs, func(a, b storedRun) int { return cmp.Or(cmp.Compare(a.Token, b.Token), a.Began.Compare(b.Began)) })
+	var current time.Time // the scheduled time that the job has reached
 	for _, run := range k.runs {
 		r := run.Record
 		switch r.State {
@@ -286,12 +294,15 @@ func (k *jobKeys) job(now time.Time) Job {
 		if !r.ByHand {
 			j.RetryAt = r.marks.RetryAt
 		}
-		repeated := run.scheduled && r.ByHand // by Again
-		if repeated && j.Last != nil && r.At.Before(j.Last.At) {
-			continue // the repetition of an older time says nothing about the newest one
+		older := run.isAgain() && r.At.Before(current)
+		if older && r.State == Done {
+			continue // a success for an older time says nothing about the current one
+		}
+		if run.scheduled && !older {
+			current = r.At
 		}
 		j.Last = &r
-		j.mending = repeated && r.State == Running && r.earlier != ""
+		j.mending = run.isAgain() && r.State == Running && r.earlier != "" && (!older || r.hasFailedSince(j.LastEnded))
 		if r.State != Running {
 			j.failedBefore = j.LastEnded != nil && j.LastEnded.isUnsuccessful()
 			j.LastEnded = &r
@@ -317,6 +328,11 @@ func (k *jobKeys) job(now time.Time) Job {
 		j.Err = &tenure.Error{Op: "read runs of", Election: k.name, Err: err}
 	}
 	return j
+}
+
+// hasFailedSince reports whether one of the earlier tries of r began after other, which may be nil.
+func (r Record) hasFailedSince(other *Record) bool {
+	return slices.ContainsFunc(r.Earlier(), func(try Record) bool { return other == nil || try.Began.After(other.Began) })
 }
 
 // heldUpByHand reports whether a run by hand has kept the retry waiting until a moment ago.
