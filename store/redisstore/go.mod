@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.17.2
-	github.com/tenure-go/tenure v0.0.0-20270103102302-7ae2e6e4c723
+	github.com/tenure-go/tenure v0.0.0-20270103154336-2728011b3fd4
 )
 
 require (
