@@ -127,9 +127,10 @@ func podWithoutAStore(_ *testing.T, s *podSpace) {
 }
 
 // A NetworkPolicy drops packets, or refuses connections.
-func podWithoutAWayToTheServer(_ *testing.T, s *podSpace) {
+func podWithoutAWayToTheServer(t *testing.T, s *podSpace) {
 	dropped, refused := s.pod("dropped", "app", ""), s.pod("refused", "app", "")
-	dropped.throughProxy().Cut()
+	dropped.api = testenv.Addresses(t, 1)[0]
+	testenv.DropDials(t, dropped.api)
 	refused.api = "127.0.0.1:1"
 	for _, p := range []*proc{dropped.over("kube:///app").begin(), refused.over("kube:///app").begin()} {
 		p.warns("no NetworkPolicy blocks egress to the API server")
