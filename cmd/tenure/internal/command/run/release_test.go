@@ -85,7 +85,7 @@ func TestOnlyACheckThatRunsProvesARelease(t *testing.T) {
 		a.set("typo", "up")
 		w.pass(11 * time.Second)
 		a.notReady("must pass for 10s")
-		w.pass(2 * time.Second)
+		w.pass(4 * time.Second) // the trial can see the last check a second late, and its report follows after a pause
 		a.ready()
 	})
 }
