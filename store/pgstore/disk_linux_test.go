@@ -58,7 +58,8 @@ func TestFullDisk(t *testing.T) {
 	if found, err := st.List(t.Context(), store.Prefix("data/")); err != nil || len(found.Entries) > 0 {
 		t.Errorf("List returned %d entries and %v, want neither", len(found.Entries), err)
 	}
-	if err := os.Remove(disk + "/ballast"); err != nil {
+	// A removed file would keep its space while a child of another test, between fork and exec, still has it open.
+	if err := os.Truncate(disk+"/ballast", 0); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := st.Commit(t.Context(), tx); err != nil || !l.Held() {
