@@ -30,8 +30,9 @@ type feedLoop struct {
 	started chan struct{} // closed once the tail buffer has been initialized
 	news    chan struct{} // signaled after each commit made through this Store
 
-	tail     feed.Tail // filled only by the feed's goroutine
-	activity activity
+	tail        feed.Tail // filled only by the feed's goroutine
+	activity    activity
+	lossChecked time.Time // when checkLoss last asked; used only by the feed's goroutine
 
 	// These fields are guarded by Store.mu.
 	err      error          // why the feed has ended
@@ -266,7 +267,14 @@ func (s *Store) catchUp(f *feedLoop, known ...string) error {
 
 // checkLoss runs after a read that found a lower revision than the tail's. It returns errAhead if the database has lost commits. A standby
 // proves nothing, because a pooler may alternate between standbys that lag by different amounts.
+//
+// It asks at most once per checkInterval. A pooler may rotate through its connections, and an extra statement in each poll could then send
+// the read for the values to the same lagging standby every time.
 func (s *Store) checkLoss(f *feedLoop) error {
+	if time.Since(f.lossChecked) < checkInterval {
+		return nil
+	}
+	f.lossChecked = time.Now()
 	ctx, cancel := context.WithTimeout(f.ctx, connpool.LongIdle)
 	defer cancel()
 	var lost bool

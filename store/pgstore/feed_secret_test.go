@@ -280,3 +280,28 @@ func TestALowerRevisionOnAStandbyDoesNotEndTheFeed(t *testing.T) {
 		}
 	}
 }
+
+// A pooler may rotate through its connections. With an extra statement in each poll, the read that fetches the values could then reach the
+// same lagging standby every time.
+func TestALaggingStandbyAddsFewStatementsToThePolls(t *testing.T) {
+	t.Parallel()
+	primary, standby, _ := pair(t)
+	rev := put(t, open(t, primary.URL("postgres"), Options{}), "k")
+	replayed(t, primary, standby)
+	var sent queryCounter
+	pool := programPool(t, standby.URL("postgres"), func(p *pgxpool.Config) { p.ConnConfig.Tracer = &sent })
+	st, err := New(t.Context(), pool, Options{ReadOnly: true})
+	must(t, err)
+	testenv.CloseAtEnd(t, st)
+	f := &feedLoop{ctx: t.Context()}
+	f.tail.Restart(rev + 1000)
+
+	const polls = 50
+	before, began := sent.Load(), time.Now()
+	for range polls {
+		must(t, st.catchUp(f))
+	}
+	if got, most := sent.Load()-before, polls+10+int64(time.Since(began)/checkInterval); got < polls || got > most {
+		t.Errorf("%d statements, want %d to %d", got, polls, most)
+	}
+}
