@@ -210,9 +210,10 @@ func (st *stopper) retryAll(ctx context.Context, s set) error {
 func (st *stopper) verdict(ctx context.Context, s set) (err error) {
 	for _, u := range s.units {
 		if st.stuck(u) {
-			remedy, reset := "end its work manually", name.Command("systemctl reset-failed", u.id())
+			// Keep this message short: "tenure status" shows only its first 200 bytes, and the command comes last.
+			remedy, reset := "end its work by hand", name.Command("systemctl reset-failed", u.id())
 			if len(u.commandLines("ExecStopPost")) > 0 {
-				remedy = "tenure repeats its ExecStopPost=; wait for that to succeed, or " + remedy
+				remedy = "tenure repeats its ExecStopPost=; or " + remedy
 				reset = name.Command("systemctl stop", u.id()) + "; " + reset // a reset has no effect during a retry, and "stop" waits for the retry to end
 			}
 			err = errors.Join(st.markStuck(u),
