@@ -67,8 +67,9 @@ var events = []struct {
 		}
 		d.leader.run("rm /run/slow; [ $(ls /run/saved-* | wc -l) = 2 ]")
 	}},
-	{"the leader reboots", func(d day) {
+	{"the leader reboots, and is off for 3 s", func(d day) {
 		d.leader.shutDown()
+		time.Sleep(3 * time.Second) // a container can reboot so fast that a probe waits through it and sees no downtime
 		boot(d.leader)
 		d.leader.await("systemctl is-active multi-user.target")
 	}},
