@@ -25,11 +25,12 @@ func newClone(t *testing.T) *world {
 	w.write("darwin-amd64", machoHeader(0x1000007))
 	w.write("darwin-arm64", machoHeader(0x100000c))
 	compiler := w.write("compiler", []byte(`#!/bin/sh -e
+		[ "$1" != list ] || cd "$TOP/cmd/tenure" # the license notices are those of the real command
 		[ "$1" = build ] || exec go "$@"
 		until [ "$1" = -o ]; do shift; done
 		cp "${0%/*}/$GOOS-$GOARCH" "$2"`))
 	w.env = append(w.env, "TOP="+top, "CLONE="+w.dir+"/clone", "GO="+compiler, "MAKEFLAGS=", "GIT_CONFIG_GLOBAL="+os.DevNull)
-	w.shell(`mkdir clone project; cd clone
+	w.shell(`mkdir -p clone/cmd/tenure project; cd clone
 		tar -c -C "$TOP" -f - .gitignore Makefile clients tools | tar -x -f -
 		printf '## [%s] - today\n' Unreleased 0.5.0 0.4.0 >CHANGELOG.md
 		git init -q; git config user.name test; git config user.email test@example.com; git add .`)
