@@ -118,7 +118,7 @@ func (c *candidacy) waiting() bool { return c.term == nil && !c.cancelled }
 func (c *candidacy) leaving() bool { return c.term == nil && c.cancelled }
 
 // setIneligible records why a candidacy must not lead; a nil error lets it lead. reason points to c.unhealthy or c.ineligible.
-// The protocol is told only when the candidacy becomes eligible or ineligible, not when one error replaces another.
+// Only a change of eligibility reaches the protocol. Replacing one error with another does not.
 func (m *Member) setIneligible(c *candidacy, reason *error, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -50,7 +50,7 @@ var prices []price
 func reasonForPause(event, column string) string {
 	switch {
 	case event == killEvent && (column == etcdOurs || column == electorOurs):
-		return "Both sides wait for the same TTL, counted from the last renewal. Tenure renews more often, to outlast longer outages, " +
+		return "Both sides wait for the same TTL, counted from the last renewal. Tenure renews more often, to survive longer outages, " +
 			"so more of its lease is left at the kill."
 	case event == killEvent && (column == redsyncOurs || column == lockerOurs):
 		return "Tenure tells the work to stop before the lease ends. To leave the work as much time as the original does, " +

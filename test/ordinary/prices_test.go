@@ -29,7 +29,7 @@ const (
 	waitsForTTL = "Runs never overlap, even if a promoted standby lacks the last commits. So a job that was between two runs also " +
 		"[waits for its TTL](guide/ttl.md#what-waits)."
 	needsLease = "The work of a dead host goes to another one. The store cannot tell a dead host from one that it does not hear, so a run cannot " +
-		"outlast an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
+		"survive an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
 	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
 	oneBeat  = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
 	ownTimes = "Each time of a replica's schedule runs, also in a rollout or a rollback. Tenure cannot tell which of two schedules is right, " +
