@@ -207,6 +207,33 @@ func TestReaderIsNeverStale(t *testing.T) {
 	}
 }
 
+// A host that dies writes nothing to the record of its run. Only the job's leader key disappears.
+func TestReaderSeesThatARunIsLostWithItsHost(t *testing.T) {
+	t.Parallel()
+	withManyJobs(t, 1, func(t *testing.T, m *manyJobs) {
+		seat := keyspace.SeatKey("dies")
+		m.commit(store.Put(seat, []byte(`{"v":1}`), store.NoLease))
+		l, err := m.Store.List(t.Context(), store.Query{Keys: []string{seat}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.commit(store.Put(keyspace.DataPrefix+keyspace.RunsOf("dies")+time.Now().UTC().Format(time.RFC3339),
+			keyspace.Encode(map[string]any{"v": 1, "state": "running", "member": "m", "token": l.Entry(seat).Modified}), store.NoLease))
+		for _, want := range []once.State{once.Running, once.Lost} {
+			synctest.Wait()
+			jobs, err := m.reader.List(t.Context(), m, allRuns)
+			i := slices.IndexFunc(jobs, func(j once.Job) bool { return j.Name == "dies" })
+			if i < 0 {
+				t.Fatalf("the job is not among the %d that were read; the error is %v", len(jobs), err)
+			}
+			if runs := jobs[i].Runs; len(runs) != 1 || runs[0].State != want {
+				t.Errorf("the runs are %+v; want one that is %s", runs, want)
+			}
+			m.commit(store.Delete(seat))
+		}
+	})
+}
+
 func TestReaderFinishesASlowLoadForTheNextCall(t *testing.T) {
 	t.Parallel()
 	withManyJobs(t, 1, func(t *testing.T, m *manyJobs) {
