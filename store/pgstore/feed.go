@@ -30,9 +30,9 @@ type feedLoop struct {
 	started chan struct{} // closed once the tail buffer has been initialized
 	news    chan struct{} // signaled after each commit made through this Store
 
-	tail        feed.Tail // filled only by the feed's goroutine
-	activity    activity
-	lossChecked time.Time // when checkLoss last asked; used only by the feed's goroutine
+	tail     feed.Tail // filled only by the feed's goroutine
+	activity activity
+	sawLower bool // a read has found a lower revision than the tail's; used only by the feed's goroutine
 
 	// These fields are guarded by Store.mu.
 	err      error          // why the feed has ended
@@ -119,12 +119,16 @@ func (s *Store) run(f *feedLoop) {
 // read reads one page of the log for the feed, with a timeout so that a silent connection cannot block it for long. The page has the values
 // of the given keys. All other changes come without their values.
 func (s *Store) read(f *feedLoop, from store.Revision, keys []string) (p feed.Page, err error) {
+	var lost bool
 	err = s.silence.Watch(f.ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, connpool.LongIdle)
 		defer cancel()
-		p, err = s.page(ctx, from, valuesOf(keys))
+		p, lost, err = s.page(ctx, from, valuesOf(keys), f.sawLower)
 		return err
 	})
+	if lost {
+		return p, errAhead
+	}
 	return p, err
 }
 
@@ -252,8 +256,11 @@ func (s *Store) catchUp(f *feedLoop, known ...string) error {
 		if err != nil {
 			return err
 		}
-		if p.Now < f.tail.Upto() {
-			return s.checkLoss(f)
+		if p.Now < f.tail.Upto() && !f.sawLower {
+			// From now on, each read also checks for lost commits. A separate statement for that could fall into step with a pooler that
+			// rotates through its connections, so that the read for the values would reach the same lagging standby in every poll.
+			f.sawLower = true
+			continue
 		}
 		s.noteLeases(p.Changes...)
 		if watched := f.tail.Add(p.Upto, p.Changes...); watched {
@@ -263,25 +270,4 @@ func (s *Store) catchUp(f *feedLoop, known ...string) error {
 			return nil
 		}
 	}
-}
-
-// checkLoss runs after a read that found a lower revision than the tail's. It returns errAhead if the database has lost commits. A standby
-// proves nothing, because a pooler may alternate between standbys that lag by different amounts.
-//
-// It asks at most once per checkInterval. A pooler may rotate through its connections, and an extra statement in each poll could then send
-// the read for the values to the same lagging standby every time.
-func (s *Store) checkLoss(f *feedLoop) error {
-	if time.Since(f.lossChecked) < checkInterval {
-		return nil
-	}
-	f.lossChecked = time.Now()
-	ctx, cancel := context.WithTimeout(f.ctx, connpool.LongIdle)
-	defer cancel()
-	var lost bool
-	sql := `SELECT revision < $1::bigint AND NOT (` + leases{database{s}}.replicaSQL() + `) FROM "tenure".state`
-	err := s.look(ctx, firstRow(&lost), sql, int64(f.tail.Upto()))
-	if err == nil && lost {
-		return errAhead
-	}
-	return err
 }

@@ -21,8 +21,8 @@ const (
 	// pageSQL returns up to $2 commits after revision $1. Each change is a line of text, and lines that begin with a prefix in $3 are
 	// returned in full. If $4 is true, the other lines are returned as "outlines", with "?" in place of the value. Otherwise they are left
 	// out, and so are commits without a matching line, except for the one that marks the end of a full page. Malformed lines are always
-	// returned.
-	pageSQL = `SELECT s.revision, s.compacted, l.revision, l.lines, l.n FROM "tenure".state s LEFT JOIN (
+	// returned. The statement lacks its first word, SELECT, so that page can add a column.
+	pageSQL = `s.revision, s.compacted, l.revision, l.lines, l.n FROM "tenure".state s LEFT JOIN (
 			SELECT revision, row_number() OVER (ORDER BY revision) AS n, (
 				SELECT string_agg(CASE WHEN line ^@ ANY ($3::text[]) OR split_part(line, ' ', 4) = '' THEN line
 					ELSE concat_ws(' ', split_part(line, ' ', 1), split_part(line, ' ', 2), split_part(line, ' ', 3), '?') END, E'\n' ORDER BY i)
@@ -51,18 +51,28 @@ func valuesOf(keys []string) extract {
 // logUnder returns a function with which a watch reads the logged changes under prefix.
 func (s *Store) logUnder(prefix string) feed.Log {
 	c := extract{starts: []string{hex.EncodeToString([]byte(prefix))}}
-	return func(ctx context.Context, after store.Revision) (feed.Page, error) { return s.page(ctx, after, c) }
+	return func(ctx context.Context, after store.Revision) (feed.Page, error) {
+		p, _, err := s.page(ctx, after, c, false)
+		return p, err
+	}
 }
 
 // page reads one page of the commits that follow the given revision. If that revision is -1, page reads only the current revision.
-func (s *Store) page(ctx context.Context, from store.Revision, c extract) (p feed.Page, err error) {
+//
+// If checkLoss is true, page also reports whether the database has lost commits, which means that a primary is behind that revision. A
+// standby proves nothing, because a pooler may alternate between standbys that lag by different amounts.
+func (s *Store) page(ctx context.Context, from store.Revision, c extract, checkLoss bool) (p feed.Page, lost bool, err error) {
 	var compacted store.Revision
+	sql, first := "SELECT "+pageSQL, []any(nil)
+	if checkLoss {
+		sql, first = "SELECT s.revision < $1::bigint AND NOT ("+leases{database{s}}.replicaSQL()+"), "+pageSQL, []any{&lost}
+	}
 	err = s.restartableRead(ctx, func(rows pgx.Rows) error {
 		p = feed.Page{}
 		for rows.Next() {
 			var rev, n *int64 // nil in a row without a commit
 			var lines *string
-			if err := rows.Scan((*int64)(&p.Now), (*int64)(&compacted), &rev, &lines, &n); err != nil {
+			if err := rows.Scan(append(first, (*int64)(&p.Now), (*int64)(&compacted), &rev, &lines, &n)...); err != nil {
 				return err
 			}
 			p.Upto = p.Now
@@ -79,14 +89,14 @@ func (s *Store) page(ctx context.Context, from store.Revision, c extract) (p fee
 			p.Changes = append(p.Changes, ch)
 		}
 		return rows.Err()
-	}, pageSQL, int64(from), pageCommits, c.starts, c.outlines)
+	}, sql, int64(from), pageCommits, c.starts, c.outlines)
 	switch {
 	case err != nil:
-		return feed.Page{Now: p.Now}, err
+		return feed.Page{Now: p.Now}, false, err
 	case from >= 0 && from < compacted:
-		return feed.Page{Now: p.Now}, fmt.Errorf("%w: postgres: history begins after revision %d; requested revision %d", store.ErrCompacted, compacted, from)
+		return feed.Page{Now: p.Now}, false, fmt.Errorf("%w: postgres: history begins after revision %d; requested revision %d", store.ErrCompacted, compacted, from)
 	}
-	return p, nil
+	return p, lost, nil
 }
 
 // decode parses a notification: a line with the revision, and then the events. It returns false if the events are missing or malformed.

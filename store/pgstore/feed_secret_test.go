@@ -283,7 +283,7 @@ func TestALowerRevisionOnAStandbyDoesNotEndTheFeed(t *testing.T) {
 
 // A pooler may rotate through its connections. With an extra statement in each poll, the read that fetches the values could then reach the
 // same lagging standby every time.
-func TestALaggingStandbyAddsFewStatementsToThePolls(t *testing.T) {
+func TestALaggingStandbyAddsNoStatementToLaterPolls(t *testing.T) {
 	t.Parallel()
 	primary, standby, _ := pair(t)
 	rev := put(t, open(t, primary.URL("postgres"), Options{}), "k")
@@ -295,13 +295,14 @@ func TestALaggingStandbyAddsFewStatementsToThePolls(t *testing.T) {
 	testenv.CloseAtEnd(t, st)
 	f := &feedLoop{ctx: t.Context()}
 	f.tail.Restart(rev + 1000)
+	must(t, st.catchUp(f))
 
-	const polls = 50
-	before, began := sent.Load(), time.Now()
-	for range polls {
+	for _, pause := range []time.Duration{0, checkInterval} {
+		time.Sleep(pause) // the polls of a slow store are this far apart
+		before := sent.Load()
 		must(t, st.catchUp(f))
-	}
-	if got, most := sent.Load()-before, polls+10+int64(time.Since(began)/checkInterval); got < polls || got > most {
-		t.Errorf("%d statements, want %d to %d", got, polls, most)
+		if got := sent.Load() - before; got != 1 {
+			t.Errorf("a poll after %v sends %d statements, want 1", pause, got)
+		}
 	}
 }
