@@ -247,6 +247,7 @@ func (s *Store) catchUp(f *feedLoop, known ...string) error {
 	for {
 		p, err := s.read(f, f.tail.Upto(), known)
 		if keys := feed.Missing(f.tail.Wants, p.Changes...); len(keys) > 0 {
+			f.activity.note() // do not wait for the values: behind a rotating pooler, each quiet poll may ask the same lagging standby for them
 			p, err = s.read(f, f.tail.Upto(), append(keys, known...))
 		}
 		if errors.Is(err, store.ErrCompacted) {
