@@ -5,8 +5,8 @@
  * for ever, a watch may stall. Others are free to offer A the seat, to take it when it
  * is free, to depose A, and to delete the seat behind A's back.
  *
- * It contains looks, enrolments, takes, the user's commits (BP), rounds in flight, offers that are
- * seen late, and another member that outlives A's vacancy.
+ * It contains looks, enrolments, takes, the user's commits (BP), rounds in flight, reads that do not wait
+ * for their renewal (OVERLAP), offers that are seen late, and another member that outlives A's vacancy.
  *
  * It leaves out: what other members do, except to the seat; how A gives up a seat, except a vacancy;
  * drift, the margin and the wall clock; stores that go back, corrupt records, and errors that promise
@@ -251,12 +251,22 @@ inline roundOf(x) {
 	if
 	:: free(x) -> r[x].state = RENEW; r[x].sent = now; r[x].asked = 1
 	:: free(x) && !leading && bQ > 0 -> bQ--; r[x].state = RENEW; r[x].sent = now
+#ifdef OVERLAP
+	/* a read without a renewal before it; the renewal, if any, is another round whose read is lost */
+	:: free(x) -> r[x].state = SENT; r[x].sent = now; r[x].asked = 1
+#endif
 	:: r[x].state == RENEWED ->
 		if :: counted(r[x].sent) + T > deadline -> deadline = counted(r[x].sent) + T :: else -> skip fi;
+#ifdef RENEWAL_PROVES
+		if :: leading -> extend(r[x].sent) :: else -> skip fi;
+#endif
 		r[x].state = SENT; r[x].sent = now
 	:: r[x].state == SERVED ->
 		printf("%d: A has a round sent at %d: the seat %d at %d, the mirror %d\n",
 			now, r[x].sent, r[x].s, r[x].m, r[x].mirror);
+#ifdef READ_RENEWS
+		if :: r[x].sent + T > deadline -> deadline = r[x].sent + T :: else -> skip fi;
+#endif
 		settle(x); idle(x)
 	:: r[x].state != IDLE -> idle(x)	/* lost */
 	fi

@@ -39,7 +39,8 @@ func TestRareFailovers(t *testing.T) {
 				b.flow()
 			})
 		}},
-		"the old primary proves a deposed term": {mutation{unconfirmed: true}, proveOnOldPrimary},
+		"the old primary proves a deposed term":         {mutation{unconfirmed: true}, proveOnOldPrimary},
+		"a read overtakes a renewal on the old primary": {mutation{overlapInFailover: true}, readOnOldPrimary},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -152,6 +153,24 @@ func proveOnOldPrimary(w *world) {
 	a.answer(0)
 	a.serve(slices.IndexFunc(a.requests, func(r request) bool { return r.listing }))
 	a.answer(0)
+	renewWithoutReads(a, b)
+}
+
+// readOnOldPrimary deposes a leader on the promoted server before a round begins. The old primary
+// acknowledges no renewal, but answers the read if the member sends it. The rest is as in proveOnOldPrimary.
+func readOnOldPrimary(w *world) {
+	a, b := w.members[0], w.members[1]
+	w.failOver(0b001)
+	w.depose(0, false)
+	b.flow()
+	w.pass(2 * simTTL / 3)
+	a.flow()
+	renewWithoutReads(a, b)
+}
+
+// renewWithoutReads lets the deposed leader a reach the promoted server, until b has outlived the vacancy.
+func renewWithoutReads(a, b *member) {
+	w := a.w
 	a.reconnect()
 	for range 40 {
 		a.requests = slices.DeleteFunc(a.requests, func(r request) bool { return r.listing })

@@ -19,7 +19,7 @@
 //	copy       a copy of the seat, stored under the leader's session (TermKey); "mirror" in test/model
 //	line       the queue of candidates that wait for the seat; to "enrol" is to join it
 //	offer      a seat that the previous leader wrote for its successor in a hand-over
-//	round      a heartbeat: one renewal of the lease, then one read that proves the session's terms
+//	round      a heartbeat: one renewal of the lease, then one read that proves the session's terms; see also Overlapping
 //	look       one read of an election: its seat, all candidates, pauses and drains
 //	move       one transaction or read of the protocol; see Move
 //	evidence   the latest read or commit that showed that the seat is ours

@@ -56,3 +56,6 @@ type loss struct{ text string }
 
 func (l *loss) Error() string { return l.text }
 func (l *loss) Unwrap() error { return ErrLost }
+
+// ErrOvertaken ends a step of a heartbeat that was still waiting for a busy store when the next heartbeat began.
+var ErrOvertaken = errors.New("the store is busy")

@@ -54,7 +54,10 @@ type (
 type (
 	// Tick reports that time has passed.
 	Tick struct{}
-	// Renewed is the reply to the renewal of a Round. An error ends the round.
+	// Overlapping reports that the read of a Round has begun although its renewal has not succeeded. It precedes both replies, which may then
+	// arrive in either order. The second one ends the round. The caller must not overlap the steps if Config.VisibleEarly is set.
+	Overlapping struct{ Round uint64 }
+	// Renewed is the reply to the renewal of a Round. An error ends the round, unless its steps overlap.
 	Renewed struct {
 		Round uint64
 		Sent  Instant
@@ -134,24 +137,25 @@ type (
 	Expire struct{ Cause error }
 )
 
-func (Campaign) event()   {}
-func (Withdraw) event()   {}
-func (Resign) event()     {}
-func (Stopped) event()    {}
-func (Tick) event()       {}
-func (Renewed) event()    {}
-func (Listed) event()     {}
-func (Committed) event()  {}
-func (Looked) event()     {}
-func (Watched) event()    {}
-func (Watching) event()   {}
-func (Fetched) event()    {}
-func (Lined) event()      {}
-func (Proof) event()      {}
-func (Moved) event()      {}
-func (FailedOver) event() {}
-func (Lapsed) event()     {}
-func (Expire) event()     {}
+func (Campaign) event()    {}
+func (Withdraw) event()    {}
+func (Resign) event()      {}
+func (Stopped) event()     {}
+func (Tick) event()        {}
+func (Overlapping) event() {}
+func (Renewed) event()     {}
+func (Listed) event()      {}
+func (Committed) event()   {}
+func (Looked) event()      {}
+func (Watched) event()     {}
+func (Watching) event()    {}
+func (Fetched) event()     {}
+func (Lined) event()       {}
+func (Proof) event()       {}
+func (Moved) event()       {}
+func (FailedOver) event()  {}
+func (Lapsed) event()      {}
+func (Expire) event()      {}
 
 // Action is an output of the protocol, which the caller of Step carries out in order. Requests to the store run concurrently, each limited
 // by its Timeout. While the store is slow, the caller extends that limit, except for a Round. The caller answers each request with exactly
@@ -161,7 +165,7 @@ type Action interface{ action() }
 // Requests to the store.
 type (
 	// Round is a heartbeat: renew the lease and answer with Renewed; then list the query and
-	// answer with Listed.
+	// answer with Listed. See Overlapping for the exception to that order.
 	Round struct {
 		ID      uint64
 		Query   store.Query

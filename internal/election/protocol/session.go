@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -83,6 +84,8 @@ type Session struct {
 type pendingRound struct {
 	began  Instant
 	pauses []string // the elections whose pause keys this heartbeat reads
+	open   int      // after the event Overlapping, the number of steps without a reply; otherwise 0
+	err    error    // the error of the step that ended first
 }
 
 // proof records when a request was sent, and the store revision in its reply. The state at that revision was current at some moment after
@@ -147,6 +150,8 @@ func (s *Session) handle(now Instant, ev Event) {
 		s.withTerm(ev.Election, ev.Token, leading, func(e *election) { s.resign(now, e, ev.Cause, ev.To) })
 	case Stopped:
 		s.withTerm(ev.Election, ev.Token, stopping, func(e *election) { s.stopped(now, e, ev) })
+	case Overlapping:
+		s.overlapping(ev.Round)
 	case Renewed:
 		s.renewed(now, ev)
 	case Listed:
@@ -318,7 +323,7 @@ func (s *Session) startRound(now Instant) {
 	}
 	id := s.nextID()
 	pauses := s.closedElections()
-	s.rounds[id] = pendingRound{now, pauses}
+	s.rounds[id] = pendingRound{began: now, pauses: pauses}
 	if waits {
 		timeout = roundTimeout(timeout, s.cfg.Round)
 	} else {
@@ -402,19 +407,46 @@ func (s *Session) renewed(now Instant, ev Renewed) {
 	case errors.Is(ev.Err, store.ErrLeaseNotFound):
 		s.finish(ErrSessionExpired)
 	case ev.Err != nil:
-		s.roundFailed(now, ev.Round, ev.Err)
+		s.stepEnded(now, ev.Round, ev.Err)
 	default:
 		if d := later(s.deadline, ev.Sent.Add(s.trust(ev.TTL))); d != s.deadline {
 			s.deadline = d
 			s.do(Trusted{Until: d})
 		}
+		if s.rounds[ev.Round].open > 0 { // otherwise the read follows
+			s.stepEnded(now, ev.Round, nil)
+		}
+	}
+}
+
+func (s *Session) overlapping(id uint64) {
+	if r, ok := s.rounds[id]; ok {
+		r.open = 2
+		s.rounds[id] = r
+	}
+}
+
+// stepEnded ends a heartbeat, unless its other step is still in flight. Ending it with a successful read alone would report a healthy store
+// while writes hang.
+func (s *Session) stepEnded(now Instant, id uint64, err error) {
+	r := s.rounds[id]
+	r.err = cmp.Or(r.err, err)
+	switch {
+	case r.open > 1:
+		r.open--
+		s.rounds[id] = r
+	case r.err != nil:
+		s.roundFailed(now, id, r.err)
+	default:
+		delete(s.rounds, id)
+		s.do(RoundDone{ID: id})
 	}
 }
 
 func (s *Session) roundFailed(now Instant, id uint64, err error) {
 	// Retry early, unless heartbeats are frequent and the next one has already started. Extra heartbeats would then hit the limit in
-	// startRound, and none could start for a while.
-	if !s.frequent() || now.Mono-s.rounds[id].began.Mono < int64(s.cfg.Round) {
+	// startRound, and none could start for a while. An overtaken heartbeat needs no retry: that would overtake its successor in turn.
+	if !errors.Is(err, ErrOvertaken) && (!s.frequent() || now.Mono-s.rounds[id].began.Mono < int64(s.cfg.Round)) {
 		s.nextRound = min(s.nextRound, now.Mono+int64(s.cfg.Round/roundRetryShare))
 	}
 	delete(s.rounds, id)
@@ -424,7 +456,7 @@ func (s *Session) roundFailed(now Instant, id uint64, err error) {
 
 func (s *Session) listed(now Instant, ev Listed) {
 	if ev.Err != nil {
-		s.roundFailed(now, ev.Round, ev.Err)
+		s.stepEnded(now, ev.Round, ev.Err)
 		return
 	}
 	round := s.rounds[ev.Round]
@@ -432,7 +464,6 @@ func (s *Session) listed(now Instant, ev Listed) {
 		ev.Sent = round.began // the read only proves terms as of the renewal before it; see confirm.go
 	}
 	s.declineOffers(now, ev.Listing.Revision)
-	delete(s.rounds, ev.Round)
 	l := ev.Listing
 	s.saw(l.Revision, nil)
 	at := proof{ev.Sent, l.Revision}
@@ -459,7 +490,7 @@ func (s *Session) listed(now Instant, ev Listed) {
 	}
 	s.ordersListed(now, round.pauses, &l)
 	s.cover.review = true
-	s.do(RoundDone{ID: ev.Round})
+	s.stepEnded(now, ev.Round, nil)
 }
 
 // applyRound applies the result of a heartbeat to one election.

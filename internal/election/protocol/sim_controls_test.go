@@ -33,6 +33,7 @@ func TestNegativeControls(t *testing.T) {
 	for name, c := range map[string]control{
 		"deadline counted from the reply": {mutation{sentAtReply: true}, false, 13400, []rule{ruleOneHolder}, true},
 		"no evidence read":                {mutation{noEvidence: true}, true, 3000, []rule{ruleStepDown}, false},
+		"a read counts as a renewal":      {mutation{readRenews: true}, false, 8700, []rule{ruleOneHolder}, true},
 		"released before the function":    {mutation{releaseEarly: true}, false, 1, []rule{ruleDrain}, true},
 		"stale offer accepted":            {mutation{staleOffers: true}, false, 9300, []rule{ruleOneHolder, ruleTokens}, true},
 		"ended token adopted again":       {mutation{endedAgain: true}, false, 1, []rule{ruleTokens, ruleTerms}, true},

@@ -17,6 +17,7 @@ import (
 type coverage struct {
 	schedules, steps   int
 	begins             int
+	overlaps           int // rounds whose steps overlapped
 	clearances, passed int // passed: commits of cleared elections
 	tries, triesWon    int
 	restored, excluded int // marks of moves; campaigns for the name of a group
@@ -118,6 +119,7 @@ func (c *coverage) add(o *coverage) {
 	c.schedules += o.schedules
 	c.steps += o.steps
 	c.begins += o.begins
+	c.overlaps += o.overlaps
 	c.clearances += o.clearances
 	c.passed += o.passed
 	c.tries += o.tries
@@ -184,6 +186,7 @@ func (c *coverage) missing(abuse bool) (missing []string) {
 		never(c.lateEffects[move], "move %q never took effect late", move)
 	}
 	never(c.moves[protocol.MoveWithdraw].marks, "no withdrawal left a mark")
+	never(c.overlaps, "the steps of a round never overlapped")
 	never(c.writes[0], "no guarded write was refused")
 	never(c.writes[1], "no guarded write was applied")
 	for kind, n := range c.faults {

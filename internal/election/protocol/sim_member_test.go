@@ -52,19 +52,20 @@ type member struct {
 }
 
 type request struct {
-	by      string
-	action  protocol.Action // or userWrite, or userRead
-	sent    protocol.Instant
-	timeout time.Duration
-	lease   store.LeaseID
-	listing bool // the second half of a round
+	by       string
+	action   protocol.Action // or userWrite, or userRead
+	sent     protocol.Instant
+	timeout  time.Duration
+	lease    store.LeaseID
+	listing  bool // the second half of a round
+	overlaps bool // the round's other half is in flight, too
 }
 
 type reply struct {
 	event protocol.Event
 	query store.Query   // the query of a listing
 	timer store.LeaseID // of the wait that a listing has shown
-	then  *request      // the request that the shell sends next
+	then  []request     // the requests that the shell sends next
 }
 
 // Requests that a user sends under the guard of a term.
@@ -425,6 +426,12 @@ func (w *world) round(m *member, a protocol.Round, req request, err error) reply
 		}
 		return reply{event: ev, query: a.Query, timer: m.shownTimer(err)}
 	}
+	read := req
+	read.listing = true
+	if err == nil && !req.overlaps && w.letsOverlap(a) {
+		req.overlaps = true
+		return reply{event: protocol.Overlapping{Round: a.ID}, then: []request{read, req}}
+	}
 	if m.stranded {
 		err = errLost
 	}
@@ -432,20 +439,31 @@ func (w *world) round(m *member, a protocol.Round, req request, err error) reply
 		err = w.renew(req.lease)
 	}
 	ev := protocol.Renewed{Round: a.ID, Sent: req.sent, TTL: w.kv.leases[req.lease-1].ttl, Err: err}
-	if err != nil {
+	if err != nil || req.overlaps {
 		return reply{event: ev}
 	}
-	req.listing = true
-	return reply{event: ev, then: &req}
+	return reply{event: ev, then: []request{read}}
+}
+
+// letsOverlap reports whether the store rejects the first attempt of a round's renewal as busy. The shell then sends the read together
+// with the second attempt, unless the store can fail over.
+func (w *world) letsOverlap(a protocol.Round) bool {
+	if w.failover {
+		return w.mutation.overlapInFailover
+	}
+	return w.overlaps && a.ID%2 == 0
 }
 
 // answer delivers the i-th reply that is on its way to the member.
 func (m *member) answer(i int) {
 	r := m.replies[i]
 	m.replies = slices.Delete(m.replies, i, i+1)
-	if r.then != nil {
-		r.then.sent = m.instant()
-		m.requests = append(m.requests, *r.then)
+	for _, req := range r.then {
+		req.sent = m.instant()
+		m.requests = append(m.requests, req)
+	}
+	if _, ok := r.event.(protocol.Overlapping); ok {
+		m.w.coverage.overlaps++
 	}
 	m.reads(r)
 	m.sawTimer(r.timer)

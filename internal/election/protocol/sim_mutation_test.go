@@ -13,6 +13,7 @@ import (
 type mutation struct {
 	sentAtReply       bool // deadlines count from the reply
 	noEvidence        bool // only the session's deadline counts, whatever the rounds show
+	readRenews        bool // a round's read also extends the session's deadline
 	releaseEarly      bool // a seat is passed on while the user's function still runs
 	staleOffers       bool // an old offer counts as a new one
 	endedAgain        bool // a lost term is held again if the seat still has its token
@@ -28,15 +29,16 @@ type mutation struct {
 	splitCommits      bool // the store writes later than it checks the conditions
 
 	// In a failover. F2, F4 and F7 are rules of package failover.
-	unconfirmed    bool          // members do not know that the store shows commits early
-	noWait         bool          // a promoted laggard takes commits at once
-	noJump         bool          // a promoted laggard gives out the lost revisions again
-	unguardedClear bool          // F2: a clearance has no condition
-	seatClears     bool          // F2: a member clears because the seat is its own, without a term
-	noClearance    bool          // F2: members do not learn of the timer
-	clearedForEver bool          // F4: a clearance outlasts the next failover
-	neverBlind     bool          // F7: a failed read counts as a read
-	uncopied       protocol.Move // this move identifies the seat by its revision alone
+	unconfirmed       bool          // members do not know that the store shows commits early
+	overlapInFailover bool          // the read of a round does not wait for its renewal
+	noWait            bool          // a promoted laggard takes commits at once
+	noJump            bool          // a promoted laggard gives out the lost revisions again
+	unguardedClear    bool          // F2: a clearance has no condition
+	seatClears        bool          // F2: a member clears because the seat is its own, without a term
+	noClearance       bool          // F2: members do not learn of the timer
+	clearedForEver    bool          // F4: a clearance outlasts the next failover
+	neverBlind        bool          // F7: a failed read counts as a read
+	uncopied          protocol.Move // this move identifies the seat by its revision alone
 
 	// With moves and groups.
 	marksUnread         bool // the mark of a move is an ordinary pause
@@ -249,6 +251,9 @@ func sentNow(ev protocol.Event, now protocol.Instant) protocol.Event {
 func (mut mutation) after(m *member, ev protocol.Event) {
 	if m.s == nil {
 		return
+	}
+	if listed, ok := ev.(protocol.Listed); ok && mut.readRenews && listed.Err == nil {
+		m.step(protocol.Renewed{Sent: listed.Sent, TTL: m.host.ttl})
 	}
 	for i := range m.terms {
 		t := &m.terms[i]

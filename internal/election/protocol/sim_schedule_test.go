@@ -141,6 +141,7 @@ func makeSchedule(seed uint64, abuse bool, mut mutation) schedule {
 		watches:   int(seed / 3 % 4),
 		mutation:  mut,
 		crossing:  seed%8 == 0,
+		overlaps:  seed%5 == 1,
 	}}
 	drift := simDrift / 2.01 // so the rates of any two clocks differ by less than simDrift
 	if abuse && r.IntN(2) == 0 {

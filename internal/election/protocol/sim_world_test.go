@@ -25,6 +25,7 @@ type setting struct {
 	abuse       bool // others break the assumptions of the guarantees
 	failover    bool // the store fails over
 	visibleLate bool // it shows no commit early, and its old primary is stopped
+	overlaps    bool // the store is busy, so the read of every other round does not wait for its renewal
 	moving      bool // elections move to another store, and groups take their names
 	members     int
 	elections   int
