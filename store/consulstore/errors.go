@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/election/errclass"
 	"github.com/tenure-go/tenure/internal/secrets/credentials"
 	"github.com/tenure-go/tenure/store"
@@ -61,6 +62,9 @@ func (r *registers) fail(err error) error {
 	case answer.Code == http.StatusRequestEntityTooLarge:
 		kind = store.ErrTooLarge
 	}
+	if kind == store.ErrUnavailable && transient(err) {
+		err = retry.BusyError{Err: err}
+	}
 	if setting == wrong {
 		kind = errclass.LastingError{Err: kind}
 	}
@@ -86,11 +90,11 @@ const (
 func (f *failure) Error() string   { return fmt.Sprintf("%v: consul: %v%s", f.kind, f.cause, f.help) }
 func (f *failure) Unwrap() []error { return []error{f.kind, f.cause} }
 
-// transient reports whether err is a 5xx response, after which a read is retried. A lost connection is not retried: package regstore must
-// see that error, because the servers may have been restored from a snapshot.
+// transient reports whether err is a 429 or 5xx response, after which a read is retried. A lost connection is not retried: package regstore
+// must see that error, because the servers may have been restored from a snapshot.
 func transient(err error) bool {
 	answer, _ := errors.AsType[api.StatusError](err)
-	return answer.Code >= http.StatusInternalServerError
+	return answer.Code == http.StatusTooManyRequests || answer.Code >= http.StatusInternalServerError
 }
 
 // atStart turns an outage error into store.ErrInvalid if a wrong setting may have caused it. Only Open calls atStart, because once the

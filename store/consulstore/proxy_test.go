@@ -2,6 +2,7 @@ package consulstore
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -76,4 +78,29 @@ func TestReadsPassAProxyWithASickBackEnd(t *testing.T) {
 	testenv.Check(t, err)
 	sick.Store(true)
 	testenv.Eventually(t, "ten checks of its version", tenReadsPass)
+}
+
+func TestRejectedRequestsAreBusyAndRepeated(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		var rejections atomic.Int64
+		st := behindProxy(t, fmt.Sprint("busy-", status), func(*http.Request) int {
+			if rejections.Add(-1) >= 0 {
+				return status
+			}
+			return 0
+		})
+		rejections.Store(2)
+		_, err := st.List(t.Context(), store.Keys("a"))
+		testenv.Check(t, err)
+		put := store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}}
+		rejections.Store(2)
+		_, err = st.Commit(t.Context(), put)
+		testenv.Check(t, err)
+		rejections.Store(100)
+		_, err = st.Commit(t.Context(), put)
+		if _, busy := retry.Busy(err); !busy || !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("status %d: busy is %v, and the error is %v", status, busy, err)
+		}
+	}
 }

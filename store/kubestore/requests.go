@@ -37,11 +37,16 @@ const (
 //     limit.
 //
 // After a 5xx with Retry-After, do waits out the delay before it returns. That way even a caller that reopens the store respects the delay.
+//
+// A heartbeat never waits here, because its session paces it; see retry.Heartbeat.
 func (o *objects) do(ctx context.Context, subject string, into runtime.Object, request func() *rest.Request) error {
 	ctx, cancel := context.WithTimeout(quiet(ctx), timeoutOf(ctx))
 	defer cancel()
-	if err := o.delays.wait(ctx, subject); err != nil {
-		return err
+	heartbeat := retry.IsHeartbeat(ctx)
+	if !heartbeat {
+		if err := o.delays.wait(ctx, subject); err != nil {
+			return err
+		}
 	}
 	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second, Jitter: retry.Below}
 	for refused := false; ; {
@@ -56,6 +61,11 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 		case apierrors.IsUnauthorized(err) && !refused:
 			refused = true
 			continue
+		case heartbeat && (delay > 0 || apierrors.IsTooManyRequests(err)):
+			o.delays.add(subject, delay)
+			return retry.BusyError{Err: err, Wait: delay}
+		case statusOf(err).Code >= http.StatusInternalServerError && delay <= 0:
+			return retry.BusyError{Err: err}
 		case apierrors.IsTooManyRequests(err) && delay <= 0:
 			if !retry.Sleep(ctx, backoff.Next()) {
 				return err
@@ -71,12 +81,12 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 	}
 }
 
-// read is like the method do, for read-only requests, and also retries after a 5xx. The retries matter because after a failed write, a
-// heartbeat needs three successful reads to recover.
+// read is like the method do, for read-only requests, and also retries after a 5xx. The retries matter because after a write with an
+// unknown outcome, a heartbeat needs a successful read before it can renew.
 func (o *objects) read(ctx context.Context, subject string, into runtime.Object, request func() *rest.Request) error {
 	transient := func(err error) bool {
-		answer, ok := errors.AsType[*apierrors.StatusError](err)
-		return ok && answer.ErrStatus.Code >= http.StatusInternalServerError && ctx.Err() == nil
+		wait, _ := retry.Busy(err)
+		return statusOf(err).Code >= http.StatusInternalServerError && wait == 0 && ctx.Err() == nil
 	}
 	return o.reads.Do(transient, func() error { return o.do(ctx, subject, into, request) })
 }

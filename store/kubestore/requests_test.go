@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -56,6 +57,38 @@ func TestRetryAfterIsObeyed(t *testing.T) {
 				t.Errorf("requests: %v", last)
 			}
 		})
+	}
+}
+
+// The session paces its heartbeats, so the driver must neither wait nor repeat the request. Other requests still obey the delay.
+func TestHeartbeatGetsABusyAnswerImmediately(t *testing.T) {
+	t.Parallel()
+	for _, code := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		for header, want := range map[string]time.Duration{"4": 4 * time.Second, "": 0} {
+			synctest.Test(t, func(t *testing.T) {
+				requests := 0
+				o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(*http.Request) *http.Response {
+					requests++
+					return &http.Response{StatusCode: code, Header: http.Header{"Retry-After": {header}}, Body: http.NoBody}
+				})}, Options{})
+				testenv.Check(t, err)
+				began := time.Now()
+				for range 2 {
+					_, err := o.Swap(retry.Heartbeat(t.Context()), "a", "1", nil)
+					if wait, busy := retry.Busy(err); !busy || wait != want || !errors.Is(err, store.ErrUnavailable) {
+						t.Errorf("status %d, Retry-After %q: busy is %v, the wait is %v, and the error is %v", code, header, busy, wait, err)
+					}
+				}
+				if want > 0 {
+					ctx, cancel := context.WithTimeout(t.Context(), want/2)
+					defer cancel()
+					_, _, _ = o.Load(ctx, "a") // must send nothing
+				}
+				if requests != 2 || time.Since(began) != want/2 {
+					t.Errorf("status %d, Retry-After %q: %d requests in %v", code, header, requests, time.Since(began))
+				}
+			})
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -173,7 +174,7 @@ func (s raw) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error)
 			continue // another renewal won (possibly ours, with a lost reply), or the lease ended
 		}
 		if err != nil {
-			s.forgetRenewal(id)
+			s.renewalFailed(id, err, read)
 			return 0, err
 		}
 		flight.served.Store(serves)
@@ -232,6 +233,12 @@ func (s *Store) lastRenewal(id store.LeaseID) (Version, <-chan struct{}) {
 
 // readLease returns a lease's TTL and the version of its register, or ErrLeaseNotFound if the lease can no longer be renewed.
 func (s *Store) readLease(ctx context.Context, id store.LeaseID) (time.Duration, Version, error) {
+	// A lease is removed from the store's state only after its own register has ended. So if that register is live, one read is enough.
+	if at, _ := s.latest(); at.book.leases[id] != 0 {
+		if value, version, err := s.pulseOf(ctx, id); err != nil || version != "" && value != ended {
+			return at.book.leases[id], version, err
+		}
+	}
 	now, err := s.load(ctx)
 	if err != nil {
 		return 0, "", err
@@ -262,12 +269,20 @@ func (s *Store) renewalEnded(id store.LeaseID) {
 	}
 }
 
-// forgetRenewal drops the cached version of the lease's register after a renewal whose outcome is unknown.
-func (s *Store) forgetRenewal(id store.LeaseID) {
-	s.mu.Lock()
-	delete(s.pulses, id)
-	s.mu.Unlock()
-	s.expiry.Unanswered(id)
+// renewalFailed handles a renewal whose outcome is unknown. The argument read says whether the renewal had to read the lease's register.
+//
+// A busy server has usually not applied the write, so the version stays cached and the next renewal is a single request. If the write did
+// take effect, that renewal is refused, and reads the register. From then on each attempt reads first, until one succeeds.
+func (s *Store) renewalFailed(id store.LeaseID, err error, read bool) {
+	_, busy := retry.Busy(err)
+	if !busy || read {
+		s.mu.Lock()
+		delete(s.pulses, id)
+		s.mu.Unlock()
+	}
+	if !busy { // the observer's read would only add to the server's load
+		s.expiry.Unanswered(id)
+	}
 }
 
 // Revoke implements store.Store.

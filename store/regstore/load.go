@@ -1,6 +1,11 @@
 package regstore
 
-import "context"
+import (
+	"context"
+	"slices"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+)
 
 // read returns the store's current state, like Store.load, but concurrent calls share one request.
 func (s *Store) read(ctx context.Context) (cached, error) {
@@ -14,12 +19,30 @@ func (s *Store) read(ctx context.Context) (cached, error) {
 // serveReads processes one batch from the s.reads queue.
 func (s *Store) serveReads(b *batch) {
 	b.refill()
+	// A shared request has the context values of its first call. A heartbeat must not wait for a busy server, but other callers expect to.
+	// So a heartbeat goes first, and if the server is busy, the others get a request of their own.
+	i := slices.IndexFunc(b.calls, (*call).isHeartbeat)
+	if i > 0 {
+		b.calls[0], b.calls[i] = b.calls[i], b.calls[0]
+	}
 	at, err := s.reread(b)
+	if _, busy := retry.Busy(err); busy && i >= 0 {
+		b.calls = slices.DeleteFunc(b.calls, func(c *call) bool {
+			if c.isHeartbeat() {
+				c.done <- err
+			}
+			return c.isHeartbeat()
+		})
+		b.stepAside()
+		at, err = s.reread(b)
+	}
 	for _, c := range b.calls {
 		c.read = at
 	}
 	b.finish(err)
 }
+
+func (c *call) isHeartbeat() bool { return retry.IsHeartbeat(c.ctx) }
 
 // load returns the store's current state. If the driver implements Refresher and the cache can be trusted, load fetches the value only if
 // the version has changed.

@@ -1,10 +1,12 @@
 package regstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
 )
@@ -16,7 +18,7 @@ func (s *Store) swapRegister(ctx context.Context, name string, old Version, valu
 	defer done()
 	for {
 		sent := time.Now()
-		version, err := s.registers.Swap(bounded, name, old, value)
+		version, err := s.swapWithRetries(bounded, name, old, value)
 		if err == nil || errors.Is(err, ErrRefused) {
 			s.pace.measured(time.Since(sent))
 		}
@@ -28,6 +30,25 @@ func (s *Store) swapRegister(ctx context.Context, name string, old Version, valu
 			return "", s.fail(ctx, err)
 		}
 	}
+}
+
+// swapWithRetries repeats a swap that a busy server has failed. Otherwise a member could join only if all of its writes succeeded in a row.
+// All copies name the same version, so at most one takes effect. A heartbeat's session does its own retries.
+func (s *Store) swapWithRetries(ctx context.Context, name string, old Version, value []byte) (version Version, err error) {
+	transient := func(err error) bool {
+		wait, busy := retry.Busy(err)
+		return busy && wait == 0 && !retry.IsHeartbeat(ctx) && ctx.Err() == nil
+	}
+	var first error
+	err = s.swaps.Do(transient, func() error {
+		version, err = s.registers.Swap(ctx, name, old, value)
+		first = cmp.Or(first, err)
+		return err
+	})
+	if err != nil {
+		return "", first // a later copy may have been refused because the first one took effect, so the outcome is unknown
+	}
+	return version, nil
 }
 
 // recordFailover makes the revision jump ahead, so that revisions lost in a failover are not reused. It also writes the keys that tell

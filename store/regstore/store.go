@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -77,6 +78,7 @@ type Store struct {
 	opts      Options
 	expiry    *expiry.Observer
 	pace      pace
+	swaps     retry.Budget
 
 	// ctx is canceled by Close, which stops all of the store's goroutines and calls.
 	ctx     context.Context

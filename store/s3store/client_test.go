@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 	"github.com/tenure-go/tenure/store"
@@ -47,6 +48,9 @@ func TestPassingTroubleIsRetried(t *testing.T) {
 			harm(attempts, refusing(status, code))
 			_, err = r.Swap(t.Context(), "a", version, []byte("b"))
 			fails(t, err, store.ErrUnavailable, code)
+			if _, busy := retry.Busy(err); busy != (status >= http.StatusTooManyRequests) {
+				t.Errorf("busy is %v for the status %d", busy, status)
+			}
 		})
 	}
 }

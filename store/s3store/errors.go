@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/election/errclass"
 	"github.com/tenure-go/tenure/internal/secrets/credentials"
 	"github.com/tenure-go/tenure/store"
@@ -100,6 +101,9 @@ func (c *client) explain(q request, a answer) error {
 		}
 	case a.status == http.StatusBadRequest:
 		e.atStart = store.ErrInvalid
+	}
+	if e.kind == store.ErrUnavailable && (a.throttled() || a.status >= http.StatusInternalServerError) {
+		e.cause = retry.BusyError{Err: e.cause}
 	}
 	return e
 }

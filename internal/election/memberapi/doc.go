@@ -13,6 +13,7 @@
 //	failover.unaffectedKey   a session; a shard        the handle, in Commit     the commit waits for a whole TTL after a failover
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
+//	retry.heartbeatKey       a heartbeat               kubestore; regstore       a leader waits for Retry-After beyond its deadline
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
 //	leasetime.key            a term                    pgstore; a shard          a fenced write gets the shorter deadline of peers
 //	staleleases.key          "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member

@@ -1,0 +1,34 @@
+package retry
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// BusyError wraps the error for a request that a server has answered with the HTTP status 429 or 5xx. The server is reachable, and the next
+// request may succeed. A write may have taken effect nevertheless.
+type BusyError struct {
+	Err  error
+	Wait time.Duration // from the header Retry-After; 0 if the caller need not wait
+}
+
+func (e BusyError) Error() string { return e.Err.Error() }
+func (e BusyError) Unwrap() error { return e.Err }
+
+// Busy reports whether err is a BusyError, and returns how long the caller should wait.
+func Busy(err error) (wait time.Duration, ok bool) {
+	busy, ok := errors.AsType[BusyError](err)
+	return busy.Wait, ok
+}
+
+type heartbeatKey struct{}
+
+// Heartbeat marks the requests of a heartbeat. A driver that would wait for Retry-After returns a BusyError instead, because only the
+// session knows how much time is left. The session's deadline can then also count from the attempt that succeeded, not from the first one.
+func Heartbeat(ctx context.Context) context.Context {
+	return context.WithValue(ctx, heartbeatKey{}, true)
+}
+
+// IsHeartbeat reports whether ctx derives from a result of Heartbeat.
+func IsHeartbeat(ctx context.Context) bool { return ctx.Value(heartbeatKey{}) != nil }
