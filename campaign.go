@@ -375,8 +375,9 @@ func (m *Member) termEnded(l *Leadership) {
 		m.mu.Unlock()
 	}
 	m.history.ended(l)
+	args := l.s.withLastError(cause, "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
 	m.notify(func() {
-		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), "term ended", "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
+		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), "term ended", args...)
 		if f := m.opts.Trace.Ended; f != nil {
 			f(info, cause)
 		}

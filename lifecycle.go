@@ -259,7 +259,7 @@ func (m *Member) sessionLost(s *session) {
 	}
 	m.revokeLostLeases()
 	m.mu.Unlock()
-	args := []any{"member", m.opts.ID, "session", s.info().ID, "cause", s.cause}
+	args := s.withLastError(s.cause, "member", m.opts.ID, "session", s.info().ID, "cause", s.cause)
 	if why := warn.Frozen(time.Now().Add(s.trust.Left(s.clock.Now()))); why != "" && !s.beganLate {
 		args = append(args, "why", why)
 	}

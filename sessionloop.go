@@ -18,7 +18,6 @@ import (
 	"github.com/tenure-go/tenure/internal/election/writeorder"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/host/clock"
-	"github.com/tenure-go/tenure/internal/storectx/handlestate"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -47,6 +46,7 @@ type session struct {
 
 	// Only the goroutine that executes s.run uses these fields.
 	deputy  string
+	lastErr error // why the last heartbeat failed; nil if it succeeded
 	terms   map[string]*Leadership
 	rounds  map[uint64]roundStart         // heartbeats in flight, by ID
 	due     protocol.Instant              // when the next heartbeat is due
@@ -63,8 +63,8 @@ type session struct {
 	looks   *workers[protocol.Look]
 
 	commitLimit, readLimit retry.Limit
-	renewals, proofs       retry.Budget // retry budgets for a heartbeat's renewal and its read
-	untraced               bool         // s.trust was extended, but Trace.Round has not reported that yet
+	renewals, proofs       step // a heartbeat's renewal and its read
+	untraced               bool // s.trust was extended, but Trace.Round has not reported that yet
 
 	// Protected by Member.mu.
 	handle *Session // what Member.Session returns, or nil until it is first called
@@ -90,6 +90,8 @@ func newSession(m *Member, lease store.Lease, writer *writeorder.Writer, c clock
 		rounds:     map[uint64]roundStart{},
 		watches:    map[string]context.CancelFunc{},
 		stop:       make(chan struct{}),
+		renewals:   step{interval: m.opts.round(lease.TTL)},
+		proofs:     step{interval: m.opts.round(lease.TTL)},
 		successors: successors{leases: map[store.LeaseID]*successor{}},
 
 		peerInbox: inbox.New[peer.Event](),
@@ -186,7 +188,7 @@ func (s *session) do(action protocol.Action) {
 	switch a := action.(type) {
 	case protocol.Round:
 		s.roundBegan(a.ID)
-		s.wg.Go(func() { s.round(a) })
+		s.wg.Go(s.newHeartbeat(a).send)
 	case protocol.Commit:
 		s.commits.put(a, s.wg.Go)
 	case protocol.Look:
@@ -207,6 +209,7 @@ func (s *session) do(action protocol.Action) {
 		s.trust.Set(a.Until)
 		s.untraced = true
 	case protocol.RoundDone:
+		s.lastErr = a.Err
 		s.roundDone(a)
 	case protocol.Begin:
 		s.begin(a)
@@ -266,40 +269,6 @@ func (s *session) end(a protocol.End) {
 	}
 }
 
-// round sends one heartbeat: it renews the lease, and then reads the keys that confirm our leadership. A step that fails quickly is
-// retried. Without retries, few heartbeats would complete both steps on a store that fails a fraction of all requests.
-func (s *session) round(a protocol.Round) {
-	ctx, cancel := context.WithTimeout(s.ctx, a.Timeout)
-	defer cancel()
-	transient := func(err error) bool {
-		news := errors.Is(err, store.ErrWentBack) || errors.Is(err, handlestate.ErrFailedOver) // not retried, because the protocol must learn of these
-		return errors.Is(err, store.ErrUnavailable) && !news && ctx.Err() == nil
-	}
-	var sent protocol.Instant
-	var ttl time.Duration
-	err := s.renewals.Do(transient, func() (err error) {
-		sent = s.clock.Now()
-		ttl, err = s.m.st.Renew(ctx, s.lease.ID)
-		return err
-	})
-	s.inbox.Put(protocol.Renewed{Round: a.ID, Sent: sent, TTL: ttl, Err: err})
-	if err != nil {
-		return
-	}
-	query, began := s.renewedAt(sent, a.Query), sent
-	var l store.Listing
-	err = s.proofs.Do(transient, func() (err error) {
-		sent = s.clock.Now()
-		l, err = s.m.st.List(s.successors.ask(ctx), query)
-		return err
-	})
-	if err == nil {
-		s.tellHolder(peer.Listed{Sent: began, Listing: l})
-	}
-	s.inbox.Put(protocol.Listed{Round: a.ID, Sent: sent, Listing: l, Err: err})
-	s.m.warnOfNameClashes(l)
-}
-
 // roundBegan records the start of a heartbeat. Nothing in the session loop takes long, so a late heartbeat means that the whole process or
 // its host was paused.
 func (s *session) roundBegan(id uint64) {
@@ -323,6 +292,15 @@ func (s *session) roundDone(a protocol.RoundDone) {
 		Until: now.Add(s.trust.Left(s.clock.Instant(now))),
 		Err:   a.Err,
 	})
+}
+
+// withLastError adds the last heartbeat's error to the attributes of a log line, if the cause is that the store did not confirm a session
+// or a term in time. It must not be called concurrently with s.run.
+func (s *session) withLastError(cause error, args ...any) []any {
+	if s.lastErr != nil && warn.Expired(cause) {
+		return append(args, "last_error", s.lastErr)
+	}
+	return args
 }
 
 // traceLastRound runs when the session ends. If a heartbeat in flight has already extended the deadline, it reports the oldest such

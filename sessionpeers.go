@@ -81,7 +81,7 @@ func (s *session) stepHolder(ev peer.Event) error {
 // withHolder lets the peer.Holder process its own queued events first, and then returns the given events for the protocol to process. If
 // the holder ends the session, withHolder returns a single Expire event instead.
 //
-// The holder always sees a heartbeat's read before the protocol does, because s.round queues the result for the holder first.
+// The holder always sees a heartbeat's read before the protocol does, because heartbeat.read queues the result for the holder first.
 func (s *session) withHolder(events []protocol.Event) []protocol.Event {
 	if s.holder == nil {
 		return events

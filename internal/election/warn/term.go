@@ -17,6 +17,11 @@ func LevelOfEnd(cause error) slog.Level {
 	return slog.LevelInfo
 }
 
+// Expired reports whether a term or a session has ended because the store did not confirm it in time.
+func Expired(cause error) bool {
+	return errors.Is(cause, protocol.ErrSessionExpired) || errors.Is(cause, protocol.ErrUnproven)
+}
+
 // WorkReturned is logged when work finally returns, after a warning that it had outlived its term.
 const WorkReturned = "the late work has returned"
 

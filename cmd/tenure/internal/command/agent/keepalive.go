@@ -3,10 +3,9 @@
 package agent
 
 import (
-	"errors"
 	"time"
 
-	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/warn"
 )
 
 // silenceCheckEvery is how often a run is rechecked while its client is silent.
@@ -32,7 +31,7 @@ func (k *keepAlive) extend(c *client, t *term) bool {
 	live := runs && !t.lost && time.Until(t.Until()) > 0
 	left, asked := time.Until(t.until), t.asked
 	c.mu.Unlock()
-	if runs && hasExpired(t) && !k.isOverLimit() { // the work cannot be stopped, and its result may still be accepted
+	if runs && warn.Expired(t.Cause()) && !k.isOverLimit() { // the work cannot be stopped, and its result may still be accepted
 		t.timer.Reset(silenceCheckEvery)
 		return true
 	}
@@ -56,8 +55,3 @@ func (k *keepAlive) extend(c *client, t *term) bool {
 }
 
 func (k *keepAlive) isOverLimit() bool { return !k.limit.IsZero() && !time.Now().Before(k.limit) }
-
-// hasExpired reports whether t ended because the store did not confirm the lease in time.
-func hasExpired(t *term) bool {
-	return errors.Is(t.Cause(), tenure.ErrSessionExpired) || errors.Is(t.Cause(), tenure.ErrUnproven)
-}

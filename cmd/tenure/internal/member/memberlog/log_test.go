@@ -66,6 +66,29 @@ func TestTheLogSaysWhyASessionHasExpired(t *testing.T) {
 	}
 }
 
+// The duplicate filter may have hidden the error since long before the loss.
+func TestLogNamesTheLastErrorWhenATermExpires(t *testing.T) {
+	for name, lose := range map[string]func(*tenure.Trace){
+		"session": func(trace *tenure.Trace) {
+			trace.Round(tenure.RoundInfo{Err: tenure.ErrSessionExpired})
+			trace.SessionLost(tenure.SessionInfo{}, tenure.ErrSessionExpired)
+		},
+		"two terms": func(trace *tenure.Trace) {
+			trace.Ended(tenure.TermInfo{}, tenure.ErrUnproven)
+			trace.Ended(tenure.TermInfo{}, tenure.ErrUnproven)
+		},
+	} {
+		got := stderrOf(t, func() {
+			trace := Log{Election: "n"}.Trace()
+			trace.Round(tenure.RoundInfo{Err: errors.New("status 429")})
+			lose(trace)
+		})
+		if strings.Count(got, "last error: status 429") != 1 {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
 func TestTheLogSaysThatTheProcessWasFrozen(t *testing.T) {
 	for late, want := range map[time.Duration]string{0: "no heartbeat for 0s; joining again", time.Hour: "was frozen"} {
 		got := stderrOf(t, func() {

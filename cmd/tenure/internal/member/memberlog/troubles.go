@@ -54,6 +54,7 @@ type Troubles struct {
 	deputy   string
 	answered time.Time     // time of the last successful heartbeat
 	took     time.Duration // latency of that heartbeat
+	lastErr  error         // why the last heartbeat failed; nil if it succeeded
 	until    time.Time     // the session's deadline as of the last heartbeat
 	lost     time.Time     // when the session was lost; zero while there is a session
 }
@@ -85,6 +86,7 @@ func (t *Troubles) Trace() *tenure.Trace {
 				t.Answered(warn.Written)
 			}
 		},
+		Ended:          func(_ tenure.TermInfo, cause error) { t.termEnded(cause) },
 		SessionLost:    func(_ tenure.SessionInfo, cause error) { t.sessionLost(cause) },
 		SessionStarted: func(tenure.SessionInfo) { t.sessionStarted() },
 		Peer:           t.peer,
@@ -174,6 +176,19 @@ func (t *Troubles) noteRound(r tenure.RoundInfo) {
 	if r.Err == nil {
 		t.answered, t.took = time.Now(), r.Took
 	}
+	if !warn.Expired(r.Err) { // the end of the session also fails a heartbeat in flight
+		t.lastErr = r.Err
+	}
+}
+
+// termEnded logs the store's last error if a term was lost while its session continues. The duplicate filter may have hidden that error.
+func (t *Troubles) termEnded(cause error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if errors.Is(cause, tenure.ErrUnproven) && t.lastErr != nil {
+		t.log.at(t.sessionLevel(), "trouble", "the store has not confirmed a term in time; last error: %v", t.lastErr)
+		t.lastErr = nil // one line is enough for all terms that end together
+	}
 }
 
 func (t *Troubles) sessionLost(cause error) {
@@ -189,7 +204,11 @@ func (t *Troubles) sessionLost(cause error) {
 			cause = fmt.Errorf("%w, and the last one took %v", cause, warn.Rounded(t.took))
 		}
 	}
-	t.log.at(t.sessionLevel(), "session", "%v; joining again", cause)
+	var last string
+	if t.lastErr != nil {
+		last = fmt.Sprintf("; last error: %v", t.lastErr)
+	}
+	t.log.at(t.sessionLevel(), "session", "%v; joining again%s", cause, last)
 }
 
 func (t *Troubles) sessionStarted() {
@@ -200,7 +219,7 @@ func (t *Troubles) sessionStarted() {
 		t.log.at(t.sessionLevel(), "recovered", "has joined again after %v without a session", warn.Rounded(time.Since(t.lost)))
 	}
 	t.lost, t.until = time.Time{}, time.Time{}
-	t.answered, t.took = time.Now(), 0
+	t.answered, t.took, t.lastErr = time.Now(), 0, nil
 }
 
 func (t *Troubles) peer(p tenure.PeerInfo) {

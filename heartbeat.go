@@ -1,0 +1,188 @@
+package tenure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/election/peer"
+	"github.com/tenure-go/tenure/internal/election/protocol"
+	"github.com/tenure-go/tenure/internal/storectx/handlestate"
+	"github.com/tenure-go/tenure/store"
+)
+
+// A heartbeat has two steps: it renews the lease, and then reads the leader records. Each step extends a deadline of its own, and a term
+// needs both (P2 in package protocol). Say a busy server rejects half of all requests with "Retry-After: 1". With the default settings,
+// seven attempts fit in before the deadline. If both steps had to share those, a leader would lose its term every few minutes.
+//
+// So each step is paced separately, and the read goes ahead while a rejected renewal waits. Close to its deadline, a leader also stops
+// obeying Retry-After, because a lost term costs the store more requests than a few early retries.
+//
+//	state of a step   event                              next state
+//	waiting           the delay has passed               in flight
+//	waiting           the next heartbeat takes over      failed, with protocol.ErrOvertaken
+//	in flight         success                            done
+//	in flight         a busy answer that needs a delay   waiting
+//	in flight         another quick, transient failure   in flight, until the retry budget is spent
+//	in flight         any other failure                  failed
+//
+// Invariants:
+//
+//   - H1. The read never overtakes a renewal that is merely slow. That order limits the requests that queue at an overloaded store.
+//   - H2. The steps never overlap if the read depends on the renewal before it; see session.mayOverlap.
+//   - H3. For each step, at most one heartbeat is waiting.
+//   - H4. A session without a term always obeys Retry-After.
+
+// lastAttempts is about how often a leader tries a rejected step in the last heartbeat interval before its deadline.
+const lastAttempts = 8
+
+// heartbeat is one heartbeat in flight.
+type heartbeat struct {
+	protocol.Round
+	s *session
+	// If the session has terms, these are the times at which the first one ends unless that step succeeds. Otherwise they are zero.
+	renewBy, readBy time.Time
+}
+
+// newHeartbeat must be called on the goroutine that executes s.run.
+func (s *session) newHeartbeat(a protocol.Round) heartbeat {
+	h, t := heartbeat{Round: a, s: s}, time.Now()
+	now := s.clock.Instant(t)
+	for _, l := range s.terms {
+		if l.released.Load() || !l.evidence.Ahead(now) { // unlike Held, this includes a term whose work is still stopping
+			continue
+		}
+		if by := t.Add(l.evidence.Left(now)); h.readBy.IsZero() || by.Before(h.readBy) {
+			h.renewBy, h.readBy = t.Add(s.trust.Left(now)), by
+		}
+	}
+	return h
+}
+
+// mayOverlap reports whether a heartbeat's read means the same without a successful renewal before it. That is not so if the store can
+// fail over, because an old primary still answers reads, nor with peers, whose appointments count from the renewal.
+func (s *session) mayOverlap() bool {
+	c := s.m.st.Capabilities()
+	return !c.VisibleEarly && !c.FailoverWait && s.holder == nil
+}
+
+// send performs both steps, and reports their results to the protocol.
+func (h heartbeat) send() {
+	s := h.s
+	ctx, cancel := context.WithTimeout(retry.Heartbeat(s.ctx), h.Timeout)
+	defer cancel()
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	overlaps := false
+	readNow := func() {
+		if !overlaps && s.mayOverlap() {
+			overlaps = true
+			s.inbox.Put(protocol.Overlapping{Round: h.ID})
+			reading.Go(func() { h.read(ctx, h.Query, s.clock.Now()) })
+		}
+	}
+	var sent protocol.Instant
+	var ttl time.Duration
+	err := s.renewals.do(ctx, h.renewBy, readNow, func() (err error) {
+		sent = s.clock.Now()
+		ttl, err = s.m.st.Renew(ctx, s.lease.ID)
+		return err
+	})
+	if _, busy := retry.Busy(err); busy && h.readBy.Before(h.renewBy) {
+		readNow()
+	}
+	s.inbox.Put(protocol.Renewed{Round: h.ID, Sent: sent, TTL: ttl, Err: err})
+	if err == nil && !overlaps {
+		h.read(ctx, s.renewedAt(sent, h.Query), sent)
+	}
+}
+
+// read performs the second step. With peers, began is when the successful renewal was sent.
+func (h heartbeat) read(ctx context.Context, query store.Query, began protocol.Instant) {
+	s := h.s
+	var sent protocol.Instant
+	var l store.Listing
+	err := s.proofs.do(ctx, h.readBy, func() {}, func() (err error) {
+		sent = s.clock.Now()
+		l, err = s.m.st.List(s.successors.ask(ctx), query)
+		return err
+	})
+	if err == nil {
+		s.tellHolder(peer.Listed{Sent: began, Listing: l})
+	}
+	s.inbox.Put(protocol.Listed{Round: h.ID, Sent: sent, Listing: l, Err: err})
+	s.m.warnOfNameClashes(l)
+}
+
+// step paces the attempts of one of the two steps, across all heartbeats of a session.
+type step struct {
+	interval time.Duration // between two heartbeats
+	budget   retry.Budget
+
+	mu       sync.Mutex
+	busy     retry.BusyError    // the last answer that needs a delay
+	busyAt   time.Time          // when that answer arrived
+	overtake context.CancelFunc // ends the wait of the latest heartbeat
+}
+
+// do calls try until it succeeds, or fails in a way that the protocol must handle. It calls waits before each delay. The argument by is
+// when a term ends unless the step succeeds, or zero.
+func (st *step) do(ctx context.Context, by time.Time, waits func(), try func() error) error {
+	latest, done := st.takeOver(ctx)
+	defer done()
+	transient := func(err error) bool {
+		news := errors.Is(err, store.ErrWentBack) || errors.Is(err, handlestate.ErrFailedOver) // not retried, because the protocol must learn of these
+		wait, _ := retry.Busy(err)
+		return errors.Is(err, store.ErrUnavailable) && !news && wait == 0 && ctx.Err() == nil
+	}
+	for {
+		if delay, cause := st.delay(by); delay > 0 {
+			waits()
+			if !retry.Sleep(latest, delay) {
+				return fmt.Errorf("%w: %w", protocol.ErrOvertaken, cause)
+			}
+		}
+		err := st.budget.Do(transient, try)
+		wait, busy := retry.Busy(err)
+		if busy && wait == 0 && !by.IsZero() && time.Until(by) < st.interval {
+			wait = st.interval / lastAttempts // the protocol's own retry would come later
+		}
+		if wait == 0 {
+			return err
+		}
+		st.mu.Lock()
+		st.busy, st.busyAt = retry.BusyError{Err: err, Wait: wait}, time.Now()
+		st.mu.Unlock()
+	}
+}
+
+// takeOver ends the wait of an earlier heartbeat. It returns a context that ends when a later heartbeat takes over in turn.
+func (st *step) takeOver(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	st.mu.Lock()
+	earlier := st.overtake
+	st.overtake = cancel
+	st.mu.Unlock()
+	if earlier != nil {
+		earlier()
+	}
+	return ctx, cancel
+}
+
+// delay returns how long the next attempt must wait, and the error that caused the delay.
+func (st *step) delay(by time.Time) (time.Duration, error) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if st.busy.Err == nil {
+		return 0, nil
+	}
+	delay := time.Until(st.busyAt.Add(st.busy.Wait))
+	if !by.IsZero() {
+		urgent, soonest := by.Add(-st.interval), st.busyAt.Add(retry.Around(st.interval/lastAttempts))
+		delay = min(delay, max(time.Until(urgent), time.Until(soonest)))
+	}
+	return delay, st.busy.Err
+}
