@@ -16,15 +16,26 @@ type Rules struct {
 	Term     tenure.Term      // the child is stopped when this term ends; nil if the child needs no term
 	Until    func() time.Time // returns the current deadline, at which the guard kills the child
 	Renewals *Renewals        // says when to call Until again; nil if the deadline is fixed
+	StopTime time.Duration    // how long before the deadline the guard acts; see guard.Command.StopTime
 	Stop     func()           // asks the child to end, and must not block; only Supervise calls it
 }
+
+// lastCheck is how close to a deadline Supervise stops checking whether it has moved. A later extension would not reach the guard in time.
+const lastCheck = 2 * time.Millisecond
 
 // Supervise applies the rules to p, and returns when its whole process group is gone. If ctx ends, it calls r.Stop.
 func Supervise(ctx context.Context, p Process, r Rules) guard.Exit {
 	var renewed, ended <-chan struct{}
+	// Renewals reports only the end of a heartbeat, but the deadline also moves with each of its two steps, and with each commit. So read
+	// it again whenever half of the remaining time has passed. Otherwise the guard could kill a child whose term is valid.
+	var halfway <-chan time.Time
 	extend := func() {
-		renewed = r.Renewals.next()               // before Until is read, so that no renewal is missed
-		_ = p.Extend(guard.DeadlineAt(r.Until())) // on error, the old deadline still applies
+		renewed, halfway = r.Renewals.next(), nil // before Until is read, so that no renewal is missed
+		until := r.Until()
+		_ = p.Extend(guard.DeadlineAt(until)) // on error, the old deadline still applies
+		if left := time.Until(until) - r.StopTime; left > lastCheck {
+			halfway = time.After(left / 2)
+		}
 	}
 	if r.Renewals != nil {
 		extend() // the session may have been renewed during the start
@@ -36,6 +47,9 @@ func Supervise(ctx context.Context, p Process, r Rules) guard.Exit {
 	for {
 		select {
 		case <-renewed:
+			extend()
+			continue
+		case <-halfway:
 			extend()
 			continue
 		case <-p.Done():

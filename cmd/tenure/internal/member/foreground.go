@@ -58,7 +58,7 @@ func (f *Foreground) Run(ctx context.Context, t tenure.Term, c guard.Command, s 
 	signals := f.process.Signals
 	signals.hold()
 	defer signals.forwardTo(nil)
-	rules := child.Rules{Term: t, Until: t.Until, Renewals: &f.renewals}
+	rules := child.Rules{Term: t, Until: t.Until, Renewals: &f.renewals, StopTime: c.StopTime()}
 	g, err := f.launcher.Start(ctx, c, s, rules)
 	if err != nil {
 		if !child.Unstartable(err) { // Unstartable errors already name the command

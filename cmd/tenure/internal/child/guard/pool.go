@@ -149,7 +149,7 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 // begin sends the request to run a command. rights is the control message with the descriptors that the command does not inherit from the
 // guard.
 func (p *Pool) begin(cmd Command, run *runCommand, rights []byte, d Deadline) (*Process, error) {
-	d = d.earlier(cmd.stopTime())
+	d = d.earlier(cmd.StopTime())
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {

@@ -50,8 +50,8 @@ func (p *Pool) stopWithNewGuard(pr *Process) StopResult {
 	}
 }
 
-// stopTime returns how long before its deadline a command must be killed, to leave time for its stop command.
-func (c Command) stopTime() time.Duration {
+// StopTime returns how long before its deadline a command must be killed, to leave time for its stop command.
+func (c Command) StopTime() time.Duration {
 	if c.Stop == nil {
 		return 0
 	}

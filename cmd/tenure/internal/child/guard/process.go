@@ -116,7 +116,7 @@ func (pr *Process) extend(d Deadline) error {
 	case pr.killed != NotKilled:
 		return os.ErrProcessDone
 	}
-	pr.deadline = d.earlier(pr.command.stopTime())
+	pr.deadline = d.earlier(pr.command.StopTime())
 	pr.expiry.Reset(pr.deadline.remaining())
 	if !pr.extending {
 		pr.extending = true

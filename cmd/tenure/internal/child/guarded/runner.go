@@ -90,7 +90,7 @@ func (r *Runner) RunMain(ctx context.Context, t tenure.Term, c guard.Command, s 
 	rules, until := child.Rules{}, func() time.Time { return time.Now().Add(never) }
 	if t != nil {
 		defer context.AfterFunc(t.Context(), func() { cancel(t.Cause()) })()
-		rules, until = child.Rules{Term: t, Until: t.Until, Renewals: &r.renewals}, t.Until
+		rules, until = child.Rules{Term: t, Until: t.Until, Renewals: &r.renewals, StopTime: c.StopTime()}, t.Until
 	}
 	p, forget, err := r.start(starting, t, until, c, s)
 	defer forget()
