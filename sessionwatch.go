@@ -7,6 +7,7 @@ import (
 	"github.com/tenure-go/tenure/internal/election/follow"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/storectx/lazywatch"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -79,7 +80,7 @@ func (s *session) watched(b store.Batch) {
 
 // watch follows a prefix until unwatch is called. It starts after the given revision, or with a full listing if the revision is nil.
 func (s *session) watch(prefix string, after *store.Revision, each func(store.Batch)) {
-	ctx, cancel := context.WithCancel(s.ctx)
+	ctx, cancel := context.WithCancel(lazywatch.With(s.ctx)) // heartbeats find what a silent watch has missed
 	s.watches[prefix] = cancel
 	report := func(err error) { s.m.trouble("", string(protocol.MoveWatch), err) }
 	batches := store.Follow(ctx, s.m.st, prefix, report)

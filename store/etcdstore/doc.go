@@ -21,7 +21,8 @@
 //
 // If a watch receives nothing for 5 s, it asks the server for a progress notification. If none arrives within another 5 s, or if the server
 // has lost contact with the cluster, the watch ends with ErrUnavailable. store.Follow then starts a new watch, most likely on another
-// server. etcd may take 100 ms to start it, but no change is lost.
+// server. etcd may take 100 ms to start it, but no change is lost. A member's own watches ask only after 20 s, because its heartbeats find
+// any change that they have missed.
 //
 // # Leases
 //

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
+	"github.com/tenure-go/tenure/internal/storectx/lazywatch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/changes"
 )
@@ -63,7 +64,7 @@ func (s *Store) watch(caller context.Context, prefix string, after store.Revisio
 	case left != nil:
 		return left
 	case errors.Is(err, errSilent) && caller.Err() == nil:
-		return unavailable("watch: no response from the server for %v", 2*s.quiet)
+		return unavailable("watch: no response from the server for %v", s.idleTime(caller)+s.quiet)
 	case errors.Is(err, errClosing) && caller.Err() == nil && !s.isClosed():
 		return unavailable("watch: the server is closing the connection")
 	}
@@ -77,7 +78,7 @@ func (s *Store) stream(ctx context.Context, opts []grpc.CallOption, req *pb.Watc
 	defer leaving.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	p := &watchdog{quiet: s.quiet, silence: cancel}
+	p := &watchdog{idle: s.idleTime(ctx), quiet: s.quiet, silence: cancel}
 	defer p.stop()
 	fail := func(err error) error {
 		switch cause := context.Cause(ctx); {
@@ -89,7 +90,7 @@ func (s *Store) stream(ctx context.Context, opts []grpc.CallOption, req *pb.Watc
 		return err
 	}
 
-	p.listen()
+	p.listen(false)
 	conn := s.conns.forStream(ctx)
 	stream, err := pb.NewWatchClient(conn).Watch(ctx, opts...)
 	if err != nil {
@@ -102,8 +103,8 @@ func (s *Store) stream(ctx context.Context, opts []grpc.CallOption, req *pb.Watc
 	})
 	_ = stream.Send(req) // if Send fails, Recv returns the error
 	p.opened(stream)
-	for {
-		p.listen()
+	for answered := false; ; answered = true {
+		p.listen(answered)
 		res, err := stream.Recv()
 		p.stop()
 		if err == nil {
@@ -195,10 +196,19 @@ func (s *Store) changes(res *pb.WatchResponse, upto store.Revision) []store.Chan
 
 var errSilent = errors.New("no response from the server")
 
+// idleTime returns how long the watch with the given context may be idle before it asks the server for a progress notification.
+func (s *Store) idleTime(ctx context.Context) time.Duration {
+	if lazywatch.Is(ctx) {
+		return 4 * s.quiet
+	}
+	return s.quiet
+}
+
 // watchdog ends a watch whose server has stopped responding. A connection to a frozen or partitioned server stays open, so it looks just
 // like an idle watch. After an idle period the watchdog requests a progress notification, and cancels the watch if none arrives.
 type watchdog struct {
-	quiet   time.Duration
+	idle    time.Duration // the wait before it requests a notification
+	quiet   time.Duration // the wait for that notification, or for the stream to open
 	silence context.CancelCauseFunc
 
 	mu     sync.Mutex
@@ -206,19 +216,24 @@ type watchdog struct {
 	timer  *time.Timer
 	wait   int // generation number, used to ignore timers from earlier waits
 	asked  bool
+	// answered is set after the first message. The server confirms a new watch immediately, so silence before that is not idleness.
+	answered bool
 }
 
 // listen starts the wait for a message, or for the stream to open.
-func (p *watchdog) listen() {
+func (p *watchdog) listen(answered bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.asked = false
+	p.asked, p.answered = false, answered
 	p.start()
 }
 
 func (p *watchdog) start() {
-	wait := p.wait
-	p.timer = time.AfterFunc(p.quiet, func() { p.onTimeout(wait) })
+	wait, limit := p.wait, p.idle
+	if p.asked || !p.answered {
+		limit = p.quiet
+	}
+	p.timer = time.AfterFunc(limit, func() { p.onTimeout(wait) })
 }
 
 // onTimeout requests a progress notification on the first timeout, and cancels the watch on the second.

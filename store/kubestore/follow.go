@@ -114,9 +114,36 @@ func (o *objects) follow(ctx context.Context) error {
 	return nil
 }
 
+// StreamRegister watches the Lease that another member renews, which saves package regstore most of its reads of that Lease. It reports no
+// error, because regstore reads whatever the watch does not show.
+func (o *objects) StreamRegister(ctx context.Context, name string, each func([]byte, regstore.Version)) {
+	if o.denied.Load() {
+		return
+	}
+	ctx, cancel := o.silence.UntilLoss(ctx)
+	defer cancel()
+	w, err := o.watch(ctx, o.only(name).Param("resourceVersion", "0")) // starts from the API server's cache
+	if err != nil {
+		return
+	}
+	defer w.Stop()
+	for event := range w.ResultChan() {
+		l, ok := event.Object.(*coordination.Lease)
+		if !ok || event.Type == watch.Deleted {
+			return
+		}
+		if now := stateOf(l); now.Err == nil {
+			each(now.Value, now.Version)
+		}
+	}
+}
+
 // book returns a list or watch request that selects only the Lease with the store's state.
-func (o *objects) book() *rest.Request {
-	return o.client.Get().Param("fieldSelector", "metadata.name="+o.store)
+func (o *objects) book() *rest.Request { return o.only(regstore.Book) }
+
+// only returns a list or watch request that selects only the Lease of one register.
+func (o *objects) only(register string) *rest.Request {
+	return o.client.Get().Param("fieldSelector", "metadata.name="+o.object(register))
 }
 
 // warning returns a warning if the client's RBAC role does not allow listing and watching Leases, and "" otherwise.

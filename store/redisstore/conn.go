@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/lookup"
@@ -17,6 +18,8 @@ type invocation struct {
 	hint []any
 	// wait says which replicas have to confirm the command, if it succeeds.
 	wait confirmation
+	// blocks is how long the server may wait before it replies.
+	blocks time.Duration
 	// asking is set when the command is resent to another Redis Cluster node after an ASK redirection. ASKING is then sent first.
 	asking bool
 }

@@ -17,6 +17,15 @@ import (
 // quiet is how long a subscription may be idle before the server is pinged.
 const quiet = time.Second
 
+// A member reads the store with each heartbeat, and each read passes what it finds to all watches. So the server needs no ping while such
+// reads show that the subscription has missed nothing.
+const (
+	// checkLasts is how long one such read postpones the ping. It is a little longer than the default heartbeat interval.
+	checkLasts = 2500 * time.Millisecond
+	// longestQuiet is how long a subscription may be idle in any case. Reads use other connections, so they can't show that it still works.
+	longestQuiet = 10 * time.Second
+)
+
 // requestTime limits background requests, which have no caller to set a deadline.
 const requestTime = 5 * time.Second
 
@@ -46,19 +55,43 @@ func timedOut(err error) bool {
 	return ok && failed.Timeout()
 }
 
+// Refresh implements regstore.Refresher. It also notes whether the subscription shows what the read has found.
+func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
+	sent := time.Now()
+	value, version, err := r.BookMirror.Refresh(ctx, name, known)
+	if _, shown, live := r.Peek(name); err == nil && live && shown == version {
+		r.checked.Store(&sent)
+	} else {
+		r.checked.Store(nil)
+	}
+	return value, version, err
+}
+
+// needsPing reports whether a subscription that has been idle for the given time, which is at least quiet, must ping the server.
+func (r *registers) needsPing(idle time.Duration) bool {
+	checked := r.checked.Load()
+	return checked == nil || time.Since(*checked) >= checkLasts || idle >= longestQuiet
+}
+
 // next returns the next pub/sub message. If the subscription is idle, next pings the server, and fails if the reply takes longer than the
 // duration patience.
-func next(ctx context.Context, changes *redis.PubSub, patience time.Duration) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, quiet+patience) // also limits go-redis's automatic reconnect
-	defer cancel()
-	message, err := changes.ReceiveTimeout(ctx, quiet)
-	if !timedOut(err) {
-		return message, err
+func (r *registers) next(ctx context.Context, changes *redis.PubSub, patience time.Duration) (any, error) {
+	began := time.Now()
+	for {
+		ctx, cancel := context.WithTimeout(ctx, quiet+patience) // also limits go-redis's automatic reconnect
+		message, err := changes.ReceiveTimeout(ctx, quiet)
+		idle := timedOut(err) && ctx.Err() == nil
+		if idle && r.needsPing(time.Since(began)) {
+			idle = false
+			if err = changes.Ping(ctx); err == nil {
+				message, err = changes.ReceiveTimeout(ctx, patience)
+			}
+		}
+		cancel()
+		if !idle {
+			return message, err
+		}
 	}
-	if err := changes.Ping(ctx); err != nil {
-		return nil, err
-	}
-	return changes.ReceiveTimeout(ctx, patience)
 }
 
 func (r *registers) receive(ctx context.Context, changes *redis.PubSub, patience time.Duration) error {
@@ -69,7 +102,7 @@ func (r *registers) receive(ctx context.Context, changes *redis.PubSub, patience
 	}
 	at, known := uint64(0), false
 	for {
-		message, err := next(ctx, changes, patience)
+		message, err := r.next(ctx, changes, patience)
 		if err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/store"
@@ -58,6 +59,7 @@ type rawStore struct {
 
 	mu   sync.Mutex // keeps a log reader from starting during Close
 	feed feed.Shared[reader]
+	lazy atomic.Int64 // the number of watches for which lazywatch.Is holds
 }
 
 func (t target) openFull(ctx context.Context, opts Options, how access) (*fullStore, error) {

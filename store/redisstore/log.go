@@ -84,13 +84,15 @@ func (k *rawStore) expand(ctx context.Context, send sender, e excerpt) (excerpt,
 	return e, nil
 }
 
-// await blocks for up to blockTime until the next commit. It reads only one log entry, because XREAD can't leave out large values. That
+// await blocks until the next commit, or for k.blockFor. It reads only one log entry, because XREAD can't leave out large values. That
 // entry is either a small commit, or the summary (notice) that precedes a large one. The result now is the store's revision just after the
 // read, or 0 if unknown.
 func (k *rawStore) await(ctx context.Context, send sender, after store.Revision) (e excerpt, now store.Revision, err error) {
+	block := k.blockFor()
 	r, err := send(ctx, invocation{
-		args: []any{"XREAD", "COUNT", 1, "BLOCK", blockTime.Milliseconds(), "STREAMS", k.keys.log, fmt.Sprintf("%d-1", after)},
-		hint: []any{"HGET", k.keys.data, "revision"},
+		blocks: block,
+		args:   []any{"XREAD", "COUNT", 1, "BLOCK", block.Milliseconds(), "STREAMS", k.keys.log, fmt.Sprintf("%d-1", after)},
+		hint:   []any{"HGET", k.keys.data, "revision"},
 	})
 	if err != nil {
 		return e, 0, err

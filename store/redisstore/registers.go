@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -82,6 +83,8 @@ type registers struct {
 	// false while any lease is theirs, as shown by a missing database tag. It is also false while there is no subscription, because a
 	// member of an older release could then join unnoticed.
 	quiet atomic.Bool
+	// checked is when a read last showed that the subscription had missed nothing, or nil.
+	checked atomic.Pointer[time.Time]
 	*regstore.BookMirror
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/storectx/lazywatch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/changes"
 	"github.com/tenure-go/tenure/store/internal/feed"
@@ -16,6 +17,8 @@ import (
 const (
 	// blockTime is how long XREAD waits for a commit. After that, the reader checks that the store hasn't been rolled back.
 	blockTime = 2 * time.Second
+	// lazyBlockTime replaces blockTime while all watches are lazy; see package lazywatch.
+	lazyBlockTime = 10 * time.Second
 	// gapPause is a delay that keeps the reader from spinning when the log still exists but the store's other keys were deleted.
 	gapPause = 200 * time.Millisecond
 	// readerLinger is how long the reader keeps running after a watch ends. A watch that starts soon after, such as for the next TryLead,
@@ -42,6 +45,10 @@ func (k *rawStore) Watch(ctx context.Context, prefix string, after store.Revisio
 			return err
 		}
 		defer k.leave(r)
+		if lazywatch.Is(ctx) {
+			k.lazy.Add(1)
+			defer k.lazy.Add(-1)
+		}
 		defer k.observer.Watching()()
 		select {
 		case <-r.ready:
@@ -55,6 +62,14 @@ func (k *rawStore) Watch(ctx context.Context, prefix string, after store.Revisio
 			return tell(ch)
 		})
 	})
+}
+
+// blockFor returns how long the next XREAD waits for a commit. The watches share it, so one that is not lazy sets the pace for all.
+func (k *rawStore) blockFor() time.Duration {
+	if lazy := k.lazy.Load(); lazy > 0 && lazy >= int64(k.feed.Watches()) {
+		return lazyBlockTime
+	}
+	return blockTime
 }
 
 // join returns the shared log reader for a new watch, and starts the reader if necessary.
@@ -113,7 +128,7 @@ func (k *rawStore) run(ctx context.Context, r *reader) {
 func (k *rawStore) follow(ctx context.Context, raw sender, r *reader) error {
 	patience := requestTime
 	send := func(ctx context.Context, c invocation) (reply, error) {
-		ctx, cancel := context.WithTimeout(ctx, blockTime+patience)
+		ctx, cancel := context.WithTimeout(ctx, max(c.blocks, blockTime)+patience)
 		defer cancel()
 		return raw(ctx, c)
 	}
@@ -138,7 +153,7 @@ func (k *rawStore) follow(ctx context.Context, raw sender, r *reader) error {
 	}
 }
 
-// drain adds new commits to the in-memory list of recent commits (the tail), until no commit arrives for blockTime. The argument now is a
+// drain adds new commits to the in-memory list of recent commits (the tail), until an XREAD finds no commit. The argument now is a
 // revision that the store is known to have reached.
 func (k *rawStore) drain(ctx context.Context, send sender, r *reader, now store.Revision) (err error) {
 	for {

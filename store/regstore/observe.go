@@ -22,6 +22,30 @@ func (s *Store) OnTrouble(report func(error)) (stop func()) { return s.expiry.On
 // leases adapts Store to the expiry.Driver interface.
 type leases struct{ *Store }
 
+// registerStreamer is an optional interface for Registers that can report each change of a lease's register.
+type registerStreamer interface {
+	// StreamRegister calls each with the register's new states, until ctx ends or the stream breaks. It may omit or delay any of them.
+	StreamRegister(ctx context.Context, name string, each func(value []byte, version Version))
+}
+
+// streamedLeases is leases for registers that can stream.
+type streamedLeases struct {
+	leases
+	streamer registerStreamer
+}
+
+// StreamPulses implements expiry.Streamer.
+func (s streamedLeases) StreamPulses(ctx context.Context, l store.Lease, each func(expiry.Pulse)) {
+	s.streamer.StreamRegister(ctx, pulse(l.ID), func(value []byte, version Version) { each(newPulse(l, string(value), version)) })
+}
+
+func (s *Store) leaseDriver() expiry.Driver {
+	if r, ok := s.registers.(registerStreamer); ok {
+		return streamedLeases{leases{s}, r}
+	}
+	return leases{s}
+}
+
 // pulsesAtOnce is the maximum number of lease registers that Pulses reads concurrently.
 const pulsesAtOnce = 8
 

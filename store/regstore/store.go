@@ -122,7 +122,7 @@ func New(registers Registers, opts Options) *Store {
 		opts.MinTTL = time.Second
 	}
 	s := &Store{registers: registers, opts: opts, news: make(chan struct{}), pulses: map[store.LeaseID]Version{}, renewing: map[store.LeaseID]*renewals{}}
-	s.expiry = expiry.New(leases{s}, false)
+	s.expiry = expiry.New(s.leaseDriver(), false)
 	s.reads, s.changes = queue{store: s, serve: s.serveReads}, queue{store: s, serve: s.serveChanges}
 	s.cached.book, _ = decode(nil) // decoding nil cannot fail
 	s.ctx, s.close = context.WithCancelCause(context.Background())

@@ -15,6 +15,7 @@
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
 //	retry.heartbeatKey       a heartbeat               kubestore; regstore       a leader waits for Retry-After beyond its deadline
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
+//	lazywatch.key            a session; the log        a driver, in Watch        the watch is probed as often as a reader's
 //	leasetime.key            a term                    pgstore; a shard          a fenced write gets the shorter deadline of peers
 //	staleleases.key          "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
 //	staleleases.readerKey    commands that read        the observer of leases    no command says that it reads a replica

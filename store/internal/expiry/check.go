@@ -140,6 +140,14 @@ func (l *lease) over() bool {
 	return !l.since.IsZero() && !l.asked.IsZero() && (l.Ending || l.asked.Sub(l.since) >= l.TTL)
 }
 
+// lastWritten returns the timestamp of the pulse that the handle is timing, or the zero time if there is none.
+func (l *lease) lastWritten() time.Time {
+	if l.since.IsZero() {
+		return time.Time{}
+	}
+	return l.Written
+}
+
 // promoted reports whether p comes from a primary, while the previous read came from a replica. The replica may have missed renewals, so
 // seeing none there proves nothing, and the TTL must start again.
 //
@@ -152,7 +160,7 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 	ctx, cancel := o.request(ctx)
 	defer cancel()
 	sent := time.Now()
-	pulses, err := o.driver.Pulses(ctx, ids)
+	pulses, err := o.pulses(ctx, ids, (*lease).lastWritten)
 	if err != nil {
 		return nil, err
 	}

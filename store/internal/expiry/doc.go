@@ -32,6 +32,9 @@
 // clocks agree, and otherwise up to a third of the TTL late. If holder and observer have different heartbeat intervals, it ends up to one
 // of the observer's intervals late. If the observer dies too, it takes up to 2 TTLs.
 //
+// If the driver is a [Streamer], a handle that holds a lease also gets the renewals of the leases that it observes by notification. It polls
+// at the same times, but a current notification of a new pulse answers the poll without a request.
+//
 // # Readers
 //
 // If all members are dead, only readers, such as a status page, are left to notice. So a handle with a [Filter] that has never held a lease
@@ -60,6 +63,7 @@
 //   - The first-seen time of a pulse (lease.since) is never earlier than the moment at which the pulse was written.
 //   - Driver.End is only called with a pulse that was returned by a read sent at least a TTL after the first-seen time. The exception is a
 //     pulse that says that another handle has begun to end the lease.
+//   - A notification counts only if its pulse is newer than the last known one, so it can only restart the TTL.
 //   - Hiding needs the same proof, and the last read must not come from a replica, unless staleleases.Reader.Display is set. When a replica
 //     is promoted, the TTL starts again.
 //   - A handle hides nothing after its user has committed a write or held a lease.

@@ -54,6 +54,7 @@ type Observer struct {
 	ring      []*lease  // all known leases, sorted by ID
 	listedAt  time.Time // when the list of leases was last read from the driver
 	state     int64     // the state number that Driver.Leases last returned
+	streams   map[store.LeaseID]*stream
 	watches   int
 	enders    int
 	reader    reader
@@ -70,6 +71,7 @@ type lease struct {
 	wanted    time.Time // when a listing that makes us poll the lease last returned it; see Listed
 	since     time.Time // when we first saw this Mark; reset when a replica is promoted
 	asked     time.Time // when the last answered read was sent
+	offered   time.Time // the timestamp of the last pulse that the function of Offer returned
 	moved     bool      // we have seen Mark change while observing the lease
 	mayLag    bool      // the last read came from a replica; see promoted
 	next      time.Time // the time of the next read
@@ -88,7 +90,7 @@ const handleBits = 32
 func New(driver Driver, readOnly bool) *Observer {
 	o := &Observer{
 		driver: driver, readOnly: readOnly, first: store.LeaseID(1+rand.Int64N(1<<30-1)) << handleBits,
-		wake: make(chan struct{}, 1), listeners: map[*func(error)]struct{}{},
+		wake: make(chan struct{}, 1), listeners: map[*func(error)]struct{}{}, streams: map[store.LeaseID]*stream{},
 	}
 	o.granted.Store(rand.Uint32())
 	o.ctx, o.stop = context.WithCancel(context.Background())

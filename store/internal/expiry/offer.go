@@ -9,13 +9,18 @@ import (
 )
 
 // Offer gives the caller of List a way to read the latest lease renewals, through the listing's context. A leader uses it to avoid handing
-// over to a dead candidate. These reads bypass the observer, so they never end a lease.
+// over to a dead candidate. The observer does not time these pulses, so they never end a lease.
 func (o *Observer) Offer(listing context.Context) {
 	handlestate.OfferPulses(listing, func(ctx context.Context, ids []store.LeaseID) (map[store.LeaseID]handlestate.Pulse, error) {
-		pulses, err := o.driver.Pulses(ctx, ids)
+		pulses, err := o.pulses(ctx, ids, func(l *lease) time.Time { return l.offered })
+		o.mu.Lock()
+		defer o.mu.Unlock()
 		found := make(map[store.LeaseID]handlestate.Pulse, len(pulses))
 		for _, p := range pulses {
 			found[p.ID] = handlestate.Pulse{Mark: p.Mark}
+			if l := o.find(p.ID); l != nil {
+				l.offered = p.Written
+			}
 		}
 		return found, err
 	})

@@ -82,8 +82,10 @@ func (w *world) End(_ context.Context, p Pulse) (bool, error) {
 }
 
 // observer returns a handle without a lease.
-func (w *world) observer(readOnly bool) *Observer {
-	o := New(w, readOnly)
+func (w *world) observer(readOnly bool) *Observer { return w.observerWith(w, readOnly) }
+
+func (w *world) observerWith(d Driver, readOnly bool) *Observer {
+	o := New(d, readOnly)
 	w.t.Cleanup(o.Close)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -108,8 +110,10 @@ type process struct {
 	die func()
 }
 
-func (w *world) start(k kind) process {
-	p := process{Observer: w.observer(false)}
+func (w *world) start(k kind) process { return w.startWith(w, k) }
+
+func (w *world) startWith(d Driver, k kind) process {
+	p := process{Observer: w.observerWith(d, false)}
 	if k.place != 0 {
 		p.first = store.LeaseID(k.place << handleBits)
 	}

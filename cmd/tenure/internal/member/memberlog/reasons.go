@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/internal/election/follow"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/storectx/lazywatch"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -85,7 +86,7 @@ func (r *Reasons) Follow(ctx context.Context, st store.Store, first string) (sto
 	}
 	r.seeOrders(listing.Entry)
 
-	ctx, cancel = context.WithCancel(ctx)
+	ctx, cancel = context.WithCancel(lazywatch.With(ctx)) // a silent watch only delays a line of the log
 	var following sync.WaitGroup
 	for _, prefix := range prefixes {
 		batches := store.Follow(ctx, st, prefix, nil)
