@@ -8,23 +8,22 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
-	"google.golang.org/grpc"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store"
 )
 
-func newClient(endpoints []string, opts ...grpc.DialOption) (*clientv3.Client, error) {
+func newClient(endpoints []string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
-		Endpoints: endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop(), DialOptions: opts,
+		Endpoints: endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop(),
 	})
 }
 
 // openClients opens the clients that n candidates share.
-func openClients(endpoints []string, n int, closers *[]func() error, opts ...grpc.DialOption) ([]*clientv3.Client, error) {
+func openClients(endpoints []string, n int, closers *[]func() error) ([]*clientv3.Client, error) {
 	var clients []*clientv3.Client
 	for i := range connections(n) {
-		c, err := newClient(pinned(endpoints, i), opts...)
+		c, err := newClient(pinned(endpoints, i))
 		if err != nil {
 			return nil, err
 		}

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/v3/concurrency"
-	"google.golang.org/grpc"
 )
 
 const concurrencyTitle = "etcd's `concurrency`"
@@ -18,7 +16,6 @@ const concurrencyTitle = "etcd's `concurrency`"
 type concurrencyPackage struct {
 	endpoints []string
 	ttl       time.Duration
-	options   []grpc.DialOption
 }
 
 type concurrencyField struct {
@@ -34,7 +31,7 @@ func (c concurrencyPackage) enrol(ctx context.Context, n int) (_ field, err erro
 			_ = f.close()
 		}
 	}()
-	clients, err := openClients(c.endpoints, n, &f.closers, c.options...)
+	clients, err := openClients(c.endpoints, n, &f.closers)
 	if err != nil {
 		return nil, err
 	}
@@ -85,22 +82,4 @@ func (f *concurrencyField) crash(ctx context.Context) (time.Duration, error) {
 	crashed := time.Now()
 	f.sessions[f.leader].Orphan()
 	return f.replaced(ctx, crashed)
-}
-
-// countSent counts the messages that a client sends on streams. An idle candidate sends no others.
-func countSent(sent *atomic.Int64) grpc.DialOption {
-	return grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-		s, err := open(ctx, desc, cc, method, opts...)
-		return countedStream{s, sent}, err
-	})
-}
-
-type countedStream struct {
-	grpc.ClientStream
-	sent *atomic.Int64
-}
-
-func (s countedStream) SendMsg(m any) error {
-	s.sent.Add(1)
-	return s.ClientStream.SendMsg(m)
 }

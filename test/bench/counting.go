@@ -74,6 +74,7 @@ type flow struct {
 	writes, bytes atomic.Int64
 	connections   atomic.Int64 // that are open
 	gets, puts    atomic.Int64 // requests of plain HTTP
+	messages      atomic.Int64 // that clients send with plain gRPC
 }
 
 func (f *flow) Write(b []byte) (int, error) {
@@ -92,7 +93,7 @@ func (f *flow) Write(b []byte) (int, error) {
 func (f *flow) carry(to io.Writer, from io.Reader) {
 	f.connections.Add(1)
 	defer f.connections.Add(-1)
-	_, _ = io.Copy(io.MultiWriter(to, f), from) // the client reports a broken connection
+	_, _ = io.Copy(io.MultiWriter(to, f, &grpcCounter{messages: &f.messages}), from) // the client reports a broken connection
 }
 
 // metered returns an address that leads to a server, and counts what its clients send and receive.

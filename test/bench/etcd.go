@@ -19,7 +19,7 @@ func (b *bench) etcd(t *testing.T, s *storeenv.Store, tab *table) {
 	for _, n := range b.sizes(2, 100) {
 		ours := b.handOvers(t, s, n)
 		tab.row(titles[s.Kind], n, concurrencyTitle, ours, handOvers(t, b.samples, func() (field, error) {
-			return concurrencyPackage{endpointsOf(s), tenure.DefaultTTL, nil}.enrol(t.Context(), n)
+			return concurrencyPackage{endpointsOf(s), tenure.DefaultTTL}.enrol(t.Context(), n)
 		}), floor)
 	}
 }

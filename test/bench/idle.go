@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"k8s.io/client-go/rest"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -46,13 +45,17 @@ func watchAt(t *testing.T, s *storeenv.Store, addr string) *watched {
 	return w
 }
 
-// requests returns the number of requests so far. Most clients send each request with one write. Those
-// of HTTP/2 also write acknowledgements, and SQLite has no connection, so their calls count instead.
+// requests returns the number of requests so far. Most clients send each request with one write. Those of HTTP/2 also write
+// acknowledgements, so their messages or HTTP requests count instead. SQLite has no connection, so its calls count.
 func (w *watched) requests() int64 {
-	if w.Kind == storeenv.SQLite || w.Kind == storeenv.Etcd || w.Kind == storeenv.Kube {
+	switch w.Kind {
+	case storeenv.SQLite, storeenv.Kube:
 		return w.calls.Load()
+	case storeenv.Etcd:
+		return w.sent.messages.Load()
+	default:
+		return w.sent.writes.Load()
 	}
-	return w.sent.writes.Load()
 }
 
 // total returns the load so far. SQLite has no connection, so the keys and values of its commits count as sent.
@@ -106,7 +109,7 @@ func (b *bench) joinClientGo(t *testing.T, w *watched, n int) {
 }
 
 func (b *bench) joinConcurrency(t *testing.T, w *watched, n int) {
-	f, err := concurrencyPackage{[]string{"http://" + w.addr}, b.ttl, []grpc.DialOption{countSent(&w.calls)}}.enrol(t.Context(), n)
+	f, err := concurrencyPackage{[]string{"http://" + w.addr}, b.ttl}.enrol(t.Context(), n)
 	testenv.Check(t, err)
 	t.Cleanup(func() { _ = f.close() }) // the counts are complete
 }

@@ -203,7 +203,7 @@ func isOnlyWorker(t *testing.T, file string) bool {
 func etcdsPackage(ttl time.Duration) rival {
 	return rival{storeenv.Etcd, concurrencyTitle, "none", ttl, ttl / 3, 4, false, func(t *testing.T, s *storeenv.Store, n int) exposed {
 		proxy := testenv.ProxyTo(t, addrOf(s))
-		f, err := concurrencyPackage{[]string{"http://" + proxy.Addr}, ttl, nil}.enrol(t.Context(), n)
+		f, err := concurrencyPackage{[]string{"http://" + proxy.Addr}, ttl}.enrol(t.Context(), n)
 		testenv.Check(t, err)
 		done := f.(*concurrencyField).sessions[0].Done()
 		return expose(t, f, proxy, func() bool {

@@ -70,9 +70,6 @@ func (b *bench) group(t *testing.T, sys system, set setting) *group {
 
 func (g *group) prepareTenure(sys system, set setting, addr string, s *sharer) (start func() error) {
 	st := open(g.t, g.server.Store, addr)
-	if set.counted {
-		st = counting{st, &g.server.calls}
-	}
 	s.beat = make(chan struct{})
 	trace := &tenure.Trace{Round: func(tenure.RoundInfo) {
 		select {
