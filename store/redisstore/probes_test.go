@@ -32,7 +32,10 @@ func TestTheLogIsCheckedRarelyOnlyWhileAllWatchesHaveAHeartbeat(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	watching.Go(func() {
-		for range st.Watch(ctx, "", 0) { // until the test ends
+		for _, err := range st.Watch(ctx, "", 0) {
+			if err != nil && ctx.Err() == nil {
+				t.Error(err)
+			}
 		}
 	})
 	blocks("another watch shortens the wait", 2, blockTime)
