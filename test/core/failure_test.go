@@ -25,6 +25,7 @@ var failures = map[string][]string{
 	"the leader or its host is paused":                            {"TestADeadlineThatAReaderSawPassedIsFinal", "TestEitherClockEndsATerm", "TestAReplyAfterTheDeadlineResurrectsNothing"},
 	"a renewal fails or hangs":                                    {"TestRenewalsThatFailOrHangForAWhileLoseNothing", "TestAHungRenewalDoesNotDelayTheNext", "TestRoundsAreTold", "TestRoundsMayTakeAllOfTheirPatience", "TestAnOutageOfLessThanARoundCostsNothing"},
 	"the leader cannot reach the store":                           {"TestAHolderThatIsCutOffStopsWithinItsBounds", "TestALeaderThatIsCutOffStepsDownBeforeAnotherIsElected", "TestHealthyFollowsTheSession"},
+	"Kubernetes, Consul or S3 answers 429 or 5xx":                 {"TestLeaderKeepsItsTermIfFewRequestsSucceed", "TestLeaderObeysRetryAfterUntilItsLastInterval", "TestMemberWithoutATermObeysRetryAfter"},
 	"no member can reach the store":                               {"TestAStoreThatIsAwayForAllLeavesNobodyLeadingAndEndsNoCampaign"},
 	"the store renews, but cannot be read":                        {"TestATermThatCannotBeReadIsLostAlthoughItsLeaseIsRenewed", "TestNobodyIsElectedWhileASeatThatWasLostCannotBeRead"},
 	"the store refuses the member (password, rights)":             {"TestAMemberThatTheStoreRefusesIsToldAndComesBack"},
