@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/election/errclass"
 	"github.com/tenure-go/tenure/internal/election/protocol"
@@ -33,6 +34,7 @@ type poller struct {
 	changing    func() []string // if not nil, returns extra keys for each request
 	persistent  bool            // retry any error but store.ErrClosed, even before the first successful read
 	refusals    *warn.Refusals  // enforces Options.RefusalLimit; nil if there is no limit or a member enforces it
+	grace       coldstart.Grace // excuses the refusals of a store that is starting
 	report      func(error)
 	listed      func(*store.Listing) // if not nil, receives each listing before the calls do
 	wake        chan struct{}
@@ -195,7 +197,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		p.lastRead.Store(int64(time.Since(sent)))
 		p.storeUptime.note(err)
 		if err != nil {
-			return changed, p.deliverError(ctx, interests, round, err)
+			return changed, p.deliverError(ctx, interests, round, sent, err)
 		}
 		if p.refusals != nil {
 			p.refusals.Reset()
@@ -218,14 +220,18 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 }
 
 // deliverError sends err to the calls for which it is fatal. It returns err if any other call keeps waiting, and nil otherwise.
-func (p *poller) deliverError(ctx context.Context, interests map[*subscription]interest, round int, err error) (passing error) {
+func (p *poller) deliverError(ctx context.Context, interests map[*subscription]interest, round int, sent time.Time, err error) (passing error) {
 	away := errclass.Of(err).Outage || ctx.Err() != nil
+	if away {
+		p.grace.Outage()
+	}
+	starting := !away && errors.Is(err, store.ErrDenied) && p.grace.Excuses(sent)
 	var refused error
 	if p.refusals != nil {
 		refused = p.refusals.Add(warn.RequestReadRuns, err)
 	}
 	for s := range interests {
-		retries := away || s.served || p.persistent
+		retries := away || starting || s.served || p.persistent
 		switch {
 		case refused != nil:
 			s.deliver(poll{round: round, err: refused})

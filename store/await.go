@@ -3,8 +3,10 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 )
 
@@ -26,24 +28,39 @@ const (
 //
 // Keep your own work out of try. Await would mistake a timeout in that work for an outage, and repeat the work forever.
 //
-// Await returns the result of the last attempt, or context.Cause(ctx) if ctx ends between attempts.
+// A store that is starting may refuse a correct password until it has loaded its users. So Await also retries [ErrDenied] for about ten
+// seconds, if it follows an outage or an attempt that took a second or more. After an outage, it does the same for [ErrInvalid] and
+// [ErrUnsupported], because the store may not have its databases or features yet. These errors are not passed to report.
+//
+// Await returns the result of the last attempt, or context.Cause(ctx) if ctx ends between attempts. If the last attempt was refused, the
+// error then matches that refusal too.
 func Await(ctx context.Context, try func(context.Context) error, report func(error)) error {
 	pauses := retry.Backoff{Min: awaitMin, Max: awaitMax, Jitter: retry.Below}
+	var grace coldstart.Grace
 	for {
 		next := time.NewTimer(pauses.Next()) // started first, so that the attempt's duration counts toward the delay
+		began := time.Now()
 		err := try(ctx)
 		away := errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) // a timeout inside try; ctx is checked below
-		if !away || ctx.Err() != nil {
+		refused := errors.Is(err, ErrDenied) || grace.SawOutage() && (errors.Is(err, ErrInvalid) || errors.Is(err, ErrUnsupported))
+		again := away || refused && grace.Excuses(began)
+		if !again || ctx.Err() != nil {
 			next.Stop()
 			return err
 		}
-		if report != nil {
+		if away {
+			grace.Outage()
+		}
+		if away && report != nil {
 			report(err)
 		}
 		select {
 		case <-next.C:
 		case <-ctx.Done():
 			next.Stop()
+			if !away {
+				return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+			}
 			return context.Cause(ctx)
 		}
 	}

@@ -3,6 +3,7 @@ package store_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,4 +52,64 @@ func TestAwaitEndsWithItsContext(t *testing.T) {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
+}
+
+func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
+	t.Parallel()
+	type phase struct {
+		err         error
+		lasts, slow time.Duration // slow is the duration of each attempt
+	}
+	const s, forever = time.Second, time.Hour
+	var (
+		down     = phase{err: store.ErrUnavailable, lasts: 60 * s}
+		starting = phase{err: store.ErrDenied, lasts: 3 * s}
+		denied   = phase{err: store.ErrDenied, lasts: forever}
+		stalled  = phase{err: store.ErrDenied, lasts: 2 * s, slow: 2 * s}
+		own      = errors.New("the caller's own error")
+	)
+	for name, c := range map[string]struct {
+		phases   []phase // afterwards the store answers
+		want     error
+		from, to time.Duration
+	}{
+		"a wrong password":                     {[]phase{denied}, store.ErrDenied, 0, 0},
+		"a wrong password after an outage":     {[]phase{down, denied}, store.ErrDenied, 70 * s, 72 * s},
+		"a wrong password on a slow store":     {[]phase{{store.ErrDenied, forever, 4 * s}}, store.ErrDenied, 14 * s, 18 * s},
+		"refusals and outages in turn":         {slices.Repeat([]phase{{store.ErrUnavailable, 15 * s, 0}, {store.ErrDenied, s, 0}}, 100), store.ErrDenied, 0, 400 * s},
+		"a start after an outage":              {[]phase{down, starting}, nil, 63 * s, 65 * s},
+		"a start during the first attempt":     {[]phase{stalled, starting}, nil, 5 * s, 7 * s},
+		"two starts":                           {[]phase{down, starting, down, starting}, nil, 126 * s, 130 * s},
+		"a late database":                      {[]phase{down, {store.ErrInvalid, 3 * s, 0}}, nil, 63 * s, 65 * s},
+		"a late feature":                       {[]phase{down, {store.ErrUnsupported, 3 * s, 0}}, nil, 63 * s, 65 * s},
+		"a wrong setting on a slow store":      {[]phase{{store.ErrInvalid, forever, 4 * s}}, store.ErrInvalid, 4 * s, 4 * s},
+		"another error after an outage":        {[]phase{down, {own, forever, 0}}, own, 60 * s, 61 * s},
+		"a refusal when the context has ended": {[]phase{{store.ErrUnavailable, forever - 5*s, 0}, denied}, store.ErrDenied, forever, forever},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), forever)
+				defer cancel()
+				began := time.Now()
+				err := store.Await(ctx, func(context.Context) error {
+					left := time.Since(began)
+					for _, p := range c.phases {
+						if left -= p.lasts; left < 0 {
+							time.Sleep(p.slow)
+							return p.err
+						}
+					}
+					return nil
+				}, func(err error) {
+					if !errors.Is(err, store.ErrUnavailable) {
+						t.Errorf("reported as an outage: %v", err)
+					}
+				})
+				if took := time.Since(began); !errors.Is(err, c.want) || took < c.from || took > c.to {
+					t.Errorf("got %v after %v, want %v after %v to %v", err, took, c.want, c.from, c.to)
+				}
+			})
+		})
+	}
 }

@@ -78,6 +78,17 @@ func atStart(f faultstore.Fault) func(*cell) string {
 	}
 }
 
+// storeStarts starts the hosts during an outage. The store then refuses them for a moment, because it has not loaded its users yet.
+func storeStarts(c *cell) string {
+	endOutage := c.inject(away)
+	c.start()
+	endRefusal := c.inject(refusal)
+	endOutage()
+	c.pass(5 * time.Second)
+	endRefusal()
+	return c.outcome()
+}
+
 // later strikes all hosts for a time, while one works.
 func later(f faultstore.Fault, lasts time.Duration) func(*cell) string {
 	return func(c *cell) string {

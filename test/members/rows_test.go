@@ -30,6 +30,9 @@ var rows = []row{
 	{name: "store away at the start", run: atStart(away), want: "works", except: []exception{
 		{"Lead shard cluster", "ErrUnavailable", "Join and Start try once. A program that wants to wait calls them in store.Await."},
 	}},
+	{name: "store starts", run: storeStarts, want: "works", except: []exception{
+		{"Lead shard cluster", "ErrUnavailable", "Join and Start try once. A program that wants to wait calls them in store.Await."},
+	}},
 	{name: "store away later", run: later(away, 2*period), want: "works"},
 	{name: "store silent later", run: later(silent, 2*period), want: "works"},
 	{name: "worker cut off", run: cutOff, want: "works"},

@@ -59,7 +59,7 @@ var directions = []struct {
 		why: "the contract's Follow carries it to the handle, so it imports only the standard library"},
 	{unit: "internal/storectx/lazywatch",
 		why: "a member carries it to its driver, so it imports only the standard library"},
-	{unit: "store", may: []string{"internal/concurrency/retry", "internal/storectx/hiddenkeys"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
+	{unit: "store", may: []string{"internal/concurrency/retry", "internal/concurrency/coldstart", "internal/storectx/hiddenkeys"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore"},
 		why: "the contract stands on nothing but the pauses and the memory of Await and Follow, so that everything can stand on it"},
 	{unit: "store/internal", may: []string{"store", "internal/concurrency/retry", "internal/election/errclass", "internal/secrets/credentials", "internal/host/smallfile", "internal/storectx/handlestate", "internal/election/failover", "internal/storectx/hiddenkeys", "internal/format/keyspace", "internal/storectx/staleleases", "internal/secrets/redact"}, tests: []string{"store/memstore", "store/storetest", "store/faultstore", "store/regstore", ".", "shard", "internal/format/keyspace", "internal/suites"},
 		why: "what drivers share knows no driver"},

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -63,4 +64,78 @@ func TestPatienceEndsWithItsContext(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+func TestRetrySurvivesTheStartOfAStore(t *testing.T) {
+	t.Parallel()
+	denied := fmt.Errorf("%w: no such token", store.ErrDenied)
+	for name, c := range map[string]struct {
+		down, refuses, within time.Duration
+		want                  error
+	}{
+		"a start":                          {time.Minute, 5 * time.Second, 66 * time.Second, nil},
+		"a wrong password":                 {0, time.Hour, 0, denied},
+		"a wrong password after an outage": {time.Minute, time.Hour, 72 * time.Second, denied},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			err := Retry(t.Context(), func() (bool, error) {
+				switch now := time.Since(began); {
+				case now < c.down:
+					return true, store.ErrUnavailable
+				case now < c.down+c.refuses:
+					return false, denied
+				}
+				return false, nil
+			}, func(err error) {
+				if errors.Is(err, denied) {
+					t.Errorf("%s: the log blames the token", name)
+				}
+			})
+			if took := time.Since(began); !errors.Is(err, c.want) || errors.Is(err, warn.ErrRefused) || took > c.within {
+				t.Errorf("%s: got %v after %v, want %v within %v", name, err, took, c.want, c.within)
+			}
+		})
+	}
+}
+
+func TestAPersistentCauseDoesNotFloodTheLog(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		format string
+		want   int
+	}{
+		{`leases.coordination.k8s.io "store-lease-%016x" is forbidden: exceeded quota`, 1},
+		{`status 503: request %016X has failed`, 1},
+		{`connection %d was aborted`, maxVariants},
+		{`no answer within 1.%ds`, maxVariants},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			told := 0
+			tell := OnNews(func(error) { told++ })
+			for i := range 1000 {
+				tell(fmt.Errorf(c.format, i))
+				time.Sleep(time.Second)
+			}
+			if told != c.want {
+				t.Errorf("%s: told %d times, want %d", c.format, told, c.want)
+			}
+			if tell(errors.New("connection refused")); told != c.want+1 {
+				t.Errorf("%s: another cause was not told", c.format)
+			}
+		})
+	}
+}
+
+func TestErrorsThatDifferInANumberAreNews(t *testing.T) {
+	t.Parallel()
+	texts := []string{"status 429", "status 500", "dial 10.0.0.1:2379: refused", "dial 10.0.0.2:2379: refused", "dial 10.0.0.3:2379: refused"}
+	var told []string
+	tell := OnNews(func(err error) { told = append(told, err.Error()) })
+	for _, text := range texts {
+		tell(errors.New(text))
+	}
+	if !slices.Equal(told, texts) {
+		t.Errorf("told %q", told)
+	}
 }
