@@ -49,6 +49,8 @@ type objects struct {
 	reads   retry.Budget
 	denied  atomic.Bool // the RBAC role does not allow list or watch
 	allowed atomic.Bool // checkRights has succeeded
+
+	lateCheck lateCheck
 }
 
 var _ interface {
@@ -204,6 +206,7 @@ func (o *objects) Limit() int { return limit }
 
 // Close implements regstore.Registers.
 func (o *objects) Close() error {
+	o.lateCheck.stop()
 	o.seen.Stop()
 	o.conns.CloseIdleConnections()
 	return nil

@@ -47,7 +47,7 @@ type Store struct {
 
 // Warning reports missing permissions, and a pod whose kubeconfig points to another cluster; see [store.Warning].
 func (s *Store) Warning() string {
-	return recheck.Join(s.kubeconfigWarning, s.objects.warning(), s.Store.Warning())
+	return recheck.Join(s.kubeconfigWarning, s.objects.warning(), s.objects.lateCheck.warning(), s.Store.Warning())
 }
 
 // Open opens a store. It fails if the API server is unreachable or rejects this client. Read permission is enough to open a store. Open

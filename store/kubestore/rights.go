@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
@@ -15,6 +16,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -45,12 +47,15 @@ type created struct {
 	version  regstore.Version
 }
 
-// watchCheckTimeout is the timeout for checking the list and watch permissions. It is short, because the result is only a warning.
-const watchCheckTimeout = 2 * time.Second
+// sideCheckTimeout is how long a member waits for the checks of delete, list and watch. It is short, because a member can lead without these
+// requests, and an overloaded API server may queue them for minutes: its priority level "leader-election" covers only get, create and
+// update.
+const sideCheckTimeout = 2 * time.Second
 
 // checkRights verifies up front that the RBAC role allows get, update and delete, so that a member doesn't fail only when it first needs
 // one of them. After one success it does nothing. Its requests run concurrently, and name a Lease that does not exist. So they change
-// nothing, and also detect a role that is limited by resourceNames.
+// nothing, and also detect a role that is limited by resourceNames. If delete gets no answer, the check passes, and continues in the
+// background.
 func (o *objects) checkRights(ctx context.Context) error {
 	if o.allowed.Load() {
 		return nil
@@ -61,19 +66,25 @@ func (o *objects) checkRights(ctx context.Context) error {
 	requests := []func() *rest.Request{
 		func() *rest.Request { return o.client.Get().Name(name) },
 		func() *rest.Request { return o.client.Put().Name(name).Param("dryRun", meta.DryRunAll).Body(absent) },
-		func() *rest.Request { return o.client.Delete().Name(name).Param("dryRun", meta.DryRunAll) },
 	}
 	answers := make([]error, len(requests))
 	var all sync.WaitGroup
 	for i, request := range requests {
 		all.Go(func() { answers[i] = o.do(ctx, name, nil, request) })
 	}
-	all.Go(func() { o.checkWatch(ctx, name) })
+	limit := sideCheckTimeout
+	if deadline, ok := ctx.Deadline(); ok { // leave time for the caller's own requests
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	brief, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	all.Go(func() { o.checkWatch(brief, name) })
+	deleteAnswered, deleteRefusal := o.checkDelete(brief, name)
 	all.Wait()
 
 	var missing []string
 	var refusal, outage error
-	for i, err := range answers {
+	for i, err := range append(answers, deleteRefusal) {
 		switch {
 		case roleRefuses(err):
 			missing, refusal = append(missing, verbs[i]), cmp.Or(refusal, err)
@@ -87,16 +98,84 @@ func (o *objects) checkRights(ctx context.Context) error {
 			"the role in the namespace %q needs this rule, without resourceNames: %s",
 			store.ErrDenied, strings.Join(missing, " or "), refusal, o.namespace, rule)
 	}
-	if outage == nil {
-		o.allowed.Store(true)
+	if err := cmp.Or(outage, ctx.Err()); err != nil { // if ctx has ended, delete did not get its time
+		return err
 	}
-	return outage
+	if first := !o.allowed.Swap(true); first && !deleteAnswered {
+		o.lateCheck.start(func(ctx context.Context) (bool, error) { return o.checkDelete(ctx, name) })
+	}
+	return nil
+}
+
+// checkDelete reports whether the API server has answered a delete, and returns the error if the RBAC role does not allow it.
+func (o *objects) checkDelete(ctx context.Context, name string) (answered bool, refusal error) {
+	const subject = "/delete" // a Retry-After for this request must not delay the other checks
+	err := o.do(ctx, subject, nil, func() *rest.Request { return o.client.Delete().Name(name).Param("dryRun", meta.DryRunAll) })
+	if roleRefuses(err) {
+		return true, err
+	}
+	return err == nil || objectMissing(err) || apierrors.IsConflict(err) || !errors.Is(o.fail(err), store.ErrUnavailable), nil
+}
+
+// lateCheck repeats the check of delete in the background until it passes. A refusal is only a warning by then: the member may be leading,
+// and the harm is that its Lease stays behind. The zero value is ready for use.
+type lateCheck struct {
+	refused atomic.Bool
+
+	mu      sync.Mutex
+	stopped bool
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// start may be called once. It does nothing after stop.
+func (c *lateCheck) start(check func(context.Context) (answered bool, refusal error)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.stopped {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	c.cancel = cancel
+	c.running.Go(func() {
+		pauses := retry.Backoff{Min: sideCheckTimeout, Max: time.Minute, Jitter: retry.Below}
+		for retry.Sleep(ctx, pauses.Next()) {
+			patient, cancel := context.WithTimeout(ctx, longestRequest)
+			answered, refusal := check(patient)
+			cancel()
+			if answered {
+				c.refused.Store(refusal != nil)
+			}
+			if answered && refusal == nil {
+				return
+			}
+		}
+	})
+}
+
+// stop ends the check, and waits for it.
+func (c *lateCheck) stop() {
+	c.mu.Lock()
+	c.stopped = true
+	cancel := c.cancel
+	c.mu.Unlock()
+	if cancel != nil {
+		cancel()
+	}
+	c.running.Wait()
+}
+
+// warning returns a warning if the check was refused, and "" otherwise.
+func (c *lateCheck) warning() string {
+	if !c.refused.Load() {
+		return ""
+	}
+	return "kubernetes: the role does not allow deleting leases, so each member leaves its Lease behind, and new members may not join; " +
+		"add the rule: " + rule
 }
 
 // checkWatch sets o.denied, which enables a warning, if the RBAC role does not allow list or watch.
 func (o *objects) checkWatch(ctx context.Context, name string) {
-	ctx, cancel := context.WithTimeout(ctx, watchCheckTimeout)
-	defer cancel()
 	none := func() *rest.Request {
 		return o.client.Get().Param("fieldSelector", "metadata.name="+name).Param("resourceVersion", "0") // "0" is served from the API server's cache
 	}
