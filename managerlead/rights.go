@@ -13,13 +13,15 @@ import (
 	"time"
 
 	authorization "k8s.io/api/authorization/v1"
+	coordination "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -30,6 +32,7 @@ import (
 //	it may hold the Lease, but not use the store  it warns, and uses only the Lease; see canDoWithoutStore
 //	any other permission is missing               Start fails
 //	the API server or the store does not answer   the manager starts but is not ready, and the check is retried
+//	only the access reviews get no answer         dry runs on the Lease replace them; see tryLease
 
 const (
 	// checkWait is how long Start waits for the first check before it starts the manager anyway, so that an outage does not fail the
@@ -37,8 +40,9 @@ const (
 	checkWait = 5 * time.Second
 	// warnEvery is the number of failed attempts between two warnings.
 	warnEvery = 30
-	// bootTime is how long an API server may deny all requests after it starts, because it has not loaded the roles yet.
-	bootTime = 10 * time.Second
+	// reviewWait is how long the check waits for the access reviews of the Lease. An overloaded API server may queue them for minutes,
+	// while it still serves get, create and update on Leases, which have their own priority level.
+	reviewWait = 2 * time.Second
 )
 
 // rightsCheck is the state of the permission check that Start runs.
@@ -59,57 +63,68 @@ func (c *rightsCheck) ready(*http.Request) error {
 	}
 }
 
-// checkRights retries the permission check until it passes or fails permanently. It sends a permanent failure to s.refused.
+// checkRights retries the permission check until it passes or fails permanently. It sends a permanent failure to s.refused. store.Await
+// decides when a refusal is permanent, because a server that is starting refuses correct roles too.
 func (s *seat) checkRights(ctx context.Context) {
 	tried := sync.OnceFunc(func() { close(s.rights.tried) })
-	for attempt := 0; ; attempt++ {
-		lasting, err := s.tryRights(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return
-		case err == nil:
-			if attempt > 0 {
-				s.member.Logger.Warn("this replica has joined the election")
-			}
-			close(s.rights.passed)
-			tried()
-			return
-		case lasting:
-			s.refused <- fmt.Errorf("this replica could never lead: %w", err) // buffered, so this never blocks
-			return
-		case attempt%warnEvery == 0:
-			s.member.Logger.Warn("this replica has not joined the election, so it is not ready; still trying", "error", err)
+	var last error
+	var leaseSuffices bool
+	outages := 0
+	err := store.Await(ctx, func(ctx context.Context) error {
+		var lasting bool
+		lasting, leaseSuffices, last = s.tryRights(ctx)
+		if last != nil && !lasting {
+			return store.ErrUnavailable
 		}
+		return last
+	}, func(error) {
+		if outages%warnEvery == 0 {
+			s.member.Logger.Warn("this replica has not joined the election, so it is not ready; still trying", "error", last)
+		}
+		outages++
 		tried()
-		if !retry.Sleep(ctx, min(s.retry, time.Second)) {
-			return
-		}
+	})
+	switch {
+	case ctx.Err() != nil:
+		return
+	case leaseSuffices:
+		s.member.Logger.Warn("only controller-runtime's Lease elects the leader, so a takeover is as slow as without Tenure, and there is no token; "+
+			"fix the error, and restart the replicas", "error", err)
+		s.leaveStore()
+	case err != nil:
+		s.refused <- fmt.Errorf("this replica could never lead: %w", err) // buffered, so this never blocks
+		return
 	}
+	if outages > 0 {
+		s.member.Logger.Warn("this replica has joined the election")
+	}
+	close(s.rights.passed)
+	tried()
 }
 
-// tryRights checks the permissions once, and joins the store. lasting is true if the error is permanent.
-func (s *seat) tryRights(ctx context.Context) (lasting bool, err error) {
+// tryRights checks the permissions once, and joins the store. lasting is true if the error is a refusal rather than an outage.
+// leaseSuffices is true if only the store has refused, and the replica can do without it.
+func (s *seat) tryRights(ctx context.Context) (lasting, leaseSuffices bool, err error) {
 	if needsNone := s.shared != nil && s.withoutLease && s.label == nil; !needsNone {
 		if err := s.checkRole(ctx); err != nil {
-			return errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid), err
+			return errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid), false, err
 		}
 	}
 	err = s.join(ctx)
 	if s.shared != nil {
-		return err != nil && isMisconfiguration(err), err
+		return err != nil && isMisconfiguration(err), false, err
 	}
 	full := apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota")
 	denied := errors.Is(err, store.ErrDenied) && !apierrors.IsUnauthorized(err)
 	switch {
-	case (denied || full) && s.canDoWithoutStore():
-		s.member.Logger.Warn("only controller-runtime's Lease elects the leader, so a takeover is as slow as without Tenure, and there is no token; "+
-			"fix the error, and restart the replicas", "error", err)
-		s.leaveStore()
-		return false, nil
-	case full && !denied: // not fatal: the quota may free up when an old member leaves
-		return false, nil
+	case denied:
+		return true, s.canDoWithoutStore(), err
+	case full && s.canDoWithoutStore():
+		return true, true, errors.New(err.Error()) // without store.ErrUnavailable, which would be retried
+	case full: // not fatal: the quota may free up when an old member leaves
+		return false, false, nil
 	}
-	return denied || errors.Is(err, store.ErrInvalid), err
+	return errors.Is(err, store.ErrInvalid), false, err
 }
 
 // canDoWithoutStore reports whether the program needs nothing beyond controller-runtime's behavior, so that the Lease alone is enough.
@@ -146,18 +161,66 @@ func (s *seat) checkRole(ctx context.Context) error {
 func (s *seat) checkLease(ctx context.Context, client kubernetes.Interface) error {
 	lease := authorization.ResourceAttributes{Group: "coordination.k8s.io", Resource: "leases", Namespace: s.old.Namespace, Name: s.old.Name}
 	if s.withoutLease { // only wait for RBAC to load, so that a later denial by the store is final
-		_, err := s.rights.missing(ctx, client, lease, "get")
+		_, err := briefly(ctx, func(ctx context.Context) error {
+			_, err := s.rights.missing(ctx, client, lease, "get")
+			return err
+		})
 		return err
 	}
 	verbs := []string{"get", "update"}
-	_, err := client.CoordinationV1().Leases(lease.Namespace).Get(ctx, lease.Name, meta.GetOptions{})
-	if !answered(err) {
-		return err
+	leases := client.CoordinationV1().Leases(lease.Namespace)
+	_, got := leases.Get(ctx, lease.Name, meta.GetOptions{})
+	if !answered(got) {
+		return got
 	}
-	if err != nil { // require create only if needed: some roles rely on an existing Lease
+	if got != nil { // require create only if needed: some roles rely on an existing Lease
 		verbs = append(verbs, "create")
 	}
-	return s.rights.require(ctx, client, lease, "get, list, watch, create, update, delete", verbs...)
+	busy, err := briefly(ctx, func(ctx context.Context) error {
+		return s.rights.require(ctx, client, lease, "get, list, watch, create, update, delete", verbs...)
+	})
+	if !busy {
+		return err
+	}
+	return tryLease(ctx, leases, lease.Name, got)
+}
+
+// briefly calls ask, which requests access reviews. If the API server is too busy to answer them within reviewWait, it returns true and no
+// error.
+func briefly(ctx context.Context, ask func(context.Context) error) (busy bool, _ error) {
+	brief, cancel := context.WithTimeout(ctx, reviewWait)
+	defer cancel()
+	err := ask(brief)
+	status, ok := errors.AsType[*apierrors.StatusError](err)
+	rejected := ok && (status.ErrStatus.Code == http.StatusTooManyRequests || status.ErrStatus.Code >= http.StatusInternalServerError)
+	late := err != nil && !ok && brief.Err() != nil && !errors.Is(err, store.ErrDenied)
+	if rejected || late {
+		return true, nil
+	}
+	return false, err
+}
+
+// tryLease tests the permissions on the Lease with dry runs. got is the result of reading the Lease. An error is not final, because only an
+// access review can tell a missing permission from a server that is starting.
+func tryLease(ctx context.Context, leases coordinationclient.LeaseInterface, name string, got error) error {
+	if apierrors.IsForbidden(got) {
+		return got
+	}
+	dryRun := []string{meta.DryRunAll}
+	failed := func(err error) bool { // a bad request means that an admission webhook does not support dry runs
+		return err != nil && !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) && !apierrors.IsBadRequest(err)
+	}
+	lease := &coordination.Lease{ObjectMeta: meta.ObjectMeta{Name: name}}
+	if got != nil {
+		if _, err := leases.Create(ctx, lease, meta.CreateOptions{DryRun: dryRun}); failed(err) {
+			return err
+		}
+	}
+	lease.UID, lease.ResourceVersion = "none", "1" // a conflict proves the permission, because the API server checks that first
+	if _, err := leases.Update(ctx, lease, meta.UpdateOptions{DryRun: dryRun}); failed(err) {
+		return err
+	}
+	return nil
 }
 
 func (s *seat) checkPod(ctx context.Context, client kubernetes.Interface) error {
@@ -196,7 +259,7 @@ func (c *rightsCheck) require(ctx context.Context, client kubernetes.Interface, 
 }
 
 // missing uses access reviews to find the verbs that the RBAC role does not allow on object. By default, every user may request such a
-// review. If the cluster keeps denying the review for longer than bootTime, all verbs are assumed to be allowed.
+// review. If the cluster keeps denying the review for longer than coldstart.Time, all verbs are assumed to be allowed.
 func (c *rightsCheck) missing(ctx context.Context, client kubernetes.Interface, object authorization.ResourceAttributes, verbs ...string) (missing []string, _ error) {
 	for _, verb := range verbs {
 		question := object
@@ -208,7 +271,7 @@ func (c *rightsCheck) missing(ctx context.Context, client kubernetes.Interface, 
 		review, err := client.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, meta.CreateOptions{})
 		if apierrors.IsForbidden(err) {
 			c.refusedSince = cmp.Or(c.refusedSince, time.Now())
-			if time.Since(c.refusedSince) > bootTime {
+			if time.Since(c.refusedSince) > coldstart.Time {
 				return nil, nil
 			}
 		}

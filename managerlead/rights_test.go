@@ -231,3 +231,83 @@ func (p *program) leadsByMetric() bool {
 	}
 	return false
 }
+
+// intercept returns a change that lets answer reply to a replica's requests. If it returns 0, the API server replies.
+func intercept(answer func(*http.Request) (status int)) func(*rest.Config, *manager.Options) {
+	return func(conf *rest.Config, _ *manager.Options) {
+		conf.Wrap(func(next http.RoundTripper) http.RoundTripper {
+			return roundTripper(func(r *http.Request) (*http.Response, error) {
+				status := answer(r)
+				if status == 0 {
+					return next.RoundTrip(r)
+				}
+				reply := httptest.NewRecorder()
+				reply.WriteHeader(status)
+				return reply.Result(), nil
+			})
+		})
+	}
+}
+
+// queueReviews makes access reviews hang, as on an overloaded API server.
+var queueReviews = intercept(func(r *http.Request) int {
+	if strings.HasSuffix(r.URL.Path, "/selfsubjectaccessreviews") {
+		<-r.Context().Done()
+	}
+	return 0
+})
+
+func TestAReplicaLeadsWhileAccessReviewsAreQueued(t *testing.T) {
+	t.Parallel()
+	for id, opts := range map[string][]Option{"queued-reviews": nil, "queued-without-lease": {WithoutLease()}} {
+		t.Run(id, func(t *testing.T) {
+			t.Parallel()
+			p := &program{T: t, id: id}
+			construct := maker(func(conf *rest.Config, o manager.Options) (manager.Manager, error) { return New(conf, o, opts...) })
+			for _, name := range []string{"a", "b"} { // the second replica finds a Lease
+				r := p.replica(construct.with(queueReviews), name)
+				within(p, name+" works", r.working)
+				p.end(r)
+			}
+		})
+	}
+}
+
+func TestQueuedAccessReviewsDoNotMakeAReplicaWithoutRightsReady(t *testing.T) {
+	t.Parallel()
+	for verb, others := range map[string]string{"get": `"create", "update"`, "create": `"get", "update"`, "update": `"get", "create"`} {
+		t.Run(verb, func(t *testing.T) {
+			t.Parallel()
+			p := &program{T: t, id: "queued-no-" + verb}
+			var warned atomic.Bool
+			role := p.restricted(onLeases + `"verbs": [` + others + `]}`)
+			a := p.replica(maker(byTenure).with(role).with(queueReviews).with(logs(&warned, "not ready", "cannot "+verb)), "a")
+			testenv.Eventually(t, "a warning names the verb", warned.Load)
+			if !isOpen(a.Manager.(*elected).seat.rights.passed) {
+				t.Error("the replica is ready")
+			}
+			p.end(a)
+		})
+	}
+}
+
+// Of several API servers, the one that answers the access reviews may have loaded the roles before the one that the store reaches.
+func TestARefusalAfterAnOutageDoesNotCostAReplicaItsStore(t *testing.T) {
+	t.Parallel()
+	p := &program{T: t, id: "refusal-after-outage"}
+	var requests, ofStore atomic.Int32
+	a := p.replica(maker(byTenure).with(intercept(func(r *http.Request) int {
+		switch {
+		case requests.Add(1) <= 2:
+			return http.StatusServiceUnavailable
+		case strings.Contains(r.UserAgent(), " tenure/") && ofStore.Add(1) <= 2:
+			return http.StatusForbidden
+		}
+		return 0
+	})), "a")
+	within(p, "a works", a.working)
+	if a.Manager.(*elected).seat.onlyLease {
+		t.Error("the replica does without its store")
+	}
+	p.end(a)
+}
