@@ -96,7 +96,7 @@ func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
 					left := time.Since(began)
 					for _, p := range c.phases {
 						if left -= p.lasts; left < 0 {
-							time.Sleep(p.slow)
+							time.Sleep(p.slow) // of virtual time
 							return p.err
 						}
 					}

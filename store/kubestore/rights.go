@@ -67,7 +67,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 		func() *rest.Request { return o.client.Get().Name(name) },
 		func() *rest.Request { return o.client.Put().Name(name).Param("dryRun", meta.DryRunAll).Body(absent) },
 	}
-	answers := make([]error, len(requests))
+	answers := make([]error, len(verbs))
 	var all sync.WaitGroup
 	for i, request := range requests {
 		all.Go(func() { answers[i] = o.do(ctx, name, nil, request) })
@@ -80,11 +80,12 @@ func (o *objects) checkRights(ctx context.Context) error {
 	defer cancel()
 	all.Go(func() { o.checkWatch(brief, name) })
 	deleteAnswered, deleteRefusal := o.checkDelete(brief, name)
+	answers[len(requests)] = deleteRefusal
 	all.Wait()
 
 	var missing []string
 	var refusal, outage error
-	for i, err := range append(answers, deleteRefusal) {
+	for i, err := range answers {
 		switch {
 		case roleRefuses(err):
 			missing, refusal = append(missing, verbs[i]), cmp.Or(refusal, err)

@@ -115,7 +115,7 @@ func TestAPersistentCauseDoesNotFloodTheLog(t *testing.T) {
 			tell := OnNews(func(error) { told++ })
 			for i := range 1000 {
 				tell(fmt.Errorf(c.format, i))
-				time.Sleep(time.Second)
+				time.Sleep(time.Second) // of virtual time
 			}
 			if told != c.want {
 				t.Errorf("%s: told %d times, want %d", c.format, told, c.want)
