@@ -43,7 +43,8 @@ const lastAttempts = 8
 type heartbeat struct {
 	protocol.Round
 	s *session
-	// If the session has terms, these are the times at which the first one ends unless that step succeeds. Otherwise they are zero.
+	// If the session has terms, these are the times at which the first one's work is stopped unless that step succeeds. Otherwise they are
+	// zero.
 	renewBy, readBy time.Time
 }
 
@@ -55,11 +56,18 @@ func (s *session) newHeartbeat(a protocol.Round) heartbeat {
 		if l.released.Load() || !l.evidence.Ahead(now) { // unlike Held, this includes a term whose work is still stopping
 			continue
 		}
-		if by := t.Add(l.evidence.Left(now)); h.readBy.IsZero() || by.Before(h.readBy) {
-			h.renewBy, h.readBy = t.Add(s.trust.Left(now)), by
-		}
+		early := t.Add(-l.note.StopTime())
+		h.renewBy, h.readBy = earliest(h.renewBy, early.Add(s.trust.Left(now))), earliest(h.readBy, early.Add(l.evidence.Left(now)))
 	}
 	return h
+}
+
+// earliest returns the earlier of two times, or b if a is zero.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || b.Before(a) {
+		return b
+	}
+	return a
 }
 
 // mayOverlap reports whether a heartbeat's read means the same without a successful renewal before it. That is not so if the store can
@@ -72,7 +80,7 @@ func (s *session) mayOverlap() bool {
 // send performs both steps, and reports their results to the protocol.
 func (h heartbeat) send() {
 	s := h.s
-	ctx, cancel := context.WithTimeout(retry.Heartbeat(s.ctx), h.Timeout)
+	ctx, cancel := context.WithTimeout(s.ctx, h.Timeout)
 	defer cancel()
 	var reading sync.WaitGroup
 	defer reading.Wait()
@@ -86,7 +94,7 @@ func (h heartbeat) send() {
 	}
 	var sent protocol.Instant
 	var ttl time.Duration
-	err := s.renewals.do(ctx, h.renewBy, readNow, func() (err error) {
+	err := s.renewals.do(ctx, h.renewBy, readNow, func(ctx context.Context) (err error) {
 		sent = s.clock.Now()
 		ttl, err = s.m.st.Renew(ctx, s.lease.ID)
 		return err
@@ -105,7 +113,7 @@ func (h heartbeat) read(ctx context.Context, query store.Query, began protocol.I
 	s := h.s
 	var sent protocol.Instant
 	var l store.Listing
-	err := s.proofs.do(ctx, h.readBy, func() {}, func() (err error) {
+	err := s.proofs.do(ctx, h.readBy, func() {}, func(ctx context.Context) (err error) {
 		sent = s.clock.Now()
 		l, err = s.m.st.List(s.successors.ask(ctx), query)
 		return err
@@ -122,15 +130,16 @@ type step struct {
 	interval time.Duration // between two heartbeats
 	budget   retry.Budget
 
-	mu       sync.Mutex
-	busy     retry.BusyError    // the last answer that needs a delay
-	busyAt   time.Time          // when that answer arrived
-	overtake context.CancelFunc // ends the wait of the latest heartbeat
+	mu        sync.Mutex
+	busy      retry.BusyError    // the last answer that needs a delay
+	busySince time.Time          // when the first such answer since the last success arrived; zero if there is none
+	busyAt    time.Time          // when that answer arrived
+	overtake  context.CancelFunc // ends the wait of the latest heartbeat
 }
 
 // do calls try until it succeeds, or fails in a way that the protocol must handle. It calls waits before each delay. The argument by is
 // when a term ends unless the step succeeds, or zero.
-func (st *step) do(ctx context.Context, by time.Time, waits func(), try func() error) error {
+func (st *step) do(ctx context.Context, by time.Time, waits func(), try func(context.Context) error) error {
 	latest, done := st.takeOver(ctx)
 	defer done()
 	transient := func(err error) bool {
@@ -142,21 +151,57 @@ func (st *step) do(ctx context.Context, by time.Time, waits func(), try func() e
 		if delay, cause := st.delay(by); delay > 0 {
 			waits()
 			if !retry.Sleep(latest, delay) {
-				return fmt.Errorf("%w: %w", protocol.ErrOvertaken, cause)
+				return st.overtaken(by, cause)
 			}
 		}
-		err := st.budget.Do(transient, try)
+		err := st.budget.Do(transient, func() error { return try(retry.Heartbeat(ctx, st.isUrgent(by))) })
 		wait, busy := retry.Busy(err)
-		if busy && wait == 0 && !by.IsZero() && time.Until(by) < st.interval {
+		if busy && wait == 0 && st.isUrgent(by) {
 			wait = st.interval / lastAttempts // the protocol's own retry would come later
 		}
+		st.record(retry.BusyError{Err: err, Wait: wait})
 		if wait == 0 {
 			return err
 		}
-		st.mu.Lock()
-		st.busy, st.busyAt = retry.BusyError{Err: err, Wait: wait}, time.Now()
-		st.mu.Unlock()
 	}
+}
+
+// isUrgent reports whether the last interval before a leader's deadline has begun.
+func (st *step) isUrgent(by time.Time) bool { return !by.IsZero() && time.Until(by) <= st.interval }
+
+// record notes the result of an attempt.
+func (st *step) record(result retry.BusyError) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	switch {
+	case result.Err == nil:
+		st.busySince = time.Time{}
+	case result.Wait > 0:
+		st.busy, st.busyAt = result, time.Now()
+		st.busySince = earliest(st.busySince, st.busyAt)
+	}
+}
+
+// overtaken returns the error of a heartbeat whose step is left to the next one. A short wait is routine on a server that limits its
+// clients, so the user hears only of a wait that is long or endangers a term.
+func (st *step) overtaken(by time.Time, cause error) error {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	err := fmt.Errorf("%w: %w", protocol.ErrOvertaken, cause)
+	if st.isUrgent(by) || !st.busySince.IsZero() && time.Since(st.busySince) > 5*st.interval/2 {
+		return err
+	}
+	return routineError{err}
+}
+
+// routineError wraps the error of a heartbeat that is neither logged nor traced.
+type routineError struct{ error }
+
+func (e routineError) Unwrap() error { return e.error }
+
+func isRoutine(err error) bool {
+	_, ok := errors.AsType[routineError](err)
+	return ok
 }
 
 // takeOver ends the wait of an earlier heartbeat. It returns a context that ends when a later heartbeat takes over in turn.

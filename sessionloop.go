@@ -227,7 +227,9 @@ func (s *session) do(action protocol.Action) {
 		delete(s.terms, a.Election)
 		s.m.candidacyDone(a.Election, a.Err)
 	case protocol.Trouble:
-		s.m.trouble(a.Election, string(a.Move), a.Err)
+		if !isRoutine(a.Err) {
+			s.m.trouble(a.Election, string(a.Move), a.Err)
+		}
 	}
 }
 
@@ -281,6 +283,9 @@ func (s *session) roundBegan(id uint64) {
 func (s *session) roundDone(a protocol.RoundDone) {
 	r := s.rounds[a.ID]
 	delete(s.rounds, a.ID)
+	if isRoutine(a.Err) {
+		return
+	}
 	s.untraced = false
 	if a.Err == nil {
 		s.checkSuccessors()

@@ -1,6 +1,7 @@
 package kubestore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,11 @@ const (
 	listing  = "/list"
 )
 
+// heartbeatBackoff is how long a heartbeat waits after a 429 without Retry-After.
+const heartbeatBackoff = 250 * time.Millisecond
+
+var errAskedToWait = errors.New("the API server is busy and asked this client to wait (Retry-After)")
+
 // do sends a request, and decodes the response if into is not nil. subject selects the Retry-After delay that applies (see delays). do only
 // retries a request that certainly had no effect:
 //
@@ -43,10 +49,13 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 	ctx, cancel := context.WithTimeout(quiet(ctx), timeoutOf(ctx))
 	defer cancel()
 	heartbeat := retry.IsHeartbeat(ctx)
-	if !heartbeat {
+	switch left := o.delays.left(subject); {
+	case !heartbeat:
 		if err := o.delays.wait(ctx, subject); err != nil {
 			return err
 		}
+	case left > 0 && !retry.IsUrgent(ctx): // for example, a user's wrapper has repeated the call
+		return retry.BusyError{Err: errAskedToWait, Wait: left}
 	}
 	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second, Jitter: retry.Below}
 	for refused := false; ; {
@@ -63,7 +72,7 @@ func (o *objects) do(ctx context.Context, subject string, into runtime.Object, r
 			continue
 		case heartbeat && (delay > 0 || apierrors.IsTooManyRequests(err)):
 			o.delays.add(subject, delay)
-			return retry.BusyError{Err: err, Wait: delay}
+			return retry.BusyError{Err: err, Wait: cmp.Or(delay, heartbeatBackoff)}
 		case statusOf(err).Code >= http.StatusInternalServerError && delay <= 0:
 			return retry.BusyError{Err: err}
 		case apierrors.IsTooManyRequests(err) && delay <= 0:
@@ -141,18 +150,19 @@ func (d *delays) add(subject string, delay time.Duration) {
 	}
 }
 
+func (d *delays) left(subject string) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Until(d.until[subject])
+}
+
 func (d *delays) wait(ctx context.Context, subject string) error {
-	for {
-		d.mu.Lock()
-		left := time.Until(d.until[subject])
-		d.mu.Unlock()
-		if left <= 0 {
-			return nil
-		}
+	for left := d.left(subject); left > 0; left = d.left(subject) {
 		if !retry.Sleep(ctx, left) {
-			return fmt.Errorf("the API server is busy and asked this client to wait (Retry-After): %w", ctx.Err())
+			return fmt.Errorf("%w: %w", errAskedToWait, ctx.Err())
 		}
 	}
+	return nil
 }
 
 // longestDelay caps Retry-After, so that one bad response cannot stall a member for hours.

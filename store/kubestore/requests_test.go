@@ -60,35 +60,40 @@ func TestRetryAfterIsObeyed(t *testing.T) {
 	}
 }
 
-// The session paces its heartbeats, so the driver must neither wait nor repeat the request. Other requests still obey the delay.
+// The session paces its heartbeats, so the driver must not wait. It still sends nothing during the delay, unless a term is about to end.
 func TestHeartbeatGetsABusyAnswerImmediately(t *testing.T) {
 	t.Parallel()
-	for _, code := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
-		for header, want := range map[string]time.Duration{"4": 4 * time.Second, "": 0} {
-			synctest.Test(t, func(t *testing.T) {
-				requests := 0
-				o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(*http.Request) *http.Response {
-					requests++
-					return &http.Response{StatusCode: code, Header: http.Header{"Retry-After": {header}}, Body: http.NoBody}
-				})}, Options{})
-				testenv.Check(t, err)
-				began := time.Now()
-				for range 2 {
-					_, err := o.Swap(retry.Heartbeat(t.Context()), "a", "1", nil)
-					if wait, busy := retry.Busy(err); !busy || wait != want || !errors.Is(err, store.ErrUnavailable) {
-						t.Errorf("status %d, Retry-After %q: busy is %v, the wait is %v, and the error is %v", code, header, busy, wait, err)
-					}
+	for _, c := range []struct {
+		code       int
+		retryAfter string
+		urgent     bool
+		wait       time.Duration
+		requests   int
+	}{
+		{http.StatusTooManyRequests, "4", false, 4 * time.Second, 1},
+		{http.StatusTooManyRequests, "4", true, 4 * time.Second, 2},
+		{http.StatusServiceUnavailable, "4", false, 4 * time.Second, 1},
+		{http.StatusTooManyRequests, "", false, heartbeatBackoff, 2},
+		{http.StatusServiceUnavailable, "", false, 0, 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			requests := 0
+			o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(*http.Request) *http.Response {
+				requests++
+				return &http.Response{StatusCode: c.code, Header: http.Header{"Retry-After": {c.retryAfter}}, Body: http.NoBody}
+			})}, Options{})
+			testenv.Check(t, err)
+			began := time.Now()
+			for range 2 {
+				_, err := o.Swap(retry.Heartbeat(t.Context(), c.urgent), "a", "1", nil)
+				if wait, busy := retry.Busy(err); !busy || wait != c.wait || !errors.Is(err, store.ErrUnavailable) {
+					t.Errorf("%+v: busy is %v, the wait is %v, and the error is %v", c, busy, wait, err)
 				}
-				if want > 0 {
-					ctx, cancel := context.WithTimeout(t.Context(), want/2)
-					defer cancel()
-					_, _, _ = o.Load(ctx, "a") // must send nothing
-				}
-				if requests != 2 || time.Since(began) != want/2 {
-					t.Errorf("status %d, Retry-After %q: %d requests in %v", code, header, requests, time.Since(began))
-				}
-			})
-		}
+			}
+			if requests != c.requests || time.Since(began) != 0 {
+				t.Errorf("%+v: %d requests in %v", c, requests, time.Since(began))
+			}
+		})
 	}
 }
 

@@ -23,7 +23,7 @@ const (
 	// checkLasts is how long one such read postpones the ping. It is a little longer than the default heartbeat interval.
 	checkLasts = 2500 * time.Millisecond
 	// longestQuiet is how long a subscription may be idle in any case. Reads use other connections, so they can't show that it still works.
-	longestQuiet = 10 * time.Second
+	longestQuiet = lazyBlockTime
 )
 
 // requestTime limits background requests, which have no caller to set a deadline.

@@ -79,7 +79,7 @@ func TestRequestsOfARenewalAfterABusyAnswer(t *testing.T) {
 				testenv.Check(t, err)
 				synctest.Wait()
 				server.fail(c.takesEffect)
-				heartbeat := retry.Heartbeat(t.Context())
+				heartbeat := retry.Heartbeat(t.Context(), false)
 				if _, err := s.Renew(heartbeat, lease.ID); !errors.Is(err, errBusy) {
 					t.Fatalf("the first renewal: %v", err)
 				}
@@ -105,7 +105,7 @@ func TestRenewalAfterABusyAnswerNoticesThatTheLeaseHasEnded(t *testing.T) {
 			lease, err := s.Grant(t.Context(), time.Minute)
 			testenv.Check(t, err)
 			server.fail(false)
-			if _, err := s.Renew(retry.Heartbeat(t.Context()), lease.ID); err == nil {
+			if _, err := s.Renew(retry.Heartbeat(t.Context(), false), lease.ID); err == nil {
 				t.Fatal("the renewal has not failed")
 			}
 			name := fmt.Sprintf("lease-%016x", uint64(lease.ID))
@@ -177,7 +177,7 @@ func TestOnlyTheHeartbeatOfASharedReadFailsOnABusyServer(t *testing.T) {
 				reads.Go(func() {
 					ctx := t.Context()
 					if heartbeat {
-						ctx = retry.Heartbeat(ctx)
+						ctx = retry.Heartbeat(ctx, false)
 					}
 					_, err := s.List(ctx, store.Keys("a"))
 					if _, busy := retry.Busy(err); heartbeat && !busy || !heartbeat && err != nil {

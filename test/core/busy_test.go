@@ -99,6 +99,9 @@ func TestLeaderRetriesMoreOftenInItsLastIntervalWithoutRetryAfter(t *testing.T) 
 		a.st.Inject(rejects(faultstore.OpRenew, 0))
 		w.pass(time.Until(l.Until()) - round)
 		before := a.st.Hits("busy")
+		if before > 15 {
+			t.Errorf("%d renewals before the last interval; want four quick retries, and then four renewals in each interval", before)
+		}
 		w.pass(round - time.Millisecond)
 		if n := a.st.Hits("busy") - before; n < 6 || n > 17 {
 			t.Errorf("%d renewals in the last interval; want about 8", n)
@@ -152,14 +155,42 @@ func TestMemberWithoutATermObeysRetryAfter(t *testing.T) {
 // H3. Heartbeats that take over a wait must neither add attempts, nor start further heartbeats.
 func TestWaitingHeartbeatsDoNotMultiply(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
-		var rounds atomic.Int64
-		a, err := w.tryJoin(tenure.Options{TTL: longTTL, Heartbeat: shortBeat, Trace: &tenure.Trace{Round: func(tenure.RoundInfo) { rounds.Add(1) }}})
-		w.must(err)
+		a := w.beating("a")
 		w.pass(time.Second)
+		reads := a.st.Calls().List
 		a.st.Inject(rejects(faultstore.OpRenew, 7100*time.Millisecond))
 		w.pass(time.Minute)
-		equal(t, "renewals and heartbeats", []int{a.st.Hits("busy"), int(rounds.Load())}, []int{9, 20})
+		equal(t, "renewals and reads", []int{a.st.Hits("busy"), a.st.Calls().List - reads}, []int{9, 20})
 	})
+}
+
+func TestOnlyALongWaitForABusyStoreIsReported(t *testing.T) {
+	t.Parallel()
+	for retryAfter, want := range map[time.Duration]bool{2*shortBeat + time.Second: false, 4 * shortBeat: true} {
+		t.Run(retryAfter.String(), func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				var troubles, failures atomic.Int64
+				a, err := w.tryJoin(tenure.Options{TTL: longTTL, Heartbeat: shortBeat, Trace: &tenure.Trace{
+					Trouble: func(string, string, error) { troubles.Add(1) },
+					Round: func(r tenure.RoundInfo) {
+						if r.Err != nil {
+							failures.Add(1)
+						}
+					},
+				}})
+				w.must(err)
+				a.campaign("job")
+				for range 2 { // a success begins a new count
+					w.pass(10 * shortBeat)
+					f := rejects(faultstore.OpRenew, retryAfter)
+					f.Count = 1
+					a.st.Inject(f)
+				}
+				w.pass(10 * shortBeat)
+				equal(t, "Trouble and a failed Round", []bool{troubles.Load() > 0, failures.Load() > 0}, []bool{want, want})
+			})
+		})
+	}
 }
 
 // A failed heartbeat is usually repeated early. If an overtaken one were, too, each heartbeat would overtake the one before it early.

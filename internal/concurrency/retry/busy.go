@@ -24,11 +24,15 @@ func Busy(err error) (wait time.Duration, ok bool) {
 
 type heartbeatKey struct{}
 
-// Heartbeat marks the requests of a heartbeat. A driver that would wait for Retry-After returns a BusyError instead, because only the
-// session knows how much time is left. The session's deadline can then also count from the attempt that succeeded, not from the first one.
-func Heartbeat(ctx context.Context) context.Context {
-	return context.WithValue(ctx, heartbeatKey{}, true)
+// Heartbeat marks one attempt of a heartbeat. A driver that would wait for Retry-After returns a BusyError instead, because only the session
+// knows how much time is left. The session's deadline can then also count from the attempt that succeeded, not from the first one. If urgent
+// is set, a term is about to end, and the driver sends the request even though an earlier Retry-After has not passed.
+func Heartbeat(ctx context.Context, urgent bool) context.Context {
+	return context.WithValue(ctx, heartbeatKey{}, urgent)
 }
 
 // IsHeartbeat reports whether ctx derives from a result of Heartbeat.
 func IsHeartbeat(ctx context.Context) bool { return ctx.Value(heartbeatKey{}) != nil }
+
+// IsUrgent reports whether ctx belongs to an urgent heartbeat.
+func IsUrgent(ctx context.Context) bool { return ctx.Value(heartbeatKey{}) == true }

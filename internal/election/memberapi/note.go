@@ -3,18 +3,21 @@ package memberapi
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/format/history"
 )
 
 // Note lets a term's function decide whether the term is recorded in the history, and with which cause. Package once needs this because
-// most of its terms only read a record, and would clutter the history. The methods of a nil Note do nothing.
+// most of its terms only read a record, and would clutter the history. It also carries the stop time of a command. The methods of a nil
+// Note do nothing.
 type Note struct {
 	began func()
 	kept  atomic.Bool
 	run   atomic.Bool
 	cause atomic.Pointer[string]
 	kill  atomic.Bool
+	stop  atomic.Int64 // a time.Duration
 }
 
 type (
@@ -88,3 +91,19 @@ func (n *Note) SetKilled() {
 
 // Killed reports whether SetKilled was called.
 func (n *Note) Killed() bool { return n != nil && n.kill.Load() }
+
+// SetStopTime tells the member that the term's work is stopped d before the term's deadline, so that heartbeats hurry in time. The shards
+// of a member share one Note, and one value of d.
+func (n *Note) SetStopTime(d time.Duration) {
+	if n != nil {
+		n.stop.Store(int64(d))
+	}
+}
+
+// StopTime returns the argument of SetStopTime, or 0.
+func (n *Note) StopTime() time.Duration {
+	if n == nil {
+		return 0
+	}
+	return time.Duration(n.stop.Load())
+}

@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -85,7 +84,7 @@ type pendingRound struct {
 	began  Instant
 	pauses []string // the elections whose pause keys this heartbeat reads
 	open   int      // after the event Overlapping, the number of steps without a reply; otherwise 0
-	err    error    // the error of the step that ended first
+	err    error    // why a step has failed
 }
 
 // proof records when a request was sent, and the store revision in its reply. The state at that revision was current at some moment after
@@ -430,7 +429,9 @@ func (s *Session) overlapping(id uint64) {
 // while writes hang.
 func (s *Session) stepEnded(now Instant, id uint64, err error) {
 	r := s.rounds[id]
-	r.err = cmp.Or(r.err, err)
+	if err != nil && (r.err == nil || errors.Is(r.err, ErrOvertaken)) { // a failure of the other step says more than a wait
+		r.err = err
+	}
 	switch {
 	case r.open > 1:
 		r.open--

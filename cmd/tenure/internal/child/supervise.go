@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 )
 
 // Rules say how long a child may run, and how it is stopped.
@@ -42,6 +43,9 @@ func Supervise(ctx context.Context, p Process, r Rules) guard.Exit {
 	}
 	if r.Term != nil {
 		ended = r.Term.Context().Done()
+	}
+	if r.Term != nil && r.StopTime > 0 {
+		memberapi.NoteIn(r.Term.Context()).SetStopTime(r.StopTime)
 	}
 	canceled, stop := ctx.Done(), sync.OnceFunc(r.Stop)
 	for {

@@ -115,6 +115,9 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	if exit.Daemon != 0 && j.Stop.Line == "" && !exit.Leftovers { // a run has only one note, and the one about leftovers takes precedence
 		r.Note("it has left a daemon")
 	}
+	if last := e.Process.LastError(); last != "" && exit.Killed == guard.ByDeadline && exit.Stop != guard.NoStop { // the session has not expired yet
+		e.Info("lost", j.Name, "command killed, because the lease was not renewed in time%s", last)
+	}
 	end := memberapi.End{Detached: background}
 	switch {
 	case err != nil:

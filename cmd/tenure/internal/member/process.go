@@ -58,7 +58,8 @@ type Process struct {
 	unwatch func() bool
 
 	unstopped       unstopped.Reporter
-	leaseMayRemain  atomic.Bool // true if the session was lost, or a revoke failed, since the last heartbeat
+	leaseMayRemain  atomic.Bool           // true if the session was lost, or a revoke failed, since the last heartbeat
+	heartbeatErr    atomic.Pointer[error] // the result of the last heartbeat
 	warnedOfHidden  atomic.Bool
 	warnedOfForeign sync.Map                     // keyed by job name
 	attention       atomic.Pointer[tenure.Trace] // nil until the store is open
@@ -153,13 +154,24 @@ func (p *Process) reportAs(id string) *tenure.Trace {
 			use(store.NoLease)
 			p.leaseMayRemain.Store(true)
 		},
-		Round: func(tenure.RoundInfo) { p.leaseMayRemain.Store(false) },
+		Round: func(r tenure.RoundInfo) {
+			p.leaseMayRemain.Store(false)
+			p.heartbeatErr.Store(&r.Err)
+		},
 		Trouble: func(_, request string, _ error) {
 			if request == warn.RequestRevoke {
 				p.leaseMayRemain.Store(true)
 			}
 		},
 	}
+}
+
+// LastError returns the end of a message about a lease that was not renewed: the error of the last heartbeat, or "" if that succeeded.
+func (p *Process) LastError() string {
+	if err := p.heartbeatErr.Load(); err != nil && *err != nil {
+		return fmt.Sprintf("; last error: %v", *err)
+	}
+	return ""
 }
 
 // filter removes the Elected and Ended callbacks from trace if this process is in a group. The group's internal elections are unrelated to

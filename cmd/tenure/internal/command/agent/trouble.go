@@ -114,6 +114,7 @@ func (c *client) trace() *tenure.Trace {
 	waits := memberlog.WatchWaits(func(text string) { c.trouble("warning", text) }) // outages are reported sooner, by Trouble below
 	var renewRefused, noDeputy bool                                                 // no lock needed: callbacks never run concurrently
 	var deadline time.Time
+	var lastErr string
 	return tenure.MultiTrace(waits, &tenure.Trace{
 		Trouble: func(_, request string, err error) {
 			noDeputy = noDeputy || request == warn.RequestFindDeputy
@@ -131,14 +132,19 @@ func (c *client) trace() *tenure.Trace {
 		SessionStarted: func(tenure.SessionInfo) { c.answered(warn.Written) },
 		SessionLost: func(tenure.SessionInfo, error) { // if the store hangs, the session expires before any request times out
 			if !deadline.IsZero() && time.Until(deadline) <= 0 && warn.Frozen(deadline) == "" {
-				c.trouble("unreachable", "the store did not answer the heartbeats in time, so the agent is rejoining")
+				c.trouble("unreachable", "the store did not answer the heartbeats in time, so the agent is rejoining"+lastErr)
 			}
-			deadline = time.Time{}
+			deadline, lastErr = time.Time{}, ""
 		},
 		Round: func(r tenure.RoundInfo) {
 			deadline = r.Until
+			if r.Err == nil {
+				lastErr = ""
+			}
 			switch {
+			case warn.Expired(r.Err):
 			case r.Err != nil:
+				lastErr = "; last error: " + r.Err.Error()
 			case renewRefused:
 				c.answered(warn.Written)
 			default: // a successful heartbeat does not prove that other writes are accepted

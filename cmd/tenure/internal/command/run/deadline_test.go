@@ -3,6 +3,7 @@
 package run
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -34,5 +35,27 @@ func TestGuardLearnsOfARenewalBeforeItsHeartbeatEnds(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// The guard acts 2 s before the term's deadline, so the leader must stop obeying Retry-After that much earlier.
+func TestLeaderWithAStopCommandHurriesBeforeItsGuardActs(t *testing.T) {
+	for _, flags := range []string{"", "--slots 1", "--shards 1"} {
+		t.Run(flags, func(t *testing.T) {
+			simulate(t, func(w *world) {
+				a := w.start("a", flags+" --stop-cmd true --stop-timeout 2s")
+				w.pass(3 * time.Second)
+				busy := faultstore.Fault{Ops: faultstore.OpRenew, Count: 4, Err: retry.BusyError{Err: fmt.Errorf("%w: status 429", store.ErrUnavailable), Wait: time.Minute}}
+				a.st.Inject(busy)
+				w.pass(20 * time.Second)
+				w.equal(len(a.runs("sleep")), 1)
+				w.working("a")
+
+				busy.Count = 0
+				defer a.st.Inject(busy)()
+				w.pass(7 * time.Second)
+				a.says("only the --stop-timeout was left", "last error: the store is busy: store: unavailable: status 429")
+			})
+		})
 	}
 }

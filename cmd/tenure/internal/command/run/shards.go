@@ -94,7 +94,7 @@ func (s *shardRunner) work(ctx context.Context, t *shard.Term) error {
 		}
 		return fmt.Errorf("%w: %w", history.ErrCommandFailed, notStartedError{err})
 	case exit.Killed == guard.ByDeadline && exit.Stop != guard.NoStop:
-		s.Log.Info("lost", "shard %s: %v", name, errStopTime)
+		s.Log.Info("lost", "shard %s: %v%s", name, errStopTime, s.LastError())
 		return nil
 	case exit.ShellCode() == 0:
 		s.Log.Info("restart", "shard %s: command %s; starting it again", name, child.Describe(exit))

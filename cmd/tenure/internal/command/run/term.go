@@ -228,7 +228,7 @@ func (r *runner) ended(exit guard.Exit, t tenure.Term) error {
 	switch {
 	case exit.Killed == guard.ByDeadline && !r.term.limitReached.Load() && !r.Signals.Stopping():
 		if r.flags.stop.Given() {
-			r.Log.Info("lost", "%v; waiting to lead again", errStopTime) // log here, because Lead may block on the store
+			r.Log.Info("lost", "%v; waiting to lead again%s", errStopTime, r.LastError()) // log here, because Lead may block on the store
 			return errStopTime
 		}
 		return errLate
