@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -50,6 +51,7 @@ type rightsCheck struct {
 	tried  chan struct{} // closed after the first attempt, unless it failed permanently
 	passed chan struct{} // closed when the replica may campaign
 
+	unreviewed   bool      // the last access review got no answer, so the API server may not have loaded the roles yet
 	refusedSince time.Time // when the API server first denied an access review
 }
 
@@ -63,68 +65,60 @@ func (c *rightsCheck) ready(*http.Request) error {
 	}
 }
 
-// checkRights retries the permission check until it passes or fails permanently. It sends a permanent failure to s.refused. store.Await
-// decides when a refusal is permanent, because a server that is starting refuses correct roles too.
+// checkRights retries the permission check until it passes or fails permanently. It sends a permanent failure to s.refused.
 func (s *seat) checkRights(ctx context.Context) {
 	tried := sync.OnceFunc(func() { close(s.rights.tried) })
-	var last error
-	var leaseSuffices bool
-	outages := 0
-	err := store.Await(ctx, func(ctx context.Context) error {
-		var lasting bool
-		lasting, leaseSuffices, last = s.tryRights(ctx)
-		if last != nil && !lasting {
-			return store.ErrUnavailable
+	for attempt := 0; ; attempt++ {
+		lasting, err := s.tryRights(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			if attempt > 0 {
+				s.member.Logger.Warn("this replica has joined the election")
+			}
+			close(s.rights.passed)
+			tried()
+			return
+		case lasting:
+			s.refused <- fmt.Errorf("this replica could never lead: %w", err) // buffered, so this never blocks
+			return
+		case attempt%warnEvery == 0:
+			s.member.Logger.Warn("this replica has not joined the election, so it is not ready; still trying", "error", err)
 		}
-		return last
-	}, func(error) {
-		if outages%warnEvery == 0 {
-			s.member.Logger.Warn("this replica has not joined the election, so it is not ready; still trying", "error", last)
-		}
-		outages++
 		tried()
-	})
-	switch {
-	case ctx.Err() != nil:
-		return
-	case leaseSuffices:
-		s.member.Logger.Warn("only controller-runtime's Lease elects the leader, so a takeover is as slow as without Tenure, and there is no token; "+
-			"fix the error, and restart the replicas", "error", err)
-		s.leaveStore()
-	case err != nil:
-		s.refused <- fmt.Errorf("this replica could never lead: %w", err) // buffered, so this never blocks
-		return
+		if !retry.Sleep(ctx, min(s.retry, time.Second)) {
+			return
+		}
 	}
-	if outages > 0 {
-		s.member.Logger.Warn("this replica has joined the election")
-	}
-	close(s.rights.passed)
-	tried()
 }
 
-// tryRights checks the permissions once, and joins the store. lasting is true if the error is a refusal rather than an outage.
-// leaseSuffices is true if only the store has refused, and the replica can do without it.
-func (s *seat) tryRights(ctx context.Context) (lasting, leaseSuffices bool, err error) {
+// tryRights checks the permissions once, and joins the store. lasting is true if the error is permanent.
+func (s *seat) tryRights(ctx context.Context) (lasting bool, err error) {
 	if needsNone := s.shared != nil && s.withoutLease && s.label == nil; !needsNone {
 		if err := s.checkRole(ctx); err != nil {
-			return errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid), false, err
+			return errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrInvalid), err
 		}
 	}
 	err = s.join(ctx)
+	if _, refused := errors.AsType[coldstart.Refusal](err); refused && s.rights.unreviewed {
+		return false, err // the server may be starting
+	}
 	if s.shared != nil {
-		return err != nil && isMisconfiguration(err), false, err
+		return err != nil && isMisconfiguration(err), err
 	}
 	full := apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota")
 	denied := errors.Is(err, store.ErrDenied) && !apierrors.IsUnauthorized(err)
 	switch {
-	case denied:
-		return true, s.canDoWithoutStore(), err
-	case full && s.canDoWithoutStore():
-		return true, true, errors.New(err.Error()) // without store.ErrUnavailable, which would be retried
-	case full: // not fatal: the quota may free up when an old member leaves
-		return false, false, nil
+	case (denied || full) && s.canDoWithoutStore():
+		s.member.Logger.Warn("only controller-runtime's Lease elects the leader, so a takeover is as slow as without Tenure, and there is no token; "+
+			"fix the error, and restart the replicas", "error", err)
+		s.leaveStore()
+		return false, nil
+	case full && !denied: // not fatal: the quota may free up when an old member leaves
+		return false, nil
 	}
-	return errors.Is(err, store.ErrInvalid), false, err
+	return denied || errors.Is(err, store.ErrInvalid), err
 }
 
 // canDoWithoutStore reports whether the program needs nothing beyond controller-runtime's behavior, so that the Lease alone is enough.
@@ -161,10 +155,11 @@ func (s *seat) checkRole(ctx context.Context) error {
 func (s *seat) checkLease(ctx context.Context, client kubernetes.Interface) error {
 	lease := authorization.ResourceAttributes{Group: "coordination.k8s.io", Resource: "leases", Namespace: s.old.Namespace, Name: s.old.Name}
 	if s.withoutLease { // only wait for RBAC to load, so that a later denial by the store is final
-		_, err := briefly(ctx, func(ctx context.Context) error {
+		busy, err := briefly(ctx, func(ctx context.Context) error {
 			_, err := s.rights.missing(ctx, client, lease, "get")
 			return err
 		})
+		s.rights.unreviewed = busy
 		return err
 	}
 	verbs := []string{"get", "update"}

@@ -291,23 +291,21 @@ func TestQueuedAccessReviewsDoNotMakeAReplicaWithoutRightsReady(t *testing.T) {
 	}
 }
 
-// Of several API servers, the one that answers the access reviews may have loaded the roles before the one that the store reaches.
-func TestARefusalAfterAnOutageDoesNotCostAReplicaItsStore(t *testing.T) {
+// An API server that is starting keeps the first request waiting, and then refuses everybody.
+func TestRefusalAfterAnUnansweredReviewIsNotFinal(t *testing.T) {
 	t.Parallel()
-	p := &program{T: t, id: "refusal-after-outage"}
-	var requests, ofStore atomic.Int32
-	a := p.replica(maker(byTenure).with(intercept(func(r *http.Request) int {
-		switch {
-		case requests.Add(1) <= 2:
-			return http.StatusServiceUnavailable
-		case strings.Contains(r.UserAgent(), " tenure/") && ofStore.Add(1) <= 2:
+	p := &program{T: t, id: "refusal-after-review"}
+	var ofStore atomic.Int32
+	starting := intercept(func(r *http.Request) int {
+		if strings.Contains(r.UserAgent(), " tenure/") && ofStore.Add(1) <= 1 {
 			return http.StatusForbidden
 		}
 		return 0
-	})), "a")
+	})
+	construct := maker(func(conf *rest.Config, o manager.Options) (manager.Manager, error) {
+		return New(conf, o, WithoutLease())
+	})
+	a := p.replica(construct.with(queueReviews).with(starting), "a")
 	within(p, "a works", a.working)
-	if a.Manager.(*elected).seat.onlyLease {
-		t.Error("the replica does without its store")
-	}
 	p.end(a)
 }

@@ -199,6 +199,7 @@ func (p *poller) read(ctx context.Context, interests map[*subscription]interest,
 		if err != nil {
 			return changed, p.deliverError(ctx, interests, round, sent, err)
 		}
+		p.grace = coldstart.Grace{}
 		if p.refusals != nil {
 			p.refusals.Reset()
 		}
@@ -225,7 +226,7 @@ func (p *poller) deliverError(ctx context.Context, interests map[*subscription]i
 	if away {
 		p.grace.Outage()
 	}
-	starting := !away && errors.Is(err, store.ErrDenied) && p.grace.Excuses(sent)
+	starting := !away && p.grace.Excuses(err, sent)
 	var refused error
 	if p.refusals != nil {
 		refused = p.refusals.Add(warn.RequestReadRuns, err)

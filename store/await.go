@@ -28,9 +28,8 @@ const (
 //
 // Keep your own work out of try. Await would mistake a timeout in that work for an outage, and repeat the work forever.
 //
-// A store that is starting may refuse a correct password until it has loaded its users. So Await also retries [ErrDenied] for about ten
-// seconds, if it follows an outage or an attempt that took a second or more. After an outage, it does the same for [ErrInvalid] and
-// [ErrUnsupported], because the store may not have its databases or features yet. These errors are not passed to report.
+// While Kubernetes and Consul start, they refuse correct credentials. So Await retries their refusals for about ten seconds, if they follow
+// an outage or an attempt that took a second or more. These errors are not passed to report.
 //
 // Await returns the result of the last attempt, or context.Cause(ctx) if ctx ends between attempts. If the last attempt was refused, the
 // error then matches that refusal too.
@@ -42,8 +41,7 @@ func Await(ctx context.Context, try func(context.Context) error, report func(err
 		began := time.Now()
 		err := try(ctx)
 		away := errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) // a timeout inside try; ctx is checked below
-		refused := errors.Is(err, ErrDenied) || grace.SawOutage() && (errors.Is(err, ErrInvalid) || errors.Is(err, ErrUnsupported))
-		again := away || refused && grace.Excuses(began)
+		again := away || grace.Excuses(err, began)
 		if !again || ctx.Err() != nil {
 			next.Stop()
 			return err

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -62,10 +63,11 @@ func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
 	}
 	const s, forever = time.Second, time.Hour
 	var (
+		refusal  = coldstart.Refusal{Err: store.ErrDenied}
 		down     = phase{err: store.ErrUnavailable, lasts: 60 * s}
-		starting = phase{err: store.ErrDenied, lasts: 3 * s}
-		denied   = phase{err: store.ErrDenied, lasts: forever}
-		stalled  = phase{err: store.ErrDenied, lasts: 2 * s, slow: 2 * s}
+		starting = phase{err: refusal, lasts: 3 * s}
+		denied   = phase{err: refusal, lasts: forever}
+		stalled  = phase{err: refusal, lasts: 2 * s, slow: 2 * s}
 		own      = errors.New("the caller's own error")
 	)
 	for name, c := range map[string]struct {
@@ -75,13 +77,13 @@ func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
 	}{
 		"a wrong password":                     {[]phase{denied}, store.ErrDenied, 0, 0},
 		"a wrong password after an outage":     {[]phase{down, denied}, store.ErrDenied, 70 * s, 72 * s},
-		"a wrong password on a slow store":     {[]phase{{store.ErrDenied, forever, 4 * s}}, store.ErrDenied, 14 * s, 18 * s},
-		"refusals and outages in turn":         {slices.Repeat([]phase{{store.ErrUnavailable, 15 * s, 0}, {store.ErrDenied, s, 0}}, 100), store.ErrDenied, 0, 400 * s},
+		"a wrong password on a slow store":     {[]phase{{refusal, forever, 4 * s}}, store.ErrDenied, 14 * s, 18 * s},
+		"refusals and outages in turn":         {slices.Repeat([]phase{{store.ErrUnavailable, 15 * s, 0}, {refusal, s, 0}}, 100), store.ErrDenied, 0, 400 * s},
 		"a start after an outage":              {[]phase{down, starting}, nil, 63 * s, 65 * s},
 		"a start during the first attempt":     {[]phase{stalled, starting}, nil, 5 * s, 7 * s},
 		"two starts":                           {[]phase{down, starting, down, starting}, nil, 126 * s, 130 * s},
-		"a late database":                      {[]phase{down, {store.ErrInvalid, 3 * s, 0}}, nil, 63 * s, 65 * s},
-		"a late feature":                       {[]phase{down, {store.ErrUnsupported, 3 * s, 0}}, nil, 63 * s, 65 * s},
+		"a rejected login after an outage":     {[]phase{down, {store.ErrDenied, forever, 0}}, store.ErrDenied, 60 * s, 61 * s},
+		"a rejected login on a slow store":     {[]phase{{store.ErrDenied, forever, 4 * s}}, store.ErrDenied, 4 * s, 4 * s},
 		"a wrong setting on a slow store":      {[]phase{{store.ErrInvalid, forever, 4 * s}}, store.ErrInvalid, 4 * s, 4 * s},
 		"another error after an outage":        {[]phase{down, {own, forever, 0}}, own, 60 * s, 61 * s},
 		"a refusal when the context has ended": {[]phase{{store.ErrUnavailable, forever - 5*s, 0}, denied}, store.ErrDenied, forever, forever},

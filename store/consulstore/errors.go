@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/election/errclass"
 	"github.com/tenure-go/tenure/internal/secrets/credentials"
@@ -64,6 +65,9 @@ func (r *registers) fail(err error) error {
 	}
 	if kind == store.ErrUnavailable && transient(err) {
 		err = retry.BusyError{Err: err}
+	}
+	if setting == doubtful || kind == store.ErrDenied && answer.Code != 0 { // a starting server has not loaded its tokens and policies
+		err = coldstart.Refusal{Err: err}
 	}
 	if setting == wrong {
 		kind = errclass.LastingError{Err: kind}

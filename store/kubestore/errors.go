@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/secrets/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
@@ -118,6 +119,9 @@ func roleRemedy(err error, namespace, rule string) string {
 // fail wraps err in the matching error of package store, and adds advice on how to fix it.
 func (o *objects) fail(err error) error {
 	cause, remedy, kind := o.explain(err)
+	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) { // a starting server has not loaded its roles and authenticators
+		err = coldstart.Refusal{Err: err}
+	}
 	return fmt.Errorf("%w: kubernetes: %s%w%s", kind, cause, err, remedy)
 }
 

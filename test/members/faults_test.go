@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
@@ -82,7 +83,7 @@ func atStart(f faultstore.Fault) func(*cell) string {
 func storeStarts(c *cell) string {
 	endOutage := c.inject(away)
 	c.start()
-	endRefusal := c.inject(refusal)
+	endRefusal := c.inject(faultstore.Fault{Err: coldstart.Refusal{Err: store.ErrDenied}})
 	endOutage()
 	c.pass(5 * time.Second)
 	endRefusal()

@@ -3,9 +3,15 @@
 // Some servers answer before they have loaded their users and roles. Kubernetes then returns 403 to everybody, and Consul says "ACL not
 // found". These answers look exactly like a wrong setting, which must fail immediately. What tells them apart is the attempt before: a
 // starting server was unreachable a moment ago, or has kept the connection waiting.
+//
+// Only the answers that a driver has marked as a [Refusal] are retried. The other stores say that they are starting, which is an outage. And
+// repeating a wrong password could lock an account of a database for all its clients.
 package coldstart
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 const (
 	// Time is how long a server may refuse requests after it has started.
@@ -14,6 +20,12 @@ const (
 	slow = time.Second
 )
 
+// Refusal wraps an error that the server also gives to correct requests while it starts.
+type Refusal struct{ Err error }
+
+func (r Refusal) Error() string { return r.Err.Error() }
+func (r Refusal) Unwrap() error { return r.Err }
+
 // Grace follows the attempts of one wait for a server. The zero value is ready for use. It is not safe for concurrent use.
 type Grace struct {
 	outage, delayed bool
@@ -21,19 +33,19 @@ type Grace struct {
 	spent           time.Duration // total time from each refusal to the end of the next attempt
 }
 
-// Outage records an attempt that got no answer. It does not renew the grace period, because some servers answer a wrong password with
-// refusals and outages in turn, as PgBouncer does.
+// Outage records an attempt that got no answer. It does not renew the grace period, because refusals and outages in turn would then
+// cause an endless wait.
 func (g *Grace) Outage() {
 	g.charge()
 	g.outage = true
 }
 
-// SawOutage reports whether Outage has been called.
-func (g *Grace) SawOutage() bool { return g.outage }
-
-// Excuses records that the attempt that started at began has just been refused, and reports whether to try again. That is so after an
-// outage or a slow attempt, until the server has refused for a total of [Time].
-func (g *Grace) Excuses(began time.Time) bool {
+// Excuses records that the attempt that started at began has just failed with err, and reports whether to try again. That is so for a
+// [Refusal] after an outage or a slow attempt, until the server has refused for a total of [Time].
+func (g *Grace) Excuses(err error, began time.Time) bool {
+	if _, ok := errors.AsType[Refusal](err); !ok {
+		return false
+	}
 	g.charge()
 	g.refusedAt = time.Now()
 	g.delayed = g.delayed || time.Since(began) >= slow

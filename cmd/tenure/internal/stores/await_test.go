@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/store"
 )
@@ -68,7 +69,7 @@ func TestPatienceEndsWithItsContext(t *testing.T) {
 
 func TestRetrySurvivesTheStartOfAStore(t *testing.T) {
 	t.Parallel()
-	denied := fmt.Errorf("%w: no such token", store.ErrDenied)
+	denied := fmt.Errorf("%w: %w", store.ErrDenied, coldstart.Refusal{Err: errors.New("no such token")})
 	for name, c := range map[string]struct {
 		down, refuses, within time.Duration
 		want                  error
