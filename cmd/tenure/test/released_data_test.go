@@ -98,8 +98,14 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	if r.has(failureStreaks) {
 		w.expectOldFailures(st)
 	}
+	if r.has(lastingOutcomes) {
+		w.expectOldLasting(st)
+	}
 	if t.Failed() {
 		return
+	}
+	if r.has(secretChannel) && kind == storeenv.Postgres {
+		w.expectOldChannel(st, readFile(t, releasedData, r.commit, dumpFormats[kind].file))
 	}
 	w.joinsOldNodes()
 	if r.has(secondFormat) && isSmall(kind) {
@@ -149,6 +155,9 @@ func (r release) opens(t *testing.T, kind storeenv.Kind) {
 	}
 	if r.has(failureStreaks) {
 		w.continuesOldFailures(st)
+	}
+	if r.has(lastingOutcomes) {
+		w.continuesOldLasting(st)
 	}
 }
 

@@ -66,6 +66,9 @@ func (r release) restoresBackup(t *testing.T) {
 	if r.has(failureStreaks) {
 		w.expectOldFailures(st)
 	}
+	if r.has(lastingOutcomes) {
+		w.expectOldLasting(st)
+	}
 	w.do("status", "--drains").expect(0).matches(regexp.QuoteMeta(dataHost))
 	w.do("status", dataPaused).expect(0).matches("until Monday")
 

@@ -28,6 +28,8 @@ const (
 	trialsAndReplicas  = "d97677f" // records of --release, and of replicas that differ, stop or are gone
 	countedStops       = "bcebba5" // the record of a run counts the orderly stops of its scheduled time
 	failureStreaks     = "8f2a025" // streaks and crashes of shards, and errors of Go functions in the history
+	lastingOutcomes    = "a7a11a4" // a time that was made up, and the last success, outlive their records
+	secretChannel      = "a7a11a4" // of PostgreSQL
 )
 
 var allStores = append(slices.Clone(storeenv.Kinds), storeenv.RedisFull, storeenv.MySQL, storeenv.S3)

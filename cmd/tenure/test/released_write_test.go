@@ -91,6 +91,7 @@ func (w *world) fillDataSet() {
 	w.fillWithTrials()
 	w.fillWithReplicas()
 	w.fillWithStops()
+	w.fillWithLasting()
 	w.fillWithFailures()
 	w.fillWithGroups()
 }
@@ -250,7 +251,7 @@ func (w *world) printed() []byte {
 		{"history", dataPaged}, {"jobs", dataPaged}, {"jobs", dataRepeated}, {"jobs", dataExcused}, {"jobs", dataCalledOff}, {"jobs", dataOverlapped},
 		{"history", dataCalledOff}, {"status", "--drains"}, {"status", dataHosted},
 		{"status", dataRollout}, {"history", dataRollout},
-		{"jobs", dataRestarted},
+		{"jobs", dataRestarted}, {"jobs", dataLasting},
 		{"history", dataErred}, {"history", dataKilled}, {"status", dataStreak}, {"status", dataCrashing},
 	} {
 		all = append(all, answer{args, w.prints(args)})
