@@ -28,6 +28,18 @@ type slowing struct {
 	lastRelease bool
 }
 
+// leadersOnRefusal is the number of leaders of each contender on a day with refused requests. There chance decides, and three trials
+// can easily miss a contender that loses a third of its terms.
+const leadersOnRefusal = 36
+
+// leadersOn returns the number of trials on a day. Only the first slowing.trials of them have a new candidate.
+func (p plan) leadersOn(day slowDay) int {
+	if p.timed && day.status != 0 {
+		return max(p.slowing.trials, leadersOnRefusal)
+	}
+	return p.slowing.trials
+}
+
 // slowStore has one of the tables of slow days.
 type slowStore struct {
 	kind   storeenv.Kind
@@ -127,6 +139,8 @@ func (b *bench) measureDay(t *testing.T, day slowDay, servers map[storeenv.Kind]
 		crowds = append(crowds, h.start(t, v.program, v.name))
 	}
 	var all []func()
+	trials := b.leadersOn(day)
+	gap := min(2*time.Second, 18*time.Second/time.Duration(trials)) // between trials, or the starts take all processors
 	for place, s := range slowStores {
 		if day.needsHTTP() && !s.http {
 			continue
@@ -138,10 +152,10 @@ func (b *bench) measureDay(t *testing.T, day slowDay, servers map[storeenv.Kind]
 			results[s.kind] = append(results[s.kind], &tally{crowd: crowds[0], system: rival, title: rivalTitles[rival]})
 		}
 		for _, c := range results[s.kind] {
-			for i := range b.slowing.trials {
+			for i := range trials {
 				all = append(all, func() {
 					t.Run(fmt.Sprint(s.kind, "/", c.name, "-", c.system, "/", i), func(t *testing.T) {
-						drain(t.Context(), time.Duration(i*len(slowStores)+place)*time.Second/4) // or the starts take all processors
+						drain(t.Context(), gap*time.Duration(i*len(slowStores)+place)/time.Duration(len(slowStores)))
 						b.slowTrial(t, c, servers[s.kind].Neighbour(t), i)
 					})
 				})
@@ -156,7 +170,11 @@ func (b *bench) measureDay(t *testing.T, day slowDay, servers map[storeenv.Kind]
 // over as early as its system allows. Trials with the same number have the same seeds.
 func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	h, election := c.host, newName()
-	leader, next, newcomer := h.newWay(t, s, 2*i), h.newWay(t, s, 0), h.newWay(t, s, 2*i+1)
+	leader, next := h.newWay(t, s, 2*i), h.newWay(t, s, 0)
+	var newcomer *way
+	if i < b.slowing.trials {
+		newcomer = h.newWay(t, s, 2*i+1)
+	}
 	t.Cleanup(func() { time.Sleep(time.Second) }) // the candidates leave before their ways close
 	enrol := func(role, election string, w *way) {
 		_, err := fmt.Fprintln(c.input, t.Name()+"/"+role, c.system, election, w.url)
@@ -171,31 +189,39 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	enrol("next", election, next)
 	receive(t, event("next waits"), "the second candidate waits")
 	const spread = tenure.DefaultTTL / 3 // the trials begin at different points of a heartbeat
-	drain(t.Context(), spread+spread*time.Duration(i)/time.Duration(b.slowing.trials))
+	drain(t.Context(), spread+spread*time.Duration(i)/time.Duration(b.leadersOn(h.slowDay)))
 	if b.timed && isLost() {
 		t.Error("the first term has ended without a fault; is the machine busy?")
 	}
 	h.spoil(t, leader)
-	h.spoil(t, newcomer)
+	if newcomer != nil {
+		h.spoil(t, newcomer)
+	}
 	drain(t.Context(), 100*time.Millisecond) // until the proxies are disturbed
-	began := time.Now()
-	if h.admitsNew() {
+	began, sentBefore := time.Now(), leader.requests.Load()
+	if newcomer != nil && h.admitsNew() {
 		enrol("new", newName(), newcomer)
 	}
 	drain(t.Context(), b.slowing.length)
-	lost := isLost()
+	lost, sent := isLost(), leader.requests.Load()-sentBefore
 	drain(t.Context(), b.extraOn(h.slowDay))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.leaders++
 	if lost {
 		c.lost++
+	} else {
+		c.requests += sent
 	}
 	if len(event("next overlaps")) > 0 {
 		c.overlaps++
 		if c.system == "tenure" {
 			t.Error("the next leader has begun while the first one held its term")
 		}
+	}
+	if newcomer == nil {
+		return
 	}
 	select {
 	case at := <-event("new leads"):
@@ -220,9 +246,10 @@ type tally struct {
 	*crowd
 	system, title string
 
-	mu             sync.Mutex
-	lost, overlaps int
-	elected        sample
+	mu                      sync.Mutex
+	leaders, lost, overlaps int
+	requests                int64 // of the leaders that have kept their terms, because the others stop sending
+	elected                 sample
 }
 
 // crowd is a process of the command candidates.

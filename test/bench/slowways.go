@@ -44,9 +44,10 @@ type slowHost struct {
 // way leads one candidate to its store: through the name servers, the mirror, a proxy, and on some days a gateway of HTTP.
 // It has a port and a host name of its own, so candidates share no lookup and no connection. It is healthy until spoil.
 type way struct {
-	url   string
-	proxy *testenv.Proxy
-	sick  atomic.Bool
+	url      string
+	proxy    *testenv.Proxy
+	sick     atomic.Bool
+	requests atomic.Int64 // that have reached the gateway
 
 	mu   sync.Mutex
 	dice *rand.Rand // a day uses it either in draws, or to disturb
@@ -158,6 +159,7 @@ func (h *slowHost) gateway(t *testing.T, s *storeenv.Store, w *way) string {
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
+		w.requests.Add(1)
 		if w.sick.Load() && h.status != 0 && w.draws(50) {
 			if h.status == http.StatusTooManyRequests && s.Kind == storeenv.Kube {
 				reply.Header().Set("Retry-After", "1")
