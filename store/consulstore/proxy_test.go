@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
@@ -102,5 +103,22 @@ func TestRejectedRequestsAreBusyAndRepeated(t *testing.T) {
 		if _, busy := retry.Busy(err); !busy || !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("status %d: busy is %v, and the error is %v", status, busy, err)
 		}
+	}
+}
+
+// A server that is starting answers 403 to a valid token, so store.Await must be able to recognize that answer.
+func TestRefusalIsMarkedAsPossibleDuringAStart(t *testing.T) {
+	t.Parallel()
+	var refuses atomic.Bool
+	st := behindProxy(t, "starting", func(*http.Request) int {
+		if refuses.Load() {
+			return http.StatusForbidden
+		}
+		return 0
+	})
+	refuses.Store(true)
+	_, err := st.List(t.Context(), store.Keys("a"))
+	if _, marked := errors.AsType[coldstart.Refusal](err); !marked || !errors.Is(err, store.ErrDenied) {
+		t.Errorf("marked is %v, and the error is %v", marked, err)
 	}
 }
