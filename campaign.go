@@ -88,6 +88,7 @@ type candidacy struct {
 	planner  bool             // campaigns to be a shard group's planner, so it may use the group's name
 	try      bool             // started by TryLead or TryCampaign: never joins the queue, and has at most one term
 	managed  bool             // run by Lead or TryLead, which know when a term's work has stopped
+	ofGroup  bool             // the election is internal to a group of shards, which reports its own stuck work
 	drain    time.Duration    // how long the function may take to return (LeadOptions.DrainTimeout)
 	won      chan *Leadership // delivers each new term; has a buffer of one
 	done     chan struct{}

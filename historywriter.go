@@ -1,6 +1,7 @@
 package tenure
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,6 +63,9 @@ type termEvent struct {
 	term   *Leadership
 	ended  time.Time
 	frozen string // explains why the loss of the term was noticed late, or ""; see warn.Frozen
+	// At most one of these is set, if the work has not stopped in time.
+	overran time.Duration // how long it took to stop
+	deposed error         // why the leader was deposed meanwhile
 }
 
 func newHistoryWriter(m *Member) *historyWriter {
@@ -95,7 +99,19 @@ func (h *historyWriter) ended(l *Leadership) {
 func (h *historyWriter) stopped(l *Leadership) {
 	end := l.recordedEnd.Swap(nil)
 	if end != nil && (time.Since(*end) >= slowStop || l.note.Killed()) && !errors.Is(l.Cause(), ErrLost) {
-		h.events.Put(termEvent{term: l, ended: time.Now()})
+		ev := termEvent{term: l, ended: time.Now()}
+		if took := ev.ended.Sub(*end); took > cmp.Or(l.c.drain, DefaultDrainTimeout) && !h.m.ownReports { // "tenure run --failback" compares the cause
+			ev.overran = took
+		}
+		h.events.Put(ev)
+	}
+}
+
+// deposed records that the leader was deposed while its work was stopping. The term keeps the time at which the work was told to stop,
+// because nothing shows that it did anything useful afterwards. So the history shows the gap until the next term.
+func (h *historyWriter) deposed(l *Leadership, cause error) {
+	if end := l.recordedEnd.Swap(nil); end != nil {
+		h.events.Put(termEvent{term: l, ended: *end, deposed: cause})
 	}
 }
 
@@ -205,6 +221,12 @@ func (h *historyWriter) take() (urgent bool) {
 		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
 		if !n.ended.IsZero() {
 			cause := storedCause(l)
+			if n.deposed != nil {
+				cause = history.Cause(history.Lost, fmt.Sprintf("%v; its work had not stopped after: %s", n.deposed, cause))
+			}
+			if n.overran > 0 && !history.Died(cause) { // readers recognize a death by the end of the cause
+				cause += fmt.Sprintf(" (its work took %v to stop)", warn.Rounded(n.overran))
+			}
 			if l.note.Killed() {
 				cause += history.KilledAfterGrace
 			}

@@ -80,7 +80,7 @@ func leadCandidacy(election string, work func(context.Context, Term) error, opts
 	if err == nil && work == nil {
 		err = invalid("nil function; pass the function to call while this member leads")
 	}
-	return &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, managed: true, drain: opts.DrainTimeout}, opts, err
+	return &candidacy{election: election, opts: opts.campaign(), planner: opts.planner, ofGroup: opts.ofGroup, managed: true, drain: opts.DrainTimeout}, opts, err
 }
 
 // outcome says how a call of the user's work function ended.
@@ -170,6 +170,9 @@ func (l *Leadership) runWork(ctx context.Context, work func(context.Context, Ter
 	}
 	if opts.ExitIfLate {
 		l.exitIfLate(opts.DrainTimeout, nil)
+	}
+	if !opts.ReleaseOverrun { // otherwise Lead's error tells the program, and another member leads
+		defer l.reportIfHung(opts.DrainTimeout)()
 	}
 	late := warn.Late(l.Cause(), l.warnOfWork, "election", l.c.election, "token", l.token)
 	defer late.Stop()

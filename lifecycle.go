@@ -193,6 +193,7 @@ func (m *Member) sessionStarted(s *session) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.session = s
+	m.unstopped.SetSession(m.opts.ID, s.lease.ID)
 	m.sessionChanged()
 	m.revokeLostLeases()
 	for _, c := range m.candidates {
@@ -244,6 +245,7 @@ func (m *Member) runSessions(s *session) {
 func (m *Member) sessionLost(s *session) {
 	m.mu.Lock()
 	m.session = nil
+	m.unstopped.SetSession(m.opts.ID, store.NoLease)
 	switch {
 	case errors.Is(s.cause, store.ErrLeaseNotFound): // the lease is already gone, so there is nothing to revoke
 	case s.hasUnmanagedTerm():

@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/election/storedown"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/format/unstopped"
 	"github.com/tenure-go/tenure/internal/host/process"
 	"github.com/tenure-go/tenure/store"
 )
@@ -26,6 +27,8 @@ type Member struct {
 	instance      string // random value that distinguishes this Member from others with the same ID
 	host          string // the host whose drain applies to this member, or "" for none
 	about         keyspace.About
+	ownReports    bool               // see memberapi.Join
+	unstopped     unstopped.Reporter // see hung.go
 	notifications *inbox.Inbox[func()]
 	failures      *warn.Failures
 	absence       *storedown.Detector
@@ -105,7 +108,8 @@ func join(ctx context.Context, st store.Store, opts Options, private memberapi.J
 		return nil, err
 	}
 	m := newMember(st, opts)
-	m.host, m.about, m.relay = hostOfMember(private.ForJobs), private.About, private.Relay
+	m.host, m.about, m.relay, m.ownReports = hostOfMember(private.ForJobs), private.About, private.Relay, private.OwnReports
+	m.unstopped.SetStore(st)
 	if err := m.start(ctx); err != nil {
 		return nil, err
 	}
@@ -197,6 +201,7 @@ func (m *Member) Close() error {
 	if first {
 		m.closeErr = m.drain()
 		m.cancel()
+		m.unstopped.Close()
 		m.absence.Do(context.Background(), func(ctx context.Context) {
 			defer context.AfterFunc(ctx, m.cancelCleanup)()
 			m.wg.Wait()

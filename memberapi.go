@@ -18,6 +18,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.SessionlessOf = func(st store.Store, opts any) memberapi.Sessionless { return sessionless(st, opts.(Options)) }
 	memberapi.CheckFree = checkFree
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
+	memberapi.SetOfGroup = func(opts any) { opts.(*LeadOptions).ofGroup = true }
 	memberapi.SessionOf = func(term any) memberapi.Session {
 		l := term.(*Leadership)
 		return memberapi.Session{Lease: l.s.lease.ID, Context: l.s.ctx, Idle: l.setIdle, WhyNotHeld: l.lossCause, Writer: l.s.writer}

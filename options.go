@@ -183,6 +183,9 @@ type LeadOptions struct {
 
 	// DrainTimeout is how long the function may take to return after its context was cancelled.
 	// After that Trace.Overrun is called. Default 30 s.
+	//
+	// A function that still runs after 15 minutes, or after DrainTimeout if that is longer, is reported as work that has not stopped. That
+	// shows in "tenure status", and raises the alert WorkNotStopped. If a health check has ended the term, the report comes at DrainTimeout.
 	DrainTimeout time.Duration
 	// ExitIfLate exits the process with code 1 if the function does not return in time. That is the only way to stop work that ignores its
 	// context. The reason is written to the Logger.
@@ -215,6 +218,7 @@ type LeadOptions struct {
 
 	failed  func(error) // called along with Trace.Failed
 	planner bool        // the campaign is for the planner of a group of shards
+	ofGroup bool        // see candidacy.ofGroup
 }
 
 func (o LeadOptions) campaign() CampaignOptions {

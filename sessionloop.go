@@ -223,6 +223,10 @@ func (s *session) do(action protocol.Action) {
 		}
 	case protocol.End:
 		s.end(a)
+	case protocol.Deposed:
+		if l := s.terms[a.Election]; l != nil {
+			s.m.history.deposed(l, a.Cause)
+		}
 	case protocol.Done:
 		delete(s.terms, a.Election)
 		s.m.candidacyDone(a.Election, a.Err)
@@ -261,6 +265,7 @@ func (s *session) end(a protocol.End) {
 	case l.c.managed: // Lead reports when its work has stopped
 	case l.c.opts.ExitIfLate: // the caller's Resign reports that the work has stopped, or the process exits
 	case errors.Is(l.Cause(), ErrYielded): // hand over only after the caller's Resign, and warn if that is late
+		s.wg.Go(l.awaitResign)
 		time.AfterFunc(DefaultDrainTimeout, func() {
 			if !l.released.Load() {
 				s.m.overran(l, DefaultDrainTimeout)

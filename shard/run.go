@@ -320,6 +320,7 @@ func (r *runner) campaign(ctx context.Context) error {
 	both, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	opts := tenure.LeadOptions{DrainTimeout: r.opts.DrainTimeout, Requeue: true}
+	memberapi.SetOfGroup(&opts)
 	planner := opts
 	memberapi.SetPlanner(&planner)
 	var planning sync.WaitGroup

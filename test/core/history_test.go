@@ -82,31 +82,23 @@ func TestTheHistoryTellsEachTermWithItsTimesAndCause(t *testing.T) {
 }
 
 func TestATermInTheHistoryLastsUntilItsWorkHasStopped(t *testing.T) {
-	for _, deposed := range []bool{false, true} {
-		t.Run(fmt.Sprint("deposed ", deposed), func(t *testing.T) {
-			bubble(t, func(t *testing.T, w *world) {
-				a, b := w.scribe("a"), w.scribe("b")
-				view := tenure.NewView(w.st, "x")
-				stop := make(chan struct{})
-				a.lead("x", tenure.LeadOptions{}, func(context.Context, tenure.Term) error {
-					<-stop
-					return nil
-				})
-				b.lead("x", tenure.LeadOptions{}, nil)
-				go func() { _, _ = view.Transfer(t.Context(), 0, "b", tenure.Reason{}) }() // the history shows the outcome
-				w.pass(5 * time.Second)
-				if deposed {
-					w.must(view.Depose(t.Context(), 0, tenure.Reason{}))
-					w.pass(2 * ttl)
-				}
-				close(stop)
-				w.pass(time.Second)
-				if h := w.history("x"); len(h) != 2 || !h[0].To.Equal(h[1].From) {
-					t.Errorf("the first term does not end when the second begins: %+v", h)
-				}
-			})
+	bubble(t, func(t *testing.T, w *world) {
+		a, b := w.scribe("a"), w.scribe("b")
+		view := tenure.NewView(w.st, "x")
+		stop := make(chan struct{})
+		a.lead("x", tenure.LeadOptions{}, func(context.Context, tenure.Term) error {
+			<-stop
+			return nil
 		})
-	}
+		b.lead("x", tenure.LeadOptions{}, nil)
+		go func() { _, _ = view.Transfer(t.Context(), 0, "b", tenure.Reason{}) }() // the history shows the outcome
+		w.pass(5 * time.Second)
+		close(stop)
+		w.pass(time.Second)
+		if h := w.history("x"); len(h) != 2 || !h[0].To.Equal(h[1].From) {
+			t.Errorf("the first term does not end when the second begins: %+v", h)
+		}
+	})
 }
 
 func TestEveryCauseIsInTheHistory(t *testing.T) {

@@ -58,6 +58,7 @@ var incidents = []scenario{
 
 	{name: "a Python shard works on after depose", raises: alerts("ShardStuck"), play: shardWorksOn},
 	{name: "a stop command fails", raises: alerts("WorkNotStopped"), play: stopCommandFails},
+	{name: "a Go leader hangs", raises: alerts("WorkNotStopped"), play: goLeaderHangs},
 	{name: "a crontab gets a bad line", raises: alerts("CrontabRefused"), play: crontabIsBad},
 	{name: "the last standby dies", raises: alerts("MemberNotScraped", "ElectionHasNoStandby"), play: standbyDies},
 	{name: "a pause is forgotten", raises: alerts("PauseForgotten"), play: pauseIsForgotten},
@@ -154,6 +155,14 @@ func shardWorksOn(s *site) {
 
 func stopCommandFails(s *site) {
 	s.pair(run + `--restart always --stop-cmd 'test ! -e "$BROKEN"' -- work 5`)
+	s.monitor()
+	s.breakWork()
+	s.awaitAlerts()
+	s.mendWork()
+}
+
+func goLeaderHangs(s *site) {
+	s.pair("member hang")
 	s.monitor()
 	s.breakWork()
 	s.awaitAlerts()

@@ -95,6 +95,13 @@ var rows = []row{
 	{name: "work hangs", run: workHangs, want: "waits", except: []exception{
 		{"cluster", "gives up", "Close returns ErrDrainTimeout, as Member.Close does. The seat ends with the lease, so the program must exit."},
 	}},
+	{name: "stop takes 10 min", run: hangsAfter(stopHost, 10*time.Minute), want: "no report"},
+	{name: "stop takes 16 min", run: hangsAfter(stopHost, 16*time.Minute), want: "reported", except: []exception{
+		stuckShard,
+		{"cluster", "no report", "Close returns ErrDrainTimeout, so the program exits."},
+	}},
+	{name: "deposed work hangs", run: hangsAfter(deposeHost, 16*time.Minute), want: "reported", except: []exception{stuckShard}},
+	{name: "unhealthy work hangs", run: hangsAfter(sickenHost, time.Minute), want: "reported", except: []exception{stuckShard}},
 
 	noLogger("healthy", "", healthy),
 	noLogger("broken watches", "", noWatches),

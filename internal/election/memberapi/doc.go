@@ -38,6 +38,7 @@
 //	memberapi.SessionOf      once; shard                         the session of a term
 //	memberapi.SessionlessOf  once                                the parts of a member that need no session
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
+//	memberapi.SetOfGroup     shard                               no second report of a stuck shard
 //	memberapi.SetCall        "once"; the agent                   the private settings of once.Options
 //	memberapi.SetScheduler   "cron"                              those of once.SchedulerOptions
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member

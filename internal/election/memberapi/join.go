@@ -17,19 +17,22 @@ type Join struct {
 	// Relay, if not nil, is used to run each of the member's callbacks. The package "once" calls the same Trace as the member, and uses
 	// Relay to keep those calls from overlapping.
 	Relay func(f func())
+	// OwnReports means that the caller writes the member's report of unstopped work. Two writers of that key would overwrite each other.
+	OwnReports bool
 }
 
 type joinKey struct{}
 
-// WithAbout returns a context that makes members publish the given description of themselves when they join. The tenure command uses it for
-// all its members.
-func WithAbout(ctx context.Context, about keyspace.About) context.Context {
-	return context.WithValue(ctx, joinKey{}, Join{About: about})
+// ForCommand returns the context with which the tenure command joins all its members. They publish the given description of themselves.
+func ForCommand(ctx context.Context, about keyspace.About, ownReports bool) context.Context {
+	return context.WithValue(ctx, joinKey{}, Join{About: about, OwnReports: ownReports})
 }
 
 // ForJobs returns the context to pass to tenure.Join for a member that runs jobs.
 func ForJobs(ctx context.Context, relay func(func())) context.Context {
-	return context.WithValue(ctx, joinKey{}, Join{About: JoinIn(ctx).About, ForJobs: true, Relay: relay})
+	j := JoinIn(ctx)
+	j.ForJobs, j.Relay = true, relay
+	return context.WithValue(ctx, joinKey{}, j)
 }
 
 // JoinIn returns the settings of a member that joins with ctx.

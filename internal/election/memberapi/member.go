@@ -66,6 +66,9 @@ type Session struct {
 	Writer *writeorder.Writer
 }
 
+// SetOfGroup marks a *tenure.LeadOptions as those of an election that is internal to a group of shards. Package tenure sets it.
+var SetOfGroup func(opts any)
+
 // MemberOf and SessionOf return the private parts of a *tenure.Member and a *tenure.Leadership, respectively. Package tenure sets them.
 var (
 	MemberOf  func(member any) Member

@@ -306,6 +306,9 @@ func (s *Session) seatLost(now Instant, e *election, entry *store.Entry, rev sto
 		e.seat.rev, e.known = rev, false // read the election again before acting
 	}
 	if got := s.decodeSeat(entry); got.vacated {
+		if e.phase == stopping && e.term.clean && got.token > e.term.ended {
+			s.do(Deposed{Election: e.name, Cause: LossOf(entry, e.term.token)})
+		}
 		s.deposed(now, e, got.token)
 	}
 	if e.phase == leading {

@@ -233,6 +233,11 @@ type (
 		ID  uint64
 		Err error
 	}
+	// Deposed reports that the leader was deposed after its term had ended cleanly, while its work was still stopping.
+	Deposed struct {
+		Election string
+		Cause    error
+	}
 	// Begin starts a term. Until is the term's deadline, which Extend actions can move.
 	Begin struct {
 		Election string
@@ -285,6 +290,7 @@ func (WatchOrders) action()  {}
 func (WatchLine) action()    {}
 func (Trusted) action()      {}
 func (RoundDone) action()    {}
+func (Deposed) action()      {}
 func (Begin) action()        {}
 func (Warn) action()         {}
 func (Extend) action()       {}

@@ -38,7 +38,10 @@ func (r *Reporter) Close() { r.key.Close() }
 
 // Set records why an election's work has not stopped, and reports whether the reason changed. An empty reason withdraws the report.
 // Changing the reason keeps the time of the first failure.
-func (r *Reporter) Set(election, reason string) (changed bool) {
+func (r *Reporter) Set(election, reason string) (changed bool) { return r.SetSince(election, reason, time.Now()) }
+
+// SetSince is like Set, for work that should have stopped at the given time.
+func (r *Reporter) SetSince(election, reason string, since time.Time) (changed bool) {
 	if len(reason) > maxReason {
 		reason = strings.ToValidUTF8(reason[:maxReason], "") + "..."
 	}
@@ -55,7 +58,7 @@ func (r *Reporter) Set(election, reason string) (changed bool) {
 		if r.work == nil {
 			r.work = map[string]failure{}
 		}
-		r.work[election] = failure{reason, time.Now().UTC().Truncate(time.Millisecond)}
+		r.work[election] = failure{reason, since.UTC().Truncate(time.Millisecond)}
 	}
 	r.key.Set(report(record{Work: r.work}.list()))
 	return true

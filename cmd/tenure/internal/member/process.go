@@ -32,6 +32,7 @@ import (
 type Config struct {
 	Name       string // name of the election or job; prefixes each log line
 	InGroup    bool   // Name is a shard group or a crontab, not a single election
+	ForClients bool   // the work runs in the agent's clients, so the library reports it if it does not stop
 	Unattended bool   // see memberlog.Log
 	Systemd    bool   // notify the service manager, and check its watchdog
 	Release    string // release of the user's program
@@ -86,7 +87,7 @@ func Start(ctx context.Context, f *Flags, c Config) (context.Context, *Process, 
 			p.Log.Warn("warning", "%s", warning)
 		}
 	}
-	ctx = memberapi.WithAbout(ctx, keyspace.About{Version: cli.Version().Version, Release: c.Release, Checks: c.Checks})
+	ctx = memberapi.ForCommand(ctx, keyspace.About{Version: cli.Version().Version, Release: c.Release, Checks: c.Checks}, !c.ForClients)
 	p.Guards = cmp.Or(f.System.Guards, child.GuardCommand()) // after SetProcess, so guards use the same log format
 	p.ctx, p.Signals = catchSignals(ctx, c, f.System.Signals)
 	p.Status = &Status{notifier: notifier, ttl: f.TTL}

@@ -1,4 +1,5 @@
-// Member is a service whose function fails after 10 s while the file $BROKEN exists.
+// Member is a service whose function fails after 10 s while the file $BROKEN exists. With the argument "hang", the function hangs
+// instead, and the health check of its own process notices that.
 package main
 
 import (
@@ -6,6 +7,8 @@ import (
 	"errors"
 	"log"
 	"os"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -21,7 +24,21 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(service.New(st, "work", service.Options{Member: tenure.Options{TTL: 30 * time.Second}}).Run(ctx, work))
+	log.Fatal(service.New(st, "work", service.Options{Member: tenure.Options{TTL: 30 * time.Second, Health: health}}).Run(ctx, work))
+}
+
+var hangs atomic.Bool
+
+func health(context.Context) error {
+	if hangs.Load() {
+		return errors.New("no progress")
+	}
+	return nil
+}
+
+func broken() bool {
+	_, err := os.Stat(os.Getenv("BROKEN"))
+	return err == nil
 }
 
 func work(ctx context.Context, _ tenure.Term) error {
@@ -32,8 +49,13 @@ func work(ctx context.Context, _ tenure.Term) error {
 			return nil
 		case <-time.After(10 * time.Second):
 		}
-		if _, err := os.Stat(os.Getenv("BROKEN")); err == nil {
+		if broken() && !slices.Contains(os.Args, "hang") {
 			return errors.New("no broker")
 		}
+		for broken() {
+			hangs.Store(true)
+			time.Sleep(time.Second)
+		}
+		hangs.Store(false)
 	}
 }

@@ -63,7 +63,7 @@ func (f *flags) run(ctx context.Context) error {
 			"give all of them the same TENURE_STORE, or, for a single host, set TENURE_STORE="+cli.Plain(url))
 	}
 	// The agent does not notify systemd, because with --stdio the notification socket belongs to its client.
-	signalled, p, err := member.Start(ctx, &f.Flags, member.Config{Name: name, Unattended: f.Quiet, OnStop: func() {
+	signalled, p, err := member.Start(ctx, &f.Flags, member.Config{Name: name, ForClients: true, Unattended: f.Quiet, OnStop: func() {
 		a.log.Info("stopping", "the agent stops when all its clients have stopped their work")
 	}})
 	if err != nil {

@@ -144,7 +144,9 @@ func (a *writeTrackingStore) timedOutAfterWrite(ctx context.Context, err error) 
 }
 
 func notWithin(leader string, timeout time.Duration) error {
-	return fmt.Errorf("%s has not handed over within %v; the hand-over continues, and \"tenure watch\" shows when it completes", cli.Plain(leader), timeout)
+	return fmt.Errorf("%s has not handed over within %v; the hand-over continues, and \"tenure watch\" shows when it completes. "+
+		"If the leader's work hangs, end its process. \"tenure depose\" also works, but the next leader then starts while that work may still wake up",
+		cli.Plain(leader), timeout)
 }
 
 // possible returns an error if f.to cannot take over, because the transfer would then end the leader's term for nothing.
