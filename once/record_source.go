@@ -37,7 +37,8 @@ type Source struct {
 	// ID is a stable identity for a task whose Name is generated and may change. If the store has a job with this ID, the
 	// task continues that job under its old name.
 	ID string `json:"id,omitempty"`
-	// Digest is a short hash of the task's whole definition. Schedulers warn if they have different digests for the same job.
+	// Digest is a short hash of the task's whole definition. Schedulers warn if they have different digests for the same job, and
+	// if a new job has the digest of a paused job, or of a job that only other replicas in the scope have.
 	Digest string `json:"digest,omitempty"`
 	// Label tells people what a task does if its Name does not, such as "manage.py clearsessions". Metrics show it too.
 	Label string `json:"label,omitempty"`

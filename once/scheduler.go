@@ -20,6 +20,9 @@ import (
 )
 
 // Task describes a job for a [Scheduler] to run.
+//
+// Keep a task's Name. Unless the task has a Source.ID, a new name makes a new job, which has no records and is not paused. During a
+// rollout, both the old and the new job run.
 type Task struct {
 	Name     string // the job's name, unless a scope or Source.ID changes it; see Run.Job
 	Schedule Schedule

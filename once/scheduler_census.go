@@ -23,7 +23,7 @@ import (
 //
 //   - The header has no census. Older releases drop the census on every commit, so they never leave a stale one.
 //   - The replica found fewer unprefixed jobs than the census lists for its scope.
-//   - A task has no job yet, so it may have to adopt one.
+//   - A task has no job yet, so it may have to adopt one, or to warn that it replaces one.
 //   - The replica has no scope, and a replica with a scope may be doing the same work.
 //   - A retired job in any scope is due for deletion.
 //   - The store is a small store. Every read transfers all keys anyway, so its header has no census.
@@ -100,7 +100,8 @@ func (s *scan) suffices(now time.Time) bool {
 		return false
 	}
 	for job, t := range s.tasks {
-		if !isSettled(t, job, s.stored[job]) {
+		mayBeRenamed := t.Source.Digest != "" && isAbsent(s.stored[job]) // warnOfRenames must find the old job
+		if mayBeRenamed || !isSettled(t, job, s.stored[job]) {
 			return false
 		}
 	}

@@ -29,7 +29,12 @@ func (f *fleet) app(host, scope string, lines ...string) *app {
 	var err error
 	a.Scheduler, err = once.NewScheduler(st, once.SchedulerOptions{
 		Host: host, Scope: scope, Member: tenure.Options{TTL: time.Minute},
-		Warn: func(job string, _ error) { a.warnings.add(job) },
+		Warn: func(job string, err error) {
+			a.warnings.add(job)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.warnings = append(f.warnings, err.Error())
+		},
 	})
 	noError(f.t, err)
 	a.set(lines...)

@@ -211,6 +211,7 @@ func (g *reconciler) reconcile(ctx context.Context, lease store.LeaseID) error {
 	g.unprefixed = s.unprefixedOf(g.opts.Scope)
 	g.announced.Store(&own)
 	g.own, g.ownLease = own, lease
+	g.warnOfRenames(s)
 
 	var changes []change
 	put := func(job, key string, value any, lease store.LeaseID, loss string) {

@@ -31,7 +31,7 @@ import (
 //
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go recovers from a store
 // that lost its data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from reading other services' jobs.
-// scheduler_stop.go starts the jobs that were already due at shutdown.
+// scheduler_renames.go warns of renamed jobs, and scheduler_stop.go starts the jobs that were already due at shutdown.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
 const maxAuditReads = 2

@@ -156,7 +156,8 @@ func (p *parser) commands() {
 		j.Command, j.Input = command, input
 		commands, _ := split(j.Command)
 		if lateSettings.MatchString(command + " " + input) {
-			p.warn(j.Line, `"# tenure:" at the end of a line has no effect; put it on a line of its own above the job. Doing so renames the job`)
+			p.warn(j.Line, `"# tenure:" at the end of a line has no effect; put it on a line of its own above the job. `+
+				`A new name makes a new job, so if the job already exists, use the name that "tenure jobs" shows, without the prefix from --name`)
 		}
 		call := onceCall().FindStringSubmatch(j.Command)
 		switch {
