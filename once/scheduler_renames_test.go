@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/once"
 )
 
 // A task is "NAME ID DIGEST". An unnamed crontab line has both, a named line has only a digest, and a typical Go task has neither.
@@ -86,6 +87,19 @@ func TestARevivedJobWarnsIfItMayReplaceAnother(t *testing.T) {
 		f.app("b", "", "tick  1")
 		f.expectJobs("tick[b] tock[a]")
 		f.expectWarning(`"tock", which host "a" still runs`)
+	})
+}
+
+func TestACopyDoesNotWarnWhenTheStoreLosesItsJob(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		b := f.app("b", "", "copy  1")
+		f.expectJobs("copy[b]")
+		f.app("a", "", "php x 1") // this replica creates the second job, and warns
+		f.expectJobs("copy[b] php[a]")
+		noError(t, once.Delete(t.Context(), f.st, "copy"))
+		b.set("copy  1")
+		f.expectJobs("copy[b] php[a]")
+		f.expectWarning(`the new job "php"`)
 	})
 }
 

@@ -105,8 +105,8 @@ func TestCatchingUpWithNewZoneDataWarns(t *testing.T) {
 func TestIsClosest(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC)
-	for minutes, want := range map[time.Duration]bool{-60: false, -31: false, -29: true, 29: true, 31: false, 60: false} {
-		if got := isClosest(Every(time.Hour), at, at.Add(minutes*time.Minute)); got != want {
+	for minutes, want := range map[int]bool{-60: false, -31: false, -29: true, 29: true, 31: false, 60: false} {
+		if got := isClosest(Every(time.Hour), at, at.Add(time.Duration(minutes)*time.Minute)); got != want {
 			t.Errorf("%d minutes from an hourly time: got %v, want %v", minutes, got, want)
 		}
 	}
