@@ -85,8 +85,27 @@ func TestTheCommandLastsUntilItsLastDaemonHasEnded(t *testing.T) {
 	testenv.Check(t, g.Signal(syscall.SIGUSR1))
 	last.read()
 	last.order("exit 3")
-	if exit := awaitEnd(t, g); exit != (Exit{}) {
+	if exit := awaitEnd(t, g); exit != (Exit{DaemonCode: 3}) {
 		t.Errorf("the command has ended with %+v", exit)
+	}
+}
+
+func TestDaemonCodeReportsASignalOnlyIfNobodyAskedForTheEnd(t *testing.T) {
+	for _, asked := range []bool{false, true} {
+		s, g := newStage(t), startGuard(t)
+		main := runWith(t, s, g, Command{Daemons: true})
+		daemon := daemonize(s, main)
+		exitMain(t, g, main)
+		want := 0
+		if asked {
+			g.Stop(time.Hour)
+		} else {
+			want = 128 + int(syscall.SIGKILL)
+			kill(t, daemon.pid, syscall.SIGKILL)
+		}
+		if exit := awaitEnd(t, g); exit.DaemonCode != want {
+			t.Errorf("asked to end: %v; got %+v, want DaemonCode %d", asked, exit, want)
+		}
 	}
 }
 

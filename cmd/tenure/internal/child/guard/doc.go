@@ -71,7 +71,8 @@
 //
 // With [Command].Daemons, every child of the guard belongs to the command, so daemons end like the other descendants. If the main process
 // exits with 0 before it was asked to end, the command continues until its last process has ended, and signals go to the groups of the
-// guard's children. If the main process ends in any other way, the daemons are treated as background jobs.
+// guard's children. [Exit].DaemonCode then says how the last of them ended. If the main process ends in any other way, the daemons are
+// treated as background jobs.
 //
 // If the guard dies, the parent inherits the daemons. It then kills all its children, except those that it started itself, those that it
 // had before the command, and those that it inherited from other guards, such as a hook's daemon.

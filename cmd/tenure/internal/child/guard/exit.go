@@ -53,6 +53,9 @@ type Exit struct {
 	Stop      StopResult
 	// Daemon is the ID of a process that escaped from a Guard's command and is still running, or 0 if none is known.
 	Daemon int `json:",omitempty"`
+	// DaemonCode is the ShellCode of the last daemon, if Command.Daemons kept the command running after its main process, and nobody asked
+	// it to end. Otherwise it is 0.
+	DaemonCode int `json:",omitempty"`
 }
 
 // ShellCode returns the exit code that a shell would report.

@@ -121,7 +121,7 @@ func (p *Pool) note(r report) bool {
 		if pr.frozen {
 			break // killFirst may have suspended processes that the guard has missed, so takeOver ends the command
 		}
-		pr.exit.Killed, pr.exit.Stop, pr.exit.Daemon = r.Killed, r.Stop, r.Daemon
+		pr.exit.Killed, pr.exit.Stop, pr.exit.Daemon, pr.exit.DaemonCode = r.Killed, r.Stop, r.Daemon, r.Code
 		pr.finish()
 	default:
 		return false

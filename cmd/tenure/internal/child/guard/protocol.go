@@ -162,7 +162,7 @@ type report struct {
 	Version  int    `json:"version,omitempty"`  // for opHello
 	Releases bool   `json:"releases,omitempty"` // for opHello; the guard supports opRelease
 	Pid      int    `json:"pid,omitempty"`      // for opStarted
-	Code     int    `json:"code,omitempty"`     // for opExited and opFailed
+	Code     int    `json:"code,omitempty"`     // for opExited and opFailed; for opGone, see Exit.DaemonCode
 	Signal   int    `json:"signal,omitempty"`   // for opExited and opStopped
 	Killed   Reason `json:"killed,omitempty"`   // for opFailed, opKilling, opStopping and opGone
 	Error    string `json:"error,omitempty"`    // for opFailed and opFault

@@ -28,6 +28,7 @@ type group struct {
 	escapes     bool // see Command.Escaped
 	ended       bool
 	daemonized  bool   // the main process exited with 0, and its daemons carry on the work
+	lastDaemon  Exit   // how the latest of those daemons ended
 	held        bool   // suspended by supervisor.holdOverdue
 	left        bool   // opLeft has been reported
 	last        report // how CMD's main process ended
@@ -134,6 +135,14 @@ func (g *group) killReason() Reason {
 		return NotKilled
 	}
 	return g.killed
+}
+
+// daemonCode returns the value for Exit.DaemonCode.
+func (g *group) daemonCode() int {
+	if g.claimed || g.killing {
+		return 0
+	}
+	return g.lastDaemon.ShellCode()
 }
 
 // failure returns an error if the command did not succeed. timeout is the time that it was allowed, for the message.

@@ -35,6 +35,7 @@ const minCheckBackoff, maxCheckBackoff = 50 * time.Millisecond, time.Second
 // checkResult is the outcome of --check-cmd in one term. While CMD runs, only checkService writes to it.
 type checkResult struct {
 	served time.Duration // time from the first successful check to the latest
+	passed bool          // the check has succeeded at least once, or could not be executed
 	failed bool          // the term was ended because the check failed
 }
 
@@ -73,6 +74,7 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 	for {
 		err := r.awaitService(ctx, m, check, notYet)
 		if err == nil {
+			r.term.checked.passed = true
 			if !warned {
 				logSuccess("check", "--check-cmd has succeeded")
 			}

@@ -30,6 +30,7 @@ CMD gets a fencing token in TENURE_TOKEN. The modes are one leader (the default)
 In a hand-over, CMD and its subprocesses get TERM, and are killed after the --grace.
 With --stop-signal TERM, only CMD gets it, so it can wait for its subprocesses.
 If CMD goes into the background, as nginx does by default, add --daemons.
+Add --check-cmd too, so that a daemon's crash counts as a failure.
 
 Each member runs CMD in turn. For a job that must run only once, use "tenure once".`
 

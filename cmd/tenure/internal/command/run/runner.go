@@ -50,8 +50,9 @@ type runner struct {
 
 	commands *guarded.Runner // with shards, runs all commands; the fields below are then unused
 
-	foreground *member.Foreground
-	term       termState
+	foreground   *member.Foreground
+	term         termState
+	restartWatch restartWatch
 }
 
 // run returns the exit code of "tenure run", and an error to report.
@@ -179,6 +180,7 @@ func (r *runner) lead(ctx context.Context, m *tenure.Member) (int, error) {
 	if r.flags.failback != 0 {
 		defer inBackground(ctx, r.failBack)()
 	}
+	defer r.restartWatch.stop()
 	pauses := retry.Backoff{Min: restartMin, Max: restartMax, Jitter: retry.Below}
 	for ; ; r.wait.again() {
 		if err := r.foreground.Prepare(ctx, ownStreams()); err != nil {

@@ -72,12 +72,15 @@ func (r *runner) runTerm(ctx context.Context, t tenure.Term) error {
 	if !r.wait.elected() {
 		return nil // elected too late: --wait-timeout has already expired
 	}
+	r.restartWatch.stop()
 	r.term.begin(t.Token())
 	defer r.term.end()
 	r.label.enter(labelPhase{ctx: ctx, term: t})
 	exit, err := r.execute(ctx, t)
 	r.trial.ended(r.cutShort(t))
 	switch {
+	case err == nil && r.serviceEnded(ctx, exit, t):
+		return r.daemonsEnded(ctx, exit, t)
 	case err == nil:
 		return r.ended(exit, t)
 	case member.EndedByOthers(t.Cause()):
