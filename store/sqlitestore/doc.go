@@ -34,8 +34,8 @@
 // that they run on the same kernel. On older kernels, containers with different boot IDs behave like different hosts.
 //
 // The file system must be local. SQLite coordinates processes through shared memory and file locks, which don't work across hosts on a
-// network file system. Containers must share the file's whole directory. Mounting only the file separates it from its auxiliary files,
-// which corrupts it.
+// network file system. Open accepts such a file system, because one host alone can use it, but [Store.Warning] reports it. Containers must
+// share the file's whole directory. Mounting only the file separates it from its auxiliary files, which corrupts it.
 //
 // # Reading
 //

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
 
+	"github.com/tenure-go/tenure/internal/host/networkfile"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/feed"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -50,6 +53,9 @@ type Store struct {
 	slowRound  time.Duration
 
 	endWithProcess bool
+
+	network      string      // the type of the file system, if other hosts may be able to mount it
+	foreignClock atomic.Bool // the file has been seen with the clock of another host, or of an earlier boot
 
 	// Connection pools. A nil element is a connection that hasn't been opened yet. Close drains the pools.
 	writer, readers, feeder chan *conn
@@ -136,6 +142,7 @@ func (s *Store) start(ctx context.Context, path string) (err error) {
 		return err
 	}
 	s.bell = s.path + bellSuffix
+	s.network = networkSystem(filepath.Dir(s.path))
 	if !s.readOnly {
 		s.queue = newQueue(s.path)
 	}
@@ -181,6 +188,14 @@ func (s *Store) Capabilities() store.Capabilities {
 		MinTTL:        minTTL,
 		PowerLoss:     "the revocation of a lease, which then expires after its TTL; nothing else that was acknowledged",
 	}
+}
+
+// Warning reports that the file is on a file system that other hosts may share, or returns "". See [store.Warning].
+func (s *Store) Warning() string {
+	if s.network == "" {
+		return ""
+	}
+	return networkfile.Warning(s.path, s.network, s.foreignClock.Load())
 }
 
 // Close implements store.Store. It does not delete the database.

@@ -78,7 +78,7 @@ var directions = []struct {
 	{unit: "store/pgstore", may: []string{"internal/secrets/redact", "internal/election/warn", ".", "store", "store/internal", "store/storeurl", "internal/concurrency/batch", "internal/secrets/credentials", "internal/election/errclass", "internal/host/smallfile", "internal/storectx/leasetime", "internal/format/keyspace", "internal/concurrency/retry"},
 		tests: []string{"store/storetest", "store/faultstore", "internal/suites", "cluster", "fence", "shard", "tenuretest"},
 		why:   "like other drivers, and Store.Tx fences a transaction by a term, which a deputy may end"},
-	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/host/kernel", "internal/secrets/credentials", "internal/election/errclass", "internal/host/smallfile", "internal/secrets/redact", "internal/storectx/lazywatch", "internal/concurrency/retry", "internal/concurrency/coldstart"},
+	{unit: "store/*", may: []string{"store", "store/internal", "store/regstore", "store/storeurl", "internal/host/networkfile", "internal/host/kernel", "internal/secrets/credentials", "internal/election/errclass", "internal/host/smallfile", "internal/secrets/redact", "internal/storectx/lazywatch", "internal/concurrency/retry", "internal/concurrency/coldstart"},
 		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/storectx/handlestate", "internal/format/keyspace", "internal/suites", ".", "cluster", "fence", "once", "tenuretest"},
 		why:   "drivers import store, store/regstore and store/storeurl only: they translate, and know neither elections nor each other (their tests hold elections)"},
 	{unit: "internal/election/errclass", may: []string{"store", "internal/election/failover"},

@@ -1,0 +1,5 @@
+//go:build !linux && !darwin
+
+package sqlitestore
+
+func networkSystem(string) string { return "" }
