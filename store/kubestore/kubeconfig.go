@@ -1,6 +1,7 @@
 package kubestore
 
 import (
+	"errors"
 	"fmt"
 	"os"
 
@@ -8,6 +9,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 
+	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
 	"github.com/tenure-go/tenure/internal/secrets/credentials"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/urlparams"
@@ -26,14 +28,14 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 			"set automountServiceAccountToken: true in the pod's spec", store.ErrInvalid, accountDir)
 	}
 	if clientcmd.IsEmptyConfig(err) {
-		return nil, "", fmt.Errorf("%w: kubernetes: there is no kubeconfig, and this process is not in a pod: set KUBECONFIG, or add ?kubeconfig=FILE", store.ErrInvalid)
+		err = errors.New("there is no kubeconfig, and this process is not in a pod: set KUBECONFIG, or add ?kubeconfig=FILE")
 	}
 	namespace = u.namespace
 	if err == nil && namespace == "" {
 		namespace, _, err = loader.Namespace()
 	}
-	if err != nil {
-		return nil, "", fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
+	if err != nil { // the file may be empty for a moment, if it is rewritten at the server's start
+		return nil, "", fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, coldstart.Refusal{Err: err})
 	}
 	if u.cacert != "" {
 		conf.CAFile = u.cacert

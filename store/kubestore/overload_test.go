@@ -5,12 +5,15 @@ package kubestore
 import (
 	"context"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
 )
 
@@ -66,4 +69,24 @@ func TestALateRefusalOfDeleteIsAWarning(t *testing.T) {
 		return strings.Contains(s.Warning(), "deleting") && strings.Contains(s.Warning(), rule)
 	})
 	join(t, s, "a") // a member that has led must be able to join again
+}
+
+func TestWaitingMemberSurvivesARewriteOfItsKubeconfig(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "config")
+	testenv.Check(t, os.WriteFile(file, nil, 0o600))
+	attempts := 0
+	err := store.Await(t.Context(), func(ctx context.Context) (err error) {
+		attempts++
+		switch attempts {
+		case 1:
+			err = store.ErrUnavailable
+		case 2:
+			_, err = OpenURL(ctx, "kube://default/store?kubeconfig="+file)
+		}
+		return err
+	}, nil)
+	if err != nil || attempts != 3 {
+		t.Errorf("got %v after %d attempts", err, attempts)
+	}
 }
