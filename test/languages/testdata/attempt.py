@@ -9,9 +9,10 @@ def clean_up(term):
     term.ended.wait()
 
 
-on_signals(shut_down)
-try:
-    with tenure.lead("cleanup", timeout=0) as term:
-        clean_up(term)
-except tenure.Taken:
-    print("another process leads")
+if __name__ == "__main__":
+    on_signals(shut_down)
+    try:
+        with tenure.lead("cleanup", timeout=0) as term:
+            clean_up(term)
+    except tenure.Taken:
+        print("another process leads")

@@ -7,8 +7,19 @@ import tenure
 from shutdown import on_signals, shut_down
 
 ADDRESS = os.environ["ADDRESS"]
-on_signals(shut_down)
-election = tenure.Election("primary", endpoint=ADDRESS).start()
+
+
+def app(environ, start_response):
+    start_response("200 OK", [])
+    return [where().encode()]
+
+
+def serve():
+    host, port = ADDRESS.split(":")
+    make_server(host, int(port), app).serve_forever()
+
+
+election = tenure.Election("primary", endpoint=ADDRESS)
 
 
 def where():
@@ -18,11 +29,7 @@ def where():
     return leader.endpoint if leader else "unknown"
 
 
-def app(environ, start_response):
-    start_response("200 OK", [])
-    return [where().encode()]
-
-
 if __name__ == "__main__":
-    host, port = ADDRESS.split(":")
-    make_server(host, int(port), app).serve_forever()
+    on_signals(shut_down)
+    election.start()
+    serve()

@@ -11,9 +11,10 @@ def serve() -> None:
         time.sleep(0.2)
 
 
-on_signals(shut_down)
-scheduler = start_scheduler()
-try:
-    serve()
-finally:
-    scheduler.shutdown()  # waits for a running job
+if __name__ == "__main__":
+    on_signals(shut_down)
+    scheduler = start_scheduler()
+    try:
+        serve()
+    finally:
+        scheduler.shutdown()  # waits for a running job

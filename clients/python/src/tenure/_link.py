@@ -12,8 +12,10 @@ import math
 import os
 import shlex
 import socket
+import sys
 import threading
 import time
+import traceback
 from typing import Generic
 
 from . import _agent
@@ -24,6 +26,10 @@ from ._request import Request
 _INSTALL = (
     "install the current version with `go install ./cmd/tenure` in a clone of Tenure,"
     " and put it on PATH or name it in TENURE_BIN"
+)
+_IMPORTED_AGAIN = (
+    "multiprocessing imports this program in another process, and that copy joins too, which can"
+    ' hang a pool of processes: put the call under `if __name__ == "__main__":`'
 )
 _RETRY = ("disconnected", "timeout", "busy", "shutdown")
 _RESTART_PAUSE = 10  # Maximum backoff of an Election after an error that would end other calls.
@@ -59,6 +65,21 @@ def _warn(code: str, message: str) -> None:
         log.warning("tenure: %s", message, extra={"trouble": code})
 
 
+def _is_imported_by_pool() -> bool:
+    """Report whether multiprocessing is importing the caller's module, to prepare a child process.
+
+    A call from the function that the child was given is deliberate, and does not count.
+    """
+    process = sys.modules.get("multiprocessing.process")
+    if not process:
+        return False
+    if getattr(process.current_process(), "_inheriting", False):  # It imports the main file.
+        return True
+    # A worker imports the module of a task's function while it takes the task from its queue.
+    frames = traceback.walk_stack(sys._getframe())
+    return any(f.f_globals.get("__name__") == "multiprocessing.queues" for f, _ in frames)
+
+
 class Link(Generic[T]):
     """One member's connection. A driver calls step() until `closed`. All calls need `lock`."""
 
@@ -90,6 +111,8 @@ class Link(Generic[T]):
         self._accounted_for = False  # The work has started, or was reported as skipped.
         for message in request.warnings:
             _warn("option", message)
+        if self.session.short != "leader" and _is_imported_by_pool():
+            _warn("option", _IMPORTED_AGAIN)
 
     @property
     def forked(self) -> bool:

@@ -1,4 +1,5 @@
 import atexit
+from multiprocessing import current_process
 
 import tenure
 from flask import Flask
@@ -7,7 +8,7 @@ from work import consume, start_scheduler
 
 app = Flask(__name__)
 
-if is_running_from_reloader():
+if is_running_from_reloader() and current_process().name == "MainProcess":
     start_scheduler()
     election = tenure.Election("consumer", consume).start()
     atexit.register(election.stop)
