@@ -34,7 +34,16 @@ const LOOK_MS = 100;
 const OPTIONAL = { heartbeat: ["heartbeat_ms"], peers: ["peer_listen", "peer_advertise", "peer_timeout_ms"] };
 
 /** Formats a thrown value. It avoids String(), which throws for some values. @param {unknown} error */
-const describe = (error) => (isError(error) ? `${error.name}: ${error.message}` : inspect(error)).slice(0, MAX_ERROR);
+const format = (error) => (isError(error) ? `${error.name}: ${error.message}` : inspect(error));
+
+/**
+ * Returns the text for the record of a failure. The message of an AggregateError says nothing of its errors, so theirs follow.
+ * @param {unknown} error
+ */
+function describe(error) {
+  const inner = error instanceof AggregateError && Array.isArray(error.errors) ? error.errors.map(format) : [];
+  return [format(error), ...new Set(inner)].join("; ").slice(0, MAX_ERROR);
+}
 
 /**
  * @typedef {{value: any} | {error: unknown}} Outcome

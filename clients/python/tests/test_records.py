@@ -1,11 +1,27 @@
-"""A store that is busy costs a job neither its run nor its result."""
+"""The record of a job has its result, even if the store is busy."""
 
 from __future__ import annotations
+
+import sys
+import unittest
 
 from test_agent import Case
 
 
 class RecordTest(Case):
+    @unittest.skipIf(sys.version_info < (3, 11), "ExceptionGroup needs Python 3.11")
+    def test_the_record_names_the_errors_in_a_group(self) -> None:
+        output = self.python("""
+            def work(term):
+                inner = ExceptionGroup("inner", [OSError("full"), OSError("full")])
+                raise ExceptionGroup("steps", [inner, KeyError(1)])
+            try:
+                tenure.once("job", "@yearly", work, retry="never")
+            except ExceptionGroup:
+                print(tenure.once("job", "@yearly", work, retry="never").message)
+            """)
+        self.assertIn("steps (2 sub-exceptions): OSError: full; KeyError: 1", output)
+
     def test_a_program_that_stops_waits_until_the_store_has_the_result(self) -> None:
         output = self.python("""
             import sqlite3

@@ -15,6 +15,7 @@ user's work function), and finally finished. It can end in any of these states. 
 
 from __future__ import annotations
 
+import builtins
 import json
 import math
 import os
@@ -45,6 +46,30 @@ _OPTIONAL = {
     "peers": ["peer_listen", "peer_advertise", "peer_timeout_ms"],
 }
 _BOOTTIME: int | None = getattr(time, "CLOCK_BOOTTIME", None)
+_GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # Since Python 3.11.
+_MAX_INNER = 100  # The record of a failure looks at this many of the errors in a group.
+
+
+def _describe(err: BaseException) -> str:
+    """Return the text for the record of a failure.
+
+    An ExceptionGroup only says how many errors it holds, so its text is followed by theirs.
+    """
+
+    def text(err: BaseException) -> str:
+        return "".join(traceback.format_exception_only(type(err), err)).strip()
+
+    if not isinstance(err, _GROUP):
+        return text(err)
+    inner: list[str] = []
+    pending: list[Any] = [err]
+    while pending and len(inner) < _MAX_INNER:
+        one = pending.pop()
+        if isinstance(one, _GROUP):
+            pending.extend(reversed(one.exceptions))
+        else:
+            inner.append(text(one))
+    return f"{text(err)}: {'; '.join(dict.fromkeys(inner))}"
 
 
 class Error(Exception):
@@ -180,8 +205,7 @@ class BaseTerm:
         self._completed = True
         succeeded = isinstance(err, SystemExit) and err.code in (None, 0)
         if err is not None and not succeeded:
-            text = traceback.format_exception_only(type(err), err)
-            self._error = "".join(text).strip()[:MAX_ERROR]
+            self._error = _describe(err)[:MAX_ERROR]
             self._failed = self._why() is None
 
     def _signal(self) -> None:
