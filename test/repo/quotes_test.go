@@ -22,6 +22,24 @@ func TestThePageForOperatorsQuotesTheTestedManifest(t *testing.T) {
 	checkQuotes(t, "docs/coming-from/controller-runtime.md")
 }
 
+// A pool of processes imports the main file again, so a call at its top level would join as another member.
+func TestPythonExamplesStartNothingWhenTheyAreImported(t *testing.T) {
+	t.Parallel()
+	block := regexp.MustCompile("(?ms)^```python\n(.*?)^```$")
+	topLevel := regexp.MustCompile(`(?m)^(try:|with |for |\w[\w.]*\(|\w+ = .*start\w*\().*`)
+	for _, path := range []string{"clients/python/README.md", "docs/guide/any-language.md", "docs/guide/frameworks.md"} {
+		page, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range block.FindAllStringSubmatch(string(page), -1) {
+			if line := topLevel.FindString(m[1]); line != "" {
+				t.Errorf(`%s: put %q under if __name__ == "__main__":`, path, line)
+			}
+		}
+	}
+}
+
 func checkQuotes(t *testing.T, path string) {
 	t.Helper()
 	page, err := os.ReadFile(path)
