@@ -78,11 +78,12 @@ func (c Callbacks) Run(ctx context.Context, m *Member, election string, opts Lea
 // keeps the result of v.Leader up to date.
 func (c Callbacks) Observe(ctx context.Context, v *View) error {
 	var panicked error
+	log := func(err error, stack []byte) { warn.Panic(nil, err, stack, "election", v.election) } // a View has no Logger
 	err := v.follow(ctx, func(ev Event) bool {
 		if c.LeaderChanged == nil {
 			return true
 		}
-		err := catchPanic(func() { c.LeaderChanged(ev) })
+		err := catchAndLog(log, func() { c.LeaderChanged(ev) })
 		if err != nil && c.Error == nil {
 			panicked = v.fail("observe", err)
 			return false
@@ -168,7 +169,7 @@ func (r *run) observe(ctx context.Context, m *Member, election string) {
 	}
 	err := NewView(m.st, election).follow(ctx, func(ev Event) bool {
 		r.sequencer.report(ctx, ev, func() {
-			if err := catchPanic(func() { r.LeaderChanged(ev) }); err != nil {
+			if err := catchAndLog(m.panicLog("election", election), func() { r.LeaderChanged(ev) }); err != nil {
 				trouble(err)
 			}
 		})

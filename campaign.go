@@ -195,7 +195,8 @@ func (m *Member) addCandidacy(ctx context.Context, c *candidacy) (*candidacy, er
 	}
 	c.opts.If = slices.Clone(c.opts.If)
 	if p := c.opts.Policy; p != nil {
-		if may, _ := mayCampaign(p, m.identity()); may != Yes { // followPolicy asks again, and reports any error
+		log := m.panicLog("election", c.election)
+		if may, _ := mayCampaign(p, m.identity(), log); may != Yes { // followPolicy asks again, and reports any error
 			c.ineligible = ErrIneligible
 		}
 	}

@@ -48,7 +48,7 @@ func (l *Leadership) confirm(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
 	var err error
-	if panicked := catchPanic(func() { err = l.c.opts.Confirm(asking, l) }); panicked != nil {
+	if panicked := catchAndLog(l.s.m.panicLog("election", l.c.election), func() { err = l.c.opts.Confirm(asking, l) }); panicked != nil {
 		err = panicked
 	}
 	if err == nil {

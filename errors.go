@@ -102,7 +102,7 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return e.Err }
 
 // PanicError reports that a user-supplied function, such as the one given to Lead, panicked or called runtime.Goexit. Value is nil after a
-// Goexit.
+// Goexit. Tenure logs the stack when it recovers the panic, so the text of the error leaves it out.
 type PanicError struct {
 	Value any
 	Stack []byte
@@ -121,9 +121,12 @@ func (e *PanicError) Unwrap() error {
 	return err
 }
 
-// catchPanic calls a user's function and returns its panic as an error.
-func catchPanic(f func()) error {
-	return panics.Catch[PanicError](func() error { f(); return nil })
+// catchPanic is catchAndLog without a log.
+func catchPanic(f func()) error { return catchAndLog(nil, f) }
+
+// catchAndLog calls a user's function. If that panics, it passes the panic to log, and returns it as an error.
+func catchAndLog(log panics.Log, f func()) error {
+	return panics.CatchAndLog[PanicError](func() error { f(); return nil }, log)
 }
 
 func invalid(format string, args ...any) error {

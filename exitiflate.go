@@ -91,13 +91,13 @@ func (l *Leadership) vacateForExit(drain time.Duration) {
 	}
 	tx := protocol.Depose(l.c.election, &seat, vacancy, keyspace.Order{By: m.opts.ID, Why: why + ", so its process exits"})
 	tx = protocol.RequireCopy(tx, &store.Entry{Key: keyspace.TermKey(keyspace.SessionID(l.s.lease.ID), l.c.election), Modified: l.token})
-	within(min(vacancy/2, l.protectedFor()), func(ctx context.Context) { _, _ = m.st.Commit(ctx, tx) })
+	m.within(min(vacancy/2, l.protectedFor()), func(ctx context.Context) { _, _ = m.st.Commit(ctx, tx) })
 	l.exit(slog.LevelWarn, why, min(vacancy, m.opts.stopMargin())/4) // only a warning, because some programs end every term this way
 }
 
 // exit logs the reason and exits the process. It logs directly, because a slow callback may be blocking the notification queue.
 func (l *Leadership) exit(level slog.Level, why string, limit time.Duration) {
-	within(limit, func(ctx context.Context) {
+	l.s.m.within(limit, func(ctx context.Context) {
 		l.s.m.opts.Logger.Log(ctx, level, "the process exits, because its work is still running after its term ended",
 			"election", l.c.election, "member", l.Member(), "token", l.token, "cause", l.Cause(), "reason", why)
 	})
@@ -105,12 +105,12 @@ func (l *Leadership) exit(level slog.Level, why string, limit time.Duration) {
 }
 
 // within runs f and waits for at most limit, even if f ignores its context. The goroutine may leak, but the process is about to exit.
-func within(limit time.Duration, f func(context.Context)) {
+func (m *Member) within(limit time.Duration, f func(context.Context)) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	go func() {
 		defer cancel()
-		_ = catchPanic(func() { f(ctx) }) // ignore a panic, because the process is about to exit
+		_ = catchAndLog(m.logPanic, func() { f(ctx) }) // only log a panic, because the process is about to exit
 	}()
 	<-ctx.Done()
 }

@@ -53,7 +53,7 @@ func (m *Member) limited(check func(context.Context) error) func(context.Context
 	return func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, m.healthLimit())
 		defer cancel()
-		if panicked := catchPanic(func() { err = check(ctx) }); panicked != nil || err != nil {
+		if panicked := catchAndLog(m.panicLog(), func() { err = check(ctx) }); panicked != nil || err != nil {
 			return errors.Join(panicked, err)
 		}
 		return ctx.Err()

@@ -268,8 +268,8 @@ func (l *Leadership) stop(cause error) outcome {
 }
 
 // call runs f and passes f's error to the callback in the last argument. A panic or a runtime.Goexit is passed on as a *PanicError.
-func call(ctx context.Context, t Term, f func(context.Context, Term) error, then func(error)) {
-	panics.Report[PanicError](func() error { return f(ctx, t) }, then)
+func call(ctx context.Context, l *Leadership, f func(context.Context, Term) error, then func(error)) {
+	panics.Report[PanicError](func() error { return f(ctx, l) }, l.s.m.panicLog("election", l.c.election), then)
 }
 
 // failed reports that a function has failed and will be called again.

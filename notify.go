@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -21,6 +22,18 @@ func (m *Member) logWarning(message string, args ...any) {
 	m.notify(func() { m.opts.Logger.Warn(message, append(args, "member", m.opts.ID)...) })
 }
 
+// panicLog returns a log that queues a panic's stack for the Logger, with args as attributes.
+func (m *Member) panicLog(args ...any) panics.Log {
+	return func(err error, stack []byte) {
+		m.notify(func() { warn.Panic(m.opts.Logger, err, stack, append([]any{"member", m.opts.ID}, args...)...) })
+	}
+}
+
+// logPanic logs a panic's stack immediately. It is for the notifier itself, and for callers that cannot wait for it.
+func (m *Member) logPanic(err error, stack []byte) {
+	warn.Panic(m.opts.Logger, err, stack, "member", m.opts.ID)
+}
+
 // runNotification calls a queued function.
 func (m *Member) runNotification(f func()) {
 	if m.relay != nil {
@@ -32,7 +45,7 @@ func (m *Member) runNotification(f func()) {
 
 // runCallback calls f, and reports it if f panics.
 func (m *Member) runCallback(f func()) {
-	if err := catchPanic(f); err != nil {
+	if err := catchAndLog(m.logPanic, f); err != nil {
 		m.panicked(err)
 	}
 }
@@ -42,7 +55,7 @@ func (m *Member) runCallback(f func()) {
 func (m *Member) panicked(err error) {
 	_ = catchPanic(func() { m.opts.Logger.Error("a callback panicked", "member", m.opts.ID, "error", err) })
 	if f := m.opts.Trace.Trouble; f != nil {
-		_ = catchPanic(func() { f("", warn.RequestCallback, err) })
+		_ = catchAndLog(m.logPanic, func() { f("", warn.RequestCallback, err) })
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
@@ -73,7 +74,7 @@ func (m *Member) followPolicy(ctx context.Context, c *candidacy, policy Policy) 
 	defer ticker.Stop()
 	p := policyState{m: m, c: c, policy: policy, self: m.identity()}
 	var changed <-chan struct{}
-	if err := catchPanic(func() { changed = policy.Changed() }); err != nil {
+	if err := catchAndLog(p.panicLog(), func() { changed = policy.Changed() }); err != nil {
 		m.trouble(c.election, warn.RequestAskPolicy, err)
 	}
 	for {
@@ -129,12 +130,12 @@ type policyState struct {
 
 // ask consults the policy about this member and about the current leader. It updates this member's eligibility, and may depose the leader.
 func (p *policyState) ask(ctx context.Context) {
-	should, err := mayCampaign(p.policy, p.self)
+	should, err := mayCampaign(p.policy, p.self, p.panicLog())
 	p.m.setIneligible(p.c, &p.c.ineligible, p.verdict(should))
 	valid := Yes
 	if p.leader.Token != 0 && p.leader.Member != p.self.Member {
 		var panicked error
-		valid, panicked = verdictOf(p.policy.IsValidLeader, Identity{p.leader.Member, p.leader.Endpoint})
+		valid, panicked = verdictOf(p.policy.IsValidLeader, Identity{p.leader.Member, p.leader.Endpoint}, p.panicLog())
 		err = errors.Join(err, panicked)
 	}
 	if err != nil {
@@ -157,16 +158,18 @@ func (p *policyState) ask(ctx context.Context) {
 	}
 }
 
+func (p *policyState) panicLog() panics.Log { return p.m.panicLog("election", p.c.election) }
+
 func (m *Member) identity() Identity { return Identity{m.opts.ID, m.opts.Endpoint} }
 
 // mayCampaign asks a policy whether this member should campaign. The answer is also No if the member would not be a valid leader, because
 // it would only be deposed again.
-func mayCampaign(p Policy, self Identity) (Verdict, error) {
-	should, err := verdictOf(p.ShouldCampaign, self)
+func mayCampaign(p Policy, self Identity, log panics.Log) (Verdict, error) {
+	should, err := verdictOf(p.ShouldCampaign, self, log)
 	if should == No || err != nil {
 		return should, err
 	}
-	valid, err := verdictOf(p.IsValidLeader, self)
+	valid, err := verdictOf(p.IsValidLeader, self, log)
 	if valid == No {
 		return No, nil
 	}
@@ -174,8 +177,8 @@ func mayCampaign(p Policy, self Identity) (Verdict, error) {
 }
 
 // verdictOf calls a method of a policy. If that panics, the verdict is Unknown.
-func verdictOf(ask func(Identity) Verdict, of Identity) (v Verdict, err error) {
-	err = catchPanic(func() { v = ask(of) })
+func verdictOf(ask func(Identity) Verdict, of Identity, log panics.Log) (v Verdict, err error) {
+	err = catchAndLog(log, func() { v = ask(of) })
 	return v, err
 }
 

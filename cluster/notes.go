@@ -4,7 +4,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/inbox"
+	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
 
@@ -24,8 +26,21 @@ func newNotes(opts Options) *notes {
 }
 
 func (n *notes) call(f func()) {
-	if err := guarded(func() error { f(); return nil }); err != nil {
+	if err := n.guarded(f); err != nil {
 		n.panicked(err)
+	}
+}
+
+// guarded calls a callback or the log handler. If that panics, it logs the stack, and returns the panic as an error.
+func (n *notes) guarded(f func()) error {
+	log := func(err error, stack []byte) { warn.Panic(n.opts.Logger, err, stack) }
+	return panics.CatchAndLog[tenure.PanicError](func() error { f(); return nil }, log)
+}
+
+// panicLog returns a log that queues the stack of a routine's panic.
+func (n *notes) panicLog(role Role) panics.Log {
+	return func(err error, stack []byte) {
+		n.queue.Put(func() { warn.Panic(n.opts.Logger, err, stack, "role", role) })
 	}
 }
 
@@ -38,9 +53,9 @@ func (n *notes) close() {
 // panicked reports a panic in a callback or in the log handler. It tries both the log and Trace.Trouble, because either one may be what
 // panicked.
 func (n *notes) panicked(err error) {
-	_ = guarded(func() error { n.opts.Logger.Error("a callback panicked", "error", err); return nil })
+	_ = n.guarded(func() { n.opts.Logger.Error("a callback panicked", "error", err) })
 	if f := n.opts.Trace.Trouble; f != nil {
-		_ = guarded(func() error { f("callback", err); return nil })
+		_ = n.guarded(func() { f("callback", err) })
 	}
 }
 

@@ -198,14 +198,10 @@ func (s *roles) turn(ctx context.Context) (bool, error) {
 // released only when the routine returns.
 func (s *roles) call(ctx context.Context, role Role, routine func(context.Context) error) error {
 	result := make(chan error, 1)
-	go func() {
-		err := error(&tenure.PanicError{}) // the result if the routine calls runtime.Goexit
-		defer func() {
-			result <- err
-			s.r.n.turn <- struct{}{}
-		}()
-		err = guarded(func() error { return routine(ctx) })
-	}()
+	go panics.Report[tenure.PanicError](func() error { return routine(ctx) }, s.r.notes.panicLog(role), func(err error) {
+		result <- err
+		s.r.n.turn <- struct{}{}
+	})
 	select {
 	case err := <-result:
 		return err
@@ -257,6 +253,3 @@ func (s *roles) drain(release func() error) error {
 	<-drained
 	return err
 }
-
-// guarded calls a user-supplied function, and turns a panic into an error.
-func guarded(f func() error) error { return panics.Catch[tenure.PanicError](f) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -25,6 +26,7 @@ type logger struct {
 
 // fatalState records why etcd cannot continue. Only the first error is kept.
 type fatalState struct {
+	log  *slog.Logger
 	once sync.Once
 	ch   chan struct{} // closed when err is set
 	err  error
@@ -34,7 +36,9 @@ type fatalState struct {
 	removed atomic.Bool
 }
 
-func newFatalState() *fatalState { return &fatalState{ch: make(chan struct{})} }
+func newFatalState(log *slog.Logger) *fatalState {
+	return &fatalState{log: log, ch: make(chan struct{})}
+}
 
 func (f *fatalState) set(err error) {
 	f.once.Do(func() {
@@ -50,6 +54,7 @@ func (f *fatalState) catch(call func() error) error {
 	go func() {
 		defer func() {
 			if p := recover(); p != nil {
+				f.log.Error("etcd has panicked", "error", p, "stack", string(debug.Stack()))
 				f.set(fmt.Errorf("etcd: %v", p))
 			}
 		}()

@@ -84,7 +84,7 @@ func (d *dir) restore(conf Config, file, backup string) error {
 	if err := errors.Join(d.checkEmpty(), os.RemoveAll(part.path)); err != nil {
 		return err
 	}
-	fatal := newFatalState()
+	fatal := newFatalState(conf.Logger)
 	err := fatal.catch(func() error {
 		return snapshot.NewV3(newLogger(conf.Logger, fatal)).Restore(snapshot.RestoreConfig{
 			SnapshotPath: file, OutputDataDir: part.path, RevisionBump: revisionBump, MarkCompacted: true,

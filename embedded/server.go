@@ -92,7 +92,7 @@ func Start(ctx context.Context, conf Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{conf: conf, dir: d, fatal: newFatalState()}
+	s := &Server{conf: conf, dir: d, fatal: newFatalState(conf.Logger)}
 	s.beside = newBeside(s)
 	s.pending.Store(d.marker.Backup != "")
 	s.ctx, s.end = context.WithCancelCause(context.Background())

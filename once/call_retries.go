@@ -228,10 +228,10 @@ func (c *call) callFinished(ctx context.Context, at place, r Record) {
 		defer cancel()
 		_ = c.amend(ctx, at, r, func(stored Record) Record { return stored.withNote(storedText(note)) }) // the failure is also logged
 	}
-	if err := panics.Catch[tenure.PanicError](func() error {
+	if err := panics.CatchAndLog[tenure.PanicError](func() error {
 		c.opts.Finished(memberapi.WithRunInfo(ctx, memberapi.RunInfo{Show: show}), r)
 		return nil
-	}); err != nil {
+	}, panicLog(c.opts.Member, c.job)); err != nil {
 		c.warn(fmt.Errorf("the Finished callback failed for %s: %w", stamp(at.at), err))
 		show("the function Finished has panicked")
 	}

@@ -133,7 +133,7 @@ func (t *turn) callWork(ctx context.Context, r Record) (Record, memberapi.End) {
 		defer cancel()
 	}
 	run := Run{At: t.at, Term: t.term, Job: t.job, Try: r.Tries, note: new(atomic.Pointer[string])}
-	end := memberapi.EndOf(panics.Catch[tenure.PanicError](func() error { return t.work(ctx, run) }))
+	end := memberapi.EndOf(panics.CatchAndLog[tenure.PanicError](func() error { return t.work(ctx, run) }, panicLog(t.opts.Member, t.job)))
 	if text := run.note.Load(); text != nil {
 		r.Note = shorten(*text)
 	}

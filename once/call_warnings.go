@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
@@ -16,6 +17,11 @@ func (c *call) warn(err error) {
 	default:
 		logProblem(c.opts.Member, c.job, err)
 	}
+}
+
+// panicLog returns the log for the panics of a job's functions. The stack goes to the member's Logger even if a Warn function is set.
+func panicLog(member tenure.Options, job string) panics.Log {
+	return func(err error, stack []byte) { warn.Panic(member.Logger, err, stack, "job", job, "member", member.ID) }
 }
 
 // logProblem logs a warning. It is used when no Warn function is set.

@@ -134,5 +134,8 @@ func (l *Leadership) outcome(result <-chan error) error {
 
 // call runs work and sends its error on result, even if work panics or calls runtime.Goexit.
 func call(l *Leadership, work func(context.Context, tenure.Term) error, result chan<- error) {
-	panics.Report[tenure.PanicError](func() error { return work(l.ctx, l) }, func(err error) { result <- err })
+	log := func(err error, stack []byte) {
+		warn.Panic(l.e.opts.Logger, err, stack, "server", l.e.id, "token", l.token)
+	}
+	panics.Report[tenure.PanicError](func() error { return work(l.ctx, l) }, log, func(err error) { result <- err })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime"
 	"strings"
 	"sync"
@@ -497,4 +498,13 @@ func TestAnElectorWithAnotherIDThanItsRaftIsRefused(t *testing.T) {
 			t.Error("leads as another")
 		}
 	})
+}
+
+func TestLeadLogsTheStackOfAPanic(t *testing.T) {
+	var out strings.Builder
+	l := &Leadership{e: &Elector{opts: Options{Logger: slog.New(slog.NewTextHandler(&out, nil))}}}
+	call(l, func(context.Context, tenure.Term) error { panic("oh") }, make(chan error, 1))
+	if n := strings.Count(out.String(), t.Name()+".func1"); n != 1 {
+		t.Errorf("the log has the stack %d times:\n%s", n, &out)
+	}
 }

@@ -81,7 +81,7 @@ func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early b
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	done := make(chan struct{})
-	go panics.Report[tenure.PanicError](func() error { return h.work(ctx, t) }, func(result error) {
+	go panics.Report[tenure.PanicError](func() error { return h.work(ctx, t) }, h.PanicLog("group", h.group, "shard", t.name), func(result error) {
 		early, err = t.ctx.Err() == nil, result
 		close(done)
 	})

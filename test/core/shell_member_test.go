@@ -109,7 +109,7 @@ func (m *shellMember) Handle(_ context.Context, r slog.Record) error {
 	case "working without the store", "the outage is over", "the store may have lost an order",
 		"the store is unavailable", "the store keeps refusing requests", "the store is available again", "the store accepts requests again",
 		"joined again", "leads again", "the member id is free; joined", "the term was renewed in time", "the late work has returned",
-		"new work waits, because the store may have forgotten a leader", "the wait is over",
+		"new work waits, because the store may have forgotten a leader", "the wait is over", "recovered from a panic",
 		"the work goes on after its term was lost, perhaps beside the next leader; make it return when its context ends, or exit":
 		return nil // they have no callback of their own
 	}

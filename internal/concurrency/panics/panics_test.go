@@ -36,7 +36,7 @@ func TestCatchReturnsAPanicWithItsStack(t *testing.T) {
 
 func TestReportSeesTheEndOfTheGoroutine(t *testing.T) {
 	result := make(chan error)
-	go panics.Report[panicError](func() error { runtime.Goexit(); return nil }, func(err error) { result <- err })
+	go panics.Report[panicError](func() error { runtime.Goexit(); return nil }, nil, func(err error) { result <- err })
 	err := <-result
 	if p, ok := errors.AsType[*panicError](err); !ok || p.Value != nil {
 		t.Errorf("got %#v, want an error without a value", err)

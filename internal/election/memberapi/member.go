@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/election/storedown"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/election/writeorder"
@@ -23,6 +24,8 @@ type Member struct {
 	Notify func(f func())
 	// Warn logs a warning.
 	Warn func(message string, args ...any)
+	// PanicLog returns a log for recovered panics, whose lines have args as attributes.
+	PanicLog func(args ...any) panics.Log
 	// Trouble, Failed and Overran call the corresponding callbacks of the member's Trace.
 	Trouble func(election, request string, err error)
 	Failed  func(election string, token store.Revision, err error)

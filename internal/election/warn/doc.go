@@ -8,6 +8,7 @@
 //	orders.go        messages about pauses and drains, including lost ones
 //	term.go          messages at the end of a term
 //	requests.go      the request names passed to tenure.Trace.Trouble
+//	panics.go        logs the stack of a recovered panic
 //	repeats.go       suppresses repeated log lines
 //	logger.go        the default logger
 package warn

@@ -54,7 +54,7 @@ func (w *Writer) attempt(ctx context.Context, c call, tx store.Tx, record func(s
 	go panics.Report[panicError](func() (err error) {
 		res, err = w.st.Commit(detached, tx)
 		return err
-	}, func(result error) {
+	}, nil, func(result error) {
 		err = result
 		if err == nil {
 			w.answered(time.Since(sent))

@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"fmt"
-	"log/slog"
 	"os"
 	"time"
 	"unicode/utf8"
@@ -150,8 +149,8 @@ func (f *Flags) Options(id string, traces ...*tenure.Trace) tenure.Options {
 	return tenure.Options{
 		ID: id, Endpoint: f.Endpoint, TTL: f.TTL, Heartbeat: f.Heartbeat, History: true, RefusalLimit: RefusalLimit, Trace: tenure.MultiTrace(traces...),
 		PeerListen: f.Peers.Listen, PeerAdvertise: f.Peers.Advertise, PeerTimeout: f.Peers.Timeout,
-		Logger:          slog.New(slog.DiscardHandler), // events are logged through the trace instead
-		OutlivesProcess: true,                          // children and clients may keep working after this process dies
+		Logger:          memberlog.Panics,
+		OutlivesProcess: true, // children and clients may keep working after this process dies
 	}
 }
 
