@@ -255,14 +255,14 @@ func storedCause(l *Leadership) string {
 		return redact.Failure(noted)
 	}
 	ending, ordered := history.Other, false
-	_ = catchPanic(func() { // the cause may be a user's error, whose methods can panic
+	_ = catchAndLog(l.s.m.panicLog(), func() { // the cause may be a user's error, whose methods can panic
 		ending = endingOf(cause)
 		ordered = ending == history.HandedOver || ending == history.Lost && errors.Is(cause, ErrDeposed)
 	})
 	if ordered { // not redacted, because readers need the exact member ID, and an operator's reason may link to a ticket
-		return history.Cause(ending, errorText(cause))
+		return history.Cause(ending, errorText(l, cause))
 	}
-	return history.Cause(ending, redact.Failure(errorText(cause)))
+	return history.Cause(ending, redact.Failure(errorText(l, cause)))
 }
 
 // notedCause returns a more specific cause to record instead of "resigned", such as the function's error, or "" if there is none.
@@ -273,11 +273,11 @@ func notedCause(l *Leadership) string {
 	}
 	// Cancellation is not a failure. During shutdown, the function may be using another context that ends just before Lead's context.
 	cancelled := false
-	_ = catchPanic(func() { cancelled = errors.Is(*failure, context.Canceled) }) // a user's error can panic in Is or Unwrap
+	_ = catchAndLog(l.s.m.panicLog(), func() { cancelled = errors.Is(*failure, context.Canceled) }) // a user's error can panic in Is or Unwrap
 	if cancelled {
 		return ""
 	}
-	return history.Cause(history.CommandFailed, errorText(*failure))
+	return history.Cause(history.CommandFailed, errorText(l, *failure))
 }
 
 // endingOf classifies the cause of a term's end. The first two causes can wrap any other error, so they come first.
@@ -298,8 +298,8 @@ func endingOf(cause error) history.Ending {
 }
 
 // errorText returns cause.Error(). The error may come from user code, so if that call panics, it returns the panic's text.
-func errorText(cause error) (text string) {
-	if err := catchPanic(func() { text = cause.Error() }); err != nil {
+func errorText(l *Leadership, cause error) (text string) {
+	if err := catchAndLog(l.s.m.panicLog(), func() { text = cause.Error() }); err != nil {
 		return err.Error()
 	}
 	return text

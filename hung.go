@@ -22,7 +22,7 @@ func (l *Leadership) reportIfHung(drain time.Duration) (returned func()) {
 		return func() {}
 	}
 	wait := max(drain, hungAfter)
-	_ = catchPanic(func() { // the cause may be a user's error, whose methods can panic
+	_ = catchAndLog(l.s.m.panicLog(), func() { // the cause may be a user's error, whose methods can panic
 		if errors.Is(l.Cause(), ErrUnhealthy) {
 			wait = drain
 		}

@@ -134,10 +134,10 @@ func (a *auditor) check(t Task, d possibleMiss) bool {
 	if len(m.Times) == 0 || t.Missed == nil {
 		return resolved
 	}
-	if err := panics.Catch[tenure.PanicError](func() error {
+	if err := panics.CatchAndLog[tenure.PanicError](func() error {
 		t.Missed(context.WithoutCancel(a.r.stop), m)
 		return nil
-	}); err != nil {
+	}, panicLog(a.r.opts.Member, a.job)); err != nil {
 		a.r.warn(a.job, fmt.Errorf("the Task.Missed callback failed: %w", err))
 	}
 	return resolved
