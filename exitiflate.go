@@ -84,6 +84,7 @@ func (l *Leadership) protectedFor() time.Duration {
 // fails, the successor waits for the lease to expire.
 func (l *Leadership) vacateForExit(drain time.Duration) {
 	m, why := l.s.m, fmt.Sprintf("the work has not stopped within %v", drain)
+	l.recordedEnd.Store(nil) // the history must keep the term's own cause, and not this depose
 	vacancy := min(exitVacancy, l.s.lease.TTL)
 	seat := store.Entry{
 		Key: keyspace.SeatKey(l.c.election), Modified: l.token, Lease: l.s.lease.ID,

@@ -15,7 +15,8 @@ import (
 const hungAfter = 15 * time.Minute
 
 // reportIfHung reports the work of a term that has just ended, unless the returned function is called in time. That function also withdraws
-// the report. If a health check has ended the term, the program itself says that it is stuck, so only the drain timeout applies.
+// the report. If a health check has ended the term, the program itself says that it is stuck, so only its drain timeout applies. Jobs and
+// callers of Campaign cannot choose that timeout, so they always get hungAfter.
 func (l *Leadership) reportIfHung(drain time.Duration) (returned func()) {
 	m, ended := l.s.m, time.Now()
 	if m.ownReports || l.c.ofGroup {
@@ -23,7 +24,7 @@ func (l *Leadership) reportIfHung(drain time.Duration) (returned func()) {
 	}
 	wait := max(drain, hungAfter)
 	_ = catchAndLog(l.s.m.panicLog(), func() { // the cause may be a user's error, whose methods can panic
-		if errors.Is(l.Cause(), ErrUnhealthy) {
+		if l.c.managed && !m.forJobs && errors.Is(l.Cause(), ErrUnhealthy) {
 			wait = drain
 		}
 	})

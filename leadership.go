@@ -153,8 +153,9 @@ func (l *Leadership) resignTo(cause error, to protocol.Nominee) {
 
 // drained tells the protocol that the work has stopped, so that leadership can be handed over.
 func (l *Leadership) drained() {
-	l.released.Store(true)
-	l.s.m.history.stopped(l)
+	if !l.released.Swap(true) { // a deferred Resign may come long after the work has stopped
+		l.s.m.history.stopped(l)
+	}
 	l.markStopped()
 	l.s.inbox.Put(protocol.Stopped{Election: l.c.election, Token: l.token})
 }

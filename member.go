@@ -27,6 +27,7 @@ type Member struct {
 	instance      string // random value that distinguishes this Member from others with the same ID
 	host          string // the host whose drain applies to this member, or "" for none
 	about         keyspace.About
+	forJobs       bool               // see memberapi.Join
 	ownReports    bool               // see memberapi.Join
 	unstopped     unstopped.Reporter // see hung.go
 	notifications *inbox.Inbox[func()]
@@ -108,7 +109,8 @@ func join(ctx context.Context, st store.Store, opts Options, private memberapi.J
 		return nil, err
 	}
 	m := newMember(st, opts)
-	m.host, m.about, m.relay, m.ownReports = hostOfMember(private.ForJobs), private.About, private.Relay, private.OwnReports
+	m.host, m.about, m.relay = hostOfMember(private.ForJobs), private.About, private.Relay
+	m.forJobs, m.ownReports = private.ForJobs, private.OwnReports
 	m.unstopped.SetStore(st)
 	if err := m.start(ctx); err != nil {
 		return nil, err

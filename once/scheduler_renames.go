@@ -42,7 +42,7 @@ func (g *reconciler) warnOfRenames(s *scan) {
 			g.warnOnce(twin, "replaces "+old, fmt.Errorf("the new job %q has the same command as the paused job %q, but is not paused; "+
 				"if it must not run either, pause it too", twin, old))
 		case k.paused && removed:
-			g.warnOnce(old, "replaced", fmt.Errorf("this host no longer has the paused job %q, and adds %s; a new job is not paused, "+
+			g.warnOnce(old, "replaced", fmt.Errorf("this host does not have the paused job %q, and adds %s; a new job is not paused, "+
 				"so if it replaces the paused job and must not run either, pause it too", old, describeNewJobs(created)))
 		case twin != "" && sameScope:
 			if hosts := hostsWith(s.peers, old); hosts != nil {

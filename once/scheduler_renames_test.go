@@ -17,7 +17,7 @@ func TestANewJobWarnsIfItMayReplaceAnother(t *testing.T) {
 		rollout        // the old replica keeps running
 		gap            // like reload, but the old replica has no tasks for a while
 	)
-	const samePaused, gone, twice = `same command as the paused job "`, `no longer has the paused job "`, `which host "a" still runs`
+	const samePaused, gone, twice = `same command as the paused job "`, `does not have the paused job "`, `which host "a" still runs`
 	for name, c := range map[string]struct {
 		how                int
 		oldScope, newScope string

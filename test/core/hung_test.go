@@ -136,3 +136,15 @@ func TestHistoryOfWorkThatIgnoresATransfer(t *testing.T) {
 		})
 	}
 }
+
+func TestDeferredResignIsNoSlowStop(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		l := w.scribe("a").campaign("job")
+		w.join("b").queue("job", 0)
+		w.must(l.TransferTo(t.Context(), "b"))
+		w.pass(20 * time.Minute)
+		w.must(l.Resign(t.Context()))
+		w.pass(time.Second)
+		same(t, "cause", w.history("job")[0].Cause, "tenure: transferred to b")
+	})
+}

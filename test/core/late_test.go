@@ -1,18 +1,21 @@
 package core_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
@@ -47,7 +50,19 @@ var lateScenes = map[string]lateScene{
 	"a loss, and quick work":       {end: cutOff, work: 400 * time.Millisecond},
 	"a loss, and a log that hangs": {end: cutOff, work: never, stuckLog: true, exitsIn: 750 * time.Millisecond},
 	"a shutdown":                   {end: shutDown, work: never, exitsIn: sceneDrain, says: "has not stopped within 20s"},
-	"a shutdown, and slow work":    {end: shutDown, work: sceneDrain - time.Second},
+	"a shutdown, and a log that hangs": {
+		end: func(_ *world, a *node, cancel func()) {
+			a.st.Inject(faultstore.Fault{Ops: faultstore.OpCommit, Match: func(c faultstore.Call) bool {
+				if slices.ContainsFunc(c.Tx.Then, func(op store.Op) bool { return bytes.Contains(op.Value, []byte("tenure: deposed")) }) {
+					fmt.Println("FAIL: the history records the member's own depose as a loss")
+				}
+				return false // the fault only looks
+			}})
+			cancel()
+		},
+		work: never, stuckLog: true, exitsIn: sceneDrain + 250*time.Millisecond,
+	},
+	"a shutdown, and slow work": {end: shutDown, work: sceneDrain - time.Second},
 	"a shutdown, and then a loss": {
 		end:  func(w *world, a *node, cancel func()) { cancel(); cutOff(w, a, nil) },
 		work: never, exitsIn: trust + 500*time.Millisecond,
@@ -106,7 +121,7 @@ func (s lateScene) play(t *testing.T, w *world) {
 	if s.stuckLog {
 		log = stuckAtExit{log}
 	}
-	a, err := w.tryJoin(tenure.Options{ID: "a", Logger: slog.New(log)})
+	a, err := w.tryJoin(tenure.Options{ID: "a", Logger: slog.New(log), History: true})
 	w.must(err)
 	b := w.join("b")
 	ctx, cancel := context.WithCancel(t.Context())

@@ -101,7 +101,10 @@ var rows = []row{
 		{"cluster", "no report", "Close returns ErrDrainTimeout, so the program exits."},
 	}},
 	{name: "deposed work hangs", run: hangsAfter(deposeHost, 16*time.Minute), want: "reported", except: []exception{stuckShard}},
-	{name: "unhealthy work hangs", run: hangsAfter(sickenHost, time.Minute), want: "reported", except: []exception{stuckShard}},
+	{name: "unhealthy work hangs", run: hangsAfter(sickenHost, time.Minute), want: "reported", except: []exception{
+		stuckShard,
+		{"scheduler once.Do", "no report", "A job cannot choose its drain timeout, so it always gets 15 minutes."},
+	}},
 
 	noLogger("healthy", "", healthy),
 	noLogger("broken watches", "", noWatches),

@@ -85,7 +85,7 @@ func TestTheCommandLastsUntilItsLastDaemonHasEnded(t *testing.T) {
 	testenv.Check(t, g.Signal(syscall.SIGUSR1))
 	last.read()
 	last.order("exit 3")
-	if exit := awaitEnd(t, g); exit != (Exit{DaemonCode: 3}) {
+	if exit := awaitEnd(t, g); exit != (Exit{DaemonCode: 3, HadDaemons: true}) {
 		t.Errorf("the command has ended with %+v", exit)
 	}
 }

@@ -56,6 +56,8 @@ type Exit struct {
 	// DaemonCode is the ShellCode of the last daemon, if Command.Daemons kept the command running after its main process, and nobody asked
 	// it to end. Otherwise it is 0.
 	DaemonCode int `json:",omitempty"`
+	// HadDaemons is set if, with Command.Daemons, a process has ended after the main one.
+	HadDaemons bool `json:",omitempty"`
 }
 
 // ShellCode returns the exit code that a shell would report.

@@ -121,7 +121,8 @@ func (p *Pool) note(r report) bool {
 		if pr.frozen {
 			break // killFirst may have suspended processes that the guard has missed, so takeOver ends the command
 		}
-		pr.exit.Killed, pr.exit.Stop, pr.exit.Daemon, pr.exit.DaemonCode = r.Killed, r.Stop, r.Daemon, r.Code
+		pr.exit.Killed, pr.exit.Stop, pr.exit.Daemon = r.Killed, r.Stop, r.Daemon
+		pr.exit.DaemonCode, pr.exit.HadDaemons = r.Code, r.HadDaemons
 		pr.finish()
 	default:
 		return false

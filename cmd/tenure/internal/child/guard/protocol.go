@@ -157,16 +157,17 @@ const (
 
 // report is a message from the guard to the parent. Op determines which of the other fields are set.
 type report struct {
-	Op       string `json:"op"`
-	ID       uint64 `json:"id,omitempty"`       // the process that the report is about
-	Version  int    `json:"version,omitempty"`  // for opHello
-	Releases bool   `json:"releases,omitempty"` // for opHello; the guard supports opRelease
-	Pid      int    `json:"pid,omitempty"`      // for opStarted
-	Code     int    `json:"code,omitempty"`     // for opExited and opFailed; for opGone, see Exit.DaemonCode
-	Signal   int    `json:"signal,omitempty"`   // for opExited and opStopped
-	Killed   Reason `json:"killed,omitempty"`   // for opFailed, opKilling, opStopping and opGone
-	Error    string `json:"error,omitempty"`    // for opFailed and opFault
-	Busy     bool   `json:"busy,omitempty"`     // for opFailed; see ErrBusy
+	Op         string `json:"op"`
+	ID         uint64 `json:"id,omitempty"`          // the process that the report is about
+	Version    int    `json:"version,omitempty"`     // for opHello
+	Releases   bool   `json:"releases,omitempty"`    // for opHello; the guard supports opRelease
+	Pid        int    `json:"pid,omitempty"`         // for opStarted
+	Code       int    `json:"code,omitempty"`        // for opExited and opFailed; for opGone, see Exit.DaemonCode
+	HadDaemons bool   `json:"had_daemons,omitempty"` // for opGone
+	Signal     int    `json:"signal,omitempty"`      // for opExited and opStopped
+	Killed     Reason `json:"killed,omitempty"`      // for opFailed, opKilling, opStopping and opGone
+	Error      string `json:"error,omitempty"`       // for opFailed and opFault
+	Busy       bool   `json:"busy,omitempty"`        // for opFailed; see ErrBusy
 
 	Untrusted bool `json:"untrusted,omitempty"` // for opFailed; see ErrUntrusted
 

@@ -338,7 +338,7 @@ func (s *supervisor) reapIn(which int) (left bool) {
 		}
 		for _, g := range s.groups {
 			if g.daemonized && (status.Exited() || status.Signaled()) {
-				g.lastDaemon = exited(status).exit()
+				g.lastDaemon, g.hadDaemons = exited(status).exit(), true
 			}
 			if g.pgid == pid && !g.ended {
 				s.mainChanged(g, status)
@@ -385,7 +385,7 @@ func (s *supervisor) checkGroup(g *group) {
 	case g.emptied && len(g.others) == 0:
 		delete(s.groups, g.id)
 		if s.stoppers[g.id] == nil {
-			s.report(report{Op: opGone, ID: g.id, Killed: g.killReason(), Daemon: s.daemonOf(g), Code: g.daemonCode()})
+			s.report(report{Op: opGone, ID: g.id, Killed: g.killReason(), Daemon: s.daemonOf(g), Code: g.daemonCode(), HadDaemons: g.hadDaemons})
 		}
 	case g.killing:
 		s.killTree(g) // a process may have joined the group, or lost its parent during the last walk

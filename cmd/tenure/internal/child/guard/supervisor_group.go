@@ -28,6 +28,7 @@ type group struct {
 	escapes     bool // see Command.Escaped
 	ended       bool
 	daemonized  bool   // the main process exited with 0, and its daemons carry on the work
+	hadDaemons  bool   // at least one of those daemons has ended
 	lastDaemon  Exit   // how the latest of those daemons ended
 	held        bool   // suspended by supervisor.holdOverdue
 	left        bool   // opLeft has been reported

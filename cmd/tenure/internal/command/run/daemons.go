@@ -38,7 +38,7 @@ func (r *runner) daemonsEnded(ctx context.Context, exit guard.Exit, t tenure.Ter
 			r.failed(t, fmt.Errorf("%w: %s", history.ErrCommandFailed, why))
 		})
 	}
-	if r.term.checked.passed && r.flags.restart.again(exit.Code) {
+	if exit.HadDaemons && r.term.checked.passed && r.flags.restart.again(exit.Code) {
 		env := r.termEnvironment(t)
 		r.restartWatch.end = inBackground(context.WithoutCancel(ctx), func(ctx context.Context) { r.warnOfRestart(ctx, env) })
 	}

@@ -56,7 +56,7 @@ func TestRestartFromOutsideCausesAWarning(t *testing.T) {
 				w.pass(5 * time.Second)
 				w.start("b", mode)
 				a.set("up", "down")
-				a.crash(guard.Exit{DaemonCode: code})
+				a.crash(guard.Exit{HadDaemons: true, DaemonCode: code})
 				w.pass(10 * time.Second)
 				w.working("b")
 				a.never(restartWarning).set("up", "up")
@@ -78,7 +78,7 @@ func TestWatchForARestartEnds(t *testing.T) {
 				a := w.start("a", "--daemons --restart always --check-cmd up")
 				w.start("b", "")
 				a.set("up", "down")
-				a.crash(guard.Exit{})
+				a.crash(guard.Exit{HadDaemons: true})
 				w.working("b") // the hand-over does not wait
 				end(w, a)
 				a.set("up", "up")
@@ -93,7 +93,17 @@ func TestNoWatchForARestartIfTheCheckNeverPassed(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := w.start("a", "--daemons --restart always --check-cmd down")
 		w.start("b", "")
-		a.crash(guard.Exit{DaemonCode: 1}).set("down", "up")
+		a.crash(guard.Exit{HadDaemons: true, DaemonCode: 1}).set("down", "up")
+		w.pass(time.Minute)
+		a.never(restartWarning)
+	})
+}
+
+func TestCommandWithoutDaemonsCausesNoWarningOfARestart(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.start("a", "--daemons --restart always --check-cmd up")
+		w.start("b", "")
+		a.crash(guard.Exit{})
 		w.pass(time.Minute)
 		a.never(restartWarning)
 	})
