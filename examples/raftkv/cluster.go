@@ -100,10 +100,11 @@ func (c *cluster) killAll() {
 
 // leader waits until a server other than the given one is the leader, and returns the leader's ID.
 func (c *cluster) leader(ctx context.Context, not raft.ServerID) (leader raft.ServerID, err error) {
-	return leader, c.await(ctx, func(st status) bool {
+	err = c.await(ctx, func(st status) bool {
 		leader = st.ID
 		return st.Token != 0 && st.ID != not
 	})
+	return leader, err
 }
 
 // follows waits until the given server is a follower of another server.

@@ -44,7 +44,8 @@ func parseNode(args []string) (nodeConfig, error) {
 	flags.StringVar(&c.store, "store", "", "`URL` of an etcd server")
 	flags.StringVar(&c.results, "results", "", "`file` to which each job appends a line")
 	flags.DurationVar(&c.work, "work", 0, "duration of a job")
-	return c, flags.Parse(args)
+	err := flags.Parse(args)
+	return c, err
 }
 
 // node is one node of the scheduler.

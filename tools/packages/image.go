@@ -234,7 +234,8 @@ func rootFiles(binary string, texts licenses, date time.Time) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return b.Bytes(), w.Close()
+	err = w.Close() // pads the last file and adds the trailer, so it must precede b.Bytes
+	return b.Bytes(), err
 }
 
 // writeArchive packs dir into a tar archive. The output is reproducible.

@@ -78,6 +78,29 @@ func TestImageIsInDockersOwnFormatToo(t *testing.T) {
 	}
 }
 
+// checkLayersAreComplete checks the padding and the trailer of each layer. Go's reader does not need them, but GNU tar does.
+func checkLayersAreComplete(t *testing.T, image v1.Image) {
+	t.Helper()
+	layers, err := image.Layers()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, layer := range layers {
+		r, err := layer.Uncompressed()
+		if err != nil {
+			t.Fatal(err)
+		}
+		archive, err := io.ReadAll(r)
+		if err := errors.Join(err, r.Close()); err != nil {
+			t.Fatal(err)
+		}
+		const block = 512
+		if len(archive)%block != 0 || !bytes.HasSuffix(archive, make([]byte, 2*block)) {
+			t.Errorf("a layer of %d bytes does not end with whole blocks and a trailer", len(archive))
+		}
+	}
+}
+
 // checkImage checks the properties that the image shares with that of examples/container.
 func checkImage(t *testing.T, image v1.Image, arch string) {
 	t.Helper()
@@ -88,6 +111,7 @@ func checkImage(t *testing.T, image v1.Image, arch string) {
 	if c := config.Config; config.Architecture != arch || c.User != "65532:65532" || !slices.Equal(c.Entrypoint, []string{"tenure"}) {
 		t.Errorf("%s: %+v", arch, config)
 	}
+	checkLayersAreComplete(t, image)
 	files := map[string]string{}
 	r := tar.NewReader(mutate.Extract(image))
 	for {
