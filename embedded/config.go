@@ -72,7 +72,8 @@ type Config struct {
 	// as in etcd's embed.Config.
 	//
 	// Any client that can reach the server, and has the certificate that ClientTLS requires, can call them. Calls may arrive before Start
-	// returns. Long calls, such as streams, should end when Done is closed: Close waits up to 10 s for them.
+	// returns. Close cancels the contexts of all gRPC calls, and waits up to 2 s for them to return. Long calls, such as streams, should
+	// end when Done is closed.
 	//
 	// ServiceRegister is called more than once. The first call checks for name conflicts with etcd's own services, such as
 	// grpc.health.v1.Health. A path must begin with a slash. These paths are reserved for etcd: /, /debug/vars, /health, /livez, /metrics,

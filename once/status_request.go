@@ -200,7 +200,7 @@ func (q *requester) poll(ctx context.Context) error {
 		}
 	}
 	if pause := l.Entry(keyspace.PauseKey(q.job)); pause != nil && q.obstacle == nil {
-		q.obstacle = fmt.Errorf(`%w%s; end the pause first, with "tenure unpause" or View.Unpause`, tenure.ErrPaused, controlIn(pause).Order)
+		q.obstacle = fmt.Errorf(`%w%s; end the pause first, for example with "tenure unpause"`, tenure.ErrPaused, controlIn(pause).Order)
 	}
 	return nil
 }

@@ -39,7 +39,8 @@
 //	tenure_term_overruns_total         counter    functions that kept running past their stop time
 //	tenure_stand_backs_total           counter    times that the member backed off because its terms keep failing
 //	tenure_wait_seconds                gauge      how much longer the member must wait, by cause: failover or (data) loss;
-//	                                              absent if it is not waiting; election is empty if all its work waits
+//	                                              absent if it is not waiting; election is empty if all its work waits; for a member
+//	                                              of a shard group, it is GROUP, where other metrics have GROUP/members
 //
 // The observed elections, with an "election" label:
 //

@@ -80,7 +80,7 @@ func failedShard(op, group, shard string, err error) error {
 }
 
 func errPaused(harm string) error {
-	return fmt.Errorf(`%w: %s; end the pause first, with "tenure unpause" or View.Unpause`, tenure.ErrPaused, harm)
+	return fmt.Errorf(`%w: %s; end the pause first, for example with "tenure unpause"`, tenure.ErrPaused, harm)
 }
 
 func errNoShard(shard string) error {

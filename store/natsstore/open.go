@@ -83,7 +83,7 @@ func Open(ctx context.Context, address string, opts Options) (*Store, error) {
 	r.settings.Start(recheck.Verdict{Warning: recheck.Join(c.risks...)}, r.recheckStream)
 	return &Store{settings: &r.settings, warning: strings.Join(warnings, "; "), admission: &r.admission, Store: regstore.New(r, regstore.Options{
 		Name: "nats", Format: opts.format,
-		PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers`,
+		PowerLoss: `nothing with "sync_interval: always", else up to two minutes if the power fails for a majority of the servers, or for one during a partition`,
 	})}, nil
 }
 

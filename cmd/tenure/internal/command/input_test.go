@@ -25,6 +25,7 @@ func TestBadArguments(t *testing.T) {
 		run("n", "--ttl", "876000h").fails(cli.ExitRunFailed, "invalid --ttl 876000h0m0s: want 100ms to 1h0m0s")
 		run("n", "--ttl", "9999999999h").fails(cli.ExitRunFailed, `invalid argument "9999999999h" for "--ttl"`)
 		run("").fails(cli.ExitRunFailed, "election name is empty: want 1 to 1024 bytes")
+		w.do("once", "", "--every", "1h", "--", "true").fails(cli.ExitRunFailed, "job name is empty: want 1 to 1024 bytes")
 		run(long).fails(cli.ExitRunFailed, "election name has 1025 bytes: want at most 1024")
 		run("caf\xe9").fails(cli.ExitRunFailed, `election name "caf\xe9" is not UTF-8`)
 		run("n", "--id", "").fails(cli.ExitRunFailed, "--id is empty: want 1 to 1024 bytes")

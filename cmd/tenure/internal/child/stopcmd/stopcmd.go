@@ -35,7 +35,7 @@ type Options struct {
 // Add defines the flags, with the values of o as their defaults.
 func (o *Options) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&o.Line, "stop-cmd", o.Line, "shell `command` to stop CMD's container or unit when CMD ends, or \"none\"")
-	flags.DurationVar(&o.Timeout, "stop-timeout", o.Timeout, "limit for --stop-cmd (default 1/5 of --ttl, at least 2s)")
+	flags.DurationVar(&o.Timeout, "stop-timeout", o.Timeout, "limit for --stop-cmd (default 1/5 of --ttl, or with peers of --peer-timeout; at least 2s)")
 }
 
 // Given reports whether there is a stop command.

@@ -62,7 +62,7 @@ func (f *onceFlags) check(cmd *cobra.Command, job string) (plan, error) {
 	if f.elsewhere < 0 || f.elsewhere > maxExitCode {
 		return plan{}, fmt.Errorf("invalid --elsewhere-exit %d: want 0 to %d", f.elsewhere, maxExitCode)
 	}
-	if err := cmp.Or(f.job.Check(cmd.Flags()), cli.CheckName("election name", job), f.Check(cmd)); err != nil {
+	if err := cmp.Or(f.job.Check(cmd.Flags()), cli.CheckName("job name", job), f.Check(cmd)); err != nil {
 		return plan{}, err
 	}
 	if err := f.job.Stop.CheckAlone(cmd.Flags(), f.Lease()); err != nil {
