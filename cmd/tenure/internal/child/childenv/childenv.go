@@ -23,7 +23,6 @@ var (
 	Store      = define("TENURE_STORE")
 	Group      = define("TENURE_GROUP")
 	Endpoint   = define("TENURE_ENDPOINT")
-	Scheduled  = define("TENURE_SCHEDULED")
 	Missed     = define("TENURE_MISSED")
 	State      = define("TENURE_STATE")
 	ExitCode   = define("TENURE_EXIT_CODE")
@@ -35,11 +34,15 @@ var (
 	Leader     = define("TENURE_LEADER")
 )
 
-// termVariables lists the names of the variables that Tenure sets for a child. If this process itself runs under a term, its children must
-// not inherit that term's values, because they would mistake them for their own.
+// Scheduled is the only such variable that children inherit. A job may start its script through "tenure run --slots", which has no time of
+// its own, and the script still needs the job's. A nested job replaces the value with [Set].
+const Scheduled = "TENURE_SCHEDULED="
+
+// termVariables lists the names of the variables that describe a term. If this process itself runs under a term, its children must not
+// inherit that term's values, because they would mistake them for their own.
 var termVariables []string
 
-// define adds name to termVariables and returns "name=". This ensures that every variable that can be set is also cleared by With.
+// define adds name to termVariables and returns "name=". This ensures that With clears the variable.
 func define(name string) string {
 	termVariables = append(termVariables, name)
 	return name + "="

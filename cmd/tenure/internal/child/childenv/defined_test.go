@@ -13,7 +13,7 @@ func TestEveryVariableThatIsSetIsDefinedHere(t *testing.T) {
 	t.Parallel()
 	literal, tree := regexp.MustCompile(`"TENURE_[A-Z_]+=`), os.DirFS("../..")
 	err := fs.WalkDir(tree, ".", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+		if err != nil || path == "child/childenv/childenv.go" || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
 		source, err := fs.ReadFile(tree, path)

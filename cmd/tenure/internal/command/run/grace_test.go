@@ -67,14 +67,16 @@ func TestAKillLeavesTheCauseOfAFailbackRecognizable(t *testing.T) {
 	})
 }
 
-func TestACommandInheritsNoScheduledTime(t *testing.T) {
+// A job may limit its concurrency with "tenure run --slots". Its script still needs the job's time.
+func TestACommandInheritsTheScheduledTimeOfItsJob(t *testing.T) {
+	t.Setenv("TENURE_TRIES", "2")
 	t.Setenv("TENURE_SCHEDULED", "outer")
 	t.Setenv("TENURE_AGENT", "socket")
 	for _, flags := range []string{"", "--slots 1", "--shards 1"} {
 		simulate(t, func(w *world) {
 			a := w.start("a", flags)
 			w.pass(3 * time.Second) // a new group waits for more members
-			w.equal(a.last("sleep").env("SCHEDULED AGENT"), "socket")
+			w.equal(a.last("sleep").env("SCHEDULED AGENT TRIES"), "outer socket")
 		})
 	}
 }
