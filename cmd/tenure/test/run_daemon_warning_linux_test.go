@@ -40,15 +40,19 @@ func TestTheWarningAboutADaemonComesOnceWhileTheCommandRuns(t *testing.T) {
 
 func TestAQuietTaskIsWarnedOnlyOfADaemonThatItLeaves(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
 	// The guard looks for daemons before it forwards a signal.
 	const script = `trap 'signaled=1' USR1; setsid -f sh -c 'echo $$ >new; mv new pid; exec sleep 1000' >/dev/null 2>&1
 		until [ -e pid ]; do sleep 0.02; done; sleep 1; echo works; until [ "$signaled" ]; do sleep 0.02; done
 		kill "$(cat pid)"; while kill -0 "$(cat pid)" 2>/dev/null; do sleep 0.02; done`
-	p := w.start("run", "n", "-q", "--ttl", keptTTL, "--", "sh", "-c", script)
-	p.stdout.await(p, "works")
-	p.signal(syscall.SIGUSR1)
-	if log := p.expect(0).stderr.String(); strings.Contains(log, "daemon") {
-		t.Errorf("it has logged %q", log)
+	for _, restart := range []string{"no", "on-failure"} {
+		t.Run(restart, func(t *testing.T) {
+			t.Parallel()
+			p := newWorld(t).start("run", "n", "-q", "--restart", restart, "--ttl", keptTTL, "--", "sh", "-c", script)
+			p.stdout.await(p, "works")
+			p.signal(syscall.SIGUSR1)
+			if log := p.expect(0).stderr.String(); strings.Contains(log, "daemon") {
+				t.Errorf("it has logged %q", log)
+			}
+		})
 	}
 }

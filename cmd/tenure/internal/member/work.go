@@ -42,8 +42,8 @@ type Work struct {
 	// Mailed is true if cron may mail any log output of this run. The warning about a process of another user is then deferred until the
 	// run ends, and dropped if it succeeded.
 	Mailed bool
-	// QuietTask is true if the command runs once with -q, typically from a crontab. Such a script may start a daemon like ssh-agent and
-	// stop it again, so tenure looks for daemons only when the script exits.
+	// QuietTask is true if the command runs with -q and without --restart always, typically from a crontab. Such a script may start a
+	// daemon like ssh-agent and stop it again, so tenure looks for daemons only when the script exits.
 	QuietTask bool
 }
 

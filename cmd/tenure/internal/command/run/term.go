@@ -108,7 +108,7 @@ func (r *runner) execute(ctx context.Context, t tenure.Term) (guard.Exit, error)
 	if slot, ok := t.(*shard.Term); ok {
 		work = r.workFor(slot.Election())
 	}
-	work.QuietTask = r.flags.Quiet && r.flags.restart == restartNo
+	work.QuietTask = r.flags.Quiet && r.flags.restart != restartAlways
 	working, stopping := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopping()
 	r.term.working, work.OnStopping = working, stopping //nolint:fatcontext // derived from ctx, not from the last term
