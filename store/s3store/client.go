@@ -145,9 +145,11 @@ func (c *client) followClock(a answer) bool {
 }
 
 // followRegion switches later requests to the region that an error response names as the bucket's. It reports whether it switched.
+// Amazon S3 may answer with 307 instead of 301 during a bucket's first day.
 func (c *client) followRegion(a answer, used string) bool {
 	region := cmp.Or(a.header.Get("X-Amz-Bucket-Region"), a.Region)
-	if a.status != http.StatusMovedPermanently && a.status != http.StatusBadRequest || region == used || !regionPattern().MatchString(region) {
+	misdirected := a.status == http.StatusMovedPermanently || a.status == http.StatusTemporaryRedirect || a.status == http.StatusBadRequest
+	if !misdirected || region == used || !regionPattern().MatchString(region) {
 		return false
 	}
 	c.region.Store(&region)

@@ -116,18 +116,20 @@ func TestAnswersOfAProxyAreOutages(t *testing.T) {
 func TestAWrongRegionIsCorrected(t *testing.T) {
 	t.Parallel()
 	t.Run("in the body", func(t *testing.T) { opened(t, at(s3test.New(t, "--region", "eu-west-1").Endpoint())) })
-	t.Run("in a header", func(t *testing.T) {
-		opts := at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if strings.Contains(r.Header.Get("Authorization"), "/us-east-1/") {
-				pass.ServeHTTP(w, r)
-				return
-			}
-			w.Header().Set("X-Amz-Bucket-Region", "us-east-1")
-			refuse(w, http.StatusMovedPermanently, "PermanentRedirect")
-		}))
-		opts.Region = "eu-west-1"
-		opened(t, opts)
-	})
+	for code, status := range map[string]int{"PermanentRedirect": http.StatusMovedPermanently, "TemporaryRedirect": http.StatusTemporaryRedirect} {
+		t.Run("in the header of a "+code, func(t *testing.T) {
+			opts := at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+				if strings.Contains(r.Header.Get("Authorization"), "/us-east-1/") {
+					pass.ServeHTTP(w, r)
+					return
+				}
+				w.Header().Set("X-Amz-Bucket-Region", "us-east-1")
+				refuse(w, status, code)
+			}))
+			opts.Region = "eu-west-1"
+			opened(t, opts)
+		})
+	}
 }
 
 func TestAWrongClockIsCorrected(t *testing.T) {
