@@ -49,6 +49,11 @@ func TestOpenRefuses(t *testing.T) {
 			alter(t, path, "CREATE TABLE users (name)")
 			return path
 		}, store.ErrInvalid, []string{"another program"}},
+		{"foreign database with the same table names", func(t *testing.T, path string) string {
+			write(t, path, "")
+			alter(t, path, "CREATE TABLE state (n); CREATE TABLE leases (n); CREATE TABLE entries (n); CREATE TABLE log (n)")
+			return path
+		}, store.ErrInvalid, []string{"another program"}},
 		{"marked foreign database", func(t *testing.T, path string) string {
 			write(t, path, "")
 			alter(t, path, "PRAGMA application_id = 1234")
@@ -94,6 +99,35 @@ func TestOpenRefuses(t *testing.T) {
 				t.Error("the file was changed")
 			}
 		})
+	}
+}
+
+func TestAStoreRestoredFromADumpOpensAfterTheSuggestedRepair(t *testing.T) {
+	t.Parallel()
+	path := string(newFile(t))
+	s, err := Open(t.Context(), path, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = s.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("k", nil, store.NoLease)}})
+	if err := errors.Join(err, s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	alter(t, path, "PRAGMA journal_mode = DELETE; PRAGMA application_id = 0; PRAGMA user_version = 0") // what a dump loses
+
+	var repair string
+	for _, opts := range []Options{{ReadOnly: true}, {}} {
+		_, err := Open(t.Context(), path, opts)
+		if !errors.Is(err, store.ErrInvalid) || !strings.Contains(err.Error(), ".dump") {
+			t.Fatalf("with %+v: got %v, want an error that names the dump", opts, err)
+		}
+		_, repair, _ = strings.Cut(err.Error(), "with sqlite3: ")
+	}
+	alter(t, path, repair)
+	for _, opts := range []Options{{ReadOnly: true}, {}} {
+		if l := list(t, file(path).open(t, opts), store.Prefix("k")); len(l.Entries) != 1 {
+			t.Errorf("with %+v: the repaired store has %v", opts, l.Entries)
+		}
 	}
 }
 

@@ -127,13 +127,36 @@ func (s *Store) recognize(c *conn) (empty bool, err error) {
 	case app == 0 && version == 0 && tables == 0:
 		return true, nil
 	case app != applicationID:
-		return false, fmt.Errorf("%w: sqlite file %s: is the database of another program (application id %#x); choose another path",
-			store.ErrInvalid, s.path, app)
+		return false, s.unmarked(c, app)
 	case version > formatVersion:
 		return false, fmt.Errorf("%w: sqlite file %s: was written in format %d by a newer version, but this version reads format %d; upgrade this program",
 			store.ErrUnsupported, s.path, version, formatVersion)
 	}
 	return false, nil
+}
+
+// unmarked returns the error for a database whose application ID, app, is not ours. Usually it belongs to another program. But a store
+// that was restored from SQLite's ".dump" has lost its ID too, and choosing another path would discard its data.
+func (s *Store) unmarked(c *conn, app int64) error {
+	const (
+		countOurs = "SELECT count(*) FROM sqlite_schema WHERE name IN ('state', 'leases', 'leases_expires', 'entries', 'entries_lease', 'log')"
+		all       = 6
+	)
+	ours, err := c.number(countOurs)
+	switch {
+	case err != nil:
+		return err
+	case app == 0 && ours == all:
+		return fmt.Errorf("%w: sqlite file %s: has the tables of a store but no application id, as after a restore from .dump; "+
+			"run this on the file with sqlite3: %s", store.ErrInvalid, s.path, markFile())
+	}
+	return fmt.Errorf("%w: sqlite file %s: is the database of another program (application id %#x); choose another path",
+		store.ErrInvalid, s.path, app)
+}
+
+// markFile returns the statements that mark a database as a store in the current format.
+func markFile() string {
+	return fmt.Sprintf("PRAGMA application_id = %d; PRAGMA user_version = %d;", applicationID, formatVersion)
 }
 
 // writable returns an error if the file is not writable. SQLite silently opens such a file read-only, and would not fail until the first
@@ -158,7 +181,7 @@ func (s *Store) stateless() error {
 }
 
 func (s *Store) build(c *conn) error {
-	if err := c.script(fmt.Sprintf("PRAGMA application_id = %d; PRAGMA user_version = %d;", applicationID, formatVersion)); err != nil {
+	if err := c.script(markFile()); err != nil {
 		return err
 	}
 	if err := c.script(schema); err != nil {
