@@ -3,7 +3,7 @@
 "use strict";
 
 const { Buffer } = require("node:buffer");
-const { spawn } = require("node:child_process");
+const { spawn, spawnSync } = require("node:child_process");
 const { existsSync, readSync } = require("node:fs");
 const { connect } = require("node:net");
 const { performance } = require("node:perf_hooks");
@@ -47,6 +47,15 @@ function dial(path) {
 /** @type {Set<Peer>} the agents that this thread started and that are still running */
 const running = new Set();
 
+/** Reports whether /bin/sh exists. Under --permission, a program may be allowed to start the shell but not to look at its file. */
+function hasShell() {
+  try {
+    return existsSync("/bin/sh");
+  } catch {
+    return spawnSync("/bin/sh", ["-c", ":"], { stdio: "ignore" }).status === 0;
+  }
+}
+
 /** @param {string} program @param {string | undefined} store @returns {Peer} */
 function launch(program, store) {
   const args = ["agent", "--stdio", "-q"];
@@ -58,7 +67,7 @@ function launch(program, store) {
   };
   // Nobody reaps the children of a terminated worker thread. So a worker starts its agent through a shell that exits immediately, which
   // reparents the agent to process 1. The agent's input is passed as descriptor 3, because Node closes stdin when the shell exits.
-  const orphan = !isMainThread && existsSync("/bin/sh");
+  const orphan = !isMainThread && hasShell();
   const child = orphan
     ? spawn("/bin/sh", ["-c", '"$@" <&3 3<&- &', "sh", program, ...args], { ...settings, stdio: ["ignore", "pipe", "inherit", "pipe"] })
     : spawn(program, args, { ...settings, stdio: ["pipe", "pipe", "inherit"] });

@@ -5,7 +5,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once as event } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -117,6 +117,16 @@ test("a terminated worker frees its seat, and leaves no zombie", linux, async ()
   await until(() => [undefined, "Z"].includes(stat(pids()[0]).state));
   assert.notEqual(stat(pids()[0]).parent, process.pid);
   assert.equal(await lead("nightly", () => "free", options), "free");
+});
+
+test("a worker leads under the permission model, which hides /bin/sh", () => {
+  const client = createRequire(import.meta.url).resolve("tenure-client");
+  const work = `require(${JSON.stringify(client)}).lead("nightly", () => console.log("leads"))`;
+  const code = `new (require("node:worker_threads").Worker)(${JSON.stringify(work)}, { eval: true })`;
+  const model = process.allowedNodeEnvironmentFlags.has("--permission") ? "--permission" : "--experimental-permission";
+  const flags = [model, `--allow-fs-read=${dirname(dirname(client))}`, "--allow-child-process", "--allow-worker", "--no-warnings"];
+  const env = { ...process.env, TENURE_STORE: sqlite() };
+  assert.equal(execFileSync(process.execPath, [...flags, "-e", code], { env, encoding: "utf8" }), "leads\n");
 });
 
 for (const [end, failed] of [["null", false], ["process.exit(0)", false], ["process.exit(1)", true], ["process.kill(process.pid, 9)", true]]) {
