@@ -6,6 +6,8 @@ import os
 import shutil
 import subprocess
 import sys
+import textwrap
+import unittest
 
 from test_agent import LIMIT, PRELUDE, TENURE, Case
 
@@ -93,6 +95,74 @@ class OnceTest(Case):
                 print(tenure.once("job", "@yearly", lambda term: print("again")).state)
             """)
         self.assertEqual(output, "again\ndone\n")
+
+    @unittest.skipIf(sys.version_info < (3, 12), "eager tasks need Python 3.12")
+    def test_an_eager_task_that_never_waits_is_recorded(self) -> None:
+        output = self.python("""
+            async def work(term):
+                print("runs")
+            async def leave(term):
+                sys.exit()
+            async def main():
+                asyncio.get_running_loop().set_task_factory(asyncio.eager_task_factory)
+                for _ in range(2):
+                    print((await tenure.once_async("job", "@yearly", work)).state)
+                await tenure.campaign_async("election", leave)
+            asyncio.run(main())
+            """)
+        self.assertEqual(output, "runs\ndone\ndone\n")
+
+
+class FinalizationTest(Case):
+    """Python halts daemon threads before it destroys a program's objects."""
+
+    def exits_silently(self, text: str, *flags: str) -> None:
+        program = "import asyncio, threading, time, tenure\n" + textwrap.dedent(text)
+        command = [sys.executable, *flags, "-c", program]
+        result = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+
+    def test_a_destructor_stops_an_election(self) -> None:
+        for start in "election.start()", "loop.call_soon_threadsafe(election.start)":
+            with self.subTest(start):
+                self.exits_silently(f"""
+                    class Service:
+                        def __del__(self):
+                            self.election.stop()
+                    loop = asyncio.new_event_loop()
+                    threading.Thread(target=loop.run_forever, daemon=True).start()
+                    # A function of this module would keep the service alive.
+                    work = {{}}
+                    exec("async def wait(term): await term.ended.wait()", work)
+                    service = Service()
+                    election = tenure.Election("job", work["wait"] if {"loop" in start} else None)
+                    service.election = election
+                    {start}
+                    while not election.held():
+                        time.sleep(0.01)
+                    """)
+
+    def test_a_generator_is_left_inside_lead(self) -> None:
+        self.exits_silently("""
+            def batches():
+                with tenure.lead("job"):
+                    yield
+            rest = batches()
+            next(rest)
+            """)
+
+    @unittest.skipIf(sys.version_info < (3, 15), "lazy imports need Python 3.15")
+    def test_no_lazy_import_is_left_for_the_exit(self) -> None:
+        lazy = "-X", "lazy_imports=all"
+        self.exits_silently("tenure.Election('job')", *lazy)
+        self.exits_silently("tenure.leader('job')", *lazy)
+        os.environ["TENURE_BIN"] = self.script("mute", "while read -r _; do :; done")
+        waits = """
+            tenure.Election("job").start()
+            while not tenure._agent.links:
+                time.sleep(0.01)
+            """
+        self.exits_silently(waits, *lazy)
 
 
 class ElectionTest(Case):

@@ -253,6 +253,10 @@ def _after_fork_in_child() -> None:
         links.pop().disown()
 
 
+# Python cannot import during finalization, so load what _Exit needs now, even if imports are lazy.
+_NEEDED_AT_EXIT = contextlib, os, time
+
+
 class _Exit(types.ModuleType):
     """Gives the agents time to release their leadership before this process exits.
 

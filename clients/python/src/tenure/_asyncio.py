@@ -276,6 +276,9 @@ async def serve(driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]]) 
     tasks: set[asyncio.Task[None]] = set()  # The loop keeps only weak references.
 
     async def run(term: AsyncTerm) -> None:
+        if term not in driver.tasks:
+            # An eager task starts inside create_task(). Wait until it has been registered.
+            await asyncio.sleep(0)
         if term.held():
             try:
                 await _call(work, term)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import sys
 import threading
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
@@ -55,13 +56,13 @@ class Election:
         It does not wait if it is called from the work itself, or from the event loop that runs
         async work. In that loop, use stop_async().
         """
-        if run := self._current():
+        if run := self._stoppable():
             run.stop()
             run.raise_error()
 
     async def stop_async(self) -> None:
         """Do the same as stop(), without blocking the loop."""
-        if run := self._current():
+        if run := self._stoppable():
             await run.stop_async()
             run.raise_error()
 
@@ -100,6 +101,11 @@ class Election:
 
     def _current(self) -> _InThread | _InLoop | None:
         return self._run if self._run and not self._run.link.forked else None
+
+    def _stoppable(self) -> _InThread | _InLoop | None:
+        # A destructor may call stop() after Python has halted the campaign's threads. They never
+        # end, and may hold any lock, so leave it to _agent._Exit to hang up.
+        return None if sys.is_finalizing() else self._current()
 
 
 class _Run:

@@ -47,6 +47,7 @@ log = logging.getLogger("tenure")
 _QUIET_FOR = {"option": math.inf, "nested": math.inf, "private": 3600, "warning": 60}
 _QUIET_BY_DEFAULT = 5
 _quiet_until: dict[str, float] = {}
+_NEEDED_AT_EXIT = contextlib, socket  # By abandon(), when Python can no longer load a lazy import.
 
 
 def _is_news(code: str, message: str) -> bool:

@@ -192,7 +192,7 @@ class Driver:
 
     def close(self, working: Callable[[Term], bool] = lambda _: False) -> None:
         """Leave, and wait for the work and the agent. If interrupted, leaving still continues."""
-        if self.link.forked:
+        if self.link.forked or sys.is_finalizing():  # _agent._Exit hangs up during finalization.
             return
         with self._changed:
             # Finish terms whose work never started because of an interrupt right after take().
