@@ -63,10 +63,10 @@ func (r *registers) fail(err error) error {
 	case answer.Code == http.StatusRequestEntityTooLarge:
 		kind = store.ErrTooLarge
 	}
-	if kind == store.ErrUnavailable && transient(err) {
+	if errors.Is(kind, store.ErrUnavailable) && transient(err) {
 		err = retry.BusyError{Err: err}
 	}
-	if setting == doubtful || kind == store.ErrDenied && answer.Code != 0 { // a starting server has not loaded its tokens and policies
+	if setting == doubtful || errors.Is(kind, store.ErrDenied) && answer.Code != 0 { // a starting server has not loaded its tokens and policies
 		err = coldstart.Refusal{Err: err}
 	}
 	if setting == wrong {

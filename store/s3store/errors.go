@@ -102,7 +102,7 @@ func (c *client) explain(q request, a answer) error {
 	case a.status == http.StatusBadRequest:
 		e.atStart = store.ErrInvalid
 	}
-	if e.kind == store.ErrUnavailable && (a.throttled() || a.status >= http.StatusInternalServerError) {
+	if errors.Is(e.kind, store.ErrUnavailable) && (a.throttled() || a.status >= http.StatusInternalServerError) {
 		e.cause = retry.BusyError{Err: e.cause}
 	}
 	return e
