@@ -91,7 +91,9 @@ func (s *state) failure(shard string) (failure, bool) {
 	}
 	holder := s.members[s.seats[shard].lease]
 	legacyHolder := holder != nil && holder.legacy()
-	countChanged := s.spec.Count > 0 && f.Token < s.specRev
+	// A restore raises the revisions of all keys, but not the token inside the record. So the token is compared with the spec's edition,
+	// which is also stored. That catches a record that a holder wrote before it saw the new count.
+	countChanged := s.spec.Count > 0 && (f.modified < s.specRev || f.Token < min(s.stored.Edition, s.specRev))
 	if legacyHolder || countChanged {
 		return failure{}, false
 	}
