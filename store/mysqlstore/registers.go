@@ -230,6 +230,9 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	return r.swap(ctx, name, old, value, false)
 }
 
+// RefusesWrites tells regstore whether the store was opened for reading only.
+func (r *registers) RefusesWrites() bool { return r.opts.ReadOnly }
+
 // recordFailover writes the store's state with a compare-and-swap, and records that the current server wrote it last.
 func (r *registers) recordFailover(ctx context.Context, old string, book []byte) error {
 	_, err := r.swap(ctx, regstore.Book, regstore.Version(old), book, true)

@@ -186,6 +186,23 @@ func TestTokensRiseAfterARestore(t *testing.T) {
 	r.handOver(3)
 }
 
+func TestAReaderShowsARestoredStore(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.New(t)
+	writer := rigOpen(t, server.URL(), storeurl.Options{})
+	rigPut(t, writer, "kept")
+	table := server.Must(t, "SHOW TABLES")
+	server.Must(t, "CREATE TABLE dump LIKE "+table, "INSERT INTO dump SELECT * FROM "+table)
+	rigPut(t, writer, "lost")
+	testenv.Check(t, writer.Close())
+	reader := rigOpen(t, server.URL(), storeurl.Options{ReadOnly: true})
+	rigGet(t, reader)
+	server.Must(t, "RENAME TABLE "+table+" TO lost, dump TO "+table)
+	if got := rigGet(t, reader); got != "kept" {
+		t.Errorf("the reader shows %q after the restore; want kept", got)
+	}
+}
+
 // A dump comes back while the server runs, so no connection breaks.
 func TestTokensRiseAfterADumpIsLoaded(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -45,6 +46,28 @@ func TestNotificationsGoOnAfterARestore(t *testing.T) {
 	testenv.Check(t, srv.Run(t.Context()))
 	put("new")
 	awaitNotice("new")
+}
+
+func TestAReaderShowsAStoreThatHasLostItsData(t *testing.T) {
+	t.Parallel()
+	srv := testenv.Own(t, natstest.Start)
+	writer, err := Open(t.Context(), srv.URL(), Options{})
+	testenv.Check(t, err)
+	_, err = writer.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("k", nil, store.NoLease)}})
+	testenv.Check(t, errors.Join(err, writer.Close()))
+	reader, err := Open(t.Context(), srv.URL(), Options{ReadOnly: true})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, reader)
+	shows := func(entries int) func() bool {
+		return func() bool {
+			l, err := reader.List(t.Context(), store.Keys("k"))
+			return err == nil && len(l.Entries) == entries
+		}
+	}
+	testenv.Eventually(t, "the reader shows the key", shows(1))
+	testenv.Check(t, srv.Erase())
+	testenv.Check(t, srv.Run(t.Context()))
+	testenv.Eventually(t, "the reader shows the empty store", shows(0))
 }
 
 // After a restore, another write gets the number of a lost one. A handle that remembers the lost write must not replace it.

@@ -96,9 +96,15 @@ func (c *connection) get(ctx context.Context, name string) (m *jetstream.RawStre
 	return m, err
 }
 
+// RefusesWrites tells regstore whether the store was opened for reading only.
+func (r *registers) RefusesWrites() bool {
+	c, _ := r.link.Current()
+	return c.opts.ReadOnly
+}
+
 // Swap implements regstore.Registers.
 func (r *registers) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
-	if c, _ := r.link.Current(); c.opts.ReadOnly {
+	if r.RefusesWrites() {
 		return "", fmt.Errorf("%w: nats: the store was opened for reading; open it without Options.ReadOnly to write", store.ErrUnsupported)
 	}
 	if limit := r.Limit(); len(value) > limit {

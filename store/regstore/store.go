@@ -116,6 +116,14 @@ type filteredStore = expiry.Filter
 // raw is the unwrapped store. It exposes the stored revisions, which can go backward after a rollback.
 type raw struct{ *Store }
 
+// writeRefuser is an optional interface for Registers that can be opened for reading only. After a restore, a handle that remembers the
+// lost revisions writes to the store to raise them. A handle that cannot write would fail every read, so it shows the restored data
+// instead. Readers that can write must still raise the revisions, because they may be the only ones that remember.
+type writeRefuser interface {
+	// RefusesWrites reports whether every Swap fails. The result never changes.
+	RefusesWrites() bool
+}
+
 // New returns a store that keeps its data in registers. Closing the store closes registers.
 func New(registers Registers, opts Options) *Store {
 	if opts.MinTTL == 0 {
@@ -126,7 +134,8 @@ func New(registers Registers, opts Options) *Store {
 	s.reads, s.changes = queue{store: s, serve: s.serveReads}, queue{store: s, serve: s.serveChanges}
 	s.cached.book, _ = decode(nil) // decoding nil cannot fail
 	s.ctx, s.close = context.WithCancelCause(context.Background())
-	s.filteredStore = expiry.NewFilter(revisions.New(raw{s}, false), s.expiry)
+	r, ok := registers.(writeRefuser)
+	s.filteredStore = expiry.NewFilter(revisions.New(raw{s}, ok && r.RefusesWrites()), s.expiry)
 	return s
 }
 
