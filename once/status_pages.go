@@ -15,6 +15,11 @@ import (
 // pageJobs and pagePrefixes are the maximum numbers of known jobs and of record prefixes in one request.
 const pageJobs, pagePrefixes = 128, 1024
 
+// oneTimeScale multiplies those limits for a reader that reads only once. Somebody is waiting for its result, and each page costs a round
+// trip. Also, splitting the jobs into pages costs 255 prefixes for each byte that their names share. A reader in follow mode keeps the
+// small pages, because it shares its memory limit with the process's real work.
+const oneTimeScale = 4
+
 // rereadJobs replaces pageJobs when a reader reads changed jobs again. The first load can finish in the background, but these pages must
 // all arrive within one scrape, even from a slow store.
 const rereadJobs = 4 * pageJobs
@@ -46,30 +51,30 @@ func pagesOf(jobs []string) (pages []jobPage) {
 	return pages
 }
 
-// pagesOfAll returns pages that select each record in the store once.
-func pagesOfAll(known []string) []jobPage {
+// pagesOfAll returns pages that select each record in the store once. The argument scale multiplies the limits of a page.
+func pagesOfAll(known []string, scale int) []jobPage {
 	prefixes := make([]string, len(known))
 	for i, job := range known {
 		prefixes[i] = recordsPrefix(job)
 	}
 	slices.Sort(prefixes)
-	return cover([]jobPage{{}}, keyspace.DataPrefix+keyspace.JobRuns, prefixes)
+	return cover([]jobPage{{}}, keyspace.DataPrefix+keyspace.JobRuns, prefixes, scale)
 }
 
 // cover adds pages until they select all keys under prefix. The argument known holds the sorted record prefixes of the known jobs under
 // that prefix. If those don't fit in one page, cover splits the prefix by its next byte.
-func cover(pages []jobPage, prefix string, known []string) []jobPage {
-	if len(known) > pageJobs {
+func cover(pages []jobPage, prefix string, known []string, scale int) []jobPage {
+	if len(known) > scale*pageJobs {
 		for c := 1; c < 256; c++ { // start at 1, because keys never contain NUL
 			longer, n := prefix+string([]byte{byte(c)}), 0
 			for n < len(known) && strings.HasPrefix(known[n], longer) {
 				n++
 			}
-			pages, known = cover(pages, longer, known[:n]), known[n:]
+			pages, known = cover(pages, longer, known[:n], scale), known[n:]
 		}
 		return pages
 	}
-	if p := pages[len(pages)-1]; len(p.jobs)+len(known) > pageJobs || len(p.prefixes) == pagePrefixes {
+	if p := pages[len(pages)-1]; len(p.jobs)+len(known) > scale*pageJobs || len(p.prefixes) == scale*pagePrefixes {
 		pages = append(pages, jobPage{})
 	}
 	p := &pages[len(pages)-1]

@@ -185,12 +185,13 @@ func (r *jobReader) begin(ctx context.Context, st store.Store) (*jobPass, error)
 	if len(named) <= pageJobs {
 		return nil, nil
 	}
-	p := &jobPass{st: st, fleet: fleetIn(&rest), total: len(named), outdated: map[string]bool{}, pages: pagesOfAll(slices.Collect(maps.Keys(named)))}
+	p := &jobPass{st: st, fleet: fleetIn(&rest), total: len(named), outdated: map[string]bool{}}
 	if r.follow {
 		c := &jobCache{jobs: map[string]*cachedJob{}}
 		r.cache.Store(c) // before starting the watch, which clears r.cache when it ends
 		c.watch, p.cache = watchJobs(st, l.Revision, func() { r.cache.CompareAndSwap(c, nil) }), c
 	}
+	p.pages = pagesOfAll(slices.Collect(maps.Keys(named)), p.scale())
 	return p, nil
 }
 
@@ -207,6 +208,15 @@ type jobPass struct {
 	abandoned func() error // returns an error once the caller has given up
 
 	jobs []Job
+}
+
+// scale returns the factor for the size of a page and for its timeout. The timeout must grow with the size, because a driver may need many
+// round trips for one page: Redis returns 200 keys in each.
+func (p *jobPass) scale() int {
+	if p.cache == nil {
+		return oneTimeScale
+	}
+	return 1
 }
 
 func (p *jobPass) run(ctx context.Context) error {
@@ -249,7 +259,7 @@ func (p *jobPass) judgeCached() {
 
 func (p *jobPass) readPages(ctx context.Context, pages []jobPage) error {
 	for _, page := range pages {
-		l, err := listWithin(ctx, p.st, page.query())
+		l, err := within(ctx, time.Duration(p.scale())*requestTimeout, p.st.List, page.query())
 		if err != nil {
 			return err
 		}
