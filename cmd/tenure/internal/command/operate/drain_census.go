@@ -60,10 +60,9 @@ func runsForDrain() snapshot.KeepRuns {
 }
 
 // takeCensus reads the store's members, their drains and their work. It skips parts that are corrupt or that the user may not read, and
-// notes them in census.unread.
+// notes them in census.unread. Each request has a timeout, but the census as a whole has none, because the number of requests grows with
+// the number of jobs.
 func takeCensus(ctx context.Context, st store.Store) (*census, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout)
-	defer cancel()
 	l, err := listWithin(ctx, st, store.Prefix(keyspace.MembersPrefix, keyspace.DrainPrefix))
 	if err != nil {
 		return nil, err
@@ -74,7 +73,9 @@ func takeCensus(ctx context.Context, st store.Store) (*census, error) {
 	c.groups, errs[1] = shard.Groups(ctx, st)
 	// Read the jobs after the elections. A job is recorded before its first campaign, so every job election read above is recognized.
 	c.jobs, errs[2] = snapshot.ListJobs(ctx, st, runsForDrain())
-	c.unstopped, errs[3] = unstopped.Read(ctx, st)
+	reading, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	c.unstopped, errs[3] = unstopped.Read(reading, st)
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, tenure.ErrCorrupt) && !errors.Is(err, store.ErrDenied) {
 			return nil, err
