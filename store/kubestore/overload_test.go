@@ -13,8 +13,8 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/internal/testenv/kubetest"
+	"github.com/tenure-go/tenure/store"
 )
 
 // overloaded opens a store whose API server serves only get, create and update while busy is true. If code is 0, other requests hang.

@@ -38,7 +38,9 @@ func (r *Reporter) Close() { r.key.Close() }
 
 // Set records why an election's work has not stopped, and reports whether the reason changed. An empty reason withdraws the report.
 // Changing the reason keeps the time of the first failure.
-func (r *Reporter) Set(election, reason string) (changed bool) { return r.SetSince(election, reason, time.Now()) }
+func (r *Reporter) Set(election, reason string) (changed bool) {
+	return r.SetSince(election, reason, time.Now())
+}
 
 // SetSince is like Set, for work that should have stopped at the given time.
 func (r *Reporter) SetSince(election, reason string, since time.Time) (changed bool) {
