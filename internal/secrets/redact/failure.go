@@ -1,13 +1,18 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
+	"unicode/utf8"
 )
 
 // Errors that Tenure stores are effectively public, because the status page serves them without a login. But HTTP clients quote the whole
 // URL of a failed request, including any API key, and programs quote their DSN. This file removes those parts, and leaves the rest of the
 // error readable.
+//
+// An error may quote a whole web page, and hundreds of shards may fail with it at once. Regular expressions are too slow for that, and only
+// the head of the error is stored. But cutting first could remove the "@" that marks a password, and a long URL shrinks to a few bytes. So
+// each step returns a head that is settled, and the rest of the text. It searches that rest only for the few characters that could reveal
+// a secret in the head, and shortens the head if it finds one.
 
 const (
 	// maxFailure is the maximum number of bytes that Failure examines, because an error may contain a whole response body. No stored record
@@ -15,6 +20,8 @@ const (
 	maxFailure = 16 << 10
 	// clientLimit is the length at which the Python and Node clients truncate an error.
 	clientLimit = 1000
+	// usualKeep is the most that jobs, shards and histories store of an error, in bytes.
+	usualKeep = 256
 
 	omitted = "/..." // replaces a URL's path, query and fragment
 )
@@ -23,8 +30,6 @@ const (
 const (
 	openQuote   = `(\\*["'\x60])?`
 	hostAndPort = `(?:[\pL\pN_.-]+|\[[[:xdigit:]:.]+(?:%\w+)?\])(?::\d{1,5}\b)?`
-	passwordish = `pass(?:word|wd|phrase)|pwd`
-	secretish   = passwordish + `|token|secret|(?:api|access|account|client|secret|server)[_-]?key`
 	// quotedValue matches a quoted value. The closing quote may be missing, and the quotes may be escaped if the error itself was quoted.
 	quotedValue = `(?:'(?:[^'\\]|\\.?)*'?)+|(?:"(?:[^"\\]|\\.?)*"?)+|\\+'[^']*'?|\\+"[^"]*"?`
 	// plainValue matches an unquoted value. If it runs into the next setting, as in token=1,password='a b', it includes that setting's
@@ -33,16 +38,6 @@ const (
 )
 
 var (
-	// setting matches a secret key and its value, such as password=x. Each alternative captures the value in its only group.
-	setting = lazy(`(?is);(?:` + passwordish + `)=([^;\n"'{\\]+ [^;\n"'=]*` + plainValue + `)` + // ADO.NET allows spaces without quotes
-		`|(?:` + secretish + `)[ \t]*=[ \t]*(` + quotedValue + `|\{[^}]*\}?\S*|(?:[^;\n="']*;)?` + plainValue + `)` + // libpq, ODBC, env
-		`|(?:(?:` + secretish + `)\\*["']|` + passwordish + `)\s*(?::|=>)\s*(` + quotedValue + `)` + // JSON, Python and Node
-		`|(?-i:Passw(?:or)?d):(\S+)`) // Go's %+v
-	// fencingToken matches token=123, which is not a secret, and which Tenure's users often include in their errors.
-	fencingToken = lazy(`^token=\d{1,19}[:;,.)]?$`)
-	// closingQuote matches a closing quote, and any punctuation after it, at the end of a word.
-	closingQuote = lazy(`\\*["'\x60][:,.)\]}]*$`)
-
 	// urlStart matches a URL up to its "://", which may be JSON-escaped or percent-encoded. A URL without a scheme looks like a file name,
 	// so it is recognized only after a port, or after the words that HTTP clients put before a URL. For such a URL, the match ends with the
 	// first character of the path or query.
@@ -58,76 +53,94 @@ var (
 	// restOfLogin matches up to three more words, if the last word contains "@". Those words may be the rest of a password that contains
 	// spaces.
 	restOfLogin = lazy(`^(?: [^\s@]+){0,2} [^\s@]*@\S*`)
-
-	// replacements are applied in order, after URLs have been redacted.
-	replacements = []replacement{
-		// A DSN for Go's MySQL driver, or user:password@host without a scheme.
-		{lazy(`:(?:[^\s/]|/[^\s/])\S*(?: [^\s:]+){0,3}(@(?:\w*\(|/))`), ":" + mask + "$1"},
-		{lazy(`:(?:[^\s/]|/[^\s/])\S*(@[\w.-]+(?:/|:\d{1,5}\b))`), ":" + mask + "$1"},
-		{lazy(`(\w:)[^\s/:@]+(@[\w-]+\.[A-Za-z])`), "${1}" + mask + "$2"},
-		// Oracle's user/password@host:port.
-		{lazy(`((?:^|[\s"'=(:])\w+/)[^\s/@]+(@[\w.-]+:\d{2,5}\b|@//)`), "${1}" + mask + "$2"},
-		// Any other word with a query, such as the rest of a URL that contains a space.
-		{lazy(`(?:/[^\s"'?]*)?[?&][\w.%\[\]-]+=(?:\S*[^\s"':,.)])?`), omitted},
-		// If a password contains "/", URL parsers mistake its first part for a port, and quote it in their error.
-		{lazy(`((?i:invalid port|nonnumeric port|port could not be cast to integer value as):? )(?:":[^"]*"?|'[^']*'?)`), "${1}" + mask},
-	}
-
-	// cutLogin matches what may be a truncated user:password at the end of a text.
-	cutLogin = lazy(`(://)[^\s/?#]+$|(?:^|[\s"'=(])[\w.-]+(:)[^\s"/][^\s"]*$`)
 )
 
 // Failure redacts the text of an error so that it is safe to store. It keeps only the scheme and host of each URL, and masks the passwords
-// in DSNs and key=value settings. It cannot recognize other secrets. Call it before truncating the text.
-func Failure(text string) string {
+// in DSNs and key=value settings. It cannot recognize other secrets. Call it before truncating the text. Of a long text, it returns only
+// enough for a caller that keeps up to 256 bytes.
+func Failure(text string) string { return FailureHead(text, usualKeep) }
+
+// FailureHead is like Failure, for a caller that keeps the given number of bytes. It returns a few bytes more, so that the caller can tell
+// that the text is truncated. The result may end within a character.
+func FailureHead(text string, keep int) string {
+	size := keep + utf8.UTFMax
 	text = text[:min(len(text), maxFailure)]
 	if len(text) >= clientLimit || strings.HasSuffix(text, "...") { // truncation may have removed the "@" after a password
-		if m := cutLogin().FindStringSubmatchIndex(text); m != nil {
-			text = text[:max(m[3], m[5])] + mask
+		text = withoutCutLogin(text)
+	}
+	text, unsettled := withoutSettings(text, size)
+	var head, rest string
+	for _, window := range []int{size + size/8, 3 * size} { // the replacements may shorten the head, so try once more with a longer one
+		head, rest = withoutPaths(text, unsettled, window)
+		for _, r := range replacements {
+			head, rest = r.apply(head, rest)
+		}
+		if rest == "" || len(head) >= size {
+			return head[:min(len(head), size)]
 		}
 	}
-	text = withoutPaths(withoutSettings(text))
-	for _, r := range replacements {
-		text = r.part().ReplaceAllString(text, r.with)
+	if !strings.HasSuffix(head, mask) && !strings.HasSuffix(head, omitted) { // the rest may begin with a very long password
+		head += mask
 	}
-	return text
+	return head[:min(len(head), size)]
 }
 
-type replacement struct {
-	part func() *regexp.Regexp
-	with string
-}
-
-// withoutSettings hides the values of settings such as password=VALUE.
-func withoutSettings(text string) string {
-	var b strings.Builder
-	done := 0
-	for _, m := range setting().FindAllStringSubmatchIndex(text, -1) {
-		start := max(m[2], m[4], m[6], m[8])
-		if fencingToken().MatchString(text[m[0]:m[1]]) {
+// withoutCutLogin masks what may be a truncated password at the end of text, as in "https://PASS" or "user:PASS".
+func withoutCutLogin(text string) string {
+	cut := len(text)
+	if i := strings.LastIndexAny(text, spaces+"/?#") + 1; strings.HasSuffix(text[:i], "://") {
+		cut = i
+	}
+	for i := strings.LastIndexAny(text, spaces+`"`) + 1; i < cut && i+1 < len(text); i++ {
+		if text[i] != ':' || text[i+1] == '/' {
 			continue
 		}
-		b.WriteString(text[done:start] + mask)
-		if value := text[start:m[1]]; strings.IndexAny(value, `"'\`) != 0 { // keep the surrounding text's closing quote
-			b.WriteString(closingQuote().FindString(value))
+		user := startOfName(text[:i])
+		if user < i && (user == 0 || strings.IndexByte(spaces+`"'=(`, text[user-1]) >= 0) {
+			cut = i + 1
 		}
-		done = m[1]
 	}
-	return b.String() + text[done:]
+	if cut == len(text) {
+		return text
+	}
+	return text[:cut] + mask
 }
 
-// withoutPaths reduces each URL to its scheme and its host.
-func withoutPaths(text string) string {
+// spaces lists the characters that \s matches.
+const spaces = " \t\n\f\r"
+
+// inName reports whether [\w.-] matches c.
+func inName(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_' || c == '.' || c == '-'
+}
+
+// startOfName returns the index of the user or host name with which text ends, or len(text) if there is none.
+func startOfName(text string) int {
+	i := len(text)
+	for i > 0 && inName(text[i-1]) {
+		i--
+	}
+	return i
+}
+
+// withoutPaths reduces each URL to its scheme and its host, until the result has window bytes. The last unsettled bytes of text may still
+// contain secret settings, so they always belong to the rest.
+func withoutPaths(text string, unsettled, window int) (head, rest string) {
+	const separatorRoom = 32 // for a "://" that begins within the window, even if it is escaped
 	var b strings.Builder
 	for {
-		m := urlStart().FindStringSubmatchIndex(text)
+		room := max(min(window-b.Len(), len(text)-unsettled), 0)
+		m := urlStart().FindStringSubmatchIndex(text[:min(room+separatorRoom, len(text))])
 		if m == nil {
-			return b.String() + text
+			return b.String() + text[:room], text[room:]
 		}
 		// Each alternative has two groups: the opening quote, and the separator with which the match ends.
 		i := 2
 		for m[i+2] < 0 {
 			i += 4
+		}
+		if m[i+2] >= room {
+			return b.String() + text[:room], text[room:]
 		}
 		quote, separator := text[max(m[i], 0):max(m[i+1], 0)], text[m[i+2]:m[1]]
 		b.WriteString(text[:m[i+2]])

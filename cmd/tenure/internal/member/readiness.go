@@ -42,7 +42,7 @@ func (r *Readiness) Set(topic, reason string) (changed bool) {
 	default:
 		r.reasons[topic] = reason
 	}
-	r.report.NotReady = redact.Failure(r.textLocked(""))
+	r.report.NotReady = redact.FailureHead(r.textLocked(""), maxNotReady)
 	if len(r.report.NotReady) > maxNotReady {
 		r.report.NotReady = strings.ToValidUTF8(r.report.NotReady[:maxNotReady], "") + "..."
 	}
