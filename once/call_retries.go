@@ -19,7 +19,7 @@ import (
 //	could not start (ErrUnable)                     yes, immediately, by each call that was not unable itself
 //	may still run in an unresponsive agent client   no
 //	was stopped by an operator (call_run_stop.go)   no
-//	is rejected by Options.Retry                    no
+//	is rejected by Options.Retry                    no; see also refusesFullError
 //	was interrupted by a stop, drain or transfer    yes, immediately, with the same try number; see maxStops
 //	any other, with Options.Retries                 up to that many times, after RetryDelay, on any host. Past
 //	                                                  the next scheduled time, only a lost run, below 3 losses

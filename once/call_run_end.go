@@ -73,18 +73,37 @@ func (t *turn) endWithResult(ctx context.Context, js jobState, r Record, end mem
 	switch {
 	case errors.Is(end.Err, ErrLost):
 		r.Error = lossText(end.Err)
-		if t.opts.Finished == nil && t.opts.Retries == 0 { // with no hook and no retries, leave the lost run to other hosts
+		refused := t.refusesFullError(r.lost(), fullLossText(end.Err))
+		if t.opts.Finished == nil && t.opts.Retries == 0 && !refused { // with no hook and no retries, leave the lost run to other hosts
 			t.markCutOff(ctx, r, begun)
 			return end.Err
 		}
 		r = r.lost()
+		r.marks.Final = r.marks.Final || refused
 	case end.Err != nil:
 		r = r.failed(end.Err)
+		r.marks.Final = r.marks.Final || t.refusesFullError(r, end.Err.Error())
 	default:
 		r.State = Done
 		t.rememberOrder(js)
 	}
 	return t.recordEnd(ctx, js, r, end, begun)
+}
+
+// refusesFullError reports whether Options.Retry allows a retry after r, but refuses one if it sees text, the error before redaction. Say
+// Retry forbids repeating a request to "/v1/charges": the stored error has no path, and no other host has the full one. So the record must
+// say that it is final.
+//
+// Retry sees text only if redaction has changed the stored error. The text is not truncated, because redaction may have made room for the
+// words that Retry needs, such as a "connection refused" after a long URL.
+func (t *turn) refusesFullError(r Record, text string) bool {
+	if r.marks.Final || r.marks.Unable || t.byHand || r.Error == shorten(text) {
+		return false
+	}
+	r.Output = "" // as in the stored record
+	full := r
+	full.Error = text
+	return t.opts.Retry(r) && !t.opts.Retry(full)
 }
 
 // failed returns r marked as failed with err. If err is an ExitError, it also copies the exit code and the output.
@@ -156,11 +175,14 @@ func (t *turn) whyCutOff(ctx context.Context) string {
 }
 
 // lossText returns the error text to store for a lost run. It omits the text of ErrLost, because the record's state already says that.
-func lossText(err error) string {
+func lossText(err error) string { return storedText(fullLossText(err)) }
+
+// fullLossText is lossText before redaction and truncation.
+func fullLossText(err error) string {
 	if err == ErrLost { //nolint:errorlint // only the bare ErrLost has no details to store
 		return ""
 	}
-	return storedText(strings.NewReplacer(ErrLost.Error()+": ", "", "tenure: ", "").Replace(err.Error()))
+	return strings.NewReplacer(ErrLost.Error()+": ", "", "tenure: ", "").Replace(err.Error())
 }
 
 // schedulerStopped is the prefix of a run's cancellation cause when the scheduler has stopped and its grace period is over.

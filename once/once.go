@@ -76,6 +76,10 @@ type Options struct {
 	// Retry decides whether the job may run again for the same scheduled time. It receives the record of a lost or failed run. If Retry is
 	// nil, a lost run is repeated, and a failed run is repeated only after [ErrUnable], or if Retries is above 0. Each host may call Retry
 	// several times for one record. It must be safe for concurrent use.
+	//
+	// The stored [Record.Error] has no passwords and no paths of URLs. If any were removed from your function's error, the host that ran
+	// the job also calls Retry with the full text, which may contain secrets. The job runs again only if Retry allows it for both texts.
+	// So Retry can refuse because of a URL's path, but can't allow a retry because of it. Use a word of your own in the error for that.
 	Retry func(Record) bool
 	// Retries is the maximum number of retries for one scheduled time, counted across all hosts. Retry can veto each of them. After a
 	// failed run, these retries stop at the next scheduled time.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,75 @@ func TestTheStoredErrorOfARunHasNoSecrets(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRetryDecidesOnTheFullErrorToo(t *testing.T) {
+	t.Parallel()
+	charge := errors.New(`Post "https://api.example/Sesame/charges": EOF`)
+	refusesCharges := func(r once.Record) bool { return !strings.Contains(r.Error, "charges") }
+	for _, c := range []struct {
+		name    string
+		err     error
+		retries int
+		retry   func(once.Record) bool
+		runs    int
+	}{
+		{"a refused path", charge, 2, refusesCharges, 1},
+		{"a refused path without Retries", charge, 0, refusesCharges, 1},
+		{"a refused path in a lost run", fmt.Errorf("%w: %w", once.ErrLost, charge), 2, refusesCharges, 1},
+		{"a refused path in a lost run without Retries", fmt.Errorf("%w: %w", once.ErrLost, charge), 0, refusesCharges, 1},
+		{"another path", errors.New(`Get "https://api.example/Sesame": EOF`), 2, refusesCharges, 3},
+		{"an allowed cause after a long URL", errors.New(`Get "https://api.example/` + strings.Repeat("Sesame", 99) + `": EOF`), 2,
+			func(r once.Record) bool { return strings.HasSuffix(r.Error, "EOF") }, 3},
+		{"a path that only the full error allows", charge, 2, func(r once.Record) bool { return !refusesCharges(r) }, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				st := memstore.New()
+				defer st.Close()
+				runs := 0
+				for range 2 { // the second call is another host, which has only the stored text
+					_, _ = once.Do(t.Context(), st, "bill", once.Every(time.Hour), func(context.Context, once.Run) error {
+						runs++
+						return c.err
+					}, once.Options{Retries: c.retries, RetryDelay: time.Second, Retry: c.retry})
+				}
+				if runs != c.runs {
+					t.Errorf("the job ran %d times, want %d", runs, c.runs)
+				}
+				expectNoSecrets(t, st, "https://api.example/...")
+			})
+		})
+	}
+}
+
+func TestASchedulerObeysARetryThatRefusesTheFullError(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := memstore.New()
+		defer st.Close()
+		s, err := once.NewScheduler(st, once.SchedulerOptions{})
+		noError(t, err)
+		var retried, ran atomic.Bool
+		noError(t, s.Set([]once.Task{{
+			Name: "bill", Schedule: once.Every(time.Minute), Retries: 2, RetryDelay: time.Second,
+			Retry: func(r once.Record) bool { return !strings.Contains(r.Error, "charges") },
+			Work: func(_ context.Context, run once.Run) error {
+				ran.Store(true)
+				retried.CompareAndSwap(false, run.Try > 1)
+				return errors.New(`Post "https://api.example/charges": EOF`)
+			},
+		}}))
+		ctx, cancel := context.WithCancel(t.Context())
+		stopped := make(chan error)
+		go func() { stopped <- s.Run(ctx) }()
+		pass(150 * time.Second)
+		cancel()
+		noError(t, <-stopped)
+		if !ran.Load() || retried.Load() {
+			t.Errorf("ran: %v, retried: %v; want runs without retries", ran.Load(), retried.Load())
+		}
+	})
 }
 
 func TestTheStoredRefusalOfASchedulerHasNoSecrets(t *testing.T) {

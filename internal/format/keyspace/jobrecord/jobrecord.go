@@ -52,7 +52,7 @@ type Marks struct {
 	Stopped   bool           `json:"stopped,omitempty"` // the run was interrupted by a graceful shutdown
 	Stops     int            `json:"stops,omitempty"`   // number of earlier tries that were Stopped; older releases drop it
 	Unable    bool           `json:"unable,omitempty"`  // the run failed because it could not start
-	Final     bool           `json:"final,omitempty"`   // do not retry: an operator said so, or timed-out work may still be running
+	Final     bool           `json:"final,omitempty"`   // do not retry: an operator or Retry said so, or timed-out work may still run
 	RetryAt   time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is planned
 	Closer    store.Revision `json:"closer,omitempty"`  // token of the term whose host calls once.Options.Finished for this time
 	Request   string         `json:"request,omitempty"` // ID of the request that started the run
