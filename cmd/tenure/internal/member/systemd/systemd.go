@@ -71,8 +71,19 @@ func (n *Notifier) Alive() { n.post(daemon.SdNotifyWatchdog) }
 // Stopping reports that the service is about to end.
 func (n *Notifier) Stopping() { n.post(daemon.SdNotifyStopping) }
 
-// Status sets the text that "systemctl status" shows for the service.
-func (n *Notifier) Status(text string) { n.post("STATUS=" + strings.ReplaceAll(text, "\n", " ")) }
+// maxStatus is the maximum length of a status, in bytes. systemd drops a whole notification that exceeds 4,096 bytes, including a READY=1
+// or WATCHDOG=1 in it. The other variables together need less than 200 bytes.
+const maxStatus = 3800
+
+// Status sets the text that "systemctl status" shows for the service. It truncates a long text, such as an error that quotes a web page.
+func (n *Notifier) Status(text string) {
+	// systemd also drops a notification that contains a NUL, and ignores a status that is not valid UTF-8.
+	text = strings.ToValidUTF8(strings.NewReplacer("\n", " ", "\x00", " ").Replace(text), "?")
+	if len(text) > maxStatus {
+		text = strings.ToValidUTF8(text[:maxStatus], "") + "..."
+	}
+	n.post("STATUS=" + text)
+}
 
 // Close reports that the service is about to end, and waits until that has been sent, for at most
 // CloseTimeout.

@@ -4,6 +4,7 @@ package systemd
 
 import (
 	"errors"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"unicode/utf8"
 )
 
 // manager starts a service manager. The test decides whether it reads.
@@ -65,6 +67,22 @@ func TestTheManagerIsTold(t *testing.T) {
 	read(t, conn, "WATCHDOG=1")
 	n.Close()
 	read(t, conn, "STOPPING=1")
+}
+
+func TestNoStatusMakesTheManagerDropANotification(t *testing.T) {
+	for _, text := range []string{"a" + strings.Repeat("é", 3000), strings.Repeat("a\xff", 3000), "a\x00b"} {
+		n := &Notifier{} // nothing sends, so all variables share one notification
+		n.Status(text)
+		n.Reloading()
+		n.Ready()
+		n.Extend(math.MaxInt64)
+		n.SetWatchdog(math.MaxInt64)
+		n.Alive()
+		n.Stopping()
+		if got := strings.Join(n.pending, "\n"); len(got) > 4096 || !utf8.ValidString(got) || strings.Contains(got, "\x00") {
+			t.Errorf("the notification has %d bytes: %.40q", len(got), got)
+		}
+	}
 }
 
 // Notifying a manager that does not read takes no time. When the manager reads again, it does not
