@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	maxReason = 200 // bytes
+	// MaxReason is the length at which a reason is truncated, in bytes.
+	MaxReason = 200
 	// Size limits for one member's report, in bytes. smallRoom applies in a small store, where reports take space from elections.
 	room, smallRoom = 16 << 10, 2 << 10
 )
@@ -44,8 +45,8 @@ func (r *Reporter) Set(election, reason string) (changed bool) {
 
 // SetSince is like Set, for work that should have stopped at the given time.
 func (r *Reporter) SetSince(election, reason string, since time.Time) (changed bool) {
-	if len(reason) > maxReason {
-		reason = strings.ToValidUTF8(reason[:maxReason], "") + "..."
+	if len(reason) > MaxReason {
+		reason = strings.ToValidUTF8(reason[:MaxReason], "") + "..."
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,7 +15,6 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
-	"github.com/tenure-go/tenure/internal/format/name"
 )
 
 // stopper stops all units in a set. The "leads" file must already be removed, so that they cannot restart.
@@ -167,7 +166,7 @@ func (st *stopper) freeMount(u unit, waited time.Duration) {
 		_ = syscall.Kill(pid, signal) // the next poll finds any survivor
 	}
 	if waited >= 2*mountGrace {
-		reason := fmt.Sprintf("%s cannot be unmounted; \"journalctl -u %s\" says why", u.id(), name.ForShell(u.id()))
+		reason := mountedReason(u.id())
 		st.reportOnce(reason)
 		st.unstopped(reason)
 	}
@@ -210,14 +209,7 @@ func (st *stopper) retryAll(ctx context.Context, s set) error {
 func (st *stopper) verdict(ctx context.Context, s set) (err error) {
 	for _, u := range s.units {
 		if st.stuck(u) {
-			// Keep this message short: "tenure status" shows only its first 200 bytes, and the command comes last.
-			remedy, reset := "end its work by hand", name.Command("systemctl reset-failed", u.id())
-			if len(u.commandLines("ExecStopPost")) > 0 {
-				remedy = "tenure repeats its ExecStopPost=; or " + remedy
-				reset = name.Command("systemctl stop", u.id()) + "; " + reset // a reset has no effect during a retry, and "stop" waits for the retry to end
-			}
-			err = errors.Join(st.markStuck(u),
-				fmt.Errorf("the stop of %s has failed; %s, and then run \"%s\"", u.id(), remedy, reset))
+			err = errors.Join(st.markStuck(u), errors.New(stuckReason(u.id(), len(u.commandLines("ExecStopPost")) > 0)))
 			continue
 		}
 		if u.failed() && st.watched[u.id()] && !st.urgent {
