@@ -69,6 +69,7 @@ func TestRetryDecidesOnTheFullErrorToo(t *testing.T) {
 		{"a refused path without Retries", charge, 0, refusesCharges, 1},
 		{"a refused path in a lost run", fmt.Errorf("%w: %w", once.ErrLost, charge), 2, refusesCharges, 1},
 		{"a refused path in a lost run without Retries", fmt.Errorf("%w: %w", once.ErrLost, charge), 0, refusesCharges, 1},
+		{"a refused path on a host that is unable", fmt.Errorf("%w: %w", once.ErrUnable, charge), 0, refusesCharges, 2},
 		{"another path", errors.New(`Get "https://api.example/Sesame": EOF`), 2, refusesCharges, 3},
 		{"an allowed cause after a long URL", errors.New(`Get "https://api.example/` + strings.Repeat("Sesame", 99) + `": EOF`), 2,
 			func(r once.Record) bool { return strings.HasSuffix(r.Error, "EOF") }, 3},
