@@ -28,8 +28,9 @@ func stuckReason(id string, retried bool) string {
 
 // mountedReason says that a mount unit cannot be stopped, and where to find the cause.
 func mountedReason(id string) string {
-	const format = `%s cannot be unmounted; "journalctl -u %s" says why`
-	return fitting(fmt.Sprintf(format, id, name.ForShell(id)), fmt.Sprintf(format+"; UNIT is %s", "UNIT", "UNIT", name.ForShell(id)))
+	return fitting(
+		fmt.Sprintf(`%s cannot be unmounted; "journalctl -u %s" says why`, id, name.ForShell(id)),
+		`UNIT cannot be unmounted; "journalctl -u UNIT" says why; UNIT is `+name.ForShell(id))
 }
 
 // fitting returns full if a report has room for it, and short otherwise.
