@@ -22,6 +22,8 @@ func longErrors(size int) map[string]string {
 	return map[string]string{
 		"spaces":        fill(`502 <div class="box" style="margin:0"><span>The server does not answer.</span></div>` + "\n"),
 		"no spaces":     fill(`{"id":17,"state":"failed","owner":"bob@example.com"},`),
+		"a stack trace": fill(`{"id":17},`)[:size/2] + "\n    at send (/app/node_modules/@aws-sdk/client/index.js:7:1)",
+		"a late query":  "/" + fill("QUJD")[:size/2] + strings.Repeat(" word", 20) + " /a?b=c",
 		"one word":      fill("QUJD"),
 		"many URLs":     fill(`<a href="https://example.com/a?b=c">a</a>`),
 		"one URL":       `Get "https://h/?q=` + fill("Sesame") + `": EOF`,
@@ -47,6 +49,7 @@ func TestFailureHidesASecretThatIsMarkedFarBehindTheHead(t *testing.T) {
 	for _, form := range []string{
 		"app:%s@tcp(h)/d", "app:%s a b c@/d", "app:%s@h:5432", "app:%s@db.example", "app:%s@localhost", "scott/%s@db:1521", "scott/%s@//db",
 		"a /%s?k=v", "https://%s@h", `"https://%s a b c d e f@h"`, "password=a %s b c d e;", "app:%s",
+		`{"auth":"%s","dsn":"amqp:\/\/guest@mq\/vhost"}`,
 	} {
 		for size := 270; size < 295; size++ { // cut each marker at each of its bytes, in both windows
 			for _, more := range []int{0, 488, 1000} {
@@ -92,10 +95,23 @@ func compareWithWhole(t *testing.T, plan []byte) {
 		t.Fatalf("%q:\n got %q\nwant %q", text, got, whole)
 	}
 	for _, word := range strings.Split(got, "Q")[1:] {
-		if number, _, complete := strings.Cut(word, "Z"); complete && !strings.Contains(whole, "Q"+number+"Z") {
+		if number, _, complete := strings.Cut(word, "Z"); complete && isHidden("Q"+number+"Z", text, whole) {
 			t.Fatalf("%q shows word %s:\n got %q\nwant %.300q", text, number, got, whole)
 		}
 	}
+}
+
+// isHidden reports whether word is missing from whole, the redacted text. A marker on a later line, or many words later, doesn't count: it
+// reaches the word only by chance, if the text between them is masked.
+func isHidden(word, text, whole string) bool {
+	if strings.Contains(whole, word) {
+		return false
+	}
+	before, after, _ := strings.Cut(text, word)
+	line, _, _ := strings.Cut(after, "\n")
+	words := strings.SplitAfter(line, " ")
+	near := strings.Join(words[:min(len(words), 16)], "")
+	return near == after || !strings.Contains(redact.Whole(before+word+near+"\n"), word)
 }
 
 func TestFailureShowsNothingThatTheWholeTextHides(t *testing.T) {

@@ -46,7 +46,7 @@ var replacements = []replacement{
 	},
 	{ // user:password@localhost, but not a mail address or a member's ID
 		part: lazy(`(\w+:)[^\s/"'<\\]\S*(@localhost\b)`), with: "${1}" + mask + "$2", needs: "@",
-		unless: lazy(`^(?:(?i:mailto|e?mail|from|to|b?cc|user|sips?):[\w.+-]+|\w+:\d{1,3})@localhost$`),
+		unless: lazy(`^(?:(?i:mailto|e?mail|from|to|b?cc|sips?):[\w.+-]+|\w+:\d{1,3})@localhost$`),
 		open:   lazy(`\w:([^\s/"'<\\]\S*)$`), completes: hasLocalhost,
 	},
 	{ // DB_PASS=password. As a setting, its value could swallow the key of the next one. "pass" alone is too common a word.
@@ -59,12 +59,23 @@ func (r replacement) apply(head, rest string) (string, string) {
 	if strings.ContainsAny(head, r.needs) {
 		head = r.replace(head)
 	}
-	if rest != "" && r.open != nil && r.completes(head, rest) {
+	if rest != "" && r.open != nil && r.completes(head, firstWords(rest)) {
 		if m := r.open().FindStringSubmatchIndex(head); m != nil {
 			return head[:m[2]], head[m[2]:] + rest
 		}
 	}
 	return head, rest
+}
+
+// firstWords returns the start of rest, as far as a part that begins in the head can reach. No part spans lines or more than a few words.
+// So the "@" of "node_modules/@aws-sdk/" in a stack trace does not turn the message above it into a password.
+func firstWords(rest string) string {
+	const maxWords = 16
+	line, _, _ := strings.Cut(rest, "\n")
+	if words := strings.SplitN(line, " ", maxWords+1); len(words) > maxWords {
+		return line[:len(line)-len(words[maxWords])]
+	}
+	return line
 }
 
 func (r replacement) replace(text string) string {
@@ -102,7 +113,7 @@ func hasAddress(head, rest string) bool {
 		for rest != "" && inName(rest[0]) {
 			rest = rest[1:]
 		}
-		if rest != "" && strings.IndexByte("(/:?#;", rest[0]) >= 0 {
+		if rest != "" && strings.IndexByte(`(/:?#;\`, rest[0]) >= 0 {
 			return true
 		}
 	}

@@ -64,6 +64,7 @@ var failures = map[string]string{
 	`{User:u Password:Sesame Host:h}`:                     `{User:u Password:xxxxx Host:h}`,
 	`"{\"password\":\"a Sesame\",\"host\":\"here\"}`:      `"{\"password\":xxxxx,\"host\":\"here\"}`,
 	`app:Sesame@localhost: refused`:                       `app:xxxxx@localhost: refused`,
+	`user:Sesame@localhost`:                               `user:xxxxx@localhost`,
 	`to app:a@b:Sesame@localhost`:                         `to app:xxxxx@localhost`,
 	`DB_PASS=Sesame SMTP_PASS='a Sesame' dbpass=Sesame x`: `DB_PASS=xxxxx SMTP_PASS=xxxxx dbpass=xxxxx x`,
 	// Cut off before the "@"
