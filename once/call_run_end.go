@@ -94,16 +94,17 @@ func (t *turn) endWithResult(ctx context.Context, js jobState, r Record, end mem
 // Retry forbids repeating a request to "/v1/charges": the stored error has no path, and no other host has the full one. So the record must
 // say that it is final.
 //
-// Retry sees text only if redaction has changed the stored error. The text is not truncated, because redaction may have made room for the
-// words that Retry needs, such as a "connection refused" after a long URL.
+// Retry sees text only if redaction has changed the stored error. It must refuse both the whole text and its stored length. Truncating may
+// cut off the words that allow a retry, such as a "connection refused" after a long URL. And a word far into a response body must not
+// refuse a retry only because the error also has a URL.
 func (t *turn) refusesFullError(r Record, text string) bool {
 	if r.marks.Final || r.marks.Unable || t.byHand || r.Error == shorten(text) {
 		return false
 	}
 	r.Output = "" // as in the stored record
-	full := r
-	full.Error = text
-	return t.opts.Retry(r) && !t.opts.Retry(full)
+	full, head := r, r
+	full.Error, head.Error = text, shorten(text)
+	return t.opts.Retry(r) && !t.opts.Retry(full) && !t.opts.Retry(head)
 }
 
 // failed returns r marked as failed with err. If err is an ExitError, it also copies the exit code and the output.

@@ -80,6 +80,7 @@ type Options struct {
 	// The stored [Record.Error] has no passwords and no paths of URLs. If any were removed from your function's error, the host that ran
 	// the job also calls Retry with the full text, which may contain secrets. The job runs again only if Retry allows it for both texts.
 	// So Retry can refuse because of a URL's path, but can't allow a retry because of it. Use a word of your own in the error for that.
+	// A refusal must rest on the first 256 bytes of the full text, which is as much as a record keeps.
 	Retry func(Record) bool
 	// Retries is the maximum number of retries for one scheduled time, counted across all hosts. Retry can veto each of them. After a
 	// failed run, these retries stop at the next scheduled time.

@@ -73,6 +73,8 @@ func TestRetryDecidesOnTheFullErrorToo(t *testing.T) {
 		{"another path", errors.New(`Get "https://api.example/Sesame": EOF`), 2, refusesCharges, 3},
 		{"an allowed cause after a long URL", errors.New(`Get "https://api.example/` + strings.Repeat("Sesame", 99) + `": EOF`), 2,
 			func(r once.Record) bool { return strings.HasSuffix(r.Error, "EOF") }, 3},
+		{"a refused word far into the body", errors.New(`Get "https://api.example/Sesame": ` + strings.Repeat("body ", 99) + "charges"), 2,
+			refusesCharges, 3},
 		{"a path that only the full error allows", charge, 2, func(r once.Record) bool { return !refusesCharges(r) }, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
