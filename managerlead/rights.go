@@ -101,7 +101,7 @@ func (s *seat) tryRights(ctx context.Context) (lasting bool, err error) {
 		}
 	}
 	err = s.join(ctx)
-	if _, refused := errors.AsType[coldstart.Refusal](err); refused && s.rights.unreviewed {
+	if _, refused := errors.AsType[coldstart.RefusalError](err); refused && s.rights.unreviewed {
 		return false, err // the server may be starting
 	}
 	if s.shared != nil {

@@ -63,7 +63,7 @@ func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
 	}
 	const s, forever = time.Second, time.Hour
 	var (
-		refusal  = coldstart.Refusal{Err: store.ErrDenied}
+		refusal  = coldstart.RefusalError{Err: store.ErrDenied}
 		down     = phase{err: store.ErrUnavailable, lasts: 60 * s}
 		starting = phase{err: refusal, lasts: 3 * s}
 		denied   = phase{err: refusal, lasts: forever}

@@ -67,7 +67,7 @@ func (r *registers) fail(err error) error {
 		err = retry.BusyError{Err: err}
 	}
 	if setting == doubtful || errors.Is(kind, store.ErrDenied) && answer.Code != 0 { // a starting server has not loaded its tokens and policies
-		err = coldstart.Refusal{Err: err}
+		err = coldstart.RefusalError{Err: err}
 	}
 	if setting == wrong {
 		kind = errclass.LastingError{Err: kind}

@@ -118,7 +118,7 @@ func TestRefusalIsMarkedAsPossibleDuringAStart(t *testing.T) {
 	})
 	refuses.Store(true)
 	_, err := st.List(t.Context(), store.Keys("a"))
-	if _, marked := errors.AsType[coldstart.Refusal](err); !marked || !errors.Is(err, store.ErrDenied) {
+	if _, marked := errors.AsType[coldstart.RefusalError](err); !marked || !errors.Is(err, store.ErrDenied) {
 		t.Errorf("marked is %v, and the error is %v", marked, err)
 	}
 }

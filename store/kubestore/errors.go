@@ -120,7 +120,7 @@ func roleRemedy(err error, namespace, rule string) string {
 func (o *objects) fail(err error) error {
 	cause, remedy, kind := o.explain(err)
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) { // a starting server has not loaded its roles and authenticators
-		err = coldstart.Refusal{Err: err}
+		err = coldstart.RefusalError{Err: err}
 	}
 	return fmt.Errorf("%w: kubernetes: %s%w%s", kind, cause, err, remedy)
 }

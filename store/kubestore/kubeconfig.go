@@ -35,7 +35,7 @@ func (u *kubeURL) config() (conf *rest.Config, namespace string, err error) {
 		namespace, _, err = loader.Namespace()
 	}
 	if err != nil { // the file may be empty for a moment, if it is rewritten at the server's start
-		return nil, "", fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, coldstart.Refusal{Err: err})
+		return nil, "", fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, coldstart.RefusalError{Err: err})
 	}
 	if u.cacert != "" {
 		conf.CAFile = u.cacert

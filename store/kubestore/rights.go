@@ -98,7 +98,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 	if refusal != nil {
 		return fmt.Errorf("%w: kubernetes: each member has its own Lease, but the role does not allow the member to %s it: %w; "+
 			"the role in the namespace %q needs this rule, without resourceNames: %s",
-			store.ErrDenied, strings.Join(missing, " or "), coldstart.Refusal{Err: refusal}, o.namespace, rule)
+			store.ErrDenied, strings.Join(missing, " or "), coldstart.RefusalError{Err: refusal}, o.namespace, rule)
 	}
 	if err := cmp.Or(outage, ctx.Err()); err != nil { // if ctx has ended, delete did not get its time
 		return err

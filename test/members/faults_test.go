@@ -83,7 +83,7 @@ func atStart(f faultstore.Fault) func(*cell) string {
 func storeStarts(c *cell) string {
 	endOutage := c.inject(away)
 	c.start()
-	endRefusal := c.inject(faultstore.Fault{Err: coldstart.Refusal{Err: store.ErrDenied}})
+	endRefusal := c.inject(faultstore.Fault{Err: coldstart.RefusalError{Err: store.ErrDenied}})
 	endOutage()
 	c.pass(5 * time.Second)
 	endRefusal()

@@ -4,8 +4,8 @@
 // found". These answers look exactly like a wrong setting, which must fail immediately. What tells them apart is the attempt before: a
 // starting server was unreachable a moment ago, or has kept the connection waiting.
 //
-// Only the answers that a driver has marked as a [Refusal] are retried. The other stores say that they are starting, which is an outage. And
-// repeating a wrong password could lock an account of a database for all its clients.
+// Only the answers that a driver has marked as a [RefusalError] are retried. The other stores say that they are starting, which is an
+// outage. And repeating a wrong password could lock an account of a database for all its clients.
 package coldstart
 
 import (
@@ -20,11 +20,11 @@ const (
 	slow = time.Second
 )
 
-// Refusal wraps an error that the server also gives to correct requests while it starts.
-type Refusal struct{ Err error }
+// RefusalError wraps an error that the server also gives to correct requests while it starts.
+type RefusalError struct{ Err error }
 
-func (r Refusal) Error() string { return r.Err.Error() }
-func (r Refusal) Unwrap() error { return r.Err }
+func (r RefusalError) Error() string { return r.Err.Error() }
+func (r RefusalError) Unwrap() error { return r.Err }
 
 // Grace follows the attempts of one wait for a server. The zero value is ready for use. It is not safe for concurrent use.
 type Grace struct {
@@ -41,9 +41,9 @@ func (g *Grace) Outage() {
 }
 
 // Excuses records that the attempt that started at began has just failed with err, and reports whether to try again. That is so for a
-// [Refusal] after an outage or a slow attempt, until the server has refused for a total of [Time].
+// [RefusalError] after an outage or a slow attempt, until the server has refused for a total of [Time].
 func (g *Grace) Excuses(err error, began time.Time) bool {
-	if _, ok := errors.AsType[Refusal](err); !ok {
+	if _, ok := errors.AsType[RefusalError](err); !ok {
 		return false
 	}
 	g.charge()

@@ -69,7 +69,7 @@ func TestPatienceEndsWithItsContext(t *testing.T) {
 
 func TestRetrySurvivesTheStartOfAStore(t *testing.T) {
 	t.Parallel()
-	denied := fmt.Errorf("%w: %w", store.ErrDenied, coldstart.Refusal{Err: errors.New("no such token")})
+	denied := fmt.Errorf("%w: %w", store.ErrDenied, coldstart.RefusalError{Err: errors.New("no such token")})
 	for name, c := range map[string]struct {
 		down, refuses, within time.Duration
 		want                  error
