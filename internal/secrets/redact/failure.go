@@ -70,7 +70,7 @@ func FailureHead(text string, keep int) string {
 	}
 	text, unsettled := withoutSettings(text, size)
 	var head, rest string
-	for _, window := range []int{size + size/8, 3 * size} { // the replacements may shorten the head, so try once more with a longer one
+	for _, window := range []int{size + size/8, 8 * size} { // the replacements may shorten the head, so try once more with a longer one
 		head, rest = withoutPaths(text, unsettled, window)
 		for _, r := range replacements {
 			head, rest = r.apply(head, rest)

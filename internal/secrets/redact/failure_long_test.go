@@ -52,7 +52,7 @@ func TestFailureHidesASecretThatIsMarkedFarBehindTheHead(t *testing.T) {
 		`{"auth":"%s","dsn":"amqp:\/\/guest@mq\/vhost"}`,
 	} {
 		for size := 270; size < 295; size++ { // cut each marker at each of its bytes, in both windows
-			for _, more := range []int{0, 488, 1000} {
+			for _, more := range []int{0, 1788, 2500} {
 				text := fmt.Sprintf(form, "Sesame"+strings.Repeat("a", size-6+more))
 				if got := redact.Failure(text); strings.Contains(got, "Sesame") && (len(text) >= 1000 || form != "app:%s") {
 					t.Fatalf("%s with %d bytes: got %s", form, size+more, got)
