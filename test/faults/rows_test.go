@@ -18,7 +18,7 @@ import (
 type row struct {
 	fails  string // its first cell
 	faults []fault
-	// test covers a row that concerns only the user's function or the clock. It is a test of package tenure.
+	// test covers a row that concerns only the user's function or the clock, or that needs simulated time. It is a test of package tenure.
 	test string
 }
 
@@ -51,6 +51,7 @@ var rows = []row{
 		{name: "server-restarts", run: serverRestarts, needs: ownServer, ttl: longTTL, slowOn: "postgres"},
 		{name: "proxy-says-404", run: proxySaysNotFound, needs: network | plainHTTP},
 	}},
+	{fails: "Kubernetes, Consul or S3 answers 429 or 5xx", test: "TestLeaderKeepsItsTermIfFewRequestsSucceed"},
 	{fails: "the leader cannot reach the store", faults: []fault{
 		{name: "leader-cut-off", run: leaderCutOff, needs: network},
 	}},
