@@ -4,12 +4,13 @@
 //	state  event                                               next state
 //	-----  --------------------------------------------------  ----------
 //	open   a request joins                                     open
-//	open   the previous batch is done, or MaxWait has passed   sent
+//	open   the previous batch is done, or is overdue           sent
 //	sent   Send returns                                        done
 //
 // Invariants:
 //
-//   - If nothing is in flight, a request is sent immediately, on its caller's goroutine.
+//   - If nothing is in flight, a request is sent immediately, on its caller's goroutine. The exception is a short wait just after a slow
+//     answer to several callers; see pace.
 //   - A request never joins a batch that was already sent, so it cannot take effect before Do was called.
 //   - Do returns when its caller's context ends, without canceling the other requests in the batch. The context passed to Send is canceled
 //     only when all callers have stopped waiting.
@@ -21,10 +22,9 @@ import (
 	"slices"
 	"sync"
 	"time"
-)
 
-// MaxWait limits how long a batch waits for the previous one, which may be stuck on a dead connection.
-const MaxWait = 20 * time.Millisecond
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+)
 
 // Queue forms batches of requests. Set its fields before the first call. It is safe for concurrent use.
 type Queue[Request, Reply any] struct {
@@ -38,14 +38,17 @@ type Queue[Request, Reply any] struct {
 	mu      sync.Mutex
 	last    *batch[Request, Reply] // the newest batch; nil once that batch is done
 	closed  bool
+	pace    pace
 	senders sync.WaitGroup
 }
 
 type batch[Request, Reply any] struct {
-	ctx    context.Context // canceled when all callers have stopped waiting
-	cancel context.CancelFunc
-	done   chan struct{}
-	err    error // valid when done is closed
+	ctx      context.Context // canceled when all callers have stopped waiting
+	cancel   context.CancelFunc
+	growing  context.Context // canceled when no more requests can join
+	markFull context.CancelFunc
+	done     chan struct{}
+	err      error // valid when done is closed
 
 	// The fields below are guarded by Queue.mu.
 	calls   []*call[Request, Reply]
@@ -65,7 +68,7 @@ type call[Request, Reply any] struct {
 func (q *Queue[Request, Reply]) Do(ctx context.Context, request Request) (reply Reply, err error) {
 	c, size := &call[Request, Reply]{ctx: ctx, request: request}, q.Size(request)
 	q.mu.Lock()
-	if q.last == nil || q.closed {
+	if q.last == nil && q.pace.gather() <= 0 || q.closed {
 		b := &batch[Request, Reply]{done: make(chan struct{})}
 		q.last = b
 		q.mu.Unlock()
@@ -73,11 +76,14 @@ func (q *Queue[Request, Reply]) Do(ctx context.Context, request Request) (reply 
 		err = q.send(ctx, c)
 		return c.reply, err
 	}
-	if !q.last.open || q.last.size+size > 1 {
+	if q.last == nil || !q.last.open || q.last.size+size > 1 {
 		q.open()
 	}
 	b := q.last
 	b.calls, b.size, b.waiting = append(b.calls, c), b.size+size, b.waiting+1
+	if b.size+size > 1 {
+		b.markFull()
+	}
 	q.mu.Unlock()
 	defer q.leave(b)
 	if q.Queued != nil {
@@ -94,16 +100,26 @@ func (q *Queue[Request, Reply]) Do(ctx context.Context, request Request) (reply 
 	return c.reply, b.err
 }
 
-// open starts a new batch, which is sent when the previous one is done, or after MaxWait. q.mu must be held.
+// open starts a new batch, which is sent when the previous one is done or overdue. q.mu must be held.
 func (q *Queue[Request, Reply]) open() {
 	before, b := q.last, &batch[Request, Reply]{done: make(chan struct{}), open: true}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
+	b.growing, b.markFull = context.WithCancel(b.ctx)
+	if before != nil && before.open {
+		before.markFull()
+	}
 	q.last = b
+	patience := q.pace.patience()
 	q.senders.Go(func() {
 		defer q.finish(b)
-		select {
-		case <-before.done:
-		case <-time.After(MaxWait):
+		if before != nil {
+			b.await(before, patience)
+		}
+		q.mu.Lock()
+		gather := q.pace.gather()
+		q.mu.Unlock()
+		if gather > 0 {
+			retry.Sleep(b.growing, gather)
 		}
 		q.mu.Lock()
 		b.open = false
@@ -116,6 +132,20 @@ func (q *Queue[Request, Reply]) open() {
 		defer cancel()
 		b.err = q.send(ctx, calls...)
 	})
+}
+
+// await returns when the previous batch is done or overdue. It waits longer than MaxWait only while more requests can join b.
+func (b *batch[Request, Reply]) await(before *batch[Request, Reply], patience time.Duration) {
+	select {
+	case <-before.done:
+		return
+	case <-time.After(MaxWait):
+	}
+	select {
+	case <-before.done:
+	case <-b.growing.Done():
+	case <-time.After(patience - MaxWait):
+	}
 }
 
 // withLatestDeadline returns a context with the latest deadline of the calls. If any call has no deadline, neither does the context.
@@ -136,10 +166,14 @@ func (q *Queue[Request, Reply]) send(ctx context.Context, calls ...*call[Request
 	for i, c := range calls {
 		requests[i] = c.request
 	}
+	sent := time.Now()
 	replies, err := q.Send(ctx, requests)
 	if err != nil {
 		return err
 	}
+	q.mu.Lock()
+	q.pace.answered(sent, len(calls) > 1 || q.last != nil && q.last.open)
+	q.mu.Unlock()
 	for i, c := range calls {
 		c.reply = replies[i]
 	}

@@ -1,0 +1,126 @@
+package batch_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/concurrency/batch"
+)
+
+// slowestAnswer runs callers against a server that answers one batch at a time, after 100 ms. It returns the longest wait after a warm-up.
+func slowestAnswer(t *testing.T, callers int, pause func(caller int) time.Duration) (longest time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		var q batch.Queue[int, int]
+		busy := make(chan struct{}, 1)
+		q.Size = func(int) float64 { return 1.0 / 32 }
+		q.Send = func(_ context.Context, requests []int) ([]int, error) {
+			busy <- struct{}{}
+			time.Sleep(100 * time.Millisecond)
+			<-busy
+			return requests, nil
+		}
+		var mu sync.Mutex
+		var running sync.WaitGroup
+		start := time.Now()
+		for caller := range callers {
+			running.Go(func() {
+				for time.Since(start) < 30*time.Second {
+					time.Sleep(pause(caller))
+					began := time.Now()
+					if _, err := q.Do(t.Context(), caller); err != nil {
+						t.Error(err)
+					}
+					mu.Lock()
+					if began.Sub(start) > 10*time.Second {
+						longest = max(longest, time.Since(began))
+					}
+					mu.Unlock()
+				}
+			})
+		}
+		running.Wait()
+		q.Close()
+	})
+	return longest
+}
+
+func TestBatchesDoNotPileUpBeforeASlowServer(t *testing.T) {
+	pause := func(caller int) time.Duration { return time.Duration(500+7*caller) * time.Millisecond }
+	if longest := slowestAnswer(t, 128, pause); longest > 320*time.Millisecond {
+		t.Errorf("a request has waited for %v, want about three round trips at most", longest)
+	}
+}
+
+func TestBusyCallersOfASlowServerShareOneRoundTrip(t *testing.T) {
+	pause := func(caller int) time.Duration { return time.Duration(1+caller) * 100 * time.Microsecond }
+	if longest := slowestAnswer(t, 20, pause); longest > 110*time.Millisecond {
+		t.Errorf("a request has waited for %v, want about one round trip", longest)
+	}
+}
+
+// step is a request that tells the server how to answer it.
+type step struct {
+	takes time.Duration
+	fails bool
+}
+
+func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
+	const ms = time.Millisecond
+	slow := [][]step{{{takes: 200 * ms}}, {{takes: 300 * ms}}}
+	for name, c := range map[string]struct {
+		past    [][]step // the steps of each group overlap
+		callers int      // a batch holds four
+		want    time.Duration
+	}{
+		"fast store":                   {[][]step{{{takes: 10 * ms}}, {{takes: 10 * ms}}}, 1, batch.MaxWait},
+		"slow store":                   {slow, 3, 400 * ms},
+		"slow store, full batch":       {slow, 4, batch.MaxWait},
+		"very slow store":              {[][]step{{{takes: 5 * time.Second}}, {{takes: 5 * time.Second}}}, 1, time.Second},
+		"store is fast again":          {append(slow[:2:2], []step{{takes: ms}}), 1, batch.MaxWait},
+		"slow first answer":            {slow[:1], 1, batch.MaxWait},
+		"slow failures":                {[][]step{{{200 * ms, true}}, {{200 * ms, true}}}, 1, batch.MaxWait},
+		"one stall delays two batches": {[][]step{{{takes: ms}}, {{takes: 500 * ms}, {takes: 490 * ms}}}, 1, batch.MaxWait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var q batch.Queue[step, step]
+				defer q.Close()
+				q.Size = func(step) float64 { return 0.25 }
+				q.Send = func(_ context.Context, steps []step) ([]step, error) {
+					time.Sleep(steps[0].takes)
+					if steps[0].fails {
+						return nil, errors.New("refused")
+					}
+					return steps, nil
+				}
+				send := func(running *sync.WaitGroup, steps ...step) {
+					for _, s := range steps {
+						running.Go(func() {
+							if _, err := q.Do(t.Context(), s); (err != nil) != s.fails {
+								t.Errorf("%v: got %v", s, err)
+							}
+						})
+						synctest.Wait()
+					}
+				}
+				var hanging, others sync.WaitGroup
+				defer hanging.Wait()
+				for _, group := range c.past {
+					send(&others, group...)
+					others.Wait()
+				}
+				send(&hanging, step{takes: time.Hour})
+				began := time.Now()
+				send(&others, make([]step, c.callers)...)
+				others.Wait()
+				if got := time.Since(began); got != c.want {
+					t.Errorf("the batch has waited for %v, want %v", got, c.want)
+				}
+			})
+		})
+	}
+}
