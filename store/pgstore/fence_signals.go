@@ -42,14 +42,17 @@ func (s *Store) checkSignals(ctx context.Context, c catalog) (warning string, er
 	var strangers []string
 	var name string
 	var super bool // whether the last user is a superuser; superusers sort last
-	err = s.call(ctx, func(rows pgx.Rows) error {
+	read := func(rows pgx.Rows) error {
 		strangers = nil
 		_, err := pgx.ForEachRow(rows, []any{&name, &super}, func() error {
 			strangers = append(strangers, fmt.Sprintf("%q", name))
 			return nil
 		})
 		return err
-	}, unkillableUsersSQL)
+	}
+	if !readEarly(c.early.users, read) {
+		err = s.call(ctx, read, unkillableUsersSQL)
+	}
 	if err != nil || len(strangers) == 0 {
 		return "", err
 	}

@@ -52,7 +52,15 @@ func (s *Store) query(ctx context.Context, r *request) (begun bool, err error) {
 	})
 	select {
 	case <-answered:
-		retry.Sleep(running, connpool.ReadTurnTimeout) // wait until the connection is released, or the next call would find none free and log in
+		// Wait until the connection is released, or the next call would find none free and log in.
+		if s.tables.opened.Load() {
+			retry.Sleep(running, connpool.ReadTurnTimeout)
+			break
+		}
+		select { // the riders are Open's own early reads, so wait for all their rows
+		case <-running.Done():
+		case <-ctx.Done():
+		}
 	case <-ctx.Done():
 		reading := claimed.Swap(true)
 		if !reading {

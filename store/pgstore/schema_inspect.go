@@ -38,6 +38,8 @@ type catalog struct {
 	forGates, forSignals []string // missing privileges; see signalsColumns
 	standbys, commit     string   // synchronous_standby_names and synchronous_commit
 	subscribed           bool     // a logical subscription includes one of the tables
+
+	early earlyReads
 }
 
 func (c catalog) hasStrictIsolation() bool {
@@ -99,7 +101,12 @@ func (s *Store) inspect(ctx context.Context) (c catalog, err error) {
 	read := firstRow(&c.version, &c.isolation, &c.user, &c.database, &c.schema, &c.usage, &c.create,
 		&c.taken, &c.ours, &c.owner, &c.identity, &c.indexed, &c.private, &c.fence, &c.rights, &c.functions, &c.forbidden,
 		&c.standbys, &c.commit, &c.forGates, &c.forSignals, &c.subscribed)
-	ask := func() error { return s.ask(ctx, read, catalogSQL+s.tables.subscribedColumn(), s.schema, s.functions()) }
+	ask := func() error {
+		var withdraw func()
+		c.early, withdraw = s.queueEarlyReads()
+		defer withdraw()
+		return s.ask(ctx, read, catalogSQL+s.tables.subscribedColumn(), s.schema, s.functions())
+	}
 	if err = ask(); pgerr.HidesCatalog(err) && !pgerr.Has[*pgconn.ConnectError](err) {
 		s.tables.subscriptionsHidden.Store(true)
 		err = ask()

@@ -139,9 +139,12 @@ func (s *Store) check(ctx context.Context, c catalog) error {
 	}
 	if c.ours && c.usage && slices.Contains(c.rights, "SELECT state") { // check the format first, because another format may have different tables
 		var found int
-		switch err := s.ask(ctx, firstRow(&found), `SELECT format FROM "tenure".state`); {
-		case err != nil:
-			return err
+		if !readEarly(c.early.format, firstRow(&found)) || found == 0 {
+			if err := s.ask(ctx, firstRow(&found), formatSQL); err != nil {
+				return err
+			}
+		}
+		switch {
 		case found == 0:
 			return fmt.Errorf("%w: %s", store.ErrInvalid, s.noStateMessage())
 		case found > format:

@@ -50,17 +50,17 @@ var budgets = []struct {
 	budget
 }{
 	{plainLock, budget{}},
-	{runStart, budget{18, 16, 28, 12}},
+	{runStart, budget{16, 16, 28, 12}},
 	{runExit, budget{5, 4, 7, 4}},
 	{runHandOver, budget{2, 2, 0, 2}}, // members poll MySQL
-	{onceStart, budget{20, 21, 35, 15}},
+	{onceStart, budget{14, 21, 35, 15}},
 	{onceExit, budget{9, 5, 10, 5}},
-	{onceDone, budget{9, 8, 14, 5}},
+	{onceDone, budget{7, 8, 14, 5}},
 	{cronStart, budget{6, 6, 7, 6}},
-	{showLeader, budget{9, 8, 12, 4}},
+	{showLeader, budget{8, 8, 12, 4}},
 	{showStatus, budget{15, 14, 19, 10}},
-	{showJobs, budget{9, 8, 11, 5}},
-	{openStore, budget{8, 7, 13, 4}},
+	{showJobs, budget{8, 8, 11, 5}},
+	{openStore, budget{6, 7, 13, 4}},
 	{oneHeartbeat, budget{2, 2, 2, 2}},
 	{tryStart, budget{3, 3, 4, 3}},
 	{tryEnd, budget{2, 2, 2, 2}},
