@@ -32,7 +32,10 @@ type feedLoop struct {
 
 	tail     feed.Tail // filled only by the feed's goroutine
 	activity activity
-	sawLower bool // a read has found a lower revision than the tail's; used only by the feed's goroutine
+
+	// These fields are used only by the feed's goroutine.
+	sawLower  bool           // a read has found a lower revision than the tail's
+	announced store.Revision // the revision in the last public notification, which may be forged
 
 	// These fields are guarded by Store.mu.
 	err      error          // why the feed has ended
@@ -165,9 +168,14 @@ func (s *Store) receive(f *feedLoop) error {
 	if err := s.resume(f); err != nil { // must follow LISTEN, so that no commit is missed
 		return err
 	}
-	public := rumors{previous: f.tail.Upto()}
+	var public rumors
+	f.announced = f.tail.Upto()
 	for {
-		waiting, cancel := context.WithTimeout(f.ctx, public.wait(interval))
+		wait := interval
+		if s.tables.subscribed.Load() {
+			wait = pollInterval // see onTimeout
+		}
+		waiting, cancel := context.WithTimeout(f.ctx, public.wait(wait))
 		n, err := conn.WaitForNotification(waiting)
 		late := waiting.Err() != nil
 		cancel()
@@ -210,11 +218,15 @@ func (s *Store) receive(f *feedLoop) error {
 // onTimeout runs when no notification has arrived for one interval. It polls the log if notifications seem not to work, and returns the
 // next interval. pooled is true if the connection may go through a pooler.
 func (s *Store) onTimeout(f *feedLoop, interval time.Duration, pooled bool) (time.Duration, error) {
+	if interval != pollInterval && s.tables.subscribed.Load() { // a logical subscriber accepts LISTEN, but the changes that it copies notify nobody
+		return interval, s.pollPooled(f)
+	}
 	s.mu.Lock()
 	behind := f.hinted > f.tail.Upto()
 	missed := behind && time.Since(f.hintedAt) >= checkInterval
+	putOff := f.announced >= f.hinted // notifications do arrive, but the feed has put off their read; see rumors.hear
 	s.mu.Unlock()
-	if missed && !s.pool.Slow() { // a slow server may just be late, and polling would add to its load
+	if missed && !putOff && !s.pool.Slow() { // a slow server may just be late, and polling would add to its load
 		interval = pollInterval
 	}
 	if pooled && !behind && interval == pollInterval {

@@ -12,7 +12,8 @@ import (
 
 // A transaction pooler forwards no notifications, so the feed polls. Reading the log every 50 ms would make an idle member receive 9 GB a
 // month, which is more than free hosting plans allow. So the longer a handle has been idle, the less often its feed polls, and it then asks
-// only whether the revision has changed. It returns to full speed when the handle commits, a watch starts, or a watched key changes.
+// only whether the revision has changed. It returns to full speed when the handle commits, a watch starts, or a watched key changes. A feed
+// on a logical subscriber polls in the same way.
 
 const (
 	// quietShare is the ratio of idle time to polling interval. For example, after 3 s without activity the feed polls every 300 ms.

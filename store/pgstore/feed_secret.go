@@ -2,6 +2,7 @@ package pgstore
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -20,7 +21,7 @@ import (
 // than the previous one is a rumor too. A genuine rumor has three causes:
 //
 //	cause                                  what the feed does
-//	the schema has an older write_1        reads the log after each commit
+//	the schema has an older write_1        reads the log after each commit to a watched key, and within 5 s after other commits
 //	the secret channel is new or renamed   reads the log, and listens on that channel
 //	the database was restored in place     reads the log, finds a lower revision, and ends all watches
 
@@ -59,23 +60,38 @@ func (s *Store) subscribeToChanges(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
+// unwatchedDelay is how long the feed puts off the read for a public notification that names no watched key. The read then follows within
+// checkInterval.
+const unwatchedDelay = 4 * time.Second
+
 // rumors tracks unverified notifications ("rumors") on the public channel. Anybody can send them cheaply, so the feed limits how often
 // false rumors make it read the log.
 type rumors struct {
-	previous   store.Revision // the revision in the last notification
-	latest     string         // the payload of the last unverified notification
-	pending    bool           // the latest notification has not been checked against the log yet
-	quietUntil time.Time      // until this time, public notifications don't trigger a read
-	subscribed time.Time      // when a public notification last made the feed look for the secret channel
+	putOff     time.Time // when to read the log for notifications that name no watched key; zero if there are none
+	latest     string    // the payload of the last unverified notification
+	pending    bool      // the latest notification has not been checked against the log yet
+	quietUntil time.Time // until this time, public notifications don't trigger a read
+	subscribed time.Time // when a public notification last made the feed look for the secret channel
 }
 
 // hear records a notification from the public channel, if it announces a new revision or goes back to an earlier one.
+//
+// With an older write_1, every member would read the log after every commit in the store. So the read is put off if the notification names
+// no watched key. A forged one cannot hide a commit that way: the feed takes nothing from it, and the genuine notification still arrives.
+// A watch that starts meanwhile reads the log itself.
 func (r *rumors) hear(f *feedLoop, payload string) {
-	change, _ := decode(payload)
-	if change.Revision > f.tail.Upto() || change.Revision <= r.previous {
+	change, hasEvents := decode(payload)
+	watched := func(ev store.Event) bool { return f.tail.Wants(ev.Entry.Key) }
+	switch forward := change.Revision > f.announced; {
+	case forward && change.Revision <= f.tail.Upto():
+	case forward && hasEvents && !slices.ContainsFunc(change.Events, watched):
+		if r.putOff.IsZero() {
+			r.putOff = time.Now().Add(unwatchedDelay)
+		}
+	default:
 		r.latest, r.pending = payload, true
 	}
-	r.previous = change.Revision
+	f.announced = change.Revision
 }
 
 // wait returns how long the feed may wait for a notification.
@@ -88,6 +104,12 @@ func (r *rumors) wait(interval time.Duration) time.Duration {
 
 // checkRumor verifies a pending notification from the public channel by reading the log, once the rate limit allows that.
 func (s *Store) checkRumor(f *feedLoop, conn *pgx.Conn, r *rumors) error {
+	if !r.putOff.IsZero() && time.Now().After(r.putOff) {
+		r.putOff = time.Time{}
+		if f.announced > f.tail.Upto() {
+			return s.catchUp(f)
+		}
+	}
 	if !r.pending || time.Now().Before(r.quietUntil) {
 		return nil
 	}

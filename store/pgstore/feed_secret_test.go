@@ -99,6 +99,42 @@ func TestAForgedNotificationChangesNothing(t *testing.T) {
 	}
 }
 
+func TestCommitsToUnwatchedKeysCauseFewReadsWithAnOldSchema(t *testing.T) {
+	t.Parallel()
+	url := withPublicSchema(t, newDatabase(t))
+	st, reads := countingReads(t, url)
+	next, other := watchKeys(t, st), open(t, url, Options{})
+	before, began := reads.Load(), time.Now()
+	var last store.Revision
+	for range 50 {
+		last = put(t, other, "unwatched")
+	}
+	testenv.Eventually(t, "the feed reads the log after all", func() bool { return st.feed.Reader().tail.Upto() == last })
+	if got, most := reads.Load()-before, 3+int64(time.Since(began)/unwatchedDelay); got > most {
+		t.Errorf("%d reads, want at most %d", got, most)
+	}
+	put(t, other, "k real")
+	if key := next(); key != "k real" {
+		t.Errorf("the watch has shown %q", key)
+	}
+}
+
+// The forged notification says that the next commit, or a much later one, changes no watched key.
+func TestAForgedNotificationCannotPutOffTheReadOfAWatchedKey(t *testing.T) {
+	t.Parallel()
+	for _, ahead := range []store.Revision{1, 1000} {
+		f := &feedLoop{}
+		var r rumors
+		r.hear(f, fmt.Sprintf("%d\n%x 1 0 ", ahead, "unwatched"))
+		if r.pending || r.putOff.IsZero() || f.tail.Upto() != 0 {
+			t.Errorf("%d ahead: got %+v at revision %d, want a read that is put off", ahead, r, f.tail.Upto())
+		}
+		if r.hear(f, fmt.Sprintf("1\n%x 1 0 ", "genuine")); !r.pending {
+			t.Errorf("%d ahead: the genuine notification causes no read", ahead)
+		}
+	}
+}
+
 func TestFalseRumorsCauseFewReads(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t)

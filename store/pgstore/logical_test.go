@@ -3,6 +3,7 @@
 package pgstore
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -77,6 +78,24 @@ func TestMembersAgreeOnAPublisherOrItsSubscriber(t *testing.T) {
 	_, err := subscriber.SQL(t.Context(), "ALTER SUBSCRIPTION everything DISABLE", "ALTER SUBSCRIPTION everything SET (slot_name = NONE)", "DROP SUBSCRIPTION everything")
 	testenv.Check(t, err)
 	awaitWarning(false)
+}
+
+func TestAWatchOnASubscriberSeesEachChange(t *testing.T) {
+	t.Parallel()
+	publisher, subscriber := logicalPair(t)
+	writer := open(t, publisher.URL("postgres"), Options{Schema: logicalSchema})
+	reader := open(t, subscriber.URL("postgres"), Options{Schema: logicalSchema, ReadOnly: true})
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
+	defer cancel()
+	seen := 0
+	for ch, err := range reader.Watch(ctx, "k", put(t, writer, "start")) {
+		testenv.Check(t, err)
+		if seen += len(ch.Events); seen == 3 {
+			return
+		}
+		put(t, writer, "k")
+	}
+	t.Errorf("the watch has ended after %d changes", seen)
 }
 
 func TestATrialStopsNoSubscription(t *testing.T) {
