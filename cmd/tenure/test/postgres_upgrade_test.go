@@ -13,6 +13,18 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
+// postgresShell returns a function that runs a script, which must succeed. The script can call tenure and the programs of a server.
+func (w *world) postgresShell(srv *pgtest.Server, env ...string) func(script string) *proc {
+	testenv.Check(w.t, os.Symlink(self(w.t), w.path("tenure")))
+	path := w.dir + ":" + filepath.Dir(srv.Tool(w.t.Context(), "psql").Path) + ":" + os.Getenv("PATH")
+	return func(script string) *proc {
+		w.t.Helper()
+		p := w.command().setenv(append([]string{"PATH=" + path, noRulesEnv + "=1"}, env...)...)
+		p.cmd.Path, p.cmd.Args = "/bin/sh", []string{"sh", "-ec", script}
+		return p.begin().expect(0)
+	}
+}
+
 func TestTheRecipeForAMajorUpgradeOfPostgreSQL(t *testing.T) {
 	t.Parallel()
 	blocks := testenv.Recipes(t, "docs/stores/postgresql.md", "(?s)it needs two servers[^\n]*\n```sh\n(.*?)```")
@@ -26,14 +38,7 @@ func TestTheRecipeForAMajorUpgradeOfPostgreSQL(t *testing.T) {
 		return url
 	}
 	w := newWorldOver(t, t.TempDir(), older.URL("app"))
-	testenv.Check(t, os.Symlink(self(t), w.path("tenure")))
-	path := w.dir + ":" + filepath.Dir(newer.Tool(t.Context(), "psql").Path) + ":" + os.Getenv("PATH")
-	shell := func(script string) *proc {
-		t.Helper()
-		p := w.command().setenv("PATH="+path, "OLD="+base(older), "NEW="+base(newer), noRulesEnv+"=1")
-		p.cmd.Path, p.cmd.Args = "/bin/sh", []string{"sh", "-ec", script}
-		return p.begin().expect(0)
-	}
+	shell := w.postgresShell(newer, "OLD="+base(older), "NEW="+base(newer))
 	shell(`psql "$OLD/postgres" -c "CREATE DATABASE app"; psql "$NEW/postgres" -c "CREATE DATABASE app"
 		psql "$OLD/app" -c "CREATE TABLE orders (id int PRIMARY KEY)"`)
 	a := w.lead("a", "web", "--ttl", lastingTTL.String(), "--", "sleep", "600")
