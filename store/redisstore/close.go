@@ -19,6 +19,7 @@ func (m *master) Close() error {
 		time.Sleep(time.Millisecond)
 	}
 	err := m.Client.Close()
+	m.batches.Close()
 	if m.lingering != nil {
 		m.lingering <- <-m.lingering // wait for the lingering request, if any; see linger.go
 	}

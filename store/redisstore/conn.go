@@ -97,7 +97,7 @@ func (t target) reach(ctx context.Context, opts Options) (s *standalone, err err
 }
 
 func (s *standalone) do(ctx context.Context, request func(context.Context, sender) (any, error)) (any, error) {
-	return redial.Do(ctx, s.link, func(ctx context.Context, m *master) (any, error) { return request(ctx, m.sender(s.replicas)) })
+	return redial.Do(ctx, s.link, func(ctx context.Context, m *master) (any, error) { return request(ctx, m.batchingSender(s.replicas)) })
 }
 
 func (s *standalone) listen(ctx context.Context, follow func(context.Context, sender) error) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/tenure-go/tenure/internal/concurrency/batch"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/newer"
@@ -29,6 +30,8 @@ type master struct {
 	conf        redis.Options // the options as passed to dial
 	names       *lookup.Resolver
 	lingering   chan *redis.Client // holds a long-timeout client while no request is using it; see linger.go
+	loneCommits chan struct{}      // semaphore for the commits that have a connection to themselves; see batch.go
+	batches     batch.Queue[queuedCommit, commitResult]
 }
 
 // dial creates a client that never retries requests, and waits until the server confirms that it is the master.
@@ -43,6 +46,8 @@ func dialIf(ctx context.Context, conf redis.Options, names *lookup.Resolver, sui
 	*newer.Field[int](&conf, "PipelinePoolSize") = -1 // all requests are pipelines, so one pool is enough
 	conf.Username = loginName(conf.Username, conf.Password)
 	m.Client = redis.NewClient(complete(&conf, names))
+	m.loneCommits = make(chan struct{}, m.Options().PoolSize/2)
+	m.batches.Send, m.batches.Size = m.sendBatch, queuedCommit.size
 	m.AddHook(maxClientsHook{})
 	m.AddHook(&m.requests)
 	began := time.Now()
@@ -99,19 +104,24 @@ func isGeneral(err error) bool { return answered(err, "ERR ") }
 // exec sends a pipeline with a role check appended, and returns an error if the server is no longer the master. The check is needed because
 // a demoted master keeps its connections open, and answers reads with stale values. The caller must check the errors of its own commands.
 func (m *master) exec(ctx context.Context, p redis.Pipeliner) error {
+	results, err := m.sendWithRole(ctx, p)
+	if first := results[0].Err(); m.roleCommand != "" && first != nil && !errors.Is(first, redis.Nil) {
+		return fail(first)
+	}
+	return err
+}
+
+// sendWithRole is like exec, but its error is only that of the role check. It also returns the pipeline's commands.
+func (m *master) sendWithRole(ctx context.Context, p redis.Pipeliner) ([]redis.Cmder, error) {
 	if m.roleCommand == "" {
-		m.send(ctx, p)
-		return nil
+		return m.send(ctx, p), nil
 	}
 	role := p.Do(ctx, m.roleCommand)
 	results := m.send(ctx, p)
-	if first := results[0].Err(); first != nil && !errors.Is(first, redis.Nil) {
-		return fail(first)
-	}
 	if err := role.Err(); err != nil { // not ErrDenied, because a write may have taken effect
-		return fmt.Errorf("%w: redis: %w", store.ErrUnavailable, err)
+		return results, fmt.Errorf("%w: redis: %w", store.ErrUnavailable, err)
 	}
-	return m.checkRole(role)
+	return results, m.checkRole(role)
 }
 
 // checkRole returns errReplica if a reply to ROLE or HELLO comes from a replica, and ErrInvalid if it comes from a sentinel.
