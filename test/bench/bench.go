@@ -38,6 +38,7 @@ type plan struct {
 	growing    growing
 	sharding   sharding
 	slowing    slowing
+	committing committing
 }
 
 var (
@@ -50,16 +51,19 @@ var (
 		growing:  growing{jobs: []int{1000, 10_000}, records: keptRecords, runs: 100, quiet: 4 * time.Second},
 		sharding: sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
 		slowing:  slowing{trials: 3, length: 40 * time.Second, atOnce: 2},
+		committing: committing{shards: []int{32, 256, 1000}, trips: []time.Duration{time.Millisecond, 50 * time.Millisecond, 200 * time.Millisecond},
+			warmUp: 3 * time.Second, length: 8 * time.Second},
 	}
 	short = plan{
 		samples: 2, failOvers: 1, candidates: 2, crowd: 4, jobsSettle: 4 * time.Second,
 		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, idling: 4 * time.Second,
-		working:  working{replicas: 2, jobs: 2, rounds: 1},
-		past:     2,
-		hosting:  hosting{services: []int{2}, jobs: 2, rounds: 1},
-		growing:  growing{jobs: []int{4}, records: 2, runs: 1, quiet: 200 * time.Millisecond},
-		sharding: sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
-		slowing:  slowing{trials: 1, length: 20 * time.Second, atOnce: 3, lastRelease: true},
+		working:    working{replicas: 2, jobs: 2, rounds: 1},
+		past:       2,
+		hosting:    hosting{services: []int{2}, jobs: 2, rounds: 1},
+		growing:    growing{jobs: []int{4}, records: 2, runs: 1, quiet: 200 * time.Millisecond},
+		sharding:   sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
+		slowing:    slowing{trials: 1, length: 20 * time.Second, atOnce: 3, lastRelease: true},
+		committing: committing{shards: []int{4}, trips: []time.Duration{50 * time.Millisecond}, length: 2 * time.Second},
 	}
 )
 
@@ -99,6 +103,7 @@ var parts = []part{
 	{"programs", (*bench).programs, false},
 	{"trips", (*bench).trips, false},
 	{"slow", (*bench).slow, false},
+	{"commits", (*bench).commits, false},
 	{"shards", (*bench).shards, false}, // this one and the next four are the last, because they leave shared servers running
 	{"stores", (*bench).stores, false},
 	{"costs", (*bench).costs, false},
@@ -110,7 +115,7 @@ var parts = []part{
 
 // needsCommand reports whether the measurement may run the command tenure.
 func (p part) needsCommand() bool {
-	return !slices.Contains([]string{"shards", "services", "month", "costs", "slow"}, p.name)
+	return !slices.Contains([]string{"shards", "services", "month", "costs", "slow", "commits"}, p.name)
 }
 
 // newName returns a name that nothing else on a server has.

@@ -17,10 +17,11 @@ import (
 // roundTrip is long beside the work of a busy machine, and short beside a heartbeat.
 const roundTrip = 200 * time.Millisecond
 
-// longLink is a proxy that puts a server one roundTrip away, and notes the times of messages. Unlike with testenv.Proxy.Delay, a
-// message does not wait for the one before it, and the handshake of TCP takes its time.
+// longLink is a proxy that puts a server far away, by default one roundTrip, and notes the times of messages. Unlike with
+// testenv.Proxy.Delay, a message does not wait for the one before it, and the handshake of TCP takes its time.
 type longLink struct {
 	addr          string
+	distance      atomic.Int64 // the round trip, in nanoseconds
 	starting      atomic.Int64 // the process ID of a client whose work is about to begin, or zero
 	held          atomic.Int64 // nanoseconds; see awaitChildren
 	sent, replied moments      // as the client sees them
@@ -48,6 +49,7 @@ func newLongLink(t *testing.T, server string) *longLink {
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	testenv.Check(t, err)
 	l := &longLink{addr: listener.Addr().String()}
+	l.distance.Store(int64(roundTrip))
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // the cleanups of clients still need the link
 	background(t, func() {
 		var serving sync.WaitGroup
@@ -65,6 +67,8 @@ func newLongLink(t *testing.T, server string) *longLink {
 	return l
 }
 
+func (l *longLink) trip() time.Duration { return time.Duration(l.distance.Load()) }
+
 func (l *longLink) serve(ctx context.Context, client net.Conn, addr string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -74,7 +78,7 @@ func (l *longLink) serve(ctx context.Context, client net.Conn, addr string) {
 		l.replied.note()
 	}
 	l.sent.note() // SYN
-	drain(ctx, roundTrip)
+	drain(ctx, l.trip())
 	reply()
 	l.sent.note() // ACK, which MySQL answers with its greeting
 	server, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
@@ -82,15 +86,15 @@ func (l *longLink) serve(ctx context.Context, client net.Conn, addr string) {
 		return
 	}
 	runAll(true,
-		func() { convey(client, server, l.sent.note, func() {}) },
+		func() { l.convey(client, server, l.sent.note, func() {}) },
 		func() {
-			drain(ctx, roundTrip/2) // until the ACK has arrived
-			convey(server, client, func() {}, reply)
+			drain(ctx, l.trip()/2) // until the ACK has arrived
+			l.convey(server, client, func() {}, reply)
 		})
 }
 
 // convey delivers each message after half a round trip, between calls of departs and arrives. At the end it closes the receiver.
-func convey(from, to net.Conn, departs, arrives func()) {
+func (l *longLink) convey(from, to net.Conn, departs, arrives func()) {
 	type message struct {
 		data []byte
 		sent time.Time
@@ -109,7 +113,7 @@ func convey(from, to net.Conn, departs, arrives func()) {
 		}
 	}, func() {
 		for m := range underWay {
-			time.Sleep(time.Until(m.sent.Add(roundTrip / 2))) // the distance
+			time.Sleep(time.Until(m.sent.Add(l.trip() / 2))) // the distance
 			if m.data != nil {
 				arrives()
 				_, _ = to.Write(m.data) // the other direction notices a broken connection
