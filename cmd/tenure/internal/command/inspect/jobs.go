@@ -23,9 +23,8 @@ import (
 )
 
 const jobsHelp = `Without NAME, prints each job of "tenure once" and "tenure cron": its state, its schedule, its last
-run and its next time. With NAME,
-prints each start and each missed time of that job with its cause, the newest last, and the kept output.
-Times are in UTC. States of a job:
+run and its next time. With NAME, prints that job's runs and missed times, the newest last, with
+the cause of each failure or miss and any kept output. Times are in UTC. States of a job:
 
     ok            the last run succeeded
     new           it has not run yet
@@ -95,7 +94,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&f.check, "check", false, "print only the jobs that need an operator; exit code 6 if any, 4 without jobs")
+	cmd.Flags().BoolVar(&f.check, "check", false, "print only the jobs that need an operator; exit 6 if any do, 4 if the store has no jobs")
 	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail if a run was missed within this period")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")

@@ -20,8 +20,8 @@ func NewLeader(c *cli.Flags) *cobra.Command {
 has one. If the election has no leader, standard output is empty and the exit code is 3.
 
 If the leader's last heartbeat looks older than its TTL, the command waits for the next one, for
-up to one TTL. Without a heartbeat, the election has no leader. On a replica the command fails
-instead, because the replica may only lag.`,
+up to one TTL. If none comes, it reports that the election has no leader. If --store is a database
+replica, it fails instead, because it cannot tell a dead leader from replication lag.`,
 		Example: `  tenure leader web`,
 		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -36,8 +36,8 @@ interrupted:
     left    NODE ...      it was stopped
     expired NODE ...      it died, or was cut off for too long
     gone    NODE ...      it left or expired; which of the two was not seen
-    gap                   changes are missing, because the store has dropped them; their
-                          result follows
+    gap                   changes are missing, because the store has dropped them; the next
+                          lines bring you up to date
 
 In JSON, "now" is the node in the form that "nodes" prints without --watch, and "old" its form
 before the change.`,

@@ -21,7 +21,8 @@ const shardsHelp = `Without NAME, prints each group of "tenure run --shards" or 
 number of shards, how many are free, failing or stuck, and its members. With NAME, prints the shards
 of each member, those without a holder, and the last error of each that fails.
 
---count, --names, --add and --remove change a group while it runs. They and --delete ask first.`
+--count, --names, --add and --remove change a group while it runs. They and --delete ask for
+confirmation.`
 
 type shardsFlags struct {
 	*cli.Flags

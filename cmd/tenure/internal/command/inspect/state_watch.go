@@ -25,9 +25,9 @@ then every change, one per line, tab-separated, until it is interrupted:
     ready                       all present values have been printed
     added    NODE KEY VALUE
     modified NODE KEY VALUE OLD
-    deleted  NODE KEY OLD       or the node itself is gone
+    deleted  NODE KEY OLD       the value was deleted, or its node is gone
     gap                         changes are missing, because the store has dropped them;
-                                their result follows`,
+                                the next lines bring you up to date`,
 		Example: `  tenure state watch workers load`,
 		Args:    cli.AsUsed,
 		RunE: func(cmd *cobra.Command, args []string) error {

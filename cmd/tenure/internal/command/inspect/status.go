@@ -24,12 +24,14 @@ func NewStatus(c *cli.Flags) *cobra.Command {
 		Use:   "status [NAME]",
 		Short: "Print all elections, or the candidates of one",
 		Long: `Without NAME, prints every election that has a leader or a candidate, or is paused. The table also
-has failed and late jobs, and begins with the election outages: elections that have lost all their
-members without a clean end. "tenure history NAME --clear" removes one. --json lists neither these
-jobs nor these elections while they have no members. Work that a member fails to stop is noted as
-"not stopped". An election is "failing", also in JSON, after three failed terms in a row, until a
-term lasts or ends cleanly.
-After a failover of the store or a loss of its data, notes and the field "wait" show each wait.
+lists failed and late jobs. It begins with the election outages: elections that have lost all their
+members without a clean end. "tenure history NAME --clear" removes such an election. --json omits
+these jobs and elections while they have no members.
+
+An election is "failing", in JSON too, after three failed terms in a row. It recovers when a term
+ends cleanly or lasts long enough. The note "not stopped" marks work that a member fails to stop.
+If work must wait because the store has failed over or lost data, a note says so, and JSON has the
+field "wait".
 
 With NAME, prints the leader and then the waiting candidates, the next leader first. Notes below them
 report a deposed leader, a pause, an election outage, the leader's deputy, the last run of a job, and
@@ -44,11 +46,11 @@ JSON has "version", "release" and "not_ready". States:
     draining      gives up its leaderships and takes none, see "tenure drain"
     withdrawn     has left
 
-A group of shards or slots is one row, with the shards of its members and those that do not work.
+A group of shards or slots is one row, which shows what each member holds and which shards do not work.
 Its leader is the member that assigns them. With NAME, each member has a line. Long lists are cut;
 --json has all of them, in the field "group". Degraded groups and group outages come first:
 
-    degraded      shards fail, are stuck or have no holder; free slots count only while a member waits
+    degraded      shards fail, are stuck or have no holder, or a slot is free while a member waits
     outage        has no members, or shards fail and none works; see "tenure help shards"
     stopped       has no members, and the last one ended cleanly
 

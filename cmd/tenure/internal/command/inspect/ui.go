@@ -45,8 +45,8 @@ interrupted. The page changes nothing. Members and servers with --listen show th
 
 At /metrics, Prometheus gets the state of each job and group, and the election outages.
 
-A dead member is shown as gone within two TTLs, but not during the command's first TTL. On a
-replica that lags, live members are shown as gone, too.`,
+A dead member is shown as gone within two TTLs, but not before this command has run for one TTL.
+If --store is a database replica that lags, live members are shown as gone, too.`,
 		Example: `  tenure ui
   tenure ui --listen 127.0.0.1:9100 --no-browser`,
 		Args: cli.NoArguments,

@@ -20,7 +20,7 @@ import (
 const waitHelp = `Waits until the election NAME has a leader, and prints it as "tenure leader" does.
 
     --for leader    until any member leads (the default)
-    --for ID        until the member ID leads; for one called leader or change: id:leader
+    --for ID        until the member ID leads; write id:ID if it is called "leader" or "change"
     --for change    until a new term begins, with any leader
 
 It keeps waiting while the store is unreachable. If the leader's last heartbeat looks older than

@@ -30,8 +30,9 @@ interrupted:
     vacant: MEMBER, token N, was deposed by OPERATOR: REASON
     gap                   changes may be missing, because the store has dropped them
 
-If all members are dead, "vacant" follows within two TTLs. So the command can name a dead leader
-during its first TTL. On a replica it keeps the last leader, because the replica may only lag.`,
+If all members are dead, "vacant" follows within two TTLs. It takes a TTL to notice that heartbeats
+have stopped, so the command can name a dead leader during its first TTL. If --store is a database
+replica, it keeps the last leader, because it cannot tell a dead leader from replication lag.`,
 		Example: `  tenure watch web
   tenure watch db --write /run/db-leader`,
 		Args: cli.OneElection,

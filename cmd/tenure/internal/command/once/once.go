@@ -49,7 +49,7 @@ func (f *onceFlags) add(cmd *cobra.Command) {
 	flags.Var(&f.every, "every", "run CMD once in each period, such as 15m, 1d or 1w; hours and days\nbegin as in UTC")
 	flags.BoolVar(&f.now, "now", false, "run CMD now, manually; no schedule")
 	flags.StringVar(&f.again, "again", "", "run CMD again for the past scheduled `time`, such as \"2026-12-21 03:00\"")
-	flags.IntVar(&f.elsewhere, "elsewhere-exit", 0, "end with this `code` instead of 0, unless CMD has done the job on this host")
+	flags.IntVar(&f.elsewhere, "elsewhere-exit", 0, "exit `code` to use instead of 0 if CMD did not succeed on this host")
 	f.Add(cmd, member.FlagSet{Host: true, Jobs: true, Quiet: "log errors and warnings only"})
 	cli.GroupFlags(flags, "Flags for the schedule", "schedule", "time-zone", "every", "now", "again")
 	cli.GroupFlags(flags, "Flags for each run", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",

@@ -17,11 +17,11 @@ const deposeHelp = `Ends the leadership of a member that does not respond, becau
 reached. If the leader is alive, its work ends abruptly ("tenure run" kills its CMD): use
 "tenure transfer" for a clean hand-over.
 
-The next member leads once the old leader has confirmed its end, or its TTL and a little more
-has passed. You need not make sure that the old leader is dead. Asks first.
+The next member leads once the old leader confirms that it has stopped, or else after a little more
+than its TTL. You need not make sure that the old leader is dead. The command asks for confirmation.
 
-NAME may also be GROUP/SHARD, to end the term of one shard that hangs. That waits for up to a
-minute, or --wait if that is longer, until the holder has given the shard back.`
+NAME may also be GROUP/SHARD, to end the term of one shard that hangs. The command then waits
+until the holder has given the shard back, for up to a minute, or for --wait if that is longer.`
 
 type deposeFlags struct {
 	*cli.Flags

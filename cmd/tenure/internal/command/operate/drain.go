@@ -29,8 +29,8 @@ Each leadership passes to the next member once the member's work has ended clean
 tenure drain waits for this, and for the end of running jobs. If work is still there after that
 time, it lists the work and fails. The drain stays in either case.
 
-MEMBER or HOST need not be running. An unknown name gets a warning, and fails with --wait. Asks
-first.
+MEMBER or HOST need not be running. An unknown name causes a warning, or with --wait an error. The
+command asks for confirmation.
 
 If the store does not confirm the drain, it may still take effect, even after a later "tenure
 undrain". Look at "tenure status --drains" afterwards, and undrain again if necessary.`

@@ -25,7 +25,8 @@ never two leaders, and fencing tokens keep rising.
 
 Start this command first. Then restart the members one by one, with the new store. An election moves
 as soon as a member waits for it there: its leader ends its work cleanly, and the waiting member
-takes over. Without names, all elections and jobs of the old store move, even idle ones. Asks first.
+takes over. Without names, all elections and jobs of the old store move, even idle ones. The command
+asks for confirmation.
 
 A group of shards cannot move while it runs: see "tenure help shards".`
 

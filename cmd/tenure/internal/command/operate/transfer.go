@@ -20,7 +20,8 @@ import (
 
 const transferHelp = `Asks the leader of the election NAME to hand over to MEMBER, and waits until MEMBER leads. The
 leader ends its work cleanly first, and stays a candidate.
-MEMBER must be a candidate that waits or backs off: see "tenure status NAME". Asks first.
+MEMBER must be a candidate that waits or backs off: see "tenure status NAME". The command asks for
+confirmation.
 
 NAME may also be GROUP/SHARD, to move one shard. If the leader does not respond, use
 "tenure depose".`
@@ -60,7 +61,7 @@ func NewTransfer(c *cli.Flags) *cobra.Command {
 	cmd.Flags().StringVar(&f.to, "to", "", "id of the member that takes over")
 	cmd.Flags().Int64Var(&f.token, "token", 0, "hand over only if the leader has this token")
 	cmd.Flags().DurationVar(&f.timeout, "timeout", transferTimeout, "how long to wait until the member leads")
-	cmd.Flags().DurationVar(&f.wait, "wait", 0, "then fail unless the member's --check-cmd passes within this time")
+	cmd.Flags().DurationVar(&f.wait, "wait", 0, "after the transfer, fail unless the member's --check-cmd passes within this time")
 	return cmd
 }
 

@@ -23,8 +23,8 @@ func NewUndrain(c *cli.Flags) *cobra.Command {
 command lists the drains that exist, and succeeds.
 
 With --host it ends "tenure drain --host HOST", even for members that do not
-run. A member that was drained by its own id stays drained, and gets a warning
-if it runs.
+run. A member that was also drained by its id stays drained; if it is running,
+the command warns about that.
 
 If the store does not confirm the order, it may still take effect. It never ends
 a later drain.`,

@@ -83,7 +83,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.conf.Adopt, "adopt", false, "take over the data of a stopped etcd server in --data")
 	flags.StringSliceVar(&f.peers, "peers", nil, "all servers of a new cluster, as NAME=HOST:PORT,...")
 	flags.StringSliceVar(&f.conf.Join, "join", nil, "client addresses of a running cluster to join")
-	flags.StringVar(&f.conf.Replaces, "replaces", "", "if --data is empty: join in place of this server, which may be itself")
+	flags.StringVar(&f.conf.Replaces, "replaces", "", "if --data is empty: take the place of the named server, even if it has the same --name")
 	flags.StringVar(&f.restore, "restore", "", "write this backup into an empty --data, and exit")
 	flags.StringVar(&f.conf.Client, "client", "", "address where clients reach this server (default 127.0.0.1:2379)")
 	flags.StringVar(&f.conf.Peer, "peer", "", "address where other servers reach it (default from --peers)")
