@@ -20,13 +20,21 @@ func NewPause(c *cli.Flags) *cobra.Command {
 	var f cli.OrderFlags
 	cmd := &cobra.Command{
 		Use:   "pause NAME",
-		Short: "Stop elections for now",
-		Long: `Stops elections of NAME until "tenure unpause NAME". The current leader stays. When its term
-ends, no member takes over. You can pause an election before it has members. Asks first.
+		Short: "Pause an election, a job or a group of shards",
+		Long: `Pauses the election, job or group NAME on all hosts, until "tenure unpause NAME". You can pause
+a name before anything uses it. The command asks for confirmation.
+
+In an election, the current leader stays. When its term ends, no member takes over. In a group,
+members keep their shards, and no shard gets a new holder.
+
+A job begins no run, not even a manual one. A run in progress continues; to stop it, use
+"tenure jobs NAME --stop". A run that comes due waits, and is missed if the pause lasts until its
+--wait-timeout or the next scheduled time.
 
 If the store does not confirm the pause, it may still take effect, even after a later "tenure
 unpause". Look at "tenure status NAME" afterwards, and unpause again if necessary.`,
-		Example: `  tenure pause web --reason "database upgrade"`,
+		Example: `  tenure pause web --reason "database upgrade"
+  tenure pause backup --reason "disk swap"`,
 		Args:    cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.Check(); err != nil {
@@ -120,8 +128,9 @@ func confirmPause(ctx context.Context, f *cli.OrderFlags, view *tenure.View, ele
 func NewUnpause(c *cli.Flags) *cobra.Command {
 	return cli.AcceptYes(&cobra.Command{
 		Use:   "unpause NAME",
-		Short: "Allow elections again",
-		Long: `Allows elections of NAME again after "tenure pause NAME".
+		Short: "End the pause of an election, a job or a group",
+		Long: `Ends "tenure pause NAME". An election can elect a leader again, a job can begin runs, and a group
+can assign shards.
 
 If the store does not confirm the order, it may still take effect. It never ends a later pause.`,
 		Example:    `  tenure unpause web`,
