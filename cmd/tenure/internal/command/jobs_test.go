@@ -56,6 +56,25 @@ func TestJobsShowsWhatHappened(t *testing.T) {
 	})
 }
 
+func TestJobsSaysWhoPausedAJobAndWhy(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.ranAgo(0, "backup", "a", nil)
+		for reason, want := range map[tenure.Reason]string{
+			{By: "ops", Why: "disk swap"}:     `paused: +by ops: disk swap \(since \d.*\)`,
+			{Why: "disk swap"}:                `paused: +disk swap \(since \d.*\)`,
+			{}:                                `paused: +\(since \d.*\)`,
+			{By: "o\tps", Why: "a\n\x1b[2Jb"}: `paused: +by "o\\tps": "a\\n\\x1b\[2Jb" \(since \d.*\)`,
+		} {
+			if err := tenure.NewView(w.st, "backup").Pause(t.Context(), reason); err != nil {
+				t.Fatal(err)
+			}
+			w.do("jobs backup").expect(0).matches(`\nstate: +paused\n` + want + `\nschedule: `)
+		}
+		w.do("unpause backup").expect(0)
+		w.do("jobs backup").expect(0).matches(`\nstate: +ok\nschedule: `)
+	})
+}
+
 func TestRunNamesTheCommandForAJobOfOnce(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.ranAgo(0, "my job", "a", nil)

@@ -33,7 +33,7 @@ the cause of each failure or miss and any kept output. Times are in UTC. States 
     failed        the last finished run failed, was lost, or could not start
     late          a scheduled time has passed, and no run has begun
     unstopped     a host fails to stop its work
-    paused        see "tenure pause"
+    paused        see "tenure pause"; with NAME, a line says who paused it and why
     no-replica    no live "tenure cron" has the job
     unattended    it has had no replica for longer than a restart takes: 3 to 5 minutes
     differs       its replicas have different crontabs
@@ -164,6 +164,7 @@ type jobsReport struct {
 	jobs      []once.Job
 	unstopped []unstopped.Work // work of these jobs that a host failed to stop
 	drains    store.Listing
+	pause     keyspace.Control // read only for a named job
 	waits     failover.Survey
 	corrupt   error // describes the records that could not be decoded
 }
@@ -223,6 +224,9 @@ func (f *jobsFlags) readReport(cmd *cobra.Command, st store.Store, args []string
 			defer cancel()
 			r.drains, _ = st.List(ctx, store.Prefix(keyspace.DrainPrefix)) // on error, show the jobs without drains
 		}
+		if err == nil && !f.JSON && !f.check && len(args) == 1 && r.jobs[0].Paused {
+			r.pause = readPause(cmd.Context(), st, args[0])
+		}
 		return err
 	})
 	if err != nil {
@@ -235,6 +239,18 @@ func (f *jobsFlags) readReport(cmd *cobra.Command, st store.Store, args []string
 	return &r, nil
 }
 
+// readPause returns the order that paused a job. It returns the zero Control if the order cannot be read, so that the job is still shown.
+func readPause(ctx context.Context, st store.Store, job string) (pause keyspace.Control) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	key := keyspace.PauseKey(job)
+	l, _ := st.List(ctx, store.Keys(key))
+	if e := l.Entry(key); e != nil {
+		pause, _ = keyspace.DecodeControl(e.Value)
+	}
+	return pause
+}
+
 func (f *jobsFlags) printReport(cmd *cobra.Command, r *jobsReport, named bool) (err error) {
 	out := cmd.OutOrStdout()
 	switch {
@@ -244,7 +260,7 @@ func (f *jobsFlags) printReport(cmd *cobra.Command, r *jobsReport, named bool) (
 	case f.check || !named:
 		err = printJobs(out, r.jobs, r.unstopped, &r.drains)
 	default:
-		err = printJob(out, r.jobs[0], r.unstopped, &r.drains)
+		err = printJob(out, r.jobs[0], r.unstopped, &r.drains, r.pause)
 	}
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
@@ -79,7 +80,7 @@ func (t *table) addStart(r once.Record) {
 }
 
 // printJob prints a job's runs with their stored output, its missed times, and then its state.
-func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.Listing) error {
+func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.Listing, pause keyspace.Control) error {
 	t := table{runColumns}
 	pace := snapshot.PaceOf(j)
 	all := timeline(j)
@@ -97,6 +98,9 @@ func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.List
 	}
 	t.add("")
 	t.add("state:     " + stateText(j, left) + dueText(j))
+	if text := pauseText(pause); text != "" {
+		t.add("paused:    " + text)
+	}
 	t.add("schedule:  " + scheduleText(j))
 	t.add("next:      " + moment(j.Next))
 	t.add("times:     " + zoneText(j))
@@ -124,6 +128,12 @@ func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.List
 		t.add("replicas:  " + cmp.Or(strings.Join(hosts, ", "), none) + drainedText(j, drains) + stoppingText(j))
 	}
 	return cmp.Or(t.print(w), printUnstopped(w, left))
+}
+
+// pauseText says who paused a job, why and since when. It leaves out what is unknown.
+func pauseText(pause keyspace.Control) string {
+	text := cli.ReasonText(tenure.Reason(pause.Order)) + sinceText(pause.Since)
+	return strings.TrimLeft(strings.TrimPrefix(text, ":"), " ")
 }
 
 // skipsTimes reports whether the table omits a scheduled time between two adjacent rows. Such gaps occur because the record of a failed run
