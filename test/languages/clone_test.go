@@ -68,7 +68,7 @@ func (w *world) upgrades(language, script string) {
 	w.t.Helper()
 	install := func(want string) {
 		w.t.Helper()
-		w.shell("cd project\n" + commands(w.t, "install-clients", language))
+		w.shell("cd project\n" + commands(w.t, "install", language))
 		if got := w.shell("cd project; " + script); !strings.Contains(got, want) {
 			w.t.Fatalf("the project has the version %s, want one with %s", got, want)
 		}
