@@ -11,7 +11,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// The Examples of docs/coming-from/doozer.md, and the names that doozer.md, flock.md and
+// The Examples of docs/coming-from/doozer.md, and the names that doozer.md, locks.md and
 // etcdctl.md have tables of.
 
 func joined(st store.Store, id string) *tenure.Member {

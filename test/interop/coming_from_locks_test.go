@@ -15,7 +15,7 @@ import (
 	"github.com/tenure-go/tenure/store/redisstore"
 )
 
-// This is the code of advisory-locks.md, redsync.md and gocron.md in docs/coming-from.
+// This is the code of locks.md and gocron.md in docs/coming-from.
 
 func withAdvisoryLock(ctx context.Context, db *sql.DB, work func(context.Context) error) error {
 	conn, err := db.Conn(ctx)

@@ -85,7 +85,7 @@ func TestPageHasTheVersions(t *testing.T) {
 	out := list(t, "-m", "-f", "{{.Path}} {{.Version}}", "all")
 	for name, module := range map[string]string{
 		"client-go": "k8s.io/client-go", "controller-runtime": "sigs.k8s.io/controller-runtime", "consul": "github.com/hashicorp/consul/api",
-		"redsync": "github.com/go-redsync/redsync/v4", "gocron": "github.com/go-co-op/gocron/v2",
+		"locks": "github.com/go-redsync/redsync/v4", "gocron": "github.com/go-co-op/gocron/v2",
 	} {
 		version := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(module) + ` (.+)$`).FindStringSubmatch(out)
 		if version == nil || !strings.Contains(page(t, name), version[1]) {

@@ -29,7 +29,7 @@ type origin struct {
 var origins = []origin{
 	{"etcd-concurrency", "concurrency", concurrencyVersion, concurrencyNames},
 	{"etcdctl", "etcdctl", concurrencyVersion, etcdctlNames},
-	{"flock", "flock", flockVersion, flockNames},
+	{"locks", "flock", flockVersion, flockNames},
 	{"client-go", "leaderelection", clientGoVersion, leaderElectionNames},
 	{"client-go", "resourcelock", clientGoVersion, resourceLockNames},
 	{"controller-runtime", "controller-runtime", controllerRuntimeVersion, controllerRuntimeNames},
@@ -83,7 +83,7 @@ func TestComingFromRefusesAPageThatIsWrong(t *testing.T) {
 	pages, repo := comingFrom(t), inRepository(t)
 	for what, c := range map[string]struct{ page, old, to, says string }{
 		"an Example that does not exist":  {"etcd-concurrency", "`Example_tryLock`", "`Example_tryLocks`", "no Example_tryLocks"},
-		"an Example in the prose":         {"flock", "\n## ", "\nSee `Example_nothing`.\n\n## ", "no Example_nothing"},
+		"an Example in the prose":         {"locks", "\n## ", "\nSee `Example_nothing`.\n\n## ", "no Example_nothing"},
 		"an Example of another package":   {"gigo-lib", "`cluster.ExampleNode_stop`", "`ExampleNode_stop`", "no ExampleNode_stop"},
 		"an Example of no package":        {"etcd-concurrency", "`Example_tryLock`", "`cluster.Example_tryLock`", "no cluster.Example_tryLock"},
 		"an Example of raftlead":          {"hashicorp-raft", "`raftlead.ExampleWatch`", "`cluster.ExampleWatch`", "no cluster.ExampleWatch"},
@@ -93,7 +93,7 @@ func TestComingFromRefusesAPageThatIsWrong(t *testing.T) {
 		"a name of another package":       {"client-go", "`LeaderCallbacks`", "`Session`", "leaderelection v0.37.2 does not export Session"},
 		"a row without an Example":        {"etcd-concurrency", "| `Example_tryLock` |", "| |", "neither an Example nor"},
 		"a row with a cell too many":      {"etcd-concurrency", "| `Example_tryLock` |", "| | `Example_tryLock` |", "cells"},
-		"an option that is missing":       {"flock", "`--conflict-exit-code`", "`-E`", "no row of a table for --conflict-exit-code of flock"},
+		"an option that is missing":       {"locks", "`--conflict-exit-code`", "`-E`", "no row of a table for --conflict-exit-code of flock"},
 		"an option that there is not":     {"doozer", "`-master-cmd`", "`-masters-cmd`", "02eb2cf does not export -masters-cmd"},
 		"another version":                 {"etcd-concurrency", concurrencyVersion, "v3.6.0", "version"},
 		"a counterpart that is missing":   {"pd", "`Member.ResetFlaps`", "`Member.ForgetFlaps`", "Tenure has no Member.ForgetFlaps"},

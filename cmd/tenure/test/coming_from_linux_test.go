@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// These tests check what docs/coming-from/flock.md says about flock(1), and compare it with "tenure
+// These tests check what docs/coming-from/locks.md says about flock(1), and compare it with "tenure
 // run".
 
 // flock runs the flock of this host on a lock file of this world.
