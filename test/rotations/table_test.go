@@ -42,7 +42,7 @@ type row struct {
 	program string
 }
 
-// The first two rotations are the other columns of the table.
+// The first two rotations share the last column of the table.
 const (
 	newSecret      = "new secret"
 	newUser        = "new user"
@@ -135,7 +135,7 @@ func TestTheManualHasARowForEachSetup(t *testing.T) {
 
 // readTable returns the cells of the manual.
 func readTable(t *testing.T) map[row][]*cell {
-	head := "| store | secret in | " + strings.Join(rotations[:2], " | ") + " |\n"
+	head := "| store | secret in | new secret or user |\n"
 	_, text, found := strings.Cut(read(t, "../../docs/guide/stores.md"), head)
 	if !found {
 		t.Fatalf("the manual has no table with the head %q", head)
@@ -144,7 +144,7 @@ func readTable(t *testing.T) map[row][]*cell {
 	table := map[row][]*cell{}
 	for _, line := range strings.Split(text, "\n")[1:] {
 		columns := strings.Split(strings.Trim(line, "| "), " | ")
-		if len(columns) != 4 {
+		if len(columns) != 3 {
 			t.Fatalf("the row %q has %d columns", line, len(columns))
 		}
 		store, program, _ := strings.Cut(columns[0], ": ")
@@ -152,7 +152,8 @@ func readTable(t *testing.T) map[row][]*cell {
 		if setups[r.setup] == nil || programs[r.program] == nil {
 			t.Fatalf("nothing tests the row %q", line)
 		}
-		for i, want := range append(columns[2:], r.belowTable()...) {
+		secret, user, _ := strings.Cut(columns[2], "; with a new user: ")
+		for i, want := range append([]string{secret, cmp.Or(user, secret)}, r.belowTable()...) {
 			if want != none {
 				table[r] = append(table[r], &cell{program: r.program, rotation: rotations[i], want: want})
 			}
