@@ -7,6 +7,12 @@
 // nil, whether the replica was leading or standing by. [Service.Handler] serves the same routes as "tenure run --listen": the leader,
 // health, readiness, and a page for browsers.
 //
+// By default, an error from work ends Run, and work that ignores its context keeps the next leader waiting. Most services therefore set
+// [tenure.LeadOptions.Retry] and [tenure.LeadOptions.ExitIfLate] in [Options.Lead].
+//
+// For scheduled jobs, run a [github.com/tenure-go/tenure/once.Scheduler] alongside the service. It is a member of its own, so don't give it
+// the service's ID: one of the two would fail with [tenure.ErrDuplicateMember]. docs/guide/programs.md has a complete program.
+//
 // To forward requests to the leader, set [tenure.Options.Endpoint], and pass [github.com/tenure-go/tenure/route.Router.Serve] to Run as the
 // work. For Prometheus, put a [github.com/tenure-go/tenure/promtrace.Metrics] into [Options.Metrics]. The program in examples/service does
 // both.

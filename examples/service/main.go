@@ -55,7 +55,8 @@ func run(ctx context.Context) error {
 		return err
 	}
 	member := tenure.Options{ID: address, Endpoint: address, Logger: slog.Default()}
-	svc := service.New(st, "ledger", service.Options{Member: member, Metrics: metrics})
+	// A request that hangs would keep the next leader waiting. ExitIfLate ends this process instead.
+	svc := service.New(st, "ledger", service.Options{Member: member, Lead: tenure.LeadOptions{ExitIfLate: true}, Metrics: metrics})
 
 	mux := http.NewServeMux()
 	mux.Handle("/", router.Handler(app))
