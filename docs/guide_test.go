@@ -10,13 +10,6 @@ import (
 
 // guide/programs.md quotes these functions.
 
-func leadOne(ctx context.Context, st store.Store, work func(context.Context) error) error {
-	err := tenure.Lead(ctx, st, "worker", func(ctx context.Context, t tenure.Term) error {
-		return work(ctx) // ctx ends with the leadership
-	})
-	return err
-}
-
 func leadAsMember(ctx context.Context, st store.Store, work func(context.Context, tenure.Term) error) error {
 	m, err := tenure.Join(ctx, st, tenure.Options{ID: "host-a", Endpoint: "10.0.0.1:8080"})
 	if err != nil {
@@ -24,10 +17,6 @@ func leadAsMember(ctx context.Context, st store.Store, work func(context.Context
 	}
 	defer m.Close()
 	return m.Lead(ctx, "worker", work, tenure.LeadOptions{Retry: true})
-}
-
-func leadOrExit(ctx context.Context, m *tenure.Member, work func(context.Context, tenure.Term) error) error {
-	return m.Lead(ctx, "worker", work, tenure.LeadOptions{ExitIfLate: true})
 }
 
 func leadIfFree(ctx context.Context, m *tenure.Member, work func(context.Context, tenure.Term) error) error {
@@ -38,4 +27,4 @@ func leadIfFree(ctx context.Context, m *tenure.Member, work func(context.Context
 	return err
 }
 
-var _, _, _, _ = leadOne, leadAsMember, leadOrExit, leadIfFree
+var _, _ = leadAsMember, leadIfFree

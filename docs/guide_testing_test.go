@@ -17,7 +17,7 @@ import (
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
-// guide/testing.md quotes run, failOver and TestService, and links to TestLostReply.
+// guide/testing.md tells users to copy failOver, quotes TestService, and links to TestLostReply.
 
 // counter is the program under test. The leader adds one to a number in the store each second.
 type counter struct{ st store.Store }

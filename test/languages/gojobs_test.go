@@ -13,20 +13,18 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-const jobsPage = "docs/guide/jobs-in-go.md"
-
 // Each replica is stopped during its first report. The first one has a successor by then, and the others are alone.
 func TestRecipeForJobsInGo(t *testing.T) {
 	t.Parallel()
 	const period = 5 * time.Second
 	built := newWorld(t)
-	built.buildPage(jobsPage)
-	line := "exec " + commands(t, "jobs-in-go", "Try it")
+	built.buildPage(servicePage)
+	line := "exec " + commands(t, "programs", "Try it")
 	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
 		w := newWorld(t)
-		testenv.Check(t, os.Symlink(built.dir+"/main", w.dir+"/reports"))
+		testenv.Check(t, os.Symlink(built.dir+"/main", w.dir+"/shop"))
 		testenv.Check(t, os.Symlink(os.Getenv("TENURE_BIN"), w.dir+"/tenure"))
-		w.env = append(w.env, "PATH="+w.dir+":"+os.Getenv("PATH"))
+		w.env = append(w.env, "PATH="+w.dir+":"+os.Getenv("PATH"), "ADDRESS=127.0.0.1:0")
 		log, hits := "", 0
 		stopInReport := func(p *program) {
 			p.await("began the report", 1)

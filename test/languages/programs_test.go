@@ -47,6 +47,8 @@ var notRestarted = map[string]string{
 	"pytest/test_app.py":      "a unit test over SQLite",
 	"vitest/app.js":           "a unit test over SQLite",
 	"vitest/app.test.js":      "a unit test over SQLite",
+	servicePage + " go 2":     "a unit test over memstore",
+	testingPage + " go 1":     "a unit test over memstore",
 }
 
 // manualSources returns the folders of examples and the blocks that can be programs. The key of a block is the file
@@ -99,14 +101,14 @@ func TestEveryProgramOfTheManualMeetsARestart(t *testing.T) {
 	}
 }
 
+// readmePrograms are the programs that newcomers copy first: those of the READMEs, and the guide's complete service.
 func readmePrograms(t *testing.T) []manualProgram {
 	code := manualSources(t)
 	const inGo, inPython, inNode, run, cron = "README.md go 1", pythonPage + " python 1", nodePage + " js 1", "README.md sh 1", "README.md sh 2"
 	crontab, cronArgs, _ := strings.Cut(code[cron], "tenure cron ")
 	return []manualProgram{
-		{name: "README, Go", sources: []string{inGo}, line: "./main", work: holdsPrintedTerm, install: func(s *service) {
-			s.build(s.write("main.go", []byte(code[inGo])))
-		}},
+		goProgram,
+		goService,
 		{name: "README, Go, fenced", line: "./main", work: prints("written"), install: func(s *service) {
 			write := testenv.Recipes(t, "docs/guide/fencing.md", "(?s)```go\n(return st.Tx.*?)```")[0]
 			work := strings.Replace(testenv.ReadRepository(t, "test/languages/testdata/fenced.go.txt"), "FROM_THE_GUIDE", write, 1)
@@ -155,9 +157,7 @@ func otherPrograms() []manualProgram {
 			name: "NestJS", sources: []string{"nest-shutdown.ts"}, line: "node nest-shutdown.js", work: finishedRuns,
 			trouble: inJob, install: application, end: "signal: terminated",
 		},
-		{name: "jobs in Go", sources: []string{jobsPage + " go 1"}, line: "./main", work: prints("finished the report"), install: func(s *service) {
-			s.buildPage(jobsPage)
-		}},
+		{name: "jobs in Go", line: "./main", work: prints("finished the report"), install: goService.install},
 		example("examples/gunicorn", gunicornLine+"app:app", ticks, inTicks, copied((*world).installPython)),
 		example("examples/node-timer", "node server.js", ticks, inTicks, copied((*world).installNode)),
 		example("examples/service", "./main", entries, inTable("ledger"), compiled),

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -22,6 +23,7 @@ type trouble struct {
 	hold    func(*service) (held func() bool, release func()) // keeps the work from returning
 	fail    func(*service) (mend func())                      // makes it fail with the text workError
 	cleanUp bool                                              // the work is held only after it was told to stop, and its error ends the program
+	retries bool                                              // an error ends the program only during a stop
 }
 
 const workError = "out_of_order"
@@ -37,6 +39,8 @@ var inCleanUp = trouble{cleanUp: true, hold: holdScript, fail: func(s *service) 
 	s.write("fail", nil)
 	return func() { s.shell("rm fail") }
 }}
+
+var inRetriedCleanUp = trouble{cleanUp: true, retries: true, hold: holdScript, fail: inCleanUp.fail}
 
 var inJob = trouble{hold: holdScript, fail: inCleanUp.fail}
 
@@ -67,8 +71,9 @@ func troubledPrograms(t *testing.T) []manualProgram {
 		return []byte(head + strings.Replace(firstCode(t, page, language), `"worker", work`, `"worker", `+work, 1))
 	}
 	return []manualProgram{
-		{name: "README, Go, troubled", line: "./main", work: prints("leading"), trouble: inCleanUp, install: func(s *service) {
-			s.build(s.write("main.go", wrapped("README.md", "go", "", "troubled")), s.write("troubled.go", wrapper("troubled.go.txt")))
+		{name: "README, Go, troubled", line: "./main", work: prints("leading"), trouble: inRetriedCleanUp, install: func(s *service) {
+			program := strings.Replace(firstCode(t, "README.md", "go"), "Run(ctx, work)", "Run(ctx, troubled)", 1)
+			s.build(s.write("main.go", []byte(program)), s.write("troubled.go", wrapper("troubled.go.txt")))
 		}},
 		{name: "README, Python, troubled", line: "python3 -u main.py", work: prints("leading"), trouble: inCleanUp, install: func(s *service) {
 			s.write("main.py", wrapped(pythonPage, "python", "from troubled import troubled\n", "troubled(work)"))
@@ -204,13 +209,20 @@ func (s *service) stopTwice(sig syscall.Signal) {
 func (s *service) failInWork() {
 	s.t.Helper()
 	if s.trouble.cleanUp {
-		defer s.trouble.fail(s)()
+		mend := sync.OnceFunc(s.trouble.fail(s))
+		defer mend()
 		r := s.startReplica()
 		r.await(workError, 1)
 		if strings.Contains(r.out.String(), "the store: "+workError) {
 			s.t.Fatal("the program blames the store")
 		}
-		s.expectFailure(r, r.pids())
+		if !s.trouble.retries {
+			s.expectFailure(r, r.pids())
+			return
+		}
+		mend()
+		s.awaitWork(r, 0)
+		s.stopOnce(r)
 		return
 	}
 	r := s.startLeader()

@@ -22,6 +22,16 @@ func TestThePageForOperatorsQuotesTheTestedManifest(t *testing.T) {
 	checkQuotes(t, "docs/coming-from/controller-runtime.md")
 }
 
+func TestTheGoProgramOfTheREADMEIsShort(t *testing.T) {
+	t.Parallel()
+	_, rest, _ := strings.Cut(fileText(t, "README.md"), "```go\n")
+	program, _, _ := strings.Cut(rest, "```")
+	lines := len(regexp.MustCompile(`(?m)^.*\S`).FindAllString(program, -1))
+	if !strings.HasPrefix(program, "package main\n") || lines > 40 {
+		t.Errorf("want a program of at most 40 lines that are not empty, got %d:\n%s", lines, program)
+	}
+}
+
 // A pool of processes imports the main file again, so a call at its top level would join as another member.
 func TestPythonExamplesStartNothingWhenTheyAreImported(t *testing.T) {
 	t.Parallel()
