@@ -40,7 +40,6 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # pins and earlier releases are commits
-          ref: ${{ github.event.pull_request.head.sha }} # a merge commit would have old pins
       - uses: actions/cache@v4
         with:
           path: |
@@ -52,6 +51,8 @@ jobs:
         with:
           node-version: 20
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: github.event_name == 'pull_request'
+        run: git switch -c pull-request # .ci/modules requires current pins on a detached HEAD, but not on a branch
       - run: .ci/run "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}

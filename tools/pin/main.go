@@ -2,7 +2,7 @@
 //
 // Users don't get go.work, so each module's go.mod must require the repository's other modules at a real commit on main. These required
 // versions are the "pins", and they all refer to the same commit. When they are out of date, pin updates them to HEAD, tidies the modules,
-// and commits the result.
+// and commits the result. Maintainers run it on main; a pull request leaves the pins alone.
 //
 // It also writes the replace directives in go.work. Without them, Go would fetch the pinned versions from the repository's URL, even for
 // modules that are in the workspace.
@@ -54,7 +54,8 @@ func run(ctx context.Context, check bool) error {
 		return err
 	}
 	if check {
-		return fmt.Errorf("%s\nrun \"make pin\" after the last commit of a piece of work, and share the commit that it makes", why)
+		return fmt.Errorf("%s\nmaintainers: run \"make pin\" on main, and push the commit that it makes\n"+
+			"contributors: work on a branch other than main, which needs no pins", why)
 	}
 	fmt.Fprintln(os.Stderr, "pin:", why)
 	if err := r.move(ctx); err != nil {

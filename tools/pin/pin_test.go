@@ -194,6 +194,44 @@ func TestPinMendsWrongPins(t *testing.T) {
 	expectUsersGet(t, "2")
 }
 
+// The change is one that stale pins cannot build: a driver imports a new package of the root module.
+func TestOnlyMainNeedsCurrentPins(t *testing.T) {
+	top, err := filepath.Abs("../..")
+	testenv.Check(t, err)
+	clone(t)
+	write(t, ".ci/install", "#!/bin/sh\nGOWORK=off exec go run "+rootPath+"/cmd/tenure@$(git rev-parse HEAD)\n")
+	do(t, "chmod", "+x", ".ci/install")
+	do(t, "sh", "-ec", `cp "$1/.ci/modules" .ci; cp -R "$1/tools/pin" tools; rm tools/pin/*_test.go`, "sh", top)
+	commit(t, "the checks")
+	expectMove(t, "is no commit of this clone")
+
+	do(t, "git", "switch", "-q", "-c", "change")
+	write(t, "internal/answer/answer.go", "package answer\n\nconst A = \"the new package\"\n")
+	write(t, "store/etcdstore/store.go", "package etcdstore\n\nimport \""+rootPath+"/internal/answer\"\n\nconst A = answer.A\n")
+	commit(t, "a driver uses a new package")
+	before := do(t, "git", "rev-parse", "HEAD")
+	tick(t)
+	if out := do(t, ".ci/modules", "pins", "install"); !strings.Contains(out, "the new package") {
+		t.Errorf("the check of a branch did not install the branch's code:\n%s", out)
+	}
+	if left := do(t, "git", "status", "--porcelain"); left != "" || do(t, "git", "rev-parse", "HEAD") != before {
+		t.Errorf("the check made a commit, or left behind:\n%s", left)
+	}
+
+	do(t, "git", "switch", "-q", "main")
+	do(t, "git", "merge", "-q", "--squash", "change")
+	commit(t, "squashed")
+	for _, head := range []string{"--detach", "main"} {
+		do(t, "git", "switch", "-q", head)
+		out, err := exec.CommandContext(t.Context(), ".ci/modules", "pins").CombinedOutput()
+		if err == nil || !strings.Contains(string(out), "is older than internal/answer/answer.go") {
+			t.Errorf("after git switch %s, the check returns %v, want stale pins:\n%s", head, err, out)
+		}
+	}
+	expectMove(t, "is older than internal/answer/answer.go")
+	expectUsersGet(t, "the new package")
+}
+
 func TestPinsFollowTags(t *testing.T) {
 	clone(t)
 	for _, tag := range []string{"v0.5.0", "embedded/v0.5.0", "store/etcdstore/v0.5.0"} {
