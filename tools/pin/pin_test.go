@@ -190,6 +190,7 @@ func TestPinMendsWrongPins(t *testing.T) {
 	commit(t, "squashed")
 	write(t, "README.md", "a page\n")
 	commit(t, "later than the commit that is lost")
+	t.Setenv("GOMODCACHE", t.TempDir()) // the maintainer never had that commit
 	expectMove(t, "never squash or rebase a pinned commit")
 	expectUsersGet(t, "2")
 }
