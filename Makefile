@@ -79,7 +79,7 @@ packages: $(goreleaser) ## build archives, .deb, .rpm and an image, into dist/re
 
 # make release VERSION=v0.11.0; with FLAGS=--skip=publish nothing leaves this machine. A past release needs no goreleaser.
 .PHONY: release
-release: $(if $(VERSION),$(if $(shell tools/released/commit '$(VERSION)'),,$(goreleaser))) ## tag and publish VERSION: see CONTRIBUTING.md
+release: $(if $(VERSION),$(if $(shell tools/released/commit '$(VERSION)'),,$(goreleaser))) ## tag and publish VERSION: see MAINTAINING.md
 	tools/packages/release $(goreleaser) '$(VERSION)' $(FLAGS)
 
 .PHONY: cli
@@ -94,11 +94,15 @@ api: ## add new names and flags to the lists in test/api
 
 # Without go.work, because Go cannot load a workspace whose pins are wrong.
 .PHONY: pin
-pin: ## make all modules require each other at the last commit
+pin: ## for maintainers, on main: make all modules require each other at the last commit
 	GOWORK=off $(GO) run ./tools/pin
 
 .PHONY: check
-check: fmt lint scripts workflows ## run gofmt and the linters
+check: fmt repo lint scripts workflows ## run gofmt, the linters and test/repo
+
+.PHONY: repo
+repo: #: test the rules for imports, tests and pages
+	$(GO) test -count=1 ./test/repo
 
 .PHONY: fmt
 fmt: #: fail if gofmt would change a file
