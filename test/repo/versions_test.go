@@ -14,7 +14,7 @@ var workspaceFolder = regexp.MustCompile(`(?m)^\t\./(.+)$`)
 // "go get" and "go work sync" raise versions without asking for a reason.
 func TestLibrariesRequireTheVersionsOfTheTable(t *testing.T) {
 	t.Parallel()
-	page := fileText(t, "CONTRIBUTING.md")
+	page := fileText(t, "MAINTAINING.md")
 	for _, m := range workspaceFolder.FindAllStringSubmatch(fileText(t, "go.work"), -1) {
 		folder := m[1]
 		if top, _, _ := strings.Cut(folder, "/"); top == "cmd" || top == "examples" || top == "test" {
@@ -22,9 +22,9 @@ func TestLibrariesRequireTheVersionsOfTheTable(t *testing.T) {
 		}
 		row := regexp.MustCompile("(?m)^\\| `" + folder + "` \\| `(\\S+ v\\S+)` \\|").FindStringSubmatch(page)
 		if row == nil {
-			t.Errorf("the table of versions in CONTRIBUTING.md lacks %s", folder)
+			t.Errorf("the table of versions in MAINTAINING.md lacks %s", folder)
 		} else if !strings.Contains(fileText(t, folder+"/go.mod"), row[1]+"\n") {
-			t.Errorf("%s/go.mod does not require %s: go back to it, or give the reason in CONTRIBUTING.md", folder, row[1])
+			t.Errorf("%s/go.mod does not require %s: go back to it, or give the reason in MAINTAINING.md", folder, row[1])
 		}
 	}
 }

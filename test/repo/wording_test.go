@@ -43,6 +43,15 @@ func TestPagesForUsersKeepToTheGlossary(t *testing.T) {
 	}
 }
 
+// A contributor reads this page before the first change, so it must stay short. Words are counted as by "wc -w".
+func TestContributingIsShort(t *testing.T) {
+	t.Parallel()
+	const limit = 2000
+	if n := len(strings.Fields(fileText(t, "CONTRIBUTING.md"))); n > limit {
+		t.Errorf("CONTRIBUTING.md has %d words, want at most %d: move details to MAINTAINING.md or test/README.md", n, limit)
+	}
+}
+
 var pageInCode = regexp.MustCompile(`\bdocs/[a-z/-]+\.md(#[\w-]+)?`)
 
 func TestPagesThatHelpAndErrorsNameExist(t *testing.T) {
