@@ -31,7 +31,7 @@ func TestOldProgramsKeepTheirVersionsAndLead(t *testing.T) {
 		{"operator", "operator", "sigs.k8s.io/controller-runtime@v0.22.1", "managerlead", storeenv.Kube, ""},
 		{"go-redis", "redis", "github.com/redis/go-redis/v9@v9.17.2", "store/redisstore", storeenv.RedisFull, ""},
 		{"GORM", "gorm", gorm + " github.com/jackc/pgx/v5@v5.7.6", "store/pgstore", storeenv.Postgres, ""},
-		// GORM itself asks for a pgx that is too old: see CONTRIBUTING.md.
+		// GORM itself asks for a pgx that is too old: see MAINTAINING.md.
 		{"GORM with pgx of 2024", "gorm", gorm, "store/pgstore", storeenv.Postgres,
 			"github.com/jackc/pgx/v5 golang.org/x/crypto golang.org/x/sync golang.org/x/text"},
 	} {
