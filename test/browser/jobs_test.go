@@ -147,7 +147,7 @@ func TestJobsAndAnOutageThatNobodySaw(t *testing.T) {
 	value[bool](page, "[...document.querySelectorAll('#groups button')].every(b => b.click() === undefined)")
 	page.awaitText("#groups > li:first-child .which", script)
 	page.awaitText("#groups > li:last-child .which", "0-3")
-	if n := value[int](page, "document.querySelectorAll('img, a, iframe, main script').length"); n != 0 {
+	if n := value[int](page, "document.querySelectorAll('img, a:not([href^=\"#\"]), iframe, main script').length"); n != 0 {
 		t.Errorf("%d elements come from text", n)
 	}
 	page.expectFits(360)

@@ -87,7 +87,7 @@ func TestUsersTextStaysText(t *testing.T) {
 	} {
 		page.awaitText("#elections", text)
 	}
-	if n := value[int](page, "document.querySelectorAll('img, a, iframe, #elections script').length"); n != 0 {
+	if n := value[int](page, "document.querySelectorAll('img, a:not([href^=\"#\"]), iframe, #elections script').length"); n != 0 {
 		t.Errorf("%d elements come from text", n)
 	}
 	page.expectFits(360)

@@ -60,7 +60,7 @@ func TestFilesOfThePage(t *testing.T) {
 	t.Parallel()
 	h := looking(func(context.Context) (*overview.Document, error) { return &overview.Document{}, nil })
 	html := askWith(h, "/", "Accept", "text/html")
-	named := regexp.MustCompile(`(?:href|src)="([^"]+)"`).FindAllStringSubmatch(html.Body.String(), -1)
+	named := regexp.MustCompile(`(?:href|src)="([^"#]+)"`).FindAllStringSubmatch(html.Body.String(), -1)
 	if len(named) < 4 {
 		t.Errorf("the page names %q", named)
 	}

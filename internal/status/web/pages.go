@@ -104,6 +104,7 @@ func Handler(p Pages, anyHost bool) http.Handler {
 		cache := newOverviewCache(p.Overview)
 		pages["/"], pages["/page.css"], pages["/page.js"], pages["/icon.svg"] = frontPage(), file("page.css"), file("page.js"), file("icon.svg")
 		pages["/jobs.js"], pages["/runs.js"], pages["/groups.js"] = file("jobs.js"), file("runs.js"), file("groups.js")
+		pages["/links.js"] = file("links.js")
 		pages["/overview.json"] = func(w http.ResponseWriter, r *http.Request, _ string) { cache.reply(w, r) }
 	}
 	return readOnly{anyHost, pages}

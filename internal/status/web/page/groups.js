@@ -99,6 +99,7 @@ function holders(g) {
 
 // groupKind tells a Card how to show a group.
 const groupKind = {
+  noun: "group",
   className: (g) => g.troubled ? "free" : g.state === "stopped" ? "gone" : g.state === "ok" ? "" : "late",
   cells: groupCells,
   details: (g) => [g.troubles && troubles(g), node("section", "", node("h3", "", `Members and their ${noun(g)}s`), holders(g))].filter(Boolean),

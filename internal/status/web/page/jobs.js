@@ -74,6 +74,7 @@ function jobDetails(j) {
 
 // jobKind tells a Card how to show a job.
 const jobKind = {
+  noun: "job",
   className: (j) => j.retired ? "gone" : j.failed ? "free" : j.paused || jobKind.troubled(j) ? "late" : j.last ? "" : "gone",
   source,
   cells: jobCells,

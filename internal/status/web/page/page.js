@@ -223,6 +223,7 @@ function members(e) {
 
 // electionKind tells a Card how to show an election.
 const electionKind = {
+  noun: "election",
   className: (e) => e.failing ? "free" : e.unrecorded ? "late" : e.gone && !e.outage ? "gone" : e.leader ? "led" : "free",
   cells,
   details: (e) => [
@@ -258,7 +259,8 @@ class Card {
     this.button.setAttribute("aria-controls", this.more.id);
     this.button.addEventListener("click", () => this.open(this.more.hidden));
     this.source = node("div", "source");
-    this.item = node("li", "", node("div", "", node("h2", "", this.button), this.source), this.line, this.more);
+    const title = node("div", "name", node("h2", "", this.button), linkTo(kind.noun, name));
+    this.item = node("li", "", node("div", "", title, this.source), this.line, this.more);
     this.open(open);
   }
 
@@ -266,6 +268,12 @@ class Card {
     this.more.hidden = !open;
     this.button.setAttribute("aria-expanded", String(open));
     if (this.data) this.fill();
+  }
+
+  // select opens the card when it becomes the selected one. If the user then closes it, a refresh leaves it closed.
+  select(on) {
+    if (on && !this.selected) this.open(true);
+    this.selected = on;
   }
 
   // show shows an election or a job, and returns whether it has another leader or state than before.
@@ -300,8 +308,9 @@ class List {
     this.kind = kind;
   }
 
-  // found reports whether the search and the filter let an election or a job through.
+  // found reports whether the selection, or else the search and the filter, let an election or a job through.
   found(data) {
+    if (selected) return selected.noun === this.kind.noun && selected.name === data.name;
     if ($("free").checked && !this.kind.troubled(data)) return false;
     const text = this.kind.words(data).join("\n").toLowerCase();
     return $("search").value.toLowerCase().split(/\s+/).every((word) => text.includes(word));
@@ -324,6 +333,7 @@ class List {
       const card = this.cards.get(data.name);
       if (card.show(data)) news.push(`${data.name}: ${this.kind.news(data)}.`);
       card.item.hidden = !this.found(data);
+      card.select(selected !== null && !card.item.hidden);
       return card.item;
     });
     arrange(this.element, items);
@@ -371,18 +381,20 @@ function showWaits({waits = []}) {
   $("waits").hidden = !waits.length;
 }
 
-// show brings the page to the state of the overview, the search and the filter.
+// show brings the page to the state of the overview, the selection, the search and the filter.
 function show() {
   if (!overview) return;
   const {elections, groups, jobs} = overview;
   const total = elections.length + groups.length + jobs.length;
   const all = jobs.filter((j) => lists.jobs.found(j));
-  const found = all.filter((j) => !j.retired || withRetired || $("search").value.trim());
+  const found = all.filter((j) => !j.retired || withRetired || selected || $("search").value.trim());
+  // A selection only hides the other jobs' cards, so that Back finds them open or closed as they were.
+  const listed = selected ? jobs.filter((j) => found.includes(j) || lists.jobs.cards.has(j.name)) : found.slice(0, jobLimit);
   const fewFailed = jobs.filter((j) => j.failed).length <= fewCards;
   const news = [
     ...lists.outages.show(elections.filter((e) => e.outage), () => false),
     ...lists.groups.show(groups, (g) => total <= fewCards || g.troubles && groups.filter((g) => g.troubles).length <= fewCards),
-    ...lists.jobs.show(found.slice(0, jobLimit), (j) => j.failed && fewFailed),
+    ...lists.jobs.show(listed, (j) => j.failed && fewFailed),
     ...lists.elections.show(elections.filter((e) => !e.outage), () => total <= fewCards),
   ];
   if (news.length) $("news").textContent = news.length > 3 ? `${news.length} elections, groups or jobs have changed.` : news.join(" ");
@@ -391,9 +403,11 @@ function show() {
   $("retired").hidden = all.length === found.length;
   $("retired").textContent = `Show retired jobs (${all.length - found.length} edited or removed in a crontab)`;
   $("of-jobs").hidden = !all.length;
-  $("empty").hidden = Object.values(lists).some((list) => !list.element.parentElement.hidden);
+  const any = Object.values(lists).some((list) => !list.element.parentElement.hidden);
+  $("empty").hidden = any || selected !== null;
   $("empty").textContent = total ? "Nothing matches." : "The store has no election and no job yet.";
   $("from").textContent = `Shown by ${overview.from}.`;
+  showSelected(any);
   showWaits(overview);
   showUnstopped(overview);
   showDrains(overview);
@@ -437,7 +451,7 @@ function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) 
   const left = countUnstopped(unstopped);
   if (left) summary.append(". ", node("span", "bad", `${left} not stopped`));
   const problems = left + outages + failing + free + short + count(jobs, jobKind.troubled);
-  document.title = `${problems ? `(${problems}) ` : ""}Tenure`;
+  document.title = `${problems ? `(${problems}) ` : ""}${selected ? `${selected.name} · ` : ""}Tenure`;
 }
 
 // arrange puts the items in order, moves few of them, and keeps the focus.
@@ -525,7 +539,7 @@ function key(event) {
     search.select();
   } else if (event.key === "Escape" && typing) {
     search.value = "";
-    show();
+    applySearch(false);
   } else if (event.key === "ArrowDown" || event.key === "ArrowUp") {
     const buttons = [...document.querySelectorAll(".cards > li:not([hidden]) h2 > button")];
     const at = buttons.indexOf(document.activeElement);
@@ -537,8 +551,11 @@ function key(event) {
   event.preventDefault();
 }
 
-$("search").addEventListener("input", show);
-$("free").addEventListener("change", show);
+$("search").addEventListener("input", () => applySearch(true));
+$("search").addEventListener("change", () => { // on Enter, or when the focus leaves
+  editing = false;
+});
+$("free").addEventListener("change", () => applySearch(false));
 $("more-jobs").addEventListener("click", () => {
   jobLimit *= 5;
   show();
@@ -550,5 +567,7 @@ $("retired").addEventListener("click", () => {
 document.addEventListener("keydown", key);
 document.addEventListener("visibilitychange", ask);
 window.addEventListener("online", ask);
+window.addEventListener("popstate", readURL); // unlike hashchange, it fires before the browser restores the scroll position
 setInterval(tick, 1000);
+readURL();
 ask();
