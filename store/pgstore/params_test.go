@@ -62,7 +62,7 @@ func TestParametersOfLibpqAndOfORMs(t *testing.T) {
 	}
 	failsForGood(t, url+"&sslmode=require", store.ErrUnsupported, "ssl=on")
 	if !dsn.ParsesAsLibpq { // the lowest pgx knows neither, so the server refuses them
-		failsForGood(t, url+"&channel_binding=require", store.ErrInvalid, "channel_binding")
+		failsForGood(t, url+"&channel_binding=require", store.ErrInvalid, "go get github.com/jackc/pgx")
 		failsForGood(t, url+"&require_auth=md5", store.ErrInvalid, "require_auth")
 		return
 	}

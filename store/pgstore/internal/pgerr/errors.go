@@ -87,6 +87,9 @@ var transientErrors = map[[2]string]string{
 	{"0A000", "predicate.c"}: onStandby,                                                              // a standby whose default isolation level is serializable
 }
 
+// newParameter matches the parameters of libpq that older versions of pgx don't know, and so pass on to the server.
+var newParameter = regexp.MustCompile(`\b(channel_binding|require_auth|sslcertmode)\b`)
+
 // Explain returns the remedy for a server error, and the matching error of package store.
 func Explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	class := e.Code[:min(2, len(e.Code))]
@@ -99,6 +102,9 @@ func Explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	case login && e.Code == NoRight:
 		return "; the user needs the CONNECT privilege on the database, and permission to change each setting in the URL", store.ErrDenied
 	case login && (class == "22" || class == "42" || e.Code == "55P02"), poolerSays(e, "unsupported startup parameter"):
+		if newParameter.MatchString(e.Message) { // removing it would weaken the login
+			return "; this program's pgx is too old for this parameter: run \"go get github.com/jackc/pgx/v5@latest\", and build it again", store.ErrInvalid
+		}
 		return "; correct this parameter of the URL, or remove it", store.ErrInvalid
 	case poolerSays(e, "no such database"):
 		return "; add the database to the pooler, or use another database", store.ErrInvalid
