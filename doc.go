@@ -25,9 +25,11 @@
 //
 // # Ways to lead
 //
-// Start with [Lead]. It waits until this process is elected, calls your function, and hands leadership over when the function returns.
-// After a lost term it campaigns again. When the function returns, the next waiting process is elected and runs its own function, so every
-// process does the work in turn. For a job that only one process must run, use package once.
+// For a long-running program with one leader, start with package service, which adds history, probes and metrics to the calls below.
+//
+// [Lead] is the simplest call. It waits until this process is elected, calls your function, and hands leadership over when the function
+// returns. After a lost term it campaigns again. When the function returns, the next waiting process is elected and runs its own function,
+// so every process does the work in turn. For a job that only one process must run, use package once.
 //
 // To set an ID, a TTL or other [Options], or to take part in several elections, call [Join] and then [Member.Lead]. The alternatives are
 // for special needs:

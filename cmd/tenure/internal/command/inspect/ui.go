@@ -43,6 +43,10 @@ func NewUI(c *cli.Flags) *cobra.Command {
 The command prints the URL of the page, opens it where there is a desktop, and runs until it is
 interrupted. The page changes nothing. Members and servers with --listen show the same page.
 
+To link to a job, an election or a group, copy the link next to its name, or add #job=NAME,
+#election=NAME or #group=NAME to the page's URL, with NAME URL-encoded. A search is in the
+address bar, as #search=WORDS. For links that last, choose a fixed port with --listen.
+
 At /metrics, Prometheus gets the state of each job and group, and the election outages.
 
 A dead member is shown as gone within two TTLs, but not before this command has run for one TTL.
