@@ -47,6 +47,11 @@ race: ## test with the race detector
 clients: ## check and test the clients for Python and Node
 	@tools/clients
 
+# To serve it below a path: make site SITE_BASE=/tenure/
+.PHONY: site
+site: ## build the manual as a static site, into dist/site; needs Node 20
+	@tools/site/build
+
 # For other machines too: make npm PLATFORMS='darwin-arm64 linux-amd64'
 PLATFORMS ?= $(shell $(GO) env GOOS)-$(shell $(GO) env GOARCH)
 

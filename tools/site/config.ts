@@ -1,0 +1,46 @@
+// The configuration of VitePress. "make site" builds the site; see the script "build".
+
+import fs from "node:fs";
+import path from "node:path";
+import { defineConfig } from "vitepress";
+import { copyPages, readManual } from "./manual";
+import { markdownOptions } from "./markdown";
+import { repositoryURL, top } from "./repository";
+
+const base = path.posix.join("/", process.env.SITE_BASE ?? "", "/");
+const srcDir = "pages";
+
+const { sidebar, pages } = readManual("docs/README.md");
+copyPages(pages, srcDir);
+fs.cpSync(path.join(top, "internal/status/web/page/icon.svg"), path.join(srcDir, "public/icon.svg"));
+
+/** Ranks the top of a page, which has no headings above it, before the sections of other pages. It runs in the browser. */
+function boostDocument(_id: unknown, _term: string, section?: { titles?: string[] }): number {
+  return section?.titles?.length === 0 ? 2 : 1;
+}
+
+export default defineConfig({
+  title: "Tenure",
+  description: "Leader election, scheduled jobs and shards",
+  base,
+  srcDir,
+  outDir: path.join(top, "dist/site"),
+  head: [["link", { rel: "icon", href: `${base}icon.svg` }]],
+  markdown: markdownOptions(pages),
+  ignoreDeadLinks: "localhostLinks",
+  metaChunk: true, // one copy of the sidebar's data, instead of one in each page
+  vite: { build: { chunkSizeWarningLimit: 2000 } }, // in kB; the search index is large, and loads only for a search
+  themeConfig: {
+    logo: "/icon.svg",
+    nav: [
+      { text: "Manual", link: "/docs/" },
+      { text: "Source", link: repositoryURL },
+    ],
+    sidebar,
+    outline: [2, 3],
+    search: {
+      provider: "local",
+      options: { detailedView: true, miniSearch: { searchOptions: { boostDocument } } },
+    },
+  },
+});
