@@ -33,6 +33,9 @@ func TestSite(t *testing.T) {
 		t.Skip(`".ci/run site" runs this test`)
 	}
 	files := os.DirFS(*siteFlag)
+	if index, err := fs.ReadFile(files, "index.html"); err != nil || !strings.Contains(string(index), siteBase+"assets/") {
+		t.Fatalf(`%s has no site for %s: run "make site SITE_BASE=%[2]s"`, *siteFlag, siteBase)
+	}
 	handler := http.StripPrefix(siteBase, http.FileServerFS(files))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := fs.Stat(files, path.Clean(strings.TrimPrefix(r.URL.Path, siteBase))); err != nil {

@@ -49,9 +49,8 @@ function rewriteLinks(md: MarkdownRenderer, pages: Set<string>): void {
       const target = href && resolveLink(page, href);
       if (!target) continue;
       const { file, anchor } = target;
-      const stat = fs.statSync(path.join(top, file), { throwIfNoEntry: false });
-      if (!stat) throw new Error(`${page} links to ${file}, which does not exist`);
-      const url = pages.has(file) ? siteLink(file) : `${repositoryURL}/${stat.isDirectory() ? "tree" : "blob"}/main/${file}`;
+      const kind = fs.statSync(path.join(top, file)).isDirectory() ? "tree" : "blob";
+      const url = pages.has(file) ? siteLink(file) : `${repositoryURL}/${kind}/main/${file}`;
       token.attrSet("href", url + anchor);
     }
   });
