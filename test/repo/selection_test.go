@@ -80,7 +80,7 @@ type scriptRun struct {
 }
 
 func scriptRuns(t *testing.T) (runs []scriptRun) {
-	for _, script := range []string{".ci/round", ".ci/packages", "tools/test", "tools/clients", "tools/long.mk"} {
+	for _, script := range []string{".ci/run", ".ci/round", ".ci/packages", "tools/test", "tools/clients", "tools/long.mk"} {
 		for line := range strings.Lines(fileText(t, script)) {
 			line, _, _ = strings.Cut(line, "# ")
 			find := func(pattern string) string {
