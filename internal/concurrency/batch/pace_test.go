@@ -19,7 +19,7 @@ func slowestAnswer(t *testing.T, callers int, pause func(caller int) time.Durati
 		q.Size = func(int) float64 { return 1.0 / 32 }
 		q.Send = func(_ context.Context, requests []int) ([]int, error) {
 			busy <- struct{}{}
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond) // virtual time: the latency of the server
 			<-busy
 			return requests, nil
 		}
@@ -29,7 +29,7 @@ func slowestAnswer(t *testing.T, callers int, pause func(caller int) time.Durati
 		for caller := range callers {
 			running.Go(func() {
 				for time.Since(start) < 30*time.Second {
-					time.Sleep(pause(caller))
+					time.Sleep(pause(caller)) // virtual time: the work of the caller
 					began := time.Now()
 					if _, err := q.Do(t.Context(), caller); err != nil {
 						t.Error(err)
@@ -91,7 +91,7 @@ func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
 				defer q.Close()
 				q.Size = func(step) float64 { return 0.25 }
 				q.Send = func(_ context.Context, steps []step) ([]step, error) {
-					time.Sleep(steps[0].takes)
+					time.Sleep(steps[0].takes) // virtual time: the latency of the server
 					if steps[0].fails {
 						return nil, errors.New("refused")
 					}
