@@ -43,12 +43,12 @@ type Queue[Request, Reply any] struct {
 }
 
 type batch[Request, Reply any] struct {
-	ctx      context.Context // canceled when all callers have stopped waiting
-	cancel   context.CancelFunc
-	growing  context.Context // canceled when no more requests can join
-	markFull context.CancelFunc
-	done     chan struct{}
-	err      error // valid when done is closed
+	ctx     context.Context // canceled when all callers have stopped waiting
+	cancel  context.CancelFunc
+	patient context.Context // canceled when the batch should stop waiting for more requests
+	hurry   context.CancelFunc
+	done    chan struct{}
+	err     error // valid when done is closed
 
 	// The fields below are guarded by Queue.mu.
 	calls   []*call[Request, Reply]
@@ -81,8 +81,8 @@ func (q *Queue[Request, Reply]) Do(ctx context.Context, request Request) (reply 
 	}
 	b := q.last
 	b.calls, b.size, b.waiting = append(b.calls, c), b.size+size, b.waiting+1
-	if b.size+size > 1 {
-		b.markFull()
+	if b.size+size > 1 || q.pace.isUrgent(ctx) {
+		b.hurry()
 	}
 	q.mu.Unlock()
 	defer q.leave(b)
@@ -104,9 +104,9 @@ func (q *Queue[Request, Reply]) Do(ctx context.Context, request Request) (reply 
 func (q *Queue[Request, Reply]) open() {
 	before, b := q.last, &batch[Request, Reply]{done: make(chan struct{}), open: true}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
-	b.growing, b.markFull = context.WithCancel(b.ctx)
+	b.patient, b.hurry = context.WithCancel(b.ctx)
 	if before != nil && before.open {
-		before.markFull()
+		before.hurry()
 	}
 	q.last = b
 	patience := q.pace.patience()
@@ -119,7 +119,7 @@ func (q *Queue[Request, Reply]) open() {
 		gather := q.pace.gather()
 		q.mu.Unlock()
 		if gather > 0 {
-			retry.Sleep(b.growing, gather)
+			retry.Sleep(b.patient, gather)
 		}
 		q.mu.Lock()
 		b.open = false
@@ -134,7 +134,7 @@ func (q *Queue[Request, Reply]) open() {
 	})
 }
 
-// await returns when the previous batch is done or overdue. It waits longer than MaxWait only while more requests can join b.
+// await returns when the previous batch is done or overdue. It waits longer than MaxWait only if b is not full, and its callers have time.
 func (b *batch[Request, Reply]) await(before *batch[Request, Reply], patience time.Duration) {
 	select {
 	case <-before.done:
@@ -143,7 +143,7 @@ func (b *batch[Request, Reply]) await(before *batch[Request, Reply], patience ti
 	}
 	select {
 	case <-before.done:
-	case <-b.growing.Done():
+	case <-b.patient.Done():
 	case <-time.After(patience - MaxWait):
 	}
 }

@@ -1,12 +1,15 @@
 package batch
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // A batch waits for the previous one only for a limited time, because that one may be stuck on a dead connection. With a fixed limit, a
 // slow store would get small batches faster than it answers them, and all other calls, such as the renewals of leases, would queue behind
 // them. So the limit follows the store's latency.
 const (
-	// MaxWait is the limit for a full batch, and for any batch if the store is fast.
+	// MaxWait is the limit for a batch that is full or urgent, and for any batch if the store is fast.
 	MaxWait = 20 * time.Millisecond
 	// longestWait is the limit however slow the store is.
 	longestWait = time.Second
@@ -26,6 +29,12 @@ func (p *pace) latency() time.Duration { return min(p.latencies[0], p.latencies[
 
 // patience returns how long a batch that is not full waits for the previous one.
 func (p *pace) patience() time.Duration { return min(max(2*p.latency(), MaxWait), longestWait) }
+
+// isUrgent reports whether a request might miss its deadline if it waited for the previous batch, and then for its own answer.
+func (p *pace) isUrgent(ctx context.Context) bool {
+	deadline, bounded := ctx.Deadline()
+	return bounded && time.Until(deadline) < p.patience()+p.latency()
+}
 
 // gather returns how much longer the next batch waits for more callers. The result is not positive if it does not wait.
 //

@@ -1,6 +1,7 @@
 package batch_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -66,24 +67,27 @@ func TestBusyCallersOfASlowServerShareOneRoundTrip(t *testing.T) {
 type step struct {
 	takes time.Duration
 	fails bool
+	limit time.Duration // of the caller; 0 means two hours
 }
 
 func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
 	const ms = time.Millisecond
-	slow := [][]step{{{takes: 200 * ms}}, {{takes: 300 * ms}}}
+	slow, one := [][]step{{{takes: 200 * ms}}, {{takes: 300 * ms}}}, make([]step, 1)
 	for name, c := range map[string]struct {
-		past    [][]step // the steps of each group overlap
-		callers int      // a batch holds four
-		want    time.Duration
+		past [][]step // the steps of each group overlap
+		next []step   // a batch holds four
+		want time.Duration
 	}{
-		"fast store":                   {[][]step{{{takes: 10 * ms}}, {{takes: 10 * ms}}}, 1, batch.MaxWait},
-		"slow store":                   {slow, 3, 400 * ms},
-		"slow store, full batch":       {slow, 4, batch.MaxWait},
-		"very slow store":              {[][]step{{{takes: 5 * time.Second}}, {{takes: 5 * time.Second}}}, 1, time.Second},
-		"store is fast again":          {append(slow[:2:2], []step{{takes: ms}}), 1, batch.MaxWait},
-		"slow first answer":            {slow[:1], 1, batch.MaxWait},
-		"slow failures":                {[][]step{{{200 * ms, true}}, {{200 * ms, true}}}, 1, batch.MaxWait},
-		"one stall delays two batches": {[][]step{{{takes: ms}}, {{takes: 500 * ms}, {takes: 490 * ms}}}, 1, batch.MaxWait},
+		"fast store":                   {[][]step{{{takes: 10 * ms}}, {{takes: 10 * ms}}}, one, batch.MaxWait},
+		"slow store":                   {slow, make([]step, 3), 400 * ms},
+		"slow store, full batch":       {slow, make([]step, 4), batch.MaxWait},
+		"slow store, near deadline":    {slow, []step{{}, {limit: 500 * ms}}, batch.MaxWait},
+		"slow store, distant deadline": {slow, []step{{limit: time.Second}}, 400 * ms},
+		"very slow store":              {[][]step{{{takes: 5 * time.Second}}, {{takes: 5 * time.Second}}}, one, time.Second},
+		"store is fast again":          {append(slow[:2:2], []step{{takes: ms}}), one, batch.MaxWait},
+		"slow first answer":            {slow[:1], one, batch.MaxWait},
+		"slow failures":                {[][]step{{{takes: 200 * ms, fails: true}}, {{takes: 200 * ms, fails: true}}}, one, batch.MaxWait},
+		"one stall delays two batches": {[][]step{{{takes: ms}}, {{takes: 500 * ms}, {takes: 490 * ms}}}, one, batch.MaxWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -100,7 +104,9 @@ func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
 				send := func(running *sync.WaitGroup, steps ...step) {
 					for _, s := range steps {
 						running.Go(func() {
-							if _, err := q.Do(t.Context(), s); (err != nil) != s.fails {
+							ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(s.limit, 2*time.Hour))
+							defer cancel()
+							if _, err := q.Do(ctx, s); (err != nil) != s.fails {
 								t.Errorf("%v: got %v", s, err)
 							}
 						})
@@ -115,7 +121,7 @@ func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
 				}
 				send(&hanging, step{takes: time.Hour})
 				began := time.Now()
-				send(&others, make([]step, c.callers)...)
+				send(&others, c.next...)
 				others.Wait()
 				if got := time.Since(began); got != c.want {
 					t.Errorf("the batch has waited for %v, want %v", got, c.want)
