@@ -8,8 +8,9 @@ import (
 )
 
 // Each request takes a connection from go-redis's pool for a whole round trip. If the server is far away, a few hundred shards that write
-// checkpoints take all connections, and the renewals of the lease queue behind them. So commits get at most half of the pool. Further
-// commits are collected in batches, and each batch is sent as one pipeline.
+// checkpoints take all connections, and the renewals of the lease queue behind them. So once there are as many commits in flight as
+// the pool has connections, further commits are collected in batches, and each batch is sent as one pipeline. The pool's queue then
+// stays short.
 //
 // Each commit remains a script call of its own, with its own reply or error. That matters because a caller sends its commit again after
 // some errors, such as NOSCRIPT. Only the wait for the replicas and the check of the server's role are shared, and they follow the last

@@ -46,7 +46,7 @@ func dialIf(ctx context.Context, conf redis.Options, names *lookup.Resolver, sui
 	*newer.Field[int](&conf, "PipelinePoolSize") = -1 // all requests are pipelines, so one pool is enough
 	conf.Username = loginName(conf.Username, conf.Password)
 	m.Client = redis.NewClient(complete(&conf, names))
-	m.loneCommits = make(chan struct{}, m.Options().PoolSize/2)
+	m.loneCommits = make(chan struct{}, m.Options().PoolSize)
 	m.batches.Send, m.batches.Size = m.sendBatch, queuedCommit.size
 	m.AddHook(maxClientsHook{})
 	m.AddHook(&m.requests)
