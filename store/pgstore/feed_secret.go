@@ -60,9 +60,13 @@ func (s *Store) subscribeToChanges(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
-// unwatchedDelay is how long the feed puts off the read for a public notification that names no watched key. The read then follows within
-// checkInterval.
-const unwatchedDelay = 4 * time.Second
+const (
+	// unwatchedDelay is how long the feed puts off the read for a public notification that names no watched key. The read then follows
+	// within checkInterval.
+	unwatchedDelay = 4 * time.Second
+	// mostPutOff limits the commits whose read is put off, so that a change to a watched key still takes only one read.
+	mostPutOff = pageCommits / 2
+)
 
 // rumors tracks unverified notifications ("rumors") on the public channel. Anybody can send them cheaply, so the feed limits how often
 // false rumors make it read the log.
@@ -84,7 +88,7 @@ func (r *rumors) hear(f *feedLoop, payload string) {
 	watched := func(ev store.Event) bool { return f.tail.Wants(ev.Entry.Key) }
 	switch forward := change.Revision > f.announced; {
 	case forward && change.Revision <= f.tail.Upto():
-	case forward && hasEvents && !slices.ContainsFunc(change.Events, watched):
+	case forward && hasEvents && change.Revision-f.tail.Upto() < mostPutOff && !slices.ContainsFunc(change.Events, watched):
 		if r.putOff.IsZero() {
 			r.putOff = time.Now().Add(unwatchedDelay)
 		}

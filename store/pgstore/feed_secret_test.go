@@ -122,7 +122,7 @@ func TestCommitsToUnwatchedKeysCauseFewReadsWithAnOldSchema(t *testing.T) {
 // The forged notification says that the next commit, or a much later one, changes no watched key.
 func TestAForgedNotificationCannotPutOffTheReadOfAWatchedKey(t *testing.T) {
 	t.Parallel()
-	for _, ahead := range []store.Revision{1, 1000} {
+	for _, ahead := range []store.Revision{1, 100} {
 		f := &feedLoop{}
 		var r rumors
 		r.hear(f, fmt.Sprintf("%d\n%x 1 0 ", ahead, "unwatched"))
@@ -132,6 +132,18 @@ func TestAForgedNotificationCannotPutOffTheReadOfAWatchedKey(t *testing.T) {
 		if r.hear(f, fmt.Sprintf("1\n%x 1 0 ", "genuine")); !r.pending {
 			t.Errorf("%d ahead: the genuine notification causes no read", ahead)
 		}
+	}
+}
+
+func TestReadsThatArePutOffFitInOnePage(t *testing.T) {
+	t.Parallel()
+	f := &feedLoop{}
+	var r rumors
+	for rev := 1; !r.pending; rev++ {
+		if rev == pageCommits {
+			t.Fatalf("%d commits have caused no read", rev)
+		}
+		r.hear(f, fmt.Sprintf("%d\n%x 1 0 ", rev, "unwatched"))
 	}
 }
 
