@@ -35,7 +35,7 @@ If the store does not confirm the pause, it may still take effect, even after a 
 unpause". Look at "tenure status NAME" afterwards, and unpause again if necessary.`,
 		Example: `  tenure pause web --reason "database upgrade"
   tenure pause backup --reason "disk swap"`,
-		Args:    cli.OneElection,
+		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.Check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
