@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20270104163334-b7122a80b675
+	github.com/tenure-go/tenure v0.0.0-20270105044235-3db3a8faa925
 )
 
 require (
