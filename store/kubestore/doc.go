@@ -36,5 +36,5 @@
 // All elections in a store share 190 kB. A change to any election rewrites all of them, so one store suits a few dozen members. For more,
 // give each election its own store by using a different Name. An idle member makes about 60 small requests a minute with the default TTL,
 // regardless of the number of members. A longer TTL means fewer requests. The member also keeps up to nine watches open: one for the store's
-// state, and one for each member whose heartbeats it checks.
+// state, and one for each member whose heartbeats it checks. The latter share a second connection.
 package kubestore

@@ -122,7 +122,7 @@ func (o *objects) StreamRegister(ctx context.Context, name string, each func([]b
 	}
 	ctx, cancel := o.silence.UntilLoss(ctx)
 	defer cancel()
-	w, err := o.watch(ctx, o.only(name).Param("resourceVersion", "0")) // starts from the API server's cache
+	w, err := o.watch(ctx, o.only(o.streamClient, name).Param("resourceVersion", "0")) // starts from the API server's cache
 	if err != nil {
 		return
 	}
@@ -139,11 +139,11 @@ func (o *objects) StreamRegister(ctx context.Context, name string, each func([]b
 }
 
 // book returns a list or watch request that selects only the Lease with the store's state.
-func (o *objects) book() *rest.Request { return o.only(regstore.Book) }
+func (o *objects) book() *rest.Request { return o.only(o.client, regstore.Book) }
 
 // only returns a list or watch request that selects only the Lease of one register.
-func (o *objects) only(register string) *rest.Request {
-	return o.client.Get().Param("fieldSelector", "metadata.name="+o.object(register))
+func (o *objects) only(client rest.Interface, register string) *rest.Request {
+	return client.Get().Param("fieldSelector", "metadata.name="+o.object(register))
 }
 
 // warning returns a warning if the client's RBAC role does not allow listing and watching Leases, and "" otherwise.

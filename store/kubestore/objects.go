@@ -42,6 +42,11 @@ type objects struct {
 	store     string
 	metadata  Metadata
 
+	// The watches of other members' Leases have their own connection. They carry an event at each renewal, and TCP delivers in order. On
+	// a shared connection, a lost or late event would hold up the heartbeat's replies for a round trip or more.
+	streamClient rest.Interface
+	streamConns  *redial.Transport
+
 	seen    *regstore.BookMirror
 	holders holders
 	known   known
@@ -209,5 +214,6 @@ func (o *objects) Close() error {
 	o.lateCheck.stop()
 	o.seen.Stop()
 	o.conns.CloseIdleConnections()
+	o.streamConns.CloseIdleConnections()
 	return nil
 }

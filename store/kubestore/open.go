@@ -35,7 +35,8 @@ type Options struct {
 	// ReadOnly declares that the caller only lists and watches. Open then skips the check for the permissions that a member needs.
 	ReadOnly bool
 
-	format int // the URL's format parameter; see regstore.Options
+	format     int          // the URL's format parameter; see regstore.Options
+	streamConf *rest.Config // for objects.streamClient, if the main configuration has a ready-made transport
 }
 
 // Store is a store in Kubernetes. It implements store.Store.
@@ -100,11 +101,18 @@ func newObjects(conf *rest.Config, opts Options) (*objects, error) {
 	if err := opts.validate(); err != nil {
 		return nil, fmt.Errorf("%w: kubernetes: %w", store.ErrInvalid, err)
 	}
+	streamClient, streamConns, err := newClient(cmp.Or(opts.streamConf, conf)) // first, in case a user's transport wrapper remembers only its last call
+	if err != nil {
+		return nil, err
+	}
 	client, conns, err := newClient(conf)
 	if err != nil {
 		return nil, err
 	}
-	o := &objects{client: client, silence: silence.New(conns.Retire), conns: conns, namespace: opts.Namespace, store: opts.Name}
+	o := &objects{
+		client: client, silence: silence.New(conns.Retire), conns: conns, namespace: opts.Namespace, store: opts.Name,
+		streamClient: streamClient, streamConns: streamConns,
+	}
 	if m := opts.Metadata; m != nil {
 		o.metadata = Metadata{Labels: maps.Clone(m.Labels), Annotations: maps.Clone(m.Annotations)}
 	}

@@ -150,10 +150,16 @@ func openURL(ctx context.Context, url string, opts storeurl.Options) (store.Stor
 		return nil, err
 	}
 	kubeconfigWarning := u.kubeconfigWarning(conf)
-	if conf, err = u.reloading(conf); err != nil {
+	streamConf, err := u.reloading(conf)
+	if err == nil {
+		conf, err = u.reloading(conf)
+	}
+	if err != nil {
 		return nil, err
 	}
-	st, err := Open(ctx, conf, Options{Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format})
+	st, err := Open(ctx, conf, Options{
+		Namespace: namespace, Name: u.name, Metadata: &u.metadata, ReadOnly: opts.ReadOnly, format: u.format, streamConf: streamConf,
+	})
 	if err != nil && kubeconfigWarning != "" {
 		err = fmt.Errorf("%w; %s", err, kubeconfigWarning)
 	}
