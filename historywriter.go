@@ -110,6 +110,9 @@ func (h *historyWriter) stopped(l *Leadership) {
 // deposed records that the leader was deposed while its work was stopping. The term keeps the time at which the work was told to stop,
 // because nothing shows that it did anything useful afterwards. So the history shows the gap until the next term.
 func (h *historyWriter) deposed(l *Leadership, cause error) {
+	if h.m.ownReports && errors.Is(l.Cause(), ErrTransferred) {
+		return // "tenure run --failback" compares the cause
+	}
 	if end := l.recordedEnd.Swap(nil); end != nil {
 		h.events.Put(termEvent{term: l, ended: *end, deposed: cause})
 	}
@@ -221,10 +224,12 @@ func (h *historyWriter) take() (urgent bool) {
 		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
 		if !n.ended.IsZero() {
 			cause := storedCause(l)
-			if n.deposed != nil {
-				cause = history.Cause(history.Lost, fmt.Sprintf("%v; its work had not stopped after: %s", n.deposed, cause))
-			}
-			if n.overran > 0 && !history.Died(cause) { // readers recognize a death by the end of the cause
+			// Readers derive outages and failures from the start of the cause, so that must stay. They recognize a death by its end.
+			switch {
+			case history.Died(cause):
+			case n.deposed != nil:
+				cause += fmt.Sprintf(" (before its work had stopped: %v)", n.deposed)
+			case n.overran > 0:
 				cause += fmt.Sprintf(" (its work took %v to stop)", warn.Rounded(n.overran))
 			}
 			if l.note.Killed() {

@@ -107,7 +107,7 @@ func TestHistoryOfWorkThatIgnoresATransfer(t *testing.T) {
 	}{
 		"a quick stop": {10 * time.Second, false, "tenure: transferred", "to b", 10 * time.Second},
 		"a slow stop":  {5 * time.Minute, false, "tenure: transferred", "to b (its work took 5m0s to stop)", 5 * time.Minute},
-		"a depose":     {5 * time.Minute, true, "tenure: deposed", "stuck; its work had not stopped after: tenure: transferred to b", 0},
+		"a depose":     {5 * time.Minute, true, "tenure: transferred to b (before its work had stopped: tenure: deposed", "stuck)", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {

@@ -3,6 +3,8 @@
 package run
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -81,6 +83,21 @@ func TestFailbackWaitsAndRespectsATransfer(t *testing.T) {
 		w.depose() // the transfer counts for one term
 		w.pass(5 * time.Second)
 		w.working("a")
+	})
+}
+
+func TestFailbackRespectsATransferThatNeededADepose(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.start("a", preferred+"--restart always --grace 10m -- stubborn")
+		w.start("b", "")
+		ctx, cancel := context.WithTimeout(w.Context(), 5*time.Second)
+		defer cancel()
+		_, err := w.view.Transfer(ctx, w.token(), "b", byOps)
+		w.equal(errors.Is(err, context.DeadlineExceeded), true)
+		w.depose()
+		w.pass(2 * time.Minute)
+		w.working("b")
+		a.says("b was chosen by a transfer, so it keeps leading")
 	})
 }
 
