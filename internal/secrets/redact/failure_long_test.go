@@ -22,6 +22,8 @@ func longErrors(size int) map[string]string {
 	return map[string]string{
 		"spaces":        fill(`502 <div class="box" style="margin:0"><span>The server does not answer.</span></div>` + "\n"),
 		"no spaces":     fill(`{"id":17,"state":"failed","owner":"bob@example.com"},`),
+		"a late digest": fill(`{"id":17},`)[:size*3/4] + `{"image":"nginx@sha256:abc"}`,
+		"quoted JSON":   fill(`{\"id\":17},`)[:size*3/4] + `{\"owner\":\"bob@example.com\"}`,
 		"a stack trace": fill(`{"id":17},`)[:size/2] + "\n    at send (/app/node_modules/@aws-sdk/client/index.js:7:1)",
 		"a late query":  "/" + fill("QUJD")[:size/2] + strings.Repeat(" word", 20) + " /a?b=c",
 		"one word":      fill("QUJD"),

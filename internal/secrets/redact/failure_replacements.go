@@ -100,8 +100,8 @@ func hasLocalhost(head, rest string) bool {
 	return strings.Contains(withCutHost(head, rest), "@localhost")
 }
 
-// hasAddress reports whether rest has an "@" before a server's address, as in "@tcp(db)" or "@db:5432". A mail address in a long JSON
-// document doesn't count, or everything after the document's first colon would be hidden.
+// hasAddress reports whether rest has an "@" before a server's address, as in "@tcp(db)" or "@db:5432". A mail address or an image's digest
+// in a long JSON document doesn't count, or everything after the document's first colon would be hidden.
 func hasAddress(head, rest string) bool {
 	rest = withCutHost(head, rest)
 	for {
@@ -113,11 +113,14 @@ func hasAddress(head, rest string) bool {
 		for rest != "" && inName(rest[0]) {
 			rest = rest[1:]
 		}
-		if rest != "" && strings.IndexByte(`(/:?#;\`, rest[0]) >= 0 {
+		if afterHost().MatchString(rest[:min(len(rest), 2)]) {
 			return true
 		}
 	}
 }
+
+// afterHost matches the start of a port, a network address or a path. Redacting a URL also turns a query or an escaped slash into a path.
+var afterHost = lazy(`^(?:[(/?#;]|:\d|\\/)`)
 
 // withCutHost returns rest, preceded by the end of head if the cut between them has split an "@host:port".
 func withCutHost(head, rest string) string {
