@@ -44,6 +44,15 @@ func TestTheLogIsCheckedRarelyOnlyWhileAllWatchesHaveAHeartbeat(t *testing.T) {
 	blocks("the wait stays short without the member", 1, blockTime)
 }
 
+// Behind a proxy that closes idle connections, a longer silence would make each member reconnect forever.
+func TestIdleConnectionsOutlastAProxysShortTimeout(t *testing.T) {
+	t.Parallel()
+	const proxyTimeout = 5 * time.Second
+	if longest := max(lazyBlockTime, longestQuiet); longest >= proxyTimeout {
+		t.Errorf("a connection can be idle for %v, want less than %v", longest, proxyTimeout)
+	}
+}
+
 func TestAReadPostponesThePingOnlyForAWhile(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
