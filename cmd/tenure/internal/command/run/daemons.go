@@ -55,8 +55,8 @@ func (r *runner) warnOfRestart(ctx context.Context, env []string) {
 			return
 		}
 	}
-	r.Log.Warn("warning", "--check-cmd still passes, although the term's daemons have ended; if it checks this host, the service was "+
-		"restarted from outside and can run concurrently with the next leader: stop it on this host")
+	r.Log.Warn("warning", "--check-cmd still passes, although the term's daemons have ended; if the service was restarted from outside, "+
+		"it can run concurrently with the next leader: look for it on this host, and stop it unless another member has started it")
 }
 
 // restartWatch owns the goroutine that runs warnOfRestart between two terms. It must be stopped before CMD starts again, or it would
