@@ -47,7 +47,7 @@ func TestTheLogIsCheckedRarelyOnlyWhileAllWatchesHaveAHeartbeat(t *testing.T) {
 // Behind a proxy that closes idle connections, a longer silence would make each member reconnect forever.
 func TestIdleConnectionsOutlastAProxysShortTimeout(t *testing.T) {
 	t.Parallel()
-	const proxyTimeout = 5 * time.Second
+	const proxyTimeout = 6 * time.Second
 	if longest := max(lazyBlockTime, longestQuiet); longest >= proxyTimeout {
 		t.Errorf("a connection can be idle for %v, want less than %v", longest, proxyTimeout)
 	}

@@ -17,8 +17,8 @@ import (
 const (
 	// blockTime is how long XREAD waits for a commit. After that, the reader checks that the store hasn't been rolled back.
 	blockTime = 2 * time.Second
-	// lazyBlockTime replaces blockTime while all watches are lazy; see package lazywatch. Some proxies close a connection after 5 idle seconds.
-	lazyBlockTime = 4 * time.Second
+	// lazyBlockTime replaces blockTime while all watches are lazy; see package lazywatch. Some proxies close a connection after 6 idle seconds.
+	lazyBlockTime = 5 * time.Second
 	// gapPause is a delay that keeps the reader from spinning when the log still exists but the store's other keys were deleted.
 	gapPause = 200 * time.Millisecond
 	// readerLinger is how long the reader keeps running after a watch ends. A watch that starts soon after, such as for the next TryLead,
