@@ -38,10 +38,11 @@ const format = (error) => (isError(error) ? `${error.name}: ${error.message}` : 
 
 /**
  * Returns the text for the record of a failure. The message of an AggregateError says nothing of its errors, so theirs follow.
+ * Its other values are left out, because a rejected response, for example, can contain secrets.
  * @param {unknown} error
  */
 function describe(error) {
-  const inner = error instanceof AggregateError && Array.isArray(error.errors) ? error.errors.map(format) : [];
+  const inner = error instanceof AggregateError && Array.isArray(error.errors) ? error.errors.filter(isError).map(format) : [];
   return [format(error), ...new Set(inner)].join("; ").slice(0, MAX_ERROR);
 }
 

@@ -135,8 +135,8 @@ test("once sends its options, logs a run that is repeated, and rejects with the 
 test("the record of a failure names the errors in an AggregateError", async (t) => {
   const { call, agent, started } = await calling(t, (work, options) => once("report", HOUR, work, options));
   await agent.elect(7);
-  (await started()).reject(new AggregateError([new Error("full"), new Error("full"), 1], "steps"));
-  assert.deepEqual(await agent.next(), { op: "done", token: 7, error: "AggregateError: steps; Error: full; 1" });
+  (await started()).reject(new AggregateError([new Error("full"), new Error("full"), { authorization: "Bearer secret" }], "steps"));
+  assert.deepEqual(await agent.next(), { op: "done", token: 7, error: "AggregateError: steps; Error: full" });
   agent.send({ ev: "finished", state: "failed", here: true });
   await assert.rejects(call, AggregateError);
 });
