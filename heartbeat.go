@@ -194,7 +194,7 @@ func (st *step) overtaken(by time.Time, cause error) error {
 	return routineError{err}
 }
 
-// routineError wraps the error of a heartbeat that is neither logged nor traced.
+// routineError wraps the error of a heartbeat that does not count as failed. The error is neither logged nor traced.
 type routineError struct{ error }
 
 func (e routineError) Unwrap() error { return e.error }

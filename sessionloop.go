@@ -288,13 +288,16 @@ func (s *session) roundBegan(id uint64) {
 func (s *session) roundDone(a protocol.RoundDone) {
 	r := s.rounds[a.ID]
 	delete(s.rounds, a.ID)
-	if isRoutine(a.Err) {
+	switch {
+	case a.Err == nil:
+		s.checkSuccessors()
+	case !isRoutine(a.Err):
+	case s.untraced: // a short wait is no failure, and the trace must see the new deadline
+		a.Err = nil
+	default:
 		return
 	}
 	s.untraced = false
-	if a.Err == nil {
-		s.checkSuccessors()
-	}
 	now := time.Now()
 	s.m.roundDone(RoundInfo{
 		Took:  now.Sub(r.at),

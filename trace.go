@@ -15,7 +15,8 @@ type Trace struct {
 	// SessionLost is called when a session is lost, after all its terms have ended.
 	SessionLost func(SessionInfo, error)
 	// Round is called after each heartbeat, whether it succeeded or failed. A heartbeat renews the session, and then reads the leader
-	// records to confirm the member's terms.
+	// records to confirm the member's terms. If a busy store asks for a short wait, the next heartbeat takes over the step that is left.
+	// That is no failure, and Round is then called only if the session was renewed.
 	Round func(RoundInfo)
 	// Elected is called when a term begins.
 	Elected func(TermInfo)

@@ -193,6 +193,23 @@ func TestOnlyALongWaitForABusyStoreIsReported(t *testing.T) {
 	}
 }
 
+// Metrics and systemd's watchdog follow the session's deadline through Trace.Round, also while each heartbeat leaves its read to the next.
+func TestRenewalIsTracedWhileItsReadWaits(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		var last atomic.Pointer[tenure.RoundInfo]
+		a, err := w.tryJoin(tenure.Options{TTL: longTTL, Heartbeat: shortBeat, Trace: &tenure.Trace{Round: func(r tenure.RoundInfo) { last.Store(&r) }}})
+		w.must(err)
+		a.campaign("job")
+		w.pass(shortBeat + shortBeat/2)
+		before := last.Load().Until
+		a.st.Inject(rejects(faultstore.OpList, 2*shortBeat+time.Second))
+		w.pass(2 * shortBeat)
+		if r := last.Load(); r.Err != nil || r.Until.Sub(before) < shortBeat {
+			t.Errorf("the traced deadline has moved by %v, with the error %v; want at least %v, and no error", r.Until.Sub(before), r.Err, shortBeat)
+		}
+	})
+}
+
 // A failed heartbeat is usually repeated early. If an overtaken one were, too, each heartbeat would overtake the one before it early.
 func TestOvertakenHeartbeatCausesNoEarlyOne(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
