@@ -110,8 +110,8 @@ func (h *historyWriter) stopped(l *Leadership) {
 // deposed records that the leader was deposed while its work was stopping. The term keeps the time at which the work was told to stop,
 // because nothing shows that it did anything useful afterwards. So the history shows the gap until the next term.
 func (h *historyWriter) deposed(l *Leadership, cause error) {
-	if h.m.ownReports && errors.Is(l.Cause(), ErrTransferred) {
-		return // "tenure run --failback" compares the cause
+	if h == nil || h.m.ownReports && errors.Is(l.Cause(), ErrTransferred) { // "tenure run --failback" compares the cause
+		return
 	}
 	if end := l.recordedEnd.Swap(nil); end != nil {
 		h.events.Put(termEvent{term: l, ended: *end, deposed: cause})
