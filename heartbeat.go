@@ -39,6 +39,9 @@ import (
 // lastAttempts is about how often a leader tries a rejected step in the last heartbeat interval before its deadline.
 const lastAttempts = 8
 
+// While a server stays busy, a shorter wait doubles until it reaches maxBusyBackoff. Otherwise the retries alone could keep it overloaded.
+const maxBusyBackoff = time.Second
+
 // heartbeat is one heartbeat in flight.
 type heartbeat struct {
 	protocol.Round
@@ -179,6 +182,7 @@ func (st *step) record(result retry.BusyError) {
 	case result.Wait > 0:
 		st.busy, st.busyAt = result, time.Now()
 		st.busySince = earliest(st.busySince, st.busyAt)
+		st.busy.Wait = max(result.Wait, min(st.busyAt.Sub(st.busySince), maxBusyBackoff))
 	}
 }
 

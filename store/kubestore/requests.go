@@ -29,7 +29,7 @@ const (
 	listing  = "/list"
 )
 
-// heartbeatBackoff is how long a heartbeat waits after a 429 without Retry-After.
+// heartbeatBackoff is how long a heartbeat first waits after a 429 without Retry-After. The session lengthens later waits.
 const heartbeatBackoff = 250 * time.Millisecond
 
 var errAskedToWait = errors.New("the API server is busy and asked this client to wait (Retry-After)")

@@ -164,6 +164,20 @@ func TestWaitingHeartbeatsDoNotMultiply(t *testing.T) {
 	})
 }
 
+// Kubernetes' driver chooses a short wait if a 429 has no Retry-After. At that rate, members would keep an overloaded server down.
+func TestShortWaitsGrowWhileTheStoreStaysBusy(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		a := w.beating("a")
+		a.campaign("job")
+		w.pass(time.Second)
+		a.st.Inject(rejects(faultstore.OpRenew, 250*time.Millisecond))
+		w.pass(time.Minute)
+		if n := a.st.Hits("busy"); n < 55 || n > 90 {
+			t.Errorf("%d renewals in a minute; want about one each second", n)
+		}
+	})
+}
+
 func TestOnlyALongWaitForABusyStoreIsReported(t *testing.T) {
 	t.Parallel()
 	for retryAfter, want := range map[time.Duration]bool{2*shortBeat + time.Second: false, 4 * shortBeat: true} {
