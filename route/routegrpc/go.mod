@@ -4,7 +4,7 @@ go 1.26.0
 
 // The oldest version of gRPC that has grpc.NewClient, so that nobody is forced to a newer one.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270105081932-93ef974ee7fb
+	github.com/tenure-go/tenure v0.0.0-20270105084624-bb6b53fbf14e
 	google.golang.org/grpc v1.63.2
 	google.golang.org/protobuf v1.33.0
 )

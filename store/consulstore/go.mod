@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20270105081932-93ef974ee7fb
+	github.com/tenure-go/tenure v0.0.0-20270105084624-bb6b53fbf14e
 )
 
 require (

@@ -6,7 +6,7 @@ go 1.26.0
 // attempt to open a file leaks memory, and a store repeats such attempts until one succeeds.
 require (
 	github.com/fsnotify/fsnotify v1.7.0
-	github.com/tenure-go/tenure v0.0.0-20270105081932-93ef974ee7fb
+	github.com/tenure-go/tenure v0.0.0-20270105084624-bb6b53fbf14e
 	golang.org/x/sys v0.42.0
 	modernc.org/sqlite v1.48.2
 )
