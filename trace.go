@@ -16,7 +16,7 @@ type Trace struct {
 	SessionLost func(SessionInfo, error)
 	// Round is called after each heartbeat, whether it succeeded or failed. A heartbeat renews the session, and then reads the leader
 	// records to confirm the member's terms. If a busy store asks for a short wait, the next heartbeat takes over the step that is left.
-	// That is no failure, and Round is then called only if the session was renewed.
+	// Such a heartbeat does not count as failed. The member calls Round for it only if it has renewed the session.
 	Round func(RoundInfo)
 	// Elected is called when a term begins.
 	Elected func(TermInfo)
