@@ -4,7 +4,7 @@ go 1.26.0
 
 // As old as that of store/etcdstore, for programs that embed an etcd server.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270105084624-bb6b53fbf14e
+	github.com/tenure-go/tenure v0.0.0-20270105104350-45bbd6feccb3
 	google.golang.org/grpc v1.59.0
 	google.golang.org/protobuf v1.33.0
 )
