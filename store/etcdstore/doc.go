@@ -6,8 +6,8 @@
 //
 // # Guarantees
 //
-// The store implements the whole contract of package store. Commits and listings are linearizable. Acknowledged commits are lost only if a
-// majority of etcd's members lose their disks, or run with --unsafe-no-fsync.
+// The store implements the whole contract of package store, with one exception under "Leases". Commits and listings are linearizable.
+// Acknowledged commits are lost only if a majority of etcd's members lose their disks, or run with --unsafe-no-fsync.
 //
 // When a cluster is wiped or restored from a backup, its revisions go backwards, and fencing tokens would too. If an open Store remembers a
 // higher revision, it adds an offset to etcd's revisions, so revisions and tokens keep rising. For one election TTL after the data loss,
@@ -29,6 +29,10 @@
 // Leases are timed by the monotonic clock of etcd's leader. When etcd elects a new leader, it resets every lease to its full TTL plus one
 // election timeout. So leases survive etcd's own elections, but a takeover at that moment takes correspondingly longer. etcd checks for
 // expired leases every 500 ms, so keys may be deleted up to 500 ms late. It expires at most 1000 leases per second.
+//
+// A bug in etcd breaks the contract in one case, also in 3.7.3. If the process of etcd's leader is frozen for longer than a TTL, it can
+// revoke valid leases when it resumes, because it does not yet know that its successor has renewed them. A new term can then begin before
+// the old one has ended. Fencing still holds. Restart a frozen server instead of resuming it.
 //
 // TTLs are rounded up to whole seconds. The minimum is 1.5 times the servers' election timeout, also rounded up: 2 s by default. The store
 // learns the minimum from the server when it is opened, and reports it in Capabilities.MinTTL.
