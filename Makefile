@@ -82,7 +82,7 @@ packages: $(goreleaser) ## build archives, .deb, .rpm and an image, into dist/re
 		"GORELEASER_CURRENT_TAG=$$(git describe --tags --match 'v*' --abbrev=0 2>/dev/null || echo v0.0.0)"; \
 	version=$$(tools/packages/version) && SNAPSHOT_VERSION=$${version#v} $(goreleaser) release --snapshot --clean
 
-# make release VERSION=v0.11.0; with FLAGS=--skip=publish nothing leaves this machine. A past release needs no goreleaser.
+# make release VERSION=v0.12.0; with FLAGS=--skip=publish nothing leaves this machine. A past release needs no goreleaser.
 .PHONY: release
 release: $(if $(VERSION),$(if $(shell tools/released/commit '$(VERSION)'),,$(goreleaser))) ## tag and publish VERSION: see MAINTAINING.md
 	tools/packages/release $(goreleaser) '$(VERSION)' $(FLAGS)

@@ -9,5 +9,5 @@ tool = Path(__file__).resolve().parent / "../../tools/packages/version"
 try:
     version = subprocess.check_output([tool], text=True).strip()
 except (OSError, subprocess.CalledProcessError):  # outside the repository, or no bash
-    version = "0.10.1-dev"
+    version = "0.11.1-dev"
 setup(version=version)

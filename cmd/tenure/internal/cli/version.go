@@ -12,7 +12,7 @@ import (
 )
 
 // lastRelease is the newest release in CHANGELOG.md. It can't be taken from the build info, because a clone may have no tags.
-const lastRelease = "0.10.0"
+const lastRelease = "0.11.0"
 
 // Release builds set these with -ldflags; see .goreleaser.yaml.
 var release, commit string
