@@ -60,10 +60,15 @@ func (s *Store) recordFailover(ctx context.Context, promoted *revisions.Promoted
 		return err
 	}
 	next, ops := at.book.clone(), revisions.Jump(at.book.revision)
-	if record := next.entry(revisions.RecordKey); record != nil {
-		ops = append(ops, store.Put(record.Key, record.Value, store.NoLease))
+	var record []byte
+	if e := next.entry(revisions.RecordKey); e != nil {
+		record = e.Value
+		ops = append(ops, store.Put(e.Key, e.Value, store.NoLease))
 	}
-	next.revision += revisions.FailoverJump
+	if !promoted.Since.IsZero() {
+		ops = append(ops, revisions.PutLost(promoted.Since))
+	}
+	next.revision = revisions.JumpTo(next.revision, record)
 	_ = next.apply(ops) // cannot fail: these ops don't refer to a lease
 	next.compact(next.revision)
 	value, err := s.fit(next)

@@ -85,6 +85,7 @@ var keys = []struct {
 	{".tenure/jump", JumpKey, lasting, RoleData, ContentOther},
 	{".tenure/jumps", JumpsKey, lasting, RoleData, ContentOther},
 	{".tenure/waited", WaitedKey, lasting, RoleData, ContentOther},
+	{".tenure/lost", LostKey, lasting, RoleData, ContentOther},
 	{".tenure/standbys", StandbysKey, lasting, RoleData, ContentOther},
 }
 

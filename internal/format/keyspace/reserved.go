@@ -5,6 +5,7 @@ const (
 	ReservedPrefix = ".tenure/"
 	BaseKey        = ReservedPrefix + "base"
 	HoldKey        = ReservedPrefix + "hold"
+	LostKey        = ReservedPrefix + "lost"
 	FailoverKey    = ReservedPrefix + "failover"
 	TimersPrefix   = ReservedPrefix + "timers/"
 	JumpKey        = ReservedPrefix + "jump"

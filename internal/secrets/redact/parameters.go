@@ -8,7 +8,7 @@ import (
 
 // harmless lists the parameters whose values are not secret, normalized like parameter.key. It covers our drivers' parameters and common
 // ones from other clients. Omitting one is safe: its value is just masked in messages.
-var harmless = strings.Fields(`name key format poll replicas schema synchronous oneconnection
+var harmless = strings.Fields(`name key accept format poll replicas schema synchronous oneconnection
 	host hostaddr port addr server datasource socket unixsocket socketpath db dbname database initialcatalog user username userid uid
 	cacert cert certkey creds passfile service servicefile kubeconfig sslca sslcert sslkey sslrootcert ssl sslmode sslaccept tls skipverify
 	sslnegotiation gssencmode channelbinding requireauth allowcleartextpasswords targetsessionattrs applicationname searchpath pgbouncer

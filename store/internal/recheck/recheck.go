@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/election/failover"
 )
 
 const (
@@ -27,12 +29,18 @@ const (
 
 // Verdict is what a driver concludes from the settings of its server.
 type Verdict struct {
-	Warning   string // see store.Warning
+	// Risk names a setting that can give two leaders unnoticed, with its remedy. "tenure verify" says AT RISK, and members refuse the server
+	// unless the user has accepted the risk.
+	Risk      string
+	Warning   string // a mere cost; see store.Warning
 	Forgetful bool   // see store.Capabilities
 }
 
 // Settings holds the latest verdict. The zero value has an empty verdict, and checks nothing.
 type Settings struct {
+	// Accepted is true if a risk is no reason for a refusal: the URL has accept=data-loss, or the store is only read. Set it before Start.
+	Accepted bool
+
 	running sync.WaitGroup
 
 	mu      sync.Mutex
@@ -50,6 +58,24 @@ func (s *Settings) Start(first Verdict, check func(context.Context) (Verdict, er
 	s.verdict, s.check, s.due, s.expired = first, check, time.Now().Add(Interval), false
 }
 
+// Risk returns the latest verdict's risk, even if it is accepted. A nil Settings has none.
+func (s *Settings) Risk() string {
+	if s == nil {
+		return ""
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.verdict.Risk
+}
+
+// Refusal returns the error with which a driver refuses to open its store, or nil. Call it after Start.
+func (s *Settings) Refusal() error {
+	if risk := s.Risk(); risk != "" && !s.Accepted {
+		return &failover.RiskError{Risk: risk}
+	}
+	return nil
+}
+
 // Expire makes the next call of Warning check again. A driver calls it when a reply suggests that the settings have changed.
 func (s *Settings) Expire() {
 	s.mu.Lock()
@@ -64,7 +90,8 @@ func (s *Settings) Forgetful() bool {
 	return s.verdict.Forgetful
 }
 
-// Warning returns the latest verdict's warning, and starts a background check if the verdict is old.
+// Warning returns the latest verdict's warning, and starts a background check if the verdict is old. The warning includes a risk that
+// keeps new terms from beginning, so that operators hear of it before the next election.
 func (s *Settings) Warning() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,6 +102,9 @@ func (s *Settings) Warning() string {
 			defer cancel()
 			s.finish(check(ctx))
 		})
+	}
+	if s.verdict.Risk != "" && !s.Accepted {
+		return Join("no new term can begin: "+s.verdict.Risk, s.verdict.Warning)
 	}
 	return s.verdict.Warning
 }

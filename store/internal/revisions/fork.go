@@ -37,7 +37,7 @@ func (s *Store) agrees(k known, add func(memory) bool) bool {
 // caller holds s.mu.
 func (s *Store) noteFork() {
 	if !s.readOnly {
-		s.forked, s.fresh = max(s.forked, s.high, s.known.Base+1), false
+		s.forked, s.fresh = max(s.forked, s.high, s.known.start()+1), false
 	}
 }
 

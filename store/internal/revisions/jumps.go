@@ -13,7 +13,7 @@ import (
 // These keys record the skipped ranges instead. A handle that has seen a revision in such a range has seen a lost commit (rule F6 of
 // package failover).
 const (
-	// FailoverJump is the number of revisions that a driver skips when it writes FailoverKey. The old primary may have used them.
+	// FailoverJump is the least number of revisions that a driver skips when it writes FailoverKey; see JumpTo.
 	FailoverJump = keyspace.FailoverJump
 	// JumpKey holds the underlying store's last revision before the latest jump, in decimal.
 	JumpKey = keyspace.JumpKey
@@ -52,7 +52,7 @@ func jumpOf(e store.Entry) jump {
 	if err != nil {
 		return jump{}
 	}
-	return jump{From: store.Revision(before), To: min(store.Revision(before)+FailoverJump, e.Modified-1)}
+	return jump{From: store.Revision(before), To: e.Modified - 1}
 }
 
 func jumpsOf(e store.Entry) (jumps []jump) {

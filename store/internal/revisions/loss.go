@@ -73,7 +73,11 @@ func (s *Store) read(ctx context.Context) error {
 // That happens when members start together on an empty store.
 func (s *Store) againIfOvertaken(read func() error) error {
 	before := s.life()
-	if err := read(); !errors.Is(err, errOlder) || s.life() == before {
+	err := read()
+	if errors.Is(err, errFounded) {
+		err = read()
+	}
+	if !errors.Is(err, errOlder) || s.life() == before {
 		return err
 	}
 	return read()
@@ -88,9 +92,12 @@ func (s *Store) life() string {
 // learn extracts the record (the value of RecordKey) from a listing, and caches it. high is the highest revision that was seen before the
 // listing was requested. learn returns the record whose revision offset applies to the listing, or an error if the store has lost commits.
 func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision) (known, error) {
-	k, err := find(l.Entries)
+	k, err := findIn(l)
 	if err != nil {
 		return k, err
+	}
+	if high == 0 && s.tryFounding(ctx, k) {
+		return known{}, errFounded
 	}
 	if !s.cache(k, l.Revision+k.Base, high) {
 		return known{}, s.repair(ctx)
@@ -103,8 +110,11 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 func (s *Store) cache(k known, rev, high store.Revision) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if k.Base == s.known.Base {
+		k.From = max(k.From, s.known.From) // release 0.11.0 drops the field when it writes the record
+	}
 	s.checkJumps(k, rev)
-	lost := rev < high || k.Base < s.forked || s.otherLife(k) && (k.Base < high || !k.covers(s.known.record))
+	lost := rev < high || k.start() < s.forked || s.otherLife(k) && (k.First || k.start() < high || !k.covers(s.known.record))
 	if lost && !s.readOnly {
 		return false
 	}
@@ -200,7 +210,7 @@ func (s *Store) repair(ctx context.Context) error {
 		if err != nil {
 			return s.failed(err)
 		}
-		k, err := find(l.Entries)
+		k, err := findIn(&l)
 		if err != nil {
 			return err
 		}
@@ -223,7 +233,7 @@ func (s *Store) repair(ctx context.Context) error {
 // record, and the caller must read the record again.
 func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 	s.mu.Lock()
-	next, proven := k.merged(s.known.record), s.otherLife(k) || k.Base < s.forked
+	next, proven := k.merged(s.known.record), s.otherLife(k) || k.start() < s.forked
 	s.mu.Unlock()
 	// A read may be stale, but a commit cannot be. So send a no-op commit to confirm that the store really has gone back.
 	res, err := s.raw.Commit(ctx, store.Tx{If: []store.Cond{k.unchanged()}, Then: []store.Op{store.Delete(reserved + "none")}})
@@ -238,17 +248,17 @@ func (s *Store) raise(ctx context.Context, k known, high store.Revision) error {
 	s.mu.Lock()
 	s.witness = true
 	s.mu.Unlock()
-	var hold []store.Op
+	hold := []store.Op{PutLost(time.Now())}
 	if next.TTL > 0 {
 		lease, err := s.raw.Grant(ctx, next.TTL)
 		if err != nil {
 			return s.failed(err)
 		}
-		hold = beginHold(lease.ID)
+		hold = append(hold, beginHold(lease.ID)...)
 	}
-	// The new offset must exceed every revision that other handles have seen with the current offset, or the handles would take turns
+	// The new revisions must exceed every revision that other handles have seen with the current offset, or the handles would take turns
 	// raising it forever.
-	return s.write(ctx, k, next.reborn(max(high, k.Base+res.Revision)+baseMargin), store.Tx{Then: hold})
+	return s.write(ctx, k, next.rebased(res.Revision, max(high, s.clock())), store.Tx{Then: hold})
 }
 
 // beginHold returns the writes that start the hold, which is the wait after a data loss. The wait ends when the given lease does.
@@ -268,10 +278,10 @@ func (s *Store) Raise(ctx context.Context, above store.Revision) error {
 		if err != nil {
 			return err
 		}
-		if l.Revision < k.Base {
+		if l.Revision < k.start() {
 			continue // another handle has raised the offset in the meantime
 		}
-		if err := s.write(ctx, k, k.reborn(above+baseMargin), store.Tx{}); err != nil {
+		if err := s.write(ctx, k, k.rebased(l.Revision-k.Base, max(above, s.clock())), store.Tx{}); err != nil {
 			return err
 		}
 	}
@@ -283,6 +293,7 @@ func (s *Store) write(ctx context.Context, k known, next record, with store.Tx) 
 	if next.Life == "" {
 		next.Life = rand.Text()
 	}
+	with.Then = append(with.Then, s.firstWait(k)...)
 	_, err := s.raw.Commit(ctx, store.Tx{
 		If: append(with.If, k.unchanged()), Then: append(with.Then, store.Put(RecordKey, next.encode(), store.NoLease)),
 	})

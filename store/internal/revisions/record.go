@@ -31,9 +31,11 @@ type record struct {
 	TTL    time.Duration  `json:"ttl"`  // in nanoseconds; the longest TTL of any lease so far
 
 	// Older releases drop these fields when they write the record.
-	Floor  time.Duration `json:"floor,omitempty"`  // the TTL assumed for elections not in Scopes; see record.floor
-	Scopes scopeTTLs     `json:"scopes,omitempty"` // the longest TTL of each scope (roughly, an election), if above Floor
-	Origin string        `json:"origin,omitempty"` // the original Life, if RenameLife has replaced it
+	Floor  time.Duration  `json:"floor,omitempty"`  // the TTL assumed for elections not in Scopes; see record.floor
+	Scopes scopeTTLs      `json:"scopes,omitempty"` // the longest TTL of each scope (roughly, an election), if above Floor
+	Origin string         `json:"origin,omitempty"` // the original Life, if RenameLife has replaced it
+	From   store.Revision `json:"from,omitempty"`   // the first revision of this Life, if that is above Base; see record.rebased
+	First  bool           `json:"first,omitempty"`  // the store was founded with this Life, so any earlier Life was deleted
 }
 
 // life returns the random ID of the current revision offset. Unlike the field Life, it is not affected by RenameLife.
@@ -41,7 +43,21 @@ func (r record) life() string { return cmp.Or(r.Origin, r.Life) }
 
 // reborn returns a copy of r with the given revision offset, and a new random ID in Life.
 func (r record) reborn(base store.Revision) record {
-	r.Life, r.Origin, r.Base = rand.Text(), "", base
+	r.Life, r.Origin, r.Base, r.First = rand.Text(), "", base, false
+	return r
+}
+
+// start returns a revision above all that were seen with earlier offsets, as far as the handle that set this offset knew.
+func (r record) start() store.Revision { return max(r.Base, r.From) }
+
+// rebased returns a copy of r with a new Life, and an offset with which revisions continue above floor. rev is the store's own revision.
+//
+// The offset does not simply become floor. Failovers make rev as large as the store's age in microseconds, so each loss would put tokens
+// that much further ahead of the clock. The next failover could then no longer get above them by jumping to the clock.
+func (r record) rebased(rev, floor store.Revision) record {
+	from := max(floor, r.Base+rev) + baseMargin
+	r = r.reborn(from - rev)
+	r.From = from
 	return r
 }
 
@@ -89,17 +105,26 @@ func RenameLife(value []byte) ([]byte, error) {
 type known struct {
 	record
 	at             store.Revision // the underlying store's revision of the record's last Put; 0 if there is no record
+	rev            store.Revision // the underlying store's revision at the read, if it was a listing
 	hold, failover wait
 	jump           jump
 	jumps          []jump
 	waited         waited
+	lostAt         time.Time         // see failover.Safety
 	timers         map[string][]byte // the keys under timersPrefix
+}
+
+// findIn extracts the record from a listing.
+func findIn(l *store.Listing) (known, error) {
+	k, err := find(l.Entries)
+	k.rev = l.Revision
+	return k, err
 }
 
 // find extracts the record from the entries of a listing or of a refused transaction.
 func find(entries []store.Entry) (known, error) {
 	var k known
-	var hold, failedOver, lastTimer store.Entry
+	var hold, failedOver, lastTimer, lost store.Entry
 	for _, e := range entries {
 		switch e.Key {
 		case RecordKey:
@@ -118,6 +143,8 @@ func find(entries []store.Entry) (known, error) {
 			k.jumps = jumpsOf(e)
 		case waitedKey:
 			lastTimer = e
+		case LostKey:
+			lost = e
 		}
 		if strings.HasPrefix(e.Key, timersPrefix) {
 			if k.timers == nil {
@@ -131,6 +158,7 @@ func find(entries []store.Entry) (known, error) {
 	if failedOver.Key != "" {
 		k.failover = failoverOf(failedOver, k.TTL)
 	}
+	k.lostAt = k.lastLoss(lost, lastTimer)
 	return k, nil
 }
 
@@ -142,8 +170,8 @@ func (k known) unchanged() store.Cond {
 	return store.ModifiedAt(RecordKey, k.at)
 }
 
-// own translates a caller's revision into the underlying store's revision. For a revision from before the offset was raised, it returns -1,
-// which matches no entry.
+// own translates a caller's revision into the underlying store's revision. The offset changes by more than a million, so a revision
+// from before a change matches no entry.
 func (k known) own(rev store.Revision) store.Revision {
 	if rev == 0 {
 		return 0

@@ -10,16 +10,14 @@ import (
 // that was just restored from a backup can protect itself without waiting for a handle that remembers the past. value is the value of
 // RecordKey, rev is the store's own revision, and grant creates the lease that times the hold.
 //
-// The highest token issued since the backup is unknown, and the same backup may be restored twice. So the new base is at least the Unix
-// time in microseconds, which rises faster than any store commits. It stays below 2^53, the limit of many JSON parsers, until the year
-// 2255.
+// The highest token issued since the backup is unknown, and the same backup may be restored twice. So revisions continue at the clock.
 func AfterRestore(value []byte, rev store.Revision, grant func(time.Duration) (store.LeaseID, error)) ([]store.Op, error) {
 	r, err := decode(value)
 	if err != nil {
 		return nil, err
 	}
-	next := r.reborn(max(store.Revision(time.Now().UnixMicro()), r.Base+rev) + baseMargin)
-	ops := []store.Op{store.Put(RecordKey, next.encode(), store.NoLease)}
+	next := r.rebased(rev, clockRevision())
+	ops := []store.Op{store.Put(RecordKey, next.encode(), store.NoLease), PutLost(time.Now())}
 	if r.TTL == 0 {
 		return ops, nil
 	}

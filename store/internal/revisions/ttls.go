@@ -140,7 +140,11 @@ func (s *Store) extend(ctx context.Context, k known, longer record) error {
 			return err
 		}
 	}
-	err := s.write(ctx, k, k.merged(longer), with)
+	next := k.merged(longer)
+	if s.needsFounding(k) {
+		next = founding(next, k.rev)
+	}
+	err := s.write(ctx, k, next, with)
 	if errors.Is(err, store.ErrLeaseNotFound) { // don't return this error: the caller would think its own lease was gone
 		return nil
 	}

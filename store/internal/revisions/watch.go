@@ -57,7 +57,7 @@ func (s *Store) begin(ctx context.Context, after store.Revision) (known, context
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if after != 0 && after < s.known.Base || after > s.high && after <= s.highBeforeLoss {
+	if after != 0 && after < s.known.start() || after > s.high && after <= s.highBeforeLoss {
 		return known{}, nil, store.ErrCompacted // the start revision is from before a loss
 	}
 	return s.known, s.epoch, nil

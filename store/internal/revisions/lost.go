@@ -1,0 +1,41 @@
+package revisions
+
+import (
+	"encoding/json"
+	"strconv"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/store"
+)
+
+// A job's run that the store has lost looks like one that never began. So the store remembers when it last lost commits, and package once
+// doubts the times before that (rule F15 of package failover).
+
+// LostKey holds a time after which no lost commit was made, as Unix time in microseconds, in decimal. A driver writes it together with
+// JumpKey if it knows such a time. Otherwise the start of the wait counts, which can be days later if no member was running.
+const LostKey = keyspace.LostKey
+
+// PutLost returns the write of LostKey.
+func PutLost(at time.Time) store.Op {
+	return store.Put(LostKey, strconv.AppendInt(nil, at.UnixMicro(), 10), store.NoLease)
+}
+
+// lastLoss returns the time for failover.Safety, given the entries of LostKey and waitedKey.
+func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time) {
+	if micros, err := strconv.ParseInt(string(lost.Value), 10, 64); err == nil {
+		at = time.UnixMicro(micros)
+	}
+	if k.jump.To == 0 || lost.Modified == k.jump.To+1 { // the store has never failed over, or the driver has dated the last failover
+		return at
+	}
+	if k.needsTimer() { // the old primary may still be acknowledging commits
+		return time.Now()
+	}
+	// After a failover without a wait, waitedKey still describes the last one that had a wait.
+	var w waited
+	if json.Unmarshal(lastTimer.Value, &w) == nil && w.Began.After(at) {
+		return w.Began
+	}
+	return at
+}
