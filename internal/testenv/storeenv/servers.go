@@ -64,6 +64,13 @@ func (s *Store) addr() string {
 	return s.Server.(interface{ Addr() string }).Addr()
 }
 
+// acceptDataLoss is in every Redis URL, so that a test's new store elects without waiting one TTL.
+const acceptDataLoss = "&accept=data-loss"
+
+// Strict removes accept=data-loss from any store URL in text. Use it to test the defaults, and for releases up to 0.11.0, which reject
+// that parameter.
+func Strict(text string) string { return strings.ReplaceAll(text, acceptDataLoss, "") }
+
 // urlAt returns the URL of the store for clients that reach its server at addr.
 func (s *Store) urlAt(addr string) string {
 	switch s.Kind {
@@ -76,9 +83,9 @@ func (s *Store) urlAt(addr string) string {
 	case S3:
 		return s3test.URL(addr, s.Name)
 	case Redis:
-		return "redis://" + addr + "/?key=" + s.Name + s.params
+		return "redis://" + addr + "/?key=" + s.Name + acceptDataLoss + s.params
 	case RedisFull:
-		return "redis://" + s.login + addr + "/?name=" + s.Name + s.params
+		return "redis://" + s.login + addr + "/?name=" + s.Name + acceptDataLoss + s.params
 	case Kube:
 		return s.kubeURL("https://"+addr, kubetest.Admin)
 	}
