@@ -24,7 +24,7 @@ func (r *Resolver) Dial(dial DialFunc) DialFunc {
 		if err != nil {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 		}
-		conn, errs := Race(ctx, dial, hosts, port)
+		conn, errs := Race(ctx, r.Track(dial), hosts, port)
 		if conn == nil {
 			return nil, errs[0]
 		}

@@ -10,6 +10,8 @@
 //
 // So the cache is never used while DNS answers promptly. After a DNS-based failover, a slow name server delays the new address by one
 // lookup.
+//
+// A Resolver also ends connections that a stale answer has led to the wrong server; see Resolver.Recheck.
 package lookup
 
 import (
@@ -42,6 +44,12 @@ type Resolver struct {
 	mu     sync.Mutex
 	closed bool
 	newest map[string]*query // the latest lookup of each host
+
+	// See stale.go.
+	origins    map[string]origin // by address
+	conns      []tracked
+	rechecked  time.Time
+	endRecheck context.CancelFunc
 }
 
 // query is one lookup.
@@ -116,6 +124,7 @@ func (r *Resolver) join(ctx context.Context, host string) *query {
 		for _, ip := range found {
 			q.answer.addresses = append(q.answer.addresses, ip.String())
 		}
+		r.noteOrigin(host, q.answer.addresses)
 	})
 	return q
 }
@@ -124,6 +133,9 @@ func (r *Resolver) join(ctx context.Context, host string) *query {
 func (r *Resolver) Close() {
 	r.mu.Lock()
 	r.closed = true
+	if r.endRecheck != nil {
+		r.endRecheck()
+	}
 	for _, q := range r.newest {
 		q.cancel()
 	}
