@@ -197,7 +197,7 @@ func TestVerifyTellsWhatItHasFound(t *testing.T) {
 		t.Fatalf("exit code %d: %s", code, p.stderr.String())
 	}
 	for _, text := range []string{
-		"AT RISK: the store has kept ", "Store: broken:", "Warning: upgrade the servers", " rules:\n", "one-holder", "made-again",
+		"SAFE: the store has kept ", "Store: broken:", "Note: upgrade the servers", " rules:\n", "one-holder", "made-again",
 		"Lost in a power failure: everything.", "docs/guide/risks.md",
 		"2 rules not exercised:\n  watch/compacted: Watch ends with ErrCompacted",
 		"MEDIAN", "renewal ", "round: renewal and read ", "hand-over: function returned to next called ",

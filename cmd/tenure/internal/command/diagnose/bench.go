@@ -88,7 +88,10 @@ func (f *benchFlags) bench(cmd *cobra.Command) error {
 	err := f.run(cmd, "bench", benchRequests, func(ctx context.Context, t *trial) error {
 		b.store, b.kind, b.ttl = storeurl.Redacted(t.url), t.caps.Name, t.ttl
 		plan := measure.Plan{Open: t.space.Open, Members: f.members, TTL: t.ttl}
-		var err error
+		err := t.awaitWrites(ctx, t.ttl)
+		if err != nil {
+			return err
+		}
 		if f.handOvers > 0 {
 			plan.Count, plan.Tell = f.handOvers, t.of("hand-overs")
 			b.handOvers, err = measure.HandOvers(ctx, plan)

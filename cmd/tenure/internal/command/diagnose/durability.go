@@ -60,7 +60,7 @@ func readDurability(ctx context.Context, st store.Store) durability {
 	case err != nil:
 		return unread("could not read whether each write is synced: " + cli.Plain(cli.Message(cli.OneLine(err.Error()))))
 	case cause != "":
-		why := cli.Plain(cause) + ", so after a power failure two members may lead, or a job may run twice"
+		why := cli.Plain(cause) + ", so a power failure can lose the last writes"
 		return durability{"writes that were acknowledged", risk{Name: unsyncedWrites, Why: why, Remedy: remedy}}
 	}
 	return durability{powerLoss: "nothing that was acknowledged, given the server's settings"}

@@ -36,7 +36,7 @@ func (v *verification) verdict() verdict {
 		return notSafe
 	case len(v.untested()) > 0:
 		return unknown
-	case v.warning != "" || slices.ContainsFunc(v.risks, func(r risk) bool { return !r.isNote() }):
+	case v.hasRisk(dataLoss):
 		return atRisk
 	}
 	return safe
@@ -88,8 +88,14 @@ func (v *verification) reason() string {
 	case unknown:
 		return fmt.Sprintf("could not test %d of %d rules, and found none broken. Run it again.", len(v.untested()), len(v.results))
 	case atRisk:
-		return kept + ", but read the risks below."
+		if v.refused {
+			return kept + ", but members refuse it because of the risk below."
+		}
+		return kept + ", but its URL accepts the risk below."
 	case safe:
+		if v.hasRisk(unsyncedWrites) {
+			return kept + ", but it does not sync each write."
+		}
 		if v.hasRisk(unknownDurability) {
 			return kept + ", but its durability is unknown."
 		}

@@ -20,8 +20,8 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-const verifyHelp = `Tests whether a store keeps the guarantees that elections need. It prints a verdict, the risks of
-this installation that it can see, and the flags that members should use.
+const verifyHelp = `Tests whether a store keeps the guarantees that elections need. It prints a verdict, notes on
+this installation, and the flags that members should use.
 
 You can run it on a store in use: it writes only under its own prefix, and cleans up. It
 takes about half a minute. The exit code is 1 if a rule is broken, or could not be tested.`
@@ -32,6 +32,8 @@ const (
 	verifyRounds   = 100
 	verifyHands    = 40
 	verifyMembers  = 3
+	// verifyLease is the longest TTL that package storetest and the measurements choose themselves.
+	verifyLease = time.Minute
 	// verifySlack is how far an event may overshoot its time bound. Stores check for expired leases only periodically, and the host may be
 	// busy.
 	verifySlack = 5 * time.Second
@@ -48,7 +50,7 @@ type verifyFlags struct {
 
 // NewVerify returns the command "tenure verify".
 func NewVerify(c *cli.Flags) *cobra.Command {
-	f := verifyFlags{trialFlags: trialFlags{Flags: c, readsDurability: true}}
+	f := verifyFlags{trialFlags: trialFlags{Flags: c, judges: true}}
 	cmd := &cobra.Command{
 		Use:     "verify",
 		Short:   "Test whether a store is fit for elections, and recommend a TTL",
@@ -80,6 +82,7 @@ type verification struct {
 	store, kind, prefix string
 	warning, powerLoss  string
 	risks               []risk
+	refused             bool
 	ttl                 time.Duration // TTL of the leases used in the tests
 	took                time.Duration
 	requests            int64
@@ -101,7 +104,7 @@ func (f *verifyFlags) verify(cmd *cobra.Command) error {
 	began := time.Now()
 	err := f.run(cmd, "verify", VerifyRequests, func(ctx context.Context, t *trial) error {
 		v.store, v.kind, v.prefix, v.ttl = storeurl.Redacted(t.url), t.caps.Name, t.space.Prefix(), t.ttl
-		v.warning, v.powerLoss, v.risks = t.warning, t.durability.powerLoss, t.risks()
+		v.warning, v.powerLoss, v.risks, v.refused = t.warning, t.durability.powerLoss, t.risks(), t.refused
 		err := f.try(ctx, t, &v)
 		v.requests, v.handles = t.space.Requests()
 		if errors.Is(ctx.Err(), context.Canceled) {
@@ -127,6 +130,9 @@ func (f *verifyFlags) try(ctx context.Context, t *trial, v *verification) error 
 			done++
 			t.at(phase, done, of)
 		}
+	}
+	if err := t.awaitWrites(ctx, max(t.ttl, verifyLease)); err != nil {
+		return err
 	}
 	if !TriesRules {
 		return f.measure(ctx, t, v)
