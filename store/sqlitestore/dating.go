@@ -86,7 +86,6 @@ func (s *Store) now(c *conn) time.Duration { return s.clock.now() + c.clockMappi
 func (s *Store) adopt(c *conn) (dirty bool, err error) {
 	switch {
 	case !c.clockMapping.known:
-		s.foreignClock.Store(true)
 		now := int64(s.clock.now())
 		_, err := c.exec("UPDATE state SET clock = ?, adoption = adoption + 1", s.clock.id())
 		if err == nil {

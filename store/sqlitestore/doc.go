@@ -14,7 +14,7 @@
 //
 // Leases use a clock that all processes on the host share. It keeps running while the machine is suspended, and is not affected by setting
 // the date. While any process has a watch, an expired lease is removed within a few milliseconds. Otherwise it is removed by the next write
-// or List. A handle without a watch does nothing in the background.
+// or List. On a local disk, a handle without a watch does nothing in the background.
 //
 // Watches in other processes are notified by the kernel, and usually see a commit within a millisecond. If the writer dies before notifying
 // them, they see it within a second. If file notifications are unavailable, for example because a kernel limit was reached, watches poll
@@ -33,9 +33,12 @@
 // Containers on one host can share the file, even if each has its own boot ID or time namespace. On Linux 5.13 and later, they can verify
 // that they run on the same kernel. On older kernels, containers with different boot IDs behave like different hosts.
 //
-// The file system must be local. SQLite coordinates processes through shared memory and file locks, which don't work across hosts on a
-// network file system. Open accepts such a file system, because one host alone can use it, but [Store.Warning] reports it. Containers must
-// share the file's whole directory. Mounting only the file separates it from its auxiliary files, which corrupts it.
+// SQLite coordinates processes through shared memory and file locks, which don't work across hosts. So on a network file system, one mount
+// at a time claims the file, and Open fails with [store.ErrUnsupported] on any other. The claim ends when the mount's last handle is
+// closed. If that never happens, as in a crash, the next mount's Open takes 7 seconds. A handle whose claim was taken over fails with the
+// same error until the process is restarted. Read-only handles need no claim.
+//
+// Containers must share the file's whole directory. Mounting only the file separates it from its auxiliary files, which corrupts it.
 //
 // # Reading
 //
@@ -47,8 +50,8 @@
 //
 // The store keeps other files next to the database. Two belong to SQLite, -wal and -shm, and are part of the database while it is in use.
 // Commits write to -bell to notify watches. On Linux, writers queue for the lock at a named pipe, .NAME-queue. Those two can safely be
-// removed. Options.EndWithProcess adds a lock file, -holders. A new database has mode 0600, and the other files get the database's mode.
-// The directory must exist, and must be writable by all users of the database.
+// removed. Options.EndWithProcess adds a lock file, -holders, and a network file system adds -host and -users. A new database has mode 0600,
+// and the other files get the database's mode. The directory must exist, and must be writable by all users of the database.
 //
 // If the database is removed or replaced, a handle opens the new file, or creates one, and continues. It notices the change on its next
 // call, or within a second if it has a watch. Then:

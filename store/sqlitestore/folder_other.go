@@ -13,3 +13,11 @@ func copyOwner(*os.File, os.FileInfo) {}
 const noFollow = 0
 
 func foreignHardLink(os.FileInfo, string) bool { return false }
+
+func lockShared(*os.File) bool { return true }
+
+func lockExclusive(*os.File) bool { return false }
+
+func unlockFile(*os.File) {}
+
+func deviceOf(string) string { return "" }

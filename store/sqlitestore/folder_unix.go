@@ -4,6 +4,7 @@ package sqlitestore
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"syscall"
 	"time"
@@ -63,4 +64,21 @@ func foreignHardLink(side os.FileInfo, database string) bool {
 	}
 	mode := side.Mode().Perm()
 	return db.Uid != st.Uid && mode&0o002 == 0 && (db.Gid != st.Gid || mode&0o020 == 0)
+}
+
+// lockShared takes a shared lock on f, and returns false if somebody holds an exclusive one. On a file system without locks it always
+// succeeds, and lockExclusive never does.
+func lockShared(f *os.File) bool {
+	return !errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
+}
+
+func lockExclusive(f *os.File) bool { return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil }
+
+func unlockFile(f *os.File) { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) } // closing f would unlock it, too
+
+// deviceOf returns the number of the device that holds dir. Two mounts have the same number only if they share their caches and locks.
+func deviceOf(dir string) string {
+	var info unix.Stat_t
+	_ = unix.Stat(dir, &info) // opening the file reports the error
+	return fmt.Sprint(info.Dev)
 }

@@ -2,8 +2,8 @@ package sqlitestore
 
 import "golang.org/x/sys/unix"
 
-// networkSystems names the statfs(2) types of the file systems that several hosts can mount. Listing the local ones instead would cause a
-// false warning on every unusual disk.
+// networkSystems names the statfs(2) types of the file systems that several hosts can mount. Listing the local ones instead would make
+// every unusual disk pay for a claim; see claim.go.
 var networkSystems = map[uint32]string{
 	unix.NFS_SUPER_MAGIC:   "NFS",
 	unix.SMB_SUPER_MAGIC:   "SMB",

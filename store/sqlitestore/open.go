@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
 
-	"github.com/tenure-go/tenure/internal/host/networkfile"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/feed"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -40,6 +37,7 @@ type Options struct {
 	clock      clock
 	newWatcher func() (*fsnotify.Watcher, error)
 	slowRound  time.Duration
+	newClaim   func(*Store) *claim
 }
 
 // Store is a store in a file. It implements store.Store.
@@ -54,8 +52,7 @@ type Store struct {
 
 	endWithProcess bool
 
-	network      string      // the type of the file system, if other hosts may be able to mount it
-	foreignClock atomic.Bool // the file has been seen with the clock of another host, or of an earlier boot
+	claim *claim // nil unless the file is on a network file system
 
 	// Connection pools. A nil element is a connection that hasn't been opened yet. Close drains the pools.
 	writer, readers, feeder chan *conn
@@ -88,7 +85,8 @@ type revisionStore = revisions.Store
 type database struct{ *Store }
 
 // Open opens the store in the file at path, creating the file if necessary. The directory must exist. Any number of processes on one host
-// may open the same file. ctx limits how long Open waits for locks held by other processes.
+// may open the same file. ctx limits how long Open waits for locks held by other processes. On a network file system, allow
+// 10 seconds; see "One host" in the package documentation.
 func Open(ctx context.Context, path string, opts Options) (*Store, error) {
 	if opts.History < 0 {
 		return nil, fmt.Errorf("%w: sqlite: Options.History is %d revisions; it cannot be negative", store.ErrInvalid, opts.History)
@@ -113,7 +111,10 @@ func Open(ctx context.Context, path string, opts Options) (*Store, error) {
 	if err := s.fillIn(); err != nil {
 		return nil, err
 	}
-	if err := s.start(ctx, path); err != nil {
+	if opts.newClaim == nil {
+		opts.newClaim = newClaim
+	}
+	if err := s.start(ctx, path, opts.newClaim); err != nil {
 		s.discard()
 		return nil, err
 	}
@@ -133,7 +134,7 @@ func (s *Store) fillIn() (err error) {
 	return err
 }
 
-func (s *Store) start(ctx context.Context, path string) (err error) {
+func (s *Store) start(ctx context.Context, path string, newClaim func(*Store) *claim) (err error) {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -142,9 +143,13 @@ func (s *Store) start(ctx context.Context, path string) (err error) {
 		return err
 	}
 	s.bell = s.path + bellSuffix
-	s.network = networkSystem(filepath.Dir(s.path))
 	if !s.readOnly {
-		s.queue = newQueue(s.path)
+		s.queue, s.claim = newQueue(s.path), newClaim(s)
+	}
+	if s.claim != nil {
+		if err := s.claim.acquire(ctx); err != nil {
+			return err
+		}
 	}
 	for _, pool := range s.pools() {
 		for range cap(pool) {
@@ -190,14 +195,6 @@ func (s *Store) Capabilities() store.Capabilities {
 	}
 }
 
-// Warning reports that the file is on a file system that other hosts may share, or returns "". See [store.Warning].
-func (s *Store) Warning() string {
-	if s.network == "" {
-		return ""
-	}
-	return networkfile.Warning(s.path, s.network, s.foreignClock.Load())
-}
-
 // Close implements store.Store. It does not delete the database.
 func (s *Store) Close() error {
 	var errs []error
@@ -217,16 +214,20 @@ func (s *Store) Close() error {
 			}
 		}
 		s.queue.close()
+		s.claim.release()
 	})
 	return s.fail(errors.Join(errs...))
 }
 
 // discard closes everything after a failed Open.
 func (s *Store) discard() {
+	close(s.done)
+	s.running.Wait()
+	defer s.claim.release()
 	s.queue.close()
 	for _, pool := range s.pools() {
 		for range len(pool) {
-			if c := <-pool; c != nil {
+			if c := <-pool; c != nil && !s.claim.forbidsClose() {
 				_ = c.close()
 			}
 		}

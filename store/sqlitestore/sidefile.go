@@ -34,11 +34,11 @@ func (s *Store) openSide(suffix string, flag int) (*os.File, error) {
 }
 
 // createSide creates a file beside the database, with the mode and owner of db, so that the same
-// users may write it. It fails if the name exists, even as a dangling link.
+// users may write it. It fails if the name exists, even as a dangling link. If db is nil, the file gets the mode of a new database.
 func (s *Store) createSide(suffix string, db os.FileInfo) (*os.File, error) {
 	f, err := os.OpenFile(s.path+suffix, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return nil, err
+	if err != nil || db == nil {
+		return f, err
 	}
 	if err := f.Chmod(db.Mode().Perm()); err != nil {
 		return nil, errors.Join(err, f.Close())

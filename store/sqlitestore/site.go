@@ -177,6 +177,9 @@ func (s *Store) removeLog(now, former fileSet) (err error) {
 // closeConn closes c. When the last connection to a database closes, SQLite deletes the WAL by name. If the files were replaced, that name
 // may belong to another database, so closeConn disables the deletion.
 func (s *Store) closeConn(c *conn) error {
+	if s.claim.forbidsClose() {
+		return nil
+	}
 	keeper, ok := c.raw.(interface {
 		FileControlPersistWAL(schema string, mode int) (int, error)
 	})

@@ -124,6 +124,9 @@ var errForeignClock = errors.New("the file's lease times are not known to use th
 
 // load reads the state row within a transaction. It returns errMoved if the connection's files were removed or replaced.
 func (s *Store) load(c *conn) (state, error) {
+	if err := s.claim.check(); err != nil { // we may have waited long for the lock
+		return state{}, err
+	}
 	if err := s.inPlace(c); err != nil {
 		return state{}, err
 	}
@@ -148,6 +151,9 @@ func (s *Store) load(c *conn) (state, error) {
 func (s *Store) use(ctx context.Context, pool chan *conn, c *conn, try func(c *conn, moved bool) error) (err error) {
 	defer func() { pool <- c }()
 	for moved := false; ; moved = true {
+		if err := s.claim.check(); err != nil {
+			return err
+		}
 		if c == nil {
 			if c, err = s.connect(ctx); err != nil {
 				return err
