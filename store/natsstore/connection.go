@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 )
 
 // connection is a NATS client together with the store's stream. The client reconnects by itself when its socket is closed.
@@ -25,7 +26,7 @@ type connection struct {
 	conf      jetstream.StreamConfig // the stream's configuration when open found it
 	limit     int                    // maximum size of a value, in bytes
 	warnings  []string               // warnings about missing permissions
-	risks     []string               // warnings about the stream's settings at connect time
+	verdict   recheck.Verdict        // on the stream's settings at connect time
 	url       string                 // URL of the server that the client first connected to
 	abort     context.CancelFunc     // closes the socket
 	announced []string               // other servers that the cluster advertised at connect time

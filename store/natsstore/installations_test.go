@@ -12,6 +12,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/failover"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/store"
@@ -116,8 +118,14 @@ func TestAccountsWithLimits(t *testing.T) {
 func TestLeafNodes(t *testing.T) {
 	t.Parallel()
 	hub, leaf := natstest.NewLeaf(t, "edge", "")
-	leads(t, leaf.URL()+"/local", "")
-	refused(t, leaf.URL()+"/three?replicas=3", store.ErrInvalid, "leave out replicas")
+	refused(t, leaf.URL()+"/local", store.ErrInvalid, "domain=edge")
+	noStream(t, admin(t, leaf.URL()), "local")
+	reader, err := Open(t.Context(), leaf.URL(), Options{Name: "local", ReadOnly: true})
+	testenv.Check(t, err)
+	testenv.Check(t, reader.Close())
+	leads(t, leaf.URL()+"/local?domain=edge", "")
+	leads(t, hub.URL()+"/far", "")
+	refused(t, leaf.URL()+"/three?domain=edge&replicas=3", store.ErrInvalid, "leave out replicas")
 	leads(t, leaf.URL()+"/far?domain=hub", "")
 	leads(t, hub.URL()+"/far?domain=hub", "")
 	noStream(t, admin(t, leaf.URL()), "far")
@@ -152,14 +160,15 @@ func TestStreamsOfAnAdministrator(t *testing.T) {
 	t.Parallel()
 	client := admin(t, address(t))
 	type config = jetstream.StreamConfig
+	errRisk := errors.New("refused unless accepted")
 	for says, c := range map[string]struct {
 		conf config
 		kind error // nil: a warning
 	}{
-		"memory":       {config{Storage: jetstream.MemoryStorage}, nil},
-		"discard":      {config{MaxBytes: 1 << 20}, nil},
+		"memory":       {config{Storage: jetstream.MemoryStorage}, errRisk},
+		"discard":      {config{MaxBytes: 1 << 20}, errRisk},
 		"deny_purge":   {config{DenyPurge: true}, nil},
-		"persist_mode": {config{PersistMode: jetstream.AsyncPersistMode}, nil},
+		"persist_mode": {config{PersistMode: jetstream.AsyncPersistMode}, errRisk},
 		"retention":    {config{Retention: jetstream.InterestPolicy}, store.ErrInvalid},
 		"max_msgs":     {config{MaxMsgs: 3}, store.ErrInvalid},
 		"no_ack":       {config{NoAck: true}, store.ErrInvalid},
@@ -175,9 +184,16 @@ func TestStreamsOfAnAdministrator(t *testing.T) {
 		}
 		_, err := client.CreateStream(t.Context(), c.conf)
 		testenv.Check(t, err)
-		if url := address(t) + "/" + name; c.kind == nil {
+		switch url := address(t) + "/" + name; {
+		case c.kind == nil:
 			leads(t, url, says)
-		} else {
+		case errors.Is(c.kind, errRisk):
+			refused(t, url, store.ErrInvalid, says)
+			leads(t, url+"?accept=data-loss", "")
+			reader, err := Open(t.Context(), address(t), Options{Name: name, ReadOnly: true})
+			testenv.Check(t, err)
+			testenv.Check(t, reader.Close())
+		default:
 			refused(t, url, c.kind, says)
 		}
 	}
@@ -308,7 +324,7 @@ func TestAClusterKeepsThreeCopiesOrWarns(t *testing.T) {
 	}
 }
 
-func TestAStreamThatIsEditedLaterGetsAWarning(t *testing.T) {
+func TestNoTermBeginsInAStreamThatWasEditedToForget(t *testing.T) {
 	t.Parallel()
 	st, err := Open(t.Context(), address(t), Options{Name: "edited"})
 	testenv.Check(t, err)
@@ -322,4 +338,10 @@ func TestAStreamThatIsEditedLaterGetsAWarning(t *testing.T) {
 	testenv.Check(t, err)
 	st.settings.Expire()
 	testenv.Eventually(t, "the store warns", func() bool { return strings.Contains(st.Warning(), "max_age") })
+	lease, err := st.Grant(t.Context(), time.Minute)
+	testenv.Check(t, err)
+	_, err = st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(keyspace.LeadersPrefix+"job", nil, lease.ID)}})
+	if _, refused := errors.AsType[*failover.RiskError](err); !refused {
+		t.Errorf("taking a seat returned %v, want a refusal", err)
+	}
 }

@@ -1,10 +1,16 @@
 package natsstore
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"testing"
+	"time"
 
+	"github.com/nats-io/nats.go"
+
+	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/natstest"
 	"github.com/tenure-go/tenure/store"
@@ -15,7 +21,7 @@ import (
 func TestNotificationsGoOnAfterARestore(t *testing.T) {
 	t.Parallel()
 	srv := testenv.Own(t, natstest.Start)
-	r, err := connect(t.Context(), srv.URL(), Options{})
+	r, err := connect(t.Context(), srv.URL(), Options{AcceptDataLoss: true})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, r)
 	put := func(value string) {
@@ -97,4 +103,139 @@ func TestAVersionOfALostHistoryIsRefused(t *testing.T) {
 	if value, _, err := other.Load(t.Context(), "k"); err != nil || string(value) != "kept" {
 		t.Errorf("read %q, %v", value, err)
 	}
+}
+
+// writeData opens a store, and commits a write that must wait after a failover. It returns the time of the store's last loss, and whether
+// the write had to wait.
+func writeData(t *testing.T, url string) (lostAt time.Time, waits bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
+	defer cancel()
+	testenv.Check(t, store.Await(ctx, func(ctx context.Context) error { // a cluster may be electing its leaders
+		st, err := OpenURL(ctx, url)
+		if err != nil {
+			return err
+		}
+		defer st.Close()
+		if _, err := st.Grant(ctx, time.Hour); err != nil {
+			return err
+		}
+		_, err = st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("k", nil, store.NoLease)}})
+		if _, waits = errors.AsType[*failover.Error](err); err != nil && !waits {
+			return err
+		}
+		ctx, safety := failover.AskSafety(ctx)
+		_, err = st.List(ctx, store.Keys("k"))
+		lostAt = safety().LostAt
+		return err
+	}, nil))
+	return lostAt, waits
+}
+
+func TestRestartOfTheOnlyServerCountsAsAFailover(t *testing.T) {
+	t.Parallel()
+	srv := testenv.Own(t, natstest.Start)
+	accepting := srv.URL() + "/other?accept=data-loss"
+	for _, url := range []string{srv.URL(), srv.URL(), accepting} {
+		if lostAt, waits := writeData(t, url); waits || !lostAt.IsZero() {
+			t.Errorf("%s: before the restart, waits is %v and the last loss %v", url, waits, lostAt)
+		}
+	}
+	srv.Kill()
+	testenv.Check(t, srv.Run(t.Context()))
+	late, err := connect(t.Context(), srv.URL(), Options{})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, late)
+	_, err = late.Swap(t.Context(), "pulse", "", []byte("x"))
+	promoted, ok := errors.AsType[*failover.PromotedError](err)
+	if !ok {
+		t.Fatalf("the first write after the restart returned %v", err)
+	}
+	if _, waits := writeData(t, srv.URL()); !waits {
+		t.Error("a write did not wait after the restart")
+	}
+	book, version, err := late.Load(t.Context(), regstore.Book)
+	testenv.Check(t, err)
+	if err := promoted.SwapBook(t.Context(), string(version), book); !errors.Is(err, regstore.ErrRefused) {
+		t.Errorf("recording the restart a second time returned %v, want a refusal", err)
+	}
+	if _, waits := writeData(t, accepting); waits {
+		t.Error("a write waited despite accept=data-loss")
+	}
+}
+
+func TestClientsOfDifferentServersSeeNoRestart(t *testing.T) {
+	t.Parallel()
+	hub, leaf := natstest.NewLeaf(t, "edge", "")
+	for _, srv := range []*natstest.Server{hub, leaf, hub} {
+		if _, waits := writeData(t, srv.URL()+"?domain=hub"); waits {
+			t.Errorf("a client of %s waits", srv.Name)
+		}
+	}
+}
+
+func TestClusterWaitsAfterARestoreButNotAfterARollingRestart(t *testing.T) {
+	t.Parallel()
+	cluster := natstest.New(t, 3, "")
+	writeData(t, cluster.URL())
+	for _, srv := range cluster {
+		srv.Kill()
+		testenv.Check(t, srv.Run(t.Context()))
+		if lostAt, waits := writeData(t, srv.URL()); waits || !lostAt.IsZero() {
+			t.Fatalf("after the restart of %s, waits is %v and the last loss %v", srv.Name, waits, lostAt)
+		}
+	}
+	time.Sleep(2 * clockSkew)
+	created := backUpAndRestore(t, cluster.URL(), "KV_tenure")
+	if lostAt, waits := writeData(t, cluster.URL()); !waits || lostAt.Sub(created).Abs() > time.Microsecond {
+		t.Errorf("after a restore at %v, waits is %v and the last loss %v", created, waits, lostAt)
+	}
+}
+
+// backUpAndRestore does what "nats stream backup", "rm" and "restore" do. It returns the new stream's time of creation.
+func backUpAndRestore(t *testing.T, url, name string) time.Time {
+	t.Helper()
+	js := admin(t, url)
+	conn := js.Conn()
+	type reply struct {
+		Config  json.RawMessage `json:"config,omitempty"`
+		State   json.RawMessage `json:"state,omitempty"`
+		Deliver string          `json:"deliver_subject,omitempty"`
+		Error   json.RawMessage `json:"error,omitempty"`
+	}
+	ask := func(subject string, body []byte) (r reply) {
+		t.Helper()
+		m, err := conn.Request(subject, body, testenv.Patience)
+		testenv.Check(t, err)
+		if len(m.Data) > 0 && (json.Unmarshal(m.Data, &r) != nil || r.Error != nil) {
+			t.Fatalf("%s: %s", subject, m.Data)
+		}
+		return r
+	}
+	chunks, err := conn.SubscribeSync(nats.NewInbox())
+	testenv.Check(t, err)
+	snapshot := ask("$JS.API.STREAM.SNAPSHOT."+name, []byte(`{"no_consumers":true,"deliver_subject":"`+chunks.Subject+`"}`))
+	var backup [][]byte // ends with an empty chunk
+	for len(backup) == 0 || len(backup[len(backup)-1]) > 0 {
+		m, err := chunks.NextMsg(testenv.Patience)
+		testenv.Check(t, err)
+		backup = append(backup, m.Data)
+		_ = m.Respond(nil) // not every chunk wants an acknowledgment
+	}
+	testenv.Check(t, js.DeleteStream(t.Context(), name))
+	request, err := json.Marshal(snapshot)
+	testenv.Check(t, err)
+	to := ask("$JS.API.STREAM.RESTORE."+name, request).Deliver
+	for _, chunk := range backup {
+		ask(to, chunk)
+	}
+	var created time.Time
+	testenv.Eventually(t, "the stream is back", func() bool {
+		stream, err := js.Stream(t.Context(), name)
+		if err == nil {
+			created = stream.CachedInfo().Created
+		}
+		return err == nil
+	})
+	return created
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/internal/redial"
+	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -67,6 +68,15 @@ func (c *connection) last(ctx context.Context, name string) (now regstore.State,
 	if err != nil {
 		return now, 0, err
 	}
+	m, err := c.message(ctx, seen, name)
+	if m == nil {
+		return now, 0, err
+	}
+	return stateOf(m.Sequence, m.Header, m.Data), m.Sequence, nil
+}
+
+// message returns the last message of a register, or nil if there is none.
+func (c *connection) message(ctx context.Context, seen *history, name string) (*jetstream.RawStreamMsg, error) {
 	m, err := c.get(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) && !c.opts.ReadOnly { // the server has lost its data
 		if _, err = c.create(ctx, c.conf); err == nil {
@@ -74,14 +84,13 @@ func (c *connection) last(ctx context.Context, name string) (now regstore.State,
 		}
 	}
 	if errors.Is(err, jetstream.ErrMsgNotFound) || errors.Is(err, jetstream.ErrStreamNotFound) && c.opts.ReadOnly {
-		return now, 0, nil
+		return nil, nil
 	}
 	if err != nil {
-		return now, 0, fail(err)
+		return nil, fail(err)
 	}
-	now = stateOf(m.Sequence, m.Header, m.Data)
-	seen.note(name, now.Version)
-	return now, m.Sequence, nil
+	seen.note(name, stateOf(m.Sequence, m.Header, m.Data).Version)
+	return m, nil
 }
 
 func (c *connection) get(ctx context.Context, name string) (m *jetstream.RawStreamMsg, err error) {
@@ -102,6 +111,9 @@ func (r *registers) RefusesWrites() bool {
 	return c.opts.ReadOnly
 }
 
+// Server tells regstore where to find the verdict on the stream's settings.
+func (r *registers) Server() revisions.Server { return revisions.Server{Settings: &r.settings} }
+
 // Swap implements regstore.Registers.
 func (r *registers) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
 	if r.RefusesWrites() {
@@ -112,15 +124,20 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 	}
 	value = bytes.Clone(value) // copy it, because a request can still be in flight after Swap returns
 	return redial.Do(ctx, r.link, func(ctx context.Context, c *connection) (regstore.Version, error) {
-		return c.swap(ctx, name, old, value)
+		seen, err := c.ready(ctx)
+		if err != nil {
+			return "", err
+		}
+		server, err := r.checkLoss(ctx, c, seen)
+		if err != nil {
+			return "", err
+		}
+		return c.swap(ctx, seen, server, name, old, value)
 	})
 }
 
-func (c *connection) swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
-	seen, err := c.ready(ctx)
-	if err != nil {
-		return "", err
-	}
+// swap writes a register. server is the value for serverHeader.
+func (c *connection) swap(ctx context.Context, seen *history, server, name string, old regstore.Version, value []byte) (regstore.Version, error) {
 	if !seen.sequenceSuffices(name, old) {
 		now, _, err := c.last(ctx, name)
 		if err != nil {
@@ -133,6 +150,8 @@ func (c *connection) swap(ctx context.Context, name string, old regstore.Version
 	m := &nats.Msg{Subject: c.writes + name, Data: value}
 	if value == nil {
 		m.Header = nats.Header{operation: {removed}}
+	} else if name == regstore.Book && server != "" {
+		m.Header = nats.Header{serverHeader: {server}}
 	}
 	sequence, err := c.publish(ctx, name, m, number(old))
 	if errors.Is(err, regstore.ErrRefused) && old == "" {

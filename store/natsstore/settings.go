@@ -84,37 +84,40 @@ func flawOf(conf jetstream.StreamConfig, subject string) string {
 	return ""
 }
 
-// risksOf returns warnings about stream settings that work, but can lose data or leak space.
-func risksOf(info *jetstream.StreamInfo) (all []string) {
+// judgeStream returns the verdict on a stream that has no flaw.
+func judgeStream(info *jetstream.StreamInfo) (v recheck.Verdict) {
 	conf := info.Config
-	warn := func(holds bool, risk string) {
+	add := func(to *string, holds bool, what string) {
 		if holds {
-			all = append(all, "nats: the stream "+conf.Name+" "+risk)
+			*to = recheck.Join(*to, "nats: the stream "+conf.Name+" "+what)
 		}
 	}
 	const newStream = ": choose another name, and let Tenure create the stream"
-	warn(conf.Storage == jetstream.MemoryStorage, "is in memory, so it forgets all elections when its servers restart"+newStream)
-	warn(conf.PersistMode == jetstream.AsyncPersistMode, "confirms writes before it stores them (persist_mode), so a crash can lose writes"+newStream)
-	warn(conf.DenyPurge, "forbids purges (deny_purge), so it grows each time a member exits"+newStream)
-	warn((conf.MaxMsgs > 0 || conf.MaxBytes > 0) && conf.Discard == jetstream.DiscardOld,
-		fmt.Sprintf("drops values when it is full (max_msgs, max_bytes): run \"nats stream edit %s --discard new\"", conf.Name))
-	if in := info.Cluster; conf.Replicas == 1 && in != nil && in.Name != "" && in.Name != in.Leader { // a standalone leaf node reports its own name as the cluster's
-		all = append(all, fmt.Sprintf("nats: only one server of the cluster %q stores the stream %s: run \"nats stream edit %[2]s --replicas 3\"", in.Name, conf.Name))
+	add(&v.Risk, conf.Storage == jetstream.MemoryStorage, "is in memory, so it forgets its leaders when its servers restart"+newStream)
+	add(&v.Risk, conf.PersistMode == jetstream.AsyncPersistMode, "confirms writes before it stores them (persist_mode), so a crash can lose a leader"+newStream)
+	add(&v.Risk, (conf.MaxMsgs > 0 || conf.MaxBytes > 0) && conf.Discard == jetstream.DiscardOld,
+		fmt.Sprintf("forgets its leaders when it is full (max_msgs, max_bytes): run \"nats stream edit %s --discard new\"", conf.Name))
+	add(&v.Warning, conf.DenyPurge, "forbids purges (deny_purge), so it grows each time a member exits"+newStream)
+	if in := info.Cluster; in != nil && in.Name != "" && in.Name != in.Leader { // a standalone leaf node reports its own name as the cluster's
+		add(&v.Warning, conf.Replicas == 1, fmt.Sprintf("is on only one server of the cluster %q: run \"nats stream edit %s --replicas 3\"", in.Name, conf.Name))
 	}
-	return all
+	return v
 }
 
-// recheckStream rereads the stream's settings, which an operator can edit at any time, and returns warnings about them.
+// recheckStream rereads the stream's settings, which an operator can edit at any time.
 func (r *registers) recheckStream(ctx context.Context) (v recheck.Verdict, err error) {
 	c, _ := r.link.Current()
 	stream, err := c.find(ctx)
 	if err != nil {
 		return v, err
 	}
-	all := risksOf(stream.CachedInfo())
+	v = judgeStream(stream.CachedInfo())
 	if flaw := flawOf(stream.CachedInfo().Config, c.subject); flaw != "" {
-		all = append(all, fmt.Sprintf("nats: the stream %s now %s: undo that change, because members refuse this stream when they connect", c.name, flaw))
+		to := &v.Risk
+		if r.settings.Accepted { // an accepted risk is silent, but no option makes a new connection accept a flaw
+			to = &v.Warning
+		}
+		*to = recheck.Join(*to, fmt.Sprintf("nats: the stream %s now %s: undo that change, because members refuse this stream when they connect", c.name, flaw))
 	}
-	v.Warning = recheck.Join(all...)
 	return v, nil
 }

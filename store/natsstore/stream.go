@@ -40,6 +40,9 @@ func (c *connection) open(ctx context.Context, before *connection) (err error) {
 		return err
 	}
 	if before == nil && !c.opts.ReadOnly {
+		if err := c.checkLeaf(ctx); err != nil {
+			return err
+		}
 		if err := c.checkRights(ctx); err != nil {
 			return err
 		}
@@ -56,8 +59,33 @@ func (c *connection) open(ctx context.Context, before *connection) (err error) {
 		return fail(err)
 	}
 	c.conf = stream.CachedInfo().Config
-	c.risks = risksOf(stream.CachedInfo())
+	c.verdict = judgeStream(stream.CachedInfo())
 	return c.adopt(stream)
+}
+
+// checkLeaf refuses a leaf node with its own JetStream domain, unless the user has chosen a domain. Otherwise one URL, such as
+// nats://localhost, would name a separate store on each leaf node. Only a leaf node outside a cluster shows what it is: it reports its own
+// name as the cluster's.
+func (c *connection) checkLeaf(ctx context.Context) error {
+	if name := c.ConnectedClusterName(); c.opts.Domain != "" || name == "" || name != c.ConnectedServerName() {
+		return nil
+	}
+	domain := "DOMAIN"
+	err := c.refusals.ask(ctx, "API.INFO", func(ctx context.Context) error {
+		info, err := c.client.AccountInfo(ctx)
+		if err == nil {
+			domain = info.Domain
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, nats.ErrPermissionViolation):
+		domain += " with the leaf node's domain (if it has none, allow the user to publish to $JS.API.INFO)"
+	case err != nil || domain == "":
+		return fail(err)
+	}
+	return fmt.Errorf("%w: nats: the server is a leaf node, so members on other nodes would elect their own leaders: "+
+		"give all members the hub's domain with domain=NAME, or keep this store with domain=%s", store.ErrInvalid, domain)
 }
 
 // adopt checks that stream is safe for elections, and saves it as the connection's stream.

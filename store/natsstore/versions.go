@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -31,7 +32,8 @@ const maxSeen = 4096
 // sequence numbers, which can repeat after a restore. So before swapping a version that may predate a restore, the client reads the
 // register and compares the full version.
 type history struct {
-	reconnects uint64 // the client's reconnect count when this history began
+	reconnects uint64                 // the client's reconnect count when this history began
+	server     atomic.Pointer[string] // the result of checkLoss; nil until it has found no loss
 
 	mu   sync.Mutex
 	seen map[string]regstore.Version
