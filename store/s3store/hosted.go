@@ -56,12 +56,12 @@ func (r *registers) locate(ctx context.Context, readOnly bool) error {
 	case found && bytes.Equal(former.body, []byte(signpost)):
 		r.hosted = true
 	case found && hosted:
-		r.misplaced = fmt.Sprintf("an earlier release created this store in the folder %s/%s, because the endpoint names the bucket; the store stays there, "+
+		r.misplaced = fmt.Sprintf("s3: an earlier release created this store in the folder %s/%s, because the endpoint names the bucket; the store stays there, "+
 			"so members with another endpoint elect their own leader: upgrade all members, and then switch them to s3://%[1]s/%[1]s/%[2]s",
 			r.bucket, strings.TrimSuffix(r.folder, "/"))
 		r.folder = r.bucket + "/" + r.folder
 	case found:
-		r.misplaced = fmt.Sprintf("cannot tell whether the endpoint names the bucket; if so, members with another endpoint elect their own leader: %v", unclear)
+		r.misplaced = fmt.Sprintf("s3: cannot tell whether the endpoint names the bucket; if so, members with another endpoint elect their own leader: %v", unclear)
 	case unclear != nil:
 		return unclear
 	case !former.absent() && !former.forbidden():

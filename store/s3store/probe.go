@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/recheck"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
@@ -18,7 +19,7 @@ const cleanTime = time.Second
 
 // probeOnce verifies that the server honors conditional writes. Once that has succeeded, later calls return nil without sending a request.
 func (r *registers) probeOnce(ctx context.Context) error {
-	if r.probed.Load() != nil {
+	if r.probed.Load() {
 		return nil
 	}
 	name := "probe-" + strings.ToLower(rand.Text())
@@ -31,7 +32,8 @@ func (r *registers) probeOnce(ctx context.Context) error {
 		}
 		return err
 	}
-	r.probed.Store(new(r.warning(written)))
+	r.judge(written)
+	r.probed.Store(true)
 	return nil
 }
 
@@ -100,19 +102,19 @@ func unfit(what string) error {
 	return fmt.Errorf("%w: s3: the server %s; %s", store.ErrUnsupported, what, unfitHelp)
 }
 
-// warning returns warnings about the bucket's settings. It infers them from the response headers of a write, so it needs no extra
-// permission.
-func (r *registers) warning(written http.Header) string {
-	var all []string
-	if id := written.Get("X-Amz-Version-Id"); id != "" && id != "null" {
-		all = append(all, fmt.Sprintf("the bucket %s is versioned, so it keeps an object for each heartbeat: use a bucket without versioning, "+
-			"or add a lifecycle rule to expire noncurrent versions and delete markers in %s", r.bucket, r.folder))
-	}
+// judge sets the verdict on the bucket's settings. It infers them from the response headers of a write, so it needs no extra permission or
+// request, and every heartbeat keeps it current.
+func (r *registers) judge(written http.Header) {
+	var v recheck.Verdict
 	if written.Get("X-Amz-Expiration") != "" {
-		all = append(all, fmt.Sprintf("a lifecycle rule of the bucket %s deletes current objects, so it can delete the store: exempt %s", r.bucket, r.folder))
+		v.Risk = fmt.Sprintf("s3: a lifecycle rule of the bucket %s expires current objects, so it can delete the store with its leaders: exempt %s", r.bucket, r.folder)
+	}
+	if id := written.Get("X-Amz-Version-Id"); id != "" && id != "null" {
+		v.Warning = fmt.Sprintf("s3: the bucket %s is versioned, so it keeps an object for each heartbeat: use a bucket without versioning, "+
+			"or add a lifecycle rule to expire noncurrent versions and delete markers in %s", r.bucket, r.folder)
 	}
 	if r.encryption == withKMS && r.kmsKey == "" {
-		all = append(all, defaultKeyHelp)
+		v.Warning = recheck.Join(v.Warning, "s3: "+defaultKeyHelp)
 	}
-	return strings.Join(all, "; ")
+	r.settings.Start(v, nil)
 }

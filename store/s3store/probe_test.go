@@ -5,12 +5,15 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/storeurl"
 )
 
 func TestGarageIsRefused(t *testing.T) {
@@ -118,15 +121,43 @@ func TestAVersionedBucketGetsAWarning(t *testing.T) {
 	fails(t, err, store.ErrDenied, "delete markers")
 }
 
-func TestALifecycleRuleGetsAWarning(t *testing.T) {
+func TestARuleThatExpiresObjectsIsRefused(t *testing.T) {
 	t.Parallel()
-	st := opened(t, at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		w.Header().Set("X-Amz-Expiration", `expiry-date="Fri, 23 Dec 2050 00:00:00 GMT", rule-id="all"`)
+	var expires atomic.Bool
+	endpoint := front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if expires.Load() {
+			w.Header().Set("X-Amz-Expiration", `expiry-date="Fri, 23 Dec 2050 00:00:00 GMT", rule-id="all"`)
+		}
 		pass.ServeHTTP(w, r)
-	})))
-	if warning := store.Warning(st); !strings.Contains(warning, "can delete the store") {
-		t.Errorf("the warning is %q", warning)
+	})
+	url := "s3://" + s3test.Bucket + "/" + at(endpoint).Name + "?endpoint=" + endpoint
+	driver := Driver()
+	takeSeat := func(how storeurl.Options, url string) error {
+		st, err := driver.Open(t.Context(), url, how)
+		if err != nil {
+			return err
+		}
+		defer st.Close()
+		lease, err := st.Grant(t.Context(), testenv.Patience)
+		testenv.Check(t, err)
+		_, err = st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(keyspace.LeadersPrefix+"job", nil, lease.ID)}})
+		return err
 	}
+	running := storeurl.Options{Frugal: true} // reopens the same client
+	testenv.Check(t, takeSeat(running, url))
+
+	expires.Store(true)
+	fails(t, takeSeat(storeurl.Options{}, url), store.ErrInvalid, "lifecycle rule", "accept=data-loss")
+	for range 2 {
+		fails(t, takeSeat(running, url), store.ErrUnavailable, "lifecycle rule")
+	}
+	testenv.Check(t, takeSeat(storeurl.Options{}, url+"&accept=data-loss"))
+	reader, err := driver.Open(t.Context(), url, storeurl.Options{ReadOnly: true})
+	testenv.Check(t, err)
+	testenv.Check(t, reader.Close())
+
+	expires.Store(false)
+	testenv.Check(t, takeSeat(running, url))
 }
 
 func TestABucketThatIsVersionedLaterGetsAWarning(t *testing.T) {
