@@ -3,12 +3,17 @@ package consulstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
+	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
 // agentSettings holds the fields that we need from the response of /v1/agent/self.
@@ -32,7 +37,30 @@ func (r *registers) readAgent(ctx context.Context) (agent agentSettings, err err
 	return agent, err
 }
 
-// judge reads the agent's settings, and returns a warning if they put elections at risk.
+// checkDatacenter refuses to guess the datacenter if there are several. Each has its own keys, so one URL, such as consul://localhost,
+// would elect a leader in each.
+func (r *registers) checkDatacenter(ctx context.Context) error {
+	if r.conf.Datacenter != "" {
+		return nil
+	}
+	ctx, cancel := r.timeout.Bound(ctx, requestTime)
+	defer cancel()
+	var all []string
+	_, err := r.client.Raw().Query("/v1/catalog/datacenters", &all, new(api.QueryOptions).WithContext(ctx))
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered || transient(err) {
+		return r.fail(err)
+	}
+	if len(all) > 1 { // after any other error, a proxy probably passes only the requests for keys
+		return fmt.Errorf("%w: consul: the agent knows the datacenters %s, and members in each would elect their own leader: "+
+			"give all members the same one with dc=DATACENTER, or in Config.Datacenter", store.ErrInvalid, strings.Join(all, ", "))
+	}
+	return nil
+}
+
+// Server tells regstore where to find the verdict on the agent's settings.
+func (r *registers) Server() revisions.Server { return revisions.Server{Settings: &r.settings} }
+
+// judge reads the agent's settings. It finds no risk: -dev is the user's own choice, and a slow failover only costs terms.
 func (r *registers) judge(ctx context.Context) (v recheck.Verdict, err error) {
 	agent, err := r.readAgent(ctx)
 	election, _ := time.ParseDuration(agent.DebugConfig.ConsulRaftElectionTimeout) // 0 if the field is missing
