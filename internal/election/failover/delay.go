@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -10,7 +11,17 @@ import (
 const (
 	CauseFailover = "failover"
 	CauseLoss     = "loss"
+	CauseEmpty = "empty" // a new store on a server that can come back empty
+	CauseLease = "lease" // etcd has ended a lease early
 )
+
+// events completes the phrase "the store" for each cause.
+var events = map[string]string{
+	CauseFailover: "has failed over, restarted or been restored,",
+	CauseLoss: "has lost data",
+	CauseEmpty: "is new or was emptied,",
+	CauseLease: "has ended a lease early",
+}
 
 // Delay describes a wait after a failover or data loss, for logs, status output and JSON.
 type Delay struct {
@@ -28,7 +39,7 @@ func (e *Error) delay() *Delay {
 	if e == nil {
 		return nil
 	}
-	d := &Delay{Cause: CauseFailover, Until: time.Now().Add(e.Left).UTC().Round(time.Second)}
+	d := &Delay{Cause: cmp.Or(e.Cause, CauseFailover), Until: time.Now().Add(e.Left).UTC().Round(time.Second)}
 	if e.Loss {
 		d.Cause = CauseLoss
 	}
@@ -40,11 +51,7 @@ func (d *Delay) Left() time.Duration { return max(time.Until(d.Until), 0) }
 
 // Text returns a sentence that explains the delay. It begins with subject, such as "the job waits".
 func (d *Delay) Text(subject string) string {
-	event := "failed over"
-	if d.Cause == CauseLoss {
-		event = "lost data"
-	}
-	return fmt.Sprintf("%s until about %s, because the store has %s and may have forgotten a leader", subject, d.End(), event)
+	return fmt.Sprintf("%s until about %s, because the store %s and may have forgotten a leader", subject, d.End(), events[d.Cause])
 }
 
 // End formats the estimated end of the wait, such as "12:00:30 UTC (in 25s)".

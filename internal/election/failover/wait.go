@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -28,6 +29,7 @@ type Wait struct {
 // Error is returned for a request that is refused during a wait. Unless Loss is set, the request had no effect.
 type Error struct {
 	Loss   bool          // the store has definitely lost commits, not just possibly
+	Cause string // CauseEmpty or CauseLease; empty after a failover or a loss
 	Timer  store.LeaseID // see Wait.Timer
 	Length time.Duration // total length of the wait for this request
 	Left   time.Duration // estimated time remaining; 0 if the wait should be over
@@ -35,8 +37,8 @@ type Error struct {
 
 func (e *Error) Error() string {
 	if !e.Loss {
-		return fmt.Sprintf("%v: it has failed over, and the new primary may be missing commits; writes and elections without a known leader resume %v after this was noticed",
-			store.ErrUnavailable, e.Length)
+		return fmt.Sprintf("%v: it %s and may have forgotten a leader; writes and elections without a known leader resume %v after this was noticed",
+			store.ErrUnavailable, events[cmp.Or(e.Cause, CauseFailover)], e.Length)
 	}
 	when := "when every earlier leader has stopped"
 	if e.Length > 0 {

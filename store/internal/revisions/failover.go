@@ -48,7 +48,7 @@ func (k known) timer() store.LeaseID {
 // tryTimer is a best-effort startTimer for reads. It lets heartbeats start the wait after a failover, so that the wait has ended before the
 // next hand-over. It reports whether the timer may just have started.
 func (s *Store) tryTimer(ctx context.Context, k known) bool {
-	if s.readOnly || !k.needsTimer() || k.TTL == 0 && k.jump.To == 0 { // the first lease of a new store decides the length of its wait
+	if s.readOnly || !k.needsTimer() || k.TTL == 0 && k.neverFailedOver() { // the first lease of a new store decides the length of its wait
 		return false
 	}
 	ctx, cancel := sideWrite(ctx)

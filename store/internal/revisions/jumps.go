@@ -72,6 +72,9 @@ func (k known) putJumps(timer store.LeaseID) store.Op {
 	return store.Put(jumpsKey, value, store.NoLease)
 }
 
+// neverFailedOver reports whether the store has recorded no jump. A wait under FailoverKey is then that of a new store; see Server.Volatile.
+func (k known) neverFailedOver() bool { return k.jump.To == 0 }
+
 // skipped reports whether rev, which includes the revision offset, belongs to a commit that was lost in a failover.
 func (k known) skipped(rev store.Revision) bool {
 	within := func(j jump) bool { return j.From < rev-k.Base && rev-k.Base <= j.To }

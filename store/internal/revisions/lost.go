@@ -26,7 +26,7 @@ func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time) {
 	if micros, err := strconv.ParseInt(string(lost.Value), 10, 64); err == nil {
 		at = time.UnixMicro(micros)
 	}
-	if k.jump.To == 0 || lost.Modified == k.jump.To+1 { // the store has never failed over, or the driver has dated the last failover
+	if dated := lost.Modified == k.jump.To+1; dated || k.neverFailedOver() {
 		return at
 	}
 	if k.needsTimer() { // the old primary may still be acknowledging commits

@@ -150,7 +150,11 @@ func (s *Store) refusal(k known, w wait, ttl time.Duration) *failover.Error {
 	if p, _ := k.progress(w); w.timed && !p.Began.IsZero() {
 		since = max(since, time.Since(p.Began))
 	}
-	return &failover.Error{Loss: w.loss, Timer: k.timer(), Length: min(ttl, w.length), Left: max(min(withDrift(ttl), w.length)-since, 0)}
+	e := &failover.Error{Loss: w.loss, Timer: k.timer(), Length: min(ttl, w.length), Left: max(min(withDrift(ttl), w.length)-since, 0)}
+	if !w.loss && k.neverFailedOver() {
+		e.Cause = failover.CauseEmpty
+	}
+	return e
 }
 
 // report tells the caller of List about any active waits, through ctx; see failover.Report.

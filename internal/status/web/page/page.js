@@ -372,11 +372,12 @@ function showDrains({drains = []}) {
 
 // showWaits lists the names that wait after a failover or a loss of data. The first wait is that of the whole store.
 function showWaits({waits = []}) {
+  const event = {loss: "has lost data", empty: "is new or was emptied"};
   const until = (w) => ["until about ", clock(w.until), ago(w.until, " (in ", ")", true), "."];
   $("waits").replaceChildren(...waits.map((w) => w.names
     ? node("p", "", "No new leader, run or move of a shard for ", ...w.names.flatMap((name, i) => [i && ", ", named(name, "member")]),
       w.more && ` and ${w.more} more`, " ", ...until(w))
-    : node("p", "", node("strong", "bad", `The store has ${w.cause === "loss" ? "lost data" : "failed over"}. `),
+    : node("p", "", node("strong", "bad", `The store ${event[w.cause] ?? "has failed over, restarted or been restored"}. `),
       "It may have forgotten a leader, so elections without one wait for their own TTL, at most ", ...until(w))));
   $("waits").hidden = !waits.length;
 }
