@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"github.com/tenure-go/tenure/internal/election/warn"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -14,7 +15,7 @@ func EventsOfIdleMember(st store.Store, opts Options) (events *Trace, flush func
 	events = MultiTrace(m.opts.Trace)
 	events.Trouble = func(election, request string, err error) {
 		if request == warn.RequestKeepOrder {
-			m.orderLost(warn.PauseOrder("election", election))
+			m.orderRestored(keyspace.PauseKey(election))
 		} else {
 			m.trouble(election, request, err)
 		}

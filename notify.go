@@ -87,6 +87,14 @@ func (m *Member) leaseNotEnded(err error) {
 	m.trouble("", warn.RequestEndDeadLease, err)
 }
 
+// orderRestored reports that the store's handle has written back a pause or a drain that the store had lost.
+func (m *Member) orderRestored(key string) {
+	m.notify(func() {
+		election, warning := warn.RestoredOrder(m.opts.Logger, m.opts.ID, key)
+		m.trouble(election, warn.RequestKeepOrder, warning)
+	})
+}
+
 // roundDone reports the result of a heartbeat.
 func (m *Member) roundDone(info RoundInfo) {
 	if info.Err == nil {

@@ -132,8 +132,7 @@ func (v *View) wait(ctx context.Context, after Token) (Leader, error) {
 // Pause prevents any member from being elected until Unpause. A current leader keeps leading, but when its term ends, nobody succeeds it.
 // Errors: [ErrInvalid], and errors from the store or ctx.
 //
-// If the store does not confirm the write, the error says that the pause may still take effect. The delayed write can then pause the
-// election even after a later Unpause. Use Status to see whether the election is paused.
+// If the store does not confirm the write, the error says that the pause may still take effect. It cannot do so after a later Unpause.
 func (v *View) Pause(ctx context.Context, reason Reason) error {
 	return v.operate(ctx, "pause", func(ctx context.Context) error {
 		return writeOrder(ctx, v.st, keyspace.PauseKey(v.election), reason)

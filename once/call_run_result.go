@@ -149,7 +149,7 @@ func (t *turn) retryResult(ctx context.Context) (*store.Entry, error) {
 		return nil, whyRefused(seated)
 	case js.pause == nil:
 		return t.commitResult(ctx, js.entry, store.Absent(pauseKey))
-	case warn.IsOperatorOrder(js.pause):
+	case keyspace.IsOperatorOrder(js.pause):
 		return t.commitResult(ctx, js.entry, store.ModifiedAt(pauseKey, js.pause.Modified))
 	case seated:
 		return t.commitResult(ctx, js.entry, t.ownSeat())

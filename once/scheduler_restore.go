@@ -4,26 +4,20 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
-	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
 
-// If the store loses all its data, a paused job would resume, and a job that already ran could run again. To detect that, the header key
-// holds a random epoch, and each scheduler remembers every job's pause and last finished run. When a scheduler sees a different epoch, it
-// writes both back, and begins no run in a term that started before it did so. The header lists the restored jobs, so only the first
-// scheduler restores each one. A backup has the same epoch, so a pause set after the backup was taken is not restored.
-//
-// Drains are never restored. A scheduler or a waiting call warns once about each pause or drain that stays lost, through Warn and through
-// its member's Logger and Trace. A call that begins after the loss cannot know about them.
+// If the store loses all its data, a job that already ran could run again. To detect that, the header key holds a random epoch, and each
+// scheduler remembers every job's last finished run. When a scheduler sees a different epoch, it writes the run back, and begins no run in a
+// term that started before it did so. The header lists the restored jobs, so only the first scheduler restores each one. Pauses and drains
+// are restored by the store's handle.
 
 // header is the value stored under headerKey, shared by all jobs. Epoch is a random ID. The key is never deleted, so a different epoch
 // means that the store lost its data.
@@ -153,7 +147,7 @@ type restorePoint struct {
 }
 
 // mayBegin reports whether a run may begin in a term. The term must have started after the jobs were restored, because an earlier term
-// might exist only because the store had lost a pause.
+// may not have seen the restored record.
 func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
 	s := r.restored.Load()
 	if headerOf(js.header).Epoch != s.epoch {
@@ -163,7 +157,7 @@ func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
 	return term > s.revision
 }
 
-// watchOrders triggers a reconciliation whenever a pause, or this host's drain, begins or ends. That keeps the replica's memory of them
+// watchOrders triggers a reconciliation whenever a pause, or this host's drain, begins or ends. That keeps the handle's memory of them
 // current, in case the store loses them.
 func (r *replica) watchOrders(ctx context.Context) {
 	drain := keyspace.DrainKey(r.opts.Host)
@@ -180,50 +174,22 @@ func (r *replica) watchOrders(ctx context.Context) {
 	}
 }
 
-// restorations returns the changes that restore the pauses and last runs after the store has lost its data. Only the first replica restores
-// a job, so that a slower replica cannot undo what an operator has done since, such as an unpause.
+// restorations returns the changes that restore the last runs after the store has lost its data. Only the first replica restores
+// a job, so that a slower replica cannot undo what an operator has done since, such as deleting the job.
 func (g *reconciler) restorations(ctx context.Context, now header, epoch string, tasks map[string]Task) (changes []change, err error) {
-	l, err := listWithin(ctx, g.st, store.Prefix(keyspace.DataPrefix+keyspace.JobRuns, keyspace.DataPrefix+keyspace.JobNotes, keyspace.PausePrefix))
+	l, err := listWithin(ctx, g.st, store.Prefix(keyspace.DataPrefix+keyspace.JobRuns, keyspace.DataPrefix+keyspace.JobNotes))
 	if err != nil {
 		return nil, err
 	}
 	for _, job := range slices.Sorted(maps.Keys(tasks)) {
-		c := change{job: job, restores: true, loss: "the store lost its data, and the job's pause and last run could not be restored"}
-		restore := func(e store.Entry) {
-			if l.Entry(e.Key) == nil {
-				c.conds, c.ops = append(c.conds, store.Absent(e.Key)), append(c.ops, store.Put(e.Key, e.Value, store.NoLease))
-			}
-		}
-		if pause := g.before.Entry(keyspace.PauseKey(job)); warn.IsOperatorOrder(pause) {
-			restore(*pause)
-		}
 		if now.hasRestored(job) {
-			if c.ops != nil && g.firstWarning(job, "unpaused "+epoch) {
-				memberapi.MemberOf(g.member).OrderLost(warn.PauseOrder("job", job))
-			}
 			continue
 		}
-		if c.ops != nil {
-			g.warnOnce(job, "paused "+epoch, errors.New("the store lost its data, so this host is restoring the job's pause; "+
-				"a host that has started since the loss may have run the job"))
-		}
-		if run, ok := g.memory.lastRun(job, epoch); ok {
-			restore(run)
+		c := change{job: job, restores: true, loss: "the store lost its data, and the job's last run could not be restored"}
+		if run, ok := g.memory.lastRun(job, epoch); ok && l.Entry(run.Key) == nil {
+			c.conds, c.ops = []store.Cond{store.Absent(run.Key)}, []store.Op{store.Put(run.Key, run.Value, store.NoLease)}
 		}
 		changes = append(changes, c)
 	}
 	return changes, nil
-}
-
-// registerOrders tells the member which pauses and drains apply to this replica in a session, so that it can warn if the store loses them.
-// epoch is the header's current epoch.
-func (g *reconciler) registerOrders(lease store.LeaseID, l *store.Listing, epoch string, tasks map[string]Task) {
-	emptied := func(header *store.Entry) bool { return epoch != "" && headerOf(header).Epoch != epoch }
-	orders := []warn.Order{warn.DrainOrder("host", g.opts.Host)}
-	for job := range tasks {
-		pause := warn.PauseOrder("job", job)
-		pause.RestoredKey, pause.Restored = headerKey, emptied // after a total data loss, reconciler.restorations handles pauses
-		orders = append(orders, pause)
-	}
-	memberapi.MemberOf(g.member).Obey(lease, ordersIn(l, orders))
 }

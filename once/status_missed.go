@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -85,7 +84,7 @@ func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, er
 		return c.report(j, slices.DeleteFunc(c.sent, p.Reported.Before)), nil
 	}
 	s, unreadable := p.schedule()
-	if moved := k.paused && !warn.IsOperatorOrder(k.pause); unreadable != nil || moved || p.Format == 0 {
+	if moved := k.paused && !keyspace.IsOperatorOrder(k.pause); unreadable != nil || moved || p.Format == 0 {
 		return Missed{}, nil //nolint:nilerr // Job.Err reports it
 	}
 	reports, mark := c.reports, c.mark(p, now)

@@ -25,7 +25,6 @@ import (
 type mirror struct {
 	r                     *runner
 	forHolder, forPlanner signal
-	pause                 *pauseMemory
 
 	mu         sync.Mutex
 	state      *state
@@ -64,7 +63,6 @@ func newMirror(r *runner) *mirror {
 	return &mirror{
 		r: r, forHolder: make(signal, 1), forPlanner: make(signal, 1),
 		state: newState(r.group), arrived: map[arrival]time.Time{},
-		pause: &pauseMemory{runner: r, key: keyspace.PauseKey(r.group), changed: make(signal, 1)},
 	}
 }
 
@@ -239,24 +237,12 @@ func (m *mirror) check(ctx context.Context, q store.Query, agrees func(*state, *
 }
 
 // audit detects a stalled watch by comparing the plan's revision with the store once per heartbeat. That is enough because every commit
-// that assigns a shard, sets a quota or changes the spec writes the plan. It also restores a pause or spec that the store has lost.
+// that assigns a shard, sets a quota or changes the spec writes the plan. It also restores a spec that the store has lost.
 func (m *mirror) audit(ctx context.Context) {
 	key := storeKey(planKey(m.r.group))
-	pause := m.pause
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() { pause.follow(ctx) })
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-pause.changed:
-		case <-time.After(m.r.heartbeat()):
-		}
-		l, err := m.check(ctx, store.Keys(key, pause.key), func(s *state, l *store.Listing) bool { return revisionOf(l.Entry(key)) == s.planRev })
-		if err == nil {
-			pause.keep(ctx, l)
-		}
+	q := store.Keys(key, keyspace.PauseKey(m.r.group)) // the store's handle can restore a lost pause only if it has seen it
+	for retry.Sleep(ctx, m.r.heartbeat()) {
+		_, _ = m.check(ctx, q, func(s *state, l *store.Listing) bool { return revisionOf(l.Entry(key)) == s.planRev }) // it reports errors
 		if err := m.repair(ctx); err != nil && ctx.Err() == nil {
 			m.r.Trouble(m.r.group, "repair group", err)
 		}

@@ -97,6 +97,16 @@ func (c *crew) deposeLeader(election string) {
 	c.is(v.Depose(c.Context(), leader.Token, tenure.Reason{}), nil)
 }
 
+// loseGroup deletes the group's keys.
+func (c *crew) loseGroup() {
+	var lose store.Tx
+	for _, e := range c.keys(crewKeys) {
+		lose.Then = append(lose.Then, store.Delete(e.Key))
+	}
+	_, err := c.st.Commit(c.Context(), lose)
+	c.is(err, nil)
+}
+
 func TestAnOperationThatAPauseOvertakesStopsNoShard(t *testing.T) {
 	for _, op := range []operation{depose, transfer("0", "b"), resize(2)} {
 		inMemory(t, 1, func(c *crew) {

@@ -39,6 +39,11 @@ func TestTheCommitsOfAHandleDoNotCompete(t *testing.T) {
 			_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put(fmt.Sprint(key), nil, store.NoLease)}})
 			return err
 		}
+		registers.swaps.Store(1) // the write that founds the store must not hang
+		if _, err := st.List(t.Context(), store.Keys("a")); err != nil {
+			t.Fatal(err)
+		}
+		registers.swaps.Store(0)
 		hanging.Go(func() { _ = put(-1) })
 		synctest.Wait()
 		for key := range 50 {

@@ -106,7 +106,7 @@ var shellTold = map[string]string{
 // Handle records a log message.
 func (m *shellMember) Handle(_ context.Context, r slog.Record) error {
 	switch r.Message {
-	case "working without the store", "the outage is over", "the store may have lost an order",
+	case "working without the store", "the outage is over", "the store had lost an order",
 		"the store is unavailable", "the store keeps refusing requests", "the store is available again", "the store accepts requests again",
 		"joined again", "leads again", "the member id is free; joined", "the term was renewed in time", "the late work has returned",
 		"new work waits, because the store may have forgotten a leader", "the wait is over", "recovered from a panic",

@@ -42,7 +42,7 @@ func afterLongTTL(situation func(*cell) string) func(*cell) string {
 
 // job returns the records of a kind that has a job.
 func (c *cell) job() (j once.Job, isJob bool) {
-	if isJob = c.kind.paused == "job"; isJob {
+	if isJob = c.kind.hasJob; isJob {
 		c.operate(func(st store.Store) (err error) {
 			j, err = once.ReadJob(c.Context(), st, election)
 			return err

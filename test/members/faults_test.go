@@ -191,7 +191,7 @@ func workHangs(c *cell) string {
 func lostReplies(c *cell) string {
 	h := c.startWork()
 	c.inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 3, Name: "lost"})
-	_, name := drain.subject(h)
+	name := drain.subject(h)
 	c.operate(func(st store.Store) error { return tenure.Drain(c.Context(), st, name, tenure.Reason{}) })
 	if !c.replaced(h, period+ttl) {
 		return "no hand-over"

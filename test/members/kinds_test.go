@@ -17,22 +17,19 @@ import (
 type kind struct {
 	name string
 	// run is the program of a host. It returns when ctx ends, or when the member has ended by itself.
-	run func(ctx context.Context, h *host) error
-	// paused and drained are the words of a warning for the subjects of the two orders.
-	paused, drained string
+	run    func(ctx context.Context, h *host) error
+	hasJob bool
 	// drainPrefix comes before the host's name in a drain.
 	drainPrefix string
-	// warnsOf has the orders whose loss also goes to the Warn function of the kind's options.
-	warnsOf []order
 }
 
 var kinds = []kind{
-	{name: "Lead", run: runLead, paused: "election", drained: "member"},
-	{name: "service", run: runService, paused: "election", drained: "member"},
-	{name: "shard", run: runShard, paused: "group", drained: "member", warnsOf: []order{pause}},
-	{name: "scheduler", run: runScheduler, paused: "job", drained: "host", warnsOf: []order{pause, drain}},
-	{name: "once.Do", run: runDo, paused: "job", drained: "host", warnsOf: []order{pause, drain}},
-	{name: "cluster", run: runNode, paused: "election", drained: "member", drainPrefix: election + "/"},
+	{name: "Lead", run: runLead},
+	{name: "service", run: runService},
+	{name: "shard", run: runShard},
+	{name: "scheduler", run: runScheduler, hasJob: true},
+	{name: "once.Do", run: runDo, hasJob: true},
+	{name: "cluster", run: runNode, drainPrefix: election + "/"},
 }
 
 func runLead(ctx context.Context, h *host) error {

@@ -21,17 +21,17 @@ const (
 	drain order = "drain"
 )
 
-// subject returns the noun and the name to which the order of a host applies.
-func (o order) subject(h *host) (noun, name string) {
+// subject returns the name to which the order of a host applies.
+func (o order) subject(h *host) string {
 	if o == pause {
-		return h.c.kind.paused, election
+		return election
 	}
-	return h.c.kind.drained, h.c.kind.drainPrefix + h.name
+	return h.c.kind.drainPrefix + h.name
 }
 
 func (o order) give(c *cell) {
 	for _, h := range c.hosts {
-		_, name := o.subject(h)
+		name := o.subject(h)
 		c.operate(func(st store.Store) error {
 			if o == pause {
 				return tenure.NewView(st, name).Pause(c.Context(), tenure.Reason{})
@@ -43,7 +43,7 @@ func (o order) give(c *cell) {
 
 func (o order) lift(c *cell) {
 	for _, h := range c.hosts {
-		_, name := o.subject(h)
+		name := o.subject(h)
 		c.operate(func(st store.Store) error {
 			if o == pause {
 				return tenure.NewView(st, name).Unpause(c.Context())
@@ -129,34 +129,29 @@ func (o order) after(c *cell, older []byte, events []event) string {
 		}
 	}
 	switch {
-	case works && warned == len(c.hosts):
-		return "warns"
 	case works && warned == 0:
 		return "works"
 	case warned == 0:
 		return "holds"
+	case !works:
+		return "restores"
 	}
 	return fmt.Sprintf("works: %v, hosts that warn: %d", works, warned)
 }
 
-// warned reports whether a host has warned of a lost order, and checks the warning.
+// warned reports whether a host says that it has restored an order, and checks the warnings.
 func (o order) warned(h *host) bool {
-	logged := h.said("the store may have lost an order")
+	logged := h.said("the store had lost an order")
 	h.c.mu.Lock()
 	traced := slices.Clone(h.lost)
 	h.c.mu.Unlock()
-	if logged > 1 || logged != len(traced) {
-		h.c.Errorf("%s has %d warnings in its log and %d in its trace; want one in each, or none", h.name, logged, len(traced))
+	if logged != len(slices.Compact(slices.Sorted(slices.Values(traced)))) {
+		h.c.Errorf("%s has %d warnings in its log, and these in its trace: %q; want one in each for an order", h.name, logged, traced)
 	}
-	noun, name := o.subject(h)
-	begin, end := fmt.Sprintf("the %s of %s %q is gone", o, noun, name), fmt.Sprintf("tenure %s %s", o, name)
 	for _, text := range traced {
-		if !strings.HasPrefix(text, begin) || !strings.HasSuffix(text, end) {
-			h.c.Errorf("%s warns: %s; want: %s ... %s", h.name, text, begin, end)
+		if !strings.Contains(text, fmt.Sprintf("the %s of", o)) || !strings.Contains(text, fmt.Sprintf("run: tenure un%s ", o)) {
+			h.c.Errorf("%s warns: %s; want the order, and the command that ends it", h.name, text)
 		}
-	}
-	if told := h.said(begin); slices.Contains(h.c.kind.warnsOf, o) && told != logged { // the log escapes the quotation marks
-		h.c.Errorf("%s has %d warnings in its log and %d in its Warn function", h.name, logged, told)
 	}
 	return logged > 0
 }

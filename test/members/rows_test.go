@@ -5,24 +5,24 @@ import "time"
 // rows has the situations. These results are usual:
 //
 //	holds     no work begins, and no host warns of a lost order
-//	warns     work begins, and each host warns once of the lost order, in its log and its trace
+//	restores  no work begins, and a host reports in its log and its trace that it has restored the order
 //	works     work begins; no program has ended, or no host warns of a lost order
 //	idle      a program runs, and no work begins
 //	an error  the programs that were struck have ended with it, or with nil; any other one works
 var rows = []row{
 	{name: "pause, intact", run: ordered(pause, intact), want: "holds"},
 	{name: "pause, in the backup", run: ordered(pause, inBackup), want: "holds"},
-	{name: "pause, emptied", run: ordered(pause, emptied), want: "warns", except: []exception{writesPause}},
-	{name: "pause first, emptied", run: orderedFirst(pause, emptied), want: "warns", except: []exception{writesPause}},
-	{name: "pause, away, emptied", run: ordered(pause, intact, emptied), want: "warns", except: []exception{writesPause}},
-	{name: "pause, restored", run: ordered(pause, restored), want: "warns"},
+	{name: "pause, emptied", run: ordered(pause, emptied), want: "restores"},
+	{name: "pause first, emptied", run: orderedFirst(pause, emptied), want: "restores"},
+	{name: "pause, away, emptied", run: ordered(pause, intact, emptied), want: "restores"},
+	{name: "pause, restored", run: ordered(pause, restored), want: "restores"},
 	{name: "pause, lifted", run: ordered(pause, lifted), want: "works"},
 	{name: "pause, lifted, emptied", run: ordered(pause, lifted, emptied), want: "works"},
 	{name: "drain, intact", run: ordered(drain, intact), want: "holds"},
 	{name: "drain, in the backup", run: ordered(drain, inBackup), want: "holds"},
-	{name: "drain, emptied", run: ordered(drain, emptied), want: "warns"},
-	{name: "drain first, emptied", run: orderedFirst(drain, emptied), want: "warns"},
-	{name: "drain, restored", run: ordered(drain, restored), want: "warns"},
+	{name: "drain, emptied", run: ordered(drain, emptied), want: "restores"},
+	{name: "drain first, emptied", run: orderedFirst(drain, emptied), want: "restores"},
+	{name: "drain, restored", run: ordered(drain, restored), want: "restores"},
 	{name: "drain, lifted", run: ordered(drain, lifted), want: "works"},
 	{name: "drain, lifted, compacted", run: ordered(drain, liftedAndCompacted), want: "works"},
 	{name: "drain, lifted, emptied", run: ordered(drain, lifted, emptied), want: "works"},
@@ -53,7 +53,7 @@ var rows = []row{
 	}},
 	{name: "store full later", run: fullLater, want: "works"},
 	{name: "wrapper, worker cut off", run: wrapped(cutOff), want: "works"},
-	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "warns"},
+	{name: "wrapper, drain, restored", run: wrapped(ordered(drain, restored)), want: "restores"},
 
 	{name: "writes take 4 s", run: always(slowWrites), want: "works", except: []exception{
 		{"cluster", "ErrUnavailable", "A session begins only if two writes fit into its trust, and the default NodeTTL is 8 s."},
@@ -81,8 +81,8 @@ var rows = []row{
 	{name: "emptied, long wait", run: emptiedWithLongWait, want: "works"},
 	{name: "past TTL, failover", run: afterLongTTL(waitsItsOwnTTL(failOver)), want: "works"},
 	{name: "past TTL, emptied", run: afterLongTTL(waitsItsOwnTTL(empty)), want: "works"},
-	{name: "past TTL, pause, emptied", run: afterLongTTL(ordered(pause, emptied)), want: "warns", except: []exception{writesPause}},
-	{name: "past TTL, drain, emptied", run: afterLongTTL(ordered(drain, emptied)), want: "warns"},
+	{name: "past TTL, pause, emptied", run: afterLongTTL(ordered(pause, emptied)), want: "restores"},
+	{name: "past TTL, drain, emptied", run: afterLongTTL(ordered(drain, emptied)), want: "restores"},
 
 	{name: "context ends", run: contextEnds, want: "Canceled", except: []exception{
 		{"service scheduler cluster", "nil", "It runs for the life of the program, so a stop is no error."},
@@ -120,8 +120,7 @@ var rows = []row{
 const noRefusalLimit = "A node has no RefusalLimit: Start returns the store's error, and a running node tries for ever."
 
 var (
-	shortLease  = exception{"Lead service shard cluster", "loses its term", "Its default TTL is short, because all work waits while a failed host has the seat."}
-	readsFirst  = exception{"once.Do", "ErrDenied", "A call reads the store before it has a member, and ends if its first read is refused."}
-	callsAgain  = exception{"shard scheduler cluster", "works", "The member has other shards, jobs or roles. It reports the failure, and calls the work again."}
-	writesPause = exception{"shard scheduler", "holds", "It has a lasting key that tells an emptied store from a lifted pause, so it writes the pause again."}
+	shortLease = exception{"Lead service shard cluster", "loses its term", "Its default TTL is short, because all work waits while a failed host has the seat."}
+	readsFirst = exception{"once.Do", "ErrDenied", "A call reads the store before it has a member, and ends if its first read is refused."}
+	callsAgain = exception{"shard scheduler cluster", "works", "The member has other shards, jobs or roles. It reports the failure, and calls the work again."}
 )

@@ -9,6 +9,7 @@ import (
 type (
 	observerKey   struct{}
 	unaffectedKey struct{}
+	restoreKey    struct{}
 )
 
 // Observe returns a context that makes Store.List call the given function if the store is refusing commits after a failover or data loss.
@@ -22,6 +23,18 @@ func Report(ctx context.Context, w Wait) {
 	if seen, ok := ctx.Value(observerKey{}).(func(Wait)); ok {
 		seen(w)
 	}
+}
+
+// OnRestore returns a context that makes Store.List call the given function with the key of each pause or drain that the handle has written
+// back after a loss. Only one caller learns of each. The function must not block.
+func OnRestore(ctx context.Context, restored func(key string)) context.Context {
+	return context.WithValue(ctx, restoreKey{}, restored)
+}
+
+// RestoreObserver returns the function that was given to [OnRestore], or nil.
+func RestoreObserver(ctx context.Context) func(key string) {
+	restored, _ := ctx.Value(restoreKey{}).(func(string))
+	return restored
 }
 
 // Unaffected returns a context whose commits are exempt from the failover wait that timer identifies. The caller must first have seen the

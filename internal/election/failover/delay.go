@@ -11,16 +11,16 @@ import (
 const (
 	CauseFailover = "failover"
 	CauseLoss     = "loss"
-	CauseEmpty = "empty" // a new store on a server that can come back empty
-	CauseLease = "lease" // etcd has ended a lease early
+	CauseEmpty    = "empty" // a new store on a server that can come back empty
+	CauseLease    = "lease" // etcd has ended a lease early
 )
 
 // events completes the phrase "the store" for each cause.
 var events = map[string]string{
 	CauseFailover: "has failed over, restarted or been restored,",
-	CauseLoss: "has lost data",
-	CauseEmpty: "is new or was emptied,",
-	CauseLease: "has ended a lease early",
+	CauseLoss:     "has lost data",
+	CauseEmpty:    "is new or was emptied,",
+	CauseLease:    "has ended a lease early",
 }
 
 // Delay describes a wait after a failover or data loss, for logs, status output and JSON.

@@ -29,7 +29,7 @@ type Wait struct {
 // Error is returned for a request that is refused during a wait. Unless Loss is set, the request had no effect.
 type Error struct {
 	Loss   bool          // the store has definitely lost commits, not just possibly
-	Cause string // CauseEmpty or CauseLease; empty after a failover or a loss
+	Cause  string        // CauseEmpty or CauseLease; empty after a failover or a loss
 	Timer  store.LeaseID // see Wait.Timer
 	Length time.Duration // total length of the wait for this request
 	Left   time.Duration // estimated time remaining; 0 if the wait should be over

@@ -11,6 +11,7 @@
 //	context key              set by                    read by                   if it is dropped
 //	failover.observerKey     a session; status         the handle, in List       no wait is shown, and no leader clears its election
 //	failover.unaffectedKey   a session; a shard        the handle, in Commit     the commit waits for a whole TTL after a failover
+//	failover.restoreKey      a session; once           the handle, in List       a restored pause or drain is not logged
 //	failover.safetyKey       once; "verify"            the handle, in List       a run that the store has lost is repeated
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate

@@ -8,7 +8,8 @@
 //	removes or replaces an order  unchanged                applied
 //	removes or replaces an order  rewritten or deleted     none
 //	creates an order              present                  none
-//	creates an order              absent or deleted again  applied, because a removed order leaves no tombstone
+//	creates a pause or a drain    lifted since             none, because lifting it has changed keyspace.LiftedKey
+//	creates an order              absent otherwise         applied
 //
 // Invariants:
 //
@@ -20,8 +21,11 @@ package orders
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/errclass"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -31,6 +35,9 @@ import (
 // Update could skip the read and get the keys from a failed commit. It reads first so that, if the store is unreachable, the order fails
 // before anything is written and its outcome is certain.
 func Update(ctx context.Context, st store.Store, timeout time.Duration, keys []string, decide func(store.Listing) ([]store.Op, error)) error {
+	if slices.ContainsFunc(keys, isPauseOrDrain) {
+		keys = append(slices.Clip(keys), keyspace.LiftedKey)
+	}
 	for {
 		reading, cancel := context.WithTimeout(ctx, timeout)
 		l, err := st.List(reading, store.Keys(keys...))
@@ -42,17 +49,40 @@ func Update(ctx context.Context, st store.Store, timeout time.Duration, keys []s
 		if err != nil || len(ops) == 0 {
 			return err
 		}
-		tx := store.Tx{Then: ops}
+		tx := store.Tx{Then: withTombstones(ops, l)}
 		for _, key := range keys {
 			tx.If = append(tx.If, Unchanged(key, l.Entry(key)))
 		}
 		res, err := Commit(ctx, st, timeout, tx)
+		if len(tx.Then) > len(ops) && (errors.Is(err, store.ErrTooLarge) || errclass.Of(err).NeedsPerson) { // a full server accepts only deletions
+			res, err = Commit(ctx, st, timeout, store.Tx{If: tx.If, Then: ops})
+		}
 		switch {
 		case errors.Is(err, store.ErrConflict):
 		case err != nil || res.Committed:
 			return err
 		}
 	}
+}
+
+func isPauseOrDrain(key string) bool {
+	_, _, ok := keyspace.CutOrder(key)
+	return ok
+}
+
+// withTombstones adds a tombstone to ops for each pause or drain that they delete. l is the listing on which they are conditional.
+func withTombstones(ops []store.Op, l store.Listing) []store.Op {
+	lifted, lifts := keyspace.DecodeLifted(l.Entry(keyspace.LiftedKey)), false
+	for _, op := range ops {
+		if op.Delete && isPauseOrDrain(op.Key) {
+			lifted.Add(op.Key, l.Revision)
+			lifts = true
+		}
+	}
+	if !lifts {
+		return ops
+	}
+	return append(slices.Clip(ops), store.Put(keyspace.LiftedKey, keyspace.Encode(lifted), store.NoLease))
 }
 
 // Write is like Update, for a single key. The callback receives nil if the key is absent.

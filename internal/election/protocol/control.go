@@ -15,14 +15,6 @@ import (
 // failed condition. Every transaction that gives a member a seat is conditional on there being no pause or drain, so these also bind
 // members that have not seen them yet.
 
-// Orders returns the sorted names of the elections that the session knows to be paused, and whether the member is drained. It omits
-// elections that have moved to another store. It may be called after the session has ended.
-func (s *Session) Orders() (paused []string, drained bool) {
-	paused = slices.DeleteFunc(s.closedElections(), s.moved)
-	slices.Sort(paused)
-	return paused, s.drain != nil
-}
-
 // desiredState returns the state that our candidate key must have while we are not the leader.
 func (s *Session) desiredState(now Instant, e *election) keyspace.CandidateState {
 	switch {

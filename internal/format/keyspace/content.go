@@ -13,9 +13,9 @@ type Content int
 const (
 	ContentOther Content = iota
 	ContentSeat
-	ContentOrder // an operator's order, such as a pause, or the record left by a deposed leader
-	ContentMoveNote
-	ContentFailure // a shard's failure record
+	ContentOrder    // an operator's order, such as a pause, or the record left by a deposed leader
+	ContentMoveNote // a note of package move, or the tombstones of orders; a full store must accept both
+	ContentFailure  // a shard's failure record
 	ContentHistory
 	// The remaining values are for the keys of a job.
 	ContentRun
@@ -87,7 +87,7 @@ func ContentOf(key string, lease store.LeaseID) (Content, Owner) {
 	case lease != store.NoLease:
 	case strings.HasSuffix(folder, HistoryPrefix):
 		return ContentHistory, Owner{strings.TrimSuffix(folder, HistoryPrefix), name}
-	case strings.HasSuffix(key, StoreIDKey), strings.HasSuffix(folder, receiptsPrefix):
+	case strings.HasSuffix(key, StoreIDKey), strings.HasSuffix(key, LiftedKey), strings.HasSuffix(folder, receiptsPrefix):
 		return ContentMoveNote, Owner{}
 	}
 	return ContentOther, Owner{}

@@ -41,8 +41,9 @@ var keys = []struct {
 	{"control/members/<id>", DrainKey("a"), lasting, RoleHarmless, ContentOrder},
 	{"control/members/%host:<host>", HostDrainKey("h"), lasting, RoleHarmless, ContentOrder},
 	{"control/transfers/<election>", TransferKey("web"), leased, RoleData, ContentOrder}, // its commit requires the seat
-	{"announce/<election>", AnnounceKey("web"), leased, RoleData, ContentOther},          // its commit requires the seat
-	{"releases/<election>", ReleasesKey("web"), lasting, RoleData, ContentOther},         // its commit requires the seat
+	{"lifted/orders", LiftedKey, lasting, RoleHarmless, ContentMoveNote},
+	{"announce/<election>", AnnounceKey("web"), leased, RoleData, ContentOther},  // its commit requires the seat
+	{"releases/<election>", ReleasesKey("web"), lasting, RoleData, ContentOther}, // its commit requires the seat
 	{"history/<election>", HistoryKey("web"), lasting, RoleHarmless, ContentHistory},
 	{"history-pages/<election>%:<page>", HistoryPageKey("leaders", 7, 0), lasting, RoleHarmless, ContentOther}, // never in a small store
 	{"moves/id", StoreIDKey, lasting, RoleData, ContentMoveNote},

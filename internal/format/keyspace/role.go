@@ -66,7 +66,7 @@ func RoleOf(key string) (role Role, seat string) {
 		return RoleNames, ""
 	case MayBeData(key):
 		return RoleData, ""
-	case ofDeputy, harmless(folder):
+	case ofDeputy, harmless(folder), strings.HasSuffix(key, LiftedKey):
 		return RoleHarmless, ""
 	}
 	return RoleData, ""

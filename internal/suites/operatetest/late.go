@@ -41,3 +41,22 @@ func (s *scene) lateUnpause(ctx context.Context) error {
 	}
 	return s.view.Unpause(ctx)
 }
+
+// latePause checks that a delayed pause has no effect after an unpause, although that has found nothing to delete.
+func (s *scene) latePause(ctx context.Context) error {
+	late := &withholding{Store: s.arena.Store()}
+	if err := tenure.NewView(late, election).Pause(ctx, reason); len(late.tx.Then) == 0 {
+		return errors.Join(errors.New("the pause has sent no write"), err)
+	}
+	if err := s.view.Unpause(ctx); err != nil {
+		return err
+	}
+	res, err := late.Store.Commit(ctx, late.tx)
+	if res.Committed {
+		return errors.New("it has paused the election after the unpause")
+	}
+	if errors.Is(err, store.ErrConflict) {
+		return nil
+	}
+	return err
+}

@@ -52,7 +52,7 @@ func (s *scene) play(ctx context.Context) error {
 		do   func(context.Context) error
 	}{
 		{"transfer", s.transfer}, {"drain", s.drain}, {"pause", s.pause}, {"depose", s.depose}, {"depose a leader that hangs", s.deposeHung},
-		{"a late unpause", s.lateUnpause},
+		{"a late unpause", s.lateUnpause}, {"a late pause", s.latePause},
 	} {
 		if err := step.do(ctx); err != nil {
 			return errors.Join(fmt.Errorf("%s: %w", step.name, err), s.arena.Check(tenuretest.Expect{})) // the history may reveal the cause

@@ -66,7 +66,7 @@ func (s *Store) inDoubt() bool {
 }
 
 // audit returns extra keys to read along with q, to compare them with s.memory. After a gap in the replies, the next listings together
-// reread each remembered key once.
+// reread each remembered key once. They also reread pauses and drains; see orders.go.
 func (s *Store) audit(q store.Query) []string {
 	room := maxAudited
 	if most := s.raw.Capabilities().MaxOps; most > 0 {
@@ -85,7 +85,8 @@ func (s *Store) audit(q store.Query) []string {
 			keys = append(keys, key)
 		}
 	}
-	return keys
+	q.Keys = append(slices.Clip(q.Keys), keys...)
+	return append(keys, s.orders.stale(q, room-len(keys))...)
 }
 
 // postpone puts back the keys that Store.audit returned, so that they are reread later. It is called when their listing has failed.

@@ -27,5 +27,5 @@ func Inherit(next, previous store.Store) {
 	s.known, s.from, s.high, s.highBeforeLoss, s.forked = old.known, old.from, old.high, old.highBeforeLoss, old.forked
 	s.memory, s.fresh, s.gap, s.state = maps.Clone(old.memory), false, true, old.state
 	s.leases, s.started, s.admittedIn = old.leases, old.started, old.admittedIn
-	s.arrived, s.witness = old.arrived, old.witness
+	s.arrived, s.witness, s.orders = old.arrived, old.witness, old.orders.clone()
 }

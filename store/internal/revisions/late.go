@@ -20,6 +20,7 @@ func (s *Store) catchUp(k known, rev store.Revision) bool {
 		return false
 	}
 	s.forget()
+	s.doubtOrders()
 	s.adopt(k, rev)
 	s.high, s.forked = rev, 0
 	return true

@@ -38,7 +38,7 @@ func (s *Store) steady(ctx context.Context) (known, error) {
 func (s *Store) usable() (known, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.known, s.fresh && !s.lockedOut(s.known)
+	return s.known, s.fresh && !s.orders.doubtful && !s.lockedOut(s.known)
 }
 
 // awaitReader waits while another call reads the record, so that calls share one request. The wait is short, because the request may hang.
@@ -74,7 +74,7 @@ func (s *Store) read(ctx context.Context) error {
 func (s *Store) againIfOvertaken(read func() error) error {
 	before := s.life()
 	err := read()
-	if errors.Is(err, errFounded) {
+	if errors.Is(err, errReadAgain) {
 		err = read()
 	}
 	if !errors.Is(err, errOlder) || s.life() == before {
@@ -97,10 +97,13 @@ func (s *Store) learn(ctx context.Context, l *store.Listing, high store.Revision
 		return k, err
 	}
 	if high == 0 && s.tryFounding(ctx, k) {
-		return known{}, errFounded
+		return known{}, errReadAgain
 	}
 	if !s.cache(k, l.Revision+k.Base, high) {
 		return known{}, s.repair(ctx)
+	}
+	if err := s.restoreOrders(ctx, k); err != nil {
+		return k, err
 	}
 	return k, s.checkHold(ctx, k)
 }
@@ -124,6 +127,9 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 	if rev >= s.from { // don't replace the cached record with an older one from a late reply
 		if s.from > 0 && k.Base != s.known.Base || lost {
 			s.forget()
+			if k.lostMark != s.known.lostMark || k.hold.exists() { // Store.Raise changes neither
+				s.doubtOrders()
+			}
 		}
 		s.adopt(k, rev)
 	}
@@ -152,6 +158,7 @@ func (s *Store) noteReply(rev store.Revision) {
 	}
 	s.high, s.requestFailed = max(s.high, rev), false
 	s.leases.replies.Add(1)
+	s.orders.touch(s.known.TTL)
 }
 
 // otherLife reports whether k's random ID (Life) differs from the cached record's. Then either the record was deleted and recreated, or
@@ -186,9 +193,13 @@ func (s *Store) failed(err error) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.requestFailed, s.gap = true, s.gap || breaks(err)
+		s.orders.touch(s.known.TTL)
 	}
 	return err
 }
+
+// errReadAgain is the error for a read that the handle's own write has outdated. Callers see it only if that happens twice in a row.
+var errReadAgain = fmt.Errorf("%w: the store has changed during the request; try again", store.ErrUnavailable)
 
 // errOlder is the error for a request whose reply was older than an earlier reply, if a second
 // check finds no loss to repair.
@@ -218,6 +229,7 @@ func (s *Store) repair(ctx context.Context) error {
 			return errLate
 		}
 		if s.cache(k, l.Revision+k.Base, high) {
+			_ = s.restoreOrders(ctx, k) // this process may end after the error; if this fails, its next request tries again
 			if raised || k.hold.exists() {
 				return s.wentBack(k)
 			}

@@ -111,6 +111,7 @@ type known struct {
 	jumps          []jump
 	waited         waited
 	lostAt         time.Time         // see failover.Safety
+	lostMark       string            // the value of LostKey, which changes with each loss
 	timers         map[string][]byte // the keys under timersPrefix
 }
 
@@ -158,7 +159,7 @@ func find(entries []store.Entry) (known, error) {
 	if failedOver.Key != "" {
 		k.failover = failoverOf(failedOver, k.TTL)
 	}
-	k.lostAt = k.lastLoss(lost, lastTimer)
+	k.lostAt, k.lostMark = k.lastLoss(lost, lastTimer), string(lost.Value)
 	return k, nil
 }
 

@@ -2,7 +2,6 @@ package revisions
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -52,9 +51,6 @@ func JumpTo(before store.Revision, value []byte) store.Revision {
 	}
 	return before + FailoverJump
 }
-
-// errFounded makes a read start again, because the store has got its first offset since.
-var errFounded = errors.New("the store was founded")
 
 // needsFounding reports whether k is from a server's store that has no record yet.
 func (s *Store) needsFounding(k known) bool { return k.at == 0 && s.server != nil && !s.readOnly }

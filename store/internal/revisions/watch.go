@@ -31,6 +31,7 @@ func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) 
 					yield(store.Changes{}, store.ErrCompacted) // the consumer then lists again, which triggers Store.repair
 					return
 				}
+				s.noteOrders(k, func(m *orderMemory) { m.watched(ch.Events) })
 			case ctx.Err() == nil && errors.Is(context.Cause(watching), errMoved) && errors.Is(err, context.Canceled):
 				err = context.Cause(epoch)
 			default:

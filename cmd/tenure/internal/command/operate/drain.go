@@ -32,8 +32,8 @@ time, it lists the work and fails. The drain stays in either case.
 MEMBER or HOST need not be running. An unknown name causes a warning, or with --wait an error. The
 command asks for confirmation.
 
-If the store does not confirm the drain, it may still take effect, even after a later "tenure
-undrain". Look at "tenure status --drains" afterwards, and undrain again if necessary.`
+If the store does not confirm the drain, it may still take effect, but not after a later "tenure
+undrain".`
 
 // HostJSON holds the fields that --host adds to the output.
 type HostJSON struct {

@@ -31,8 +31,8 @@ A job begins no run, not even a manual one. A run in progress continues; to stop
 "tenure jobs NAME --stop". A run that comes due waits, and is missed if the pause lasts until its
 --wait-timeout or the next scheduled time.
 
-If the store does not confirm the pause, it may still take effect, even after a later "tenure
-unpause". Look at "tenure status NAME" afterwards, and unpause again if necessary.`,
+If the store does not confirm the pause, it may still take effect, but not after a later "tenure
+unpause".`,
 		Example: `  tenure pause web --reason "database upgrade"
   tenure pause backup --reason "disk swap"`,
 		Args: cli.OneElection,
