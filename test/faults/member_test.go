@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
 // member is a process of a cell, in a process group of its own.
@@ -35,7 +36,7 @@ func (c *cell) start(s spec) *member {
 	m, cmd := &member{spec: s, c: c}, testenv.Self(c.t, memberEnv+"="+string(text))
 	if s.Released != "" {
 		cmd.Path, cmd.Args = s.Released, []string{
-			s.Released, "run", group, "--store", s.URL, "--id", s.ID, "--ttl", s.TTL.String(),
+			s.Released, "run", group, "--store", storeenv.Strict(s.URL), "--id", s.ID, "--ttl", s.TTL.String(),
 			"--shards", strconv.Itoa(shards), "--settle", tick.String(), "--", cmd.Path,
 		}
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -242,6 +243,13 @@ type proc struct {
 func (w *world) command(args ...string) *proc {
 	p := &proc{t: w.t, cmd: testenv.Command(append([]string{cmp.Or(w.binary, self(w.t))}, args...)...)}
 	p.cmd.Env = slices.Clone(w.env)
+	if w.binary != "" { // an earlier release
+		for _, texts := range [][]string{p.cmd.Args, p.cmd.Env} {
+			for i, text := range texts {
+				texts[i] = storeenv.Strict(text)
+			}
+		}
+	}
 	p.cmd.Dir = w.dir
 	p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
 	p.cmd.WaitDelay = patience
