@@ -60,6 +60,9 @@ func (s *Store) recordFailover(ctx context.Context, promoted *revisions.Promoted
 		return err
 	}
 	next, ops := at.book.clone(), revisions.Jump(at.book.revision)
+	if promoted.Lossless {
+		ops = losslessJump(next)
+	}
 	var record []byte
 	if e := next.entry(revisions.RecordKey); e != nil {
 		record = e.Value
@@ -76,4 +79,18 @@ func (s *Store) recordFailover(ctx context.Context, promoted *revisions.Promoted
 		return err
 	}
 	return promoted.SwapBook(ctx, string(at.version), value)
+}
+
+// losslessJump returns the writes for a jump that starts no new wait, and keeps the time of the last loss. The full Redis store's script
+// does the same.
+func losslessJump(b *book) []store.Op {
+	ops := revisions.JumpWithoutWait(b.revision)
+	if b.entry(revisions.FailoverKey) != nil { // an earlier wait must not end early
+		ops = revisions.Jump(b.revision)
+	}
+	jump, lost := b.entry(revisions.JumpKey), cmp.Or(b.entry(revisions.LostKey), new(store.Entry))
+	if jump == nil || jump.Modified == lost.Modified { // otherwise the last failover has no date, and the start of its wait counts
+		ops = append(ops, store.Put(revisions.LostKey, lost.Value, store.NoLease))
+	}
+	return ops
 }

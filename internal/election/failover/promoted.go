@@ -12,6 +12,9 @@ type PromotedError struct {
 	SwapBook func(ctx context.Context, old string, book []byte) error
 	// Since is a time after which no lost commit can have been made, such as the start of a restarted server. It is zero if unknown.
 	Since time.Time
+	// Lossless is true for a restarted server that syncs each write. It has lost nothing, so nobody waits. Revisions jump all the same,
+	// because a restore of its files from a backup looks like such a restart.
+	Lossless bool
 }
 
 func (*PromotedError) Error() string { return "the last write was made by a different server" }
