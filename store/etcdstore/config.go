@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 const (
@@ -68,6 +69,7 @@ type Config struct {
 	signing    time.Duration                                            // Open's time limit after the first response; 0 if DialTimeout covers everything
 	connecting time.Duration                                            // TCP connect timeout; used only if longer than connectTimeout
 	lookup     func(ctx context.Context, host string) ([]string, error) // DNS lookup; set by Open unless a test has set it
+	names      *lookup.Resolver                                         // the resolver behind lookup, or nil
 	trusting   func() *tls.Config                                       // returns TLS with the CA file's current contents; set only by OpenURL
 }
 

@@ -47,11 +47,15 @@ type dialer struct {
 	scheme  string // "http" or "https", as in the endpoints
 	proxy   func(*http.Request) (*url.URL, error)
 	lookup  func(ctx context.Context, host string) ([]string, error)
+	tcp     lookup.DialFunc
 	timeout time.Duration // limits the TCP connect
 }
 
 func newDialer(conf Config) *dialer {
-	return &dialer{scheme: conf.scheme(), proxy: conf.Proxy, lookup: conf.lookup, timeout: max(connectTimeout, conf.connecting)}
+	return &dialer{
+		scheme: conf.scheme(), proxy: conf.Proxy, lookup: conf.lookup, tcp: conf.names.Track(new(net.Dialer).DialContext),
+		timeout: max(connectTimeout, conf.connecting),
+	}
 }
 
 // dial connects to "host:port", directly or through a proxy.
@@ -90,6 +94,6 @@ func (d *dialer) connect(ctx context.Context, address string) (net.Conn, error) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.timeout)
 	defer cancel()
-	conn, errs := lookup.Race(ctx, new(net.Dialer).DialContext, hosts, port)
+	conn, errs := lookup.Race(ctx, d.tcp, hosts, port)
 	return conn, errors.Join(errs...)
 }

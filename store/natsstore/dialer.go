@@ -51,7 +51,7 @@ func (d *dialer) connect(network, address string) (net.Conn, error) {
 	if !d.ordered {
 		rand.Shuffle(len(hosts), func(i, j int) { hosts[i], hosts[j] = hosts[j], hosts[i] })
 	}
-	conn, errs := lookup.Race(d.life, d.base.DialContext, hosts, port)
+	conn, errs := lookup.Race(d.life, d.names.Track(d.base.DialContext), hosts, port)
 	if conn == nil {
 		return nil, errs[len(errs)-1] // prefer a timeout (sorted last), which gives the next login more time
 	}

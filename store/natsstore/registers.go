@@ -195,6 +195,9 @@ func (r *registers) Limit() int {
 	return c.limit
 }
 
+// Resolver returns the resolver of the connections; see revisions.Server.Names.
+func (r *registers) Resolver() *lookup.Resolver { return r.names }
+
 // Close implements regstore.Registers.
 func (r *registers) Close() error {
 	r.names.Close() // close it first, because the client holds its lock during a DNS lookup

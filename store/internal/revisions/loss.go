@@ -118,6 +118,9 @@ func (s *Store) cache(k known, rev, high store.Revision) bool {
 	}
 	s.checkJumps(k, rev)
 	lost := rev < high || k.start() < s.forked || s.otherLife(k) && (k.First || k.start() < high || !k.covers(s.known.record))
+	if lost || s.mayBeStranger(k) {
+		s.recheckNames()
+	}
 	if lost && !s.readOnly {
 		return false
 	}
