@@ -13,9 +13,13 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-// Driver returns the driver for URLs such as sqlite:PATH; see package [storeurl].
+// Driver returns the driver for URLs such as sqlite:PATH; see package [storeurl]. It also opens the URL "local", a file of the current user
+// on this host.
 func Driver() storeurl.Driver {
-	return storeurl.Driver{Schemes: []string{"sqlite", "file"}, Form: "sqlite:PATH", Spell: spellURL, Open: openURL, Former: formerly, InUse: isFile}
+	return storeurl.Driver{
+		Schemes: []string{"sqlite", "file", localScheme}, Form: "sqlite:PATH",
+		Spell: spellURL, Open: openURL, Former: formerly, InUse: isFile,
+	}
 }
 
 // OpenURL opens a store from a URL exactly as the tenure command does, using the same environment variables. Its errors are described at
@@ -29,13 +33,21 @@ func OpenURL(ctx context.Context, url string) (*Store, error) {
 func spellURL(url string) (string, error) {
 	scheme, rest, _ := strings.Cut(url, ":")
 	path, err := spellPath(storeurl.Clean(rest))
-	if scheme == "file" {
+	switch scheme {
+	case "file":
 		path, err = spellFile(rest)
+	case localScheme:
+		path, err = spellLocal(rest)
 	}
 	return "sqlite:" + urlparams.Absolute(path), err
 }
 
 func openURL(ctx context.Context, url string, how storeurl.Options) (store.Store, error) {
+	if !how.ReadOnly {
+		if err := makeLocalDir(fileOf(url)); err != nil {
+			return nil, err
+		}
+	}
 	st, err := Open(ctx, fileOf(url), Options{ReadOnly: how.ReadOnly})
 	if err != nil {
 		return nil, err
