@@ -17,7 +17,7 @@ import (
 func inAWait(t *testing.T, test func(*cell, *host)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCell(t, kind{paused: "job"})
+		c := newCell(t, kind{hasJob: true})
 		c.useTTL(election, longWait)
 		failOver(c)
 		test(c, c.hosts[0])
