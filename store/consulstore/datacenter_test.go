@@ -60,3 +60,13 @@ func TestOpenWhenAProxyHidesTheDatacenters(t *testing.T) {
 		}
 	}
 }
+
+func TestAReaderLeavesAnEmptyStoreAlone(t *testing.T) {
+	t.Parallel()
+	st, _, err := storeurl.Options{ReadOnly: true}.Open(t.Context(), "consul://"+address(t)+"/untouched", Driver())
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, st)
+	if l, err := st.List(t.Context(), store.Prefix("")); err != nil || l.Revision > 1 {
+		t.Errorf("the revision is %d (%v), so the reader has written", l.Revision, err)
+	}
+}

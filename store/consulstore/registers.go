@@ -37,6 +37,7 @@ type registers struct {
 	conf     api.Config
 	folder   string // key prefix, including the trailing slash
 	opened   time.Time
+	readOnly bool
 	reads    retry.Budget // retries reads, because a heartbeat needs three reads after a failed write
 
 	confirmed atomic.Pointer[confirmation] // the latest version check that found no change

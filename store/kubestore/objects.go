@@ -19,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/redial"
+	"github.com/tenure-go/tenure/store/internal/revisions"
 	"github.com/tenure-go/tenure/store/internal/silence"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -41,6 +42,7 @@ type objects struct {
 	namespace string
 	store     string
 	metadata  Metadata
+	readOnly  bool
 
 	// The watches of other members' Leases have their own connection. They carry an event at each renewal, and TCP delivers in order. On
 	// a shared connection, a lost or late event would hold up the heartbeat's replies for a round trip or more.
@@ -205,6 +207,9 @@ func (o *objects) write(ctx context.Context, l *coordination.Lease) (*coordinati
 
 // label truncates name to a valid label value.
 func label(name string) string { return strings.TrimRight(name[:min(len(name), 63)], "-.") }
+
+// Server tells regstore that a reader must not create the store.
+func (o *objects) Server() revisions.Server { return revisions.Server{Reader: o.readOnly} }
 
 // Limit implements regstore.Registers.
 func (o *objects) Limit() int { return limit }

@@ -20,6 +20,9 @@ import (
 // Server describes a store that is kept by a server.
 type Server struct {
 	ReadOnly bool // see New
+	// Reader is true if the caller only reads, although the handle could write. It then leaves an empty store alone, but unlike a ReadOnly
+	// handle it still raises the revisions after a loss.
+	Reader bool
 	// Volatile is true if the server can come back empty on an ordinary day. Its new store then looks like one whose leaders still work, so
 	// it begins with the wait of a failover.
 	Volatile bool
@@ -68,7 +71,7 @@ func founding(r record, rev store.Revision) record {
 // tryFounding writes the first record before the handle shows any revision to a caller, and reports whether the record must be read
 // again. It tries only once, because the user may have no right to write. Store.extend founds the store before the first lease in any case.
 func (s *Store) tryFounding(ctx context.Context, k known) bool {
-	if !s.needsFounding(k) || !s.triedFounding.CompareAndSwap(false, true) {
+	if !s.needsFounding(k) || s.server.Reader || !s.triedFounding.CompareAndSwap(false, true) {
 		return false
 	}
 	ctx, cancel := sideWrite(ctx)
