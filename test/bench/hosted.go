@@ -44,7 +44,7 @@ func (b *bench) hosted(t *testing.T) *table {
 				return []any{"with `name=`", b.monthlyCommands(t, storeenv.RedisFull, threeHeartbeats)}
 			}},
 			{"redis", func(t *testing.T) []any {
-				return []any{"without `name=`, with a TTL of " + asSetting(longTTL),
+				return []any{"with `key=`, with a TTL of " + asSetting(longTTL),
 					b.monthlyCommands(t, storeenv.Redis, threeHeartbeats, "--ttl", longTTL.String())}
 			}},
 		})

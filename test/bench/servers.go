@@ -34,7 +34,7 @@ var kinds = []storeenv.Kind{
 
 var titles = map[storeenv.Kind]string{
 	storeenv.SQLite: "SQLite", storeenv.Etcd: "etcd", storeenv.Postgres: "PostgreSQL", storeenv.RedisFull: "Redis",
-	storeenv.Redis: "Redis without `name=`", storeenv.NATS: "NATS", storeenv.Consul: "Consul", storeenv.Kube: "Kubernetes",
+	storeenv.Redis: "Redis with `key=`", storeenv.NATS: "NATS", storeenv.Consul: "Consul", storeenv.Kube: "Kubernetes",
 	storeenv.MySQL: "MySQL (MariaDB)", storeenv.S3: "S3 (versitygw)",
 }
 
@@ -92,9 +92,9 @@ func dial(ctx context.Context, s *storeenv.Store, addr string) (st store.Store, 
 		url := strings.Replace(s.Server.(*pgtest.Server).URL("postgres"), addrOf(s), addr, 1)
 		st, err = pgstore.Open(ctx, url, pgstore.Options{Schema: s.Name})
 	case storeenv.RedisFull:
-		st, err = storeurl.Open(ctx, "redis://"+addr+"/?name="+s.Name, redisstore.Driver())
+		st, err = storeurl.Open(ctx, "redis://"+addr+"/?accept=data-loss&name="+s.Name, redisstore.Driver())
 	case storeenv.Redis:
-		st, err = redisstore.Open(ctx, "redis://"+addr, redisstore.Options{Key: s.Name})
+		st, err = redisstore.Open(ctx, "redis://"+addr, redisstore.Options{Key: s.Name, AcceptDataLoss: true})
 	case storeenv.NATS:
 		st, err = natsstore.Open(ctx, "nats://"+addr, natsstore.Options{Name: s.Name})
 	case storeenv.Consul:

@@ -177,7 +177,11 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	}
 	t.Cleanup(func() { time.Sleep(time.Second) }) // the candidates leave before their ways close
 	enrol := func(role, election string, w *way) {
-		_, err := fmt.Fprintln(c.input, t.Name()+"/"+role, c.system, election, w.url)
+		url := w.url
+		if c.name == "old" {
+			url = storeenv.Strict(url)
+		}
+		_, err := fmt.Fprintln(c.input, t.Name()+"/"+role, c.system, election, url)
 		testenv.Check(t, err)
 		t.Cleanup(func() { _, _ = fmt.Fprintln(c.input, t.Name()+"/"+role) }) // fails if the process has crashed
 	}

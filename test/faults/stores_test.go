@@ -152,7 +152,7 @@ func open(ctx context.Context, address string) (store.Store, error) {
 		opts := pgstore.Options{Schema: take("schema"), Synchronous: take("synchronous") == "on"}
 		return openPostgres(ctx, "postgres:"+rest+"?"+params.Encode(), opts)
 	case storeenv.Redis:
-		opts := redisstore.Options{Key: take("key"), Name: take("name")}
+		opts := redisstore.Options{Key: take("key"), Name: take("name"), AcceptDataLoss: take("accept") != ""}
 		opts.Replicas, _ = strconv.Atoi(take("replicas")) // 0 without the parameter
 		return openRedis(ctx, "redis://"+hosts+"/0?"+params.Encode(), opts)
 	case storeenv.NATS:

@@ -76,7 +76,7 @@ func (p *program) run(ctx context.Context, recipe string, st store.Store, m *ten
 		},
 		"redsync old":  func() error { return withMutex(ctx, p.redsync(), p.deaf) },
 		"redsync both": func() error { return holdingAMutex(ctx, m, p.redsync(), p.deaf) },
-		"redsync":      func() error { return fromRedsync(ctx, p.redis(), p.deaf) },
+		"redsync":      func() error { return fromRedsync(ctx, p.redisWithStore(ctx), p.deaf) },
 		"try":          func() error { return fromATryLock(ctx, m, p.deaf) },
 
 		"gocron locker old":  func() error { return schedule(ctx, p.addJobs, gocron.WithDistributedLocker(locker{p.redsync()})) },
@@ -135,6 +135,15 @@ func (p *program) redsync() *redsync.Redsync {
 
 func (p *program) redis() *redis.Client {
 	return redis.NewClient(&redis.Options{Addr: must(url.Parse(p.url)).Host})
+}
+
+// redisWithStore creates the store of the recipe for redsync, which would otherwise begin with a wait of one TTL.
+func (p *program) redisWithStore(ctx context.Context) *redis.Client {
+	client := p.redis()
+	st := must(redisstore.FromClient(ctx, client, redisstore.Options{Name: "tenure", AcceptDataLoss: true}))
+	defer st.Close()
+	must(st.List(ctx, store.Keys("any")))
+	return client
 }
 
 func (p *program) addJobs(s gocron.Scheduler) error { return addJob(s, p.deaf) }

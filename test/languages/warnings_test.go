@@ -23,7 +23,7 @@ func TestAProgramPrintsEachWarningOnce(t *testing.T) {
 		if out := w.run(line...); strings.Count(out, "no store is named") != 1 {
 			t.Errorf("%s without a store:\n%s", line[0], out)
 		}
-		w.env = append(w.env, "TENURE_STORE=redis://127.0.0.1:1")
+		w.env = append(w.env, "TENURE_STORE=redis://127.0.0.1:1/?name=app")
 		p := w.start(line...)
 		p.await("waiting for it", 1)
 		p.stop()

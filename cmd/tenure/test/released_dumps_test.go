@@ -204,10 +204,18 @@ func restoreRedis(t *testing.T, dump []byte) string {
 	return s.URL
 }
 
+// restore loads the hashes as if this server had written them. Otherwise members would see a restart, and wait.
 func (d redisDump) restore(t *testing.T, client *redis.Client) {
+	info := client.InfoMap(t.Context())
+	testenv.Check(t, info.Err())
 	for key, fields := range d {
 		for name, value := range fields {
-			testenv.Check(t, client.HSet(t.Context(), key, name, justRenewed(value.bytes())).Err())
+			data := justRenewed(value.bytes())
+			if slices.Contains([]string{"#master", "master", "process"}, name) {
+				data = regexp.MustCompile(`[0-9a-f]{40}:`).ReplaceAllLiteral(data, []byte(info.Item("Server", "run_id")+":"))
+				data = regexp.MustCompile(`[0-9a-f]{40}$`).ReplaceAllLiteral(data, []byte(info.Item("Replication", "master_replid")))
+			}
+			testenv.Check(t, client.HSet(t.Context(), key, name, data).Err())
 		}
 	}
 }

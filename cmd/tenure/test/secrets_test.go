@@ -88,7 +88,7 @@ func TestNoCommandShowsTheSecretOfItsStore(t *testing.T) {
 	testenv.Check(t, err)
 	nobody := testenv.Addresses(t, 1)[0]
 	everyCommand(func(_ *cobra.Command, name []string) {
-		works := "redis://app:" + planted + "@" + server.Addr() + "/?name=x" + strings.Join(name, "-")
+		works := "redis://app:" + planted + "@" + server.Addr() + "/?accept=data-loss&name=x" + strings.Join(name, "-")
 		for _, c := range []struct {
 			name, url string
 			flags     []string

@@ -66,7 +66,7 @@ func TestErrorsOfStoresNameTheCauseOnceAndThenTheRemedy(t *testing.T) {
 	for url, want := range map[string]string{
 		"postgres://u@127.0.0.1:1/db":                          refused,
 		"mysql://u@127.0.0.1:1/db":                             refused,
-		"redis://127.0.0.1:1":                                  refused,
+		"redis://127.0.0.1:1/?name=a":                          refused,
 		"consul://127.0.0.1:1":                                 refused,
 		"nats://127.0.0.1:1":                                   "unavailable: no servers available for connection; check the address, and that the server runs",
 		"sqlite:" + filepath.Join(t.TempDir(), "no", "the.db"): "invalid: its folder does not exist; make it first",

@@ -11,7 +11,7 @@ import (
 )
 
 func lead(ctx context.Context, client redis.UniversalClient) error {
-	st, err := redisstore.FromClient(ctx, client, redisstore.Options{Name: "program"})
+	st, err := redisstore.FromClient(ctx, client, redisstore.Options{Name: "program", AcceptDataLoss: true})
 	if err != nil {
 		return err
 	}
