@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	storerenewal "github.com/tenure-go/tenure/internal/storectx/renewal"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -83,7 +84,7 @@ func (p *slowStore) renewalOf(ctx context.Context, id store.LeaseID) *renewal {
 	p.running.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.patience)
 		defer cancel()
-		r.ttl, r.err = p.Store.Renew(ctx, id)
+		r.ttl, r.err = p.Store.Renew(storerenewal.Complete(ctx), id)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.renewals, id)

@@ -22,6 +22,29 @@ func (s etcd) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 	if err := tx.Validate(s.Capabilities()); err != nil {
 		return store.Result{}, err
 	}
+	var res *pb.TxnResponse
+	var err error
+	if take, ok := revisions.TakeOf(s.revisionStore, tx); ok {
+		res, err = s.boundedTake(ctx, tx, take)
+	} else {
+		res, err = s.txn(ctx, "commit", s.request(tx))
+	}
+	if err != nil {
+		return store.Result{}, err
+	}
+	out := store.Result{Committed: res.GetSucceeded(), Revision: store.Revision(res.GetHeader().GetRevision())}
+	if !out.Committed {
+		for _, r := range res.GetResponses() {
+			for _, kv := range r.GetResponseRange().GetKvs() {
+				out.Entries = append(out.Entries, s.entry(kv))
+			}
+		}
+	}
+	return out, nil
+}
+
+// request converts tx to an etcd transaction. If tx has no writes, the first operation of its Success list is a probe.
+func (s *Store) request(tx store.Tx) *pb.TxnRequest {
 	req := &pb.TxnRequest{}
 	for _, c := range tx.If {
 		req.Compare = append(req.Compare, s.compare(c))
@@ -40,19 +63,7 @@ func (s etcd) Commit(ctx context.Context, tx store.Tx) (store.Result, error) {
 			req.Success = append(req.Success, throughLog)
 		}
 	}
-	res, err := do(ctx, s.Store, "commit", s.conns.txn, req)
-	if err != nil {
-		return store.Result{}, err
-	}
-	out := store.Result{Committed: res.GetSucceeded(), Revision: store.Revision(res.GetHeader().GetRevision())}
-	if !out.Committed {
-		for _, r := range res.GetResponses() {
-			for _, kv := range r.GetResponseRange().GetKvs() {
-				out.Entries = append(out.Entries, s.entry(kv))
-			}
-		}
-	}
-	return out, nil
+	return req
 }
 
 // probe returns a count-only read of the first key in tx's conditions, or of the prefix if tx has none.

@@ -6,7 +6,7 @@
 //
 // # Guarantees
 //
-// The store implements the whole contract of package store, with one exception under "Leases". Commits and listings are linearizable.
+// The store implements the whole contract of package store, except that etcd can end a lease early; see "Leases". Commits and listings are linearizable.
 // Acknowledged commits are lost only if a majority of etcd's members lose their disks, or run with --unsafe-no-fsync.
 //
 // When a cluster is wiped or restored from a backup, its revisions go backwards, and fencing tokens would too. If an open Store remembers a
@@ -30,9 +30,11 @@
 // election timeout. So leases survive etcd's own elections, but a takeover at that moment takes correspondingly longer. etcd checks for
 // expired leases every 500 ms, so keys may be deleted up to 500 ms late. It expires at most 1000 leases per second.
 //
-// A bug in etcd breaks the contract in one case, also in 3.7.3. If the process of etcd's leader is frozen for longer than a TTL, it can
-// revoke valid leases when it resumes, because it does not yet know that its successor has renewed them. A new term can then begin before
-// the old one has ended. Fencing still holds. Restart a frozen server instead of resuming it.
+// If etcd's leader is frozen for longer than a TTL, it can revoke valid leases when it resumes. Their terms end, but the next term waits
+// until the old one has stopped. For that, a lease that survives one of etcd's elections gets a second lease, its "witness", which the
+// former leader does not know. While a witness exists without its lease, a commit that takes a free seat or shard fails with
+// ErrUnavailable. That lasts until the holder calls Revoke, or for at most its TTL. [Store.LockKey] and your own keys on a lease have no such
+// protection. A direct call of Renew costs one more read; a member's heartbeat does not.
 //
 // TTLs are rounded up to whole seconds. The minimum is 1.5 times the servers' election timeout, also rounded up: 2 s by default. The store
 // learns the minimum from the server when it is opened, and reports it in Capabilities.MinTTL.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/expiry"
+	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
 // listConcurrency is how many requests one List call has in flight. Sent sequentially, the reads for one heartbeat of a member with 10,000
@@ -56,7 +57,7 @@ func (s *Store) list(ctx context.Context, q store.Query) (store.Listing, error) 
 
 // listPart reads a query that fits into one transaction. Its entries are not sorted.
 func (s *Store) listPart(ctx context.Context, q store.Query, rev store.Revision) (store.Listing, error) {
-	res, err := do(ctx, s, "list", s.conns.txn, s.reads(q, rev, fromOneServer(ctx)))
+	res, err := s.txn(ctx, "list", s.reads(q, rev, fromOneServer(ctx)))
 	if errors.Is(err, store.ErrCompacted) { // the first part's revision has since been compacted
 		err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}
@@ -97,8 +98,11 @@ func (s *Store) reads(q store.Query, rev store.Revision, serializable bool) *pb.
 		req.Success = append(req.Success, read(s.prefix+key, "", rev))
 	}
 	for _, prefix := range q.Prefixes {
-		prefix = s.prefix + prefix
-		req.Success = append(req.Success, read(prefix, clientv3.GetPrefixRangeEnd(prefix), rev))
+		end := clientv3.GetPrefixRangeEnd(s.prefix + prefix)
+		if prefix == revisions.ReservedPrefix { // every listing reads these keys, and must not read the witnesses of all members
+			end = s.prefix + revisions.UnlistedPrefix
+		}
+		req.Success = append(req.Success, read(s.prefix+prefix, end, rev))
 	}
 	if len(req.Success) == 0 {
 		req.Success = append(req.Success, s.probe(store.Tx{})) // empty query: read only to learn the revision

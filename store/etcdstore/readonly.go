@@ -50,10 +50,7 @@ func (r *reader) list(ctx context.Context, s *Store, q store.Query) (store.Listi
 
 // current attempts a linearizable read. It gives up with ErrUnavailable early enough to leave time for a stale read.
 func (r *reader) current(ctx context.Context, s *Store, q store.Query) (store.Listing, error) {
-	wait := r.fresh
-	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)/2)
-	}
+	wait := atMostHalf(ctx, r.fresh)
 	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	last := unavailable("list: the cluster did not answer within %v", wait.Round(time.Millisecond))
