@@ -111,8 +111,12 @@ func (s *Store) entry(kv *mvccpb.KeyValue) store.Entry {
 //
 //	client.Txn(ctx).If(st.Compare(leadership.Guard().Cond())).Then(...)
 //
-// The client must not add a namespace of its own to keys.
+// The client must not add a namespace of its own to keys. If s has never been used, Compare first reads the offset between tokens and etcd's
+// revisions, for up to 10 s. If that fails, a term's condition does not hold.
 func (s *Store) Compare(c store.Cond) clientv3.Cmp {
+	if c.Kind == store.CondModifiedAt && !revisions.HasOffset(s.revisionStore) {
+		_, _ = s.List(s.ctx, store.Query{})
+	}
 	c = revisions.Own(s.revisionStore, c)
 	target, result, rev := condition(c)
 	revision, is := clientv3.ModRevision, map[pb.Compare_CompareResult]string{pb.Compare_EQUAL: "=", pb.Compare_GREATER: ">", pb.Compare_LESS: "<"}

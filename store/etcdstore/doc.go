@@ -9,11 +9,11 @@
 // The store implements the whole contract of package store, except that etcd can end a lease early; see "Leases". Commits and listings are linearizable.
 // Acknowledged commits are lost only if a majority of etcd's members lose their disks, or run with --unsafe-no-fsync.
 //
-// When a cluster is wiped or restored from a backup, its revisions go backwards, and fencing tokens would too. If an open Store remembers a
-// higher revision, it adds an offset to etcd's revisions, so revisions and tokens keep rising. For one election TTL after the data loss,
-// requests fail with [store.ErrWentBack], which gives every earlier leader time to stop. If no process remembers a higher revision, tokens
-// restart from a lower value; [AfterRestore] prevents that. The offset is stored under .tenure/ below the prefix. After a restore, members
-// whose Tenure release doesn't support the offset must be restarted with a newer release.
+// Revisions and tokens are etcd's own revisions plus an offset, which is stored under .tenure/ below the prefix. In a new store, they begin
+// at the Unix time in microseconds. When a cluster is wiped or restored from a backup, its revisions go backwards, and fencing tokens would
+// too. If an open Store remembers a higher revision, it raises the offset. For one election TTL after the data loss, requests then fail
+// with [store.ErrWentBack], which gives every earlier leader time to stop. If no process remembers a higher revision after a restore,
+// tokens can repeat; [AfterRestore] prevents that.
 //
 // A write is retried only if the server replied that it did not execute it. If a request gets no reply, its outcome is unknown
 // ([store.ErrUnavailable]). A call ends when its context does. If the context has no deadline, a call times out after 10 s, Open as

@@ -207,6 +207,8 @@ func TestChecksAreLinearizable(t *testing.T) {
 	f := &fake{version: "3.7.3"}
 	f.answer = func(*pb.TxnRequest) (*pb.TxnResponse, error) { return &pb.TxnResponse{Succeeded: true}, nil }
 	s := opened(t, Config{Endpoints: []string{f.serve(t)}, DialTimeout: patience})
+	_, _ = s.List(t.Context(), store.Query{}) // founds the store
+	f.sent()
 	_, errList := s.List(t.Context(), store.Query{})
 	_, errCheck := s.Commit(t.Context(), store.Tx{If: []store.Cond{store.Absent("a")}})
 	if err := errors.Join(errList, errCheck); err != nil {

@@ -231,8 +231,10 @@ func TestStoresOfOnePrefixAreOne(t *testing.T) {
 			t.Errorf("under %s: %+v, %v", prefix, l, err)
 		}
 	}
-	res, err := client.Get(t.Context(), conf.Prefix+"/a")
-	if err != nil || len(res.Kvs) != 1 || res.Kvs[0].ModRevision != int64(rev) {
+	// A new handle has not read the store's revision offset yet.
+	unchanged := opened(t, conf).Compare(store.ModifiedAt("a", rev))
+	res, err := client.Txn(t.Context()).If(unchanged).Then(clientv3.OpGet(conf.Prefix + "/a")).Commit()
+	if err != nil || !res.Succeeded || len(res.Responses[0].GetResponseRange().Kvs) != 1 {
 		t.Errorf("in etcd: %v, %v", res, err)
 	}
 }

@@ -18,8 +18,7 @@ import (
 // all earlier ones, and each election waits for one TTL, so that any leader from the old cluster has stopped. Call it before members can
 // reach the cluster. A second call restarts the wait. Package embedded calls it automatically.
 //
-// Tokens then have 16 digits, because they are derived from the current time. Errors: [store.ErrUnsupported] for a store written by a newer
-// release, and the client's errors.
+// Errors: [store.ErrUnsupported] for a store written by a newer release, and the client's errors.
 func AfterRestore(ctx context.Context, client *clientv3.Client) error {
 	const page = 10_000
 	for from, more := "\x00", true; more; {

@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,18 +43,36 @@ func (g *pairCampaign) readHistory() {
 		if err != nil {
 			return err
 		}
-		for batch := range g.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(int64(g.revision)+1)) {
+		if err := g.readOffset(ctx); err != nil {
+			return err
+		}
+		for batch := range g.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(max(int64(g.revision-g.offset), 0)+1)) {
 			for _, e := range batch.Events {
-				g.revision = store.Revision(e.Kv.ModRevision)
+				g.revision = g.offset + store.Revision(e.Kv.ModRevision)
 				key := strings.TrimPrefix(string(e.Kv.Key), etcdPrefix)
 				g.history = append(g.history, change{read: time.Now(), rev: g.revision, key: key, value: string(e.Kv.Value)})
 			}
-			if batch.Err() != nil || int64(g.revision) >= mark.Header.Revision {
+			if batch.Err() != nil || int64(g.revision-g.offset) >= mark.Header.Revision {
 				return batch.Err()
 			}
 		}
 		return errors.New("the watch has ended")
 	})
+}
+
+// readOffset reads the number that Tenure adds to etcd's revisions. The first worker sets it.
+func (g *pairCampaign) readOffset(ctx context.Context) error {
+	if g.offset != 0 {
+		return nil
+	}
+	res, err := g.client.Get(ctx, etcdPrefix+keyspace.BaseKey)
+	if err != nil || len(res.Kvs) == 0 {
+		return cmp.Or(err, errNoKey)
+	}
+	var record struct{ Base store.Revision }
+	err = json.Unmarshal(res.Kvs[0].Value, &record)
+	g.offset = record.Base
+	return err
 }
 
 // storeEvents returns the changes of seats, and the guarded writes.

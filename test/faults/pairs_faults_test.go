@@ -49,7 +49,7 @@ var workerFaults = []timedFault{
 		g.pass(0.5)
 		g.request("compacting", func(ctx context.Context) error {
 			g.readHistory()
-			_, err := g.client.Compact(ctx, int64(g.revision))
+			_, err := g.client.Compact(ctx, int64(g.revision-g.offset))
 			return err
 		})
 		return func() { g.eachLink((*testenv.Proxy).Break); heal() }
@@ -164,7 +164,7 @@ func (g *pairCampaign) revoke(ctx context.Context, key string) error {
 	if _, err := g.client.Revoke(ctx, clientv3.LeaseID(res.Kvs[0].Lease)); err != nil {
 		return err
 	}
-	g.taken[tenure.Token(res.Kvs[0].ModRevision)] = time.Now()
+	g.taken[g.offset+tenure.Token(res.Kvs[0].ModRevision)] = time.Now()
 	return nil
 }
 
@@ -180,7 +180,7 @@ func (g *pairCampaign) remove(ctx context.Context, prefix string) error {
 		return errNoKey
 	}
 	if prefix == keyspace.SeatKey(disturbed) {
-		g.taken[tenure.Token(deleted[0].ModRevision)] = time.Now()
+		g.taken[g.offset+tenure.Token(deleted[0].ModRevision)] = time.Now()
 	}
 	return nil
 }

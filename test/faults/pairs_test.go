@@ -124,6 +124,7 @@ type pairCampaign struct {
 	server *etcdtest.Member
 
 	history  []change
+	offset   store.Revision             // between the revisions of etcd and those of the workers and of history
 	revision store.Revision             // of the end of history
 	partial  bool                       // history lacks the last changes
 	taken    map[tenure.Token]time.Time // when another client had taken the seat of a term
