@@ -16,9 +16,7 @@ import (
 // A restore has two steps. First, Restore writes the data on each host. The result must be identical everywhere, so it may depend only on
 // the backup. Then the restored servers start and agree on the part that depends on the current time: see restored.go.
 
-// revisionBump is added to etcd's revision by a restore. It protects stores that were first used after the backup, and other users of etcd.
-// The stores in the backup get their new tokens from the clock instead. The bump equals only 10 s of that clock, so restoring an older
-// backup never yields lower tokens than restoring a newer one.
+// revisionBump is added to etcd's revision by a restore. It protects other users of etcd. Tenure's stores get their new tokens from the clock.
 const revisionBump = 10_000_000
 
 // restoreRoom is how many bytes of the quota must be free for the writes that finish a restore.

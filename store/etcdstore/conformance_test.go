@@ -70,7 +70,7 @@ func run(ctx context.Context, h storetest.Harness) map[string]error {
 }
 
 func compact(ctx context.Context, st store.Store) error {
-	l, err := st.List(ctx, store.Query{})
+	l, err := st.(*Store).list(ctx, store.Query{}) // with etcd's own revision
 	if err != nil {
 		return err
 	}

@@ -159,12 +159,12 @@ func TestConformance(t *testing.T) {
 		Open: func(ctx context.Context) (store.Store, error) {
 			return etcdstore.Open(ctx, etcdstore.Config{Endpoints: client.Endpoints(), Prefix: "conformance", DialTimeout: patience})
 		},
-		Compact: func(ctx context.Context, st store.Store) error {
-			l, err := st.List(ctx, store.Query{})
+		Compact: func(ctx context.Context, _ store.Store) error {
+			now, err := client.Get(ctx, "any")
 			if err != nil {
 				return err
 			}
-			_, err = client.Compact(ctx, int64(l.Revision), clientv3.WithCompactPhysical())
+			_, err = client.Compact(ctx, now.Header.Revision, clientv3.WithCompactPhysical())
 			if errors.Is(err, rpctypes.ErrCompacted) { // by another case, and nothing has happened since
 				return nil
 			}
