@@ -323,7 +323,12 @@ end:	do
 #ifdef ASYNC
 		stop(OLD);
 #endif
-		primary.rev = primary.rev + JUMP; primary.record = primary.rev; primary.wait = UNTIMED }
+#ifdef FIXED_JUMP
+		primary.rev = primary.rev + JUMP;
+#else
+		primary.rev = 2 * JUMP * (BF - bF);	/* the clock, which rises faster than the store commits */
+#endif
+		primary.record = primary.rev; primary.wait = UNTIMED }
 	:: d_step { bL > 0 && bF == 0 -> bL--;
 		goBack(); stop(OLD); printf("the store goes back to revision %d, and a hold begins\n", primary.rev);
 		primary.rev = primary.rev + BASE; primary.Sm = (primary.S -> primary.Sm + BASE : 0); primary.record = primary.rev;

@@ -11,7 +11,7 @@
 //	handle         one opened store.Store in one process
 //	seat           the key that makes a member the leader of an election, or the holder of a shard
 //	hidden holder  a member that believes it has a seat, although the store has lost that commit; A in the example
-//	failover       a change of primary, which may have lost commits
+//	failover       a change of primary, a restart or a restore, which may have lost commits
 //	loss           proof, seen by a handle, that commits are gone, for example after a restore from a backup
 //	wait           the time after a failover or a loss during which some commits are refused
 //	hold           the wait after a loss
@@ -71,7 +71,14 @@
 //	F14 A handle that may have connected after the loss, and less than a TTL ago, ends its leases at their next renewal if they
 //	    exist in the store, because its members may be leading concurrently with hidden holders. All other terms last until their
 //	    deadlines.
+//	F15 The store records when it last lost commits, or may have. A job's time before that may have run, even if it has no record.
+//	F16 A handle writes back the pauses and drains that it remembers, before it serves a request.
 //
-// F2 and F7 are implemented in internal/election/protocol, F9 in internal/election/peer, and the others in the handle. The handle uses
+// What holds if no process has seen the loss:
+//
+//	F17 A restart or a restore that the server shows counts as a failover, and so does the founding of a store on a server that can
+//	    come back empty. Each raises revisions to the time in microseconds.
+//
+// F2 and F7 are implemented in internal/election/protocol, F9 in internal/election/peer, F15 with package once, and the others in the handle. The handle uses
 // keyspace.RoleOf to find the election that a key belongs to.
 package failover

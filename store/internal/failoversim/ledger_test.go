@@ -24,14 +24,18 @@ const (
 	ruleEnded     rule = "a failover without a loss ends a term"
 	ruleLate      rule = "a member that returns late ends a term"
 	ruleSlow      rule = "an election waits too long"
+	rulePause     rule = "a pause does not hold"
+	ruleClock     rule = "tokens run ahead of the clock"
 	ruleUnnoticed rule = "a commit vanishes unnoticed"
 )
 
+// maxAhead allows for the margins of several jumps in a row.
+const maxAhead = 10 * time.Second
+
 type term struct {
 	tenure.Term
-	seat      string
-	holder    *process
-	forgotten bool // later tokens may be lower
+	seat   string
+	holder *process
 }
 
 func (t *term) String() string { return fmt.Sprintf("%s of %s at %d", t.seat, t.holder.id, t.Token()) }
@@ -70,12 +74,15 @@ func (l *ledger) begin(t *term) {
 	if !t.Held() {
 		return
 	}
+	if ahead := time.Until(time.UnixMicro(int64(t.Token()))); ahead > maxAhead {
+		l.fail(ruleClock, "%v is %v ahead", t, ahead)
+	}
 	for _, earlier := range l.terms {
 		switch {
 		case earlier.seat != t.seat:
 		case earlier.Held():
 			l.fail(ruleOverlap, "%v begins during %v", t, earlier)
-		case earlier.Token() >= t.Token() && !earlier.forgotten:
+		case earlier.Token() >= t.Token():
 			l.fail(ruleToken, "%v begins after %v", t, earlier)
 		}
 	}
@@ -100,21 +107,6 @@ func (l *ledger) current(seat string) *term {
 		}
 	}
 	return nil
-}
-
-func (l *ledger) highestToken() (token tenure.Token) {
-	for _, t := range l.all() {
-		token = max(token, t.Token())
-	}
-	return token
-}
-
-func (l *ledger) forgetTokensAbove(token tenure.Token) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, t := range l.terms {
-		t.forgotten = t.forgotten || t.Token() > token
-	}
 }
 
 // commitLate sends a write under the guard of each replaced term. The store must refuse it while the successor holds the seat.

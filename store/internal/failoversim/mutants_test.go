@@ -47,6 +47,12 @@ var mutants = []mutant{
 	{"F12 a short wait counts as a long one", "resume.go", "func (s *Store) resume(", "k.waited.Length = ttl", "newcomer", ruleOverlap},
 	{"F12 all elections wait again", "resume.go", "func (s *Store) resume(", "k.waited.Length = 0", "newcomer", ruleSlow},
 	{"F13 a late witness raises the base", "late.go", "func (s *Store) isLate(", "return false", "late", ruleLate},
+	{"F16 no order is restored", "orders.go", "func (s *Store) doubtOrders(", "return", "orders", rulePause},
+	{"F16 tombstones are not restored", "orders.go", "func (s *Store) restoreSome(", "own = keyspace.Lifted{}", "orders", ruleSlow},
+	{"F17 an empty store has no wait", "server.go", "func (s *Store) firstWait(", "return nil", "crashes", ruleOverlap},
+	{"F17 a fixed jump", "server.go", "func JumpTo(", "return before + FailoverJump", "crashes", ruleToken},
+	{"F17 a new store begins at 1", "server.go", "func founding(", "return r", "crashes", ruleToken},
+	{"F17 each loss adds the jumps", "record.go", "func (r record) rebased(", "floor += rev", "chaos", ruleClock},
 }
 
 // TestMutants shows that the handle needs each rule, and that the schedules find its absence. One binary has all mutants, and a

@@ -21,7 +21,7 @@ import (
 var kinds = map[string]func(*world){
 	"chaos": chaos, "lossless": lossless, "hidden": hiddenHolder, "reply": lostReply, "renewals": lostRenewals,
 	"write": lostWrite, "restore": restored, "offer": outlivedOffer, "successor": absentSuccessor,
-	"newcomer": newElection, "late": lateWitness,
+	"newcomer": newElection, "late": lateWitness, "crashes": unnoticedCrashes, "orders": lostOrders,
 }
 
 // TestSchedules runs members through random failovers and losses of their store.
@@ -359,4 +359,60 @@ func outlivedOffer(w *world) {
 	w.pass(w.upTo(heartbeat))
 	w.net.change(func() { blind.noReads = false })
 	w.pass(shortTTL)
+}
+
+// unnoticedCrashes restarts a volatile server several times, empty or with the same snapshot. Each time the holders are cut off, and only
+// a new process reaches the server.
+func unnoticedCrashes(w *world) {
+	w.net.change(func() { w.net.volatile = true })
+	snapshots := []*server{w.net.snapshot(), {registers: map[string]register{}}}
+	name := pick(w, mixed, group)
+	w.start(name, longTTL)
+	for range 3 {
+		w.needHolders(waitOf(pastTTL))
+		w.pass(w.upTo(shortTTL))
+		earlier := w.live()[0]
+		w.cut(earlier, forever)
+		w.crash(pick(w, snapshots...))
+		w.start(name, longTTL)
+		w.pass(longTTL)
+		w.end(earlier)
+	}
+	w.needHolders(waitOf(pastTTL))
+}
+
+// lostOrders loses a pause in a crash, which the members of another election may notice first. Later it loses the unpause, together
+// with the pause, while a member that has not seen the unpause is cut off.
+func lostOrders(w *world) {
+	w.net.change(func() { w.net.volatile = true })
+	w.populate(short, shortTTL)
+	name := w.populateAny()
+	snapshots := []*server{w.net.snapshot(), {registers: map[string]register{}}}
+	w.operate("pause", func(ctx context.Context, st store.Store) error {
+		return tenure.NewView(st, name).Pause(ctx, tenure.Reason{})
+	})
+	w.pass(2 * heartbeat)
+	members, terms := w.live()[1:], len(w.all())
+	for _, p := range members {
+		w.cut(p, w.upTo(shortTTL/2))
+	}
+	w.crash(pick(w, snapshots...))
+	w.start(name, longTTL)
+	w.pass(2 * waitOf(pastTTL))
+	for _, t := range w.all()[terms:] {
+		if t.seat != short {
+			w.fail(rulePause, "%v has begun", t)
+		}
+	}
+
+	absent := pick(w, members...)
+	w.cut(absent, forever)
+	w.operate("unpause", func(ctx context.Context, st store.Store) error { return tenure.NewView(st, name).Unpause(ctx) })
+	w.pass(2 * heartbeat)
+	w.crash(pick(w, snapshots...))
+	w.cut(absent, shortTTL)
+	w.pass(shortTTL)
+	w.end(pick(w, members...))
+	w.pass(longTTL)
+	w.needHolders(2 * waitOf(pastTTL))
 }

@@ -38,12 +38,13 @@ func (s *server) clone() *server { return &server{maps.Clone(s.registers), s.pro
 
 // network has the servers. Its mutex also guards them and all links.
 type network struct {
-	mu      sync.Mutex
-	rand    *rand.Rand
-	primary *server // acknowledges writes; all other servers only apply and show them
-	newest  *server // the last one that was promoted
-	writes  int
-	news    chan struct{} // closed and replaced when a book or a link changes
+	mu       sync.Mutex
+	rand     *rand.Rand
+	primary  *server // acknowledges writes; all other servers only apply and show them
+	newest   *server // the last one that was promoted
+	writes   int
+	volatile bool          // see revisions.Server
+	news     chan struct{} // closed and replaced when a book or a link changes
 	// trap sees each write before it is applied, under the mutex. It is removed when it returns true.
 	trap func(l *link, name string) bool
 }
@@ -194,6 +195,12 @@ func (l *link) Changed(ctx context.Context, name string, version regstore.Versio
 		return errReconnected
 	}
 	return err
+}
+
+func (l *link) Server() revisions.Server {
+	l.net.mu.Lock()
+	defer l.net.mu.Unlock()
+	return revisions.Server{Volatile: l.net.volatile}
 }
 
 func (*link) Limit() int   { return 0 }

@@ -10,7 +10,6 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
 // act takes one step of a user or an operator.
@@ -72,14 +71,11 @@ func commitThrough(ctx context.Context, t *term) error {
 }
 
 // replica has stopped following the primary.
-type replica struct {
-	state *server
-	token tenure.Token // the highest one at that time
-}
+type replica struct{ state *server }
 
 func (w *world) lag() replica {
 	w.say("a replica stops following")
-	return replica{w.net.snapshot(), w.highestToken()}
+	return replica{w.net.snapshot()}
 }
 
 // promote makes a replica the primary. Hidden processes do not reach it while their terms can last.
@@ -121,8 +117,6 @@ func (w *world) promote(r replica, followed time.Duration, hidden ...*process) {
 		}
 		w.dropClients()
 	})
-	// A replica that has missed a jump or a new base repeats its revisions. Only a process that remembers them can prevent that.
-	w.forgetTokensAbove(r.token + revisions.FailoverJump/2)
 }
 
 // dropClients cuts off the commands of operators. The caller holds the network's mutex.
@@ -159,6 +153,20 @@ func (w *world) restore(backup *server) {
 	if _, err := witness.List(w.ctx, store.Keys("members/witness")); !errors.Is(err, store.ErrWentBack) {
 		w.fail(ruleUnnoticed, "a listing after a restore returns %v", err)
 	}
+}
+
+// crash replaces the primary's data, and no process is there to notice. A server that comes back with data reports its restart.
+func (w *world) crash(data *server) {
+	w.say("the server restarts with %d registers", len(data.registers))
+	next := data.clone()
+	next.promoted = len(data.registers) > 0
+	w.net.change(func() {
+		w.net.primary, w.net.newest = next, next
+		for _, p := range w.processes {
+			p.server = next
+		}
+		w.dropClients()
+	})
 }
 
 // trap waits for a write that matches, for at most d. match runs before the write, under the network's mutex.

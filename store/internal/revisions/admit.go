@@ -11,7 +11,7 @@ import (
 )
 
 // After a failover or a data loss, a leader may still be running although the store has lost its seat (the key that names the leader). So
-// some requests must wait until that "hidden holder" has stopped. This file decides which ones. F1 to F14 are the rules in the
+// some requests must wait until that "hidden holder" has stopped. This file decides which ones. F1 to F17 are the rules in the
 // documentation of package failover.
 
 // admit returns an error if tx has to wait after a failover or a data loss. Otherwise it returns the record (the value of RecordKey) that

@@ -3,12 +3,12 @@
 // wrap themselves in this package.
 //
 // A "handle" is one opened Store, and a "loss" is a loss of commits that a handle has noticed. A "seat" is the key that names a leader. F1
-// to F14 are the rules in the documentation of internal/election/failover, which this package enforces.
+// to F17 are the rules in the documentation of internal/election/failover, which this package enforces.
 //
 // # How it works
 //
 // The revision that callers see is the store's own revision plus an offset, the "base". The base is kept in the store, in the "record"
-// under RecordKey, and only rises. In a store that has never gone back, the base is absent or zero, so both revisions are the same. The
+// under RecordKey, and only rises. In a server's store it begins at the clock (see server.go), and in a local file at zero. The
 // record also holds a random ID, its "life", which the first member writes and which changes with each new base.
 //
 // Every handle remembers the highest revision that it has seen. A reply shows that the store went back in two cases: its revision is lower
@@ -22,7 +22,7 @@
 // A "gap" is a failed request, or half the longest TTL without a reply. After a gap, the next listings also read the remembered keys, even
 // if their callers did not ask for them. A commit with revision conditions directly after a gap reads the keys of those conditions first.
 //
-// After a loss, the handle raises the base above every revision that it remembers, with a compare-and-swap on the record. If two handles
+// After a loss, the handle raises the base so that new revisions exceed all that it remembers, with a compare-and-swap on the record. If two handles
 // notice the loss at the same time, one of the commits is refused, and its sender reads again. If another handle remembers an even higher
 // revision, it raises the base once more.
 //
@@ -41,8 +41,8 @@
 // replicas may keep confirming the old primary's writes. A new process cannot notice that loss. So a driver records which server wrote
 // last. Before the first commit on a different server, it does these things atomically:
 //
-//   - It skips FailoverJump revisions, and drops the history for watches.
-//   - It puts FailoverKey and JumpKey, without a lease.
+//   - It skips to the revision that JumpTo returns, and drops the history for watches.
+//   - It puts FailoverKey and JumpKey at the next revision, without a lease, and LostKey if it can date the loss.
 //   - It rewrites the record, if there is one, so that the store refuses commits from handles that have not seen FailoverKey.
 //
 // If the failover lost no acknowledged commit, a driver may omit FailoverKey. Otherwise the key goes through these states:
@@ -79,10 +79,9 @@
 //
 // # Limits
 //
-// A process that never saw the store before the loss can take a seat that looks free, with a low token. It steps down once a process that
-// remembers the past reaches the store (F14). If no process remembers, tokens start again from the beginning. A loss goes unnoticed if new
+// If the server does not show a loss, a process that never saw the store before it can take a seat that looks free. It steps down once a
+// process that remembers the past reaches the store (F14). After such a restore, tokens continue from the backup unless a process
+// remembers. A loss goes unnoticed if new
 // commits have passed the remembered revision, and have also written or deleted each remembered key that differed. By then, tokens are
 // above the remembered ones again.
-//
-// Members of releases without this package see the store's own revisions. After a base was raised, restart them with a newer release.
 package revisions

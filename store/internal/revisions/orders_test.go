@@ -35,9 +35,13 @@ func withPause(t *testing.T, f func(*pausedStore)) {
 	})
 }
 
-func (p *pausedStore) open() store.Store { return revisions.NewServer(p.mem.Open(), revisions.Server{}) }
+func (p *pausedStore) open() store.Store {
+	return revisions.NewServer(p.mem.Open(), revisions.Server{})
+}
 
-func (p *pausedStore) unpause() { testenv.Check(p, tenure.NewView(p.open(), "web").Unpause(p.Context())) }
+func (p *pausedStore) unpause() {
+	testenv.Check(p, tenure.NewView(p.open(), "web").Unpause(p.Context()))
+}
 
 // reconnect lets a handle send two listings that do not ask for any order. It returns the keys that the handle has restored.
 func (p *pausedStore) reconnect(st store.Store) (restored []string) {
