@@ -68,4 +68,6 @@ func takenSeat(tx store.Tx) (seat string, ok bool) {
 
 // EarlyEndError returns the error for a take that must wait, because a lease with the given TTL has ended early. Its holder may work for the
 // time left.
-func EarlyEndError(ttl, left time.Duration) error { return &failover.Error{Length: ttl, Left: left} }
+func EarlyEndError(ttl, left time.Duration) error {
+	return &failover.Error{Cause: failover.CauseLease, Length: ttl, Left: left}
+}
