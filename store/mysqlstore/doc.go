@@ -8,6 +8,7 @@
 // # Failover
 //
 // The data is kept in the table tenure_registers; see [Schema]. The store detects a failover by recording which server wrote to it last.
+// A restored dump counts as a failover, too.
 // docs/guide/ttl.md describes which operations wait after a failover. The driver's assumptions about the server are listed in registers.go.
 //
 // # Limits

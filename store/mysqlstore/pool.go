@@ -58,8 +58,6 @@ const (
 // pool hands out connections whose sessions are already initialized. Package sql's pool is not enough: it has no hook for initializing
 // sessions on the program's DB, and it cannot abandon a connection that is in use but unresponsive.
 type pool struct {
-	tlsWarning string // warning about the TLS settings at startup, if any
-
 	hosts    []*sql.DB
 	borrowed bool    // hosts[0] is the program's own DB, because its connector could not be extracted
 	program  *sql.DB // source of the connection lifetimes; nil if opened from a URL

@@ -22,25 +22,20 @@ func powerLoss(settings map[string]string) string {
 	return losesNothing
 }
 
-// againstSynchronous describes a server setting that contradicts Options.Synchronous, or returns "" if there is none.
-func againstSynchronous(settings map[string]string) string {
-	switch {
-	case settings["rpl_semi_sync_master_enabled"] == "ON", settings["rpl_semi_sync_source_enabled"] == "ON":
-		return "the server replicates semisynchronously, which falls back to asynchronous"
-	case powerLoss(settings) != losesNothing:
-		return flushSetting + " or sync_binlog is not 1"
-	}
-	return ""
+// contradictsSynchronous reports whether a server with these settings can lose commits in a failover, whatever Options.Synchronous says.
+// Semisynchronous replication falls back to asynchronous.
+func contradictsSynchronous(settings map[string]string) bool {
+	return settings["rpl_semi_sync_master_enabled"] == "ON" || settings["rpl_semi_sync_source_enabled"] == "ON" || powerLoss(settings) != losesNothing
 }
 
+// judge returns the verdict on the server's settings. It has no risk: Options.Synchronous is ignored where it would be one, a login rejects
+// the settings that checkSettings lists, and whoever turns off the flush of commits has asked for their loss.
 func (r *registers) judge(settings map[string]string) (v recheck.Verdict) {
-	switch against := againstSynchronous(settings); {
-	case settings[flushSetting] == "0":
+	r.contradicted.Store(contradictsSynchronous(settings))
+	if settings[flushSetting] == "0" {
 		v.Warning = "mysql: " + flushSetting + " is 0, so a crash of the server loses commits, and two members may then lead: set it to 1"
-	case r.opts.Synchronous && against != "":
-		v.Warning = "mysql: synchronous=on is set, but " + against + ", so two members may lead after a failover: remove synchronous=on"
+		v.Forgetful = true
 	}
-	v.Forgetful = v.Warning != ""
 	return v
 }
 
@@ -49,11 +44,14 @@ func (r *registers) judge(settings map[string]string) (v recheck.Verdict) {
 func (r *registers) judgeAgain(ctx context.Context) (v recheck.Verdict, err error) {
 	err = r.do(ctx, func(ctx context.Context, c *conn) error {
 		now, err := await(ctx, c, func(ctx context.Context) (map[string]string, error) { return c.readSettings(ctx, "GLOBAL") })
+		if err != nil {
+			return err
+		}
 		v = r.judge(now)
 		if unfit := checkSettings(now); unfit != nil {
 			v.Warning = recheck.Join(v.Warning, unfit.Error())
 		}
-		return err
+		return nil
 	})
 	return v, err
 }
@@ -61,5 +59,5 @@ func (r *registers) judgeAgain(ctx context.Context) (v recheck.Verdict, err erro
 // losesNoCommit reports whether c's server is known to have all of the previous primary's commits. That is the case if Options.Synchronous
 // is set, and neither server has a setting that contradicts the option.
 func (r *registers) losesNoCommit(c *conn) bool {
-	return r.opts.Synchronous && !r.settings.Forgetful() && againstSynchronous(c.settings) == ""
+	return r.opts.Synchronous && !r.contradicted.Load() && !contradictsSynchronous(c.settings)
 }

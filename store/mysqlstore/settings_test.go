@@ -38,26 +38,28 @@ func TestSynchronousOnSavesTheWaitUnlessTheSettingsContradictIt(t *testing.T) {
 		t.Errorf("with synchronous=on: %v, and the warning %q", err, on.Warning())
 	}
 
-	await := func(st *Store, setting, warning string) {
+	await := func(st *Store, setting string, holds func() bool) {
 		t.Helper()
 		srv.Must(t, "SET GLOBAL "+setting)
-		testenv.Eventually(t, "the store warns of "+setting, func() bool {
+		testenv.Eventually(t, "the store notices "+setting, func() bool {
 			st.registers.settings.Expire()
-			return strings.Contains(st.Warning(), warning) && st.Capabilities().Forgetful
+			st.Warning()
+			return holds()
 		})
 	}
+	ignored := func() bool { return on.Capabilities().FailoverWait }
 	if srv.IsMariaDB() { // MySQL needs a plugin
 		srv.Must(t, "SET GLOBAL rpl_semi_sync_master_timeout = 0")
-		await(on, "rpl_semi_sync_master_enabled = 1", "semisynchronously")
-		srv.Must(t, "SET GLOBAL rpl_semi_sync_master_enabled = 0")
+		await(on, "rpl_semi_sync_master_enabled = 1", ignored)
+		await(on, "rpl_semi_sync_master_enabled = 0", func() bool { return !ignored() })
 	}
-	await(on, "innodb_flush_log_at_trx_commit = 2", "is not 1")
+	await(on, "innodb_flush_log_at_trx_commit = 2", ignored)
 	srv.Must(t, "SET GLOBAL server_id = 72")
-	if err := commit(on); !errors.Is(err, handlestate.ErrFailedOver) {
-		t.Errorf("with settings that lose commits: %v", err)
+	if err := commit(on); !errors.Is(err, handlestate.ErrFailedOver) || on.Warning() != "" {
+		t.Errorf("with settings that lose commits: %v, and the warning %q", err, on.Warning())
 	}
-	await(plain, "innodb_flush_log_at_trx_commit = 0", "is 0")
-	await(plain, "max_allowed_packet = 65536", "max_allowed_packet")
+	await(plain, "innodb_flush_log_at_trx_commit = 0", func() bool { return strings.Contains(plain.Warning(), "is 0") && plain.Capabilities().Forgetful })
+	await(plain, "max_allowed_packet = 65536", func() bool { return strings.Contains(plain.Warning(), "max_allowed_packet") })
 }
 
 func TestSynchronousIsOnOrOff(t *testing.T) {

@@ -97,6 +97,9 @@ func modeOf(params map[string]string) (tlsMode, error) {
 		return 0, errors.New("one parameter turns TLS off, but another requires TLS: remove one of them")
 	case off:
 		return disabled, nil
+	case mode == required && ca != "": // MySQL's own client silently ignores the CA
+		return 0, errors.New("cacert (or ssl-ca) would be ignored and any server accepted, because a setting such as ssl-mode=REQUIRED or " +
+			"useSSL=true asks only for encryption: set ssl-mode=VERIFY_IDENTITY or VERIFY_CA, or remove cacert")
 	case mode <= preferred && ca != "":
 		return verifyIdentity, nil
 	case mode <= preferred && cert+key != "":
@@ -113,16 +116,6 @@ func certificates(params map[string]string) (ca, cert, key string) {
 		return cert, "", ""
 	}
 	return ca, cert, key
-}
-
-// tlsWarning returns a warning if a CA file is given but the TLS mode does not verify certificates. MySQL's own client also ignores the CA
-// in that case.
-func (u mysqlURL) tlsWarning() string {
-	if ca, _, _ := certificates(u.params); ca == "" || u.mode != required {
-		return ""
-	}
-	return "mysql: cacert (or ssl-ca) is ignored and the server is not verified, because a setting such as ssl-mode=REQUIRED or useSSL=true " +
-		"asks only for encryption: set ssl-mode=VERIFY_IDENTITY or VERIFY_CA, or remove cacert"
 }
 
 // secure sets up TLS for one host.
@@ -186,7 +179,7 @@ func untrusted(err error) bool {
 func trustHelp(err error) (help, weaker string) {
 	const (
 		orMode    = "; or replace the URL's TLS mode with ssl-mode="
-		unchecked = orMode + "REQUIRED, which encrypts but accepts any server"
+		unchecked = orMode + "REQUIRED and remove cacert, which encrypts but accepts any server"
 	)
 	switch invalid, ok := errors.AsType[x509.CertificateInvalidError](err); {
 	case errors.Is(err, mysql.ErrNoTLS):

@@ -21,11 +21,9 @@ func TestFailedCheckOfACertificateNamesTheModeThatWorks(t *testing.T) {
 	for ca, mode := range map[string]string{certs.CA: "ssl-mode=VERIFY_CA", others.CA: "ssl-mode=REQUIRED"} {
 		_, err := OpenURL(t.Context(), url+"?cacert="+ca)
 		wantError(t, err, store.ErrInvalid, mode)
-		warning := opened(t, url+"?cacert="+ca+"&"+mode).Warning()
-		if strings.Contains(warning, "not verified") != (mode == "ssl-mode=REQUIRED") {
-			t.Errorf("with %s, the warning is %q", mode, warning)
-		}
 	}
+	opened(t, url+"?ssl-mode=VERIFY_CA&cacert="+certs.CA)
+	opened(t, url+"?ssl-mode=REQUIRED")
 	_, err = OpenURL(t.Context(), url+"?ssl-mode=VERIFY_CA&cacert="+others.CA)
 	wantError(t, err, store.ErrInvalid, "unknown authority")
 	opened(t, url+`?ssl={"rejectUnauthorized":false}`)

@@ -1,12 +1,11 @@
 package mysqlstore
 
 import (
+	"strings"
 	"testing"
-
-	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-func TestIgnoredCACertCausesAWarning(t *testing.T) {
+func TestIgnoredCACertIsRefused(t *testing.T) {
 	t.Parallel()
 	for query, want := range map[string]bool{
 		"cacert=ca.pem&ssl-mode=REQUIRED":                   true,
@@ -19,10 +18,9 @@ func TestIgnoredCACertCausesAWarning(t *testing.T) {
 		"ssl-mode=REQUIRED":                                 false,
 		"ssl-mode=REQUIRED&cert=client.pem&certkey=key.pem": false,
 	} {
-		u, err := parseURL("mysql://db/shop?" + query)
-		testenv.Check(t, err)
-		if got := u.tlsWarning(); (got != "") != want {
-			t.Errorf("%s: warning %q, want one: %v", query, got, want)
+		_, err := parseURL("mysql://db/shop?" + query)
+		if (err != nil) != want || want && !strings.Contains(err.Error(), "VERIFY_CA") {
+			t.Errorf("%s: got %v, want a refusal: %v", query, err, want)
 		}
 	}
 }
