@@ -73,7 +73,7 @@ func TestCommitsThatArriveTogetherShareTransactions(t *testing.T) {
 				}
 			}
 			var commits, transactions int
-			must(t, st.pool.Raw().QueryRow(ctx, `SELECT count(*), count(DISTINCT xmin::text) FROM tenure.log WHERE revision > $1`, int64(first.Revision)).Scan(&commits, &transactions))
+			must(t, st.pool.Raw().QueryRow(ctx, `SELECT count(*), count(DISTINCT xmin::text) FROM tenure.log WHERE revision > $1`, int64(inTables(st, first.Revision))).Scan(&commits, &transactions))
 			if commits != each+1 || transactions >= each {
 				t.Errorf("%d commits in %d transactions, want %d in fewer", commits, transactions, each+1)
 			}

@@ -31,16 +31,19 @@
 // With synchronous replication (synchronous_standby_names, and synchronous_commit on or higher), set Options.Synchronous. If every standby
 // confirms each commit, nothing waits after a failover. If only some have to confirm, as with ANY 1 of two, the promoted standby may be
 // missing acknowledged commits, and the other one may still follow the old primary. In that case, elections without a leader wait for their
-// TTL, counted from when a standby confirms a write of the new primary, and tokens jump by a million. Give all servers the same
-// synchronous_standby_names. When a standby disconnects, commits wait for 2 s. While members run, the store compares the option with the
-// server's settings once a minute.
+// TTL, counted from when a standby confirms a write of the new primary, and tokens jump. Give all servers the same
+// synchronous_standby_names. When a standby disconnects, commits wait for 2 s. The store ignores the option after a failover if the
+// settings of the old or the new primary contradict it.
 //
 // If somebody cancels the server's wait for a standby, the write fails with [store.ErrUnavailable], and its outcome is unknown.
 //
 // With asynchronous replication the last commits can be lost, including one that elected a leader. The store detects the promotion. An
-// election without a leader then waits for its longest TTL, so that any such leader has stopped, and tokens jump by a million revisions,
-// past any that may have been lost. If a former primary keeps running alongside the new one, each elects a leader. So the tool that
+// election without a leader then waits for its longest TTL, so that any such leader has stopped, and tokens jump to the time in
+// microseconds, past any that may have been lost. If a former primary keeps running alongside the new one, each elects a leader. So the tool that
 // promotes a standby must stop the former primary first.
+//
+// A copy of the tables, such as a restored dump or a former logical subscriber, counts as a failover that has lost commits, even with
+// Options.Synchronous. While a subscription includes the tables, only a read-only store can use them.
 //
 // If the server refuses pg_current_wal_lsn(), as Aurora does by default, the store treats each restart as a promotion.
 //
@@ -57,7 +60,8 @@
 // ms, and about twice a second once they have seen no change for some seconds.
 //
 // A notification contains the keys of a commit, and the values if they are small. The store reads other values only if a watch needs them.
-// Notifications use a channel with a secret name, so a role without privileges on the schema can neither read nor forge them.
+// Notifications use a channel with a secret name, so a role without privileges on the schema can neither read nor forge them. Dumps do
+// not contain that name.
 //
 // Commits that arrive while another one is in flight share one statement, and therefore one disk flush on the server. Reads that wait for a
 // connection share the round trip of the next statement, except behind a pooler, with Options.Synchronous, or if the default isolation

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/revisions"
 )
 
 func put(t *testing.T, st *Store, key string) store.Revision {
@@ -16,6 +17,11 @@ func put(t *testing.T, st *Store, key string) store.Revision {
 		t.Fatal(err)
 	}
 	return res.Revision
+}
+
+// inTables converts a revision that st has returned to the one that the tables use.
+func inTables(st *Store, rev store.Revision) store.Revision {
+	return revisions.Own(st.revisionStore, store.ModifiedAt("", rev)).Revision
 }
 
 func TestAWatchReadsAllPagesOfTheLog(t *testing.T) {

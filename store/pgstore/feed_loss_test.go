@@ -19,8 +19,8 @@ func TestALossThatOnlyAListHasSeenEndsTheFeed(t *testing.T) {
 	for _, opts := range []Options{{}, {ReadOnly: true}} {
 		url := newDatabase(t)
 		writer := open(t, url, Options{})
-		kept := put(t, writer, "kept")
-		last := put(t, writer, "lost")
+		kept := inTables(writer, put(t, writer, "kept"))
+		last := inTables(writer, put(t, writer, "lost"))
 		db := database{open(t, url, opts)}
 		ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 		defer cancel()

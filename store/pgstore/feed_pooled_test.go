@@ -49,7 +49,7 @@ func TestAQuietWatchBehindAPoolerReadsTheLogOnlyAfterACommit(t *testing.T) {
 		return reads.Load() == before
 	})
 
-	rev := put(t, other, "unwatched")
+	rev := inTables(other, put(t, other, "unwatched"))
 	testenv.Eventually(t, "the commit of another handle", func() bool { return feed.tail.Upto() >= rev })
 	if gap := feed.activity.gap(); gap != slowestPoll {
 		t.Errorf("a change that no watch wants has shortened the gap to %v", gap)
@@ -93,7 +93,7 @@ func TestAQuietFeedSpeedsUpBeforeItReadsTheValues(t *testing.T) {
 	testenv.CloseAtEnd(t, st)
 	next := watchKeys(t, st)
 	f := st.feed.Reader()
-	rev := put(t, other, "unwatched")
+	rev := inTables(other, put(t, other, "unwatched"))
 	testenv.Eventually(t, "the commit of another handle", func() bool { return f.tail.Upto() >= rev })
 	feed.Store(f)
 	longAgo := time.Now().Add(-time.Hour)

@@ -26,7 +26,7 @@ import (
 //
 // After an error Fence rolls the transaction back. The error is [store.ErrConflict] if the term is over.
 func (s *Store) Fence(ctx context.Context, tx pgx.Tx, guard store.Cond, until time.Time) error {
-	err := s.fence(guard, until, func(query string, args ...any) error {
+	err := s.fence(ctx, guard, until, func(query string, args ...any) error {
 		args = append([]any{pgx.QueryExecModeExec}, args...) // a pooler may not support prepared statements
 		return tx.QueryRow(ctx, query, args...).Scan(new(bool))
 	})
@@ -38,7 +38,7 @@ func (s *Store) Fence(ctx context.Context, tx pgx.Tx, guard store.Cond, until ti
 
 // FenceSQL is Fence for a transaction of package database/sql.
 func (s *Store) FenceSQL(ctx context.Context, tx *sql.Tx, guard store.Cond, until time.Time) error {
-	err := s.fence(guard, until, func(query string, args ...any) error {
+	err := s.fence(ctx, guard, until, func(query string, args ...any) error {
 		return tx.QueryRowContext(ctx, query, args...).Scan(new(bool))
 	})
 	if err != nil {
@@ -63,6 +63,19 @@ const (
 	ungatedFenceSQL = `SELECT true ` + seatSQL + ` FOR SHARE`
 )
 
+// learnOffset reads the offset between tokens and the revisions in the tables, if the handle may not know it yet. That happens if a program
+// holds its term through one handle and fences through another.
+func (s *Store) learnOffset(ctx context.Context, guard store.Cond) error {
+	if guard.Revision < revisions.FailoverJump || revisions.Own(s.revisionStore, guard) != guard || s.offsetRead.Load() { // no offset is that small
+		return nil
+	}
+	if _, err := s.revisionStore.List(ctx, store.Keys(guard.Key)); err != nil {
+		return err
+	}
+	s.offsetRead.Store(true)
+	return nil
+}
+
 // fenceArguments translates guard to the revisions that the tables use, and returns it with the timeout in milliseconds.
 func (s *Store) fenceArguments(guard store.Cond, until time.Time) (store.Cond, int64, error) {
 	guard = revisions.Own(s.revisionStore, guard)
@@ -73,7 +86,10 @@ func (s *Store) fenceArguments(guard store.Cond, until time.Time) (store.Cond, i
 	return guard, rest, nil
 }
 
-func (s *Store) fence(guard store.Cond, until time.Time, query func(string, ...any) error) error {
+func (s *Store) fence(ctx context.Context, guard store.Cond, until time.Time, query func(string, ...any) error) error {
+	if err := s.learnOffset(ctx, guard); err != nil {
+		return err
+	}
 	guard, rest, err := s.fenceArguments(guard, until)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ package pgstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
+	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
 // logicalSchema needs quotes both as a name and as a text.
@@ -33,51 +34,46 @@ func urlAfter(first string, second *pgtest.Server) string {
 	return strings.Replace(second.URL("postgres"), second.Addr(), first+","+second.Addr(), 1) + "&connect_timeout=30"
 }
 
-func TestMembersAgreeOnAPublisherOrItsSubscriber(t *testing.T) {
+func TestSubscriberTakesNoWrites(t *testing.T) {
 	t.Parallel()
 	publisher, subscriber := logicalPair(t)
-	opts := Options{Schema: logicalSchema}
-	warns := func(st *Store) bool { return strings.Contains(st.Warning(), subscriberWarning) }
-	for first, second := range map[*pgtest.Server]*pgtest.Server{publisher: subscriber, subscriber: publisher} {
-		far := testenv.ProxyTo(t, first.Addr())
-		far.Delay(connpool.Stagger / 2)
-		testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
-			began := time.Now()
-			st := open(t, urlAfter(far.Addr, second), opts)
-			switch port := portOf(t, st); {
-			case port != first.Port && time.Since(began) > connpool.HostTimeout:
-				return testenv.Latef("the first host has not answered in time")
-			case port != first.Port || warns(st) != (first == subscriber):
-				t.Errorf("the member uses port %d, want %d; its warning is %q", port, first.Port, st.Warning())
-			}
-			return st.Close()
-		}))
+	opts, url := Options{Schema: logicalSchema}, subscriber.URL("postgres")
+	openFails(t, url, opts, store.ErrUnavailable, "logical subscriber")
+	st := open(t, urlAfter(subscriber.Addr(), publisher), opts)
+	if port := portOf(t, st); port != publisher.Port {
+		t.Fatalf("the member uses port %d, want the publisher's %d", port, publisher.Port)
+	}
+	lease, err := st.Grant(t.Context(), time.Hour)
+	testenv.Check(t, err)
+	last := put(t, st, "k")
+	testenv.Eventually(t, "the subscriber has the commit", func() bool {
+		return exec1(t, url, within(`SELECT count(*)::text FROM "tenure".entries WHERE key = 'k'`, logicalSchema)) == "1"
+	})
+
+	// A member of release 0.11.0 does not check at its login, and a pooler can move a connection afterwards.
+	for _, sql := range []string{
+		fmt.Sprintf(`UPDATE "tenure".leases SET pulse = 1 WHERE id = %d`, int64(lease.ID)),
+		`SELECT "tenure".promoted_1('', '', 0)`,
+	} {
+		err := tryScript(t, url, within(sql, logicalSchema))
+		if !pgerr.HasCode(err, pgerr.ReadOnlyServer) || !strings.Contains(new(Store).classify(err).Error(), "use the publisher") {
+			t.Errorf("%s: got %v", sql, err)
+		}
 	}
 
-	opts.noHint = true // it saves the first check of the settings
-	moved := open(t, urlAfter(publisher.Addr(), subscriber), opts)
-	awaitWarning := func(want bool) {
-		t.Helper()
-		testenv.Eventually(t, "the warning changes", func() bool {
-			moved.settings.Expire()
-			return warns(moved) == want
-		})
-	}
-	publisher.Kill()
-	awaitWarning(true)
-
-	url := subscriber.URL("postgres")
 	role, its := newRole(t, url)
 	administer(t, url, within(grantsFor(role), logicalSchema))
-	if !warns(open(t, its, opts)) {
-		t.Error("an ordinary user gets no warning")
-	}
+	openFails(t, its, opts, store.ErrUnavailable, "logical subscriber")
 	administer(t, url, "REVOKE SELECT ON pg_subscription_rel FROM PUBLIC")
-	open(t, its, Options{Schema: logicalSchema})
-
-	_, err := subscriber.SQL(t.Context(), "ALTER SUBSCRIPTION everything DISABLE", "ALTER SUBSCRIPTION everything SET (slot_name = NONE)", "DROP SUBSCRIPTION everything")
+	_, err = subscriber.SQL(t.Context(), "ALTER SUBSCRIPTION everything DISABLE", "ALTER SUBSCRIPTION everything SET (slot_name = NONE)", "DROP SUBSCRIPTION everything")
 	testenv.Check(t, err)
-	awaitWarning(false)
+	dropped := time.Now()
+	if lostAt := expectFailover(t, open(t, its, opts), last); lostAt.Before(dropped) {
+		t.Errorf("the loss is dated %v, before the end of the subscription at %v", lostAt, dropped)
+	}
+	if exec1(t, url, within(secretSQL, logicalSchema)) == exec1(t, publisher.URL("postgres"), within(secretSQL, logicalSchema)) {
+		t.Error("the former subscriber has the publisher's secret")
+	}
 }
 
 func TestAWatchOnASubscriberSeesEachChange(t *testing.T) {
@@ -106,7 +102,7 @@ func TestATrialStopsNoSubscription(t *testing.T) {
 		_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("a", nil, store.NoLease)}})
 		return err
 	}
-	refusal := func(err error) bool { return err != nil && strings.Contains(err.Error(), "create an empty database") }
+	refusal := func(err error) bool { return err != nil && strings.Contains(err.Error(), "an empty database") }
 	try := func(url, schema string, refused bool) {
 		t.Helper()
 		st, err := Open(ctx, url, Options{Schema: schema})

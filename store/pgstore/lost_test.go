@@ -62,22 +62,6 @@ func TestASilentFirstHostIsPassedBy(t *testing.T) {
 	}, nil))
 }
 
-func TestSynchronousIsComparedWithTheServer(t *testing.T) {
-	t.Parallel()
-	primary, _, url := pair(t)
-	warns := func(url string, opts Options, want string) {
-		t.Helper()
-		if got := store.Warning(open(t, url, opts)); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("warning %q, want %q", got, want)
-		}
-	}
-	warns(url, Options{}, "")
-	warns(url, Options{Synchronous: true}, "synchronous_standby_names is empty")
-	synchronize(t, primary)
-	warns(url, Options{Synchronous: true}, "")
-	warns(url+"&synchronous_commit=local", Options{Synchronous: true}, "synchronous_commit is local")
-}
-
 // No process remembers the base when the standby is promoted, as between two runs of a nightly job.
 func TestAPromotionKeepsARaisedBase(t *testing.T) {
 	t.Parallel()

@@ -6,6 +6,10 @@
 -- while its members run.
 
 DO $all$
+DECLARE
+	made regclass[] := '{}';
+	one  regclass;
+	who  text;
 BEGIN
 
 IF to_regnamespace('"tenure"') IS NULL THEN -- IF NOT EXISTS would need the right to create a schema
@@ -20,7 +24,7 @@ IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('"tenure"' 
 		revision  bigint  NOT NULL, -- of the last commit
 		compacted bigint  NOT NULL, -- up to which the log is gone
 		longest   bigint  NOT NULL, -- the longest TTL of any lease so far, in nanoseconds
-		timeline  text    NOT NULL  -- of the server that has written last; see timeline_1
+		timeline  text    NOT NULL  -- identifies the server and the tables of the last write; see timeline_1
 	) WITH (fillfactor = 10);
 
 	-- A renewal replaces the pulse. No clock of the server is used; see observe.go.
@@ -43,7 +47,7 @@ IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('"tenure"' 
 	CREATE INDEX entries_lease ON "tenure".entries (lease) WHERE lease <> 0;
 
 	-- The recent commits, for watches. Each change is a line: the key in hex, the revision that made the key (0 for
-	-- a deletion), the lease, and the value in base64. The row with revision -1 holds the secret of write_1.
+	-- a deletion), the lease, and the value in base64.
 	CREATE TABLE "tenure".log (
 		revision bigint PRIMARY KEY,
 		events   text   NOT NULL
@@ -56,36 +60,129 @@ IF (SELECT format FROM "tenure".state) > 1 THEN
 	RAISE 'this store has a newer format than 1; use the statements of a newer release';
 END IF;
 
--- A publication refuses to change a table without a primary key, unless it has a replica identity. Elections
--- wait behind this statement, so it must not wait long for a backup or a fenced transaction.
+-- Elections wait behind the following statements, so those must not wait long for a backup or a fenced transaction.
 SET LOCAL lock_timeout = '200ms';
+LOCK "tenure".state IN EXCLUSIVE MODE;
+
+-- A publication refuses to change a table without a primary key, unless it has a replica identity.
 IF (SELECT relreplident <> 'f' FROM pg_class WHERE oid = to_regclass('"tenure"' || '.entries')) THEN
 	ALTER TABLE "tenure".entries REPLICA IDENTITY FULL;
 END IF;
 
--- timeline_1 returns a text that changes when a standby is promoted. If the server refuses the WAL functions,
--- it returns the time of the server's start, so that a restart counts as a promotion, too. The store then keeps
+-- Some values must not travel with a copy of the store. They are in materialized views, because dumps and publications omit
+-- their rows, and a restore computes them again. Standbys, VACUUM FULL and pg_upgrade keep them.
+--
+-- origin_1 holds the time at which the store was created or restored. Refreshing it counts as a restore.
+IF to_regclass('"tenure"' || '.origin_1') IS NULL THEN
+	CREATE MATERIALIZED VIEW "tenure".origin_1 AS SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS micros;
+	made := made || to_regclass('"tenure"' || '.origin_1');
+END IF;
+
+-- channel_1 holds the secret of write_1. Refresh it to replace the secret.
+IF to_regclass('"tenure"' || '.channel_1') IS NULL THEN
+	IF current_setting('server_version_num')::integer >= 130000 THEN
+		CREATE MATERIALIZED VIEW "tenure".channel_1 AS SELECT pg_catalog.gen_random_uuid()::text AS secret, current_database()::text AS drawn_in;
+	ELSE -- PostgreSQL 12 has no cryptographic function for this, but seeds random() in each session from a cryptographic source
+		CREATE MATERIALIZED VIEW "tenure".channel_1 AS
+			SELECT left(encode(sha256(convert_to(concat(random(), random(), clock_timestamp()), 'UTF8')), 'hex'), 32) AS secret,
+				current_database()::text AS drawn_in;
+	END IF;
+	made := made || to_regclass('"tenure"' || '.channel_1');
+END IF;
+DELETE FROM "tenure".log WHERE revision = -1; -- the secret of release 0.11.0, which is in its dumps
+
+-- Running members need the new views immediately. Exactly those who may read the log get them, whatever the default privileges are.
+FOREACH one IN ARRAY made LOOP
+	FOR who IN SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_class c, aclexplode(relacl)
+		WHERE c.oid = one AND grantee <> relowner
+	LOOP
+		EXECUTE format('REVOKE ALL ON %s FROM %s', one, who);
+	END LOOP;
+	FOR who IN SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
+		FROM pg_class c, aclexplode(coalesce(relacl, acldefault('r', relowner)))
+		WHERE c.oid = to_regclass('"tenure"' || '.log') AND privilege_type = 'SELECT'
+	LOOP
+		EXECUTE format('GRANT SELECT ON %s TO %s', one, who);
+	END LOOP;
+END LOOP;
+
+-- refresh_1 prepares the views of a copy that no restore has refreshed. A former subscriber has empty views, and a database that was
+-- made from a template has the secret of the original. Only the owner may refresh a view, hence SECURITY DEFINER.
+CREATE OR REPLACE FUNCTION "tenure".refresh_1() RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+	IF NOT (SELECT relispopulated FROM pg_class WHERE oid = to_regclass('"tenure"' || '.origin_1')) THEN
+		REFRESH MATERIALIZED VIEW "tenure".origin_1;
+	END IF;
+	IF (SELECT relispopulated FROM pg_class WHERE oid = to_regclass('"tenure"' || '.channel_1')) THEN
+		IF (SELECT drawn_in = current_database() FROM "tenure".channel_1) THEN
+			RETURN;
+		END IF;
+	END IF;
+	REFRESH MATERIALIZED VIEW "tenure".channel_1;
+EXCEPTION WHEN insufficient_privilege THEN -- the views have another owner; the store also works with empty ones
+	NULL;
+END $$;
+
+-- timeline_1 returns "SERVER in COPY", a text that changes whenever commits may have been lost; see promotion.go.
+--
+-- SERVER is the WAL timeline, which changes when a standby is promoted. If the server refuses the WAL functions,
+-- it is the time of the server's start, so that a restart counts as a promotion, too. The store then keeps
 -- to that time, because members with different rights must get the same answer.
+--
+-- COPY is "DATABASE/TABLE/ORIGIN". The database's OID changes in a copy of a template, and the table's on a subscriber. Two
+-- new servers that restore the same dump assign the same OIDs, so only origin_1 tells them apart.
 CREATE OR REPLACE FUNCTION "tenure".timeline_1(stored text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+	ours   oid := to_regclass('"tenure"' || '.state');
+	origin bigint;
+	place  text;
 BEGIN
 	IF pg_is_in_recovery() THEN
 		RAISE 'recovery is in progress' USING ERRCODE = 'read_only_sql_transaction';
 	END IF;
+	BEGIN
+		SELECT micros INTO origin FROM "tenure".origin_1;
+	EXCEPTION WHEN object_not_in_prerequisite_state THEN -- the view is empty
+		NULL;
+	END;
+	-- The path ends with the OID of the database and the number of the file. Some hosts hide pg_database.
+	place := concat(' in ', reverse(split_part(reverse(pg_relation_filepath(ours)), '/', 2)), '/', ours, '/', origin);
 	IF stored NOT LIKE 'started %' THEN
 		BEGIN
-			RETURN substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8);
+			RETURN substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) || place;
 		EXCEPTION WHEN object_not_in_prerequisite_state OR feature_not_supported OR insufficient_privilege OR undefined_function
 			OR raise_exception THEN
 			NULL;
 		END;
 	END IF;
-	RETURN 'started ' || (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint;
+	RETURN 'started ' || (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint || place;
 END $$;
 
--- Running members need this function at once, whatever the default privileges are. It reads no table.
-GRANT EXECUTE ON FUNCTION "tenure".timeline_1(text) TO PUBLIC;
+-- Running members need these functions immediately, whatever the default privileges are.
+GRANT EXECUTE ON FUNCTION "tenure".timeline_1(text), "tenure".refresh_1() TO PUBLIC;
 
 UPDATE "tenure".state SET timeline = "tenure".timeline_1('') WHERE timeline = ''; -- only in a new store
+-- An upgrade is not a restore. It keeps SERVER, because a promotion may still have to be recorded.
+UPDATE "tenure".state SET timeline = timeline || substring("tenure".timeline_1(timeline) FROM ' in .*') WHERE timeline NOT LIKE '% in %';
+
+-- A logical subscriber accepts writes, so it would elect a second leader, and its rows would stop the subscription. Every commit
+-- updates state, and renewals call no function, so this is a trigger. It does not fire for the subscription's own changes.
+CREATE OR REPLACE FUNCTION "tenure".unsubscribed_1() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	IF has_table_privilege('pg_catalog.pg_subscription_rel', 'SELECT') THEN
+		IF EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = TG_RELID) THEN
+			RAISE 'the server is a logical subscriber of Tenure''s tables' USING ERRCODE = 'read_only_sql_transaction', TABLE = TG_TABLE_NAME;
+		END IF;
+	END IF;
+	RETURN NULL;
+END $$;
+
+FOREACH one IN ARRAY ARRAY[to_regclass('"tenure"' || '.state'), to_regclass('"tenure"' || '.leases')] LOOP
+	IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = one AND tgname = 'unsubscribed_1') THEN
+		EXECUTE format('CREATE TRIGGER unsubscribed_1 AFTER INSERT OR UPDATE ON %s FOR EACH ROW EXECUTE FUNCTION %s()',
+			one, '"tenure"' || '.unsubscribed_1');
+	END IF;
+END LOOP;
 
 -- write_1 writes at a new revision, under the lock of state. It returns the present revision.
 --
@@ -96,11 +193,9 @@ UPDATE "tenure".state SET timeline = "tenure".timeline_1('') WHERE timeline = ''
 -- room, because a hand-over waits for them. Otherwise it has an outline, with "?" for each value, and a process reads the values
 -- that it watches.
 --
--- Any role may send and receive notifications, so the changes go to a channel with a secret name; see feed_secret.go. The secret is
--- in a row of the log, because a new column or table would stop a logical subscription. The first commit makes it, so a subscriber
--- has no row of its own. The schema's OID separates two stores that were restored from one dump.
+-- Any role may send and receive notifications, so the changes go to a channel with a secret name; see feed_secret.go.
 --
--- To recognize this version, members look for the variable "secret_channel", and older releases for "outline".
+-- To recognize this version, members look for "channel_1". Older releases look for the variables "secret_channel" and "outline".
 CREATE OR REPLACE FUNCTION "tenure".write_1(rev bigint, deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[])
 RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
@@ -108,7 +203,6 @@ DECLARE
 	outline text;
 	small   boolean;
 	notice  text;
-	secret  text;
 	secret_channel text;
 BEGIN
 	WITH op AS (
@@ -130,18 +224,14 @@ BEGIN
 	INSERT INTO "tenure".log VALUES (rev + 1, events);
 	UPDATE "tenure".state SET revision = rev + 1;
 	notice := CASE WHEN small THEN events ELSE outline END;
-	SELECT l.events INTO secret FROM "tenure".log l WHERE l.revision = -1;
-	IF NOT FOUND THEN
-		IF current_setting('server_version_num')::integer >= 130000 THEN
-			secret := pg_catalog.gen_random_uuid();
-		ELSE -- PostgreSQL 12 has no cryptographic function for this, but seeds random() in each session from a cryptographic source
-			secret := left(encode(sha256(convert_to(concat(random(), random(), clock_timestamp()), 'UTF8')), 'hex'), 32);
-		END IF;
-		INSERT INTO "tenure".log VALUES (-1, secret);
+	BEGIN
+		SELECT secret INTO secret_channel FROM "tenure".channel_1;
+	EXCEPTION WHEN object_not_in_prerequisite_state THEN -- the view is empty, so watches read the log
+		NULL;
+	END;
+	IF secret_channel IS NOT NULL THEN -- a notification takes 8000 bytes; without the events, watches read the log
+		PERFORM pg_notify(secret_channel, concat_ws(E'\n', rev + 1, CASE WHEN octet_length(notice) < 7900 THEN notice END));
 	END IF;
-	secret_channel := secret || ' ' || to_regnamespace('"tenure"')::oid;
-	-- A notification takes 8000 bytes. Without the events, watches read the log.
-	PERFORM pg_notify(secret_channel, concat_ws(E'\n', rev + 1, CASE WHEN octet_length(notice) < 7900 THEN notice END));
 	PERFORM pg_notify('tenure', (rev + 1)::text); -- second, so that only older members read the log
 	IF (rev + 1) % 256 = 0 THEN
 		PERFORM "tenure".compact_1(rev + 1 - 10000);
@@ -308,7 +398,7 @@ BEGIN
 	RETURN 'ended';
 END $$;
 
--- promoted_1 takes note that a standby was promoted, which may have lost commits. Revisions go on above all
+-- promoted_1 records a promotion or a restore, which may have lost commits. Revisions go on above all
 -- that may be lost. Nobody is elected while the lease of the hold lives. The record of the base is deleted,
 -- so that every handle notices.
 CREATE OR REPLACE FUNCTION "tenure".promoted_1(record bytea, hold bytea, lease bigint) RETURNS void LANGUAGE plpgsql AS $$
@@ -321,6 +411,7 @@ BEGIN
 	IF here = "tenure".timeline_1(here) THEN
 		RETURN;
 	END IF;
+	PERFORM "tenure".refresh_1();
 	UPDATE "tenure".state SET timeline = "tenure".timeline_1(here);
 	IF lease <> 0 AND ttl > 0 THEN
 		INSERT INTO "tenure".leases VALUES (lease, ttl, 1);

@@ -187,8 +187,8 @@ func TestAStrictDefaultIsolationFailsNoRequest(t *testing.T) {
 			}
 			all.Wait()
 			for _, schema := range []string{"tenure", "running"} {
-				if got := exec1(t, url, "SELECT revision::text FROM "+schema+".state"); got != fmt.Sprint(writers*commits) {
-					t.Errorf("schema %s has %s commits, want %d", schema, got, writers*commits)
+				if got := exec1(t, url, "SELECT revision::text FROM "+schema+".state"); got != fmt.Sprint(writers*commits+1) { // one more founds the store
+					t.Errorf("schema %s has %s commits, want %d", schema, got, writers*commits+1)
 				}
 			}
 		})

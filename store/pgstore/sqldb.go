@@ -64,7 +64,7 @@ func FromDB(ctx context.Context, db *sql.DB, opts Options) (*Store, error) {
 			return connpool.OnPrimary(ctx, conn)
 		}
 	}
-	connpool.NotePoolers(conf, !opts.ReadOnly)
+	connpool.NotePoolers(conf, opts.writesTo(), !opts.ReadOnly)
 	return newStore(ctx, conf, opts)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
@@ -16,17 +17,21 @@ import (
 
 // With synchronous replication, there may be more standbys than have to confirm each commit, as with ANY 1 of two. Such a "spare" standby
 // may be missing acknowledged commits. If it is promoted, the other standby keeps confirming the old primary's commits. This file records
-// whether there are spare standbys, so that the store knows whether to wait after a promotion.
+// whether there are spare standbys, so that the store knows whether to wait after a promotion. It also records if commits wait for
+// no standby at all despite Options.Synchronous, because the settings of the new primary say nothing about those of the old one.
 
 const (
 	// standbysKey is written after the first commit that is made while there is a spare standby, and deleted at the next promotion. Its
 	// value is the number of standbys that were connected at the last commit.
 	standbysKey = keyspace.StandbysKey
+	// asynchronous is the value of standbysKey while commits wait for no standby. The key is deleted once they do, because a standby that
+	// confirms a commit also has all earlier ones.
+	asynchronous = "async"
 	// recountPause is how often the standbys are counted while one of them is missing.
 	recountPause = 100 * time.Millisecond
 
-	standbysSQL = `SELECT current_setting('synchronous_standby_names'), ` + connpool.ConnectedSQL + `,
-		(SELECT value FROM "tenure".entries WHERE substr(key, 1, 1000) = $1 AND key = $1)`
+	standbysSQL = `SELECT ` + replicationColumns + `, ` + connpool.ConnectedSQL + `, e.value, coalesce(e.modified, 0)
+		FROM (SELECT) one LEFT JOIN "tenure".entries e ON substr(e.key, 1, 1000) = $1 AND e.key = $1`
 )
 
 // standbys describes the standbys of a server.
@@ -34,21 +39,27 @@ type standbys struct {
 	required  int // how many must confirm a commit; 0 if the server waits for none
 	listed    int // how many names synchronous_standby_names lists
 	connected int
-	recorded  []byte // the value of standbysKey, or nil if it does not exist
+	recorded  []byte         // the value of standbysKey, or nil if it does not exist
+	modified  store.Revision // the revision of that value
 }
 
 // spare reports whether there is a spare standby, or has been one since the last promotion.
 func (n standbys) spare() bool {
-	return n.recorded != nil || n.required > 0 && max(n.listed, n.connected) > n.required
+	return n.recorded != nil && string(n.recorded) != asynchronous || n.required > 0 && max(n.listed, n.connected) > n.required
 }
 
+// complete reports whether every standby has had to confirm each acknowledged commit.
+func (n standbys) complete() bool { return n.required > 0 && n.recorded == nil && !n.spare() }
+
 func (s *Store) countStandbys(ctx context.Context) (n standbys, err error) {
-	var names string
-	err = s.call(ctx, firstRow(&names, &n.connected, &n.recorded), standbysSQL, []byte(standbysKey))
+	var names, commit string
+	err = s.call(ctx, firstRow(&names, &commit, &n.connected, &n.recorded, (*int64)(&n.modified)), standbysSQL, []byte(standbysKey))
 	if errors.Is(err, store.ErrDenied) { // an administrator has hidden the views
-		err = s.call(ctx, firstRow(&names), `SELECT current_setting('synchronous_standby_names')`)
+		err = s.call(ctx, firstRow(&names, &commit, &n.connected, &n.recorded, (*int64)(&n.modified)), strings.Replace(standbysSQL, connpool.ConnectedSQL, "0", 1), []byte(standbysKey))
 	}
-	n.required, n.listed = connpool.ParseStandbyNames(names)
+	if connpool.WaitsForStandbys(commit) {
+		n.required, n.listed = connpool.ParseStandbyNames(names)
+	}
 	return n, err
 }
 
@@ -78,23 +89,35 @@ func (s *replicated) Commit(ctx context.Context, tx store.Tx) (store.Result, err
 	return res, nil
 }
 
+// recordLagging updates standbysKey on a server without a spare standby.
+func (s *replicated) recordLagging(ctx context.Context, n standbys) (err error) {
+	switch {
+	case n.required == 0 && n.recorded == nil:
+		_, err = s.database.Commit(ctx, store.Tx{If: []store.Cond{store.Absent(standbysKey)}, Then: []store.Op{store.Put(standbysKey, []byte(asynchronous), store.NoLease)}})
+	case n.required > 0 && n.recorded != nil:
+		_, err = s.database.Commit(ctx, store.Tx{If: []store.Cond{store.ModifiedAt(standbysKey, n.modified)}, Then: []store.Op{store.Delete(standbysKey)}})
+	}
+	return err
+}
+
 // checkStandbys records the number of connected standbys in standbysKey after a commit. If a standby has disconnected, it may have been
 // promoted, and this server may be about to lose the commit. So checkStandbys first waits for revisions.ReplicaGrace, which gives the other
 // standbys time to leave. If its write is acknowledged after that, one of them still follows this server. Otherwise it returns an error.
 func (s *replicated) checkStandbys(ctx context.Context) error {
 	for began := time.Now(); ; retry.Sleep(ctx, recountPause) {
 		n, err := s.countStandbys(ctx)
-		if err == nil && n.required == 0 && !s.settings.Forgetful() {
-			s.settings.Expire()
-		}
-		if err != nil || !n.spare() {
+		if err != nil {
 			return err
+		}
+		s.lagging.Store(n.required == 0)
+		if !n.spare() {
+			return s.recordLagging(ctx, n)
 		}
 		before, _ := strconv.Atoi(string(n.recorded)) // 0 if the key does not exist
 		if n.connected < before && !s.grace.Missed(began) {
 			continue
 		}
-		if n.recorded == nil || n.connected != before {
+		if string(n.recorded) != strconv.Itoa(n.connected) {
 			_, err = s.database.Commit(ctx, store.Tx{Then: []store.Op{store.Put(standbysKey, []byte(strconv.Itoa(n.connected)), store.NoLease)}})
 		}
 		if err == nil {

@@ -53,40 +53,25 @@ const synchronousHint = "postgres: the server replicates synchronously, but sync
 
 const replicationColumns = `current_setting('synchronous_standby_names'), current_setting('synchronous_commit')`
 
-// checkReplication compares the server's settings with Options.Synchronous. It also notes whether a logical subscription includes the
-// tables.
+// checkReplication compares the server's settings with Options.Synchronous.
 func (s *Store) checkReplication(ctx context.Context) (v recheck.Verdict, err error) {
 	var standbys, commit string
-	var subscribed bool
-	err = s.call(ctx, firstRow(&standbys, &commit, &subscribed), "SELECT "+replicationColumns+s.tables.subscribedColumn(), s.schema)
-	if err != nil {
+	if err := s.call(ctx, firstRow(&standbys, &commit), "SELECT "+replicationColumns); err != nil {
 		return v, err
 	}
-	s.tables.subscribed.Store(subscribed)
 	return s.judgeReplication(standbys, commit), nil
 }
 
-// judgeReplication compares Options.Synchronous with the values of synchronous_standby_names and synchronous_commit.
+// judgeReplication compares Options.Synchronous with the values of synchronous_standby_names and synchronous_commit. No combination is a
+// risk, because the option is ignored while the server contradicts it.
 func (s *Store) judgeReplication(standbys, commit string) (v recheck.Verdict) {
-	var lack string
-	switch {
-	case standbys == "":
-		lack = "synchronous_standby_names is empty"
-	case !connpool.WaitsForStandbys(commit):
-		lack = "synchronous_commit is " + commit
-	case !s.synchronous && !s.noHint:
+	lagging := standbys == "" || !connpool.WaitsForStandbys(commit)
+	s.lagging.Store(lagging)
+	if !lagging && !s.synchronous && !s.noHint {
 		v.Warning = synchronousHint
-	}
-	if s.synchronous && lack != "" {
-		v.Forgetful = true // the option disables the wait after a promotion, although commits can be lost
-		v.Warning = "postgres: synchronous=on is set, but " + lack + ", so two members may lead after a failover: " +
-			"remove synchronous=on, unless the storage itself replicates each commit"
 	}
 	return v
 }
-
-const subscriberWarning = "postgres: the server is a logical subscriber of Tenure's tables, so another member may lead on the publisher, " +
-	"and writes here can stop the subscription: restart this member with only the publisher in its URL, or drop the subscription if the switchover is complete"
 
 // seekPrimaryIfStalled starts looking for a newer primary if a call to a synchronous server hangs, as calls do on a primary whose standby
 // was promoted. ctx has the call's deadline. When the call has returned, run the function that seekPrimaryIfStalled returned.

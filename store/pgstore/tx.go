@@ -51,7 +51,7 @@ func (s *Store) Tx(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	return transact(ctx, s, t, db, fn, func(call bool, fn func(pgx.Tx) error) (refusal, err error) {
+	return transact(ctx, s, t, guard, db, fn, func(call bool, fn func(pgx.Tx) error) (refusal, err error) {
 		if pool, ok := db.(*pgxpool.Pool); ok && call { // not for a type that wraps a pool, whose Begin may do more
 			return s.txInPool(ctx, pool, t, guard, fn)
 		}
@@ -103,7 +103,7 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 	if err != nil {
 		return err
 	}
-	return transact(ctx, s, t, db, fn, func(call bool, fn func(*sql.Tx) error) (refusal, err error) {
+	return transact(ctx, s, t, guard, db, fn, func(call bool, fn func(*sql.Tx) error) (refusal, err error) {
 		handle := db
 		if pool, ok := db.(*sql.DB); ok {
 			conn, err := pool.Conn(ctx)
@@ -139,7 +139,9 @@ func (s *Store) TxSQL(ctx context.Context, db interface {
 // transact is the retry loop of Tx and TxSQL. It retries during an outage, as long as fn has not been called. The function run makes one
 // attempt. Its argument named call says whether to use the SQL function fence_1; see fencecall.go. If the fence fails, run returns that
 // error in its result named refusal, without calling fn.
-func transact[T any](ctx context.Context, s *Store, t tenure.Term, db any, fn func(T) error, run func(call bool, fn func(T) error) (refusal, err error)) error {
+func transact[T any](ctx context.Context, s *Store, t tenure.Term, guard tenure.Guard, db any, fn func(T) error,
+	run func(call bool, fn func(T) error) (refusal, err error),
+) error {
 	called := false
 	noted := func(tx T) error {
 		called = true
@@ -147,6 +149,11 @@ func transact[T any](ctx context.Context, s *Store, t tenure.Term, db any, fn fu
 	}
 	outage := newOutageWait(t)
 	for {
+		if err := s.learnOffset(ctx, guard.Cond()); errors.Is(err, store.ErrUnavailable) && outage.wait(ctx) {
+			continue
+		} else if err != nil {
+			return fenceFailed(ctx, t, err)
+		}
 		refusal, err := run(s.callsFence(), noted)
 		if errors.Is(refusal, errNoFenceFunction) {
 			refusal, err = run(false, noted)

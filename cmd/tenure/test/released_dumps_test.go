@@ -153,6 +153,9 @@ func restorePostgres(t *testing.T, dump []byte) string {
 	// The same as justRenewed. A pulse with bit 62 has the time above its lowest 20 bits.
 	const renew = "UPDATE tenure.leases SET pulse = (1::bigint << 62) + (%d << 20) + (pulse & 1048575) WHERE pulse >> 62 = 1;"
 	psql(s.Name, fmt.Appendf(slices.Clone(dump), renew, time.Now().UnixMilli()))
+	if bytes.Contains(dump, []byte("origin_1")) { // hide the restore, or members would wait for the longest TTL
+		psql(s.Name, []byte("UPDATE tenure.state SET timeline = tenure.timeline_1(timeline)"))
+	}
 	return server.URL(s.Name)
 }
 

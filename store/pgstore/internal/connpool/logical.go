@@ -2,6 +2,7 @@ package connpool
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -9,18 +10,19 @@ import (
 	"github.com/tenure-go/tenure/store/pgstore/internal/pgerr"
 )
 
-// A logical subscriber accepts writes, so it elects its own leader. Its rows then collide with the publisher's, which stops the whole
-// subscription. The catalogs may look the same before and after a switchover, so they cannot tell us which server is the right one. The
-// store does the following:
+// A logical subscriber accepts writes, so it would elect its own leader. Its rows would then collide with the publisher's, which stops the
+// whole subscription. The store does the following:
 //
 //	event                                              what the store does
+//	a login finds subscribed tables                    rejects the server, unless the store only reads
+//	a write reaches subscribed tables anyway           fails, because of a trigger in schema.sql; the store logs in again
 //	a search finds a subscriber or a publisher         waits for the hosts before it, so that all members choose the same one
 //	a subscriber has a higher timeline                 ignores that, unless the other server is a subscriber, too
-//	a member uses subscribed tables                    warns, and continues
-//	verify or bench would stop a subscription          refuses the server; see trial.go
 //	the server hides these catalogs                    assumes that there is no logical replication
 //
 // A disabled subscription counts, because somebody may enable it again.
+
+var errSubscriber = errors.New("the server is a logical subscriber of Tenure's tables" + pgerr.OnSubscriber)
 
 // slotSQL is true if the database has a replication slot that may belong to a subscriber. Some change data capture tools use the same kind
 // of slot.

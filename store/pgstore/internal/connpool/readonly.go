@@ -46,7 +46,7 @@ type refusedServer struct {
 }
 
 // apply adds the checks described at the top of this file to the settings of one login. All kept connections are closed when open ends.
-func (r *readOnlyServers) apply(open context.Context, conf *pgconn.Config) {
+func (r *readOnlyServers) apply(open context.Context, conf *pgconn.Config, schema string) {
 	if conf.ValidateConnect == nil {
 		return
 	}
@@ -65,7 +65,7 @@ func (r *readOnlyServers) apply(open context.Context, conf *pgconn.Config) {
 		s := r.byAddress[address]
 		r.mu.Unlock()
 		pauses := s.err != nil && time.Since(s.last) < min(time.Since(s.first)/4, longestLoginPause)
-		if pauses && s.isReadOnly(ctx, plain, address) {
+		if pauses && s.isReadOnly(ctx, plain, address, schema) {
 			return nil, s.err
 		}
 		return plain.DialFunc(ctx, network, address)
@@ -97,8 +97,9 @@ func (r *readOnlyServers) forget() {
 	clear(r.byAddress)
 }
 
-// isReadOnly reports whether the server is still read-only. It asks over the kept connection, which it opens if necessary.
-func (s refusedServer) isReadOnly(ctx context.Context, conf *pgconn.Config, address string) bool {
+// isReadOnly reports whether the server is still read-only, or a subscriber of schema. It asks over the kept connection, which it opens
+// if necessary.
+func (s refusedServer) isReadOnly(ctx context.Context, conf *pgconn.Config, address, schema string) bool {
 	ctx, cancel := context.WithTimeout(ctx, readOnlyTimeout)
 	defer cancel()
 	var conn *pgconn.PgConn
@@ -113,8 +114,11 @@ func (s refusedServer) isReadOnly(ctx context.Context, conf *pgconn.Config, addr
 			return false
 		}
 	}
-	_, readOnly, err := inspect(ctx, conn)
-	return err == nil && readOnly
+	if !errors.Is(s.err, errSubscriber) {
+		schema = ""
+	}
+	_, readOnly, err := inspect(ctx, conn, schema)
+	return err == nil && readOnly || errors.Is(err, errSubscriber)
 }
 
 // connect logs in at one address. It returns nil on failure, and leaves it to the regular login that follows to report the error.

@@ -13,7 +13,7 @@ const trialRemedy = "to test this server, create an empty database on it, and us
 // HarmError says why "tenure verify" and "tenure bench" must not write to a server.
 type HarmError struct{ error }
 
-// guardTrial makes a login fail if the writes of a trial ("tenure verify" or "tenure bench") could stop a logical subscription. Every login
+// guardTrial makes a login fail if a trial ("tenure verify" or "tenure bench") would create tables that stop a subscription. Every login
 // is checked, because a later one may reach a different server. The check runs after the host has been chosen, so a trial never falls back
 // to a host that members would not use.
 func guardTrial(conf *pgconn.Config, schema string) {
@@ -29,13 +29,6 @@ func guardTrial(conf *pgconn.Config, schema string) {
 func checkTrial(ctx context.Context, conn *pgconn.PgConn, schema string) error {
 	ctx, cancel := context.WithTimeout(ctx, LoginTimeout)
 	defer cancel()
-	switch subscribed, err := catalogShows(ctx, conn, SubscribedSQL(Literal(schema))); {
-	case err != nil:
-		return err
-	case subscribed:
-		return HarmError{fmt.Errorf("the server is a logical subscriber of the tables in schema %q, and a write to them can stop the subscription; %s",
-			schema, trialRemedy)}
-	}
 	if published, err := publishesNewTables(ctx, conn, schema); !published {
 		return err
 	}

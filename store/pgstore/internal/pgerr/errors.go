@@ -77,6 +77,9 @@ func ServerError(kind error, e *pgconn.PgError, remedy string) error {
 
 const onStandby = "; this server is a standby: list all servers in the URL, and add target_session_attrs=read-write"
 
+// OnSubscriber is the remedy for a server that is a logical subscriber of the store's tables.
+const OnSubscriber = "; use the publisher, or drop the subscription if the switch is complete; to test this server, use an empty database on it"
+
 // transientErrors holds the remedies for errors that are transient, although their SQLSTATE usually means a permanent error. They are keyed
 // by code and by the server's source file, because the text may be translated.
 var transientErrors = map[[2]string]string{
@@ -132,6 +135,9 @@ func Explain(e *pgconn.PgError, schema string) (remedy string, kind error) {
 	case "23505": // unique violation: a restore has filled only some of the tables so far
 		return "", store.ErrUnavailable
 	case ReadOnlyServer:
+		if e.TableName != "" { // only the store's own trigger names a table
+			return OnSubscriber, store.ErrUnavailable
+		}
 		return onStandby, store.ErrUnavailable
 	case "26000", "42P05":
 		return "; is this a transaction pooler? Connect to the server, or add default_query_exec_mode=exec to the URL", store.ErrUnavailable

@@ -10,31 +10,21 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
-func TestAStoreIsForgetfulIfItWronglyExpectsASynchronousStandby(t *testing.T) {
-	t.Parallel()
-	url := newDatabase(t)
-	for _, synchronous := range []bool{false, true} {
-		if got := open(t, url, Options{Synchronous: synchronous}).Capabilities().Forgetful; got != synchronous {
-			t.Errorf("Synchronous %v: Forgetful is %v", synchronous, got)
-		}
-	}
-}
-
 func TestReplicationThatChangesLaterIsJudged(t *testing.T) {
 	t.Parallel()
 	srv := pgtest.New(t)
 	url := srv.URL("postgres")
 	plain, on := open(t, url, Options{}), open(t, url, Options{Synchronous: true})
-	await := func(st *Store, warning string, forgetful bool) {
+	await := func(st *Store, warning string, waits bool) {
 		t.Helper()
 		testenv.Eventually(t, "the warning is: "+warning, func() bool {
 			st.settings.Expire()
 			got := st.Warning()
-			return strings.Contains(got, warning) && (got == "") == (warning == "") && st.Capabilities().Forgetful == forgetful
+			return strings.Contains(got, warning) && (got == "") == (warning == "") && st.Capabilities().FailoverWait == waits
 		})
 	}
 	set(t, srv, "synchronous_standby_names = '*'")
-	await(plain, synchronousHint, false)
+	await(plain, synchronousHint, true)
 	await(on, "", false)
 	for param, want := range map[string]string{"": synchronousHint, "&synchronous=off": ""} {
 		st, err := OpenURL(t.Context(), url+param)
@@ -45,6 +35,6 @@ func TestReplicationThatChangesLaterIsJudged(t *testing.T) {
 		testenv.Check(t, st.Close())
 	}
 	set(t, srv, "synchronous_standby_names = ''")
-	await(plain, "", false)
-	await(on, "synchronous_standby_names is empty", true)
+	await(plain, "", true)
+	await(on, "", true)
 }
