@@ -88,6 +88,10 @@ var keys = []struct {
 	{".tenure/waited", WaitedKey, lasting, RoleData, ContentOther},
 	{".tenure/lost", LostKey, lasting, RoleData, ContentOther},
 	{".tenure/standbys", StandbysKey, lasting, RoleData, ContentOther},
+	{".tenure/~witnesses/<lease>", WitnessesOf(1), leased, RoleData, ContentOther},
+	{".tenure/~witnesses/<lease>/<witness>", WitnessKey(1, 2), leased, RoleData, ContentOther},
+	{".tenure/~witnessed", WitnessedKey, lasting, RoleData, ContentOther},
+	{".tenure/~taken/<hash>", TakenKey(SeatKey("web")), lasting, RoleData, ContentOther},
 }
 
 func TestKeys(t *testing.T) {
