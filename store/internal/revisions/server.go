@@ -8,7 +8,6 @@ import (
 	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 )
 
@@ -28,8 +27,8 @@ type Server struct {
 	Volatile bool
 	// Settings has the verdict on the server's settings, if the driver checks them. While that is a refusal, no term can begin.
 	Settings *recheck.Settings
-	// Names is the resolver of the driver's connections, or nil.
-	Names *lookup.Resolver
+	// Names is the *lookup.Resolver of the driver's connections, or nil.
+	Names interface{ Recheck() }
 }
 
 // NewServer is like New, but the revisions of the returned Store follow the clock.

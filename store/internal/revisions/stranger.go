@@ -12,7 +12,7 @@ import (
 
 // recheckNames makes the driver leave its server if DNS has dropped that server's address.
 func (s *Store) recheckNames() {
-	if s.server != nil {
+	if s.server != nil && s.server.Names != nil {
 		s.server.Names.Recheck()
 	}
 }

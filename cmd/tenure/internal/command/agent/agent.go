@@ -18,7 +18,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
-	"github.com/tenure-go/tenure/internal/host/networkfile"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -170,7 +169,7 @@ func (c *client) awaitStore(ctx context.Context) error {
 			if refusal != nil {
 				return refusal
 			}
-			if warning := store.Warning(c.st); warning != "" && (!c.flags.Quiet || !networkfile.IsPrecaution(warning)) {
+			if warning := store.Warning(c.st); warning != "" {
 				c.trouble("warning", warning)
 			}
 			return nil

@@ -6,7 +6,6 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/election/warn"
-	"github.com/tenure-go/tenure/internal/host/networkfile"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/storeurl"
 )
@@ -34,7 +33,7 @@ func (l Log) Reach(ctx context.Context, c *cli.Flags, open Open, trace *tenure.T
 	default:
 		l.Warn("store", "%s, a file of this user on this host; members run by other users or on other hosts need a shared --store", text) // else every host leads
 	}
-	if warning := store.Warning(st); warning != "" && (!l.Quiet || !networkfile.IsPrecaution(warning)) {
+	if warning := store.Warning(st); warning != "" {
 		l.Warn("warning", "%s", cli.Plain(warning)) // not Info: most store warnings mean that two members could lead
 	}
 	return st, url, nil
