@@ -23,7 +23,7 @@
 //	staleleases.key          "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
 //	staleleases.readerKey    commands that read        the observer of leases    no command says that it reads a replica
 //	hiddenkeys.key           store.Follow              the handle of a reader    a watch that resumes may miss that a lease is back
-//	warn.trialKey            "verify"; "bench"         pgstore, when it opens    their writes may stop a logical subscription
+//	warn.trialKey            "verify"; "bench"         pgstore, when it opens    new tables may stop a logical subscription
 //	termctx.key              route; managerlead        route.TermOf              it returns false
 //	memberapi.joinKey        the command; once         tenure.Join               nothing: there is no wrapper in between
 //	memberapi.runInfoKey     once, for a run           the agent; the executor   the same

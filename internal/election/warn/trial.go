@@ -4,8 +4,8 @@ import "context"
 
 type trialKey struct{}
 
-// AsTrial marks the context that "tenure verify" and "tenure bench" use to open a store. Opening then fails if their test writes could harm
-// the server. A regular member gets at most a warning in that case, because failing would stop its work.
+// AsTrial marks the context that "tenure verify" and "tenure bench" use to open a store. Opening then fails if creating its tables could
+// stop a logical subscription. Members do create them, because the same settings are usual with change data capture.
 func AsTrial(ctx context.Context) context.Context { return context.WithValue(ctx, trialKey{}, true) }
 
 // IsTrial reports whether ctx comes from AsTrial.
