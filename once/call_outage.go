@@ -96,16 +96,16 @@ func (p *progress) mayGetResult(r Record) bool {
 }
 
 // pauseLeft returns how much longer a waiting call must hold off, because the next try is not due or another host may still write its
-// result.
+// result, or a record that the store has lost.
 func (p *progress) pauseLeft(js jobState) time.Duration {
 	r := js.record
 	if js.entry == nil && p.expectsResult { // the record is missing; only the leader checks whether the store lost it or a host deleted it
 		r = p.seen.record
 	}
 	if p.mayGetResult(r) {
-		return p.poller.storeUptime.left()
+		return max(p.poller.storeUptime.left(), p.doubtLeft())
 	}
-	return p.timeLeft(js.record)
+	return max(p.timeLeft(js.record), p.doubtLeft())
 }
 
 // explainPause warns, once per run, that the call is waiting for the late result of a run whose term has ended. Otherwise the job would

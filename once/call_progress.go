@@ -29,6 +29,7 @@ type progress struct {
 	awaited  time.Time    // Record.Began of the last run that explainPause warned about
 	heldBy   *jobState    // the last poll, if it showed the first try blocked by a pause, a drain or another run
 	obstacle error        // why the last campaign could not start: a full store or a failed health check
+	doubted  doubtWait    // the last wait for other hosts to say whether the job has run
 
 	lastOrder   string // describes the last pause or drain that blocked the call, to explain a missed time
 	lastOrderAt time.Time
@@ -53,6 +54,8 @@ type place struct {
 
 func placeAt(prefix string, at time.Time) place { return place{at.UTC(), prefix + stamp(at)} }
 
+func scheduledPlace(job string, at time.Time) place { return placeAt(keyspace.RunsOf(job), at) }
+
 // key returns the key of the record in the store.
 func (p place) key() string { return keyspace.DataPrefix + p.dataKey }
 
@@ -70,6 +73,13 @@ type outcome struct {
 // matches reports whether r is the record that the outcome writes.
 func (o *outcome) matches(r Record) bool {
 	return r.Token == o.token && r.State == o.record.State && r.marks.Closer == o.record.marks.Closer
+}
+
+// share tells the call's Scheduler, if any, about the record r, so that the Scheduler can write it back after a data loss.
+func (p *progress) share(r Record) {
+	if p.replicas != nil && p.place == scheduledPlace(p.job, r.At) {
+		p.replicas.remember(p.job, r)
+	}
 }
 
 // awaitsRunByHand reports whether this is a manual call that has not started its run yet. Such a call ignores the records of earlier runs.
@@ -113,6 +123,9 @@ func (p *progress) missedError(js jobState, more ...error) error {
 	}
 	if p.obstacle != nil {
 		err.add(p.obstacle)
+	}
+	if d := p.doubted.doubt; !d.lostAt.IsZero() && !p.isClear(d) {
+		err.add(errors.New(doubtText(d)))
 	}
 	if js.drain != nil {
 		err.addAs(fmt.Errorf("%s is drained%s", drainedName(js.drain), controlIn(js.drain).Order), drainCause(js.drain))

@@ -49,8 +49,12 @@ func judgeEnd(ctx context.Context, end memberapi.End) memberapi.End {
 // undoRun handles a run that did nothing, by restoring the record that it replaced.
 func (t *turn) undoRun(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
 	t.pending = &outcome{token: r.Token, record: Record{At: r.At}, err: end.Err, undoes: true}
+	if t.replicas != nil {
+		t.replicas.forget(t.job, r.Token)
+	}
 	if js.entry != nil {
 		t.pending.record, t.pending.value = js.record, js.entry.Value
+		t.share(js.record)
 	}
 	return t.recordOutcome(ctx, begun)
 }
@@ -122,6 +126,7 @@ func (t *turn) recordEnd(ctx context.Context, js jobState, r Record, end membera
 	output := r.Output
 	r.Output = ""
 	t.conclude(r, end.Err, true, output)
+	t.share(t.pending.record)
 	if end.LogNext != nil && r.isUnsuccessful() {
 		end.LogNext(t.whatFollows(t.pending.record))
 	}

@@ -28,7 +28,8 @@ import (
 //
 // A call remembers the last record that it wrote or read. If the store loses that record, the call uses the remembered one and writes it
 // back. Options.Previous passes this memory on to the next call. But if later runs may have pushed the record out, the call just ends,
-// because the run may have succeeded without the call seeing it.
+// because the run may have succeeded without the call seeing it. Before any try, the call checks whether the store may have lost a record
+// that the call has never seen; see call_turn_doubt.go.
 
 // turn is what a call does during one term as leader of the job's election. It runs on the term's goroutine.
 type turn struct {
@@ -110,13 +111,17 @@ func (t *turn) step(ctx context.Context, js jobState) error {
 	case forgotten:
 	case js.entry == nil && t.isLate():
 		return t.missedError(js)
-	case js.entry == nil:
-		return t.run(ctx, js, Record{})
 	default:
 		r = js.record
 	}
 	if t.mayGetResult(r) && !t.settled {
 		return t.awaitResult(ctx)
+	}
+	if d := t.doubtAfter(js, r); !d.lostAt.IsZero() {
+		return t.stepInDoubt(ctx, js, r, d)
+	}
+	if r.State == "" {
+		return t.run(ctx, js, r)
 	}
 	return t.stepAfter(ctx, js, r, forgotten)
 }

@@ -323,7 +323,7 @@ func TestAReplicaThatIsOvertakenGivesALineNoSecondJob(t *testing.T) {
 	}
 }
 
-func TestAnEmptiedStoreGetsTheNewestRunAndKeepsANewerPause(t *testing.T) {
+func TestAnEmptiedStoreGetsTheNewestRunAndThePause(t *testing.T) {
 	overSmall(t, func(t *testing.T, server small, hosts []*host) {
 		a, b := hosts[0], hosts[1]
 		until(t, "1h30m")
@@ -331,16 +331,15 @@ func TestAnEmptiedStoreGetsTheNewestRunAndKeepsANewerPause(t *testing.T) {
 		b.makeUp(t, minute(0)) // the newest run does not have the last key
 		view := tenure.NewView(b, "nightly")
 		noError(t, view.Pause(t.Context(), tenure.Reason{By: "ann"}))
-		a.before(t, changes(keyspace.PauseKey("nightly")), func() {
-			noError(t, store.Await(t.Context(), func(ctx context.Context) error { return view.Pause(ctx, tenure.Reason{By: "bob"}) }, nil))
-		})
 		defer a.schedule(t, "a", once.Task{Name: "nightly", Schedule: once.Every(time.Hour), Work: nothing})()
 		pass(10 * time.Second)
 		server.forget(t)
 		pass(2 * time.Minute)
-		expectRecord(t, b, once.Done, "b")
-		if s, err := view.Status(t.Context()); err != nil || s.Paused == nil || s.Paused.By != "bob" {
-			t.Errorf("the pause is %+v, want that of bob; %v", s.Paused, err)
+		if r, err := once.Records(t.Context(), a, "nightly"); err != nil || len(r) != 2 || r[0].State != once.Done || r[1].State != once.Failed {
+			t.Errorf("want the newest run, and that of the latest time: %+v, %v", r, err)
+		}
+		if s, err := tenure.NewView(a, "nightly").Status(t.Context()); err != nil || s.Paused == nil || s.Paused.By != "ann" {
+			t.Errorf("the pause is %+v, want that of ann; %v", s.Paused, err)
 		}
 	})
 }

@@ -30,7 +30,7 @@ const (
 type Record struct {
 	At     time.Time // the scheduled time, in UTC
 	State  State
-	Member string       // the ID of the member that ran the job
+	Member string       // the ID of the member that ran the job; empty if the store may have lost the run's record
 	Token  tenure.Token // the fencing token of the term in which the job ran
 	// Began and Ended come from the clock of the host that ran the job. They are meant for display.
 	Began, Ended time.Time
@@ -99,8 +99,8 @@ func (r Record) value() jobrecord.Value {
 	}
 }
 
-// hostName returns the host of the run. Records of earlier releases have only the member.
-func (r Record) hostName() string { return cmp.Or(r.Host, r.Member) }
+// hostName returns the host of the run. Records of earlier releases have only the member, and that of a try in doubt has neither.
+func (r Record) hostName() string { return cmp.Or(r.Host, r.Member, jobrecord.UnknownHost) }
 
 // encodePadded encodes a running record, padded with spaces to reserve room for its result. A full store still accepts a value that is no
 // longer than the one it replaces, so the result can always be written. Room is reserved for only the start of an error text, so that 100

@@ -35,6 +35,10 @@ type peer struct {
 	Zones map[string]schedule.Offsets `json:"zones,omitempty"`
 	// Refused is the reason that was passed to Scheduler.Refuse.
 	Refused string `json:"refused,omitempty"`
+	// Start is a random ID for one call of Scheduler.Run. Unlike a member's ID, it changes whenever the replica loses its memory. Vouched
+	// names the store's last loss of data, once the replica has written back its runs. Release 0.11.0 omits both.
+	Start   string    `json:"start,omitempty"`
+	Vouched time.Time `json:"vouched,omitzero"`
 
 	digests, schedules map[jobHash]digestHash // indexes of Jobs and Schedules; only decodePeer sets schedules
 	created, modified  store.Revision         // the entry's revisions; set only by peersUnder

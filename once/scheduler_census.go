@@ -71,7 +71,8 @@ func isUnprefixed(job string, s Source) bool {
 // scan holds what one reconciliation read from the store, and the jobs it chose for its tasks as a result.
 type scan struct {
 	store.Listing
-	whole  bool // the listing includes every job in the store
+	whole  bool      // the listing includes every job in the store
+	lostAt time.Time // see failover.Safety
 	header header
 	stored map[string]*jobKeys
 	peers  map[string]peer
@@ -181,11 +182,11 @@ func notesOf(scope string, jobs []string) (q store.Query) {
 func (g *reconciler) read(ctx context.Context, q store.Query) (*scan, error) {
 	q.Keys = append(q.Keys, headerKey, keyspace.DrainKey(g.opts.Host))
 	q.Prefixes = append(q.Prefixes, keyspace.FleetPrefix, keyspace.PausePrefix)
-	l, err := listWithin(ctx, g.st, q)
+	l, lostAt, err := g.poller.losses.list(ctx, g.st, q)
 	if err != nil {
 		return nil, err
 	}
-	s := &scan{Listing: l, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
+	s := &scan{Listing: l, lostAt: lostAt, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
 	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.taskTable.tasks)
 	s.own = g.announcement(s.tasks)
 	s.peers[s.own.Member] = s.own

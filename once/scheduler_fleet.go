@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/election/follow"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
@@ -36,6 +38,9 @@ type fleetView struct {
 	replicas map[string]replicaKeys // by escaped member ID
 	requests map[string]bool        // keys of the pending requests
 	ignored  store.Revision         // revision of the last change skipped as harmless or unrelated
+
+	departures []departure // oldest first; see scheduler_vouch.go
+	forgotten  time.Time   // when a replica that shared a job last left, of those no longer in departures
 }
 
 // replicaFilter decides which replicas are related to this one. Each reconciliation creates a new filter.
@@ -139,10 +144,12 @@ func (f *fleetView) apply(folder, id string, ev store.Event) {
 	if folder == keyspace.ReplicasPrefix {
 		s.takesJobs = !ev.Deleted
 	} else {
+		old := s.peer
 		s.announced, s.peer, s.sources = !ev.Deleted, nil, nil
 		if p, ok := decodePeer(ev.Entry.Value); ok {
 			s.peer, s.sources = &p, decodeSources(ev.Entry.Value)
 		}
+		f.noteDeparture(old, s.peer)
 	}
 	f.replicas[id] = s
 	if !s.exists() {
@@ -228,12 +235,15 @@ func (g *reconciler) updateFilter(s *scan) {
 // watchFleet watches replicas and requests, starting from the given listing. It wakes the reconciler, the dispatcher and the poller when a
 // change affects them.
 func (r *replica) watchFleet(ctx context.Context, first store.Listing) {
+	ctx, safety := failover.AskSafety(ctx) // a failover makes the watch list again; an idle replica would not notice it otherwise
 	for batch, err := range follow.From(ctx, r.st, keyspace.FleetPrefix, first, follow.Relist, nil) {
 		if err != nil {
 			return
 		}
 		actions := r.fleet.note(batch.Events, batch.Listed || !r.st.Capabilities().EveryChange)
-		if actions.reconcile {
+		lostAt := safety().LostAt
+		mustVouch := batch.Listed && !lostAt.IsZero() && !lostAt.Equal(r.restored.Load().lostAt)
+		if actions.reconcile || mustVouch {
 			signal(r.changed)
 		}
 		if actions.poll {

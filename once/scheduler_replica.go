@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
 	"slices"
@@ -29,9 +30,10 @@ import (
 // for another 2 s, so they take over from a scheduler that is slow or cut off. They also watch the keys, and take over immediately when a
 // lease is revoked. The ranking only saves requests. The election still decides who runs the job.
 //
-// scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go recovers from a store
-// that lost its data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from reading other services' jobs.
-// scheduler_renames.go warns of renamed jobs, and scheduler_stop.go starts the jobs that were already due at shutdown.
+// scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go and
+// scheduler_vouch.go recover from a store that lost data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from
+// reading other services' jobs. scheduler_renames.go warns of renamed jobs, and scheduler_stop.go starts the jobs that were already due at
+// shutdown.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
 const maxAuditReads = 2
@@ -61,6 +63,8 @@ type replica struct {
 	fleet      fleetView
 	restored   atomic.Pointer[restorePoint]
 	memory     memory
+	latest     latestRuns
+	startID    string // see peer.Start
 	failures   jobFailures
 	audits     audits
 	auditReads chan struct{} // semaphore that enforces maxAuditReads
@@ -68,7 +72,7 @@ type replica struct {
 
 func newReplica(stop context.Context, s *Scheduler) *replica {
 	trouble := &readTrouble{direct: troubleOf(s.sessionless, s.opts.Member, "", warn.RequestReadRuns)}
-	poller := newPoller(s.st, s.opts.Member, store.Prefix(keyspace.PausePrefix, keyspace.DrainPrefix), trouble.report)
+	poller := newPoller(s.st, s.opts.Member, s.opts.Clock, store.Prefix(keyspace.PausePrefix, keyspace.DrainPrefix), trouble.report)
 	w := batchSizesOf(s.st)
 	poller.persistent, poller.gather = true, w.gather
 	poller.listed = func(*store.Listing) { trouble.direct.answered() }
@@ -82,6 +86,7 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	poller.changing = func() []string { return r.fleet.keysOfRivals(keyspace.ReplicasPrefix) }
 	r.restored.Store(new(restorePoint))
 	r.memory.last, r.memory.requested = map[string]rememberedRun{}, map[string]bool{}
+	r.latest.byJob, r.startID, poller.losses.changed = map[string]Record{}, rand.Text()[:8], r.changed
 	r.audits.causes = map[string]knownCauses{}
 	r.audits.possibleMisses, r.auditReads = map[string]possibleMiss{}, make(chan struct{}, maxAuditReads)
 	return r
@@ -95,7 +100,7 @@ func (r *replica) listTogether(ctx context.Context, queries []store.Query) ([]st
 	}
 	slices.Sort(all.Keys)
 	all.Keys = slices.Compact(all.Keys)
-	l, err := listWithin(ctx, r.st, all)
+	l, _, err := r.poller.losses.list(ctx, r.st, all)
 	return slices.Repeat([]store.Listing{l}, len(queries)), err
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -144,6 +145,7 @@ func (m *memory) lastRun(job, epoch string) (store.Entry, bool) {
 type restorePoint struct {
 	epoch    string
 	revision store.Revision
+	lostAt   time.Time // the last loss after which the replica has written back its runs
 }
 
 // mayBegin reports whether a run may begin in a term. The term must have started after the jobs were restored, because an earlier term

@@ -224,6 +224,7 @@ func (f *runFollower) notePage(jobs map[string]bool, l *store.Listing) bool {
 	for _, e := range l.Entries {
 		if record, selected := f.selection.recordOf(store.Event{Entry: e}); selected && jobs[record.job] {
 			records = append(records, record)
+			f.rememberStored(record)
 		}
 	}
 	// The first page also clears the jobs that are not in any page, because we may have missed changes to them.
@@ -297,6 +298,13 @@ func (s runSelection) recordOf(ev store.Event) (r storedRecord, selected bool) {
 	return storedRecord{ev, job, run}, true
 }
 
+// rememberStored remembers r if it is the record of a scheduled time.
+func (f *runFollower) rememberStored(r storedRecord) {
+	if r.run.State != "" && r.Entry.Key == scheduledPlace(r.job, r.run.At).key() {
+		f.remember(r.job, r.run)
+	}
+}
+
 func (f *runFollower) noteEvents(events []store.Event) {
 	for _, ev := range events {
 		record, selected := f.selection.recordOf(ev)
@@ -308,6 +316,7 @@ func (f *runFollower) noteEvents(events []store.Event) {
 			f.pending[record.job] = true
 		default:
 			f.failures.note(record)
+			f.rememberStored(record)
 			if requestsChanged := f.memory.note(record); requestsChanged {
 				signal(f.requested)
 				f.poller.pollSoon()

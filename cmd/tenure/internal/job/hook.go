@@ -29,6 +29,8 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 		return
 	}
 	switch host := cmp.Or(r.Host, r.Member); {
+	case r.State == once.Lost && memberapi.MarksOf(r).IsInDoubt(r.Error):
+		r.Error = "the run was lost: " + r.Error
 	case r.State == once.Lost:
 		why := cmp.Or(r.Error, "a stop, a crash or a lost connection interrupted it")
 		r.Error = "the run was lost on " + host + ": " + why + ", and it may have done part of its work"

@@ -27,6 +27,9 @@ const (
 // could not start.
 const UnableTag = "once: this host cannot do the job"
 
+// UnknownHost stands in for the host in messages about a run whose record the store may have lost.
+const UnknownHost = "an unknown host"
+
 // Value is the JSON form of a record. Its scheduled time is in the key.
 type Value struct {
 	Format   int            `json:"v"`
@@ -59,6 +62,7 @@ type Marks struct {
 	Limit     int64          `json:"limit,omitempty"`   // the time limit in milliseconds; set only until the run ends
 	Detached  string         `json:"rest,omitempty"`    // what still runs after leadership was given up; see DetachedCommand
 	Stoppable bool           `json:"obeys,omitempty"`   // the detached work obeys keyspace.JobStopKey
+	Doubt     int64          `json:"doubt,omitempty"`   // the store's loss of data for which a try counts as lost, as Unix time in microseconds
 
 	DetachedAlive bool `json:"-"` // set by a reader if the scheduler that runs the detached work is alive
 }

@@ -20,7 +20,8 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 		j := &t.Jobs[i]
 		tasks[i] = once.Task{
 			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp,
-			Retry: j.Retry.After, Retries: j.Retries, RetryDelay: j.RetryDelay, Grace: max(j.Finish, 1), // Grace 0 would select the default
+			Retry: j.Retry.Func(j.RetryGiven), Retries: j.Retries, RetryDelay: j.RetryDelay,
+			Grace:  max(j.Finish, 1), // Grace 0 would select the default
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest, Label: j.Label},
 			Work:   memberapi.Work(func(ctx context.Context, r once.Run) memberapi.End { return d.work(ctx, j, r) }),
 		}

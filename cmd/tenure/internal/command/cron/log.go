@@ -139,7 +139,7 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		if r.Error != "" {
 			try += ": " + cli.Plain(r.Error)
 		}
-		l.Warn("lost", job, "the run for %s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member)), try)
+		l.Warn("lost", job, "the run for %s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member, jobrecord.UnknownHost)), try)
 	case err != nil:
 		l.Warn("trouble", job, "%v", err)
 	}

@@ -1,0 +1,92 @@
+package once
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/election/failover"
+	"github.com/tenure-go/tenure/store"
+)
+
+// Each listing says when the store last lost commits, or may have (failover.Safety.LostAt). That time comes from another host's clock,
+// which may be wrong. But the loss happened after this process sent its last listing that didn't show it, and before it received the first
+// one that did. So the process moves the time into that interval.
+
+const (
+	// clockSlack is how long before its scheduled time a run is assumed to be able to begin. A call may start early, and clocks differ.
+	clockSlack = 5 * time.Second
+	// maxLossesKept bounds lossLog.losses. Beyond it, the oldest two are merged.
+	maxLossesKept = 16
+)
+
+// dataLoss is a loss of commits, or a failover that may have lost some. Its times come from time.Now, so they are unaffected by later
+// corrections of the clock.
+type dataLoss struct {
+	before time.Time // when this process last read the store before the loss; zero if it never did
+	at     time.Time // no lost commit was made after this time
+}
+
+// lossLog holds the losses that the listings of a standalone call or of a Scheduler have shown.
+type lossLog struct {
+	clock   func() time.Time // Options.Clock
+	changed chan<- struct{}  // signaled after each new loss; may be nil
+
+	mu       sync.Mutex
+	lostAt   time.Time      // LostAt in the newest listing; it identifies the last loss to all hosts
+	revision store.Revision // of that listing
+	sent     time.Time      // when that listing was requested
+	losses   []dataLoss     // oldest first
+}
+
+// list sends one query, and returns the listing's LostAt too.
+func (g *lossLog) list(ctx context.Context, st store.Store, q store.Query) (store.Listing, time.Time, error) {
+	ctx, safety := failover.AskSafety(ctx)
+	sent := time.Now()
+	l, err := listWithin(ctx, st, q)
+	lostAt := safety().LostAt
+	if err == nil {
+		g.note(lostAt, l.Revision, sent)
+	}
+	return l, lostAt, err
+}
+
+func (g *lossLog) note(lostAt time.Time, revision store.Revision, sent time.Time) {
+	at := g.realTime(lostAt)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if revision < g.revision { // a concurrent listing was newer
+		return
+	}
+	if !lostAt.IsZero() && !lostAt.Equal(g.lostAt) {
+		if now := time.Now(); at.After(now) {
+			at = now
+		}
+		g.losses = append(g.losses, dataLoss{before: g.sent, at: later(at, g.sent)})
+		if len(g.losses) > maxLossesKept {
+			g.losses[1].before = g.losses[0].before
+			g.losses = slices.Delete(g.losses, 0, 1)
+		}
+		signal(g.changed)
+	}
+	g.lostAt, g.revision, g.sent = lostAt, revision, later(g.sent, sent)
+}
+
+// realTime converts a time on the host's clock into one that can be compared with time.Now.
+func (g *lossLog) realTime(t time.Time) time.Time {
+	return time.Now().Add(t.Round(0).Sub(g.clock()))
+}
+
+// firstSince returns the first loss that may have taken a commit made at the real time t or later. It also returns the LostAt of the last
+// loss, or the zero time if there is no such loss.
+func (g *lossLog) firstSince(t time.Time) (first dataLoss, lostAt time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, loss := range g.losses {
+		if !loss.at.Before(t) {
+			return loss, g.lostAt
+		}
+	}
+	return dataLoss{}, time.Time{}
+}
