@@ -26,9 +26,19 @@ func panicLog(member tenure.Options, job string) panics.Log {
 
 // logProblem logs a warning. It is used when no Warn function is set.
 func logProblem(member tenure.Options, job string, err error) {
-	if !warn.IsLostOrder(err) { // a lost pause or drain has already been logged
-		warn.Logger(member.Logger).Warn("a job needs attention", "job", job, "member", member.ID, "error", err)
-	}
+	warn.Logger(member.Logger).Warn("a job needs attention", "job", job, "member", member.ID, "error", err)
+}
+
+// orderRestored reports that the store's handle has written back a pause or a drain. A member would normally do that, but Do, Now and Again
+// have no member while they wait.
+func (c *call) orderRestored(key string) {
+	member := c.opts.Member
+	c.sessionless.Notify(func() {
+		job, warning := warn.RestoredOrder(warn.Logger(member.Logger), member.ID, key)
+		if trace := member.Trace; trace != nil && trace.Trouble != nil {
+			trace.Trouble(job, warn.RequestKeepOrder, warning)
+		}
+	})
 }
 
 // trouble returns a function that reports the failures of a request that is being retried. It is only needed for requests made without a

@@ -15,10 +15,10 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// If the store loses all its data, a job that already ran could run again. To detect that, the header key holds a random epoch, and each
-// scheduler remembers every job's last finished run. When a scheduler sees a different epoch, it writes the run back, and begins no run in a
-// term that started before it did so. The header lists the restored jobs, so only the first scheduler restores each one. Pauses and drains
-// are restored by the store's handle.
+// If the store loses all its data, operators would no longer see that a job's last run has failed. So the header key holds a random epoch,
+// and each scheduler remembers every job's last finished run, even a manual one. When a scheduler sees a different epoch, it writes the run
+// back, and begins no run in a term that started before it did so. The header lists the restored jobs, so only the first scheduler restores
+// each one. scheduler_vouch.go keeps runs from being repeated, and the store's handle restores pauses and drains.
 
 // header is the value stored under headerKey, shared by all jobs. Epoch is a random ID. The key is never deleted, so a different epoch
 // means that the store lost its data.
@@ -159,19 +159,11 @@ func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
 	return term > s.revision
 }
 
-// watchOrders triggers a reconciliation whenever a pause, or this host's drain, begins or ends. That keeps the handle's memory of them
-// current, in case the store loses them.
+// watchOrders shows the store's handle every pause and drain, so that it can restore them after a loss. An idle replica doesn't poll them.
 func (r *replica) watchOrders(ctx context.Context) {
-	drain := keyspace.DrainKey(r.opts.Host)
-	applies := func(ev store.Event) bool {
-		return ev.Entry.Key == drain || strings.HasPrefix(ev.Entry.Key, keyspace.PausePrefix)
-	}
-	for batch, err := range store.Follow(ctx, r.st, keyspace.ControlPrefix, nil) {
+	for _, err := range store.Follow(ctx, r.st, keyspace.ControlPrefix, nil) {
 		if err != nil {
 			return // not fatal, because the polls still see every pause and drain
-		}
-		if slices.ContainsFunc(batch.Events, applies) {
-			signal(r.changed)
 		}
 	}
 }

@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 	overSmall(t, func(t *testing.T, server small, hosts []*host) {
-		var runs, warnings journal
+		var runs journal
 		var live sync.WaitGroup
 		defer live.Wait()
 		ctx, stop := context.WithCancel(t.Context())
@@ -25,7 +27,7 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 			noError(t, tenure.NewView(operator, job).Pause(ctx, tenure.Reason{}))
 		}
 		for _, h := range hosts[:2] {
-			s, err := once.NewScheduler(h, once.SchedulerOptions{Member: h.opts.Member, Warn: func(job string, _ error) { warnings.add(h.opts.Member.ID + ":" + job) }})
+			s, err := once.NewScheduler(h, once.SchedulerOptions{Member: h.opts.Member})
 			noError(t, err)
 			daily := once.Every(24 * time.Hour)
 			noError(t, s.Set([]once.Task{
@@ -64,7 +66,6 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 		expect("failed:false paused:true ")
 
 		// A replica that comes late undoes no order.
-		warnings = journal{}
 		heal := hosts[1].Inject(faultstore.Fault{Kind: faultstore.Partition})
 		hosts[0].Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 2 * time.Second, Match: func(c faultstore.Call) bool {
 			return len(c.Tx.Then) > 0 && c.Tx.Then[0].Key == "data/once-guard" // so that a campaign is faster
@@ -76,8 +77,41 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 		noError(t, once.Delete(ctx, operator, "failed"))
 		heal()
 		expect("")
-		warnings.expect(t, "a:paused b:paused")
 	})
+}
+
+func TestOrdersThatOnlyAJobHasSeenReturnAfterALoss(t *testing.T) {
+	t.Parallel()
+	for name, start := range map[string]func(s *lossy, give func()){
+		"an idle scheduler": func(s *lossy, give func()) {
+			s.start("host", once.Task{Name: "job", Schedule: once.Every(time.Hour), Work: nothing})
+			pass(time.Second)
+			give()
+		},
+		"a waiting call": func(s *lossy, give func()) {
+			give()
+			s.live.Go(func() { _, _ = s.do("job", nothing, once.Options{Host: "host"}) }) // it waits until the test ends
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+				start(s, func() {
+					operator := s.open()
+					defer operator.Close()
+					noError(t, tenure.NewView(operator, "job").Pause(t.Context(), tenure.Reason{}))
+					noError(t, tenure.Drain(t.Context(), operator, "host", tenure.Reason{}))
+				})
+				pass(10 * time.Second)
+				restart()
+				pass(30 * time.Second)
+				st := s.open()
+				defer st.Close()
+				if l, err := st.List(t.Context(), store.Keys(keyspace.PauseKey("job"), keyspace.DrainKey("host"))); err != nil || len(l.Entries) != 2 {
+					t.Errorf("the store has %d of the 2 orders; %v", len(l.Entries), err)
+				}
+			})
+		})
+	}
 }
 
 func TestAReplicaClosesARequestedRunThatWasLost(t *testing.T) {

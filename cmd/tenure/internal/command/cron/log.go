@@ -15,7 +15,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
-	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
@@ -100,14 +99,7 @@ func (l *log) output(stream, job, lines string) {
 func (l *log) trace(member string) *tenure.Trace {
 	own := l.own
 	own.WarnOfSessions = true
-	troubles := own.Troubles().Trace()
-	report := troubles.Trouble
-	troubles.Trouble = func(job, request string, err error) {
-		if request != warn.RequestKeepOrder { // lost pauses and drains are logged by the scheduler's Warn callback
-			report(job, request, err)
-		}
-	}
-	return tenure.MultiTrace(troubles, &tenure.Trace{SessionStarted: func(tenure.SessionInfo) {
+	return tenure.MultiTrace(own.Troubles().Trace(), &tenure.Trace{SessionStarted: func(tenure.SessionInfo) {
 		l.Info("waiting", self, "member %s waits for scheduled times", cli.Plain(member))
 	}})
 }
