@@ -20,6 +20,7 @@ import (
 
 func fromClient(t *testing.T, client redis.UniversalClient, opts Options) *Store {
 	t.Helper()
+	opts.AcceptDataLoss = true
 	s, err := FromClient(t.Context(), client, opts)
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, s)
@@ -71,7 +72,7 @@ func TestASentinelClientHasTheMajorityOfTheURL(t *testing.T) {
 		return c
 	}
 	fromOptions := func(c *redis.Client) *Store {
-		s, err := New(t.Context(), c.Options(), Options{Name: rand.Text()})
+		s, err := New(t.Context(), c.Options(), Options{Name: rand.Text(), AcceptDataLoss: true})
 		testenv.Check(t, err)
 		testenv.CloseAtEnd(t, s)
 		return s

@@ -102,10 +102,11 @@ func nodeAddress(text, from string) string {
 // parseNodes parses a master's reply to CLUSTER NODES. It returns the other nodes' addresses, and a count of the master's replicas.
 //
 // The count includes former masters that were replaced in a failover. Those have no slots, so the reply doesn't say which shard they
-// belonged to. To avoid counting too many, the count is capped at the largest number of replicas that any shard has.
+// belonged to. To avoid counting too many, the count is capped at the largest number of replicas that any shard has, unless
+// there is only one shard.
 func parseNodes(text string) (peers []string, replicas census) {
 	var myself string
-	var most int
+	var most, shards int
 	replaced := map[string]census{}  // masters without slots, by node ID
 	followers := map[string]census{} // replicas, by their master's node ID
 	for line := range strings.Lines(text) {
@@ -127,6 +128,8 @@ func parseNodes(text string) (peers []string, replicas census) {
 			most = max(most, followers[master].known)
 		} else if len(fields) == 8 && fields[0] != myself {
 			replaced[fields[0]] = node
+		} else {
+			shards++
 		}
 	}
 	replicas = followers[myself]
@@ -134,6 +137,9 @@ func parseNodes(text string) (peers []string, replicas census) {
 		if node.present == 0 || followers[id].known > 0 { // a former master: it has failed, or still has replicas
 			replicas = replicas.plus(node).plus(followers[id])
 		}
+	}
+	if shards == 1 {
+		most = replicas.known
 	}
 	return peers, census{
 		known: min(replicas.known, most), present: min(replicas.present, most), healthy: min(replicas.healthy, most),

@@ -45,7 +45,7 @@ func TestARedisCluster(t *testing.T) {
 }
 
 func (c shardsTest) url(n *redistest.Node, params string) string {
-	return fmt.Sprintf("rediss://member:s3cret@%s/?cacert=%s&cert=%s&certkey=%s&%s",
+	return fmt.Sprintf("rediss://member:s3cret@%s/?cacert=%s&cert=%s&certkey=%s&accept=data-loss&%s",
 		testenv.Address(n.TLSPort), c.certs.CA, c.certs.Client, c.certs.ClientKey, params)
 }
 

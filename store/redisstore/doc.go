@@ -21,13 +21,13 @@
 //
 // # What it keeps
 //
-// As long as a single server keeps running, or restarts with its data, elections have all the guarantees of package tenure. What survives a
-// restart depends on the server's persistence settings: with "appendonly yes" it loses up to a second of writes, and with "appendfsync
-// always" nothing. Without persistence it restarts empty.
+// Redis replicates asynchronously, so a failover can lose the newest writes. So can a restart, unless the server has "appendonly yes" and
+// "appendfsync always". To detect both, the store records its master's replication ID, and whether that server syncs each write. On a new
+// or restarted master, tokens jump to the time in microseconds, and elections without a leader wait for one TTL; see docs/guide/ttl.md.
+// Terms that the master knows about continue. Nobody waits after the restart of a server that syncs each write and has no replicas, provided
+// that members may read its settings (+config|get).
 //
-// Redis replicates asynchronously, so a failover can lose the newest writes. To detect a failover, the store records its master's
-// replication ID. On a new master, tokens jump by a million, and elections without a leader wait for one TTL; see docs/guide/ttl.md. Terms
-// that the new master knows about continue. Restarting a server that has no replicas doesn't count as a failover.
+// An empty store also begins with that wait, because it looks like one that was flushed while its leaders still work.
 //
 // That doesn't cover a partition. A master that is cut off from its replicas still answers the members on its side, while members on the
 // other side may elect another leader. To prevent that, set Options.Replicas, the number of replicas that each write must reach. A master
@@ -44,11 +44,15 @@
 //
 // The store replaces a connection that stops responding or whose server has become a replica. It never uses a reply from a replica.
 //
-// Open rejects a server whose maxmemory-policy begins with "allkeys-". [store.Warning] reports if the server may evict keys under another
-// policy, if eviction was turned on later, and if a failover can lose writes. It also reports if scripts cannot read the replication ID, as
-// on some hosted servers. Members then cannot detect a failover, and Forgetful is set in [store.Capabilities].
+// Opening fails if the server can give two leaders unnoticed:
 //
-// While members run, the store reads INFO every minute, and whenever the master or its number of replicas changes.
+//   - It may evict keys that have no expiry.
+//   - Sentinel or a Redis Cluster can promote its only replica.
+//   - Scripts cannot read its replication ID, as on some hosted servers. Forgetful is then set in [store.Capabilities].
+//
+// Options.AcceptDataLoss lifts all three refusals, and Options.Replicas or Options.NoReplicas the last two. While members run, the store
+// checks again every minute, and whenever the master or its number of replicas changes. If it finds such a risk then, terms continue, but
+// no new one begins, and [store.Warning] says why.
 //
 // While the server is out of memory, puts and lease grants fail. Renewals, deletions and revocations still work.
 //
@@ -73,8 +77,8 @@
 //
 // # The old form
 //
-// Without a name, the store is a single hash, named by Options.Key or by key= in the URL. Older releases, which reject name=, support only
-// this form. All its elections together must fit in 512 kB, and every change is sent to all members; see package regstore. It does not work
+// Without a name, the store is a single hash, named by Options.Key or by key= in the URL. Only [Open] and [New] have a default, which is
+// "tenure". All its elections together must fit in 512 kB, and every change is sent to all members; see package regstore. It does not work
 // on a Redis Cluster. "tenure move" migrates it to a full store. For the key "tenure" it needs these ACL rules; a read-only user needs only
 // those before +eval:
 //

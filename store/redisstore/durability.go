@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
+var errNoConfig = errors.New("redis: the server does not let this user read its settings with CONFIG GET")
+
 // CheckDurability asks the server whether a crash or a power failure can lose acknowledged writes. If so, it returns the cause and its
-// remedy. An error means that the answer is unknown. "tenure verify" calls it, and members do not.
+// remedy. An error means that the answer is unknown. Such a loss is a cost and not a risk, because members then treat a restart as a
+// failover. "tenure verify" calls it.
 func (s *Store) CheckDurability(ctx context.Context) (cause, remedy string, err error) {
 	if s.full != nil {
 		return s.full.CheckDurability(ctx)
@@ -35,7 +38,7 @@ func (m *master) checkDurability(ctx context.Context) (cause, remedy string, err
 		if strings.Contains(m.Info(ctx, "persistence").Val(), "aof_enabled:0") {
 			return "appendonly is no", syncAll, nil
 		}
-		return "", "", errors.New("redis: the server does not let this user read its settings with CONFIG GET")
+		return "", "", errNoConfig
 	}
 	for _, want := range []struct{ name, value string }{{"appendonly", "yes"}, {"appendfsync", "always"}, {"no-appendfsync-on-rewrite", "no"}} {
 		switch value := settings[want.name]; value {

@@ -66,7 +66,7 @@ const (
 	succeeded = "ok"
 	refused   = "refused"
 	leaseGone = "gone"
-	sendAgain = "again" // the script recorded a failover instead of running the operation
+	sendAgain = "again" // the script has recorded a failover instead of running the operation, or needs the time for that
 )
 
 func texts(values []any) (all []string, ok bool) {

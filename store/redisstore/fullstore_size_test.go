@@ -139,12 +139,12 @@ func TestRevisionsBeyondFourteenDigits(t *testing.T) {
 	mustCommit(t, st, putting("k", "v"))
 	const high = 1_000_000_000_000_000
 	testenv.Check(t, clientOf(t, server(t)).HSet(t.Context(), keysOf(name).data, "revision", int64(high-1)).Err())
-	mustCommit(t, st, putting("k", "v"))
-	if rev := mustCommit(t, st, store.Tx{If: []store.Cond{store.ModifiedAt("k", high)}, Then: []store.Op{store.Delete("k")}}); rev != high+1 {
-		t.Errorf("revision %d", rev)
+	put := mustCommit(t, st, putting("k", "v"))
+	if rev := mustCommit(t, st, store.Tx{If: []store.Cond{store.ModifiedAt("k", put)}, Then: []store.Op{store.Delete("k")}}); put < high || rev != put+1 {
+		t.Errorf("revisions %d and %d", put, rev)
 	}
-	testenv.Check(t, store.Raise(t.Context(), st, 2*high))
-	if rev := mustCommit(t, st, putting("k", "v")); rev <= 2*high {
+	testenv.Check(t, store.Raise(t.Context(), st, put+high))
+	if rev := mustCommit(t, st, putting("k", "v")); rev <= put+high {
 		t.Errorf("after Raise: revision %d", rev)
 	}
 }

@@ -19,7 +19,7 @@ func TestFullStoreConforms(t *testing.T) {
 	for _, c := range storetest.Cases() {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			opts := Options{Name: rand.Text()}
+			opts := Options{Name: rand.Text(), AcceptDataLoss: true}
 			err := c.Run(t.Context(), storetest.Harness{
 				Open: func(ctx context.Context) (store.Store, error) {
 					s, err := Open(ctx, url, opts)
@@ -40,7 +40,7 @@ func TestFullStoreConforms(t *testing.T) {
 
 func TestFullStoreElects(t *testing.T) {
 	t.Parallel()
-	url, opts := address(t), Options{Name: rand.Text()}
+	url, opts := address(t), Options{Name: rand.Text(), AcceptDataLoss: true}
 	if err := operatetest.Run(t.Context(), func() store.Store { return opened(t, url, opts) }, 4*time.Second); err != nil {
 		t.Error(err)
 	}

@@ -47,20 +47,21 @@ func TestHiddenFailoversAreReported(t *testing.T) {
 	t.Parallel()
 	s := redistest.New(t, "--appendonly", "no", "--rename-command", "INFO", "FACT")
 	for _, opts := range bothForms {
+		opts.AcceptDataLoss = true
 		st := openRewriting(t, s, opts, "\r\ninfo\r\n", "\r\nfact\r\n") // scripts still call INFO
 		mustCommit(t, st, putting("k", "v"))
-		check := func(when string, v bool, warning string) {
+		check := func(when string, v bool, risk string) {
 			t.Helper()
-			if !v || !strings.Contains(warning, "cannot notice a failover") {
-				t.Errorf("%+v, %s: Forgetful is %v, and the warning %q", opts, when, v, warning)
+			if !v || !strings.Contains(risk, "cannot notice a failover") {
+				t.Errorf("%+v, %s: Forgetful is %v, and the risk %q", opts, when, v, risk)
 			}
 		}
-		check("at the start", st.Capabilities().Forgetful, st.Warning())
+		check("at the start", st.Capabilities().Forgetful, st.settings.Risk())
 
 		do(t, s, "ACL SETUSER default -eval", "CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru")
 		st.settings.Expire()
-		testenv.Eventually(t, "the next check has ended", func() bool { return strings.Contains(st.Warning(), "may evict") })
-		check("after a refused script", st.Capabilities().Forgetful, st.Warning())
+		testenv.Eventually(t, "the next check has ended", func() bool { return st.Warning() == "" && strings.Contains(st.settings.Risk(), "may evict") })
+		check("after a refused script", st.Capabilities().Forgetful, st.settings.Risk())
 		do(t, s, "ACL SETUSER default +eval", "CONFIG SET maxmemory 0")
 	}
 }
@@ -87,21 +88,20 @@ func TestAReaderWithoutScriptsGetsNoWarning(t *testing.T) {
 func TestEvictionPolicies(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		policy, limit  string
-		warns, refuses bool
+		policy, limit string
+		evicts        bool
 	}{
-		{"noeviction", "1", false, false},
-		{"volatile-ttl", "1", false, false},
-		{"", "", false, false},
-		{"allkeys-lru", "0", false, false},
-		{"allkeys-lru", "1", true, true},
-		{"allkeys-lfu", "", true, true},
-		{"optimistic-volatile", "1", true, false},
-		{"eviction", "1", true, false},
+		{"noeviction", "1", false},
+		{"volatile-ttl", "1", false},
+		{"", "", false},
+		{"allkeys-lru", "0", false},
+		{"allkeys-lru", "1", true},
+		{"allkeys-lfu", "", true},
+		{"optimistic-volatile", "1", true},
+		{"eviction", "1", true},
 	} {
-		warning, refuses := eviction(c.policy, c.limit)
-		if (warning != "") != c.warns || refuses != c.refuses {
-			t.Errorf("%+v: got %q, %v", c, warning, refuses)
+		if risk := eviction(c.policy, c.limit); (risk != "") != c.evicts {
+			t.Errorf("%+v: got %q", c, risk)
 		}
 	}
 }

@@ -60,23 +60,24 @@ func TestTheRightsOfAMember(t *testing.T) {
 		do(t, s, "SELECT 1", "FLUSHDB", "ACL SETUSER app reset resetchannels on >s3cret "+strings.Join(rules, " "))
 	}
 	url := "redis://app:s3cret@" + s.Addr() + "/1"
+	const params = "?key=tenure&accept=data-loss"
 	optional := []string{"+role", "+info", "+ping", "+hgetall", "+subscribe"}
 	for i, rule := range rules {
 		grant(slices.Delete(slices.Clone(rules), i, i+1))
 		if slices.Contains(optional, rule) {
-			testenv.Check(t, use(t.Context(), url))
+			testenv.Check(t, use(t.Context(), url+params))
 			continue
 		}
-		wantError(t, use(t.Context(), url+"?replicas=1"), store.ErrDenied, strings.Join(rules, " "))
+		wantError(t, use(t.Context(), url+params+"&replicas=1"), store.ErrDenied, strings.Join(rules, " "))
 		if left := do(t, s, "SELECT 1", "DBSIZE"); left != ":0\r\n" {
 			t.Errorf("without %s, keys are left: %s", rule, left)
 		}
 	}
 
 	grant(rules)
-	wantError(t, use(t.Context(), url+"?client_name=web"), store.ErrDenied, "+client|setname")
+	wantError(t, use(t.Context(), url+params+"&client_name=web"), store.ErrDenied, "+client|setname")
 	do(t, s, "ACL LOG RESET")
-	testenv.Check(t, use(t.Context(), url))
+	testenv.Check(t, use(t.Context(), url+params))
 	r, err := connect(t.Context(), url, Options{})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, r)
@@ -111,9 +112,9 @@ func TestTheRightsAtASentinel(t *testing.T) {
 	wantError(t, use(t.Context(), url), store.ErrDenied, sentinelCommands)
 	do(t, sentinel, "ACL SETUSER app "+sentinelCommands)
 	testenv.Check(t, use(t.Context(), url))
-	wantError(t, use(t.Context(), "redis://"+sentinel.Addr()), store.ErrInvalid, "add master_name")
-	wantError(t, use(t.Context(), "redis://"+sentinel.Addr()+"?master_name=other"), store.ErrInvalid, "check master_name")
-	wantError(t, use(t.Context(), address(t)+"?master_name=main"), store.ErrInvalid, "not a sentinel")
+	wantError(t, use(t.Context(), "redis://"+sentinel.Addr()+"?name=a"), store.ErrInvalid, "add master_name")
+	wantError(t, use(t.Context(), "redis://"+sentinel.Addr()+"?name=a&master_name=other"), store.ErrInvalid, "check master_name")
+	wantError(t, use(t.Context(), address(t)+"?name=a&master_name=main"), store.ErrInvalid, "not a sentinel")
 }
 
 func TestWhatAServerHolds(t *testing.T) {
@@ -121,7 +122,7 @@ func TestWhatAServerHolds(t *testing.T) {
 	s := redistest.New(t, "--appendonly", "no")
 	url := "redis://" + s.Addr()
 	do(t, s, "SET text x", "HSET hash name x")
-	wantError(t, use(t.Context(), url+"/16"), store.ErrInvalid, "no such database")
+	wantError(t, use(t.Context(), url+"/16?key=tenure"), store.ErrInvalid, "no such database")
 	wantError(t, use(t.Context(), url+"?key=text"), store.ErrInvalid, `key "text" in database 0 is not a hash`)
 	wantError(t, use(t.Context(), url+"?key=hash"), store.ErrInvalid, "another program")
 	if got := do(t, s, "HLEN hash"); got != ":1\r\n" {
@@ -131,7 +132,7 @@ func TestWhatAServerHolds(t *testing.T) {
 	running := opened(t, url, Options{})
 	grant := func() error { _, err := running.Grant(t.Context(), time.Minute); return err }
 	do(t, s, "CONFIG SET maxmemory 1")
-	wantError(t, use(t.Context(), url), store.ErrUnavailable, "raise maxmemory")
+	wantError(t, use(t.Context(), url+"?key=tenure"), store.ErrUnavailable, "raise maxmemory")
 	wantError(t, grant(), store.ErrUnavailable, "raise maxmemory")
 	do(t, s, "CONFIG SET maxmemory 0")
 
@@ -149,12 +150,12 @@ func TestRenamedCommands(t *testing.T) {
 	t.Parallel()
 	s := redistest.New(t, "--rename-command", "INFO", "", "--rename-command", "HELLO", "", "--requirepass", "s3cret")
 	url := "redis://default:s3cret@" + s.Addr()
-	testenv.Check(t, use(t.Context(), url))
-	if warning := opened(t, url, Options{}).Warning(); !strings.Contains(warning, "INFO") {
+	testenv.Check(t, use(t.Context(), url+"?key=tenure&replicas=0"))
+	if warning := openedStrictly(t, url, Options{NoReplicas: true}).Warning(); !strings.Contains(warning, "INFO") {
 		t.Errorf("warning %q", warning)
 	}
-	wantError(t, use(t.Context(), "redis://:not-s3cret@"+s.Addr()), store.ErrDenied, "WRONGPASS")
-	wantError(t, use(t.Context(), "redis://"+redistest.New(t, "--rename-command", "EVAL", "").Addr()), store.ErrUnsupported, "eval")
+	wantError(t, use(t.Context(), "redis://:not-s3cret@"+s.Addr()+"?key=tenure"), store.ErrDenied, "WRONGPASS")
+	wantError(t, use(t.Context(), "redis://"+redistest.New(t, "--rename-command", "EVAL", "").Addr()+"?key=tenure"), store.ErrUnsupported, "eval")
 }
 
 func TestASocketAndOtherSpellingsNameOneStore(t *testing.T) {
@@ -192,7 +193,7 @@ func TestTLS(t *testing.T) {
 	client := "&cert=" + certs.Client + "&certkey=" + certs.ClientKey
 	for _, url := range []string{
 		fmt.Sprintf("valkeys://127.0.0.1:%d/?key=direct", master.TLSPort),
-		fmt.Sprintf("rediss://localhost:%d/?master_name=main", sentinel.TLSPort),
+		fmt.Sprintf("rediss://localhost:%d/?key=tenure&master_name=main", sentinel.TLSPort),
 	} {
 		testenv.Check(t, try(url+"&cacert="+certs.CA+client))
 		wantError(t, try(url+client), store.ErrDenied, "cacert=FILE")

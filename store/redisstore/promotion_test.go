@@ -57,12 +57,8 @@ func TestThePromotionOfAReplicaThatCameLaterIsNoticed(t *testing.T) {
 func TestOnlyAServerWithReplicasWaitsAfterARestart(t *testing.T) {
 	t.Parallel()
 	s := redistest.New(t, "--repl-diskless-sync-delay", "0", "--repl-backlog-ttl", "1", "--appendonly", "yes", "--appendfsync", "always")
-	restart := func() {
-		s.Kill()
-		testenv.Check(t, s.Run(t.Context()))
-	}
 	wantWait(t, "alone", s, false)
-	restart()
+	crash(t, s)
 	wantWait(t, "after a restart", s, false)
 
 	backup := testenv.Own(t, s.Replicate) // as redis-cli --rdb
@@ -76,7 +72,7 @@ func TestOnlyAServerWithReplicasWaitsAfterARestart(t *testing.T) {
 
 	catchUp(t, s, testenv.Own(t, s.Replicate))
 	wantWait(t, "with another replica", s, false)
-	restart() // a replica that is restarted as a master looks the same
+	crash(t, s) // a replica that is restarted as a master looks the same
 	wantWait(t, "after a restart with a replica", s, true)
 }
 
@@ -93,7 +89,7 @@ func TestSettingsThatChangeLaterAreJudged(t *testing.T) {
 	t.Parallel()
 	for _, opts := range bothForms {
 		s := redistest.New(t, "--repl-diskless-sync-delay", "0")
-		st := opened(t, "redis://"+s.Addr(), opts)
+		st := openedStrictly(t, "redis://"+s.Addr(), opts)
 		lease, err := st.Grant(t.Context(), time.Hour)
 		testenv.Check(t, err)
 		await := func(warning string, forgetful bool) {
@@ -108,10 +104,6 @@ func TestSettingsThatChangeLaterAreJudged(t *testing.T) {
 		}
 		testenv.Own(t, s.Replicate)
 		await("has 1 replica,", false)
-		do(t, s, "CONFIG SET maxmemory 1gb")
-		do(t, s, "CONFIG SET maxmemory-policy allkeys-lru")
-		st.settings.Expire()
-		await("may evict the store", false)
 		do(t, s, "ACL SETUSER default -info")
 		st.settings.Expire()
 		await("may not call INFO", true)

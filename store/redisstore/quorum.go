@@ -36,14 +36,17 @@ const (
 // adapts as replicas come and go.
 type quorum struct {
 	automatic bool // the number is a majority that adapts, not one set by the user
+	explicit  bool // the user has set the number, even if to zero
 	inCluster bool // replicas are counted by a Redis Cluster node, not by sentinels
 	noCensus  bool // the sentinels are unknown, so the master's own replica count is used
 
 	settings recheck.Settings            // the latest result of examine
+	synced   atomic.Value                // a string, also from examine; see the method disk
 	last     atomic.Pointer[serverState] // the server's state at the last write
 
 	mu        sync.Mutex
 	master    string                // address of the master whose replicas were last counted
+	known     int                   // its replicas, including those that are down
 	number    int                   // confirmations required for that master; never drops back to zero
 	highest   int                   // highest value of number so far; applies to any other master, which may be stale
 	followers map[string]*followers // by master address
@@ -51,7 +54,7 @@ type quorum struct {
 
 func newQuorum(opts Options, sentinel bool) *quorum {
 	n := max(opts.Replicas, 0)
-	return &quorum{automatic: sentinel && opts.automatic(), number: n, highest: n, followers: map[string]*followers{}}
+	return &quorum{automatic: sentinel && opts.automatic(), explicit: !opts.automatic(), number: n, highest: n, followers: map[string]*followers{}}
 }
 
 // majority returns how many replicas, together with the master, make a majority of all servers.
@@ -88,6 +91,12 @@ func (q *quorum) duty() string {
 	return "asynchronous"
 }
 
+// disk returns the argument "seen" for promotion.lua, which tells the script whether a server process syncs each write.
+func (q *quorum) disk() string {
+	seen, _ := q.synced.Load().(string) // empty before the first check
+	return seen
+}
+
 // learn updates the required majority from a new count of a master's replicas. Writes start waiting only once there are two replicas: a
 // failover would promote a sole replica, and leave no server to confirm writes. Only healthy replicas raise the majority, and only replicas
 // that are certainly gone lower it.
@@ -97,6 +106,7 @@ func (q *quorum) learn(master string, c census) {
 	if master != q.master {
 		q.master, q.followers[master] = master, &followers{count: c.following}
 	}
+	q.known = c.known
 	if q.automatic && (c.known >= 2 || q.number > 0) {
 		most := majority(max(c.present, 1))
 		q.number = min(max(cmp.Or(q.number, most), majority(c.healthy)), most)
@@ -147,13 +157,13 @@ func (q *quorum) wait(ctx context.Context, p redis.Pipeliner, m *master, by conf
 }
 
 // listed records how many replicas a master reports as online, and returns how many to wait for if a write should reach all replicas. When
-// a replica joins, listed also raises the required majority in two cases that the method learn misses: in a Redis Cluster, where replicas
-// are only counted when connecting, and when the sentinels are unknown.
+// a replica joins, listed also raises the required majority in cases that the method learn misses: in a Redis Cluster, where replicas are
+// only counted when connecting, when the sentinels are unknown, and when they have yet to report a second replica.
 func (q *quorum) listed(master string, online int) (all int) {
 	all, joined := q.followersOf(master).expect(online)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if joined && online >= 2 && q.automatic && (q.inCluster || q.noCensus) {
+	if online >= 2 && q.automatic && (q.highest == 0 || joined && (q.inCluster || q.noCensus)) {
 		q.number = max(q.number, majority(online))
 		q.highest = max(q.highest, q.number)
 	}
@@ -184,27 +194,15 @@ func (q *quorum) origin() string {
 	return " (a majority of the replicas known to the sentinels; a failover may be in progress; if replicas are permanently gone, run SENTINEL RESET, or set replicas=N)"
 }
 
-// undecided returns a warning if the majority is automatic but there are too few replicas for writes to wait for any.
-func (q *quorum) undecided() string {
-	if !q.automatic || q.waits() {
+// risk returns a risk if a failover is automatic, but writes wait for no replica. online is the number of replicas that the master reports.
+func (q *quorum) risk(online int) string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !q.automatic || q.highest > 0 || max(online, q.known) == 0 {
 		return ""
 	}
-	if q.noCensus {
-		return "redis: the master has fewer than two replicas, so writes do not wait for replicas"
-	}
-	if q.inCluster {
-		return "redis: the store's shard has fewer than two replicas, or this user may not call CLUSTER NODES, so writes do not wait for replicas, " +
-			"and two members may lead after a failover: add replicas, or set replicas=N"
-	}
-	return "redis: the sentinels report fewer than two replicas, so writes do not wait, and two members may lead after a failover: add replicas, or set replicas=N"
-}
-
-// warningWithoutInfo is the warning for a user that may not call INFO.
-func (q *quorum) warningWithoutInfo() string {
-	if q.waits() {
-		return "redis: this user may not call INFO, so members cannot notice a failover, and two may lead after one: allow INFO"
-	}
-	return cmp.Or(q.undecided(), "redis: this user may not call INFO, so it is unknown whether the server may evict keys, and whether it has replicas")
+	return "redis: the master has only one replica, so writes cannot wait for a majority, and two members may lead after a failover: " +
+		"add a second replica, or set replicas=1, with which nobody leads while either server is down"
 }
 
 // warning returns a warning if the required number of confirmations doesn't suit the number of replicas that a master has online, and ""
@@ -218,7 +216,7 @@ func (q *quorum) warning(master string, online int) string {
 			"run at least %d replicas, and add replicas=%d to the URL",
 			replicasText(online), majority(online)+1, majority(online))
 	}
-	return q.undecided()
+	return ""
 }
 
 func replicasText(n int) string {

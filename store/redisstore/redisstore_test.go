@@ -33,7 +33,14 @@ func address(t *testing.T) string {
 	return "redis://" + server(t).Addr()
 }
 
+// opened opens a store that accepts data loss, so that it does not begin with a wait.
 func opened(t *testing.T, address string, opts Options) *Store {
+	t.Helper()
+	opts.AcceptDataLoss = true
+	return openedStrictly(t, address, opts)
+}
+
+func openedStrictly(t *testing.T, address string, opts Options) *Store {
 	t.Helper()
 	s, err := Open(t.Context(), address, opts)
 	if err != nil {
@@ -62,9 +69,11 @@ func TestDriver(t *testing.T) {
 	url := address(t)
 	registerstest.Run(t, clustertest.Sample(clustertest.OverRegisters()),
 		func(ctx context.Context, name string) (regstore.Registers, error) {
-			return connect(ctx, url, Options{Key: name})
+			return connect(ctx, url, Options{Key: name, AcceptDataLoss: true})
 		},
-		func(ctx context.Context, name string) (*Store, error) { return Open(ctx, url, Options{Key: name}) })
+		func(ctx context.Context, name string) (*Store, error) {
+			return Open(ctx, url, Options{Key: name, AcceptDataLoss: true})
+		})
 }
 
 // An error of Open says what is wrong and what helps, and never has the password.

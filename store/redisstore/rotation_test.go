@@ -20,7 +20,7 @@ import (
 // writer opens a store, and returns a function that writes to it.
 func writer(t *testing.T, url string) func() error {
 	t.Helper()
-	st, err := OpenURL(t.Context(), url)
+	st, err := OpenURL(t.Context(), url+"&accept=data-loss")
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, st)
 	return func() error {

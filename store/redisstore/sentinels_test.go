@@ -45,12 +45,12 @@ func TestWritesWaitForAMajorityOfTheKnownReplicas(t *testing.T) {
 	master := redistest.New(t, "--repl-diskless-sync-delay", "0")
 	sentinel := watchedBy(t, master)
 	url := "redis://" + sentinel.Addr() + "/?master_name=main"
-	r, err := connect(t.Context(), url, Options{Key: "early"})
+	r, err := connect(t.Context(), url, Options{Key: "early", AcceptDataLoss: true})
 	testenv.Check(t, err)
 	early, err := open(t.Context(), r, mayWrite)
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, early)
-	if !strings.Contains(early.Warning(), "fewer than two replicas") || !early.Capabilities().VisibleEarly {
+	if early.Warning() != "" || !early.Capabilities().VisibleEarly {
 		t.Errorf("without replicas: warning %q, %+v", early.Warning(), early.Capabilities())
 	}
 	put := func(s *Store, limit time.Duration) error {

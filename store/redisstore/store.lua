@@ -1,11 +1,12 @@
 -- The script of a full store. format.go describes the keys, and fullstore.go the invariants.
 --
--- ARGV[1] names the operation, and the duty for newMaster of promotion.lua. ARGV[2] is a random mark for what the operation
--- writes. The reply begins with a word for the outcome, the revision, and the mark of that revision.
+-- ARGV[1] has the operation, two arguments for newMaster of promotion.lua, and, after the outcome 'again', the client's time in
+-- microseconds. ARGV[2] is a random mark for what the operation writes.
+-- The reply begins with a word for the outcome, the revision, and the mark of that revision.
 --
 -- Redis does not roll back. So an operation first reads and plans, and apply then makes all writes.
 local DATA, INDEX, LOG = KEYS[1], KEYS[2], KEYS[3]
-local OPERATION, DUTY = string.match(ARGV[1], '^(%a+) (%a*)$')
+local OPERATION, DUTY, SEEN, NOW = string.match(ARGV[1], '^(%a+) (%a*) (%S*) ?(%d*)$')
 local MARK = ARGV[2]
 local FORMAT = '1'
 local NO_LEASE = '0000000000000000'
@@ -204,27 +205,37 @@ local function announce(events)
   return {field, advance({}, #field + LIGHTEST / 4)}
 end
 
--- recordFailover does what package revisions demands of a driver on a new master. It returns true if it has written, and the caller
--- must then send its operation again.
+-- recordFailover does what package revisions demands of a driver on a new master. If it returns true, the client must send its
+-- operation again, with the time.
 local function recordFailover()
-  local server, promoted = newMaster(head.master, DUTY)
+  local server, change = newMaster(head.master, DUTY, SEEN)
   if server then plan('HSET', DATA, 'master', string.match(server, '%x+$'), 'process', server) end
-  if not promoted then return false end
-  local before = head.revision
-  head.revision = before + FAILOVER_JUMP
+  if not change then return false end
+  if NOW == '' then return true end
+  local function valueOf(record) return string.match(record or '', '^%d+ %d+ %x+ (.*)$') end
+  local before, record = head.revision, valueOf((entry(RECORD_KEY)))
+  -- This is revisions.JumpTo. Lua's numbers are exact up to 2^53, which the time reaches in the year 2255.
+  local base = string.match(record or '', '"base":(%d+)')
+  head.revision = math.max(before, base and NOW - base or 0) + FAILOVER_JUMP
   local revision, events = int(head.revision + 1), {}
   local function put(key, value)
-    local record, created, _, old = entry(key)
-    if record and old ~= NO_LEASE then plan('ZREM', INDEX, 'o' .. old .. '/' .. key) end
+    local exists, created, _, old = entry(key)
+    if exists and old ~= NO_LEASE then plan('ZREM', INDEX, 'o' .. old .. '/' .. key) end
     local n = #events
     events[n + 1], events[n + 2] = key, (created or revision) .. ' ' .. revision .. ' ' .. NO_LEASE .. ' ' .. value
     plan('HSET', DATA, 'e' .. key, events[n + 2])
     plan('ZADD', INDEX, '0', 'k' .. key)
   end
-  put(FAILOVER_KEY, '')
+  if not change.lossless or entry(FAILOVER_KEY) then put(FAILOVER_KEY, '') end
   put(JUMP_KEY, int(before))
-  local record = entry(RECORD_KEY)
-  if record then put(RECORD_KEY, string.match(record, '^%d+ %d+ %x+ (.*)$')) end
+  if record then put(RECORD_KEY, record) end
+  if change.lossless then -- keep the time of the last loss; see losslessJump in package regstore
+    local jump, _, jumpedAt = entry(JUMP_KEY)
+    local lost, _, datedAt = entry(LOST_KEY)
+    if not jump or jumpedAt == datedAt then put(LOST_KEY, valueOf(lost) or '') end
+  elseif change.uptime then
+    put(LOST_KEY, int(NOW - math.max(change.uptime - 1, 0) * 1e6)) -- the uptime may be rounded up
+  end
   apply(false, advance(events)) -- the gap in the log ends all watches
   return true
 end

@@ -21,16 +21,29 @@ func TestAnExplicitNumberOfReplicasStays(t *testing.T) {
 	}
 }
 
-func TestAURLThatChoosesNoFormWarns(t *testing.T) {
+func TestOnlyReadersMayOmitTheName(t *testing.T) {
 	t.Parallel()
-	url := "redis://" + redistest.New(t).Addr() + "/"
-	for query, warns := range map[string]bool{"": true, "?key=tenure": false, "?name=shop": false} {
-		st, err := OpenURL(t.Context(), url+query)
-		testenv.Check(t, err)
-		testenv.CloseAtEnd(t, st)
-		if warning := store.Warning(st); strings.Contains(warning, "name=NAME") != warns {
-			t.Errorf("%q: warning %q", query, warning)
-		}
+	server := redistest.New(t)
+	url := "redis://" + server.Addr() + "/"
+	if _, err := OpenURL(t.Context(), url); !errors.Is(err, store.ErrInvalid) || !strings.Contains(err.Error(), "key=tenure") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	reader, _, err := storeurl.Options{ReadOnly: true}.Open(t.Context(), url, Driver())
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, reader)
+	_, err = reader.List(t.Context(), store.Keys("k"))
+	testenv.Check(t, err)
+	if keys, err := server.Do(t.Context(), "DBSIZE"); err != nil || keys != ":0\r\n" {
+		t.Errorf("a reader has created the store: %q, %v", keys, err)
+	}
+
+	writer, err := OpenURL(t.Context(), url+"?key=tenure&accept=data-loss")
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, writer)
+	_, err = writer.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("k", nil, store.NoLease)}})
+	testenv.Check(t, err)
+	if l, err := reader.List(t.Context(), store.Keys("k")); err != nil || len(l.Entries) != 1 {
+		t.Errorf("the reader sees %+v, %v", l, err)
 	}
 }
 
@@ -49,6 +62,7 @@ func TestAWrongURLSaysWhatToDo(t *testing.T) {
 		"unix://run/redis.sock":                           "absolute path",
 		"redis://127.0.0.1,127.0.0.2/":                    "addr=",
 		"redis://:s3cret/x@h":                             "%2F",
+		"redis://127.0.0.1:1/?name=a&accept=yes":          "want accept=data-loss",
 	} {
 		_, err := OpenURL(t.Context(), url)
 		check(url, err, says)

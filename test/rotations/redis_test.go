@@ -48,7 +48,7 @@ func redis(parameter string) func(*testing.T, *testenv.Certs) server {
 	return func(t *testing.T, certs *testenv.Certs) server {
 		primary := startRedis(t, certs)
 		return redisUsers(t, certs, func(l login) string {
-			return fmt.Sprintf("rediss://%s@%s/?%s=%s&", l.user, testenv.Address(primary.TLSPort), parameter, l.store)
+			return fmt.Sprintf("rediss://%s@%s/?%s=%s&accept=data-loss&", l.user, testenv.Address(primary.TLSPort), parameter, l.store)
 		}, primary)
 	}
 }
@@ -57,6 +57,6 @@ func sentinel(t *testing.T, certs *testenv.Certs) server {
 	primary := startRedis(t, certs)
 	watcher := testenv.Own(t, func(ctx context.Context) (redistest.Secure, error) { return primary.WatchSecure(ctx, certs) })
 	return redisUsers(t, certs, func(l login) string {
-		return fmt.Sprintf("rediss://%s@%s/?name=%s&master_name=main&username=%[1]s&", l.user, testenv.Address(watcher.TLSPort), l.store)
+		return fmt.Sprintf("rediss://%s@%s/?name=%s&accept=data-loss&master_name=main&username=%[1]s&", l.user, testenv.Address(watcher.TLSPort), l.store)
 	}, primary, watcher)
 }

@@ -13,26 +13,23 @@ import (
 
 func TestQuietHidesNoWarningOfTheStore(t *testing.T) {
 	t.Parallel()
-	w := newWorldOver(t, t.TempDir(), "redis://"+redistest.New(t, "--rename-command", "INFO", "").Addr()+"/?name=shop")
-	if said := w.do("run", "n", "-q", "--", "true").expect(0).stderr.String(); !strings.Contains(said, "may not call INFO") {
+	w := newWorldOver(t, t.TempDir(), "redis://"+redistest.New(t, "--rename-command", "INFO", "").Addr()+"/?name=shop&replicas=0")
+	if said := w.do("run", "n", "-q", "--ttl", keptTTL, "--", "true").expect(0).stderr.String(); !strings.Contains(said, "may not call INFO") {
 		t.Errorf("the member says %q", said)
 	}
 }
 
-func TestARedisURLWithoutANameIsNotSilent(t *testing.T) {
+func TestRedisURLWithoutANameIsOnlyRead(t *testing.T) {
 	t.Parallel()
 	url := "redis://" + redistest.New(t).Addr() + "/"
 	w := newWorldOver(t, t.TempDir(), url)
-	for query, warns := range map[string]bool{"": true, "?key=tenure": false, "?name=shop": false} {
-		for _, args := range [][]string{{"run", "n", "-q", "--", "true"}, {"once", "j", "--now", "-q", "--", "true"}} {
-			p := w.do(append([]string{args[0], "--store", url + query}, args[1:]...)...).expect(0)
-			if said := p.stderr.String(); strings.Contains(said, "name=NAME") != warns {
-				t.Errorf("%s over %q says %q", args[0], query, said)
-			}
-		}
+	for _, args := range [][]string{{"run", "n", "--", "true"}, {"once", "j", "--now", "--", "true"}, {"pause", "n"}} {
+		w.do(args...).expect(1).expectSays("key=tenure")
+	}
+	for query, hints := range map[string]bool{"": true, "?key=tenure": false, "?name=shop": false} {
 		for _, args := range [][]string{{"status"}, {"status", "unknown"}} {
 			p := w.do(append(args, "--store", url+query)...).expect(0)
-			if said := p.stderr.String(); strings.Contains(said, "may have named stores") != warns {
+			if said := p.stderr.String(); strings.Contains(said, "may have named stores") != hints {
 				t.Errorf("%v over %q says %q", args, query, said)
 			}
 		}
@@ -42,7 +39,7 @@ func TestARedisURLWithoutANameIsNotSilent(t *testing.T) {
 func TestRedis(t *testing.T) {
 	t.Parallel()
 	server := redistest.New(t)
-	w := newWorldOver(t, t.TempDir(), "redis://"+server.Addr()+"/?name=jobs")
+	w := newWorldOver(t, t.TempDir(), "redis://"+server.Addr()+"/?name=jobs&accept=data-loss")
 	a := w.lead("a", "nightly", "--", "sleep", "1000")
 	b := w.member("b", "nightly", "--", "sleep", "1000")
 	a.signal(syscall.SIGKILL) // its guard ends the session

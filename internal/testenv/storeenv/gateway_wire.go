@@ -160,7 +160,7 @@ func redisWire() wire {
 var (
 	// In a script call, the operation's name follows the last key. "commit" is followed by a mark, the number of conditions and the number
 	// of writes, and counts as a write only if that last number is not zero.
-	redisFullWrite = regexp.MustCompile(`}:log\r\n\$\d+\r\n(grant|renew|revoke|commit \w*\r\n(\$\d+\r\n\d+\r\n){2}\$\d+\r\n[1-9])`)
+	redisFullWrite = regexp.MustCompile(`}:log\r\n\$\d+\r\n(grant|renew|revoke|commit [\w :]*\r\n(\$\d+\r\n\d+\r\n){2}\$\d+\r\n[1-9])`)
 	redisFullWait  = regexp.MustCompile(`(?s)^\*\d+\r\n\$5\r\nXREAD\r\n.*\r\nBLOCK\r\n`)
 	redisFullItems = regexp.MustCompile(`^(%1|\*1\r\n\*2)\r\n\$\d+\r\n.*}:log\r\n`)
 )
