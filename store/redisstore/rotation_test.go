@@ -85,7 +85,7 @@ func TestOneServerThatRefusesIsAnOutage(t *testing.T) {
 	locked, away := watchedBy(t, server(t)), redistest.New(t)
 	do(t, locked, "ACL SETUSER default >s3cret")
 	away.Kill()
-	for _, params := range []string{"name=cluster", "master_name=main"} {
+	for _, params := range []string{"name=cluster", "name=app&master_name=main"} {
 		url := "redis://" + locked.Addr() + "?" + params + "&addr="
 		wantError(t, use(t.Context(), url+locked.Addr()), store.ErrDenied, "NOAUTH")
 		wantError(t, use(t.Context(), url+away.Addr()), store.ErrUnavailable, "NOAUTH")

@@ -13,8 +13,10 @@ import (
 
 func TestQuietHidesNoWarningOfTheStore(t *testing.T) {
 	t.Parallel()
-	w := newWorldOver(t, t.TempDir(), "redis://"+redistest.New(t, "--rename-command", "INFO", "").Addr()+"/?name=shop&replicas=0")
-	if said := w.do("run", "n", "-q", "--ttl", keptTTL, "--", "true").expect(0).stderr.String(); !strings.Contains(said, "may not call INFO") {
+	url := "redis://" + redistest.New(t, "--rename-command", "INFO", "").Addr() + "/?name=shop"
+	w := newWorldOver(t, t.TempDir(), url+"&replicas=0")
+	w.do("run", "n", "--store", url+"&accept=data-loss", "--", "true").expect(0) // creates the store without a wait
+	if said := w.do("run", "n", "-q", "--", "true").expect(0).stderr.String(); !strings.Contains(said, "may not call INFO") {
 		t.Errorf("the member says %q", said)
 	}
 }
