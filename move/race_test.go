@@ -105,7 +105,7 @@ func TestAMoveStopsALeaderThatComesMeanwhile(t *testing.T) {
 
 func TestAMoveReportsASecondLeaderThatComesMeanwhile(t *testing.T) {
 	atEachCommit(t, func(t *testing.T, p *pair, moveWhile func(func()) error) {
-		must(t, store.Raise(p.ctx, p.from, 500))
+		must(t, store.Raise(p.ctx, p.from, store.Revision(time.Now().Add(time.Hour).UnixMicro())))
 		p.start(p.from, "old")
 		second, two := &seat{t: t}, false
 		err := moveWhile(func() {

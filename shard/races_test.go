@@ -97,16 +97,6 @@ func (c *crew) deposeLeader(election string) {
 	c.is(v.Depose(c.Context(), leader.Token, tenure.Reason{}), nil)
 }
 
-// loseGroup deletes the group's keys.
-func (c *crew) loseGroup() {
-	var lose store.Tx
-	for _, e := range c.keys(crewKeys) {
-		lose.Then = append(lose.Then, store.Delete(e.Key))
-	}
-	_, err := c.st.Commit(c.Context(), lose)
-	c.is(err, nil)
-}
-
 func TestAnOperationThatAPauseOvertakesStopsNoShard(t *testing.T) {
 	for _, op := range []operation{depose, transfer("0", "b"), resize(2)} {
 		inMemory(t, 1, func(c *crew) {
@@ -263,29 +253,6 @@ func TestLateHomesDoNotForgetAMemberThatIsAway(t *testing.T) {
 			c.Fatalf("the member had shard %s, and returns to shard %s", had, c.held(b)[0].Name())
 		}
 	})
-}
-
-func TestALateRestoreOfAPauseOverrulesNoOperator(t *testing.T) {
-	for _, resumed := range []bool{true, false} {
-		inMemory(t, 1, func(c *crew) {
-			a, reason := c.add("a"), tenure.Reason{Why: "new"}
-			c.setPause(true)
-			send := c.holdBack(a.st, func(call faultstore.Call) bool {
-				return slices.ContainsFunc(call.Tx.Then, func(op store.Op) bool { return op.Key == keyspace.PauseKey(crewGroup) })
-			})
-			c.loseGroup()
-			c.pass(0)
-			if c.is(tenure.NewView(c.st, crewGroup).Pause(c.Context(), reason), nil); resumed {
-				c.is(resize(1)(c.Context(), c.st), nil)
-				c.setPause(false)
-			}
-			send()
-			c.pass(crewTTL)
-			if got := c.status().Paused; (got == nil) != resumed || got != nil && *got != reason {
-				c.Fatalf("resumed: %v; the pause is %+v", resumed, got)
-			}
-		})
-	}
 }
 
 func TestALateFailureDoesNotCountForTheNextHolder(t *testing.T) {

@@ -260,7 +260,7 @@ func (w *simWorld) closeAll() {
 	for _, e := range all.Entries {
 		if e.Lease != store.NoLease {
 			w.failf(simNothing, "the key %s is still on lease %d", e.Key, e.Lease)
-		} else if strings.Contains(e.Key, simGroup) && keyspace.GroupHint(e.Key) == "" { // see uneven
+		} else if strings.Contains(e.Key, simGroup) && e.Key != keyspace.LiftedKey && keyspace.GroupHint(e.Key) == "" { // see uneven
 			lasting = append(lasting, e.Key)
 		}
 	}

@@ -30,7 +30,7 @@ const (
 )
 
 // maxAhead allows for the margins of several jumps in a row.
-const maxAhead = 10 * time.Second
+const maxAhead = 15 * time.Second
 
 type term struct {
 	tenure.Term

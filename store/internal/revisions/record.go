@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	mathrand "math/rand/v2"
 	"strings"
 	"time"
 
@@ -54,8 +55,10 @@ func (r record) start() store.Revision { return max(r.Base, r.From) }
 //
 // The offset does not simply become floor. Failovers make rev as large as the store's age in microseconds, so each loss would put tokens
 // that much further ahead of the clock. The next failover could then no longer get above them by jumping to the clock.
+//
+// Handles tell histories apart by their offsets. So the margin is random, or two losses that return to one snapshot would get the same.
 func (r record) rebased(rev, floor store.Revision) record {
-	from := max(floor, r.Base+rev) + baseMargin
+	from := max(floor, r.Base+rev) + baseMargin + mathrand.N[store.Revision](baseMargin)
 	r = r.reborn(from - rev)
 	r.From = from
 	return r
