@@ -172,7 +172,7 @@ func (f *verifyFlags) measure(ctx context.Context, t *trial, v *verification) (e
 		return err
 	}
 	v.advice, v.recommended = &advice, &recommended
-	v.peersHelp = recommended.peersHelp(t.caps) && !v.hasRisk(unsyncedWrites)
+	v.peersHelp = recommended.peersHelp(t.caps) && !v.hasRisk(unsyncedWrites) && !v.hasRisk(dataLoss)
 	v.handOvers, err = measure.HandOvers(ctx, measure.Plan{
 		Open: t.space.Open, Members: verifyMembers, TTL: t.ttl, Count: verifyHands, Tell: t.of("hand-overs"),
 	})
