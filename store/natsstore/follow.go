@@ -77,9 +77,6 @@ func (r *registers) receive(life context.Context, c *connection, consumerName st
 		return err
 	}
 	consumer, at, err := c.consume(ctx, consumerName)
-	if err == nil {
-		seen.server.Store(nil) // a restore of the stream may have ended the last consumer
-	}
 	r.admission.note(err)
 	if err != nil {
 		return err
