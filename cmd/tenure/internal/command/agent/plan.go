@@ -128,7 +128,7 @@ func (r Request) retries() (after func(once.Record) bool, n int, err error) {
 	if err == nil && r.RetryDelay != 0 && n == 0 {
 		err = errors.New("retry_delay_ms needs retries")
 	}
-	return policy.After, n, err
+	return policy.Func(r.Retry != "" || r.Retries != nil), n, err
 }
 
 // next returns the scheduled time after the one that a request arriving now would run. It returns the zero time if the schedule has no more
