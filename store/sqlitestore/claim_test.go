@@ -184,7 +184,7 @@ func TestFrozenHostLeavesTheFileAloneAfterATakeover(t *testing.T) {
 				if err := tryPut(t, s); !errors.Is(err, store.ErrUnsupported) {
 					t.Errorf("Commit returned %v", err)
 				}
-				time.Sleep(claimSilence)
+				time.Sleep(claimSilence) // virtual
 				testenv.Check(t, s.Close())
 				a.isRefused(t.Context(), t, f)
 				after, _ := os.ReadFile(string(f))
@@ -200,13 +200,26 @@ func TestTakeoverDuringAWaitForTheLock(t *testing.T) {
 	withTwoHosts(t, func(t *testing.T, f file, a, b *hostClock) {
 		s := a.opens(t, f, 0)
 		err := s.use(t.Context(), s.writer, <-s.writer, func(c *conn, _ bool) error {
-			a.freeze(time.Minute)
+			a.freeze(claimTrust)
 			b.leaveClaim(t, f, held)
 			_, err := s.lock(t.Context(), c)
 			return err
 		})
 		if !errors.Is(err, store.ErrUnsupported) {
 			t.Errorf("the transaction began with %v", err)
+		}
+	})
+}
+
+// Opening a connection creates and removes files, even before its first transaction.
+func TestNoConnectionIsOpenedAfterATakeover(t *testing.T) {
+	withTwoHosts(t, func(t *testing.T, f file, a, b *hostClock) {
+		s := a.opens(t, f, 0)
+		a.freeze(claimTrust)
+		b.leaveClaim(t, f, held)
+		err := s.use(t.Context(), s.writer, <-s.writer, func(*conn, bool) error { return nil })
+		if !errors.Is(err, store.ErrUnsupported) {
+			t.Errorf("got %v", err)
 		}
 	})
 }
@@ -219,7 +232,7 @@ func TestOneHostKeepsItsClaim(t *testing.T) {
 		for _, harm := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 0) }} {
 			synctest.Wait()
 			testenv.Check(t, harm(string(f)+hostSuffix))
-			time.Sleep(claimPeriod + claimPoll/2)
+			time.Sleep(claimPeriod + claimPoll/2) // virtual
 			b.isRefused(t.Context(), t, f)
 			testenv.Check(t, tryPut(t, s))
 		}

@@ -122,7 +122,7 @@ func TestRecheck(t *testing.T) {
 				if age == c.settled && age > 0 && conn.address != newIP {
 					t.Errorf("%s: still at %s after %v", name, conn.address, age)
 				}
-				time.Sleep(time.Second)
+				time.Sleep(time.Second) // virtual
 			}
 			if hangUps != c.hangUps || lookups.Load() > c.lookups {
 				t.Errorf("%s: %d hang-ups and %d lookups; want %d and at most %d", name, hangUps, lookups.Load(), c.hangUps, c.lookups)
@@ -144,7 +144,7 @@ func TestRecheckIgnoresClosedConnectionsAndLiteralAddresses(t *testing.T) {
 			}
 		}
 		r.Recheck()
-		time.Sleep(time.Minute)
+		time.Sleep(time.Minute) // virtual
 		began := time.Now()
 		r.Close()
 		if lookups.Load() != 1 || len(r.conns) > 0 || time.Since(began) > 0 {
