@@ -65,7 +65,9 @@ var rows = []row{
 
 	{name: "defaults, 20 s away", run: outlasts(away), want: "works", except: []exception{shortLease}},
 	{name: "defaults, 20 s silent", run: outlasts(silent), want: "works", except: []exception{shortLease}},
-	{name: "defaults, promotion", run: promotedAtAScheduledTime, want: "works"},
+	{name: "defaults, promotion", run: promotedAtAScheduledTime, want: "works", except: []exception{
+		{"once.Do", "misses a time", "A call cannot know whether another one has run the job on the old primary, so the time counts as lost."},
+	}},
 	{name: "work ends, store away", run: endsInAnOutage(away, 10*time.Second, leaveAlone), want: "works"},
 	{name: "work ends, store silent", run: endsInAnOutage(silent, 10*time.Second, leaveAlone), want: "works"},
 	{name: "work ends, read-only", run: endsInAnOutage(readOnly, time.Second, leaveAlone), want: "works"},
@@ -79,8 +81,8 @@ var rows = []row{
 	{name: "failover, start", run: startsInAWait, want: "works"},
 	{name: "failover, start and stop", run: startsAndStopsInAWait, want: "ends"},
 	{name: "emptied, long wait", run: emptiedWithLongWait, want: "works"},
-	{name: "past TTL, failover", run: afterLongTTL(waitsItsOwnTTL(failOver)), want: "works"},
-	{name: "past TTL, emptied", run: afterLongTTL(waitsItsOwnTTL(empty)), want: "works"},
+	{name: "past TTL, failover", run: afterLongTTL(waitsItsOwnTTL(failOver)), want: "works", except: []exception{runInDoubt}},
+	{name: "past TTL, emptied", run: afterLongTTL(waitsItsOwnTTL(empty)), want: "works", except: []exception{runInDoubt}},
 	{name: "past TTL, pause, emptied", run: afterLongTTL(ordered(pause, emptied)), want: "restores"},
 	{name: "past TTL, drain, emptied", run: afterLongTTL(ordered(drain, emptied)), want: "restores"},
 
@@ -122,5 +124,6 @@ const noRefusalLimit = "A node has no RefusalLimit: Start returns the store's er
 var (
 	shortLease = exception{"Lead service shard cluster", "loses its term", "Its default TTL is short, because all work waits while a failed host has the seat."}
 	readsFirst = exception{"once.Do", "ErrDenied", "A call reads the store before it has a member, and ends if its first read is refused."}
+	runInDoubt = exception{"scheduler once.Do", "idle", "The store may have lost the result of the host that is cut off, so its run is not repeated."}
 	callsAgain = exception{"shard scheduler cluster", "works", "The member has other shards, jobs or roles. It reports the failure, and calls the work again."}
 )

@@ -51,7 +51,7 @@ func TestAScheduleIsRecordedAfterTheWait(t *testing.T) {
 	hourly := once.Every(time.Hour)
 	for name, run := range map[string]func(context.Context, *host) error{
 		"Do": func(ctx context.Context, h *host) error {
-			_, err := once.Do(ctx, h.st, election, hourly, h.job, once.Options{Member: h.options("")})
+			_, err := once.Do(ctx, h.st, election, hourly, h.job, once.Options{Member: h.options(""), Retries: 1}) // the time is in doubt
 			return err
 		},
 		"scheduler": func(ctx context.Context, h *host) error {
