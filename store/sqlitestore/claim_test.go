@@ -79,9 +79,10 @@ func tryPut(t *testing.T, s *Store) error {
 	return err
 }
 
+// withTwoHosts runs test in virtual time. It is not parallel: a process that another test forks holds our directory lock until its exec,
+// and virtual time would race ahead meanwhile.
 func withTwoHosts(t *testing.T, test func(t *testing.T, f file, a, b *hostClock)) {
 	t.Helper()
-	t.Parallel()
 	synctest.Test(t, func(t *testing.T) { test(t, newFile(t), newHost("a"), newHost("b")) })
 }
 
