@@ -69,6 +69,9 @@ func (r release) restoresBackup(t *testing.T) {
 	if r.has(lastingOutcomes) {
 		w.expectOldLasting(st)
 	}
+	if r.has(notesInCauses) {
+		w.expectOldNotes()
+	}
 	w.do("status", "--drains").expect(0).matches(regexp.QuoteMeta(dataHost))
 	w.do("status", dataPaused).expect(0).matches("until Monday")
 
