@@ -16,7 +16,7 @@ COPY --from=build /out/copyright /out/third-party-licenses.txt /usr/share/doc/te
 COPY examples/container/work /usr/local/bin/work
 RUN mkdir /data && chown 65532:65532 /data
 USER 65532:65532
-# The default store is in the home folder.
+# The store "local" is in the home directory.
 ENV HOME=/data
 # Use the exec form. With the shell form, the shell would be PID 1 and would not forward signals.
 ENTRYPOINT ["tenure"]

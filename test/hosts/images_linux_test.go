@@ -34,7 +34,7 @@ func TestTheImages(t *testing.T) { onEachSystem(t, theImages) }
 func theImages(t *testing.T, g *guest) {
 	g.run("/mnt/your-image docker")
 	g.step("of a release", func() {
-		g.run("docker load -i /mnt/image.tar; docker run --rm tenure:0.0.0-amd64 run n -- tenure version")
+		g.run("docker load -i /mnt/image.tar; docker run --rm tenure:0.0.0-amd64 run n --store local -- tenure version")
 	})
 	g.step("of the example, with Compose", func() {
 		const works = "cd examples/container; docker compose logs --since 3s worker | grep 'works, token'"
@@ -46,7 +46,7 @@ func theImages(t *testing.T, g *guest) {
 		g.run("cd examples/container; [ $(docker compose ps -q worker | wc -l) = 2 ]; docker compose kill")
 	})
 	g.step("of the example, with its default command", func() {
-		g.run("docker run -d --name default tenure-example")
+		g.run("docker run -d --name default -e TENURE_STORE=local tenure-example")
 		g.await("docker logs default | grep 'works, token'")
 	})
 	g.step("of the guide to cron", func() {

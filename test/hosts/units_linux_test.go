@@ -67,7 +67,7 @@ func unsafeUnitsAreRefused(_ *testing.T, g *guest) {
 	g.refuses("setpriv --reuid nobody "+run+"app", "needs root")
 	g.step("the template has no store", func() {
 		g.refuses("systemctl enable --now tenure-unit@app", "failed")
-		g.await("journalctl -u tenure-unit@app | grep /etc/tenure/env")
+		g.await("journalctl -u tenure-unit@app | grep 'no store is named'")
 		g.run("systemctl disable --now tenure-unit@app")
 	})
 	g.step("the template would lose flags", func() {

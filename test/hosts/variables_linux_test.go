@@ -18,8 +18,11 @@ func TestALineThatSystemdIgnoresSplitsNoFleet(t *testing.T) {
 			refused(unit, "no store is named")
 			g.await("journalctl -u " + unit + " | grep 'env, line 1: systemd ignores'")
 		}
-		g.step("a private file stays in use", func() {
-			g.run("su - shop -c 'tenure run shop -- true'; systemctl start tenure@shop tenure-cron@shop")
+		g.step("the local store must be named", func() {
+			g.run("su - shop -c 'tenure run shop --store local -- true'")
+			refused("tenure@shop", "no store is named")
+			g.write("/etc/tenure/shop/env", "TENURE_STORE=local")
+			g.run("systemctl reset-failed; systemctl start tenure@shop tenure-cron@shop")
 		})
 		g.step("only a new server is refused", func() {
 			g.write("/etc/tenure-serve/env", `FLAGS="--name a" # first`)

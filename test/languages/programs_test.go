@@ -105,7 +105,8 @@ func TestEveryProgramOfTheManualMeetsARestart(t *testing.T) {
 func readmePrograms(t *testing.T) []manualProgram {
 	code := manualSources(t)
 	const inGo, inPython, inNode, run, cron = "README.md go 1", pythonPage + " python 1", nodePage + " js 1", "README.md sh 1", "README.md sh 2"
-	crontab, cronArgs, _ := strings.Cut(code[cron], "tenure cron ")
+	shared := strings.NewReplacer(" --store local", "") // so that they use the test's database
+	crontab, cronArgs, _ := strings.Cut(shared.Replace(code[cron]), "tenure cron ")
 	return []manualProgram{
 		goProgram,
 		goService,
@@ -124,7 +125,7 @@ func readmePrograms(t *testing.T) []manualProgram {
 			s.write("package.json", []byte("{}"))
 			s.installNode()
 		}},
-		{name: "README, tenure run", sources: []string{run}, line: code[run], work: prints(" leads, token"), end: "exit status 143", install: func(*service) {}},
+		{name: "README, tenure run", sources: []string{run}, line: shared.Replace(code[run]), work: prints(" leads, token"), end: "exit status 143", install: func(*service) {}},
 		{name: "README, tenure cron", sources: []string{cron}, line: "tenure cron " + cronArgs, work: prints("| the run for"), install: func(s *service) {
 			s.shell(crontab)
 		}},

@@ -19,9 +19,9 @@ func TestAProgramPrintsEachWarningOnce(t *testing.T) {
 		{"python3", "-c", "import tenure\nfor name in 'ab':\n  with tenure.lead(name): pass"},
 		{"node", "--input-type=module", "-e", `import { lead } from "tenure-client"; for (const name of "ab") await lead(name, () => {});`},
 	} {
-		w.env = env
-		if out := w.run(line...); strings.Count(out, "no store is named") != 1 {
-			t.Errorf("%s without a store:\n%s", line[0], out)
+		w.env = slices.Concat(env, []string{"TENURE_STORE=local"})
+		if out := w.run(line...); out != "" {
+			t.Errorf("%s with the local store:\n%s", line[0], out)
 		}
 		w.env = append(w.env, "TENURE_STORE=redis://127.0.0.1:1/?name=app")
 		p := w.start(line...)

@@ -24,7 +24,7 @@ func TestTheFirstCommandOfTheREADMEOnArm64(t *testing.T) {
 	testenv.Check(t, err)
 	t.Chdir(root)
 	t.Setenv("GOARCH", "arm64")
-	t.Setenv("XDG_STATE_HOME", t.TempDir()) // for the default store
+	t.Setenv("XDG_STATE_HOME", t.TempDir()) // for the local store
 	t.Setenv("TENURE_STORE", "")
 	testenv.Check(t, os.Unsetenv("TENURE_STORE"))
 

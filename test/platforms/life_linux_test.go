@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// ordinaryLife runs inside a container. It tests hand-overs and jobs over the default store.
+// ordinaryLife runs inside a container. It tests hand-overs and jobs over the local store.
 func ordinaryLife(t *testing.T) {
 	for name, test := range map[string]func(*testing.T){
 		"TERM":   func(t *testing.T) { handOver(t, syscall.SIGTERM) },
@@ -25,6 +25,7 @@ func ordinaryLife(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
 			t.Setenv("HOME", home)
+			t.Setenv("TENURE_STORE", "local")
 			t.Chdir(home)
 			test(t)
 		})

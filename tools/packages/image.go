@@ -173,7 +173,7 @@ func platformImage(binary, arch string, texts licenses, r release, date time.Tim
 	config.Config = v1.Config{
 		Entrypoint: []string{"tenure"},
 		User:       fmt.Sprintf("%d:%d", user, user),
-		// Set HOME to a writable directory, because the default store is created there.
+		// Set HOME to a writable directory, because the store "local" is created there.
 		Env: []string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=/data"},
 		Labels: map[string]string{
 			"org.opencontainers.image.title":    "tenure",

@@ -64,7 +64,7 @@ export interface Options {
   /**
    * Receives warnings and nonfatal errors. Default: process.emitWarning. If it throws, the call ends with the thrown error, unless it
    * was handling a warning that a valid option has no effect. A warning about a misspelled option is not exempt.
-   * Warnings have the name "TenureWarning", and a code such as "private", "unreachable", "back", "overdue", "nested" or "option".
+   * Warnings have the name "TenureWarning", and a code such as "unreachable", "back", "overdue", "nested" or "option".
    * The code "skipped" means that a job was due, but this process gave up before starting it.
    */
   onError?: ((error: unknown) => void) | undefined;

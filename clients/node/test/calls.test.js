@@ -57,8 +57,8 @@ test("an unknown option gets a warning, and an error of onError ends the call", 
   const { socket, accept } = await listen(t);
   const onError = (error) => assert.fail(error);
   await assert.rejects(lead("nightly", assert.fail, { socket, onError, ttl: 3 }), { code: "option", message: /"ttl".*ttlMs/ });
-  const rejected = assert.rejects(lead("nightly", assert.fail, { socket, onError }), { name: "TenureWarning", code: "private" });
-  (await accept()).send({ ev: "trouble", code: "private", message: "no store" });
+  const rejected = assert.rejects(lead("nightly", assert.fail, { socket, onError }), { name: "TenureWarning", code: "warning" });
+  (await accept()).send({ ev: "trouble", code: "warning", message: "a slow disk" });
   await rejected;
 });
 

@@ -281,15 +281,12 @@ class SharingTest(Case):
 
 
 class NeverSilentTest(Case):
-    def test_a_missing_store_and_hasty_work_are_logged(self) -> None:
+    def test_hasty_work_is_logged(self) -> None:
         self.python("""
-            home = os.environ["TENURE_BIN"] + "-home"
-            os.environ.update(HOME=home, XDG_STATE_HOME=home)
-            del os.environ["TENURE_STORE"]
             codes = set()
             handler.emit = lambda record: codes.add(getattr(record, "trouble", None))
             with tenure.Election("job", lambda term: None):
-                until(lambda: {"private", "hasty"} <= codes)
+                until(lambda: "hasty" in codes)
             """)
 
     def test_uwsgi_without_threads_is_logged(self) -> None:

@@ -64,7 +64,7 @@ func (w *world) bash(script string) *proc {
 	if p.cmd.Path, err = exec.LookPath("bash"); err != nil {
 		w.t.Fatal(err)
 	}
-	return p.setenv("PATH=" + filepath.Dir(tenure) + ":" + os.Getenv("PATH")).begin()
+	return p.setenv("PATH="+filepath.Dir(tenure)+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+w.path("state")).begin()
 }
 
 func TestTheGuidesCommandsWork(t *testing.T) {
@@ -128,7 +128,7 @@ func TestReadmeCrontabRuns(t *testing.T) {
 	w := newWorld(t)
 	for _, m := range guideBlock.FindAllStringSubmatch(string(readFile(t, "../../../README.md")), -1) {
 		if prepare, args, found := strings.Cut(m[2], "tenure cron "); found {
-			p := w.bash(prepare + "exec tenure cron " + args)
+			p := w.bash(prepare + "unset TENURE_STORE; exec tenure cron " + args)
 			p.stdout.await(p, "| the run for 2")
 			p.signal(syscall.SIGINT)
 			p.expect(0)

@@ -19,8 +19,7 @@ import (
 
 var long = strings.Repeat("x", tenure.MaxName+1)
 
-// TestAnEmptyStoreIsRefused checks that an empty store URL is an error. Otherwise a variable that
-// is missing on each host would give each host its own store and its own leader.
+// TestAnEmptyStoreIsRefused checks that an empty store URL is an error. A variable is probably not set.
 func TestAnEmptyStoreIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -31,9 +30,9 @@ func TestAnEmptyStoreIsRefused(t *testing.T) {
 				code = cli.ExitRunFailed
 			}
 			expectOneError(t, w.do(append([]string{"--store", empty}, args...)...).expect(code).says(""),
-				"--store is empty", "a variable is not set", "leave it out to use the default, a file of this user on this host")
+				"--store is empty", "a variable is not set", "name the store")
 			expectOneError(t, w.command(args...).setenv("HOME="+w.dir, stores.StoreEnv+"="+empty).begin().expect(code).says(""),
-				"TENURE_STORE is empty", "unset it to use the default")
+				"TENURE_STORE is empty", "name the store")
 		}
 	}
 	if files := w.files(); len(files) > 0 {

@@ -35,7 +35,6 @@ func TestInAPod(t *testing.T) {
 		"wrong-namespace":            podWithAWrongNamespace,
 		"kubeconfig":                 podWithTheKubeconfigOfItsApplication,
 		"wrong-variables":            podWithWrongVariables,
-		"no-store":                   podWithoutAStore,
 		"no-way-to-the-server":       podWithoutAWayToTheServer,
 		"nothing-to-write-to":        podWithNothingToWriteTo,
 	} {

@@ -111,21 +111,6 @@ func podWithWrongVariables(t *testing.T, s *podSpace) {
 	pod.over(s.store, "--id=$(POD_NAME)").unsetenv("KUBERNETES_SERVICE_HOST").begin().expect(0)
 }
 
-func podWithoutAStore(_ *testing.T, s *podSpace) {
-	const remedy = "set TENURE_STORE in the container's env"
-	pod := s.pod("a", "app", "")
-	line := func(home string, args ...string) *proc {
-		return pod.container(args...).unsetenv("TENURE_STORE").setenv("HOME=" + home)
-	}
-	line("", "run", "e", "--", "true").refuses("no store is named", remedy)
-	line("/", "run", "e", "--", "true").refuses("no store is named", remedy)
-	line(s.dir, "run", "e", "--release=1", "--", "true").refuses("each pod would lead", remedy)
-	line(s.dir, "run", "e", "--pod-label=a=b", "--", "true").refuses("each pod would lead", remedy)
-	line(s.dir, "run", "e", "-q", "--", "true").begin().expect(0).warns("uses the store sqlite:") // a warning, so also with -q
-	line(s.dir, "once", "j", "-q", "--every=1h", "--", "true").begin().expect(0).warns("every other pod does the work as well", remedy)
-	pod.over("").refuses("TENURE_STORE is empty", "that all pods share")
-}
-
 // A NetworkPolicy drops packets, or refuses connections.
 func podWithoutAWayToTheServer(t *testing.T, s *podSpace) {
 	dropped, refused := s.pod("dropped", "app", ""), s.pod("refused", "app", "")

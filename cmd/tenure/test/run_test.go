@@ -198,7 +198,7 @@ func TestAKilledLeaderIsReplacedAtOnce(t *testing.T) {
 	w.expectEmpty()
 }
 
-func TestDefaultStore(t *testing.T) {
+func TestLocalStore(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -214,7 +214,7 @@ func TestDefaultStore(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			p := w.command("run", "n", "--", "sh", "-c", `echo "$TENURE_STORE"`).unsetenv(stores.StoreEnv).setenv(c.env(w)...).begin()
+			p := w.command("run", "n", "--", "sh", "-c", `echo "$TENURE_STORE"`).setenv(stores.StoreEnv + "=local").setenv(c.env(w)...).begin()
 			p.expect(0).says("sqlite:" + w.path(c.file) + "\n")
 			for path, want := range map[string]os.FileMode{c.file: 0o600, c.file[:len(c.file)-len("/tenure.db")]: os.ModeDir | 0o700} {
 				info, err := os.Stat(w.path(path))
@@ -239,22 +239,21 @@ func TestStoreFlagBeatsTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestNoHomeForTheDefaultStore(t *testing.T) {
+func TestNoHomeForTheLocalStore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	p := w.command("run", "n", "--", "true")
+	p := w.command("run", "n", "--store", "local", "--", "true")
 	p.cmd.Env = []string{w.mark, commandEnv + "=1", "GOCOVERDIR=" + os.Getenv("GOCOVERDIR")}
-	if got := p.begin().expect(125).stderr.String(); !strings.Contains(got, "use --store sqlite:PATH") {
+	if got := p.begin().expect(125).stderr.String(); !strings.Contains(got, "use sqlite:PATH") {
 		t.Errorf("standard error: %q", got)
 	}
 }
 
-// TestTwoMembersWithoutConfiguration runs a short form of the README's example, without flags or
-// configuration.
+// TestTwoMembersWithoutConfiguration runs a short form of the README's example, which needs no set-up.
 func TestTwoMembersWithoutConfiguration(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	cmd := []string{"run", "nightly", "--", "sh", "-c", `echo "$TENURE_MEMBER leads, token $TENURE_TOKEN"; exec sleep 1000`}
+	cmd := []string{"run", "nightly", "--store", "local", "--", "sh", "-c", `echo "$TENURE_MEMBER leads, token $TENURE_TOKEN"; exec sleep 1000`}
 	first := w.command(cmd...).unsetenv(stores.StoreEnv).setenv("HOME=" + w.dir).begin()
 	first.stdout.await(first, "leads, token")
 	second := w.command(cmd...).unsetenv(stores.StoreEnv).setenv("HOME=" + w.dir).begin()

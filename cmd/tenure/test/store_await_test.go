@@ -3,7 +3,6 @@
 package test
 
 import (
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -105,7 +104,6 @@ func TestAnUntrustedEtcdIsNotWaitedFor(t *testing.T) {
 
 func TestTheFirstLineNamesTheStore(t *testing.T) {
 	t.Parallel()
-	const whose = ", a file of this user on this host; "
 	for _, args := range [][]string{{"run", "n", "--", "true"}, {"campaign", "n", "--on-elected", "true"}} {
 		w := newWorld(t)
 		first := func(p *proc) string {
@@ -116,13 +114,7 @@ func TestTheFirstLineNamesTheStore(t *testing.T) {
 			return troubletest.WithoutTimes(line)
 		}
 		if got := first(w.start(args...)); got != "tenure: n: uses the store "+w.store {
-			t.Errorf("%s over a store that is named: %q", args[0], got)
-		}
-		p := w.command(args...)
-		p.cmd.Env = slices.DeleteFunc(p.cmd.Env, func(v string) bool { return strings.HasPrefix(v, "TENURE_STORE=") })
-		p.setenv("XDG_STATE_HOME=" + w.path("state")).begin()
-		if got := first(p); !strings.HasPrefix(got, "tenure: n: uses the store sqlite:"+w.path("state/tenure/tenure.db")+whose) {
-			t.Errorf("%s over the default store: %q", args[0], got)
+			t.Errorf("%s: %q", args[0], got)
 		}
 	}
 }

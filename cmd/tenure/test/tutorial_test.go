@@ -39,7 +39,7 @@ func TestTheTutorialWorks(t *testing.T) {
 	var terminals [2]*proc
 	w := newWorld(t)
 	for i := range terminals {
-		terminals[i] = w.bash("exec " + steps[0][2])
+		terminals[i] = w.bash("unset TENURE_STORE; exec " + steps[0][2])
 		terminals[i].stderr.await(terminals[i], []string{"elected, token", "waits to lead"}[i])
 	}
 	for _, p := range terminals {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -42,25 +41,6 @@ func FuzzNames(f *testing.F) {
 		}
 		if stores.Typeable(text, "") && (shown != text || strings.ContainsAny(text, " \t\n$`\\\"'()<>|&;*?[]{}!#~")) {
 			t.Errorf("%q is suggested to a shell", text)
-		}
-	})
-}
-
-// FuzzStateFolder derives the folder of the default store from the environment.
-func FuzzStateFolder(f *testing.F) {
-	f.Add("/state", "/home/u")
-	f.Add("relative", "/home/u")
-	f.Add("", "")
-	f.Add("\x00", "//")
-	f.Fuzz(func(t *testing.T, base, home string) {
-		dir := stateDir(base, home)
-		switch {
-		case filepath.IsAbs(base):
-			if dir != base+"/tenure" {
-				t.Errorf("%q, %q: %q", base, home, dir)
-			}
-		case (dir == "") != (home == "") || dir != "" && !strings.HasPrefix(dir, home):
-			t.Errorf("%q, %q: %q", base, home, dir)
 		}
 	})
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 
+	"github.com/spf13/cobra"
+
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/store"
 )
@@ -23,6 +25,23 @@ func (c *Flags) OpenWithRetry(ctx context.Context, trouble func(error)) (store.S
 		return nil, "", err
 	}
 	return stores.OpenWithRetry(ctx, url, c.access, trouble, c.Drivers...)
+}
+
+// OpenForOrder is like Open, for a command that changes the store without being a member.
+func (c *Flags) OpenForOrder(cmd *cobra.Command) (store.Store, string, error) {
+	st, url, err := c.Open(cmd.Context())
+	if err != nil || c.HandlesSignals {
+		return st, url, err
+	}
+	return reportInterrupt(cmd, st), url, nil
+}
+
+// OpenToReadOr opens the store for reading. If the parameter order is true, it calls OpenForOrder instead, so that the command can write.
+func (c *Flags) OpenToReadOr(cmd *cobra.Command, order bool) (store.Store, string, error) {
+	if order {
+		return c.OpenForOrder(cmd)
+	}
+	return c.Reading().Open(cmd.Context())
 }
 
 // Reading returns a copy of c for commands that only read.

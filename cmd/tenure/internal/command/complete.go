@@ -186,9 +186,9 @@ func complete(c *cli.Flags, cmd *cobra.Command, word string, args []string, begu
 	return all, none
 }
 
-// openExisting opens a store for reading. It never creates a file, or even the default store's directory.
+// openExisting opens a store for reading. It never creates a file, or even the local store's directory.
 func openExisting(ctx context.Context, c *cli.Flags) (store.Store, error) {
-	url, _, err := c.WhichStore()
+	url, err := c.WhichStore()
 	if err != nil {
 		return nil, err
 	}

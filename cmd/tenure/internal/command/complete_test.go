@@ -62,6 +62,8 @@ func TestCompletionSuggestsWhatIsInTheStore(t *testing.T) {
 		w.completes("run --restart ", "no", "on-failure", "always")
 		w.completes("leader --store my", "mysql://")
 		w.completes("leader --store s", "sqlite:", "s3://")
+		w.completes("leader --store l", "local")
+		w.completes("move --to l", "local")
 		w.completes("leader --store etcd", "etcd://", "etcds://")
 		file := t.TempDir() + "/tenure.db"
 		for _, name := range []string{file, file + "-wal"} {

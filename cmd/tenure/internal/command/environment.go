@@ -25,7 +25,7 @@ var environment = []struct {
 	{"NATS_USER, NATS_PASSWORD, NATS_TOKEN, NATS_CREDS, NATS_CA, NATS_CERT, NATS_KEY", "tenure", "the login and the certificates for a NATS store, as for nats"},
 	{"CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN, CONSUL_CACERT", "tenure", "the agent, token and CA certificates for a Consul store; the client's other CONSUL_ variables work, too"},
 	{"AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_PROFILE", "tenure", "the credentials for an S3 store; the other AWS_ variables work as for aws"},
-	{stores.StateEnv, "tenure", "directory that holds tenure/tenure.db, the default store; default: ~/.local/state"},
+	{stores.StateEnv, "tenure", "directory that holds tenure/tenure.db, the store \"local\"; default: ~/.local/state"},
 	{"KUBERNETES_SERVICE_HOST", "tenure", "set by the kubelet; it tells tenure that it runs in a pod"},
 	{"POD_NAME", "run", "the pod that gets the --pod-label; default: the host name"},
 	{"FLAGS", "the packaged units", "more flags for tenure-unit@, tenure-address@ and tenure-serve; tenure reads it only to report mistakes"},

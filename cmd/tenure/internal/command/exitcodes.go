@@ -25,7 +25,7 @@ var exitCodes = []struct {
 	{0, "with shards: TERM or INT stopped it", "run"},
 	{0, "with --release: a signal stopped it while it waited", "run"},
 	{cli.ExitFailed, "failure, or an order that was not confirmed; the error message says which", allButRun},
-	{cli.ExitUsage, "invalid command line", allButRun},
+	{cli.ExitUsage, "invalid command line, or no store for a command that writes", allButRun},
 	{cli.ExitNobody, "the election has no leader, or the shard is unheld", "leader, depose, transfer"},
 	{cli.ExitNobody, "the member does not lead in that term", "resign"},
 	{cli.ExitNobody, "no node is alive", "nodes, state list"},

@@ -22,10 +22,10 @@ const rootHelp = `Tenure elects one leader among processes, runs each scheduled 
 
 For a service, start "tenure run" on each host: one host runs it, and another takes over when it ends.
 For a nightly job, let cron start "tenure once" on each host: only one of them runs it.
-Give all hosts the same --store. Otherwise each host runs the command by itself.`
+Give all hosts the same --store or TENURE_STORE. To try it on one host, use --store local.`
 
-const rootExample = `  tenure run web -- ./server
-  tenure once backup --schedule "0 3 * * *" -- ./backup.sh`
+const rootExample = `  tenure run web --store local -- ./server
+  tenure once backup --store postgres://db/app --schedule "0 3 * * *" -- ./backup.sh`
 
 // NewRoot returns the command "tenure" with all commands below it.
 func NewRoot() *cobra.Command { return newRoot(&cli.Flags{}) }
@@ -51,7 +51,7 @@ func newRoot(c *cli.Flags) *cobra.Command {
 		},
 	}
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version of this program")
-	root.PersistentFlags().Var(&c.Store, "store", "store, see \"tenure stores\" (default $TENURE_STORE, else a private file)")
+	root.PersistentFlags().Var(&c.Store, "store", "store's URL, see \"tenure stores\" (default $TENURE_STORE)")
 	cli.AllowLogin(root.PersistentFlags(), "store")
 	root.PersistentFlags().BoolVar(&c.JSON, "json", false, "print JSON, a value per line")
 	root.SetFlagErrorFunc(cli.FlagError)

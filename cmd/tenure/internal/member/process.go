@@ -125,7 +125,7 @@ func (p *Process) ExtendStop(ctx context.Context) {
 // Open opens the store, retrying for as long as it is unreachable. Failed attempts are reported to the log, the service manager and trace,
 // which may be nil.
 func (p *Process) Open(ctx context.Context, open memberlog.Open, trace *tenure.Trace) (store.Store, string, error) {
-	st, url, err := p.Log.Reach(ctx, p.flags.Flags, open, tenure.MultiTrace(p.Status.trace(), trace))
+	st, url, err := p.Log.Reach(ctx, open, tenure.MultiTrace(p.Status.trace(), trace))
 	if err == nil {
 		p.unstopped.SetStore(st)
 		p.Readiness.key.SetStore(st)

@@ -49,7 +49,7 @@ type Work struct {
 
 // StoreURL returns the store's URL. It can be called before Open.
 func (p *Process) StoreURL() string {
-	url, _, _ := p.flags.WhichStore() // Open reports the error
+	url, _ := p.flags.WhichStore() // Open reports the error
 	return stores.Absolute(url)
 }
 

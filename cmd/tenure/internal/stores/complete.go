@@ -22,6 +22,8 @@ func Typeable(name, begun string) bool {
 	return name != "" && !strings.ContainsFunc(name, special)
 }
 
+var localCompletion = cobra.CompletionWithDesc(Local, "a file of this user on this host")
+
 // CompleteStore completes the URL of a store. It also completes file names after "sqlite:", because
 // shells do not.
 func CompleteStore(begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -30,6 +32,12 @@ func CompleteStore(begun string) ([]cobra.Completion, cobra.ShellCompDirective) 
 		for _, file := range filesFrom(path) {
 			all = append(all, "sqlite:"+file)
 		}
+	}
+	if begun != "" && strings.HasPrefix(Local, begun) { // a whole URL, so the shell may add a space
+		return []cobra.Completion{localCompletion}, cobra.ShellCompDirectiveNoFileComp
+	}
+	if begun == "" {
+		all = append(all, localCompletion)
 	}
 	for _, form := range []struct{ scheme, what string }{
 		{"sqlite:", "a file, for members on one host"},

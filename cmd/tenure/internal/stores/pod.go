@@ -8,9 +8,6 @@ import (
 	"strings"
 )
 
-// PodRemedy is the advice on how to specify a store, for errors shown inside a Kubernetes pod.
-const PodRemedy = "set " + StoreEnv + " in the container's env, for example to kube:///NAME"
-
 // InPod reports whether this process runs in a Kubernetes pod. The kubelet sets the variable even with enableServiceLinks: false.
 func InPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }
 

@@ -3,7 +3,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +30,6 @@ type agent struct {
 	flags   member.Flags // a TTL of 0 means the default of the store
 	log     memberlog.Log
 
-	private string // warning to send if no store was specified; otherwise ""
 	// sharesLog means that the agent shares standard error with its client. The client logs each "trouble" event itself, so the agent
 	// avoids logging them twice; see client.sendTrouble.
 	sharesLog bool
@@ -58,9 +56,9 @@ func (f *flags) run(ctx context.Context) error {
 	const name = "agent"
 	a := &agent{release: cli.Version().Version, flags: f.Flags, log: f.Log(name, f.Quiet), opened: make(chan struct{})}
 	a.sharesLog = f.stdio && f.Quiet
-	if url, dir, err := f.WhichStore(); err == nil && dir != "" {
-		a.private = cmp.Or(f.PodWarning(), "no store is named, so this program uses a private file, and every other host or container elects its own leader; "+
-			"give all of them the same TENURE_STORE, or, for a single host, set TENURE_STORE="+cli.Plain(url))
+	// With --stdio, nobody may see standard error, so the client gets the refusal as the answer to its request instead.
+	if err := f.RequireStore(); err != nil && !f.stdio {
+		return err
 	}
 	// The agent does not notify systemd, because with --stdio the notification socket belongs to its client.
 	signalled, p, err := member.Start(ctx, &f.Flags, member.Config{Name: name, ForClients: true, Unattended: f.Quiet, OnStop: func() {
@@ -157,9 +155,6 @@ func (f *flags) open(ctx context.Context, trouble func(error)) (store.Store, str
 
 // awaitStore waits until the store is open. It sends the client any warnings about the store, including that it is unreachable.
 func (c *client) awaitStore(ctx context.Context) error {
-	if c.private != "" {
-		c.trouble("private", c.private)
-	}
 	for opened := c.opening(); ; {
 		select {
 		case <-opened:

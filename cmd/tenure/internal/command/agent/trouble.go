@@ -43,10 +43,7 @@ type troubleLimiter struct {
 func (t *troubleLimiter) allow(code, message string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch code {
-	case "private":
-		return t.codes.Due(code, remindOfSettingAfter)
-	case "warning":
+	if code == "warning" {
 		return t.warnings.DueAmong(maxWarnings, message, remindOfSettingAfter)
 	}
 	if !t.codes.Due(code, remindAfter) {
@@ -84,7 +81,7 @@ func (c *client) sendTrouble(code, message string, ineffective bool) {
 	}
 	c.mu.Unlock()
 	mayIgnoreIt := !c.program.keepsAgent.Load() // a client that does not send "stay" may predate "trouble" events
-	if due && c.sharesLog && mayIgnoreIt && code != "private" && code != "hasty" {
+	if due && c.sharesLog && mayIgnoreIt && code != "hasty" {
 		c.log.Warn("trouble", "%s", message)
 	}
 }

@@ -81,17 +81,6 @@ func TestAWaitingJobHearsOfALostPauseOnce(t *testing.T) {
 	})
 }
 
-func TestRepeatedCallsHearOfAPrivateStoreOnce(t *testing.T) {
-	inWorld(t, func(w *world) {
-		a := w.agent()
-		a.private = "no store is named"
-		got := slices.Concat(a.request(hourly).troubleCodes(), a.request(hourly).troubleCodes(), a.request(tryLine).troubleCodes())
-		if !slices.Equal(got, []string{"private"}) {
-			w.Errorf("got %v", got)
-		}
-	})
-}
-
 func TestAHastyClientIsSlowedDownAndTold(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.agent()

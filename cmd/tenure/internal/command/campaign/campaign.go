@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 )
 
 const campaignHelp = `Calls a shell command, a hook, when this member is elected and at every other change of
@@ -60,6 +61,10 @@ func New(c *cli.Flags) *cobra.Command {
 			}
 			if !slices.ContainsFunc([]string{onElected, onFollower, onLost, onError}, cmd.Flags().Changed) {
 				cli.MarkIgnored(cmd.Flags(), "without a hook; add one, such as --on-elected", "hook-timeout")
+			}
+			if f.observe && !f.NamesStore() { // an observer only reads
+				cli.NoteNoStore(cmd)
+				_ = f.Store.Set(stores.Local) // never fails
 			}
 			return f.run(cmd.Context(), args[0])
 		},

@@ -103,6 +103,9 @@ func (f *flags) run(cmd *cobra.Command, file string) error {
 		cli.WarnIgnored(cmd)
 		return f.printCheck(cmd, file, table, time.Now())
 	}
+	if err := f.RequireStore(); err != nil {
+		return err
+	}
 	return serve(cmd.Context(), f, file, table, read)
 }
 

@@ -66,9 +66,6 @@ func serve(ctx context.Context, f *flags, file string, table *crontab.Table, rea
 }
 
 func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Table, hangUp <-chan os.Signal) (err error) {
-	if warning := jobopt.WarnPrivateStore(d.Flags.Flags); warning != "" {
-		d.log.Warn("warning", self, "%s", warning)
-	}
 	d.announce(table)
 	d.site, err = openSite(d.flags, d.member, d.log)
 	if err != nil {

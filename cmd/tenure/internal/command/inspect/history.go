@@ -44,7 +44,7 @@ func NewHistory(c *cli.Flags) *cobra.Command {
 			if err := f.check(cmd); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
-			st, url, err := f.OpenToReadOr(cmd, f.clear, cli.ExitFailed)
+			st, url, err := f.OpenToReadOr(cmd, f.clear)
 			if err != nil {
 				return err
 			}

@@ -72,7 +72,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 				return cli.Usage(cmd, "%w", err)
 			}
 			f.HandlesSignals = f.run
-			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop, cli.ExitNoKey)
+			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop)
 			if err != nil {
 				return err
 			}
@@ -176,7 +176,7 @@ func (f *jobsFlags) show(cmd *cobra.Command, st store.Store, where string, args 
 		return err
 	}
 	if len(r.jobs) == 0 {
-		cli.NotePrivateStore(cmd)
+		cli.NoteNoStore(cmd)
 		noteStoreWait(cmd, r.waits.Store())
 		if f.check && r.corrupt == nil { // otherwise a monitor with the wrong URL would always pass
 			return cli.ExitWith(cli.ExitNoKey, fmt.Errorf("the store %s has no jobs, so --check confirms nothing; give the store that the jobs use", where))

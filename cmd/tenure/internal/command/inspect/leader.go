@@ -42,7 +42,7 @@ replica, it fails instead, because it cannot tell a dead leader from replication
 			case !ok:
 				if s := checkUnknown(cmd, st, url, args[0]); s.Paused != nil {
 					cmd.PrintErrf("tenure: %s has no leader, because it is paused%s\n", cli.Plain(args[0]), cli.ReasonText(*s.Paused))
-					noteIdlePrivateStore(c, cmd, st)
+					noteIdleLocalStore(c, cmd, st)
 				}
 				return cli.ExitWith(cli.ExitNobody, nil)
 			}

@@ -74,7 +74,7 @@ func listNodes(c *cli.Flags, cmd *cobra.Command, name string) error {
 		return printed
 	}
 	if err == nil && len(nodes) == 0 {
-		cli.NotePrivateStore(cmd)
+		cli.NoteNoStore(cmd)
 		return cli.ExitWith(cli.ExitNobody, nil)
 	}
 	return err
@@ -83,13 +83,13 @@ func listNodes(c *cli.Flags, cmd *cobra.Command, name string) error {
 // withCluster opens the store, calls fn with a view of the named cluster, and closes the store. The order argument must be true if fn
 // writes to the store.
 func withCluster(cmd *cobra.Command, c *cli.Flags, order bool, name string, fn func(*cluster.View) error) error {
-	st, _, err := c.OpenToReadOr(cmd, order, cli.ExitFailed)
+	st, _, err := c.OpenToReadOr(cmd, order)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = st.Close() }()                    // all writes are already acknowledged
 	if err = fn(cluster.NewView(st, name)); err != nil { // a missing node or value may mean the wrong store
-		cli.NotePrivateStore(cmd)
+		cli.NoteNoStore(cmd)
 	}
 	return err
 }

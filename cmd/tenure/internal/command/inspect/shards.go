@@ -51,7 +51,7 @@ func NewShards(c *cli.Flags) *cobra.Command {
 			if err := f.check(cmd, args); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
-			st, url, err := f.OpenToReadOr(cmd, f.changes(), cli.ExitNoKey)
+			st, url, err := f.OpenToReadOr(cmd, f.changes())
 			if err != nil {
 				return err
 			}
@@ -145,7 +145,7 @@ func (f *shardsFlags) list(cmd *cobra.Command, st store.Store, where string) err
 		return corrupt
 	case len(all) == 0 && corrupt == nil:
 		cmd.PrintErrf("tenure: the store %s has no groups of shards\n", where)
-		cli.NotePrivateStore(cmd)
+		cli.NoteNoStore(cmd)
 		noteStoreWait(cmd, waits.Store())
 	}
 	left, unread := readUnstopped(cmd.Context(), living)

@@ -94,7 +94,7 @@ an election has the drains of its members in the field "drains". Use --drains
 			if e.Job == nil && e.Group == nil && len(e.Unstopped) == 0 && e.Wait == nil {
 				noteUnknown(cmd, st, url, e.Status)
 			}
-			noteIdlePrivateStore(c, cmd, st)
+			noteIdleLocalStore(c, cmd, st)
 			one := []snapshot.Entry{e}
 			snapshot.SetPauseTimes(cmd.Context(), st, one)
 			noteIncomplete(cmd, snapshot.SetMembers(cmd.Context(), st, one))
@@ -119,7 +119,7 @@ func showAll(c *cli.Flags, cmd *cobra.Command, st store.Store, url string) error
 	case err != nil:
 	case len(all) > 0:
 		noteIncomplete(cmd, snapshot.SetMembers(cmd.Context(), st, all))
-		noteIdlePrivateStore(c, cmd, st)
+		noteIdleLocalStore(c, cmd, st)
 	default:
 		if !c.JSON && s.Incomplete == nil {
 			noteNoRows(cmd, url, len(s.Entries))

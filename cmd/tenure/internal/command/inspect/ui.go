@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/internal/storectx/staleleases"
 	"github.com/tenure-go/tenure/promtrace"
@@ -85,9 +86,12 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 		return errors.Join(err, l.Close())
 	}
 	defer func() { _ = st.Close() }() // nothing was written
-	name, _, err := f.WhichStore()
+	name, err := f.WhichStore()
 	if err != nil {
 		return errors.Join(err, l.Close())
+	}
+	if name == stores.Local {
+		name = stores.Absolute(name)
 	}
 	name = storeurl.Redacted(name)
 	if observeMembers(ctx, cmd, st) {

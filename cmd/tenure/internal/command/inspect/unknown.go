@@ -54,22 +54,22 @@ func noteNoRows(cmd *cobra.Command, url string, idleJobs int) {
 // noteUnnamed is called when a command finds nothing, to hint that it may be reading the wrong store. It prints a note if the user did not
 // specify a store, or gave a Redis URL without name=.
 func noteUnnamed(cmd *cobra.Command, url string) {
-	cli.NotePrivateStore(cmd)
+	cli.NoteNoStore(cmd)
 	if stores.UnnamedRedis(url) {
 		cmd.PrintErrln("tenure: the URL has no name=, so it selects the small default store; the server may have named stores: add the name=NAME that your members use")
 	}
 }
 
-// noteIdlePrivateStore prints a note if the command fell back to the user's private store file and no member is using that file. The file
+// noteIdleLocalStore prints a note if the command fell back to the local store and no member is using it. The store
 // need not be empty: it may hold a pause that was meant for another store, for example.
-func noteIdlePrivateStore(c *cli.Flags, cmd *cobra.Command, st store.Store) {
-	if !c.UsesPrivateStore() {
+func noteIdleLocalStore(c *cli.Flags, cmd *cobra.Command, st store.Store) {
+	if c.NamesStore() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), cli.HintTime)
 	defer cancel()
 	if l, err := st.List(ctx, store.Prefix(keyspace.MembersPrefix)); err == nil && len(l.Entries) == 0 {
-		cli.NotePrivateStore(cmd)
+		cli.NoteNoStore(cmd)
 	}
 }
 

@@ -101,7 +101,7 @@ func (f *waitFlags) wait(cmd *cobra.Command, election string, want waitCondition
 	st, _, err := f.Reading().OpenWithRetry(ctx, func(error) {}) // report only the final result
 	if err == nil {
 		defer func() { _ = st.Close() }() // nothing was written
-		noteIdlePrivateStore(f.Flags, cmd, st)
+		noteIdleLocalStore(f.Flags, cmd, st)
 		var leader tenure.Leader
 		if leader, err = want.wait(ctx, st, election); err == nil {
 			return printLeader(f.Flags, cmd, election, leader)

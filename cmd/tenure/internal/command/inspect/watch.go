@@ -89,7 +89,7 @@ func awaitStore(ctx context.Context, c *cli.Flags, cmd *cobra.Command) (store.St
 		return nil, nil // interrupted by the user, which is not an error
 	}
 	if err == nil {
-		noteIdlePrivateStore(c, cmd, st)
+		noteIdleLocalStore(c, cmd, st)
 	}
 	return st, err
 }

@@ -67,7 +67,7 @@ func (f *deposeFlags) check() error {
 }
 
 func (f *deposeFlags) depose(cmd *cobra.Command, election string) error {
-	st, _, err := f.OpenForOrder(cmd, cli.ExitNobody)
+	st, _, err := f.OpenForOrder(cmd)
 	if err != nil {
 		return err
 	}

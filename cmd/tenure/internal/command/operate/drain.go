@@ -78,7 +78,7 @@ func NewDrain(c *cli.Flags) *cobra.Command {
 			if err := f.Check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
-			st, _, err := c.OpenInAdvance(cmd)
+			st, _, err := c.OpenForOrder(cmd)
 			if err != nil {
 				return err
 			}

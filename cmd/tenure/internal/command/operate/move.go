@@ -140,7 +140,7 @@ func (f *moveFlags) old(ctx context.Context, cmd *cobra.Command) (store.Store, s
 		return stores.Open(ctx, f.from, stores.ToWrite, f.Drivers...)
 	}
 	cmd.SetContext(ctx) // so that a signal or --timeout also cancels opening the store
-	return f.OpenForOrder(cmd, cli.ExitFailed)
+	return f.OpenForOrder(cmd)
 }
 
 // moveEvent reports that an election's move has reached a step, or has failed.

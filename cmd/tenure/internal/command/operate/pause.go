@@ -40,7 +40,7 @@ unpause".`,
 			if err := f.Check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
-			st, _, err := c.OpenInAdvance(cmd)
+			st, _, err := c.OpenForOrder(cmd)
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ If the store does not confirm the order, it may still take effect. It never ends
 		SuggestFor: []string{"resume"},
 		Args:       cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			st, _, err := c.OpenInAdvance(cmd)
+			st, _, err := c.OpenForOrder(cmd)
 			if err != nil {
 				return err
 			}

@@ -98,7 +98,7 @@ func parseToken(text string) (tenure.Token, error) {
 }
 
 func (f *resignFlags) resign(cmd *cobra.Command, election string, token tenure.Token) error {
-	st, _, err := f.OpenForOrder(cmd, cli.ExitNobody)
+	st, _, err := f.OpenForOrder(cmd)
 	if err != nil {
 		return err
 	}

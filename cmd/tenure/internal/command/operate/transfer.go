@@ -85,7 +85,7 @@ func (f *transferFlags) check(cmd *cobra.Command) error {
 }
 
 func (f *transferFlags) transfer(cmd *cobra.Command, election string) error {
-	st, _, err := f.OpenForOrder(cmd, cli.ExitNobody)
+	st, _, err := f.OpenForOrder(cmd)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ a later drain.`,
   tenure undrain host-b-web`,
 		Args: memberOrHost,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			st, _, err := c.OpenInAdvance(cmd)
+			st, _, err := c.OpenForOrder(cmd)
 			if err != nil {
 				return err
 			}

@@ -15,11 +15,7 @@ import (
 // checkPod rejects flags that cannot work in this environment, which depends on whether the process runs in a Kubernetes pod. With
 // --pod-label, it also sets f.pod.
 func (f *runFlags) checkPod(cmd *cobra.Command, election string) error {
-	changed := cmd.Flags().Changed
-	if stores.InPod() && f.UsesPrivateStore() && (changed("pod-label") || changed("release")) { // both flags imply several pods
-		return errors.New("no store is named, so each pod would lead separately, using its own private file: " + stores.PodRemedy)
-	}
-	if !changed("pod-label") {
+	if !cmd.Flags().Changed("pod-label") {
 		return nil
 	}
 	key, value, found := strings.Cut(f.podLabel, "=")
@@ -31,7 +27,7 @@ func (f *runFlags) checkPod(cmd *cobra.Command, election string) error {
 	case !stores.InPod():
 		return errors.New("--pod-label needs a pod of Kubernetes, and KUBERNETES_SERVICE_HOST is not set: leave it out, and let a load balancer check /leader/NAME of --listen")
 	}
-	url, _, err := f.WhichStore()
+	url, err := f.WhichStore()
 	if err != nil {
 		return err
 	}

@@ -216,6 +216,9 @@ func newCommand(f runFlags) *cobra.Command {
 			if err := f.check(cmd, election); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			if err := f.RequireStore(); err != nil {
+				return cli.RunResult(cli.ExitRunFailed, err)
+			}
 			f.markIgnored(cmd)
 			if err := f.useAddresses(cmd.Context(), election); err != nil {
 				return cli.RunResult(cli.ExitRunFailed, err)

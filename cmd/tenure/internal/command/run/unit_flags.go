@@ -56,10 +56,6 @@ func (f *runFlags) useUnits(cmd *cobra.Command, args []string) (election string,
 			names = append(names, name)
 		}
 	}
-	if url, private, _ := f.WhichStore(); url == "" || private != "" {
-		return "", errors.New("--unit needs a store that all hosts share: give --store, or put TENURE_STORE=URL into /etc/tenure/env for tenure-unit@, " +
-			`without "export" or a byte order mark`)
-	}
 	election, f.units = args[0], names
 	if !changed("id") {
 		host, err := os.Hostname()

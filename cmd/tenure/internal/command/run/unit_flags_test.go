@@ -80,8 +80,4 @@ func TestUnitsRefuseFlagsWithTheRemedy(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", more, err, want)
 		}
 	}
-	testenv.Check(t, os.Unsetenv("TENURE_STORE"))
-	if _, err := parseUnits(t, ""); err == nil || !strings.Contains(err.Error(), "all hosts share") {
-		t.Errorf("the private store: got %v", err)
-	}
 }

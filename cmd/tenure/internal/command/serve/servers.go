@@ -43,7 +43,7 @@ It needs only one server that answers.`,
 // withCluster calls use with an etcd client for the servers in --store.
 func withCluster(c *cli.Flags, cmd *cobra.Command, use func(*clientv3.Client) error) error {
 	otherStore := fmt.Errorf(`the store has no servers of "tenure serve"; give the --store that a server prints, or set %s`, stores.StoreEnv)
-	if c.UsesPrivateStore() {
+	if !c.NamesStore() {
 		return otherStore
 	}
 	st, _, err := c.Reading().Open(cmd.Context())

@@ -16,7 +16,7 @@ type Open func(ctx context.Context, trouble func(error)) (store.Store, string, e
 
 // Reach opens the store with open, and logs each failed attempt and then the store's URL. Failed attempts are also reported to trace, which
 // may be nil.
-func (l Log) Reach(ctx context.Context, c *cli.Flags, open Open, trace *tenure.Trace) (store.Store, string, error) {
+func (l Log) Reach(ctx context.Context, open Open, trace *tenure.Trace) (store.Store, string, error) {
 	troubles := l.Troubles()
 	trace = tenure.MultiTrace(troubles.Trace(), trace)
 	st, url, err := open(ctx, func(err error) { trace.Trouble("", warn.RequestOpenStore, err) })
@@ -24,15 +24,7 @@ func (l Log) Reach(ctx context.Context, c *cli.Flags, open Open, trace *tenure.T
 		return nil, url, err
 	}
 	troubles.Answered(warn.Read)
-	text := "uses the store " + cli.Plain(storeurl.Redacted(url))
-	switch {
-	case !c.UsesPrivateStore() || l.Unattended: // jobs warn about a private store separately
-		l.Info("store", "%s", text)
-	case c.PodWarning() != "":
-		l.Warn("store", "%s; %s", text, c.PodWarning())
-	default:
-		l.Warn("store", "%s, a file of this user on this host; members run by other users or on other hosts need a shared --store", text) // else every host leads
-	}
+	l.Info("store", "uses the store %s", cli.Plain(storeurl.Redacted(url)))
 	if warning := store.Warning(st); warning != "" {
 		l.Warn("warning", "%s", cli.Plain(warning)) // not Info: most store warnings mean that two members could lead
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -27,19 +26,5 @@ func TestTheRemedyNamesTheFilesThatSetAStore(t *testing.T) {
 	}
 	if got, want := storeRemedy(dir), plain+", as in "+filepath.Join(dir, "env")+", "+filepath.Join(dir, "shop", "env"); got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestAPackagedUnitMakesNoPrivateFile(t *testing.T) {
-	t.Parallel()
-	fresh, used := t.TempDir(), t.TempDir()
-	testenv.Check(t, os.WriteFile(used+privateName, nil, 0o600))
-	for service, packaged := range map[string]bool{"tenure@shop.service": true, "tenure-cron@shop.service": true, "tenure.service": false, "my@shop.service": false} {
-		for _, dir := range []string{"", fresh, used} {
-			err := refusePrivateStore(service, dir)
-			if (err != nil) != (packaged && dir != used) || err != nil && !strings.Contains(err.Error(), "/etc/tenure/shop/env") {
-				t.Errorf("%s with the folder %q: %v", service, dir, err)
-			}
-		}
 	}
 }

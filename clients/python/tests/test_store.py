@@ -1,0 +1,23 @@
+"""A program that TENURE_STORE has not reached, with a real command."""
+
+from __future__ import annotations
+
+import os
+from unittest import mock
+
+from test_agent import Case
+
+import tenure
+
+
+class StoreTest(Case):
+    def test_only_a_named_store_is_used(self) -> None:
+        file = self.folder / "state/tenure/tenure.db"
+        with mock.patch.dict(os.environ, XDG_STATE_HOME=str(self.folder / "state")):
+            del os.environ["TENURE_STORE"]
+            with self.assertRaisesRegex(tenure.Error, "no store is named") as refused:
+                with tenure.lead("job"):
+                    self.fail("it leads without a store")
+            self.assertEqual((refused.exception.code, file.exists()), ("store", False))
+            with tenure.lead("job", store="local"):
+                self.assertTrue(file.exists())
