@@ -25,9 +25,9 @@ func TestRedisURLWithoutANameIsOnlyRead(t *testing.T) {
 	t.Parallel()
 	url := "redis://" + redistest.New(t).Addr() + "/"
 	w := newWorldOver(t, t.TempDir(), url)
-	for _, args := range [][]string{{"run", "n", "--", "true"}, {"once", "j", "--now", "--", "true"}, {"pause", "n"}} {
-		w.do(args...).expect(1).expectSays("key=tenure")
-	}
+	w.do("run", "n", "--", "true").expect(125).expectSays("key=tenure")
+	w.do("once", "j", "--now", "--", "true").expect(125).expectSays("key=tenure")
+	w.do("pause", "n", "--yes").expect(cli.ExitFailed).expectSays("key=tenure")
 	for query, hints := range map[string]bool{"": true, "?key=tenure": false, "?name=shop": false} {
 		for _, args := range [][]string{{"status"}, {"status", "unknown"}} {
 			p := w.do(append(args, "--store", url+query)...).expect(0)
