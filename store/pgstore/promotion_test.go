@@ -59,6 +59,9 @@ func expectFailover(t *testing.T, st *Store, last store.Revision) (lostAt time.T
 	raw, err := database{st}.List(t.Context(), store.Keys(revisions.JumpKey, revisions.RecordKey))
 	must(t, err)
 	jump := raw.Entry(revisions.JumpKey)
+	if jump == nil {
+		t.Fatal("no jump is recorded")
+	}
 	before, _ := strconv.ParseInt(string(jump.Value), 10, 64)
 	if store.Revision(before) > inTables(st, last) || jump.Modified <= inTables(st, now) {
 		t.Errorf("the jump is recorded as %d to %d", before, jump.Modified)
