@@ -35,7 +35,7 @@ func TestTheNodesOfAClusterAreRead(t *testing.T) {
 		"the dead master was the second": {afterFailover + sixth, 2, 1},
 		"a replica follows the dead one": {strings.Replace(afterFailover, "slave b", "slave a", 1) + sixth, 2, 1},
 		"a replica follows the live one": {strings.NewReplacer("slave b", "slave a", ",fail", "").Replace(afterFailover) + sixth, 2, 2},
-		"the only shard has failed over": {afterFailover[:strings.Index(afterFailover, "d 10")], 2, 1},
+		"the only shard has failed over": {strings.Split(afterFailover, "d 10")[0], 2, 1},
 		"no right to ask":                {"", 0, 0},
 	} {
 		if _, got := parseNodes(c.nodes); got.known != c.known || got.present != c.present {
