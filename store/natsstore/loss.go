@@ -28,6 +28,8 @@ const (
 	idLength = 16
 	// clockSkew is how much older than its stream a book may seem. In a cluster, the two times come from different servers.
 	clockSkew = time.Second
+	// syncInterval is the default of the server's sync_interval.
+	syncInterval = 2 * time.Minute
 )
 
 // inspection is the result of looking for lost writes.
@@ -57,9 +59,19 @@ func (c *connection) inspect(ctx context.Context, seen *history) (found inspecti
 	if info.Created.Sub(book.Time) > clockSkew {
 		found.lost, found.since = true, info.Created
 	} else if before := book.Header.Get(serverHeader); before != "" && found.server != "" {
-		found.lost = before != found.server
+		found.lost, found.since = before != found.server, lostBefore(info.State.LastTime, time.Now())
 	}
 	return found, nil
+}
+
+// lostBefore dates a restart that is noticed now, given the last write that has survived it. NATS does not say when it started, and the
+// present will not do: a job that only a nightly command runs would lose a night to each restart. A crash loses at most syncInterval of
+// writes, so the result is too early only if the store was idle for a while before those.
+func lostBefore(lastWrite, now time.Time) time.Time {
+	if latest := lastWrite.Add(2 * syncInterval); latest.Before(now) {
+		return latest
+	}
+	return now
 }
 
 // holdsOnlyReplica reports whether the client is connected to the one server that stores the stream.

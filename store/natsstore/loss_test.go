@@ -239,3 +239,13 @@ func backUpAndRestore(t *testing.T, url, name string) time.Time {
 	})
 	return created
 }
+
+func TestRestartThatIsNoticedLateIsDatedByTheLastWrite(t *testing.T) {
+	now := time.Now()
+	if got := lostBefore(now.Add(-24*time.Hour), now); now.Sub(got) < 23*time.Hour {
+		t.Errorf("a day after the last write, the loss is dated %v ago", now.Sub(got))
+	}
+	if got := lostBefore(now.Add(-syncInterval), now); !got.Equal(now) {
+		t.Errorf("within the sync interval, the loss is dated %v ago", now.Sub(got))
+	}
+}
