@@ -300,6 +300,19 @@ func TestTheClockThatDatesALossMayBeWrong(t *testing.T) {
 			s.expect("job", "lost")
 		})
 	})
+	t.Run("ahead, and another call does the retry", func(t *testing.T) {
+		overLossy(t, func(t *testing.T, s *lossy) {
+			s.skew = 24 * time.Hour
+			s.failOver(s.snapshot())
+			st, opts := s.open(), once.Options{Member: lossyMember(""), Retries: 1, RetryDelay: time.Minute}
+			defer st.Close()
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+			_, _ = once.Do(ctx, st, "job", once.Every(time.Hour), nothing, opts) // it ends before the retry is due
+			_, _ = s.do("job", nothing, opts)                                    // the record has the result
+			s.expect("job", "done")
+		})
+	})
 	t.Run("a day ahead", func(t *testing.T) {
 		overLossy(t, func(t *testing.T, s *lossy) {
 			s.skew = 24 * time.Hour

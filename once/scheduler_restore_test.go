@@ -95,6 +95,7 @@ func TestOrdersThatOnlyAJobHasSeenReturnAfterALoss(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+				pass(15 * time.Second)
 				start(s, func() {
 					operator := s.open()
 					defer operator.Close()

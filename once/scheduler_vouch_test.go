@@ -17,21 +17,24 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/seeds"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 // lossyReplica is a scheduler over a lossy server. Its member's ID is the same after each start.
 type lossyReplica struct {
 	*once.Scheduler
 	link *link
+	st   *faultstore.Store
 	stop context.CancelFunc
 }
 
 func (s *lossy) start(host string, tasks ...once.Task) *lossyReplica {
 	l := &link{lossy: s}
-	var st store.Store = l.open()
+	handle := l.open()
 	if host == "0.11.0" {
-		st = lastRelease{st}
+		handle = lastRelease{handle}
 	}
+	st := faultstore.New(handle)
 	scheduler, err := once.NewScheduler(st, once.SchedulerOptions{
 		Host: host, Member: lossyMember(host), Grace: 5 * time.Second, Warn: func(string, error) {}, Ended: func(string, once.Record, error) {},
 	})
@@ -42,7 +45,7 @@ func (s *lossy) start(host string, tasks ...once.Task) *lossyReplica {
 		defer st.Close()
 		_ = scheduler.Run(ctx) // the tests look at the runs and the records
 	})
-	return &lossyReplica{scheduler, l, stop}
+	return &lossyReplica{scheduler, l, st, stop}
 }
 
 func (r *lossyReplica) cutOff() (heal func()) {
@@ -67,15 +70,16 @@ var lossKinds = map[string]func(s *lossy, old []byte){
 	"emptied":  func(s *lossy, _ []byte) { s.restart(nil, false) },
 }
 
-// afterEachLoss runs f once for each kind of loss. Its argument restart brings the server back as it was at the start of the test.
+// afterEachLoss runs f once for each kind of loss. Its argument restart brings the server back as it was at 00:31:20.
 func afterEachLoss(t *testing.T, f func(t *testing.T, s *lossy, restart func())) {
 	t.Parallel()
 	for kind, restart := range lossKinds {
 		t.Run(kind, func(t *testing.T) {
 			overLossy(t, func(t *testing.T, s *lossy) {
-				old := s.snapshot()
-				pass(time.Minute + 10*time.Second)
-				f(t, s, func() { restart(s, old) })
+				old := make(chan []byte, 1)
+				until(t, "31m10s")
+				s.live.Go(func() { pass(10 * time.Second); old <- s.snapshot() })
+				f(t, s, func() { restart(s, <-old) })
 			})
 		})
 	}
@@ -136,6 +140,7 @@ func TestAReplicaDoesNotRepeatARunThatItHasMissed(t *testing.T) {
 				a, b := s.start("a", task), s.start("b", task)
 				until(t, "31m59s")
 				heal := b.cutOff()
+				a.st.Inject(faultstore.Fault{Kind: faultstore.Stall}) // so it knows of its run only because it has done it
 				until(t, "32m10s")
 				c.then(s, a, task)
 				s.crash()
@@ -248,10 +253,8 @@ func TestAReplicaOfTheLastReleaseDoesNotVouch(t *testing.T) {
 		task := everyTwoMinutes(j.work("ran", 0, nil))
 		s.start("0.11.0", task)
 		s.start("new", task)
-		until(t, "31m58s")
-		s.crash()
-		until(t, "32m10s")
-		s.restart(s.snapshot(), true)
+		until(t, "31m59s")
+		s.failOver(s.snapshot()) // the sessions survive
 		until(t, "33m")
 		j.expect(t, "")
 		s.expect("job", "lost")
