@@ -125,9 +125,14 @@ func (s *lossy) restart(book []byte, promoted bool) {
 // failOver promotes a standby that has the snapshot, and lets another process notice that.
 func (s *lossy) failOver(book []byte) {
 	s.restart(book, true)
+	s.write()
+}
+
+// write makes a commit that concerns no job.
+func (s *lossy) write() {
 	st := s.open()
 	defer st.Close()
-	_, _ = st.Commit(s.t.Context(), store.Tx{Then: []store.Op{store.Put("other", nil, store.NoLease)}}) // only the failover matters
+	_, _ = st.Commit(s.t.Context(), store.Tx{Then: []store.Op{store.Put("other", nil, store.NoLease)}}) // after a failover, it may have to wait
 }
 
 // expect checks the states of a job's records, oldest first.

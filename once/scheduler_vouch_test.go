@@ -78,7 +78,11 @@ func afterEachLoss(t *testing.T, f func(t *testing.T, s *lossy, restart func()))
 			overLossy(t, func(t *testing.T, s *lossy) {
 				old := make(chan []byte, 1)
 				until(t, "31m10s")
-				s.live.Go(func() { pass(10 * time.Second); old <- s.snapshot() })
+				s.live.Go(func() {
+					pass(10 * time.Second)
+					old <- s.snapshot()
+					s.write() // a restore goes unnoticed unless a host has seen a later commit
+				})
 				f(t, s, func() { restart(s, <-old) })
 			})
 		})
@@ -97,7 +101,7 @@ func TestATimeInAnOutageRunsIfAllReplicasSurvive(t *testing.T) {
 				for host := range strings.FieldsSeq(hosts) {
 					s.start(host, task)
 				}
-				until(t, "31m30s")
+				until(t, "31m15s")
 				left.stop()
 				until(t, "31m58s")
 				s.crash()
