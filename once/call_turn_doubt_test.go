@@ -94,13 +94,13 @@ func (s *link) Swap(ctx context.Context, name string, old regstore.Version, valu
 func (s *lossy) swapBook(ctx context.Context, old string, book []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, err := s.Memory.Swap(ctx, regstore.Book, regstore.Version(old), book)
+	_, err := s.Swap(ctx, regstore.Book, regstore.Version(old), book)
 	s.promoted = s.promoted && err != nil
 	return err
 }
 
 func (s *lossy) snapshot() []byte {
-	book, _, err := s.Memory.Load(s.t.Context(), regstore.Book)
+	book, _, err := s.Load(s.t.Context(), regstore.Book)
 	noError(s.t, err)
 	return book
 }
@@ -115,9 +115,9 @@ func (s *lossy) crash() {
 func (s *lossy) restart(book []byte, promoted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, version, err := s.Memory.Load(s.t.Context(), regstore.Book)
+	_, version, err := s.Load(s.t.Context(), regstore.Book)
 	noError(s.t, err)
-	_, err = s.Memory.Swap(s.t.Context(), regstore.Book, version, book)
+	_, err = s.Swap(s.t.Context(), regstore.Book, version, book)
 	noError(s.t, err)
 	s.down, s.promoted = false, promoted
 }
