@@ -39,6 +39,7 @@ type plan struct {
 	sharding   sharding
 	slowing    slowing
 	committing committing
+	pausing    pausing
 }
 
 var (
@@ -47,6 +48,7 @@ var (
 		ttl: tenure.DefaultTTL, settle: 22 * time.Second, window: 20 * time.Second, idling: time.Minute,
 		working:  working{replicas: 3, jobs: 20, rounds: 2},
 		past:     fullPast,
+		pausing:  pausing{clusters: 6, each: 6},
 		hosting:  hosting{services: []int{3, 30}, jobs: 10, rounds: 3},
 		growing:  growing{jobs: []int{1000, 10_000}, records: keptRecords, runs: 100, quiet: 4 * time.Second},
 		sharding: sharding{members: 10, shards: 1000, few: 100, many: 10_000, rounds: 5, step: time.Second},
@@ -59,6 +61,7 @@ var (
 		ttl: 6 * time.Second, settle: 2 * time.Second, window: 4 * time.Second, idling: 4 * time.Second,
 		working:    working{replicas: 2, jobs: 2, rounds: 1},
 		past:       2,
+		pausing:    pausing{clusters: 1, each: 1},
 		hosting:    hosting{services: []int{2}, jobs: 2, rounds: 1},
 		growing:    growing{jobs: []int{4}, records: 2, runs: 1, quiet: 200 * time.Millisecond},
 		sharding:   sharding{members: 2, shards: 4, few: 2, many: 8, rounds: 1, step: 100 * time.Millisecond},
@@ -103,6 +106,7 @@ var parts = []part{
 	{"programs", (*bench).programs, false},
 	{"trips", (*bench).trips, false},
 	{"slow", (*bench).slow, false},
+	{"pauses", (*bench).pauses, false},
 	{"commits", (*bench).commits, false},
 	{"shards", (*bench).shards, false}, // this one and the next four are the last, because they leave shared servers running
 	{"stores", (*bench).stores, false},
@@ -115,7 +119,7 @@ var parts = []part{
 
 // needsCommand reports whether the measurement may run the command tenure.
 func (p part) needsCommand() bool {
-	return !slices.Contains([]string{"shards", "services", "month", "costs", "slow", "commits"}, p.name)
+	return !slices.Contains([]string{"shards", "services", "month", "costs", "slow", "commits", "pauses"}, p.name)
 }
 
 // newName returns a name that nothing else on a server has.
