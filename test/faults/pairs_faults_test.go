@@ -93,7 +93,10 @@ var storeFaults = []timedFault{
 		return g.remove(ctx, keyspace.SeatKey(disturbed))
 	})},
 	{"candidates deleted", withinTTL, byRequest(func(ctx context.Context, g *pairCampaign) error {
-		return g.remove(ctx, keyspace.CandidatesOf(disturbed))
+		if err := g.remove(ctx, keyspace.CandidatesOf(disturbed)); !errors.Is(err, errNoKey) {
+			return err
+		}
+		return nil // an earlier strike has deleted them, and members enter again only when the election changes
 	})},
 	{"node's lease revoked", withinTTL, byRequest(func(ctx context.Context, g *pairCampaign) error {
 		return g.revoke(ctx, nodesWatch+workerIDs[g.rand.IntN(len(workerIDs))])
