@@ -216,7 +216,7 @@ func TestWorkDoesNotOverlapAfterAnEarlyEnd(t *testing.T) {
 				}
 				succeeded.Store(true)
 				<-ctx.Done()
-				return nil
+				return ctx.Err()
 			}
 			var began atomic.Bool
 			start(a, opts, func(ctx context.Context) error {

@@ -195,7 +195,7 @@ func TestAHeartbeatNeedsNoReadForItsWitness(t *testing.T) {
 		},
 	}})
 	testenv.Check(t, err)
-	defer m.Close() //nolint:errcheck // no work is running
+	defer m.Close()
 	session, err := m.Session(t.Context())
 	testenv.Check(t, err)
 	r.shift.Add(1)

@@ -169,7 +169,7 @@ func campaignWithTenure(ctx context.Context, endpoints []string, ttl time.Durati
 	if err != nil {
 		return err
 	}
-	defer m.Close() //nolint:errcheck // the trial is over
+	defer m.Close()
 	return m.Lead(ctx, "x", func(ctx context.Context, _ tenure.Term) error {
 		e.work(ctx.Done())
 		return nil

@@ -55,7 +55,7 @@ func TestARenewalCountsOnlyOnceItIsConfirmed(t *testing.T) {
 				st := &confirming{Store: w.st, latency: heartbeat / 2}
 				m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a"})
 				w.must(err)
-				defer m.Close() //nolint:errcheck // the session is lost
+				defer m.Close()
 				session, err := m.Session(t.Context())
 				w.must(err)
 				st.ownReads.Store(0)
