@@ -56,7 +56,7 @@ func timerOps(timer store.LeaseID, w waited, passed time.Duration) []store.Op {
 // too short for ttl, these writes extend or resume the wait.
 func (s *Store) prolong(ctx context.Context, k known, ttl time.Duration) (store.Tx, error) {
 	switch {
-	case k.failover.exists() && ttl > k.failover.length:
+	case k.failover.exists() && (ttl > k.failover.length || k.TTL == 0 && k.neverFailedOver()): // a write may have timed a new store by a guess
 		return store.Tx{ // detach the key from its lease, so that it stays until a longer timer starts
 			If:   []store.Cond{store.ModifiedAt(FailoverKey, k.failover.at)},
 			Then: []store.Op{store.Put(FailoverKey, nil, store.NoLease)},
