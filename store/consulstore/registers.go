@@ -133,9 +133,6 @@ func (r *registers) Swap(ctx context.Context, name string, old regstore.Version,
 // Limit implements regstore.Registers.
 func (r *registers) Limit() int { return limit }
 
-// Resolver returns the resolver of the connections; see revisions.Server.Names.
-func (r *registers) Resolver() *lookup.Resolver { return r.names }
-
 // Close implements regstore.Registers.
 func (r *registers) Close() error {
 	r.settings.Close()

@@ -59,7 +59,7 @@ func (r *registers) checkDatacenter(ctx context.Context) error {
 
 // Server tells regstore where to find the verdict on the agent's settings.
 func (r *registers) Server() revisions.Server {
-	return revisions.Server{Reader: r.readOnly, Settings: &r.settings}
+	return revisions.Server{Reader: r.readOnly, Settings: &r.settings, Names: r.names}
 }
 
 // judge reads the agent's settings. It finds no risk: -dev is the user's own choice, and a slow failover only costs terms.

@@ -112,7 +112,9 @@ func (r *registers) RefusesWrites() bool {
 }
 
 // Server tells regstore where to find the verdict on the stream's settings.
-func (r *registers) Server() revisions.Server { return revisions.Server{Settings: &r.settings} }
+func (r *registers) Server() revisions.Server {
+	return revisions.Server{Settings: &r.settings, Names: r.names}
+}
 
 // Swap implements regstore.Registers.
 func (r *registers) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
@@ -194,9 +196,6 @@ func (r *registers) Limit() int {
 	c, _ := r.link.Current()
 	return c.limit
 }
-
-// Resolver returns the resolver of the connections; see revisions.Server.Names.
-func (r *registers) Resolver() *lookup.Resolver { return r.names }
 
 // Close implements regstore.Registers.
 func (r *registers) Close() error {

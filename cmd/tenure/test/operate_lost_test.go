@@ -13,11 +13,11 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-// test/members has all kinds of loss. The library reports each in several ways, and a command must print only one of them.
-func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
+// test/members has all kinds of loss. This test checks that each command restores a pause, and says so once.
+func TestQuietCommandRestoresLostPause(t *testing.T) {
 	t.Parallel()
 	const work = "touch worked; sleep 1"
-	const warning = "give it again with: tenure pause n\n"
+	const warning = "has restored it; to end it, run: tenure unpause n\n"
 	for kind, line := range map[string][]string{
 		"election": {"run", "n", "--", "sh", "-c", work},
 		"group":    {"run", "n", "--shards", "1", "--", "sh", "-c", work},
@@ -40,8 +40,12 @@ func TestAQuietCommandWarnsOnceOfALostPause(t *testing.T) {
 
 				time.Sleep(ttl) // a quiet command does not say when it has seen the pause
 				restore()
-				// A group's work may begin before the warning. The switch reports a missing one.
+				// The switch reports a missing warning.
 				_ = testenv.Poll(t.Context(), func() (bool, error) { return count(p, warning) > 0, nil })
+				if count(p, warning) > 0 && slices.Contains(w.files(), "worked") {
+					t.Errorf("the work began despite the pause:\n%s", p.stderr.String())
+				}
+				testenv.Eventually(t, "the unpause", func() bool { return w.do("unpause", "n").code == 0 }) // refused during the wait
 				w.workOnce(p)
 				switch warnings := count(p, warning); {
 				case warnings == 0:

@@ -1,7 +1,6 @@
 package warn
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -69,18 +68,7 @@ func RestoredOrder(log *slog.Logger, member, key string) (election string, warni
 		election = keyspace.Unescape(strings.TrimPrefix(key, keyspace.PausePrefix))
 		order, lift = fmt.Sprintf("pause of %q", election), name.Command("tenure unpause", election)
 	}
-	warning = lostOrderError(fmt.Sprintf("the store had lost the %s, so this process has restored it; to end it, run: %s", order, lift))
+	warning = fmt.Errorf("the store had lost the %s, so this process has restored it; to end it, run: %s", order, lift)
 	log.Warn("the store had lost an order", "member", member, "election", election, "error", warning)
 	return election, warning
 }
-
-// IsLostOrder reports whether err comes from [RestoredOrder]. Such a warning goes to both the Trace and the Warn function, so a command
-// that logs both uses this to skip the duplicate.
-func IsLostOrder(err error) bool {
-	_, ok := errors.AsType[lostOrderError](err)
-	return ok
-}
-
-type lostOrderError string
-
-func (e lostOrderError) Error() string { return string(e) }

@@ -86,11 +86,9 @@ func (c *client) sendTrouble(code, message string, ineffective bool) {
 	}
 }
 
-// warn forwards a warning from a job or a shard group to the client. It skips warnings about lost pauses and drains, which c.trace reports.
+// warn forwards a warning from a job or a shard group to the client.
 func (c *client) warn(err error) {
-	if !warn.IsLostOrder(err) {
-		c.sendTrouble("warning", err.Error(), warn.IsIneffectiveOption(err))
-	}
+	c.sendTrouble("warning", err.Error(), warn.IsIneffectiveOption(err))
 }
 
 func (c *client) refused(err error) {

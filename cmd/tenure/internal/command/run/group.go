@@ -12,7 +12,6 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
-	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/history"
 	"github.com/tenure-go/tenure/shard"
 )
@@ -24,7 +23,7 @@ func (r *runner) groupOptions() shard.Options {
 
 // warn logs a warning from package shard.
 func (r *runner) warn(err error) {
-	if errors.Is(err, history.ErrCommandFailed) || warn.IsLostOrder(err) { // already logged, at CMD's exit or by the trace
+	if errors.Is(err, history.ErrCommandFailed) { // already logged at CMD's exit
 		return
 	}
 	if e, ok := errors.AsType[*tenure.Error](err); ok {
