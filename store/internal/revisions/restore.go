@@ -16,7 +16,8 @@ func AfterRestore(value []byte, rev store.Revision, grant func(time.Duration) (s
 	if err != nil {
 		return nil, err
 	}
-	next := r.rebased(rev, clockRevision())
+	// A restore may have bumped rev beyond the clock. Two restores of one backup would then continue at the same revision.
+	next := r.rebased(rev, clockRevision()+max(r.Base+rev-r.start(), 0))
 	ops := []store.Op{store.Put(RecordKey, next.encode(), store.NoLease), PutLost(time.Now())}
 	if r.TTL == 0 {
 		return ops, nil
