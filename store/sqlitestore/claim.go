@@ -153,7 +153,8 @@ func (c *claim) acquire(ctx context.Context) error {
 		return c.failed(err)
 	}
 	var err error
-	if c.users, err = c.s.openSide(usersSuffix, os.O_RDWR); err != nil {
+	c.users, err = c.s.openSide(usersSuffix, os.O_RDWR)
+	if err != nil {
 		return c.failed(err)
 	}
 	for joined := false; !joined; {

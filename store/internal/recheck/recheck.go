@@ -36,6 +36,9 @@ type Verdict struct {
 	Forgetful bool   // see store.Capabilities
 }
 
+// RiskError is the error that [Settings.Refusal] returns.
+type RiskError = failover.RiskError
+
 // Settings holds the latest verdict. The zero value has an empty verdict, and checks nothing.
 type Settings struct {
 	// Accepted is true if a risk is no reason for a refusal: the URL has accept=data-loss, or the store is only read. Set it before Start.
