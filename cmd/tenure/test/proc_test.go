@@ -161,7 +161,7 @@ func (w *world) look(fn func(st store.Store) error) {
 	}
 }
 
-// keys lists the keys in the store, except for histories and the homes of shards. Members write both
+// keys lists the keys in the store, except for tombstones, histories and the homes of shards. Members write the last two
 // with a delay, and histories stay for people to read.
 func (w *world) keys() []string {
 	w.t.Helper()
@@ -169,7 +169,7 @@ func (w *world) keys() []string {
 	w.look(func(st store.Store) error {
 		l, err := st.List(w.t.Context(), store.Prefix(""))
 		for _, e := range l.Entries {
-			if !strings.HasPrefix(e.Key, "history/") && !strings.HasSuffix(e.Key, "/homes") {
+			if !strings.HasPrefix(e.Key, "history/") && !strings.HasSuffix(e.Key, "/homes") && e.Key != "lifted/orders" {
 				keys = append(keys, e.Key)
 			}
 		}
