@@ -81,6 +81,7 @@ func TestTheCommandLastsUntilItsLastDaemonHasEnded(t *testing.T) {
 	last := daemonize(s, first)
 	first.order("exit 0")
 	first.ended()
+	testenv.Eventually(t, "the guard has reaped the first daemon", func() bool { return procState(first.pid) == "" }) // or it could be the last
 	last.ask("catch %d", syscall.SIGUSR1)
 	testenv.Check(t, g.Signal(syscall.SIGUSR1))
 	last.read()
