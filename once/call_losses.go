@@ -2,6 +2,7 @@ package once
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -13,10 +14,18 @@ import (
 // Each listing says when the store last lost commits, or may have (failover.Safety.LostAt). That time comes from another host's clock,
 // which may be wrong. But the loss happened after this process sent its last listing that didn't show it, and before it received the first
 // one that did. So the process moves the time into that interval.
+//
+// A new process is the exception. Only a write notices a restart or a failover, so its first listings can miss one that is hours old, as
+// when nothing but a nightly "tenure once" uses the store. If the driver cannot date that failover, the call dates it by its own start:
+// it has met no outage, so the old primary had failed at least promotionTime before. A call that is on time therefore runs.
 
 const (
 	// clockSlack is how long before its scheduled time a run is assumed to be able to begin. A call may start early, and clocks differ.
 	clockSlack = 5 * time.Second
+	// promotionTime is how long it is assumed to take from a primary's failure until a standby serves in its place, including clockSlack.
+	promotionTime = 10*time.Second + clockSlack
+	// firstWriteTime is how long after its first listing a call may send its first write.
+	firstWriteTime = time.Minute
 	// maxLossesKept bounds lossLog.losses. Beyond it, the oldest two are merged.
 	maxLossesKept = 16
 )
@@ -31,12 +40,14 @@ type dataLoss struct {
 // lossLog holds the losses that the listings of a standalone call or of a Scheduler have shown.
 type lossLog struct {
 	clock   func() time.Time // Options.Clock
-	changed chan<- struct{}  // signaled after each new loss; may be nil
+	changed chan<- struct{}  // signaled after each new loss; nil for a standalone call
 
 	mu       sync.Mutex
 	lostAt   time.Time      // LostAt in the newest listing; it identifies the last loss to all hosts
 	revision store.Revision // of that listing
 	sent     time.Time      // when that listing was requested
+	first    time.Time      // when the first listing was answered
+	failed   bool           // a listing has failed since then
 	losses   []dataLoss     // oldest first
 }
 
@@ -45,17 +56,23 @@ func (g *lossLog) list(ctx context.Context, st store.Store, q store.Query) (stor
 	ctx, safety := failover.AskSafety(ctx)
 	sent := time.Now()
 	l, err := listWithin(ctx, st, q)
-	lostAt := safety().LostAt
 	if err == nil {
-		g.note(lostAt, l.Revision, sent)
+		g.note(safety(), l.Revision, sent)
+	} else if !errors.Is(err, context.Canceled) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.failed = !g.first.IsZero()
 	}
-	return l, lostAt, err
+	return l, safety().LostAt, err
 }
 
-func (g *lossLog) note(lostAt time.Time, revision store.Revision, sent time.Time) {
-	at := g.realTime(lostAt)
+func (g *lossLog) note(safety failover.Safety, revision store.Revision, sent time.Time) {
+	lostAt, at := safety.LostAt, g.realTime(safety.LostAt)
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.first.IsZero() {
+		g.first = time.Now()
+	}
 	if revision < g.revision { // a concurrent listing was newer
 		return
 	}
@@ -63,7 +80,13 @@ func (g *lossLog) note(lostAt time.Time, revision store.Revision, sent time.Time
 		if now := time.Now(); at.After(now) {
 			at = now
 		}
-		g.losses = append(g.losses, dataLoss{before: g.sent, at: later(at, g.sent)})
+		isNew := g.changed == nil && !g.failed && time.Since(g.first) < firstWriteTime
+		if failure := g.first.Add(-promotionTime); isNew && safety.Undated && failure.Before(at) {
+			at = failure
+		} else if !isNew {
+			at = later(at, g.sent)
+		}
+		g.losses = append(g.losses, dataLoss{before: g.sent, at: at})
 		if len(g.losses) > maxLossesKept {
 			g.losses[1].before = g.losses[0].before
 			g.losses = slices.Delete(g.losses, 0, 1)

@@ -35,6 +35,7 @@ type lossy struct {
 	down     bool
 	promoted bool          // the new primary refuses writes until a handle has recorded the failover
 	skew     time.Duration // of the clock that dates a failover
+	undated  bool          // the driver cannot date a failover
 }
 
 // overLossy runs f in virtual time, from 00:30, on a store that has been used before.
@@ -85,6 +86,8 @@ func (s *link) Swap(ctx context.Context, name string, old regstore.Version, valu
 	switch {
 	case s.down, s.cut.Load():
 		return "", store.ErrUnavailable
+	case s.promoted && s.undated:
+		return "", &failover.PromotedError{SwapBook: s.swapBook}
 	case s.promoted:
 		return "", &failover.PromotedError{Since: time.Now().Add(s.skew), SwapBook: s.swapBook}
 	}
@@ -329,4 +332,29 @@ func TestTheClockThatDatesALossMayBeWrong(t *testing.T) {
 			s.expect("job", "lost done done")
 		})
 	})
+}
+
+// Nothing but Do uses the store, so its own first write notices a failover that happened long before.
+func TestDoRunsAfterAnOldFailoverThatNobodyNoticed(t *testing.T) {
+	for name, c := range map[string]struct {
+		undated bool
+		late    time.Duration
+		want    error
+	}{
+		"dated, on time":   {},
+		"dated, late":      {late: 10 * time.Minute},
+		"undated, on time": {undated: true, late: time.Second},
+		"undated, late":    {undated: true, late: 10 * time.Minute, want: once.ErrLost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			overLossy(t, func(t *testing.T, s *lossy) {
+				s.undated, s.skew = c.undated, -25*time.Minute
+				s.restart(s.snapshot(), true)
+				pass(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour + c.late)))
+				if _, err := s.do("earlier", nothing, once.Options{}); !errors.Is(err, c.want) {
+					t.Errorf("got %v, want %v", err, c.want)
+				}
+			})
+		})
+	}
 }

@@ -14,6 +14,8 @@ type Safety struct {
 	// LostAt is zero if the store is not known to have lost a commit. Otherwise it may be missing any commit from before that time, by the
 	// wall clock of a member or of the server.
 	LostAt time.Time
+	// Undated is true if LostAt is only the time at which a process noticed a failover. If none was running, that can be days later.
+	Undated bool
 	// Risk says how the server's settings can give two leaders unnoticed, even if the user has accepted that. It is empty if they cannot.
 	Risk string
 }

@@ -21,21 +21,21 @@ func PutLost(at time.Time) store.Op {
 	return store.Put(LostKey, strconv.AppendInt(nil, at.UnixMicro(), 10), store.NoLease)
 }
 
-// lastLoss returns the time for failover.Safety, given the entries of LostKey and waitedKey.
-func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time) {
+// lastLoss returns LostAt and Undated for failover.Safety, given the entries of LostKey and waitedKey.
+func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time, undated bool) {
 	if micros, err := strconv.ParseInt(string(lost.Value), 10, 64); err == nil {
 		at = time.UnixMicro(micros)
 	}
 	if dated := lost.Modified == k.jump.To+1; dated || k.neverFailedOver() {
-		return at
+		return at, false
 	}
 	if k.needsTimer() { // the old primary may still be acknowledging commits
-		return time.Now()
+		return time.Now(), true
 	}
 	// After a failover without a wait, waitedKey still describes the last one that had a wait.
 	var w waited
 	if json.Unmarshal(lastTimer.Value, &w) == nil && w.Began.After(at) {
-		return w.Began
+		return w.Began, true
 	}
-	return at
+	return at, false
 }

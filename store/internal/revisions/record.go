@@ -114,6 +114,7 @@ type known struct {
 	jumps          []jump
 	waited         waited
 	lostAt         time.Time         // see failover.Safety
+	undated        bool              // see failover.Safety
 	lostMark       string            // the value of LostKey, which changes with each loss
 	timers         map[string][]byte // the keys under timersPrefix
 }
@@ -162,7 +163,8 @@ func find(entries []store.Entry) (known, error) {
 	if failedOver.Key != "" {
 		k.failover = failoverOf(failedOver, k.TTL)
 	}
-	k.lostAt, k.lostMark = k.lastLoss(lost, lastTimer), string(lost.Value)
+	k.lostAt, k.undated = k.lastLoss(lost, lastTimer)
+	k.lostMark = string(lost.Value)
 	return k, nil
 }
 
