@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"cmp"
 	"encoding/json"
 	"hash/crc32"
 	"maps"
@@ -39,6 +40,11 @@ func (l Lifted) Covers(key string, rev store.Revision) bool {
 	return ok && rev <= lifted
 }
 
+// Overflowed reports whether so many orders have been lifted since rev that the tombstone of another one may have been dropped.
+func (l Lifted) Overflowed(rev store.Revision) bool {
+	return len(l.Orders) >= maxTombstones && slices.Min(slices.Collect(maps.Values(l.Orders))) >= rev
+}
+
 // Add adds a tombstone for the order that key had at rev.
 func (l *Lifted) Add(key string, rev store.Revision) {
 	l.Merge(Lifted{Orders: map[uint32]store.Revision{hashOrder(key): rev}})
@@ -52,8 +58,10 @@ func (l *Lifted) Merge(other Lifted) (changed bool) {
 		all[hash] = max(all[hash], rev)
 	}
 	if excess := len(all) - maxTombstones; excess > 0 {
-		oldest := slices.Sorted(maps.Values(all))[excess-1]
-		maps.DeleteFunc(all, func(_ uint32, rev store.Revision) bool { return rev <= oldest })
+		byAge := func(a, b uint32) int { return cmp.Or(cmp.Compare(all[a], all[b]), cmp.Compare(a, b)) }
+		for _, hash := range slices.SortedFunc(maps.Keys(all), byAge)[:excess] {
+			delete(all, hash)
+		}
 	}
 	changed = !maps.Equal(all, l.Orders)
 	*l = Lifted{format, all}

@@ -18,7 +18,7 @@ import (
 //
 //	in force -> lifted     a reply shows that it is gone, and no loss was noticed; the handle keeps a tombstone
 //	in force -> doubtful   the handle notices a loss, or that another handle has
-//	doubtful -> lifted     the store has a tombstone for it, so the handle has missed the end of the order
+//	doubtful -> lifted     the store has a tombstone for it, or too many newer ones, so the handle has missed the end of the order
 //	doubtful -> in force   the store still has it, or the handle has written it back
 //
 // Invariants:
@@ -29,7 +29,7 @@ import (
 
 const (
 	rereadAfter = 2 * time.Second // an order that no reply has shown for this long is added to a listing
-	maxReread   = 8               // the most orders that are added to one listing
+	maxReread   = 2               // the most orders that are added to one listing
 	minIdle     = 10 * time.Minute
 )
 
@@ -202,7 +202,7 @@ func (s *Store) restoreSome(ctx context.Context, k known, prefix string, orders 
 	for _, o := range orders {
 		switch {
 		case l.Entry(o.Key) != nil:
-		case lifted.Covers(o.Key[len(prefix):], o.Modified):
+		case lifted.Covers(o.Key[len(prefix):], o.Modified), lifted.Overflowed(o.at):
 			ended = append(ended, o.Key)
 		case s.hasRoom(len(tx.If)):
 			tx.If, tx.Then = append(tx.If, store.Absent(o.Key)), append(tx.Then, store.Put(o.Key, o.Value, store.NoLease))

@@ -154,6 +154,14 @@ func TestLiftedPauseIsNotRestored(t *testing.T) {
 			p.empty()
 			p.reconnect(other)
 		},
+		"more orders were lifted than there are tombstones": func(p *pausedStore) {
+			p.empty()
+			time.Sleep(time.Minute) // virtual time
+			p.unpause()
+			for i := range 40 {
+				testenv.Check(p, tenure.Undrain(p.Context(), p.open(), fmt.Sprint("m", i)))
+			}
+		},
 		"the witness was idle for long": func(p *pausedStore) {
 			p.unpause()
 			time.Sleep(time.Hour) // virtual time
