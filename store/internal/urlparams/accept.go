@@ -14,7 +14,7 @@ const Accept = "accept"
 func AcceptsDataLoss(params url.Values) (bool, error) {
 	for _, value := range params[Accept] {
 		if value != "data-loss" {
-			return false, fmt.Errorf("%w: invalid parameter %q: want accept=data-loss, or leave it out", store.ErrInvalid, Accept+"="+value)
+			return false, fmt.Errorf("%w: invalid parameter %q: its only value is data-loss", store.ErrInvalid, Accept+"="+value)
 		}
 	}
 	return params.Has(Accept), nil

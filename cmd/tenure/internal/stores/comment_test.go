@@ -20,7 +20,11 @@ func TestACommentMakesNoStoreButKeepsOneWithData(t *testing.T) {
 	for _, kind := range []storeenv.Kind{storeenv.SQLite, storeenv.Etcd, storeenv.Postgres, storeenv.Redis} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			url := storeenv.Shared(t, kind).URL + "  # production"
+			url := storeenv.Shared(t, kind).URL
+			if kind == storeenv.Redis { // the comment must follow the key
+				url = strings.Replace(storeenv.Strict(url), "?", "?accept=data-loss&", 1)
+			}
+			url += "  # production"
 			ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 			defer cancel()
 			for range 2 { // systemd starts a refused member again
