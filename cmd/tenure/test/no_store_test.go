@@ -89,8 +89,8 @@ func TestReadersFallBackToTheLocalStore(t *testing.T) {
 func TestMoveKnowsTheLocalStore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.do("pause", "n", "-y").expect(0)
-	w.withoutStore("move --from " + w.store + " --to local --now -y").begin().expect(0)
-	w.withoutStore("status n --store local").begin().expect(0).matches("paused")
+	w.do("run", "n", "--id", "before", "--", "true").expect(0)
+	w.withoutStore("move n --from " + w.store + " --to local --now -y").begin().expect(0)
+	w.withoutStore("history n --store local").begin().expect(0).matches("before")
 	w.withoutStore("move --from local --to sqlite:state/tenure/tenure.db -y").begin().expect(cli.ExitFailed).expectSays("both the old store and the new one")
 }
