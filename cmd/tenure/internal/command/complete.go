@@ -26,7 +26,7 @@ import (
 const completionTime = time.Second
 
 // flagWords maps a flag's name to the placeholder, such as MEMBER, that determines how its value is completed.
-var flagWords = map[string]string{"store": "STORE", "to": "MEMBER", "node": "NODE", "prefix": "KEY"}
+var flagWords = map[string]string{"store": "STORE", "from": "STORE", "to": "MEMBER", "node": "NODE", "prefix": "KEY"}
 
 // suggesters maps each placeholder, such as MEMBER, to the function that looks up its possible values.
 var suggesters = map[string]func(*words, context.Context, store.Store) []suggestion{
@@ -153,7 +153,7 @@ func (w *words) before(word string) string {
 
 // complete suggests values for a placeholder such as NAME. On error it silently suggests nothing, because the user is still typing.
 func complete(c *cli.Flags, cmd *cobra.Command, word string, args []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	if word == "STORE" {
+	if word == "STORE" || word == "MEMBER" && cmd.Name() == "move" { // its --to names a store
 		return stores.CompleteStore(begun)
 	}
 	if word == "DIR" {
