@@ -54,7 +54,7 @@ func TestAClientHearsOfAStallThatOnlyJustEndsItsSession(t *testing.T) {
 	})
 }
 
-func TestAWaitingJobHearsOfALostPauseOnce(t *testing.T) {
+func TestWaitingJobHearsOfARestoredPauseOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		server, a := regstore.NewMemory(), w.unopened(defaultMaxClients)
 		testenv.Check(w, a.faults.Close())
@@ -69,10 +69,17 @@ func TestAWaitingJobHearsOfALostPauseOnce(t *testing.T) {
 		testenv.Check(w, err)
 		_, err = server.Swap(w.Context(), regstore.Book, version, nil)
 		testenv.Check(w, err)
+		time.Sleep(5 * ttl) // virtual
+		if status, err := tenure.NewView(a.st, "e").Status(w.Context()); err != nil || status.Paused == nil {
+			w.Fatalf("the pause was not restored: %+v, %v", status, err)
+		}
 		warnings := 0
-		for e := <-p.events; e.Token == nil; e = <-p.events { // until the job runs
-			if strings.HasSuffix(e.Message, "tenure pause e") {
-				warnings++
+		for quiet := false; !quiet; {
+			select {
+			case e := <-p.events:
+				warnings += strings.Count(e.Message, "has restored it")
+			case <-time.After(time.Second):
+				quiet = true
 			}
 		}
 		if warnings != 1 {
