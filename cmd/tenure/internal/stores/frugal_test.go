@@ -68,7 +68,9 @@ func TestTooManyConnectionsPass(t *testing.T) {
 	t.Parallel()
 	const limit = 4
 	servers := map[string]func(*testing.T) (scheme, addr string){
-		"maxclients":      func(t *testing.T) (string, string) { return "redis", redistest.New(t, "--maxclients", "4").Addr() + "?key=k" },
+		"maxclients": func(t *testing.T) (string, string) {
+			return "redis", redistest.New(t, "--maxclients", "4").Addr() + "?key=k"
+		},
 		"max_connections": func(t *testing.T) (string, string) { return "nats", natstest.New(t, 1, "max_connections: 4")[0].Addr() },
 	}
 	if testenv.FullBreadth() {
