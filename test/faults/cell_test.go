@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
@@ -230,7 +231,11 @@ func (c *cell) operate(use func(context.Context, store.Store) error) {
 			return err
 		}
 		defer st.Close()
-		return use(ctx, st)
+		err = use(ctx, st)
+		if failover.DelayOf(err) != nil { // without members, nobody else would end the wait
+			_, _ = store.AwaitOverdue(ctx, st)
+		}
+		return err
 	}, nil); err != nil {
 		c.miss("an operator's command: %v", err)
 	}
