@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/suites/judge"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
@@ -232,7 +231,7 @@ func (c *cell) operate(use func(context.Context, store.Store) error) {
 		}
 		defer st.Close()
 		err = use(ctx, st)
-		if failover.DelayOf(err) != nil { // without members, nobody else would end the wait
+		if errors.Is(err, store.ErrUnavailable) { // it may be the wait after a failover, which nobody else ends without members
 			_, _ = store.AwaitOverdue(ctx, st)
 		}
 		return err
