@@ -185,7 +185,7 @@ func TestClusterWaitsAfterARestoreButNotAfterARollingRestart(t *testing.T) {
 			t.Fatalf("after the restart of %s, waits is %v and the last loss %v", srv.Name, waits, lostAt)
 		}
 	}
-	time.Sleep(2 * clockSkew) //nolint:forbidigo // the backup must be older than clockSkew by the servers' clocks
+	time.Sleep(2 * clockSkew) // the backup must be older than clockSkew by the servers' clocks
 	created := backUpAndRestore(t, cluster.URL(), "KV_tenure")
 	if lostAt, waits := writeData(t, cluster.URL()); !waits || lostAt.Sub(created).Abs() > time.Microsecond {
 		t.Errorf("after a restore at %v, waits is %v and the last loss %v", created, waits, lostAt)

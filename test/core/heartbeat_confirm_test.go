@@ -22,13 +22,13 @@ type confirming struct {
 
 func (c *confirming) List(ctx context.Context, q store.Query) (store.Listing, error) {
 	defer c.reads.Add(1)
-	defer time.Sleep(c.latency)
+	defer time.Sleep(c.latency) // virtual time
 	return c.Store.List(ctx, q)
 }
 
 func (c *confirming) Renew(ctx context.Context, id store.LeaseID) (time.Duration, error) {
 	ttl, err := c.Store.Renew(ctx, id)
-	time.Sleep(c.latency)
+	time.Sleep(c.latency) // virtual time
 	if err != nil {
 		return 0, err
 	}
