@@ -129,7 +129,7 @@ func TestARefusedMemberIsToldWhyAndLeavesNoLease(t *testing.T) {
 				c.token == kubetest.Admin && strings.Contains(err.Error(), rule) {
 				t.Errorf("got %v, want %v that says %q", err, c.is, c.says)
 			}
-			if left := admin(t, http.MethodGet, leasesOf(space), ""); strings.Contains(left, "-lease-") { // the store's own Lease may stay
+			if left := admin(t, http.MethodGet, leasesOf(space), ""); !strings.Contains(left, `"items":[]`) {
 				t.Errorf("left behind: %s", left)
 			}
 		})

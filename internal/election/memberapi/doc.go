@@ -13,6 +13,7 @@
 //	failover.unaffectedKey   a session; a shard        the handle, in Commit     the commit waits for a whole TTL after a failover
 //	failover.restoreKey      a session; once           the handle, in List       a restored pause or drain is not logged
 //	failover.safetyKey       once; "verify"            the handle, in List       a run that the store has lost is repeated
+//	handlestate.joiningKey   a member, when it joins   the handle, in a read     a refused member may leave an empty store behind
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
 //	retry.heartbeatKey       a heartbeat               kubestore; regstore       a leader waits for Retry-After beyond its deadline

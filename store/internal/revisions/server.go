@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/storectx/handlestate"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/recheck"
 )
@@ -70,7 +71,7 @@ func founding(r record, rev store.Revision) record {
 // tryFounding writes the first record before the handle shows any revision to a caller, and reports whether the record must be read
 // again. It tries only once, because the user may have no right to write. Store.extend founds the store before the first lease in any case.
 func (s *Store) tryFounding(ctx context.Context, k known) bool {
-	if !s.needsFounding(k) || s.server.Reader || !s.triedFounding.CompareAndSwap(false, true) {
+	if !s.needsFounding(k) || s.server.Reader || handlestate.IsJoining(ctx) || !s.triedFounding.CompareAndSwap(false, true) {
 		return false
 	}
 	ctx, cancel := sideWrite(ctx)
