@@ -77,12 +77,14 @@ func TestPromotions(t *testing.T) {
 func TestPromotionsControl(t *testing.T) {
 	round.Only(t, "failovers")
 	t.Parallel()
-	err := newPromotion(t, storeenv.MySQLAsync, lagUnseen, 0, "&synchronous=on").play()
-	v, found := errors.AsType[*tenuretest.Violation](err)
-	if !found {
-		t.Fatal("the checker has found no violation")
+	for range 4 { // if the standby has created its table in a later second, members take it for a restored dump, and wait
+		err := newPromotion(t, storeenv.MySQLAsync, lagUnseen, 0, "&synchronous=on").play()
+		if v, found := errors.AsType[*tenuretest.Violation](err); found {
+			t.Logf("caught: %s: %s", v.Rule, v.Text)
+			return
+		}
 	}
-	t.Logf("caught: %s: %s", v.Rule, v.Text)
+	t.Error("the checker has found no violation")
 }
 
 // reportPromotions prints the events of each kind of round. It fails if several rounds have all missed a path that they are meant for.
