@@ -169,7 +169,7 @@ func campaignWithTenure(ctx context.Context, endpoints []string, ttl time.Durati
 	if err != nil {
 		return err
 	}
-	defer m.Close()
+	defer func() { _ = m.Close() }() // the lease may have ended already
 	return m.Lead(ctx, "x", func(ctx context.Context, _ tenure.Term) error {
 		e.work(ctx.Done())
 		return nil
