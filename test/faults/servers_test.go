@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -66,7 +67,18 @@ func historyCompacted(c *cell) {
 			return st.Compact(ctx)
 		}
 		if etcd, ok := c.store.Server.(*etcdtest.Cluster); ok {
-			_, err := testenv.Request{Method: http.MethodPost, URL: etcd.Endpoints()[0] + "/v3/kv/compaction", Body: fmt.Sprintf(`{"revision": %d}`, work.Token)}.Do(ctx)
+			post := func(path, body string) (string, error) {
+				reply, err := testenv.Request{Method: http.MethodPost, URL: etcd.Endpoints()[0] + "/v3/kv/" + path, Body: body}.Do(ctx)
+				return reply.Body, err
+			}
+			reply, err := post("range", `{"key": "AA=="}`) // tokens are not etcd's own revisions
+			var now struct{ Header struct{ Revision string } }
+			if err == nil {
+				err = json.Unmarshal([]byte(reply), &now)
+			}
+			if err == nil {
+				_, err = post("compaction", fmt.Sprintf(`{"revision": %s}`, now.Header.Revision))
+			}
 			return err
 		}
 		return nil
