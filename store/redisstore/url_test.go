@@ -62,7 +62,7 @@ func TestAWrongURLSaysWhatToDo(t *testing.T) {
 		"unix://run/redis.sock":                           "absolute path",
 		"redis://127.0.0.1,127.0.0.2/":                    "addr=",
 		"redis://:s3cret/x@h":                             "%2F",
-		"redis://127.0.0.1:1/?name=a&accept=yes":          "want accept=data-loss",
+		"redis://127.0.0.1:1/?name=a&accept=yes":          "its only value is data-loss",
 	} {
 		_, err := OpenURL(t.Context(), url)
 		check(url, err, says)

@@ -10,6 +10,7 @@
  *
  * Worlds:
  *   ASYNC    no VisibleEarly: a read begins a term, a lease ends in one step, and the old primary stops before the promotion
+ *   CLOCK    a failover jumps to the clock; otherwise the clock is behind, and the jump is fixed
  *   MISSED   a failover during a wait may promote a replica that has missed the failover before
  *   SHARD    the seat is a shard's; the planner of its group is unbroken, and clears its own election
  *
@@ -323,10 +324,10 @@ end:	do
 #ifdef ASYNC
 		stop(OLD);
 #endif
-#ifdef FIXED_JUMP
-		primary.rev = primary.rev + JUMP;
+#ifdef CLOCK
+		primary.rev = 2 * JUMP * (BF - bF);	/* the clock rises faster than the store commits */
 #else
-		primary.rev = 2 * JUMP * (BF - bF);	/* the clock, which rises faster than the store commits */
+		primary.rev = primary.rev + JUMP;
 #endif
 		primary.record = primary.rev; primary.wait = UNTIMED }
 	:: d_step { bL > 0 && bF == 0 -> bL--;

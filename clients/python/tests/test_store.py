@@ -15,7 +15,8 @@ class StoreTest(Case):
         file = self.folder / "state/tenure/tenure.db"
         with mock.patch.dict(os.environ, XDG_STATE_HOME=str(self.folder / "state")):
             del os.environ["TENURE_STORE"]
-            with self.assertRaisesRegex(tenure.Error, "no store is named") as refused, tenure.lead("job"):
+            refusal = self.assertRaisesRegex(tenure.Error, "no store is named")
+            with refusal as refused, tenure.lead("job"):
                 self.fail("it leads without a store")
             self.assertEqual((refused.exception.code, file.exists()), ("store", False))
             with tenure.lead("job", store="local"):
