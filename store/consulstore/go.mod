@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20270105120926-feb7e36a8495
+	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
 )
 
 require (
