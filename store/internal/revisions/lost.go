@@ -29,13 +29,14 @@ func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time, undated bool
 	if dated := lost.Modified == k.jump.To+1; dated || k.neverFailedOver() {
 		return at, false
 	}
+	undated = lost.Modified <= k.jump.To // otherwise a running process has seen the loss, so the failover is recent
 	if k.needsTimer() { // the old primary may still be acknowledging commits
-		return time.Now(), true
+		return time.Now(), undated
 	}
 	// After a failover without a wait, waitedKey still describes the last one that had a wait.
 	var w waited
 	if json.Unmarshal(lastTimer.Value, &w) == nil && w.Began.After(at) {
-		return w.Began, true
+		return w.Began, undated
 	}
 	return at, false
 }
