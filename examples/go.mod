@@ -9,12 +9,12 @@ require (
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/jackc/pgx/v5 v5.12.0
 	github.com/prometheus/client_golang v1.24.1
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/embedded v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/raftlead v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/embedded v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/raftlead v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105200929-f8615418aa80
 )
 
 require (

@@ -10,11 +10,11 @@ require (
 	github.com/prometheus/client_golang v1.24.1
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.10
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/embedded v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/embedded v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105200929-f8615418aa80
 	golang.org/x/net v0.61.0
 	golang.org/x/sys v0.49.0
 	golang.org/x/term v0.47.0
@@ -110,13 +110,13 @@ require (
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/sirupsen/logrus v1.9.4 // indirect
 	github.com/soheilhy/cmux v0.1.5 // indirect
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20270105200929-f8615418aa80
 	github.com/tmc/grpc-websocket-proxy v0.0.0-20220101234140-673ab2c3ae75 // indirect
 	github.com/xiang90/probing v0.0.0-20221125231312-a49e3df8f510 // indirect
 	go.etcd.io/bbolt v1.5.0 // indirect

@@ -3,7 +3,7 @@ module github.com/tenure-go/tenure/store/kubestore
 go 1.26.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0

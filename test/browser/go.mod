@@ -5,8 +5,8 @@ go 1.26.0
 require (
 	github.com/chromedp/cdproto v0.161.4
 	github.com/chromedp/chromedp v0.24.8
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105200929-f8615418aa80
 )
 
 require (

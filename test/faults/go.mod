@@ -4,14 +4,14 @@ go 1.26.0
 
 require (
 	github.com/redis/go-redis/v9 v9.23.0
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270105200929-f8615418aa80
 	k8s.io/client-go v0.37.2
 )
 
@@ -77,8 +77,8 @@ require (
 	github.com/ncruces/go-strftime v1.0.0 // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/spf13/pflag v1.0.10 // indirect
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20270105200929-f8615418aa80
 	github.com/x448/float16 v0.8.4 // indirect
 	go.etcd.io/etcd/api/v3 v3.7.3 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3 // indirect

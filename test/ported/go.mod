@@ -4,9 +4,9 @@ go 1.26.0
 
 require (
 	github.com/hashicorp/raft v1.7.3
-	github.com/tenure-go/tenure v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/raftlead v0.0.0-20270105195545-89f260c0e5fc
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105195545-89f260c0e5fc
+	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/raftlead v0.0.0-20270105200929-f8615418aa80
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270105200929-f8615418aa80
 	go.etcd.io/etcd/client/v3 v3.7.3
 	golang.org/x/sync v0.24.0
 	sigs.k8s.io/controller-runtime v0.25.2
