@@ -40,7 +40,8 @@ func tryToLead(t *testing.T, url string, opts Options) (o outcome) {
 	_, err = st.Grant(t.Context(), time.Hour) // sets the length of any wait
 	testenv.Check(t, err)
 	_, err = st.Commit(t.Context(), putting(keyspace.SeatKey("job"), "v"))
-	if o.waits = errors.Is(err, handlestate.ErrFailedOver); !o.waits {
+	o.waits = errors.Is(err, handlestate.ErrFailedOver)
+	if !o.waits {
 		testenv.Check(t, err)
 	}
 	ctx, safety := failover.AskSafety(t.Context())
