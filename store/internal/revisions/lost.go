@@ -29,7 +29,8 @@ func (k known) lastLoss(lost, lastTimer store.Entry) (at time.Time, undated bool
 	if dated := lost.Modified == k.jump.To+1; dated || k.neverFailedOver() {
 		return at, false
 	}
-	undated = lost.Modified <= k.jump.To // otherwise a running process has seen the loss, so the failover is recent
+	// If LostKey is newer than the jump, a running process has seen the loss, so the failover is recent.
+	undated = lost.Modified <= k.jump.To
 	if k.needsTimer() { // the old primary may still be acknowledging commits
 		return time.Now(), undated
 	}

@@ -58,7 +58,11 @@ func (r record) start() store.Revision { return max(r.Base, r.From) }
 //
 // Handles tell histories apart by their offsets. So the margin is random, or two losses that return to one snapshot would get the same.
 func (r record) rebased(rev, floor store.Revision) record {
-	from := max(floor, r.Base+rev) + baseMargin + mathrand.N[store.Revision](baseMargin)
+	return r.continuedAt(rev, max(floor, r.Base+rev)+baseMargin+mathrand.N[store.Revision](baseMargin))
+}
+
+// continuedAt returns a copy of r with a new Life, and the offset that turns the store's own revision rev into from.
+func (r record) continuedAt(rev, from store.Revision) record {
 	r = r.reborn(from - rev)
 	r.From = from
 	return r

@@ -61,9 +61,10 @@ func JumpTo(before store.Revision, value []byte) store.Revision {
 // needsFounding reports whether k is from a server's store that has no record yet.
 func (s *Store) needsFounding(k known) bool { return k.at == 0 && s.server != nil && !s.readOnly }
 
-// founding returns the first record of a server's store, whose own revision is rev.
+// founding returns the first record of a server's store, whose own revision is rev. Its margin is fixed: with a random one, a store that
+// is emptied soon after its founding could begin lower the second time.
 func founding(r record, rev store.Revision) record {
-	r = r.rebased(rev, clockRevision())
+	r = r.continuedAt(rev, max(clockRevision(), r.Base+rev)+baseMargin)
 	r.First = true
 	return r
 }
