@@ -2,7 +2,9 @@ package revisions_test
 
 import (
 	"errors"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/election/failover"
@@ -129,6 +131,38 @@ func TestRiskKeepsOnlyNewTermsFromBeginning(t *testing.T) {
 		testenv.Check(t, putOnLease(t, st, keyspace.SeatKey("web")))
 		if got := safety(t, st).Risk; got != "it evicts keys" {
 			t.Errorf("the accepted risk is %q", got)
+		}
+	})
+}
+
+func TestWatchFromBeforeTheFoundingShowsItsRevisions(t *testing.T) {
+	bubble(t, func(t *testing.T, mem *memstore.Store) {
+		// The second reader learns of the founding from a listing, and the first only from its watch.
+		var readers [2]store.Store
+		var got [2]store.Revision
+		var watching sync.WaitGroup
+		for i := range readers {
+			readers[i] = revisions.NewServer(mem.Open(), revisions.Server{Reader: true})
+			after := list(t, readers[i]).Revision
+			watching.Go(func() {
+				for ch, err := range readers[i].Watch(t.Context(), "a", after) {
+					if err != nil {
+						t.Errorf("watch %d has ended: %v", i, err)
+					} else if len(ch.Events) > 0 {
+						got[i] = ch.Events[0].Entry.Modified
+						return
+					}
+				}
+			})
+		}
+		synctest.Wait()
+		writer := revisions.NewServer(mem.Open(), revisions.Server{})
+		list(t, writer)
+		list(t, readers[1])
+		want := put(t, writer, "a").Revision
+		watching.Wait()
+		if got != [2]store.Revision{want, want} {
+			t.Errorf("the watches show the revisions %d, want %d", got, want)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package revisions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -11,37 +12,79 @@ import (
 // errMoved ends a watch if the revision offset has changed since it began, or if its store is closed.
 var errMoved = errors.New("the revision base changed")
 
+// errFounded ends a watch that began before the store was founded.
+var errFounded = errors.New("the store was founded")
+
 // Watch implements store.Store.
+//
+// A reader leaves an empty store alone, so its watch can begin before the founding sets the offset. Nothing is lost then, so the watch
+// continues from the same place with the new offset.
 func (s *Store) Watch(ctx context.Context, prefix string, after store.Revision) iter.Seq2[store.Changes, error] {
 	return func(yield func(store.Changes, error) bool) {
 		k, epoch, err := s.begin(ctx, after)
-		if err != nil {
-			yield(store.Changes{}, err)
-			return
-		}
-		watching, end := context.WithCancelCause(ctx)
-		defer end(nil)
-		defer context.AfterFunc(epoch, func() { end(errMoved) })()
-		for ch, err := range s.raw.Watch(watching, prefix, k.own(after)) {
-			switch {
-			case err == nil:
-				ch = k.changes(ch)
-				s.noteRevision(ch.Revision, 0)
-				if !s.agrees(k, func(m memory) bool { return m.watched(ch.Events) }) {
-					yield(store.Changes{}, store.ErrCompacted) // the consumer then lists again, which triggers Store.repair
-					return
-				}
-				s.noteOrders(k, func(m *orderMemory) { m.watched(ch.Events) })
-			case ctx.Err() == nil && errors.Is(context.Cause(watching), errMoved) && errors.Is(err, context.Canceled):
-				err = context.Cause(epoch)
-			default:
-				_ = s.failed(err)
-			}
-			if !yield(ch, err) {
+		for from := k.own(after); err == nil; {
+			from, err = s.watch(ctx, epoch, k, prefix, from, yield)
+			if err == nil {
 				return
 			}
+			if errors.Is(err, errFounded) {
+				k, epoch, err = s.begin(ctx, 0)
+			}
+		}
+		yield(store.Changes{}, err)
+	}
+}
+
+// watch yields the changes after the store's own revision from, with the offset of k. It returns the own revision that it has reached, and
+// the error that ended it. The error is nil if the consumer has stopped.
+func (s *Store) watch(ctx, epoch context.Context, k known, prefix string, from store.Revision, yield func(store.Changes, error) bool) (store.Revision, error) {
+	watching, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	defer context.AfterFunc(epoch, func() { end(errMoved) })()
+	for raw, err := range s.raw.Watch(watching, prefix, from) {
+		if ctx.Err() == nil && errors.Is(context.Cause(watching), errMoved) && errors.Is(err, context.Canceled) {
+			return from, cmp.Or(s.checkFounding(ctx, k), context.Cause(epoch))
+		}
+		if err != nil {
+			_ = s.failed(err)
+			return from, err
+		}
+		ch := k.changes(raw)
+		if len(ch.Events) > 0 {
+			if err := s.checkFounding(ctx, k); err != nil {
+				return from, err
+			}
+		}
+		s.noteRevision(ch.Revision, 0)
+		if !s.agrees(k, func(m memory) bool { return m.watched(ch.Events) }) {
+			return from, store.ErrCompacted // the consumer then lists again, which triggers Store.repair
+		}
+		s.noteOrders(k, func(m *orderMemory) { m.watched(ch.Events) })
+		from = raw.Revision
+		if !yield(ch, nil) {
+			break
 		}
 	}
+	return from, nil
+}
+
+// checkFounding returns errFounded if k is from a server's store without a record, and the store has been founded since.
+func (s *Store) checkFounding(ctx context.Context, k known) error {
+	if s.server == nil || k.at != 0 {
+		return nil
+	}
+	if err := s.read(ctx); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch now := s.known; {
+	case now.at == 0:
+		return nil
+	case now.First || now.Base == k.Base:
+		return errFounded
+	}
+	return store.ErrCompacted
 }
 
 // begin returns the record for a new watch, and a context (the "epoch") that ends when the store's history changes. If a request has failed
