@@ -114,7 +114,7 @@ func (m *memory) note(r storedRecord) bool {
 func (m *memory) apply(r storedRecord) {
 	setMember(m.requested, r.Entry.Key, r.run.State == Running && r.run.marks.Request != "")
 	switch old, ended := m.last[r.job], r.run.State != "" && r.run.State != Running; {
-	case ended && (old.epoch != m.epoch || r.run.Token >= old.token):
+	case ended && r.run.Token >= old.token: // even in a new epoch, where a call may have written back an older run
 		m.last[r.job] = rememberedRun{r.Entry, r.run.Token, m.epoch}
 	case old.Key == r.Entry.Key && old.epoch == m.epoch: // e.g. a retry began; the calls for that time remember unfinished runs themselves
 		delete(m.last, r.job)
