@@ -17,7 +17,7 @@ import (
 //
 // A new process is the exception. Only a write notices a restart or a failover, so its first listings can miss one that is hours old, as
 // when nothing but a nightly "tenure once" uses the store. If the driver cannot date that failover, the call dates it by its own start:
-// it has met no outage, so the old primary had failed at least promotionTime before. A call that is on time therefore runs.
+// it has met no outage and seen no write, so the old primary had failed at least promotionTime before. A call that is on time therefore runs.
 
 const (
 	// clockSlack is how long before its scheduled time a run is assumed to be able to begin. A call may start early, and clocks differ.
@@ -35,19 +35,22 @@ const (
 type dataLoss struct {
 	before time.Time // when this process last read the store before the loss; zero if it never did
 	at     time.Time // no lost commit was made after this time
+	// assumed replaces at for a time without any record. It is earlier if a new call has dated the failover by its own start.
+	assumed time.Time
 }
 
 // lossLog holds the losses that the listings of a standalone call or of a Scheduler have shown.
 type lossLog struct {
-	clock   func() time.Time // Options.Clock
-	changed chan<- struct{}  // signaled after each new loss; nil for a standalone call
+	clock      func() time.Time // Options.Clock
+	changed    chan<- struct{}  // signaled after each new loss; may be nil
+	standalone bool             // the log belongs to one call of Do
 
 	mu       sync.Mutex
 	lostAt   time.Time      // LostAt in the newest listing; it identifies the last loss to all hosts
 	revision store.Revision // of that listing
 	sent     time.Time      // when that listing was requested
 	first    time.Time      // when the first listing was answered
-	failed   bool           // a listing has failed since then
+	current  bool           // a listing has failed or shown a write since then, so a failover that shows up now is recent
 	losses   []dataLoss     // oldest first
 }
 
@@ -61,7 +64,7 @@ func (g *lossLog) list(ctx context.Context, st store.Store, q store.Query) (stor
 	} else if !errors.Is(err, context.Canceled) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.failed = !g.first.IsZero()
+		g.current = !g.first.IsZero()
 	}
 	return l, safety().LostAt, err
 }
@@ -80,19 +83,22 @@ func (g *lossLog) note(safety failover.Safety, revision store.Revision, sent tim
 		if now := time.Now(); at.After(now) {
 			at = now
 		}
-		isNew := g.changed == nil && !g.failed && time.Since(g.first) < firstWriteTime
-		if failure := g.first.Add(-promotionTime); isNew && safety.Undated && failure.Before(at) {
-			at = failure
-		} else if !isNew {
+		isNew := g.standalone && !g.current && time.Since(g.first) < firstWriteTime
+		if !isNew {
 			at = later(at, g.sent)
 		}
-		g.losses = append(g.losses, dataLoss{before: g.sent, at: at})
+		loss := dataLoss{before: g.sent, at: at, assumed: at}
+		if failure := g.first.Add(-promotionTime); isNew && safety.Undated && failure.Before(at) {
+			loss.assumed = failure
+		}
+		g.losses = append(g.losses, loss)
 		if len(g.losses) > maxLossesKept {
 			g.losses[1].before = g.losses[0].before
 			g.losses = slices.Delete(g.losses, 0, 1)
 		}
 		signal(g.changed)
 	}
+	g.current = g.current || g.revision > 0 && revision > g.revision
 	g.lostAt, g.revision, g.sent = lostAt, revision, later(g.sent, sent)
 }
 
@@ -102,12 +108,12 @@ func (g *lossLog) realTime(t time.Time) time.Time {
 }
 
 // firstSince returns the first loss that may have taken a commit made at the real time t or later. It also returns the LostAt of the last
-// loss, or the zero time if there is no such loss.
-func (g *lossLog) firstSince(t time.Time) (first dataLoss, lostAt time.Time) {
+// loss, or the zero time if there is no such loss. If the scheduled time has a record, the store was still serving then.
+func (g *lossLog) firstSince(t time.Time, hasRecord bool) (first dataLoss, lostAt time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, loss := range g.losses {
-		if !loss.at.Before(t) {
+		if !loss.assumed.Before(t) || hasRecord && !loss.at.Before(t) {
 			return loss, g.lostAt
 		}
 	}

@@ -60,7 +60,7 @@ func (t *turn) doubtAfter(js jobState, r Record) doubt {
 	}
 	from = from.Add(-clockSlack)
 	d := doubt{from: t.poller.losses.realTime(from), runner: r.Member}
-	d.loss, d.lostAt = t.poller.losses.firstSince(d.from)
+	d.loss, d.lostAt = t.poller.losses.firstSince(d.from, r.State != "")
 	if d.lostAt.IsZero() || r.marks.Doubt == d.lostAt.UnixMicro() || t.wasDoubtedBefore(js, d.lostAt, from) || t.isClear(d) {
 		return doubt{}
 	}
