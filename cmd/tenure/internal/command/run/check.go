@@ -25,8 +25,7 @@ import (
 //	failed   -> starting  the election is paused
 //
 // In "failed", unless the election is paused, the member resigns, which stops CMD gracefully. A term that has already ended keeps its
-// original cause. A check that cannot be executed counts as a success, because it says nothing about the service and would fail on every
-// host.
+// original cause. A check that cannot be executed fails like any other. Otherwise a host without curl would keep a dead service forever.
 
 // While the service is starting, the delay between checks doubles from minCheckBackoff to maxCheckBackoff. The delays are short because
 // the service gets no traffic until a check succeeds.
@@ -35,7 +34,7 @@ const minCheckBackoff, maxCheckBackoff = 50 * time.Millisecond, time.Second
 // checkResult is the outcome of --check-cmd in one term. While CMD runs, only checkService writes to it.
 type checkResult struct {
 	served time.Duration // time from the first successful check to the latest
-	passed bool          // the check has succeeded at least once, or could not be executed
+	passed bool          // the check has succeeded at least once
 	failed bool          // the term was ended because the check failed
 }
 
@@ -51,22 +50,15 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 			passed = true
 			r.Readiness.SetPassed(t.Token())
 		}
-		if !errors.Is(err, shellcmd.ErrCannotRun) {
-			if warned && ctx.Err() == nil {
-				warned = false
-				r.Log.Warn("recovered", "--check-cmd can run now")
-			}
-			return err
+		if errors.Is(err, shellcmd.ErrCannotRun) && !warned { // unlike a slow start, this needs an operator
+			warned, logSuccess = true, r.Log.Warn
+			r.Log.Warn("check", "--check-cmd cannot run, which counts as a failure: %s; correct it, or install its program", cli.Plain(err.Error()))
 		}
-		if !warned {
-			warned = true
-			r.Log.Warn("check", "--check-cmd cannot run, so the service keeps running without a check: %s", cli.Plain(err.Error()))
-		}
-		return nil
+		return err
 	}
 	told := false
 	notYet := func(err error) { // not a warning, because most services fail their first check
-		if !told && ctx.Err() == nil {
+		if !told && !warned && ctx.Err() == nil {
 			told = true
 			r.Log.Info("check", "--check-cmd has not passed yet: %s; waiting up to %v", cli.Plain(err.Error()), r.flags.checkStart)
 		}
@@ -75,9 +67,7 @@ func (r *runner) checkService(ctx context.Context, t tenure.Term) {
 		err := r.awaitService(ctx, m, check, notYet)
 		if err == nil {
 			r.term.checked.passed = true
-			if !warned {
-				logSuccess("check", "--check-cmd has succeeded")
-			}
+			logSuccess("check", "--check-cmd has succeeded")
 			r.serves(ctx, t)
 			err = r.watchService(ctx, m, check)
 		}

@@ -90,15 +90,15 @@ func TestCheckEndsWhenTheStopBegins(t *testing.T) {
 	})
 }
 
-func TestCheckThatCannotRunLeavesTheServiceUp(t *testing.T) {
+func TestCheckThatCannotRunIsAFailure(t *testing.T) {
+	const warning = "WARN check: --check-cmd cannot run, which counts as a failure: exit code 127"
 	simulate(t, func(w *world) {
 		a := w.start("a", "--check-cmd typo")
-		w.pass(70 * time.Second)
-		a.saysTimes(1, "WARN check: --check-cmd cannot run, so the service keeps running without a check: exit code 127").never("handing over").never("has succeeded")
-		_, report := a.status()
-		w.equal(report.Passed, 0)
-		a.set("typo", "down")
-		a.ends(124, 82*time.Second).saysTimes(1, "WARN recovered: --check-cmd can run now").says("--health-grace of 10s")
+		b := w.start("b", "--check-cmd up")
+		a.ends(124, time.Minute).saysTimes(1, warning).never("has succeeded")
+		w.recorded("command failed: --check-cmd did not succeed within the --check-start of 1m0s: exit code 127")
+		b.says("--check-cmd has succeeded").set("up", "typo") // its program is uninstalled
+		b.exits(124).saysTimes(1, warning).says("--health-grace of 10s")
 	})
 }
 

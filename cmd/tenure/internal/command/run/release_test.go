@@ -76,14 +76,14 @@ func TestAReleaseThatHangsGivesTheWorkBack(t *testing.T) {
 
 func TestOnlyACheckThatRunsProvesARelease(t *testing.T) {
 	simulate(t, func(w *world) {
-		a := w.pod("a", "--check-cmd typo")
+		a := w.pod("a", "--check-cmd typo --check-start 1m")
 		w.pass(20 * time.Second)
 		a.notReady("--check-cmd cannot run").set("typo", "up")
 		w.pass(6 * time.Second)
 		a.set("typo", "down") // one failure, and the time begins again
 		w.pass(2 * time.Second)
 		a.set("typo", "up")
-		w.pass(11 * time.Second)
+		w.pass(10 * time.Second)
 		a.notReady("must pass for 10s")
 		w.pass(4 * time.Second) // the trial can see the last check a second late, and its report follows after a pause
 		a.ready()
