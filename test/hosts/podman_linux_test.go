@@ -25,11 +25,10 @@ func TestEachSuggestedStopCommandEndsTheWork(t *testing.T) {
 				engine, _, _ := strings.Cut(line, " ")
 				g.run("/mnt/your-image " + engine)
 				g.write("/srv/app/compose.yaml", `services: {app: {image: your-image, command: report one stubborn, volumes: ["/srv/app:/data"]}}`)
-				client := strings.Join(strings.Fields(line)[:2], " ")
-				warning, _ := g.try("tenure run try --store sqlite:try.db -- " + client + " --help 2>&1")
-				found := suggestion.FindStringSubmatch(warning)
+				refusal, _ := g.try("tenure run try --store sqlite:try.db -- " + line + " 2>&1")
+				found := suggestion.FindStringSubmatch(refusal)
 				if found == nil {
-					t.Fatalf("no suggestion in %s", warning)
+					t.Fatalf("no suggestion in %s", refusal)
 				}
 				g.member, g.id = "tenure@app", "guest"
 				g.write("/etc/tenure/app/env", "TENURE_STORE=etcd://"+storeAddress)

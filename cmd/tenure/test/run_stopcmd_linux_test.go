@@ -188,19 +188,28 @@ func TestJobIsTriedAgainAfterItsStopCommand(t *testing.T) {
 	})
 }
 
-func TestClientWithoutAStopCommandGetsAWarning(t *testing.T) {
+func TestClientWithoutAStopCommandIsRefusedUnlessItIsAJob(t *testing.T) {
 	t.Parallel()
-	const warning = "cannot stop work that docker starts"
+	const problem = "cannot stop work that docker starts"
 	w := newWorld(t)
-	testenv.Check(t, w.program("docker", []byte("#!/bin/sh\nkill $$\n")))
+	testenv.Check(t, w.program("docker", []byte("#!/bin/sh\necho started\n")))
 	w.crontab("@daily docker run app")
-	for _, args := range [][]string{{"run", "n", "-q", "--", "./docker"}, {"once", "j", "--now", "-q", "--", "./docker"}, {"cron", "crontab", "--check"}} {
-		p := w.do(args...)
-		if p.printed(&p.stderr, warning); args[0] != "cron" {
-			p.printed(&p.stderr, "ended only the client docker")
+	const docker = " -q -- ./docker run app"
+	for line, code := range map[string]int{
+		"run n" + docker:                     cli.ExitRunFailed,
+		"once j --now" + docker:              0,
+		"once j --now --retry lost" + docker: cli.ExitRunFailed,
+		"cron crontab --check":               0,
+		"cron crontab --check --retry lost":  cli.ExitFailed,
+	} {
+		args := strings.Fields(line)
+		p := w.do(args...).expect(code)
+		p.printed(&p.stderr, problem, "--stop-cmd")
+		if code != 0 && strings.Contains(p.stdout.String(), "started") {
+			t.Errorf("%s has started the work", line)
 		}
-		if log := w.do(slices.Insert(args, 2, "--stop-cmd=none")...).stderr.String(); strings.Contains(log, "docker") {
-			t.Errorf("%s with none: %s", args[0], log)
+		if log := w.do(slices.Insert(args, 2, "--stop-cmd=none")...).expect(0).stderr.String(); strings.Contains(log, problem) {
+			t.Errorf("%s with none: %s", line, log)
 		}
 	}
 }

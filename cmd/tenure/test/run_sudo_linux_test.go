@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/once"
@@ -52,6 +53,21 @@ func (w *world) awaitUnlocked() {
 	w.tool("flock", "held", "true").begin().expect(0)
 }
 
+// inScript returns a command that runs line from a file. "tenure run" refuses sudo on its command line, but does not look into scripts.
+func (w *world) inScript(line string) []string {
+	w.t.Helper()
+	testenv.Check(w.t, os.Chmod(w.write("script", line), 0o644))
+	return []string{"sh", "script"}
+}
+
+func TestSudoIsRefusedForAnOrdinaryUser(t *testing.T) {
+	t.Parallel()
+	w := newSudoWorld(t)
+	p := w.do("run", "n", "--", "sudo", "true").expect(cli.ExitRunFailed)
+	p.printed(&p.stderr, "work that sudo starts", "--stop-cmd")
+	w.do("run", "n", "--stop-cmd", "none", "--", "sudo", "true").expect(0)
+}
+
 func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
 	round.Also(t, "stores/breadth")
 	t.Parallel()
@@ -79,7 +95,7 @@ func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
 					ttl = lastingTTL.String()
 				}
 				line := "[ ! -e pid ] || exec sleep 1000; echo $PPID >pid; " + c.line // a later term does not work
-				a := w.start(args("run", "n", "--id", "a", "-q", "--ttl", ttl, "--heartbeat", "200ms", c.flags, "--", "sh", "-c", line)...)
+				a := w.start(args("run", "n", "--id", "a", "-q", "--ttl", ttl, "--heartbeat", "200ms", c.flags, "--", w.inScript(line))...)
 				a.stdout.await(a, "works")
 				a.stderr.await(a, foreignWarning)
 				end(w, a)
@@ -97,7 +113,8 @@ func TestWorkUnderSudoEndsWithItsTerm(t *testing.T) {
 func TestWorkUnderSudoOnATerminalEndsWithItsTerm(t *testing.T) {
 	t.Parallel()
 	w := newSudoWorld(t)
-	a, _ := w.onTerminal(t, "run", "n", "--id", "a", "--ttl", keptTTL, "--heartbeat", "200ms", "--", "sudo", "sh", "-c", "[ ! -e ran ] || exit; touch ran; exec sh obeys")
+	a, _ := w.onTerminal(t, args("run", "n", "--id", "a", "--ttl", keptTTL, "--heartbeat", "200ms",
+		"--", w.inScript("exec sudo sh -c '[ ! -e ran ] || exit; touch ran; exec sh obeys'"))...)
 	a.stderr.await(a, foreignWarning)
 	a.stdout.await(a, "works")
 	w.expire("a")
@@ -117,7 +134,7 @@ func TestAMemberWarnsOnceOfSudoBeforeAnyHeartbeat(t *testing.T) {
 			t.Parallel()
 			w := newSudoWorld(t)
 			a := w.start(args("run", "n", "-q", "--ttl", keptTTL, "--heartbeat", "10m", "--shards", "3", "--settle", "1ms", c.flags,
-				"--", "sh", "-c", "sleep 0.3; sudo sh -c 'echo works; exec sleep 1000'")...)
+				"--", w.inScript("sleep 0.3; sudo sh -c 'echo works; exec sleep 1000'"))...)
 			a.stdout.awaitTimes(a, "works", 3)
 			a.stderr.awaitTimes(a, foreignWarning, c.want)
 			a.signal(syscall.SIGTERM)
@@ -135,7 +152,7 @@ func TestWorkThatSudoDoesNotEndIsShownAndHoldsUpTheHandOver(t *testing.T) {
 			t.Run(name+"/"+mode, func(t *testing.T) {
 				t.Parallel()
 				w := newSudoWorld(t)
-				a := w.start(args("run", "n", "--id", "a", "--ttl", keptTTL, "--grace", "0s", flags, "--", "sudo", "sh", "-c", line)...)
+				a := w.start(args("run", "n", "--id", "a", "--ttl", keptTTL, "--grace", "0s", flags, "--", w.inScript("exec sudo sh -c '"+line+"'"))...)
 				a.stdout.await(a, ".\n")
 				pid := strings.Trim(a.stdout.String(), "works a.\n")
 				b := w.start(args("run", "n", "--id", "b", "--ttl", keptTTL, flags, "--", "sh", "-c", checkAlone+"; exec sleep 1000")...)

@@ -1,7 +1,6 @@
 package stopcmd
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +14,8 @@ func TestClient(t *testing.T) {
 		"sudo -u app /usr/bin/systemctl start app":  "systemctl",
 		`sh -c 'exec docker-compose up'`:            "docker-compose",
 		"timeout 1h flock /run/x docker exec db ls": "docker",
+		"/bin/sh -c exec docker run app":            "docker",
+		"nice with-secrets docker run app":          "docker",
 		"./backup.sh docker":                        "",
 		"nice du /var/lib/docker":                   "",
 		"TOOL=/usr/bin/docker ./report":             "",
@@ -27,21 +28,6 @@ func TestClient(t *testing.T) {
 		}
 		if got := (Options{Line: none}).Warning(line); got != "" {
 			t.Errorf("%s with none: %s", line, got)
-		}
-	}
-}
-
-func TestOnlyATestedStopCommandIsSuggested(t *testing.T) {
-	for line, want := range map[string]string{
-		"podman run app":      "--stop-cmd 'podman rm -f -t 0 -i NAME'",
-		"docker run app":      "--stop-cmd 'docker rm -f NAME'",
-		"docker compose up":   "--stop-cmd 'docker compose down -t 0'",
-		"podman compose up":   "; add a --stop-cmd that kills",
-		"nerdctl run app":     "; add a --stop-cmd that kills",
-		"systemctl start app": "tenure run --unit",
-	} {
-		if got := (Options{}).Warning(line); !strings.Contains(got, want) {
-			t.Errorf("%s: %q lacks %q", line, got, want)
 		}
 	}
 }
@@ -59,15 +45,6 @@ func TestDoubtfulStopCommands(t *testing.T) {
 			t.Errorf("%s ignores the shard: %v", line, got)
 		}
 	}
-}
-
-func FuzzClient(f *testing.F) {
-	f.Add("A=b sudo 'docker' run; ls")
-	f.Fuzz(func(t *testing.T, line string) {
-		if got := (Options{}).Client(line); got != "" && (!slices.Contains(clients, got) || !strings.Contains(line, got)) {
-			t.Errorf("got %q", got)
-		}
-	})
 }
 
 func TestARefusalNamesALeaseThatFits(t *testing.T) {

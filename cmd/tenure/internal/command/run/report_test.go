@@ -69,7 +69,6 @@ func TestCommandIsToldOnce(t *testing.T) {
 func TestRiskyFlagsGetAWarning(t *testing.T) {
 	simulate(t, func(w *world) {
 		w.start("a", "-q --lock-file "+filepath.Join(w.TempDir(), "lock")).term().says("--lock-file is not used, because tenure is not process 1")
-		w.start("b", "-q -- docker").term().says("cannot stop work that docker starts")
 		w.start("c", "-q --shards 2 --stop-cmd 'docker stop app'", func(h *host) { h.set("docker stop app", "true") }).
 			says("--stop-cmd runs for each shard, but does not refer to the shard")
 	})

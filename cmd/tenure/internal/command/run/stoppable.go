@@ -1,4 +1,4 @@
 package run
 
-// checkStoppable refuses a CMD whose work would continue after its term.
-func (f *runFlags) checkStoppable(argv []string) error { return nil }
+// checkStoppable refuses a CMD whose work would continue after its term. With --unit, argv is nil and package unit does that check.
+func (f *runFlags) checkStoppable(argv []string) error { return f.stop.CheckStoppable(argv...) }

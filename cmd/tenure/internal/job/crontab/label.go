@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellwords"
 )
 
 // Generated job names contain only the program, so lines that run different manage.py tasks, for example, are hard to tell apart. A "label"
@@ -32,7 +34,7 @@ var (
 // lineLabel returns the program and the subcommand of a line, such as "manage.py clearsessions". It returns "" unless the program is listed
 // in dispatchers. It never returns any other argument, because that may be a secret.
 func lineLabel(command string) string {
-	commands, _ := split(command)
+	commands, _ := shellwords.Split(command)
 	for _, words := range commands {
 		if text := labelOf(withoutPrefix(words)); text != "" {
 			return text

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellwords"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
@@ -98,7 +99,7 @@ var (
 // program returns the file name of the program or script that a command runs. It never returns
 // another argument, because that may be a secret.
 func program(command string) string {
-	commands, _ := split(command)
+	commands, _ := shellwords.Split(command)
 	for _, words := range commands {
 		words = withoutPrefix(words)
 		if len(words) == 0 || slices.Contains(preludes, words[0]) {

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellwords"
 )
 
 var (
@@ -65,7 +67,7 @@ func (j *Job) obstacle() error {
 		}
 	}
 	hasFallback := strings.Contains(j.Command, "||")
-	commands, _ := split(j.Command)
+	commands, _ := shellwords.Split(j.Command)
 	for _, words := range commands {
 		words = trimExecAndAssignments(words)
 		changesFolder := len(words) > 1 && words[0] == "cd" && plainWord().MatchString(words[1])

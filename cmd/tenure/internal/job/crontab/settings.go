@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellwords"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
@@ -24,7 +25,7 @@ const defaultRetries = 2
 
 // set reads the text after "# tenure:": a name, options, or both.
 func (j *Job) set(text string) error {
-	commands, open := split(text)
+	commands, open := shellwords.Split(text)
 	if open || len(commands) != 1 {
 		return errors.New(`want "# tenure: NAME [OPTION...]"; put a name with special characters in quotation marks`)
 	}
@@ -83,11 +84,15 @@ func MarkIgnored(flags *pflag.FlagSet, jobs ...Job) {
 	}
 }
 
-// stopCommands warns about jobs that need a stop command but have none.
+// stopCommands warns about jobs that need a stop command but have none, and rejects those that also have --retry lost.
 func (p *parser) stopCommands() {
+	const where = `(options of tenure follow "# tenure:" above the job)`
 	p.keep(func(j *Job) error {
+		if err := j.CheckRetry(j.Command); err != nil {
+			return fmt.Errorf("%w %s", err, where)
+		}
 		if warning := j.Stop.Warning(j.Command); warning != "" {
-			p.warn(j.Line, `%s (options of tenure follow "# tenure:" above the job)`, warning)
+			p.warn(j.Line, "%s %s", warning, where)
 		}
 		return nil
 	})

@@ -4,101 +4,9 @@ import (
 	"errors"
 	"regexp"
 	"strings"
+
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/shellwords"
 )
-
-// split splits a shell command line into simple commands, and each of those into unquoted words. It expands nothing: $(...) and `...`
-// remain part of their word. The result open is true if the text ends inside quotes or a substitution.
-func split(text string) (commands [][]string, open bool) {
-	var s splitter
-	for i := 0; i < len(text); i++ {
-		c, previous, closer := text[i], byte(0), s.innermostCloser()
-		if i > 0 {
-			previous = text[i-1]
-		}
-		quoted := closer != 0 // inside quotes or a substitution
-		switch {
-		case quoted && c == closer:
-			s.closers = s.closers[:len(s.closers)-1]
-		case closer == '\'':
-			s.word = append(s.word, c)
-		case c == '\\' && i+1 < len(text):
-			i++
-			s.word, s.inWord = append(s.word, text[i]), true
-		case opensNesting(c, previous, closer):
-			s.nest(c)
-		case quoted:
-			s.word = append(s.word, c)
-		case c == '#' && !s.inWord: // a comment
-			i = len(text)
-		case c == ' ', c == '\t':
-			s.endWord()
-		case strings.IndexByte(";&|()", c) >= 0 && previous != '>': // >& and >| are redirections
-			s.endCommand()
-		default:
-			s.word, s.inWord = append(s.word, c), true
-		}
-	}
-	s.endCommand()
-	return s.commands, len(s.closers) > 0
-}
-
-// opensNesting reports whether c opens a quoted string or a substitution. closer is the character that would close the enclosing one, or 0.
-func opensNesting(c, previous, closer byte) bool {
-	switch c {
-	case '(':
-		return previous == '$' || closer == ')'
-	case '{':
-		return previous == '$'
-	case '\'':
-		return closer != '"'
-	}
-	return c == '"' || c == '`'
-}
-
-// splitter is the state of split.
-type splitter struct {
-	commands [][]string
-	words    []string
-	word     []byte
-	inWord   bool   // a word has started, even if it is just ""
-	closers  []byte // stack of closing characters for the open quotes and substitutions
-}
-
-func (s *splitter) innermostCloser() byte {
-	if len(s.closers) == 0 {
-		return 0
-	}
-	return s.closers[len(s.closers)-1]
-}
-
-// nest opens a quoted string or a substitution. The opening character is kept in the word only for a substitution.
-func (s *splitter) nest(opener byte) {
-	switch opener {
-	case '(':
-		s.closers, s.word = append(s.closers, ')'), append(s.word, opener)
-	case '{':
-		s.closers, s.word = append(s.closers, '}'), append(s.word, opener)
-	case '`':
-		s.closers, s.word, s.inWord = append(s.closers, opener), append(s.word, opener), true
-	default:
-		s.closers, s.inWord = append(s.closers, opener), true
-	}
-}
-
-func (s *splitter) endWord() {
-	if s.inWord {
-		s.words = append(s.words, string(s.word))
-	}
-	s.word, s.inWord = nil, false
-}
-
-func (s *splitter) endCommand() {
-	s.endWord()
-	if s.words != nil {
-		s.commands = append(s.commands, s.words)
-	}
-	s.words = nil
-}
 
 // cutInput applies cron's rule for %: the first one separates the command from its standard input, and later ones become newlines in that
 // input. \% is a literal percent sign.
@@ -144,7 +52,7 @@ func (p *parser) commands() {
 	p.keep(func(j *Job) error {
 		continued := (len(j.Command)-len(strings.TrimRight(j.Command, `\`)))%2 == 1
 		command, input, cut := cutInput(j.Command)
-		_, open := split(command)
+		_, open := shellwords.Split(command)
 		// In supercronic and BusyBox, % is not special. Treat it as a literal if the schedule is in supercronic's format, or if cron's rule
 		// would cut the command in the middle of a word, which could only fail.
 		if supercronic := strings.Count(j.When, " ") > 4; cut && (supercronic || open || percentInWord.MatchString(command)) {
@@ -154,7 +62,7 @@ func (p *parser) commands() {
 			}
 		}
 		j.Command, j.Input = command, input
-		commands, _ := split(j.Command)
+		commands, _ := shellwords.Split(j.Command)
 		if lateSettings.MatchString(command + " " + input) {
 			p.warn(j.Line, `"# tenure:" at the end of a line has no effect; put it on a line of its own above the job. `+
 				`A new name makes a new job, so if the job already exists, use the name that "tenure jobs" shows, without the prefix from --name`)
