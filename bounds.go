@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/store"
 )
@@ -25,7 +26,7 @@ type Bounds struct {
 	// Round is the heartbeat interval. Each heartbeat renews the session, and then reads the member's seats (leader records) to prove that
 	// it still holds them:
 	//
-	//	Options.Heartbeat, by default TTL / 5, but at least 2 s, and at most TTL / 3 or the PeerTimeout
+	//	Options.Heartbeat, by default 2 s; with another TTL, TTL / 5, but at least 2 s, and at most TTL / 3 or the PeerTimeout
 	//
 	// A term survives one unanswered heartbeat if the next one is answered within Trust - 2 x Round, which is at least TTL/12.
 	//
@@ -45,6 +46,12 @@ type Bounds struct {
 	// So if a leader cannot reach the store, its term ends at most this long after its last successful renewal. The term also ends this
 	// long after the last read that confirmed the member's leadership.
 	Trust time.Duration
+	// Stop is how long a function has to return after a lost term, before the process exits; see Options.NeverExit:
+	//
+	//	Margin - 250 ms, at least Margin / 2
+	//
+	// With PeerListen, at most a tenth of the PeerTimeout counts as the Margin.
+	Stop time.Duration
 	// Patience is the longest time that every heartbeat can take, on a consistently slow store, without ending a term:
 	//
 	//	Trust - Round                         if that is at most 4 x Round
@@ -109,6 +116,7 @@ func (o Options) Bounds() (Bounds, error) {
 	return Bounds{
 		Round:    round,
 		Trust:    trust,
+		Stop:     late.StopTime(o.stopMargin()),
 		Outage:   max(round, trust-2*round),
 		Patience: protocol.Patience(trust, round),
 		Crash:    o.TTL + time.Duration(float64(o.TTL)*o.Drift) + round,
@@ -121,7 +129,7 @@ func (o Options) Bounds() (Bounds, error) {
 
 // round returns the heartbeat interval for a session that was granted the given TTL. The defaults must already be applied to o.
 func (o Options) round(ttl time.Duration) time.Duration {
-	usual := min(max(2*time.Second, ttl/5), cmp.Or(o.PeerTimeout, ttl))
+	usual := min(max(usualHeartbeat, ttl/5), cmp.Or(o.PeerTimeout, ttl))
 	return min(cmp.Or(o.Heartbeat, usual), ttl/3)
 }
 
@@ -131,9 +139,9 @@ func (o Options) requestTimeout() time.Duration {
 }
 
 // joinTimeout returns the timeout for each step of opening a session, and for the final hand-over in Close. It is three heartbeats or
-// DefaultTTL, whichever is longer, but at most the TTL.
+// shortTTL, whichever is longer, but at most the TTL.
 func (o Options) joinTimeout() time.Duration {
-	return min(o.TTL, max(3*o.round(o.TTL), DefaultTTL))
+	return min(o.TTL, max(3*o.round(o.TTL), shortTTL))
 }
 
 // graceOf returns how much longer each candidate waits than the one ahead of it (Bounds.Grace). This is usually longer than a commit takes,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -90,6 +91,8 @@ type candidacy struct {
 	managed  bool             // run by Lead or TryLead, which know when a term's work has stopped
 	ofGroup  bool             // the election is internal to a group of shards, which reports its own stuck work
 	drain    time.Duration    // how long the function may take to return (LeadOptions.DrainTimeout)
+	releases bool             // LeadOptions.ReleaseOverrun
+	limits   late.Limits      // for the work of its terms, once they have ended
 	won      chan *Leadership // delivers each new term; has a buffer of one
 	done     chan struct{}
 	err      error // valid once done is closed
@@ -200,7 +203,7 @@ func (m *Member) addCandidacy(ctx context.Context, c *candidacy) (*candidacy, er
 			c.ineligible = ErrIneligible
 		}
 	}
-	c.priority, c.preemptAfter = c.opts.Priority, c.opts.PreemptAfter
+	c.priority, c.preemptAfter, c.limits = c.opts.Priority, c.opts.PreemptAfter, m.stopLimits(c)
 	c.ctx, c.won, c.done = ctx, make(chan *Leadership, 1), make(chan struct{})
 	m.mu.Lock()
 	defer m.mu.Unlock()

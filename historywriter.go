@@ -1,7 +1,6 @@
 package tenure
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +99,7 @@ func (h *historyWriter) stopped(l *Leadership) {
 	end := l.recordedEnd.Swap(nil)
 	if end != nil && (time.Since(*end) >= slowStop || l.note.Killed()) && !errors.Is(l.Cause(), ErrLost) {
 		ev := termEvent{term: l, ended: time.Now()}
-		if took := ev.ended.Sub(*end); took > cmp.Or(l.c.drain, DefaultDrainTimeout) && !h.m.ownReports { // "tenure run --failback" compares the cause
+		if took := ev.ended.Sub(*end); took > l.c.limits.Drain && !h.m.guarded { // "tenure run --failback" compares the cause
 			ev.overran = took
 		}
 		h.events.Put(ev)
@@ -110,7 +109,7 @@ func (h *historyWriter) stopped(l *Leadership) {
 // deposed records that the leader was deposed while its work was stopping. The term keeps the time at which the work was told to stop,
 // because nothing shows that it did anything useful afterwards. So the history shows the gap until the next term.
 func (h *historyWriter) deposed(l *Leadership, cause error) {
-	if h == nil || h.m.ownReports && errors.Is(l.Cause(), ErrTransferred) { // "tenure run --failback" compares the cause
+	if h == nil || h.m.guarded && errors.Is(l.Cause(), ErrTransferred) { // "tenure run --failback" compares the cause
 		return
 	}
 	if end := l.recordedEnd.Swap(nil); end != nil {
@@ -240,7 +239,7 @@ func (h *historyWriter) take() (urgent bool) {
 			}
 			t = t.End(n.ended, cause)
 			if errors.Is(l.Cause(), ErrLost) {
-				h.recovery = n.ended.Add(6 * min(h.m.opts.TTL, DefaultTTL))
+				h.recovery = n.ended.Add(6 * min(h.m.opts.TTL, shortTTL))
 			}
 		}
 		election := l.c.election

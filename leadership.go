@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -48,18 +49,18 @@ type Term interface {
 
 // Leadership is the Term of a Member. It adds methods that use the election's store.
 type Leadership struct {
-	s            *session
-	c            *candidacy
-	token        Token
-	began        time.Time
-	ctx          context.Context
-	cancel       context.CancelCauseFunc
-	note         *memberapi.Note // lets the function control the term's history entry; if nil, the term is always recorded
-	evidence     clock.Deadline  // when the store's last confirmation of our leadership expires
-	lapsed       atomic.Bool     // set permanently once Held has seen a deadline pass
-	ended        atomic.Bool
-	released     atomic.Bool // the term's work has stopped
-	warnedOfWork atomic.Bool // a warning about overrunning work has been logged
+	s        *session
+	c        *candidacy
+	token    Token
+	began    time.Time
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	note     *memberapi.Note // lets the function control the term's history entry; if nil, the term is always recorded
+	evidence clock.Deadline  // when the store's last confirmation of our leadership expires
+	lapsed   atomic.Bool     // set permanently once Held has seen a deadline pass
+	ended    atomic.Bool
+	released atomic.Bool               // the term's work has stopped
+	running  atomic.Pointer[late.Call] // the user's function that runs in this term, if any
 	// stopped is closed when the function given to Lead has returned, or when the caller of Campaign has resigned.
 	stopped  chan struct{}
 	stopOnce sync.Once
@@ -160,7 +161,10 @@ func (l *Leadership) drained() {
 	l.s.inbox.Put(protocol.Stopped{Election: l.c.election, Token: l.token})
 }
 
-func (l *Leadership) markStopped() { l.stopOnce.Do(func() { close(l.stopped) }) }
+func (l *Leadership) markStopped() {
+	l.running.Store(nil)
+	l.stopOnce.Do(func() { close(l.stopped) })
+}
 
 // Resign implements Term.
 func (l *Leadership) Resign(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/inbox"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/store"
@@ -21,7 +22,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.SetOfGroup = func(opts any) { opts.(*LeadOptions).ofGroup = true }
 	memberapi.SessionOf = func(term any) memberapi.Session {
 		l := term.(*Leadership)
-		return memberapi.Session{Lease: l.s.lease.ID, Context: l.s.ctx, Idle: l.setIdle, WhyNotHeld: l.lossCause, Writer: l.s.writer}
+		return memberapi.Session{Lease: l.s.lease.ID, Context: l.s.ctx, Idle: l.setIdle, Runs: l.runs, WhyNotHeld: l.lossCause, Writer: l.s.writer}
 	}
 }
 
@@ -31,6 +32,7 @@ func (m *Member) parts() memberapi.Member {
 		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore,
 		Warn: m.logWarning, PanicLog: m.panicLog, Absence: m.absence, Detach: m.detach,
 		SetUnhealthy: m.setUnhealthy, WatchHealth: m.watchHealth, HealthLimit: m.healthLimit(), CheckFirstHealth: m.checkFirstHealth,
+		Late: late.Work{Limits: m.opts.lossLimits(), Warn: m.logWarning, Logger: m.opts.Logger, Member: m.opts.ID},
 		Failed: func(election string, token Token, err error) {
 			if f := m.opts.Trace.Failed; f != nil {
 				m.notify(func() { f(TermInfo{election, m.opts.ID, token}, err) })

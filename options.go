@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/peer"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
@@ -35,7 +36,7 @@ const (
 
 // Defaults of Options.
 const (
-	DefaultTTL          = 10 * time.Second
+	DefaultTTL          = 15 * time.Second
 	DefaultDrift        = 0.01
 	DefaultDrainTimeout = 30 * time.Second
 	DefaultFlapLimit    = 3
@@ -44,6 +45,10 @@ const (
 const (
 	minHeartbeat   = 10 * time.Millisecond
 	minPeerTimeout = 100 * time.Millisecond
+	// usualHeartbeat is the default heartbeat with DefaultTTL, and the shortest default with any TTL of 6 s or more.
+	usualHeartbeat = 2 * time.Second
+	// shortTTL bounds waits that should not grow with a long TTL.
+	shortTTL = 10 * time.Second
 )
 
 // Options are the settings of a Member. The zero value works.
@@ -54,12 +59,13 @@ type Options struct {
 	// as "10.0.0.1:80". It may be empty.
 	Endpoint string
 	// TTL is how long the store keeps the session of a member that has stopped sending heartbeats, and so how long it takes to notice a
-	// crash. It must be between 100 ms and 1 h. The default is 10 s, or the store's minimum TTL if that is longer. Bounds computes the
+	// crash. It must be between 100 ms and 1 h. The default is 15 s, or the store's minimum TTL if that is longer. Bounds computes the
 	// times that follow from it.
 	TTL time.Duration
 	// Heartbeat is the time between two renewals of the session. With a long TTL and a short heartbeat, a leader survives a store outage
-	// that lasts most of the TTL; see Bounds.Outage. It must be between 10 ms and TTL/3. The default is TTL/5 or 2 s, whichever is longer,
-	// but no more than TTL/3. With PeerListen, the default is also no more than the PeerTimeout.
+	// that lasts most of the TTL; see Bounds.Outage. It must be between 10 ms and TTL/3. The default is 2 s with the default TTL and Margin.
+	// Otherwise it is TTL/5 or 2 s, whichever is longer, but no more than TTL/3. With PeerListen, the default is also no more than the
+	// PeerTimeout.
 	Heartbeat time.Duration
 	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with other members: HOST:PORT, or an IP address
 	// for any free port. Another member, its deputy, then ends this member's session if those heartbeats stop, so a leader whose host fails
@@ -81,9 +87,17 @@ type Options struct {
 	// the slower one. Default 0.01, at most 0.1.
 	Drift float64
 	// Margin is the time allowed for work to stop when the leader cannot renew its lease: the term ends this long before the lease can
-	// expire. The default is TTL/10 or 1 s, whichever is shorter. Margin + TTL x Drift must not exceed a quarter of the TTL, which leaves
-	// enough time to survive one unanswered renewal.
+	// expire. The default is 3.5 s. With a TTL below 15 s or with PeerListen, it is TTL/10 or 1 s, whichever is shorter. Margin + TTL x
+	// Drift must not exceed a quarter of the TTL, which leaves enough time to survive one unanswered renewal.
 	Margin time.Duration
+	// NeverExit lets a function keep running after its term, concurrently with the next leader's. Set it only if every write of the work is
+	// fenced.
+	//
+	// By default, the process exits with code 1 if a function given to Lead, a job or a shard's function still runs when another member is
+	// about to lead. After a lost term, the function has Bounds.Stop to return, by default 3.25 s. After a clean end, the member keeps the
+	// seat, so only the function of an election ends the process, and only once it counts as hung; see LeadOptions.DrainTimeout. The last
+	// log line names the function, and shows its stack. A member of a store in memory never exits.
+	NeverExit bool
 	// Logger receives problems at the levels Warn and Error, state changes at Info, and retries at Debug. By default, only problems are
 	// logged, to slog.Default, with at most five lines of each kind in ten minutes. To turn logging off, set slog.New(slog.DiscardHandler).
 	Logger *slog.Logger
@@ -167,7 +181,7 @@ type CampaignOptions struct {
 	// ends, which happens when the term or the campaign ends.
 	Confirm func(context.Context, *Leadership) error
 	// ExitIfLate works like LeadOptions.ExitIfLate, with a fixed DrainTimeout of 30 s. The work counts as stopped when you call Resign or
-	// Member.Close, so call Resign after a lost term, too.
+	// Member.Close, so call Resign after a lost term, too. Without it, the member cannot tell whether the work still runs, and never exits.
 	ExitIfLate bool
 }
 
@@ -184,11 +198,11 @@ type LeadOptions struct {
 	// DrainTimeout is how long the function may take to return after its context was cancelled.
 	// After that Trace.Overrun is called. Default 30 s.
 	//
-	// A function that still runs after 15 minutes, or after DrainTimeout if that is longer, is reported as work that has not stopped. That
-	// shows in "tenure status", and raises the alert WorkNotStopped. If a health check has ended the term, the report comes at DrainTimeout.
+	// A function counts as hung after 15 minutes, or after DrainTimeout if that is longer. If a health check has ended the term, only
+	// DrainTimeout applies. The process then exits, and the next member leads about a second later. With Options.NeverExit, the work is
+	// reported instead, which shows in "tenure status", and raises the alert WorkNotStopped.
 	DrainTimeout time.Duration
-	// ExitIfLate exits the process with code 1 if the function does not return in time. That is the only way to stop work that ignores its
-	// context. The reason is written to the Logger.
+	// ExitIfLate exits the process sooner than the default does, and even with Options.NeverExit or a store in memory.
 	//
 	// After a lost term, the process exits halfway through the safety margin, unless the function has returned. That margin is
 	// Options.Margin, but with Options.PeerListen at most a tenth of the PeerTimeout. So a leader that cannot renew its lease is gone
@@ -199,8 +213,8 @@ type LeadOptions struct {
 	// second after the exit.
 	ExitIfLate bool
 	// ReleaseOverrun gives up leadership after DrainTimeout even if the function is still running, and makes Lead return ErrDrainTimeout.
-	// The risk is that this function and the next leader's then run concurrently. By default no successor is elected until the function
-	// returns, so no member leads meanwhile.
+	// The risk is that this function and the next leader's then run concurrently. The process does not exit, even after a lost term. By
+	// default no successor is elected until the function returns, so no member leads meanwhile.
 	ReleaseOverrun bool
 	// Requeue makes Lead campaign again when its function returns nil, even after Term.Resign. A single commit hands leadership to the next
 	// candidate and moves this member to the back of the queue. If no other candidate is waiting, the function is called again immediately.
@@ -222,17 +236,22 @@ type LeadOptions struct {
 }
 
 func (o LeadOptions) campaign() CampaignOptions {
-	return CampaignOptions{Priority: o.Priority, PreemptAfter: o.PreemptAfter, Policy: o.Policy, Health: o.Health, If: o.If, Confirm: o.Confirm}
+	return CampaignOptions{
+		Priority: o.Priority, PreemptAfter: o.PreemptAfter, Policy: o.Policy, Health: o.Health, If: o.If, Confirm: o.Confirm, ExitIfLate: o.ExitIfLate,
+	}
 }
 
 func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	o.ID = cmp.Or(o.ID, NewID())
 	o.TTL = cmp.Or(o.TTL, max(DefaultTTL, caps.MinTTL))
 	o.Drift = cmp.Or(o.Drift, DefaultDrift)
-	o.Margin = cmp.Or(o.Margin, min(o.TTL/10, time.Second))
 	if o.PeerListen != "" {
 		o.PeerTimeout = cmp.Or(o.PeerTimeout, peer.DefaultTimeout)
 	}
+	if o.TTL == DefaultTTL && o.Margin == 0 {
+		o.Heartbeat = cmp.Or(o.Heartbeat, max(min(usualHeartbeat, cmp.Or(o.PeerTimeout, o.TTL)), minHeartbeat))
+	}
+	o.Margin = cmp.Or(o.Margin, o.defaultMargin())
 	o.HealthGrace = cmp.Or(o.HealthGrace, o.TTL)
 	o.FlapLimit = cmp.Or(o.FlapLimit, DefaultFlapLimit)
 	o.Logger = warn.Logger(o.Logger)
@@ -240,6 +259,17 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 		o.Trace = &Trace{}
 	}
 	return o, o.validate(caps)
+}
+
+// defaultMargin returns a margin that leaves a function time to clean up, if the other settings have room for that. A short TTL would then
+// survive no outage, and a deputy doesn't wait for the margin.
+func (o Options) defaultMargin() time.Duration {
+	short := late.ShortMargin(o.TTL)
+	if o.TTL < DefaultTTL || o.PeerListen != "" {
+		return short
+	}
+	room := protocol.Trust(o.TTL, o.Drift, 0) - (o.TTL - o.TTL/4)
+	return max(min(late.LongMargin, room), short)
 }
 
 func (o Options) validate(caps store.Capabilities) error {

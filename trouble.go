@@ -80,7 +80,7 @@ func (m *Member) withoutStore() time.Duration {
 // failoverWait returns how long a newly opened store may have to wait for former leaders to stop after a failover, for an election with
 // this member's TTL.
 func (m *Member) failoverWait() time.Duration {
-	ttl := max(m.opts.TTL, DefaultTTL)
+	ttl := max(m.opts.TTL, shortTTL)
 	return ttl + ttl/10
 }
 

@@ -120,7 +120,7 @@ func (m *membership) publish() {
 // campaign competes in the cluster's election, and runs the leader's routine in each term that the node wins.
 func (m *membership) campaign() {
 	s, c := m.r.roles, m.r.n.opts.Campaign
-	err := m.leadership.Lead(s.ctx, m.r.n.cluster, s.lead, tenure.LeadOptions{
+	err := m.leadership.Lead(s.ctx, m.r.n.cluster, s.leadElected, tenure.LeadOptions{
 		Priority: c.Priority, PreemptAfter: c.PreemptAfter, Policy: c.Policy, Health: c.Health, If: c.If, Confirm: c.Confirm,
 		ExitIfLate: c.ExitIfLate, DrainTimeout: m.r.n.opts.DrainTimeout, Requeue: true, Retry: true,
 	})

@@ -30,7 +30,7 @@ func TestALeadersRoutineIsNotCalledInATermThatIsNotHeld(t *testing.T) {
 		defer r.notes.close()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if err := newRoles(r).lead(ctx, lapsed{}); err != nil {
+		if err := newRoles(r).lead(ctx, lapsed{}, r.n.opts.Leader); err != nil {
 			t.Error(err)
 		}
 		if calls > 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/inbox"
 	"github.com/tenure-go/tenure/internal/concurrency/panics"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
 
@@ -100,7 +101,7 @@ func (n *notes) overrun(role Role, after time.Duration) {
 }
 
 func (n *notes) returned(role Role) {
-	n.queue.Put(func() { n.opts.Logger.Warn(warn.WorkReturned, "role", role) })
+	n.queue.Put(func() { n.opts.Logger.Warn(late.Returned, "role", role) })
 }
 
 func (n *notes) lost(cause error) {

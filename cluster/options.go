@@ -64,7 +64,7 @@ type Options struct {
 	DrainTimeout time.Duration
 
 	// TTL is how long the store keeps the leadership of a node that no longer renews it.
-	// Default 10 s, or the shortest TTL of the store if that is longer. See tenure.Options.
+	// Default 15 s, or the shortest TTL of the store if that is longer. See tenure.Options.
 	TTL time.Duration
 	// NodeTTL is how long the store keeps the record and the state of a node that no longer renews them.
 	// Default 4/5 of the TTL, or the shortest TTL of the store if that is longer. The default is shorter than
@@ -81,6 +81,8 @@ type Options struct {
 	// Drift and Margin are as in tenure.Options, and apply to the TTL.
 	Drift  float64
 	Margin time.Duration
+	// NeverExit is as in tenure.Options. By default, the process exits if the leader's routine still runs when another node is about to lead.
+	NeverExit bool
 
 	// Campaign has the options with which the node competes for the leadership. If a condition fails (If,
 	// Confirm), the node backs off and competes again. ExitIfLate applies to the leader's routine, with the
@@ -142,7 +144,7 @@ func (o Options) membership(id string) tenure.Options {
 // leadership returns the options of the session with which the node campaigns.
 func (o Options) leadership(cluster, id string) tenure.Options {
 	return tenure.Options{
-		ID: memberID(cluster, id), Endpoint: o.Endpoint, TTL: o.TTL, Heartbeat: o.Heartbeat, Drift: o.Drift, Margin: o.Margin,
+		ID: memberID(cluster, id), Endpoint: o.Endpoint, TTL: o.TTL, Heartbeat: o.Heartbeat, Drift: o.Drift, Margin: o.Margin, NeverExit: o.NeverExit,
 		PeerListen: o.PeerListen, PeerAdvertise: o.PeerAdvertise, PeerTimeout: o.PeerTimeout,
 		Logger: o.Logger, Trace: o.Trace.Leadership,
 	}

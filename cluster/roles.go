@@ -10,6 +10,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 )
 
 // maxBackoff is the longest delay after a routine fails, unless the Tick is longer.
@@ -64,13 +65,33 @@ func (s *roles) sees(leader string, token tenure.Token) {
 	}
 }
 
-// lead runs the leader's routine for one term.
-func (s *roles) lead(ctx context.Context, t tenure.Term) error {
+// leadElected is lead for the term of a member. If Close gives up on the routine, leadElected still waits for it, so that the member sees
+// the work run, and ends the process in time.
+func (s *roles) leadElected(ctx context.Context, t tenure.Term) error {
+	routine := s.r.n.opts.Leader
+	if routine == nil {
+		return s.lead(ctx, t, nil)
+	}
+	running := make(chan struct{}, 1)
+	defer func() { running <- struct{}{} }()
+	return s.lead(ctx, t, func(ctx context.Context, t tenure.Term) error {
+		select {
+		case running <- struct{}{}:
+		default: // Close has given up before the routine began
+			return nil
+		}
+		defer func() { <-running }()
+		defer memberapi.SessionOf(t).Runs(routine)()
+		return routine(ctx, t)
+	})
+}
+
+// lead runs the leader's routine, which may be nil, for one term.
+func (s *roles) lead(ctx context.Context, t tenure.Term, routine func(context.Context, tenure.Term) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	s.begin(t, cancel)
 	defer s.end(t)
-	routine := s.r.n.opts.Leader
 	if routine == nil {
 		<-ctx.Done()
 		return nil

@@ -23,7 +23,7 @@ var _ Node = (*Standalone)(nil)
 
 // NewStandalone returns a node that forms a cluster alone. The node has no session and no election, so it
 // ignores these options: TTL, NodeTTL, Heartbeat, PeerListen, PeerAdvertise, PeerTimeout, Drift, Margin,
-// Campaign, Trace.Leadership and Trace.Membership. It logs a warning if Campaign sets Policy, Health, If,
+// NeverExit, Campaign, Trace.Leadership and Trace.Membership. It logs a warning if Campaign sets Policy, Health, If,
 // Confirm or ExitIfLate, because you might rely on their protection.
 //
 // Errors: tenure.ErrInvalid.
@@ -84,7 +84,7 @@ func (a *alone) lead() {
 		}
 		t := newTerm(ctx, res.Revision)
 		a.r.roles.sees(n.id, t.token)
-		_ = a.r.roles.lead(t.ctx, t) // fails only if a routine overran, which was already reported
+		_ = a.r.roles.lead(t.ctx, t, a.r.n.opts.Leader) // fails only if a routine overran, which was already reported
 		t.cancel(nil)
 	}
 }

@@ -7,7 +7,8 @@
 //	})
 //
 // Everything else stays the same. Health probes, webhooks and runnables that do not need leadership run on every replica, and the other
-// runnables run only on the leader. Start returns an error if leadership is lost, and the process must then exit.
+// runnables run only on the leader. Start returns an error if leadership is lost, and the process must then exit. If it doesn't, and
+// the manager is still running when another replica is about to lead, this package ends the process; see [tenure.Options.NeverExit].
 //
 // WithPeers lets an operator survive a one-minute API server outage, and still replace a failed node in seconds. WithMember sets other
 // options, such as the trace for metrics. In a reconciler or a runnable, route.TermOf returns the term and its token.
@@ -91,7 +92,7 @@ func New(conf *rest.Config, options manager.Options, opts ...Option) (manager.Ma
 	if err != nil {
 		return nil, err
 	}
-	e := &elected{seat: s, waits: options.GracefulShutdownTimeout == nil || *options.GracefulShutdownTimeout != 0}
+	e := &elected{seat: s, stopped: make(chan struct{}), waits: options.GracefulShutdownTimeout == nil || *options.GracefulShutdownTimeout != 0}
 	options.LeaderElectionResourceLockInterface = s
 	options.LeaderElectionReleaseOnCancel = false
 	options.LeaseDuration, options.RenewDeadline, options.RetryPeriod = new(electorLease), new(electorDeadline), new(electorRetry)

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/late"
 )
 
 // elected is a manager that works only while it holds its seat. How Start cleans up depends on why it returns:
@@ -27,6 +28,7 @@ type elected struct {
 	waits   bool               // GracefulShutdownTimeout is not 0
 	halt    context.CancelFunc // cancels all runnables immediately
 	started atomic.Bool
+	stopped chan struct{} // closed when the manager has stopped, unless its runnables overran GracefulShutdownTimeout
 
 	endCheck func() // stops the permission check, and waits for it to return
 }
@@ -63,7 +65,13 @@ func (e *elected) Start(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- e.Manager.Start(ctx) }()
+	go func() {
+		err := e.Manager.Start(ctx)
+		if !e.waits || !errors.Is(err, context.DeadlineExceeded) {
+			close(e.stopped)
+		}
+		ended <- err
+	}()
 	select {
 	case err := <-ended:
 		return e.finish(err)
@@ -104,6 +112,11 @@ func (e *elected) finish(err error) error {
 		return errors.Join(err, s.leave())
 	}
 	e.halt()
+	until := time.Now().Add(s.old.RenewDeadline)
+	if s.term != nil {
+		until = s.term.Until()
+	}
+	e.exitIfLate(abandonedTerm{err, until})
 	err = errors.Join(err, s.unlabel())
 	s.events.pending.Wait() // flush Events first: seconds after this member goes silent, a peer ends its lease
 	s.abandon()
@@ -113,6 +126,7 @@ func (e *elected) finish(err error) error {
 // lose handles lost leadership. Like controller-runtime, it skips the graceful shutdown, and does not wait for runnables or requests.
 func (e *elected) lose(cause error) error {
 	e.halt()
+	e.exitIfLate(abandonedTerm{cause: cause})
 	abandoned := make(chan struct{})
 	go func() { // like the runnables, this goroutine may run until the process exits
 		defer close(abandoned)
@@ -124,3 +138,26 @@ func (e *elected) lose(cause error) error {
 	}
 	return fmt.Errorf("leader election lost: %w", cause)
 }
+
+// exitIfLate ends the process if the manager has not stopped when another replica is about to lead. Most programs exit by themselves as
+// soon as Start returns.
+func (e *elected) exitIfLate(t abandonedTerm) {
+	s := e.seat
+	if s.member.NeverExit {
+		return
+	}
+	go late.Work{ // like the runnables, this goroutine may run until the process exits
+		Limits: late.Limits{Margin: s.margin(), Exit: late.StopTime(s.margin())},
+		Term:   t, Done: e.stopped, Running: late.Elsewhere,
+		Logger: s.member.Logger, Member: s.member.ID, Args: []any{"election", s.election},
+	}.Await()
+}
+
+// abandonedTerm is a leadership that is no longer renewed.
+type abandonedTerm struct {
+	cause error
+	until time.Time
+}
+
+func (t abandonedTerm) Cause() error     { return t.cause }
+func (t abandonedTerm) Until() time.Time { return t.until }

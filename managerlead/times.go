@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/kube/clientgotiming"
 	"github.com/tenure-go/tenure/store"
 )
@@ -49,6 +50,8 @@ func (s *seat) setTimes(options manager.Options) error {
 		}
 		s.member.TTL = min(ttl, tenure.MaxTTL)
 	}
+	// The process exits when it loses the leadership, so it needs no time to clean up.
+	s.member.Margin = cmp.Or(s.member.Margin, late.ShortMargin(s.member.TTL))
 	bounds, err := s.member.Bounds()
 	if err != nil {
 		return fmt.Errorf("%w: the member's options: %w", store.ErrInvalid, err)

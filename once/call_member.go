@@ -19,7 +19,7 @@ func withDefaultLease(member tenure.Options, st store.Store) tenure.Options {
 	if member.TTL != 0 {
 		return member
 	}
-	member.TTL = max(joblease.TTL, st.Capabilities().MinTTL)
+	member.TTL = max(joblease.ProgramTTL, st.Capabilities().MinTTL)
 	if member.Heartbeat == 0 {
 		member.Heartbeat = joblease.DefaultHeartbeat(member) // Join reports invalid options
 	}

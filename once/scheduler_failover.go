@@ -7,13 +7,14 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/failover"
+	"github.com/tenure-go/tenure/internal/election/joblease"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
 
 // costlyTTL is the longest TTL that causes no warning. With a longer TTL, a store failover and the wait after it can block jobs for a whole
 // minute.
-const costlyTTL = 30 * time.Second
+const costlyTTL = joblease.ProgramTTL
 
 // warnOfFailovers warns if a store failover would block jobs for a long time. After a failover, an election waits for one TTL unless its
 // leader is there to end the wait, and a job has no leader between runs.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/warn"
 )
 
@@ -21,9 +22,16 @@ type Options struct {
 	// TransferTimeout limits the total time that a leader spends trying to transfer its leadership after giving up its term. The default is
 	// ten times the Lease.
 	TransferTimeout time.Duration
-	// DrainTimeout is how long the function passed to Lead may keep running after its term has ended before a warning is logged. Lead waits
-	// for the function regardless. The default is 10 seconds.
+	// DrainTimeout is how long the function passed to Lead may keep running after its term has ended before a warning is logged. The default
+	// is 10 seconds.
 	DrainTimeout time.Duration
+	// NeverExit lets the function passed to Lead keep running after its term, concurrently with the next leader's. Set it only if every write
+	// of the work is fenced.
+	//
+	// By default, the process exits with code 1 if the function still runs 3.25 s after this server has lost the raft leadership. Raft can
+	// elect another server sooner than that. After a clean end, the function has 15 minutes, or DrainTimeout if that is longer. A server with
+	// a raft.InmemTransport never exits.
+	NeverExit bool
 	// Logger logs the start and end of each term, and retries at level Debug. The default is the same as in [tenure.Options].
 	Logger *slog.Logger
 }
@@ -42,6 +50,21 @@ func (o Options) withDefaults(r *raft.Raft) (Options, error) {
 	}
 	o.Logger = warn.Logger(o.Logger)
 	return o, nil
+}
+
+// stopLimits returns the thresholds for a function whose term has ended.
+func (e *Elector) stopLimits() late.Limits {
+	inMemory := false
+	if e.witness != nil {
+		_, inMemory = e.witness.transport.(*raft.InmemTransport)
+	}
+	if e.opts.NeverExit || inMemory {
+		return late.Limits{Drain: e.opts.DrainTimeout}
+	}
+	return late.Limits{
+		Margin: late.LongMargin, Exit: late.StopTime(late.LongMargin),
+		Drain: e.opts.DrainTimeout, Hung: max(e.opts.DrainTimeout, late.HungAfter), ExitIfHung: true,
+	}
 }
 
 func (e *Elector) lease() time.Duration {

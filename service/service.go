@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/store"
@@ -174,6 +175,7 @@ func (s *Service) lead(ctx context.Context, work func(context.Context, tenure.Te
 	err = m.Lead(ctx, s.election, func(ctx context.Context, t tenure.Term) error {
 		s.opts.Metrics.TrackTerm(s.election, t)
 		defer s.state.Works(t)()
+		defer memberapi.SessionOf(t).Runs(work)()
 		return work(ctx, t)
 	}, s.opts.Lead)
 	if onlyStopped(ctx, err) {

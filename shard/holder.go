@@ -368,7 +368,7 @@ func (h *holder) obey(s *state) {
 			h.wg.Go(func() {
 				select {
 				case <-t.returned:
-				case <-time.After(wait + h.TTL/10): // the extra tenth gives a watchdog that fires at Term.Until time to act
+				case <-time.After(wait + max(h.TTL/10, h.Late.Margin)): // the process or a watchdog needs that time after Term.Until to act
 					h.queueEvent(t, func() { h.finish(t, false) })
 				}
 			})

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/panics"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
-	"github.com/tenure-go/tenure/internal/election/warn"
+	"github.com/tenure-go/tenure/internal/election/late"
 )
 
 // Delays before the work function is called again in the same term.
@@ -81,7 +82,13 @@ func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early b
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	done := make(chan struct{})
-	go panics.Report[tenure.PanicError](func() error { return h.work(ctx, t) }, h.PanicLog("group", h.group, "shard", t.name), func(result error) {
+	var running atomic.Pointer[late.Call]
+	work := func() error {
+		running.Store(late.Calling(h.work))
+		defer running.Store(nil)
+		return h.work(ctx, t)
+	}
+	go panics.Report[tenure.PanicError](work, h.PanicLog("group", h.group, "shard", t.name), func(result error) {
 		early, err = t.ctx.Err() == nil, result
 		close(done)
 	})
@@ -105,22 +112,25 @@ func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early b
 			ended = true
 		}
 	}
-	late := warn.Late(t.Cause(), h.Warn, "group", h.group, "shard", t.name, "token", t.token)
-	defer late.Returned()
-	since := time.Now()
-	select {
-	case <-done:
-		return early, err
-	case <-time.After(h.opts.DrainTimeout):
-	}
-	defer h.stuck.Add(t.name, since)()
-	h.Overran(h.group, t.token, h.opts.DrainTimeout)
-	late.Overran()
-	h.warn("a shard's function is still running after its drain timeout",
-		fmt.Errorf("shard %q: %w: the function is still running %v after its term ended, and keeps the shard until its holder is deposed; "+
-			"make it return, or stop the process", t.name, tenure.ErrDrainTimeout, h.opts.DrainTimeout), "shard", t.name, "token", t.token)
-	<-done
+	h.awaitStop(t, done, running.Load)
 	return early, err
+}
+
+// awaitStop waits for the function of an ended term, which closes done when it returns. The function ends the process only if another
+// member is about to get the shard. While this member keeps the shard, nothing overlaps, and its other shards go on working.
+func (h *holder) awaitStop(t *Term, done <-chan struct{}, running func() *late.Call) {
+	w, since, unstuck := h.Late, time.Now(), func() {}
+	w.Term, w.Done, w.Running, w.Drain = t, done, running, h.opts.DrainTimeout
+	w.Args = []any{"group", h.group, "shard", t.name, "token", t.token}
+	w.Overran = func() {
+		unstuck = h.stuck.Add(t.name, since)
+		h.Overran(h.group, t.token, h.opts.DrainTimeout)
+		h.warn("a shard's function is still running after its drain timeout",
+			fmt.Errorf("shard %q: %w: the function is still running %v after its term ended, and keeps the shard until its holder is deposed; "+
+				"make it return, or stop the process", t.name, tenure.ErrDrainTimeout, h.opts.DrainTimeout), "shard", t.name, "token", t.token)
+	}
+	w.Await()
+	unstuck()
 }
 
 // reportFailure reports an error of the function. It returns false if the error only says that the term has ended.

@@ -108,7 +108,7 @@ func (a *Arena) Join(ctx context.Context, opts tenure.Options) (*Node, error) {
 // member's ID.
 func (a *Arena) JoinOver(ctx context.Context, l *Link, opts tenure.Options) (*Node, error) {
 	n := &Node{Link: l, calls: map[string]int{}, releases: map[tenure.Token]bool{}}
-	opts.ID = l.name
+	opts.ID, opts.NeverExit = l.name, true
 	opts.Trace = n.trace(opts.Trace)
 	opts.Logger = cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)) // warnings about injected faults would only be noise
 	m, err := tenure.Join(ctx, l.Store(), opts)

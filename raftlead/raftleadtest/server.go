@@ -177,7 +177,9 @@ func (s *Server) start() (err error) {
 	if err != nil {
 		return errors.Join(err, closeTransport(net))
 	}
-	r.elector, err = raftlead.New(r.raft, s.id, r.witness, s.c.opts.Elector)
+	opts := s.c.opts.Elector
+	opts.NeverExit = true // all servers share the test's process
+	r.elector, err = raftlead.New(r.raft, s.id, r.witness, opts)
 	if err == nil {
 		err = s.c.tracker.Track(s.id, r.elector)
 	}

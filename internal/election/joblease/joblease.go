@@ -11,8 +11,10 @@ import (
 )
 
 const (
-	// TTL is the default TTL. It lets a run survive a store outage of 22 s.
+	// TTL is the default TTL of the tenure command. It lets a run survive a store outage of 22 s.
 	TTL = 30 * time.Second
+	// ProgramTTL is the default TTL in Go, Python and Node. It survives the same outage, although these have a longer margin.
+	ProgramTTL = 33 * time.Second
 	// Heartbeat is the default heartbeat interval for that TTL, unless peers need a shorter one.
 	Heartbeat = 10 * time.Second / 3
 )

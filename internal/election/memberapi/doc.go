@@ -39,7 +39,7 @@
 //
 //	variable                 called by                           gives
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
-//	memberapi.SessionOf      once; shard                         the session of a term
+//	memberapi.SessionOf      once; shard; cluster; service       the session of a term
 //	memberapi.SessionlessOf  once                                the parts of a member that need no session
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.SetOfGroup     shard                               no second report of a stuck shard

@@ -17,15 +17,15 @@ type Join struct {
 	// Relay, if not nil, is used to run each of the member's callbacks. The package "once" calls the same Trace as the member, and uses
 	// Relay to keep those calls from overlapping.
 	Relay func(f func())
-	// OwnReports means that the caller writes the member's report of unstopped work. Two writers of that key would overwrite each other.
-	OwnReports bool
+	// Guarded means that the work runs in child processes, whose guard times their stop and reports those that don't stop.
+	Guarded bool
 }
 
 type joinKey struct{}
 
 // ForCommand returns the context with which the tenure command joins all its members. They publish the given description of themselves.
-func ForCommand(ctx context.Context, about keyspace.About, ownReports bool) context.Context {
-	return context.WithValue(ctx, joinKey{}, Join{About: about, OwnReports: ownReports})
+func ForCommand(ctx context.Context, about keyspace.About, guarded bool) context.Context {
+	return context.WithValue(ctx, joinKey{}, Join{About: about, Guarded: guarded})
 }
 
 // ForJobs returns the context to pass to tenure.Join for a member that runs jobs.

@@ -9,7 +9,7 @@ package clientgotiming
 import "time"
 
 const (
-	// drift and longestMargin mirror the clock drift and the largest safety margin that the default tenure.Options allow for.
+	// drift and longestMargin mirror tenure.DefaultDrift and the largest late.ShortMargin.
 	drift         = 0.01
 	longestMargin = time.Second
 	// The constant requests is the time allowed for the first renewal after an outage.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/stopcmd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 // LeastWatchdog returns the shortest watchdog timeout that a healthy member with this TTL can meet.
@@ -28,11 +28,11 @@ func (f *Flags) checkWatchdog() error {
 	return f.Lease().CheckWatchdog()
 }
 
-// fitWatchdog lowers a default TTL until it is compatible with the watchdog timeout, but not below tenure.DefaultTTL. If the TTL is still
+// fitWatchdog lowers a default TTL until it is compatible with the watchdog timeout, but not below times.TTL. If the TTL is still
 // too long, checkWatchdog reports the error.
 func (f *Flags) fitWatchdog(ttl time.Duration) time.Duration {
 	watchdog, _ := f.watchdog()
-	for watchdog != 0 && watchdog < LeastWatchdog(ttl) && ttl > tenure.DefaultTTL {
+	for watchdog != 0 && watchdog < LeastWatchdog(ttl) && ttl > times.TTL {
 		ttl -= time.Second
 	}
 	return ttl

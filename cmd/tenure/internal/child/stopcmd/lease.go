@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 // Lease holds the settings that determine a member's deadlines. All but the TTL may be 0. The caller must have validated each one on its
@@ -82,7 +83,7 @@ func (l Lease) room() time.Duration {
 	if l.PeerTimeout != 0 {
 		opts.PeerListen = "127.0.0.1" // any valid address
 	}
-	b, err := opts.Bounds()
+	b, err := times.Of(opts).Bounds()
 	if err != nil {
 		return 0 // one of the settings is invalid on its own
 	}

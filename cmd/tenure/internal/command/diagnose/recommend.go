@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -19,7 +20,7 @@ type storePage struct {
 
 // storePages is keyed by Capabilities.Name.
 var storePages = map[string]storePage{
-	"sqlite":     {"sqlite.md", tenure.DefaultTTL, 0},
+	"sqlite":     {"sqlite.md", times.TTL, 0},
 	"postgres":   {"postgresql.md", 2 * time.Minute, 3 * time.Second},
 	"mysql":      {"mysql.md", 2 * time.Minute, 3 * time.Second},
 	"redis":      {"redis.md", 2 * time.Minute, 3 * time.Second},
@@ -40,7 +41,7 @@ type recommendation struct {
 // options, it computes options from the measurements instead.
 func recommend(caps store.Capabilities, slowest, outage time.Duration) (recommendation, error) {
 	page := storePages[caps.Name]
-	usual := tenure.Options{TTL: cmp.Or(page.ttl, tenure.DefaultTTL), Heartbeat: page.heartbeat}
+	usual := tenure.Options{TTL: cmp.Or(page.ttl, times.TTL), Heartbeat: page.heartbeat}
 	if outage == 0 && measure.Suits(usual, caps.MinTTL, slowest) {
 		return recommendation{Options: usual}, nil
 	}
@@ -52,7 +53,7 @@ func recommend(caps store.Capabilities, slowest, outage time.Duration) (recommen
 // long TTL. Peers are not suggested for SQLite, which is limited to one host, or for a store that can lose writes (Forgetful), where
 // members disable them.
 func (r recommendation) peersHelp(caps store.Capabilities) bool {
-	return r.Heartbeat != 0 && r.TTL >= tenure.DefaultTTL && !r.slow && caps.Name != "sqlite" && caps.ForeignRevoke && !caps.Forgetful
+	return r.Heartbeat != 0 && r.TTL >= times.TTL && !r.slow && caps.Name != "sqlite" && caps.ForeignRevoke && !caps.Forgetful
 }
 
 // flags formats the options as command-line flags. It returns "" for the defaults.
@@ -64,7 +65,7 @@ func (r recommendation) flags() string {
 	switch {
 	case r.Heartbeat != 0:
 		return fmt.Sprintf("%s --heartbeat %v", ttl, r.Heartbeat)
-	case r.TTL == tenure.DefaultTTL:
+	case r.TTL == times.TTL:
 		return ""
 	}
 	return ttl

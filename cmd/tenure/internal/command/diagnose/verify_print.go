@@ -14,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/rules"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 // JSON output of "tenure verify". Measured times are in seconds.
@@ -85,7 +86,7 @@ func (v *verification) json() VerificationJSON {
 		TTL: v.ttl.String(), Seconds: v.took.Seconds(),
 		Requests: v.requests, Handles: v.handles, Warning: v.warning, Risks: v.risks, PowerLoss: v.powerLoss, Rules: []ruleJSON{},
 		Renewal: newFiguresJSON(v.renewals), Round: newFiguresJSON(v.rounds), HandOver: newFiguresJSON(v.handOvers),
-		Default: newBoundsJSON(tenure.Options{TTL: tenure.DefaultTTL}, v.rounds),
+		Default: newBoundsJSON(tenure.Options{TTL: times.TTL}, v.rounds),
 	}
 	for _, r := range v.results {
 		out.Rules = append(out.Rules, ruleJSON{r.Name, r.Rule, r.Outcome, r.Why})
@@ -110,7 +111,7 @@ func (v *verification) json() VerificationJSON {
 
 // boundsOf returns the timing guarantees that the options give. The options must be valid.
 func boundsOf(o tenure.Options) tenure.Bounds {
-	b, _ := o.Bounds()
+	b, _ := times.Of(o).Bounds()
 	return b
 }
 
@@ -192,7 +193,7 @@ func (v *verification) putAdvice(s *strings.Builder) {
 	for _, row := range []struct {
 		name string
 		ttl  time.Duration
-	}{{"shortest", v.advice.TTL}, {"default", tenure.DefaultTTL}} {
+	}{{"shortest", v.advice.TTL}, {"default", times.TTL}} {
 		b := boundsOf(tenure.Options{TTL: row.ttl})
 		fmt.Fprintf(w, "%s\t%v\t%s\t%s\t%s\t%s\t%s\t%s\t%.3f\t%s\n", row.name, row.ttl, brief(b.Round), brief(b.Trust), brief(b.Patience), //nolint:errcheck // a strings.Builder never fails
 			brief(b.Crash), brief(b.Clean), brief(b.Grace), b.Drift, brief(measure.Away(b, v.rounds.Max())))

@@ -22,6 +22,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/store"
 )
@@ -61,7 +62,7 @@ func NewVictim(c *cli.Flags) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.prefix, "prefix", "", "prefix of all keys")
 	flags.StringVar(&f.election, "election", "", "election to lead")
-	flags.DurationVar(&f.ttl, "ttl", tenure.DefaultTTL, "TTL of the session")
+	flags.DurationVar(&f.ttl, "ttl", times.TTL, "TTL of the session")
 	return cmd
 }
 
@@ -79,12 +80,12 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
-	bounds, err := tenure.Options{TTL: f.ttl}.Bounds()
+	bounds, err := times.Of(tenure.Options{TTL: f.ttl}).Bounds()
 	if err != nil {
 		return err
 	}
 	say := func(line string) { _, _ = fmt.Fprintln(os.Stdout, line) } // fails only if bench has exited
-	m, err := tenure.Join(ctx, store.Sub(st, f.prefix), tenure.Options{
+	m, err := tenure.Join(ctx, store.Sub(st, f.prefix), times.Of(tenure.Options{
 		Logger: slog.New(slog.DiscardHandler),
 		ID:     "victim-" + strconv.Itoa(os.Getpid()), TTL: f.ttl,
 		Trace: &tenure.Trace{Round: func(r tenure.RoundInfo) {
@@ -93,7 +94,7 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 				say(victimRenewed + strconv.FormatInt(sent.UnixNano(), 10))
 			}
 		}},
-	})
+	}))
 	if err != nil {
 		return err
 	}

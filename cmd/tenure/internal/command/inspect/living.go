@@ -25,7 +25,7 @@ import (
 
 const (
 	// listTimeout is how long a listing command waits to confirm that overdue members are dead. It exceeds the default TTLs.
-	listTimeout = joblease.TTL + 5*time.Second
+	listTimeout = joblease.ProgramTTL + 5*time.Second
 	// requestTimeout is the timeout for a single store request.
 	requestTimeout = 10 * time.Second
 	// quietWait is how long a command waits for overdue members before it tells the user about the delay.

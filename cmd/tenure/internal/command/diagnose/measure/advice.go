@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 // SafetyFactor is the required ratio of the delay that members tolerate (Bounds.Patience) to the slowest measured heartbeat. The margin
@@ -89,7 +90,7 @@ func shortestTTL(needs []Need, heartbeat time.Duration) time.Duration {
 }
 
 func meets(needs []Need, ttl, heartbeat time.Duration) bool {
-	b, err := tenure.Options{ID: "advice", TTL: ttl, Heartbeat: heartbeat}.Bounds()
+	b, err := times.Of(tenure.Options{ID: "advice", TTL: ttl, Heartbeat: heartbeat}).Bounds()
 	return err == nil && !slices.ContainsFunc(needs, func(n Need) bool { return !n.met(ttl, b) })
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 )
 
@@ -38,7 +39,7 @@ type FailOver struct {
 // FailOvers measures how long it takes to replace a leader that crashes. start must return a process that uses the same store and leads the
 // named election.
 func FailOvers(ctx context.Context, plan Plan, start func(ctx context.Context, election string) (Victim, error)) (f FailOver, err error) {
-	b, err := tenure.Options{TTL: plan.TTL}.Bounds()
+	b, err := times.Of(tenure.Options{TTL: plan.TTL}).Bounds()
 	if err != nil {
 		return f, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 )
 
@@ -29,7 +30,7 @@ type Plan struct {
 
 // idle returns how long a measurement waits for the next election before it gives up.
 func (p Plan) idle() (time.Duration, error) {
-	b, err := tenure.Options{TTL: p.TTL}.Bounds()
+	b, err := times.Of(tenure.Options{TTL: p.TTL}).Bounds()
 	return b.Crash + 10*time.Second, err
 }
 

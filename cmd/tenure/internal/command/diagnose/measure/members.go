@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -27,7 +28,7 @@ func join(ctx context.Context, plan Plan) (members, error) {
 		if err != nil {
 			return all, err
 		}
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: fmt.Sprintf("member-%d", i+1), TTL: plan.TTL, Logger: slog.New(slog.DiscardHandler)})
+		m, err := tenure.Join(ctx, st, times.Of(tenure.Options{ID: fmt.Sprintf("member-%d", i+1), TTL: plan.TTL, Logger: slog.New(slog.DiscardHandler)}))
 		if err != nil {
 			return all, errors.Join(err, st.Close())
 		}

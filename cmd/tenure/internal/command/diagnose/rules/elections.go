@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/scratch"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 	"github.com/tenure-go/tenure/store/storetest"
@@ -122,7 +123,7 @@ func Elections(ctx context.Context, space *scratch.Space, opts ElectionOptions, 
 
 // begin joins the three members to the store.
 func (e *elections) begin(ctx context.Context, space *scratch.Space) (err error) {
-	e.bounds, err = (tenure.Options{TTL: e.opts.TTL}).Bounds()
+	e.bounds, err = times.Of(tenure.Options{TTL: e.opts.TTL}).Bounds()
 	if err != nil {
 		return err
 	}
@@ -138,7 +139,7 @@ func (e *elections) begin(ctx context.Context, space *scratch.Space) (err error)
 	}})
 	for id, n := range map[string]**tenuretest.Node{"a": &e.a, "b": &e.b, "c": &e.c} {
 		ctx, cancel := context.WithTimeout(ctx, e.within())
-		*n, err = e.arena.Join(ctx, tenure.Options{ID: id, TTL: e.opts.TTL, Trace: e.slowdowns.trace()})
+		*n, err = e.arena.Join(ctx, times.Of(tenure.Options{ID: id, TTL: e.opts.TTL, Trace: e.slowdowns.trace()}))
 		cancel()
 		if err = cmp.Or(e.unopened, err); err != nil {
 			return err
