@@ -148,7 +148,7 @@ func (w Work) logEnd(c *guard.Command, exit guard.Exit, stopFailed, completed bo
 	case exit.Daemon != 0 && c.Escaped != nil: // Attend has already warned
 	case exit.Daemon != 0 && w.Stop.Line == "":
 		logDaemon("warning", "the command has left the daemon %d, which is still running; "+daemonAdvice, exit.Daemon)
-	case exit.Signal != 0 && w.Stop.Client(c.Args...) != "":
+	case exit.Signal != 0 && w.Completed != nil && w.Stop.Client(c.Args...) != "": // only a job may start a container without a stop command
 		w.Warn("warning", "a signal ended only the client %s; its work may still be running, because there is no --stop-cmd", w.Stop.Client(c.Args...))
 	}
 }

@@ -22,7 +22,7 @@ func TestExitCodeAfterTheDaemonsEnd(t *testing.T) {
 		{"--daemons --check-cmd down", guard.Exit{}, 124, "command failed: the daemons ended before --check-cmd passed"},
 		{"--daemons --check-cmd down", guard.Exit{Code: 3}, 3, "command failed"},
 		{"--daemons --check-cmd up", guard.Exit{}, 0, "resigned"},
-		{"--daemons --check-cmd typo", guard.Exit{}, 0, "resigned"},
+		{"--daemons --check-cmd typo", guard.Exit{}, 124, "command failed"},
 		{"--daemons --restart on-failure", guard.Exit{DaemonCode: 2}, 0, "resigned"},
 		{"--check-cmd down", guard.Exit{}, 0, "resigned"},
 	} {

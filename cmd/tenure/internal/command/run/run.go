@@ -213,7 +213,7 @@ func newCommand(f runFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := f.check(cmd, election); err != nil {
+			if err := cmp.Or(f.check(cmd, election), f.checkStoppable(argv)); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
 			if err := f.RequireStore(); err != nil {
