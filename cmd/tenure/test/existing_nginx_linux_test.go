@@ -66,10 +66,10 @@ func TestTheGuidesNginxNeverRunsTwice(t *testing.T) {
 	}
 }
 
-// TestNginxRunsTwiceWithoutDaemons is the control: it shows that the test above can see an overlap.
-func TestNginxRunsTwiceWithoutDaemons(t *testing.T) {
+// TestNginxRunsTwiceWithStopCmdNone is the control: it shows that the test above can see an overlap.
+func TestNginxRunsTwiceWithStopCmdNone(t *testing.T) {
 	t.Parallel()
-	c := newNginxCluster(t, strings.Replace(nginxRecipe(t, `error\.log'`), " --daemons", "", 1))
+	c := newNginxCluster(t, strings.Replace(nginxRecipe(t, `error\.log'`), " -- ", " --stop-cmd none -- ", 1))
 	if !c.overlapsAfter(func(c *nginxCluster) { c.leader.signal(syscall.SIGKILL) }) {
 		t.Error("the daemon did not outlive its term")
 	}

@@ -38,21 +38,13 @@ func TestAQuietJobWarnsOfItsDaemonOnlyIfTheRunMayBeRepeated(t *testing.T) {
 		p.wait()
 		p.printed(&p.stderr, warning)
 	})
-	t.Run("it is the command of a leader", func(t *testing.T) {
-		t.Parallel()
-		w := newWorld(t)
-		defer w.remove("run")
-		w.write("go", "")
-		p := w.do("run", "n", "-q", "--", "sh", "-c", daemonClient).expect(0)
-		p.printed(&p.stderr, warning)
-	})
 }
 
 // underHidepid starts a command line of tenure that may not see the processes of other users. Its command, a shell, is one of them.
 func (w *world) underHidepid(script string, line ...string) *proc {
 	w.t.Helper()
 	p := w.shell(`mount --make-rprivate / && mount -t proc -o hidepid=2,gid=65533 proc /proc &&
-		exec setpriv --bounding-set -sys_ptrace --inh-caps -sys_ptrace "$TENURE" "$@"`)
+		exec setpriv --bounding-set -sys_ptrace --inh-caps -sys_ptrace "$TENURE" "$@" 9>held`)
 	p.cmd.Args = append(p.cmd.Args, args("sh", line, "--", "setpriv", "--reuid", "65534", "sh", "-c", script)...)
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS}
 	return p.begin()
@@ -62,16 +54,12 @@ func TestAProcessThatProcHidesGetsAWarning(t *testing.T) {
 	t.Parallel()
 	requireNamespaces(t)
 	const warning, works = "as with hidepid", "echo works; exec sleep 1000"
-	t.Run("while a leader works", func(t *testing.T) {
-		t.Parallel()
-		p := newWorld(t).underHidepid(works, "run", "n", "-q", "--heartbeat", "100ms")
-		p.stderr.await(p, warning)
-	})
 	for name, c := range map[string]struct {
 		line  []string
 		warns bool
 	}{
 		"when a job is stopped":   {[]string{"once", "n", "--schedule", "@yearly"}, true},
+		"not for a leader":        {[]string{"run", "n"}, false},
 		"not with a stop command": {[]string{"run", "n", "--stop-cmd", "none"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

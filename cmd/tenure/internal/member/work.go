@@ -14,8 +14,8 @@ import (
 	"github.com/tenure-go/tenure/internal/secrets/redact"
 )
 
-// The next leader must not start while the old leader's work is still running. A guard can kill the command's process group, but not a
-// daemon that has escaped from it, a process of another user, or a container. This file attaches the user's stop command for such work, and
+// The next leader must not start while the old leader's work is still running. A guard can kill the command's descendants, but not a
+// job's daemon, a process of another user, or a container. This file attaches the user's stop command for such work, and
 // warns when some of it may survive its term.
 
 // repeatWarning is how often the warning about work that has not stopped is repeated.
@@ -42,8 +42,8 @@ type Work struct {
 	// Mailed is true if cron may mail any log output of this run. The warning about a process of another user is then deferred until the
 	// run ends, and dropped if it succeeded.
 	Mailed bool
-	// QuietTask is true if the command runs with -q and without --restart always, typically from a crontab. Such a script may start a
-	// daemon like ssh-agent and stop it again, so tenure looks for daemons only when the script exits.
+	// QuietTask is true if the command runs with -q and without --restart always, typically from a crontab. Its caller expects it to end,
+	// so the wait for a daemon is logged as a warning.
 	QuietTask bool
 }
 
@@ -71,14 +71,12 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 	isJob := w.Completed != nil
 	if w.Stop.Line == "" {
 		c.Hidden, c.Foreign, c.Unadopted = make(chan int, 1), make(chan int, 1), make(chan int, 1)
-		if !isJob { // for a job, the warning depends on the run's result, so logEnd handles it
-			c.Escaped = make(chan int, 1)
-		}
 	}
-	hidden, foreign, unadopted, escaped := c.Hidden, c.Foreign, c.Unadopted, c.Escaped
+	if c.Daemons {
+		c.Awaited = make(chan int, 1)
+	}
+	hidden, foreign, unadopted, awaited := c.Hidden, c.Foreign, c.Unadopted, c.Awaited
 	done, stopFailed := make(chan struct{}), false
-	var daemonOnce sync.Once
-	warnOfDaemon := func(w Work, pid int) { daemonOnce.Do(func() { p.warnOfDaemon(w, c, pid) }) }
 	var watching sync.WaitGroup
 	warnAtOnce := func(pids <-chan int, warn func(Work, int)) {
 		select {
@@ -91,8 +89,8 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 		watching.Go(func() { warnAtOnce(hidden, p.warnOfHidden) })
 		watching.Go(func() { warnAtOnce(unadopted, p.warnOfUnadopted) })
 	}
-	if !isJob && !w.QuietTask {
-		watching.Go(func() { warnAtOnce(escaped, warnOfDaemon) })
+	if c.Daemons {
+		watching.Go(func() { warnAtOnce(awaited, Work.logDaemon) })
 	}
 	if !w.Mailed {
 		watching.Go(func() { warnAtOnce(foreign, p.warnOfForeign) })
@@ -107,12 +105,6 @@ func (p *Process) Attend(c *guard.Command, w Work) (ended func(guard.Exit)) {
 		}
 		if len(unadopted) > 0 && !completed {
 			p.warnOfUnadopted(w, <-unadopted)
-		}
-		if len(escaped) > 0 && !w.QuietTask {
-			warnOfDaemon(w, <-escaped)
-		}
-		if escaped != nil && exit.Daemon != 0 {
-			warnOfDaemon(w, exit.Daemon)
 		}
 		wouldMailSuccess := completed && w.Mailed
 		if len(foreign) > 0 && !wouldMailSuccess {
@@ -145,28 +137,22 @@ func (w Work) logEnd(c *guard.Command, exit guard.Exit, stopFailed, completed bo
 		log("stop-cmd", "skipped the stop command, because another member on this host is the leader")
 	case stopFailed && c.Stop == nil:
 		log("unstopped", "all processes of the command have ended")
-	case exit.Daemon != 0 && c.Escaped != nil: // Attend has already warned
 	case exit.Daemon != 0 && w.Stop.Line == "":
-		logDaemon("warning", "the command has left the daemon %d, which is still running; "+daemonAdvice, exit.Daemon)
+		logDaemon("warning", "the command has left the daemon %d, which is still running; "+
+			"keep it in the foreground, or add a --stop-cmd, or --stop-cmd none", exit.Daemon)
 	case exit.Signal != 0 && w.Completed != nil && w.Stop.Client(c.Args...) != "": // only a job may start a container without a stop command
 		w.Warn("warning", "a signal ended only the client %s; its work may still be running, because there is no --stop-cmd", w.Stop.Client(c.Args...))
 	}
 }
 
-// daemonAdvice is the advice to give when --daemons would not help.
-const daemonAdvice = "keep it in the foreground, or add a --stop-cmd, or --stop-cmd none"
-
-// warnOfDaemon warns about a daemon that will outlive its term. Daemons are only detected on Linux.
-func (p *Process) warnOfDaemon(w Work, c *guard.Command, pid int) {
-	const problem = "has left the daemon %d, which may still be running when the next leader starts; "
-	switch {
-	case c.NoTerminal: // shards share a guard, which can't tell which shard started the daemon
-		p.Log.Warn("warning", "the command of a shard "+problem+daemonAdvice, pid)
-	case c.Daemons || w.Units != "":
-		w.Warn("warning", "the command "+problem+daemonAdvice, pid)
-	default:
-		w.Warn("warning", "the command "+problem+"add --daemons to end it with the term, or --stop-cmd none if it may stay", pid)
+// logDaemon explains why a term continues although its command has exited.
+func (w Work) logDaemon(pid int) {
+	log := w.Info
+	if w.QuietTask {
+		log = w.Warn
 	}
+	log("daemon", "the command has left the daemon %d; the term lasts until the daemon exits, and the daemon is stopped if the term ends first; "+
+		"to leave it running instead, use --stop-cmd none", pid)
 }
 
 // warnOfUnadopted warns that tenure cannot adopt orphaned processes. It stays silent if warnOfHidden has already warned, and vice versa,

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"slices"
 	"sync"
 	"syscall"
 )
@@ -15,10 +16,12 @@ func killFirst(p *Pool) {
 			return pr.lineage.among(shared())
 		}
 		index := indexChildren(p.proc.Pid)
+		known := append(pr.lineage.among(index), index[ownSession()]...)
 		if pr.command.Daemons {
-			return index.all()
+			known = append(known, pr.withoutHelpers(index.all())...)
 		}
-		return append(pr.lineage.among(index), index[ownSession()]...)
+		slices.Sort(known)
+		return slices.Compact(known)
 	}
 	var working []*Process
 	for _, pr := range p.running {
@@ -28,8 +31,9 @@ func killFirst(p *Pool) {
 		}
 	}
 	for _, pr := range working {
-		groups, _ := pr.lineage.freeze(func() []int { return roots(pr) }, nil)
+		groups, all := pr.lineage.freeze(func() []int { return roots(pr) }, nil)
 		pr.frozen = pr.frozen || len(groups) > 0
+		pr.recorded = p.single && p.ended != ByLoss && pr.frozen && firstHidden(all) == 0
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
@@ -60,7 +62,8 @@ func TestDaemonsEndWithTheCommand(t *testing.T) {
 			t.Run(how+" while main "+state, func(t *testing.T) {
 				s, g := newStage(t), startGuard(t)
 				main := runWith(t, s, g, Command{Daemons: true})
-				daemon := daemonize(s, main)
+				daemon, helper := daemonize(s, main), daemonize(s, main)
+				helper.ask("name ssh-agent")
 				if state == "has exited" {
 					exitMain(t, g, main)
 				}
@@ -68,8 +71,97 @@ func TestDaemonsEndWithTheCommand(t *testing.T) {
 				end(t, g, daemon)
 				awaitEnd(t, g)
 				gone(t, main, daemon)
+				if how != "loss" { // a survey may have recorded the helper before it took its name
+					helper.ask("ping")
+					helper.order("exit 0")
+				}
 			})
 		}
+	}
+}
+
+func TestOnlyWaitForAllWaitsForHelpersAndBackgroundJobs(t *testing.T) {
+	for _, all := range []bool{false, true} {
+		s, g := newStage(t), startGuard(t)
+		awaited := make(chan int, 1)
+		main := runWith(t, s, g, Command{Daemons: true, WaitForAll: all, Awaited: awaited})
+		job, helper := main.spawn(s), daemonize(s, main)
+		helper.ask("name gpg-agent")
+		if all {
+			exitMain(t, g, main)
+			job.order("exit 0")
+			helper.order("exit 3")
+			if exit := awaitEnd(t, g); exit.Leftovers || !exit.HadDaemons {
+				t.Errorf("with WaitForAll, got %+v", exit)
+			}
+			continue
+		}
+		daemon := daemonize(s, main)
+		exitMain(t, g, main)
+		if pid := <-awaited; pid != daemon.pid {
+			t.Errorf("the command waits for process %d, want %d", pid, daemon.pid)
+		}
+		job.ask("ping")
+		daemon.order("exit 3")
+		if exit := awaitEnd(t, g); exit != (Exit{Leftovers: true, DaemonCode: 3, HadDaemons: true}) {
+			t.Errorf("got %+v", exit)
+		}
+		gone(t, job)
+		helper.ask("ping")
+		helper.order("exit 0")
+	}
+}
+
+func TestADaemonThatCrashesBeforeTheMainProcessExitsIsReported(t *testing.T) {
+	s, g := newStage(t), startGuard(t)
+	main := runWith(t, s, g, Command{Daemons: true})
+	daemon := daemonize(s, main)
+	daemon.order("exit 1")
+	testenv.Eventually(t, "the guard has reaped the daemon", func() bool { return procState(daemon.pid) == "" })
+	main.order("exit 0")
+	if exit := awaitEnd(t, g); !exit.HadDaemons {
+		t.Errorf("got %+v", exit)
+	}
+}
+
+func TestADaemonInAPoolEndsWithItsOwnCommand(t *testing.T) {
+	for _, how := range []string{"stop", "kill", "loss", "close", "no mark"} {
+		t.Run(how, func(t *testing.T) {
+			s, p := newStage(t), startPool(t)
+			run := func() (*Process, *puppet) {
+				pr, err := p.Run(t.Context(), Command{Args: []string{os.Args[0], cmdArg}, NoTerminal: true, Daemons: true}, Streams{}, in(time.Hour))
+				testenv.Check(t, err)
+				return pr, s.accept()
+			}
+			pr, main := run()
+			other, otherMain := run()
+			if how == "no mark" {
+				unlimited := unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+				testenv.Check(t, unix.Prlimit(main.pid, unix.RLIMIT_RSS, &unlimited, nil))
+			}
+			if how == "loss" {
+				stop(t, p.proc.Pid) // so that no survey sees the daemons
+			}
+			daemon, otherDaemon := daemonize(s, main), daemonize(s, otherMain)
+			switch how {
+			case "kill":
+				pr.Kill()
+			case "loss":
+				kill(t, p.proc.Pid, syscall.SIGKILL)
+			case "close":
+				p.Close()
+			default:
+				pr.Stop(time.Hour)
+			}
+			pr.Wait()
+			gone(t, main, daemon)
+			if !p.Lost() {
+				otherDaemon.ask("ping")
+				other.Kill()
+			}
+			other.Wait()
+			gone(t, otherMain, otherDaemon)
+		})
 	}
 }
 
@@ -125,7 +217,7 @@ func TestAStopSignalReachesADaemonButNotItsWorker(t *testing.T) {
 	for _, state := range []string{"runs", "has exited"} {
 		t.Run("main "+state, func(t *testing.T) {
 			s, g := newStage(t), startGuard(t)
-			main := runWith(t, s, g, Command{Daemons: true, StopSignal: syscall.SIGTERM})
+			main := runWith(t, s, g, Command{Daemons: true, WaitForAll: state == "runs", StopSignal: syscall.SIGTERM})
 			daemon := daemonize(s, main)
 			worker := daemon.spawn(s)
 			daemon.ask("catch %d", syscall.SIGTERM)

@@ -25,6 +25,7 @@
 //	         supervisor_{lines,alarm,parent,poll}     events: requests, deadlines, the parent's death
 //	         supervisor_{run,start}                   starting CMD
 //	         supervisor_{group,lineage,continued}     tracking CMD's groups and descendants
+//	         supervisor_daemons, daemons              finding a command's daemons
 //	         supervisor_stopper                       running stop commands
 //	         supervisor_{release,deadterms}           ending a dead parent's session and terms
 //	parent   guard, pool*, process, session           the types that callers use
@@ -57,9 +58,9 @@
 //
 // On Linux, the guarantees extend to all descendants of CMD, including those in other groups (as under GNU timeout) and other sessions (as
 // under su). Before it sends a signal that may kill their parents, the guard walks the tree and records their sessions and groups. They get
-// SIGTERM once the main process has ended. Before SIGKILL, the guard suspends the tree so that no process can leave it. Two kinds of
-// process survive: one that is already a daemon, and one in another session whose parent is hidden in /proc; see [Command.Hidden]. A daemon
-// is reported on [Command].Escaped when a walk first sees it.
+// SIGTERM once the main process has ended. Before SIGKILL, the guard suspends the tree so that no process can leave it. Without
+// [Command].Daemons, two kinds of process survive: one that is already a daemon, and one in another session whose parent is hidden in /proc;
+// see [Command.Hidden].
 //
 // A walk can be slow, so CMD's own group is suspended before the walk that precedes a kill. If a deadline passes during any other walk, the
 // guard suspends the group in the middle of that walk.
@@ -69,10 +70,16 @@
 //
 // # Daemons
 //
-// With [Command].Daemons, every child of the guard belongs to the command, so daemons end like the other descendants. If the main process
-// exits with 0 before it was asked to end, the command continues until its last process has ended, and signals go to the groups of the
-// guard's children. [Exit].DaemonCode then says how the last of them ended. If the main process ends in any other way, the daemons are
-// treated as background jobs.
+// The guard inherits every daemon. With [Command].Daemons, they end like the other descendants, except for helpers such as ssh-agent. In a
+// [Pool], a mark that all descendants inherit shows whose daemon it is. A daemon that has lost its mark belongs to every command that may
+// have started it, so it ends with the first of them.
+//
+//	the main process                      then
+//	------------------------------------  ------------------------------------------------------------------
+//	exits with 0, unasked; a daemon runs  the command continues, and signals go to the groups of the guard's
+//	                                      children; the parent takes the terminal back
+//	the same, and the last daemon ends    the other processes are background jobs; see [Exit].DaemonCode
+//	ends in any other way                 the daemons are background jobs
 //
 // If the guard dies, the parent inherits the daemons. It then kills all its children, except those that it started itself, those that it
 // had before the command, and those that it inherited from other guards, such as a hook's daemon.
@@ -169,6 +176,7 @@
 //
 // # Limits
 //
+//   - A daemon that /proc hides may be ssh-agent, so only [Command].WaitForAll waits for it. It ends with the command in any case.
 //   - Descendants in other groups and sessions are missed without /proc/PID/task/TID/children.
 //   - Orphans in other groups are missed if Linux refuses PR_SET_CHILD_SUBREAPER; see [Command.Unadopted].
 //   - If another process kills CMD or the guard, there is no time for a walk. The latest survey is used instead, so sessions created since

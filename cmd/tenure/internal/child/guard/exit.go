@@ -56,7 +56,7 @@ type Exit struct {
 	// DaemonCode is the ShellCode of the last daemon, if Command.Daemons kept the command running after its main process, and nobody asked
 	// it to end. Otherwise it is 0.
 	DaemonCode int `json:",omitempty"`
-	// HadDaemons is set if, with Command.Daemons, a process has ended after the main one.
+	// HadDaemons is set if, with Command.Daemons, the guard has seen a daemon of the command.
 	HadDaemons bool `json:",omitempty"`
 }
 
@@ -82,10 +82,11 @@ type Command struct {
 	OwnGroupOnly bool
 	// Background lets the rest of the group keep running after the main process has ended; see Process.Main.
 	Background bool
-	// Daemons makes every descendant part of the command, even one that has left both its parent and its session. If the main process exits
-	// with 0, the command continues until the last descendant has ended. Daemons requires Linux and a Guard, cannot be combined with Stop,
-	// and keeps the command from getting the terminal.
+	// Daemons makes daemons part of the command, except helpers such as ssh-agent. If the main process exits with 0, the command continues
+	// until its last daemon has ended. Daemons has an effect only on Linux, and cannot be combined with Stop. In a Pool it needs NoTerminal.
 	Daemons bool
+	// WaitForAll, with Daemons, treats helpers and background jobs as daemons too.
+	WaitForAll bool
 	// Limit, if positive, kills the command when it has run for this long. The guard measures that time from the start of the program. If
 	// the main process has ended by then, its result counts, and only its background jobs are killed.
 	Limit time.Duration
@@ -96,13 +97,14 @@ type Command struct {
 	Stop *StopCommand
 	// Progress, if not nil, holds the latest update while the command is being stopped. It needs a buffer of one.
 	Progress chan Progress
-	// Hidden, if not nil, receives the ID of a process whose children the guard cannot see in /proc. The channel needs a buffer of one.
+	// Hidden, if not nil, receives the ID of a process whose children the guard cannot see in /proc, so that they may survive. The
+	// channel needs a buffer of one.
 	Hidden chan int
 	// Foreign, if not nil, receives the ID of a process that the guard has no permission to kill. The channel needs a buffer of one.
 	Foreign chan int
-	// Escaped, if not nil, receives the ID of the first daemon that the guard sees and will not kill. A Pool reports only one daemon in
-	// total, which may come from another command. The channel needs a buffer of one.
-	Escaped chan int
+	// Awaited, if not nil, receives the ID of a daemon that keeps the command running after its main process has ended, unless WaitForAll
+	// is set. The channel needs a buffer of one.
+	Awaited chan int
 	// Unadopted, if not nil, receives the ID of the main process if tenure cannot adopt orphans, because Linux refuses to make it a
 	// subreaper. The channel needs a buffer of one.
 	Unadopted chan int

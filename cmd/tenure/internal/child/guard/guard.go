@@ -23,7 +23,7 @@ type Guard struct {
 
 	mu      sync.Mutex // lock before pool.mu
 	process *Process   // nil until Run
-	tty     *terminal  // nil if the command never had the terminal
+	tty     *terminal  // nil unless the terminal is lent to the command
 }
 
 // Start starts a guard process, and returns when it is ready for a command. args is the full command line, program name included, that
@@ -50,6 +50,14 @@ func (g *Guard) finish() {
 	defer close(g.done)
 	select {
 	case <-g.begun:
+		select {
+		case <-g.process.daemonized: // a daemon has no terminal, so Ctrl-C must reach this process
+			g.mu.Lock()
+			g.tty.takeBack(g.process.Pid())
+			g.tty = nil
+			g.mu.Unlock()
+		case <-g.process.done:
+		}
 		<-g.process.done
 	case <-g.pool.done:
 	}
@@ -97,7 +105,7 @@ func (g *Guard) begin(cmd Command, d Deadline) (*Process, error) {
 		return nil, errors.New("this guard has already run a command, and cannot run another")
 	}
 	var tty *terminal
-	if g.ownInput && !cmd.Daemons { // with Daemons, Ctrl-C would reach nobody once the main process has exited
+	if g.ownInput {
 		tty = lendable()
 	}
 	run := pack(cmd, tty != nil)
@@ -190,7 +198,7 @@ func (g *Guard) Foreground() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	tty := lendable()
-	if !g.ownInput || tty == nil || g.process == nil || !g.process.runs() || g.process.command.Daemons {
+	if !g.ownInput || tty == nil || g.process == nil || !g.process.mayHaveTerminal() {
 		return false
 	}
 	if g.tty == nil {
@@ -212,7 +220,7 @@ func (g *Guard) lend(tty *terminal) {
 			select {
 			case <-continued:
 				g.mu.Lock()
-				if g.process.runs() {
+				if g.process.mayHaveTerminal() {
 					g.tty.lend(g.process.Pid())
 				}
 				g.mu.Unlock()

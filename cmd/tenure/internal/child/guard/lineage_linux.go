@@ -82,7 +82,15 @@ func statOf(pid, field int) string {
 	return noProcess
 }
 
-func isZombie(pid int) bool { return statOf(pid, statState) == "Z" }
+// procFile returns the content of /proc/PID/name, or "" if the process is gone or hidden.
+func procFile(pid int, name string) string {
+	walkStep()
+	content, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + name)
+	return string(content)
+}
+
+// nameOf returns the name of a process, or "" if it is gone or hidden.
+func nameOf(pid int) string { return strings.TrimSuffix(procFile(pid, "comm"), "\n") }
 
 func lookUp(pid int) (d descendant, exists bool) {
 	walkStep()

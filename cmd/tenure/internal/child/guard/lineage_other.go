@@ -14,7 +14,10 @@ func (lineage) among(childIndex) []int     { return nil }
 func (lineage) claim([]descendant) bool    { return false }
 func (*killer) pass(lineage, func() []int) {}
 func (lineage) collect()                   {}
-func isZombie(int) bool                    { return false }
+func isHelper(int) bool                    { return false }
+func isDaemon(int, int) bool               { return false }
+func markChildren(uint64) (undo func())    { return func() {} }
+func markOf(int) uint64                    { return 0 }
 func trackBystanders()                     {}
 func noteBystanders(*Pool)                 {}
 func unexplainedChildren() []int           { return nil }

@@ -26,8 +26,10 @@ type Pool struct {
 	hello    chan report         // receives the guard's first report
 	stops    chan syscall.Signal // see Guard.Stops
 	turn     chan struct{}       // semaphore, held while a command starts
+	sweeping chan struct{}       // semaphore for sweep
 	done     chan struct{}       // closed when the guard process and all groups are gone
 	writer   sync.WaitGroup
+	tracking sync.Once
 
 	mu       sync.Mutex // also protects the fields of each Process; never held across a blocking call
 	running  map[uint64]*Process
@@ -63,7 +65,7 @@ func StartPool(ctx context.Context, args ...string) (*Pool, error) {
 func (p *Pool) start(ctx context.Context, s Streams, args []string) error {
 	p.hello, p.stops, p.turn = make(chan report, 1), make(chan syscall.Signal, 1), make(chan struct{}, 1)
 	p.done, p.running = make(chan struct{}), map[uint64]*Process{}
-	p.args, p.rescues = args, make(chan struct{}, maxRescues)
+	p.args, p.rescues, p.sweeping = args, make(chan struct{}, maxRescues), make(chan struct{}, 1)
 	err := p.spawn(s, args)
 	if err != nil {
 		return fmt.Errorf("start guard process: %w", err)
@@ -134,6 +136,9 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	}
 	if err != nil {
 		return nil, err
+	}
+	if cmd.Daemons {
+		p.tracking.Do(trackBystanders) // only once, or it would record the earlier commands
 	}
 	pr, err := p.begin(cmd, pack(cmd, false), rights, d)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -97,6 +98,9 @@ func (p *Pool) note(r report) bool {
 	case opRelayed:
 		pr.relayed = true
 	case opExited:
+		if pr.command.Daemons && !pr.exited && r.exit() == (Exit{}) {
+			close(pr.daemonized)
+		}
 		pr.exit, pr.exited = pr.asKilled(r.exit()), true
 	case opLeft:
 		pr.exit.Leftovers = true
@@ -110,7 +114,7 @@ func (p *Pool) note(r report) bool {
 		pr.surveyed = r.Lineage
 		offer(pr.command.Hidden, r.Hidden)
 		offer(pr.command.Foreign, r.Foreign)
-		offer(pr.command.Escaped, r.Daemon)
+		offer(pr.command.Awaited, r.Daemon)
 	case opStopping:
 		pr.stopping, pr.killing, pr.exit.Killed = true, true, r.Killed
 		pr.tell(Progress{})
@@ -173,8 +177,14 @@ func (p *Pool) takeOver(pr *Process) {
 	abandoned := len(pr.command.Args) == 0 && p.ended == ByKill
 	mustStop := pr.command.Stop != nil && pr.sent && !abandoned
 	if !pr.stopping {
-		p.killInherited(pr, mustStop)
+		if p.ended == ByLoss {
+			maps.Copy(pr.lineage, pr.surveyed)
+		}
+		p.killInherited(pr, pr.lineage, pr.lineage.inherited, mustStop)
 		p.collectInherited(pr)
+	}
+	if pr.command.Daemons && !pr.recorded {
+		p.sweep(pr)
 	}
 	stop := NoStop
 	if mustStop {
@@ -191,21 +201,14 @@ func (p *Pool) takeOver(pr *Process) {
 
 // killInherited kills the descendants that the dead guard left behind. If one of them runs as another user and cannot be killed,
 // killInherited keeps trying until that process is gone.
-func (p *Pool) killInherited(pr *Process, mustStop bool) {
-	if p.ended == ByLoss {
-		maps.Copy(pr.lineage, pr.surveyed)
-	}
+func (p *Pool) killInherited(pr *Process, l lineage, roots func() []int, mustStop bool) {
 	k := killer{onRelay: func(pid int) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		pr.relayed = pr.relayed || pid == pr.pgid
 	}}
-	roots := pr.lineage.inherited
-	if pr.command.Daemons && (p.ended == ByLoss || !pr.frozen) { // killFirst has not recorded the guard's children
-		roots = func() []int { return append(pr.lineage.inherited(), unexplainedChildren()...) }
-	}
 	for ; ; time.Sleep(k.pause()) {
-		k.pass(pr.lineage, roots)
+		k.pass(l, roots)
 		if k.survivor == 0 {
 			return
 		}
@@ -217,6 +220,27 @@ func (p *Pool) killInherited(pr *Process, mustStop bool) {
 			p.stopWithNewGuard(pr) // the stop command may be the only way to end the survivor
 		}
 	}
+}
+
+// sweep kills the daemons of a dead guard that are in no lineage. It repeats until none is left, because the children of a process that
+// /proc hides appear only when that process has died. All commands of a pool have ended, so it does not matter whose daemons they are.
+func (p *Pool) sweep(pr *Process) {
+	p.sweeping <- struct{}{} // or every command of a large pool would walk the daemons of all others
+	defer func() { <-p.sweeping }()
+	daemons := func() []int { return pr.withoutHelpers(unexplainedChildren()) }
+	for len(groupsOf(daemons(), 0)) > 0 {
+		l := lineage{}
+		p.killInherited(pr, l, func() []int { return append(l.inherited(), daemons()...) }, false)
+		l.collect()
+	}
+}
+
+// withoutHelpers removes the processes from pids that the command may leave behind.
+func (pr *Process) withoutHelpers(pids []int) []int {
+	if pr.command.WaitForAll {
+		return pids
+	}
+	return slices.DeleteFunc(pids, isHelper)
 }
 
 // collectInherited waits until a command's groups are gone, and records how the command ended.

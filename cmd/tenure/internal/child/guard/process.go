@@ -26,6 +26,8 @@ type Process struct {
 	done     chan struct{}
 	mainDone chan struct{}
 	mainExit Exit // valid once mainDone is closed
+	// daemonized is closed when the main process of a command with Command.Daemons has exited with 0.
+	daemonized chan struct{}
 
 	// The remaining fields are protected by pool.mu.
 	sent      bool // the run request was written completely
@@ -43,6 +45,7 @@ type Process struct {
 	emptied   bool    // the command's own group is gone, so pgid may be reused
 	stopping  bool    // all groups are gone, and the stop command has begun
 	frozen    bool    // killFirst has suspended some of its processes
+	recorded  bool    // killFirst has added all its processes to lineage, including daemons
 	lingers   bool    // see Guard.Lingers
 	lineage   lineage // copy of the guard's lineage, without this process's session
 	surveyed  lineage
@@ -54,6 +57,7 @@ type Process struct {
 // newProcess returns a process that is about to start. p.mu must be held.
 func newProcess(p *Pool, id uint64, d Deadline) *Process {
 	pr := &Process{pool: p, id: id, deadline: d, started: make(chan struct{}), done: make(chan struct{}), mainDone: make(chan struct{})}
+	pr.daemonized = make(chan struct{})
 	pr.expiry = pr.after(d.remaining(), func() {
 		if left := pr.deadline.remaining(); left > 0 && pr.killed == NotKilled {
 			pr.expiry.Reset(left)
@@ -92,11 +96,16 @@ func (pr *Process) awaitStart() {
 	}
 }
 
-// runs reports whether the command has started, and its group is not gone.
-func (pr *Process) runs() bool {
+// mayHaveTerminal reports whether the command has started, its group is not gone, and it has not left its work to daemons.
+func (pr *Process) mayHaveTerminal() bool {
 	pr.pool.mu.Lock()
 	defer pr.pool.mu.Unlock()
-	return pr.pgid != 0 && !pr.over
+	select {
+	case <-pr.daemonized:
+		return false
+	default:
+		return pr.pgid != 0 && !pr.over
+	}
 }
 
 // Extend moves the deadline of this command. It returns ErrDeadline if the deadline has already

@@ -16,7 +16,7 @@ import (
 
 // protocolVersion is the version of the protocol between parent and guard, which exchange one JSON object per line. Both are normally the
 // same executable, but on systems without /proc/self/exe the file can be replaced while the parent runs. So the guard reports its version.
-const protocolVersion = 4
+const protocolVersion = 5
 
 // Descriptors that the guard process gets from its parent.
 const (
@@ -75,7 +75,7 @@ type runCommand struct {
 	NoTerminal bool         `json:"no_terminal,omitempty"`
 	Background bool         `json:"background,omitempty"`
 	Daemons    bool         `json:"daemons,omitempty"`
-	Escapes    bool         `json:"escapes,omitempty"` // see Command.Escaped
+	WaitForAll bool         `json:"wait_for_all,omitempty"`
 	OwnGroup   bool         `json:"own_group,omitempty"`
 	Stop       *stopCommand `json:"stop,omitempty"` // if set, Args may be empty; see Pool.RunStop
 
@@ -117,7 +117,7 @@ func pack(cmd Command, foreground bool) *runCommand {
 		Args: convert[[]byte](cmd.Args), Env: convert[[]byte](cmd.Env),
 		Dir: []byte(cmd.Dir), Foreground: foreground, Credential: cmd.Credential, NoTerminal: cmd.NoTerminal, Background: cmd.Background,
 		OwnGroup: cmd.OwnGroupOnly, Stop: packStop(cmd.Stop), Limit: cmd.Limit, StopSignal: cmd.StopSignal,
-		Daemons: cmd.Daemons, Escapes: cmd.Escaped != nil,
+		Daemons: cmd.Daemons, WaitForAll: cmd.WaitForAll,
 	}
 }
 
@@ -125,7 +125,7 @@ func (r *runCommand) unpack() Command {
 	return Command{
 		Args: convert[string](r.Args), Env: convert[string](r.Env), Stop: r.Stop.unpack(), Limit: r.Limit, StopSignal: r.StopSignal,
 		Dir: string(r.Dir), Credential: r.Credential, NoTerminal: r.NoTerminal, Background: r.Background, OwnGroupOnly: r.OwnGroup,
-		Daemons: r.Daemons,
+		Daemons: r.Daemons, WaitForAll: r.WaitForAll,
 	}
 }
 
@@ -175,7 +175,7 @@ type report struct {
 	Hidden   int        `json:"hidden,omitempty"`  // for opSurveyed; see Command.Hidden
 	Foreign  int        `json:"foreign,omitempty"` // for opSurveyed; see Command.Foreign
 	Progress Progress   `json:"progress,omitzero"` // for opProgress
-	Daemon   int        `json:"daemon,omitempty"`  // for opGone and opSurveyed; see Command.Escaped
+	Daemon   int        `json:"daemon,omitempty"`  // for opGone, see Exit.Daemon; for opSurveyed, Command.Awaited
 	Stop     StopResult `json:"stop,omitempty"`    // for opGone
 }
 

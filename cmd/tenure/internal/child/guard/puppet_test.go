@@ -119,6 +119,8 @@ func playCommand(s *strand) {
 			}()
 		case "stamp":
 			go stamp(arg)
+		case "name":
+			_ = os.WriteFile("/proc/self/comm", []byte(arg), 0)
 		case "leave":
 			_, _ = syscall.Setsid()
 		case "noecho":

@@ -38,7 +38,9 @@ type supervisor struct {
 	index    childIndex          // cached list of the guard's children; nil if it may be stale
 	logged   map[string]bool     // keys of the messages that logOnce has written
 	unsent   []byte              // encoded reports that flush has yet to write
-	escaped  bool                // findEscaped has reported a daemon
+	strays   map[int]stray       // by process ID; updated with index
+	byOwner  map[uint64][]int    // the keys of strays, by stray.owner
+	reaped   bool                // a child has changed state since reap last checked the groups
 	nextHold int64               // boot time of holdOverdue's next check
 }
 
@@ -231,19 +233,18 @@ func (s *supervisor) command(line []byte) error {
 		}
 	case opSignal:
 		if sig := syscall.Signal(c.Signal); sig == syscall.SIGINT || sig == syscall.SIGTERM || sig == syscall.SIGQUIT {
+			g.stopped = true
 			s.claim(g)
 		} else {
 			s.survey(g)
 		}
-		if g.daemonized { // refresh the groups, because nothing wakes the guard when a daemon calls setsid
-			g.setOthers(groupsOf(s.roots(g), g.pgid))
-		}
+		s.refreshGroups(g)
 		g.signal(syscall.Signal(c.Signal))
 	case opStop:
+		g.stopped = true
 		s.claim(g)
-		if g.daemons && g.stopSignal != 0 {
-			g.masters = s.roots(g)
-		}
+		s.refreshGroups(g)
+		s.findMasters(g)
 		g.stop(c.Grace, ByGrace)
 	case opKill:
 		s.kill(g, c.Why)
@@ -313,18 +314,21 @@ func (s *supervisor) killTree(g *group) {
 // reap reaps all children that have ended, including those that left their group, and handles
 // each change of a main process.
 func (s *supervisor) reap() {
+	s.noteDaemons()
 	s.reapIn(-1)
 	for _, g := range s.groups {
 		g.outside = g.ended && !g.emptied && !s.reapIn(-g.pgid)
 	}
 	s.index = nil // reread after reaping, to include the orphans of every process that is gone
 	for _, g := range s.groups {
-		if !g.ended {
+		if !g.ended || g.waitsForDaemons() && !s.reaped { // a pool may have thousands of such commands
 			continue
 		}
 		g.setOthers(groupsOf(s.roots(g), g.pgid))
+		s.awaitDaemons(g)
 		s.checkGroup(g)
 	}
+	s.reaped = false
 }
 
 // reapIn handles state changes of the children that the parameter which selects; it is passed to wait4 as the pid argument. reapIn reports
@@ -336,9 +340,11 @@ func (s *supervisor) reapIn(which int) (left bool) {
 		if pid <= 0 || err != nil {
 			return !errors.Is(err, syscall.ECHILD)
 		}
+		s.reaped = true
+		delete(s.strays, pid) // its ID may be reused
 		for _, g := range s.groups {
-			if g.daemonized && (status.Exited() || status.Signaled()) {
-				g.lastDaemon, g.hadDaemons = exited(status).exit(), true
+			if g.daemonized && g.inherits && (status.Exited() || status.Signaled()) {
+				g.lastDaemon, g.hadDaemons = exited(status).exit(), g.hadDaemons || g.waitForAll
 			}
 			if g.pgid == pid && !g.ended {
 				s.mainChanged(g, status)

@@ -22,14 +22,16 @@ type group struct {
 	id          uint64
 	term        term
 	pgid        int  // ID of the main process and of its group
+	session     int  // a descendant in any other session is a daemon once it has lost its parent
 	inherits    bool // see runCommand.Inherit
 	lingers     bool // see Command.Background
 	daemons     bool // see Command.Daemons
-	escapes     bool // see Command.Escaped
+	waitForAll  bool // see Command.WaitForAll
 	ended       bool
-	daemonized  bool   // the main process exited with 0, and its daemons carry on the work
-	hadDaemons  bool   // at least one of those daemons has ended
-	lastDaemon  Exit   // how the latest of those daemons ended
+	daemonized  bool   // the main process exited with 0, and its daemons may carry on the work
+	hadDaemons  bool   // see Exit.HadDaemons
+	lastDaemon  Exit   // how the latest process ended while daemonized was set
+	stopped     bool   // the parent has asked the command to end
 	held        bool   // suspended by supervisor.holdOverdue
 	left        bool   // opLeft has been reported
 	last        report // how CMD's main process ended
@@ -76,8 +78,11 @@ func (g *group) due() Deadline {
 // commands get no delay, because it would count against their time limits.
 func (g *group) delayLeftovers() {
 	isWork := g.lineage != nil && g.limit == 0 && g.id&attemptBit == 0
-	if isWork && !g.lingers && !g.daemonized && !g.claimed && g.last.Signal == 0 {
-		g.leftoverEnd = addClamped(bootNow(), leftoverDelay)
+	if !isWork || g.lingers || g.daemonized && g.waitForAll || g.claimed || g.last.Signal != 0 {
+		return
+	}
+	g.leftoverEnd = addClamped(bootNow(), leftoverDelay)
+	if !g.daemonized {
 		g.stopSignal = 0 // the stop signal was meant only for the main process
 	}
 }
@@ -140,7 +145,7 @@ func (g *group) killReason() Reason {
 
 // daemonCode returns the value for Exit.DaemonCode.
 func (g *group) daemonCode() int {
-	if g.claimed || g.killing {
+	if !g.hadDaemons || g.stopped || g.killing {
 		return 0
 	}
 	return g.lastDaemon.ShellCode()

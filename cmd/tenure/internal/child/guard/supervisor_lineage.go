@@ -4,6 +4,7 @@ package guard
 
 import (
 	"maps"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -22,35 +23,14 @@ func (s *supervisor) roots(g *group) []int {
 	}
 	if s.index == nil {
 		s.index = indexChildren(syscall.Getpid())
-		s.findEscaped(g)
+		s.findStrays(g)
 	}
-	if g.daemons { // the guard runs no other command, so all its children belong to g
+	if g.waitForAll && g.inherits { // the guard runs no other command, so all its children belong to g
 		return s.index.all()
 	}
-	return g.lineage.among(s.index)
-}
-
-// findEscaped looks for a child of the guard that belongs to no command, and reports it as a daemon of g, at most once per guard. The
-// report cannot wait for the command's end, because after kill -9 of the parent, nobody would be left to warn the user.
-func (s *supervisor) findEscaped(g *group) {
-	if !g.escapes || g.daemons || s.escaped {
-		return
-	}
-	belongs := map[int]bool{}
-	for _, other := range s.groups {
-		for n := range other.lineage {
-			for _, pid := range s.index[n] {
-				belongs[pid] = true
-			}
-		}
-	}
-	for _, pid := range s.index.all() {
-		if !belongs[pid] && !isZombie(pid) {
-			s.escaped = true
-			s.report(report{Op: opSurveyed, ID: g.id, Lineage: g.surveyed, Daemon: pid})
-			return
-		}
-	}
+	roots := append(g.lineage.among(s.index), s.straysOf(g)...)
+	slices.Sort(roots)
+	return slices.Compact(roots)
 }
 
 // walk returns the processes of g. Along the way it reports two problems, each at most once per command: a process that the guard has no
@@ -67,7 +47,11 @@ func (s *supervisor) walk(g *group) []descendant {
 		return all
 	}
 	// Add the main process, because the slice all is missing it if /proc never lists children.
-	if pid := firstHidden(append([]descendant{{pid: g.pgid}}, all...)); pid != 0 {
+	parents := append([]descendant{{pid: g.pgid}}, all...)
+	if g.daemons { // the guard inherits what hidden processes leave, so it only needs to see its own children
+		parents = []descendant{{pid: syscall.Getpid()}}
+	}
+	if pid := firstHidden(parents); pid != 0 {
 		g.hidden = true
 		s.report(report{Op: opSurveyed, ID: g.id, Lineage: g.surveyed, Hidden: pid})
 	}
@@ -97,6 +81,7 @@ func (s *supervisor) survey(g *group) {
 	if began < g.nextSurvey {
 		return
 	}
+	s.refreshGroups(g)
 	seen := lineageOf(s.walk(g))
 	if !maps.Equal(seen, g.surveyed) {
 		g.surveyed = seen
@@ -122,9 +107,9 @@ func (s *supervisor) revisit() {
 }
 
 // daemonOf returns a child of the guard that is still there after g has ended, or 0. In a pool it always returns 0, because the child could
-// belong to any command.
+// belong to any command. With Command.Daemons it returns 0 too, because only helpers are left.
 func (s *supervisor) daemonOf(g *group) int {
-	if g.inherits {
+	if g.inherits && !g.daemons {
 		for _, children := range s.index {
 			return children[0]
 		}

@@ -46,7 +46,8 @@ func (s *supervisor) run(c command) error {
 // launch starts a command. If the command has a stop command, launch takes the host lock first.
 func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, err error) {
 	g := &group{id: c.ID, inherits: c.Run.Inherit, lingers: cmd.Background, deadline: *c.Until, term: termOf(cmd.Env), stopSignal: cmd.StopSignal}
-	g.daemons, g.escapes = cmd.Daemons && g.inherits && cmd.Stop == nil, c.Run.Escapes
+	g.daemons = cmd.Daemons && cmd.Stop == nil
+	g.waitForAll = g.daemons && cmd.WaitForAll
 	var st *stopper
 	if cmd.Stop != nil {
 		st = newStopper(c.ID, cmd)
@@ -54,6 +55,9 @@ func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, 
 		if err != nil {
 			return CodeNotStarted, err
 		}
+	}
+	if g.daemons && !g.inherits {
+		defer markChildren(c.ID)()
 	}
 	g.pgid, code, err = start(cmd, files, c.Run.Foreground)
 	if err != nil {
@@ -71,9 +75,10 @@ func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, 
 	if !cmd.OwnGroupOnly {
 		g.lineage, g.began = lineage{g.pgid: ""}, bootNow()
 		g.nextSurvey = addClamped(g.began, minSurveyGap)
-		g.nextVisit = g.nextSurvey
+		g.nextVisit, g.session = g.nextSurvey, g.pgid
 		if g.inherits { // no other command shares the guard's session
-			g.lineage[ownSession()] = ""
+			g.session = ownSession()
+			g.lineage[g.session] = ""
 		}
 	}
 	s.started(g)

@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/format/history"
 )
 
-// With --daemons, CMD exits with 0 as soon as it has started the service, so its exit code says nothing about how the service ended. The
+// A CMD such as nginx exits with 0 as soon as it has started the service, so its exit code says nothing about how the service ended. The
 // daemons may have crashed. Or an operator may have restarted them, and the new ones run outside the term. This file reports both.
 
 // After the daemons have ended, --check-cmd is repeated every restartPoll for restartWindow. One check would be too early, because
@@ -25,7 +25,7 @@ const restartPoll, restartWindow = time.Second, 15 * time.Second
 // that they were a service. Without it, CMD may be a successful script that kills its helpers, and ssh-agent then exits with 2.
 func (r *runner) serviceEnded(ctx context.Context, exit guard.Exit, t tenure.Term) bool {
 	asked := exit.Killed != guard.NotKilled || ctx.Err() != nil || t.Cause() != nil || r.Signals.Stopping()
-	return r.flags.daemons && r.flags.checkCmd != "" && exit.ShellCode() == 0 && !asked
+	return (exit.HadDaemons || r.flags.daemons) && r.flags.checkCmd != "" && exit.ShellCode() == 0 && !asked
 }
 
 // daemonsEnded is like ended, for a term in which serviceEnded is true. The last daemon's exit code replaces CMD's.

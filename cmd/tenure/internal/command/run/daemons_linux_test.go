@@ -25,6 +25,8 @@ func TestExitCodeAfterTheDaemonsEnd(t *testing.T) {
 		{"--daemons --check-cmd typo", guard.Exit{}, 124, "command failed"},
 		{"--daemons --restart on-failure", guard.Exit{DaemonCode: 2}, 0, "resigned"},
 		{"--check-cmd down", guard.Exit{}, 0, "resigned"},
+		{"--check-cmd up", guard.Exit{HadDaemons: true, DaemonCode: 139}, 139, "command failed"},
+		{"--check-cmd down", guard.Exit{HadDaemons: true}, 124, "command failed: the daemons ended before --check-cmd passed"},
 	} {
 		t.Run(fmt.Sprint(c.flags, " ", c.code), func(t *testing.T) {
 			simulate(t, func(w *world) {

@@ -94,9 +94,7 @@ func TestDaemonsAreRefusedWhereTheyCannotWork(t *testing.T) {
 		return
 	}
 	refuses(t, map[string]string{
-		"--daemons --shards 2":      "--daemons does not work with shards",
-		"--daemons --shard-names x": "--daemons does not work with shards",
-		"--daemons --stop-cmd x":    "use --pre-stop",
+		"--daemons --stop-cmd x": "use --pre-stop",
 	})
 }
 

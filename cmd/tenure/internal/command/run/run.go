@@ -29,8 +29,8 @@ CMD gets a fencing token in TENURE_TOKEN. The modes are one leader (the default)
 
 In a hand-over, CMD and its subprocesses get TERM, and are killed after the --grace.
 With --stop-signal TERM, only CMD gets it, so it can wait for its subprocesses.
-If CMD goes into the background, as nginx does by default, add --daemons.
-Add --check-cmd too, so that a daemon's crash counts as a failure.
+If CMD starts a daemon, as nginx does, the term lasts while the daemon runs, and ends it too.
+Add --check-cmd, so that its crash counts as a failure. If it is meant to stay, add --stop-cmd none.
 
 Each member runs CMD in turn. For a job that must run only once, use "tenure once".`
 
@@ -80,7 +80,7 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.DurationVar(&f.maxHold, "max-hold", 0, "stop CMD and hand over after leading for this time")
 	flags.DurationVar(&f.maxStopped, "max-stopped", 0, "stop CMD and hand over after it was suspended for this time")
 	flags.StringVar(&f.preStop, "pre-stop", "", "shell command to run before CMD is stopped")
-	flags.BoolVar(&f.daemons, "daemons", false, "lead while CMD's daemons run, and stop them when the term ends")
+	flags.BoolVar(&f.daemons, "daemons", false, "treat CMD's background jobs and helpers, such as ssh-agent, as daemons too")
 	flags.Var(&f.stopSignal, "stop-signal", "signal that stops this member, and CMD instead of TERM: an image's STOPSIGNAL")
 	f.stop.Add(flags)
 	flags.StringVar(&f.healthCmd, "health-cmd", "", "shell command or URL that succeeds while this member is fit to lead")
@@ -93,13 +93,14 @@ func (f *runFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.podLabel, "pod-label", "", "give the leader's pod this label, `KEY=VALUE`, for a Service")
 	flags.StringVar(&f.lockFile, "lock-file", "", "`file` in a volume, that lets a restarted container end its old lease early")
 	cli.GroupFlags(flags, "Flags for one leader",
-		"unit", "daemons", "restart", "priority", "failback", "release", "pod-label", "check-cmd", "check-start",
+		"unit", "restart", "priority", "failback", "release", "pod-label", "check-cmd", "check-start",
 		"wait-timeout", "max-hold", "max-stopped", "pre-stop")
 	cli.GroupFlags(flags, "Flags for slots (also those for one leader, except --unit, --priority, --failback, --release and --pod-label)", "slots")
 	cli.GroupFlags(flags, "Flags for shards", "shards", "shard-names", "weight", "max-shards", "max-moves", "settle")
 	cli.GroupFlags(flags, "Flags for all modes",
 		"id", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
-		"endpoint", "grace", "stop-signal", "stop-cmd", "stop-timeout", "health-cmd", "health-grace", "lock-file", "listen", "listen-anywhere", "quiet")
+		"endpoint", "grace", "stop-signal", "stop-cmd", "stop-timeout", "daemons",
+		"health-cmd", "health-grace", "lock-file", "listen", "listen-anywhere", "quiet")
 }
 
 // check validates the flags, so that errors are reported before anything is created in the store.
@@ -147,8 +148,7 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 	return cmp.Or(cli.CheckName("election name", election), f.Check(cmd), f.stop.CheckAlone(cmd.Flags(), f.Lease()))
 }
 
-// checkDaemons rejects --daemons if the guard could not tell which daemons belong to CMD, or if something else is responsible for stopping
-// them.
+// checkDaemons rejects --daemons if the guard cannot find daemons, or if something else is responsible for stopping them.
 func (f *runFlags) checkDaemons() error {
 	switch {
 	case !f.daemons:
@@ -157,9 +157,6 @@ func (f *runFlags) checkDaemons() error {
 		return errors.New("--daemons works only on Linux: keep CMD in the foreground")
 	case len(f.units) > 0:
 		return errors.New("--daemons does not work with --unit: systemd already stops a unit's daemons, so leave --daemons out")
-	case f.group.sharded():
-		return errors.New("--daemons does not work with shards, because tenure cannot tell which shard a daemon belongs to: " +
-			"keep CMD in the foreground, or use --slots")
 	case f.stop.Given():
 		return errors.New("--daemons does not work with --stop-cmd, which would stop the daemon as soon as CMD has started it: " +
 			"leave --stop-cmd out, and use --pre-stop for an orderly stop")

@@ -94,7 +94,11 @@ func (r *runner) runTerm(ctx context.Context, t tenure.Term) error {
 
 // command returns CMD for a term.
 func (r *runner) command(t tenure.Term) guard.Command {
-	return guard.Command{Args: r.argv, Env: r.termEnvironment(t), StopSignal: r.flags.stopSignal.number, Daemons: r.flags.daemons}
+	return guard.Command{
+		Args: r.argv, Env: r.termEnvironment(t), StopSignal: r.flags.stopSignal.number,
+		// A stop command is responsible for the daemons, and "--stop-cmd none" says that they may stay.
+		Daemons: r.flags.daemons || r.flags.stop.Line == "" && r.units == nil, WaitForAll: r.flags.daemons,
+	}
 }
 
 // execute runs CMD, and then its stop command.
