@@ -26,7 +26,7 @@ type Bounds struct {
 	// Round is the heartbeat interval. Each heartbeat renews the session, and then reads the member's seats (leader records) to prove that
 	// it still holds them:
 	//
-	//	Options.Heartbeat, by default 2 s; with another TTL, TTL / 5, but at least 2 s, and at most TTL / 3 or the PeerTimeout
+	//	Options.Heartbeat, by default TTL / 5, but at least 2 s, and at most TTL / 3 or the PeerTimeout
 	//
 	// A term survives one unanswered heartbeat if the next one is answered within Trust - 2 x Round, which is at least TTL/12.
 	//
@@ -129,7 +129,7 @@ func (o Options) Bounds() (Bounds, error) {
 
 // round returns the heartbeat interval for a session that was granted the given TTL. The defaults must already be applied to o.
 func (o Options) round(ttl time.Duration) time.Duration {
-	usual := min(max(usualHeartbeat, ttl/5), cmp.Or(o.PeerTimeout, ttl))
+	usual := min(max(2*time.Second, ttl/5), cmp.Or(o.PeerTimeout, ttl))
 	return min(cmp.Or(o.Heartbeat, usual), ttl/3)
 }
 

@@ -45,8 +45,6 @@ const (
 const (
 	minHeartbeat   = 10 * time.Millisecond
 	minPeerTimeout = 100 * time.Millisecond
-	// usualHeartbeat is the default heartbeat with DefaultTTL, and the shortest default with any TTL of 6 s or more.
-	usualHeartbeat = 2 * time.Second
 	// shortTTL bounds waits that should not grow with a long TTL.
 	shortTTL = 10 * time.Second
 )
@@ -63,9 +61,8 @@ type Options struct {
 	// times that follow from it.
 	TTL time.Duration
 	// Heartbeat is the time between two renewals of the session. With a long TTL and a short heartbeat, a leader survives a store outage
-	// that lasts most of the TTL; see Bounds.Outage. It must be between 10 ms and TTL/3. The default is 2 s with the default TTL and Margin.
-	// Otherwise it is TTL/5 or 2 s, whichever is longer, but no more than TTL/3. With PeerListen, the default is also no more than the
-	// PeerTimeout.
+	// that lasts most of the TTL; see Bounds.Outage. It must be between 10 ms and TTL/3. The default is TTL/5 or 2 s, whichever is longer,
+	// but no more than TTL/3. With PeerListen, the default is also no more than the PeerTimeout.
 	Heartbeat time.Duration
 	// PeerListen, if not empty, is the UDP address on which the member exchanges heartbeats with other members: HOST:PORT, or an IP address
 	// for any free port. Another member, its deputy, then ends this member's session if those heartbeats stop, so a leader whose host fails
@@ -247,9 +244,6 @@ func (o Options) withDefaults(caps store.Capabilities) (Options, error) {
 	o.Drift = cmp.Or(o.Drift, DefaultDrift)
 	if o.PeerListen != "" {
 		o.PeerTimeout = cmp.Or(o.PeerTimeout, peer.DefaultTimeout)
-	}
-	if o.TTL == DefaultTTL && o.Margin == 0 {
-		o.Heartbeat = cmp.Or(o.Heartbeat, max(min(usualHeartbeat, cmp.Or(o.PeerTimeout, o.TTL)), minHeartbeat))
 	}
 	o.Margin = cmp.Or(o.Margin, o.defaultMargin())
 	o.HealthGrace = cmp.Or(o.HealthGrace, o.TTL)

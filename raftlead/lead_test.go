@@ -502,8 +502,8 @@ func TestAnElectorWithAnotherIDThanItsRaftIsRefused(t *testing.T) {
 
 func TestLeadLogsTheStackOfAPanic(t *testing.T) {
 	var out strings.Builder
-	l := &Leadership{e: &Elector{opts: Options{Logger: slog.New(slog.NewTextHandler(&out, nil))}}}
-	call(l, func(context.Context, tenure.Term) error { panic("oh") }, make(chan error, 1))
+	l := &Leadership{ctx: t.Context(), e: &Elector{opts: Options{Logger: slog.New(slog.NewTextHandler(&out, nil))}}}
+	_ = l.run(func(context.Context, tenure.Term) error { panic("oh") })
 	if n := strings.Count(out.String(), t.Name()+".func1"); n != 1 {
 		t.Errorf("the log has the stack %d times:\n%s", n, &out)
 	}

@@ -186,7 +186,7 @@ func TestTheHandlerFollowsTheReplicaBelowAPrefix(t *testing.T) {
 			has := func(path string, status int, text string) { t.Helper(); expect(t, mux, "/x/tenure"+path, status, text) }
 			has("/healthz", 200, "true")
 			has("/readyz", 503, "has not joined")
-			has("/v1/member", 200, `"ttl":"10s"`)
+			has("/v1/member", 200, `"ttl":"15s"`)
 			if b.Member() != nil {
 				t.Error("a member before Run")
 			}

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,7 +24,8 @@ import (
 // P1 to P3 in the comments of the tests are the invariants in internal/election/protocol/doc.go.
 
 const (
-	ttl   = tenure.DefaultTTL
+	// ttl is that of a node whose options have none.
+	ttl   = 10 * time.Second
 	round = ttl / 5
 	// trust is how long a renewal counts, with the default margin and drift.
 	trust = ttl - time.Second - ttl/100
@@ -99,6 +101,7 @@ func (w *world) prepare() *node {
 }
 
 func (n *node) join(opts tenure.Options) (err error) {
+	opts.TTL = cmp.Or(opts.TTL, ttl)
 	if opts.Trace == nil {
 		opts.Trace = n.told.trace()
 	}
