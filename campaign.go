@@ -33,6 +33,8 @@ import (
 // if the store is unavailable. After that the member keeps trying in the background. If this member campaigns for the same election again,
 // the new campaign first waits for that cleanup, or for the cleanup after a lost or resigned term.
 //
+// The member cannot see when the work of such a term stops, so the process exits for late work only with CampaignOptions.ExitIfLate.
+//
 // Campaign does not wait for a first successful health check; see [Options.Health]. But if CampaignOptions.Health ended the previous
 // campaign, the new one waits until its check succeeds.
 //

@@ -23,7 +23,7 @@ func TestTheLinesOfTroublesStay(t *testing.T) {
 				return a
 			}
 			log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{ReplaceAttr: inUTC}))
-			events, flush, err := tenure.EventsOfIdleMember(st, tenure.Options{ID: "a", Logger: log, RefusalLimit: 30 * time.Second})
+			events, flush, err := tenure.EventsOfIdleMember(st, tenure.Options{ID: "a", TTL: 10 * time.Second, Logger: log, RefusalLimit: 30 * time.Second})
 			testenv.Check(t, err)
 			return events, flush
 		}

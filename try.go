@@ -78,7 +78,8 @@ func (m *Member) TryLead(ctx context.Context, election string, work func(context
 
 // TryCampaign returns a term if this member can lead the election now, and otherwise [ErrTaken]. It suits a Lock/Unlock style of API: call
 // [Leadership.Resign] to unlock. As with [Member.Campaign], ctx limits only the wait, and the work must stop when the term's context ends.
-// It waits and fails in the same cases as [Member.TryLead].
+// It waits and fails in the same cases as [Member.TryLead]. The member cannot see when the work stops, so the process exits for late work
+// only with CampaignOptions.ExitIfLate.
 func (m *Member) TryCampaign(ctx context.Context, election string, opts CampaignOptions) (*Leadership, error) {
 	l, err := m.try(ctx, &candidacy{election: election, opts: opts})
 	if err == nil {

@@ -73,8 +73,7 @@
 // the leadership over to another node.
 //
 // If the leader's routine hangs, the node does not hand the leadership over, even after a transfer or a failed
-// health check. No other node leads until the routine returns, an operator deposes the node, or its lease ends.
-// Set ExitIfLate in Options.Campaign to end the process after the DrainTimeout instead.
+// health check. No other node leads until the routine returns or the process exits; see [tenure.Options.NeverExit].
 //
 // # Limits
 //

@@ -33,7 +33,7 @@
 //     another host repeats it, unless [Options.Retry] refuses.
 //   - The program shuts down and cancels the run, or an operator uses Drain, Depose or Transfer on the member that runs the job. Such a run
 //     is lost, too. To end a run without a repeat, use "tenure jobs NAME --stop".
-//   - The store is unavailable for so long that the run's term ends. With the default TTL of 30 s, a term survives an outage of 22 s. If
+//   - The store is unavailable for so long that the run's term ends. With the default TTL of 33 s, a term survives an outage of 22 s. If
 //     the run finishes before its term ends, its host records the result when the store is back. The other hosts wait a short time for that
 //     result, and repeat the run only if it does not arrive.
 //   - The store loses the record, for example in a restore from a backup, and one of the hosts has not seen that record.

@@ -1,6 +1,7 @@
 package raftlead
 
 import (
+	"os"
 	"context"
 	"errors"
 	"fmt"
@@ -111,7 +112,9 @@ func (c *cluster) start(members *raft.Configuration) *server {
 	if s.raft, err = raft.NewRaft(&conf, s.fsm, s.disk, s.disk, snaps, s.witness.Transport()); err != nil {
 		c.t.Fatal(err)
 	}
-	if s.elector, err = New(s.raft, s.id, s.witness, c.opts); err != nil {
+	opts := c.opts
+	opts.NeverExit = os.Getenv(exitVariable) == ""
+	if s.elector, err = New(s.raft, s.id, s.witness, opts); err != nil {
 		c.t.Fatal(err)
 	}
 	c.servers = append(c.servers, s)

@@ -21,7 +21,7 @@
 //     barrier's log index, which is higher than the token of every earlier term in the cluster.
 //  4. A term ends when raft steps down. Even if raft hangs, the term ends Options.Lease after the leader sent the last heartbeats that a
 //     quorum acknowledged. Once Held is false, it stays false. Subject to the limits below, no other server can be elected before then.
-//  5. Calls that Lead makes to its function never overlap.
+//  5. Calls that Lead makes to its function never overlap. A function that does not return ends the process; see [Options.NeverExit].
 //  6. A leader that gives up its term hands over with raft's leadership transfer, after the function has returned. Failed transfers are
 //     retried with every voter until another server leads or Options.TransferTimeout passes. Until then, this server remains the raft
 //     leader. If no transfer succeeds, Lead begins another term on this server (after TransferTo), or the caller gets [ErrNotTransferred].

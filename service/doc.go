@@ -7,8 +7,8 @@
 // nil, whether the replica was leading or standing by. [Service.Handler] serves the same routes as "tenure run --listen": the leader,
 // health, readiness, and a page for browsers.
 //
-// By default, an error from work ends Run, and work that ignores its context keeps the next leader waiting. Most services therefore set
-// [tenure.LeadOptions.Retry] and [tenure.LeadOptions.ExitIfLate] in [Options.Lead].
+// By default, an error from work ends Run, so most services set [tenure.LeadOptions.Retry] in [Options.Lead]. Work that ignores its context
+// ends the process; see [tenure.Options.NeverExit].
 //
 // For scheduled jobs, run a [github.com/tenure-go/tenure/once.Scheduler] alongside the service. It is a member of its own, so don't give it
 // the service's ID: one of the two would fail with [tenure.ErrDuplicateMember]. docs/guide/programs.md has a complete program.

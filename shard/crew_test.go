@@ -113,7 +113,7 @@ func (c *crew) add(id string, roles ...role) *hand {
 func (c *crew) member(id string, roles ...role) *hand {
 	c.Helper()
 	opts := append(roles, role{})[0].Options
-	opts.ID, opts.TTL = id, cmp.Or(opts.TTL, crewTTL)
+	opts.ID, opts.TTL, opts.NeverExit = id, cmp.Or(opts.TTL, crewTTL), true
 	st := c.open()
 	h := &hand{st: faultstore.New(st), held: map[string]*shard.Term{}}
 	c.Cleanup(func() { _ = st.Close() })

@@ -115,6 +115,8 @@ func (o Options) withDefaults() (Options, error) {
 //   - m is closed, and work does not return within Options.DrainTimeout. The shard is then free when the lease of m
 //     ends.
 //
+// In both cases, the process exits before the next holder starts; see [tenure.Options.NeverExit].
+//
 // If work returns, fails or panics while its term lasts, Run calls it again with the same term. To give the shard back instead, call
 // [Term.Resign] and return. If work returned nil, the next call comes within about a second. After an error or a panic, Run waits for a
 // back-off that doubles with each failure, from 100 ms up to a minute. The back-off belongs to the shard, so the next holder continues it.

@@ -74,7 +74,7 @@ func (w *simWorld) start(id string) *simHost {
 // run returns early if Join fails, or if an earlier process with the ID has come back.
 func (h *simHost) run(ctx context.Context) {
 	m, err := tenure.Join(ctx, h.st, tenure.Options{
-		ID: h.id, Endpoint: h.id + ":80", TTL: simTTL, HealthGrace: simTTL / 4, FlapLimit: h.w.flapLimit,
+		ID: h.id, Endpoint: h.id + ":80", TTL: simTTL, HealthGrace: simTTL / 4, FlapLimit: h.w.flapLimit, NeverExit: true,
 		Health: func(context.Context) error {
 			if simUntil(&h.sick) > 0 {
 				return errSimFailed

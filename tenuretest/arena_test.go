@@ -214,7 +214,7 @@ func TestACrashedMemberIsReplacedByItsRestart(t *testing.T) {
 		n.Crash()
 		crashed := time.Now()
 		again := join(t, a, "a")
-		if after := time.Since(crashed); after < 9*time.Second || after > 11*time.Second {
+		if after := time.Since(crashed); (after - tenure.DefaultTTL).Abs() > time.Second {
 			t.Errorf("the restart has joined after %v", after)
 		}
 		second := campaign(t, again)

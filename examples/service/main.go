@@ -55,8 +55,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 	member := tenure.Options{ID: address, Endpoint: address, Logger: slog.Default()}
-	// A request that hangs would keep the next leader waiting. ExitIfLate ends this process instead.
-	svc := service.New(st, "ledger", service.Options{Member: member, Lead: tenure.LeadOptions{ExitIfLate: true}, Metrics: metrics})
+	svc := service.New(st, "ledger", service.Options{Member: member, Metrics: metrics})
 
 	mux := http.NewServeMux()
 	mux.Handle("/", router.Handler(app))

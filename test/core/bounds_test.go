@@ -18,7 +18,7 @@ import (
 func bounded(t *testing.T, f func(*testing.T, *trial)) {
 	t.Helper()
 	for name, opts := range map[string]tenure.Options{
-		"defaults":      {TTL: tenure.DefaultTTL, Drift: tenure.DefaultDrift, Margin: time.Second},
+		"defaults":      {TTL: tenure.DefaultTTL, Drift: tenure.DefaultDrift, Margin: 3500 * time.Millisecond},
 		"shortest":      {TTL: tenure.MinTTL, Drift: tenure.DefaultDrift, Margin: tenure.MinTTL / 10},
 		"longest":       {TTL: tenure.MaxTTL, Drift: tenure.DefaultDrift, Margin: time.Second},
 		"no thirds":     {TTL: 1234567891, Drift: 1e-9, Margin: 1},
@@ -419,12 +419,30 @@ func TestBoundsKnowTheDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	want, err := tenure.Options{
-		TTL: tenure.DefaultTTL, Drift: tenure.DefaultDrift, Margin: time.Second, ID: "a", Endpoint: "b",
+		TTL: tenure.DefaultTTL, Drift: tenure.DefaultDrift, Margin: 3500 * time.Millisecond, ID: "a", Endpoint: "b",
 	}.Bounds()
 	if err != nil || got != want {
 		t.Errorf("got %+v, want %+v, %v", got, want, err)
 	}
-	if got.Round != round || got.Trust != trust || got.Crash != ttl+ttl/100+round {
+	if got.Round != 3*time.Second || got.Outage != 5350*time.Millisecond || got.Stop != 3250*time.Millisecond || got.Crash != 18150*time.Millisecond {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestDefaultMarginFitsTheOtherOptions(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		opts tenure.Options
+		stop time.Duration
+	}{
+		{tenure.Options{TTL: time.Second}, 50 * time.Millisecond},
+		{tenure.Options{TTL: 10 * time.Second}, 750 * time.Millisecond},
+		{tenure.Options{TTL: time.Hour}, 3250 * time.Millisecond},
+		{tenure.Options{Drift: 0.1}, 2 * time.Second},
+		{tenure.Options{PeerListen: "127.0.0.1"}, 150 * time.Millisecond},
+	} {
+		if b, err := c.opts.Bounds(); err != nil || b.Stop != c.stop {
+			t.Errorf("%+v: Stop is %v, want %v; error: %v", c.opts, b.Stop, c.stop, err)
+		}
 	}
 }

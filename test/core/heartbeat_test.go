@@ -45,7 +45,7 @@ func TestALeaderWithAHeartbeatOutlastsAnOutage(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", phase), func(t *testing.T) {
 				bubble(t, func(t *testing.T, w *world) {
 					outage := w.beatingBounds().Outage
-					if outage < 110*time.Second {
+					if outage < 109*time.Second {
 						t.Fatalf("the bound is %v", outage)
 					}
 					a, b := w.beating("a"), w.beating("b")

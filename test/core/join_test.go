@@ -83,8 +83,11 @@ func TestJoinRefusesNoStore(t *testing.T) {
 
 func TestZeroOptionsAreTheDefaults(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
-		n, err := w.tryJoin(tenure.Options{})
+		n := w.prepare()
+		var err error
+		n.Member, err = tenure.Join(t.Context(), n.st, tenure.Options{Trace: n.told.trace()})
 		w.must(err)
+		defer n.Close()
 		if n.ID() == "" {
 			t.Error("no id")
 		}
@@ -94,7 +97,7 @@ func TestZeroOptionsAreTheDefaults(t *testing.T) {
 			t.Errorf("two members are called %s", n.ID())
 		}
 		synctest.Wait()
-		equal(t, "told", n.told.all(), []string{"session of 10s"})
+		equal(t, "told", n.told.all(), []string{"session of 15s"})
 	})
 }
 

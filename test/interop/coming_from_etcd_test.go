@@ -37,7 +37,7 @@ func fromConcurrency(ctx context.Context, client *clientv3.Client, prefix string
 		return err
 	}
 	defer st.Close()
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 60 * time.Second, Heartbeat: 3 * time.Second})
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 60 * time.Second, Heartbeat: 3 * time.Second, Margin: time.Second})
 	if err != nil {
 		return err
 	}

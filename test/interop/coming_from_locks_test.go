@@ -45,7 +45,7 @@ func fromAdvisoryLocks(ctx context.Context, db *sql.DB, work func(context.Contex
 		return err
 	}
 	defer st.Close()
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 30 * time.Second, Heartbeat: 3 * time.Second}) // once in a process
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 30 * time.Second, Heartbeat: 3 * time.Second, Margin: time.Second}) // once in a process
 	if err != nil {
 		return err
 	}

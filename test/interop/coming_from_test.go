@@ -37,7 +37,7 @@ func beforeFromClientGo(ctx context.Context, lock resourcelock.Interface, work f
 }
 
 func fromClientGo(ctx context.Context, st store.Store, work func(context.Context)) error {
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 15 * time.Second, Heartbeat: 2 * time.Second})
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 15 * time.Second, Heartbeat: 2 * time.Second, Margin: time.Second})
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func holdingAnOldLease(ctx context.Context, m *tenure.Member, conf *rest.Config,
 }
 
 func fromControllerRuntime(ctx context.Context, st store.Store, kube *rest.Config, addControllers func(manager.Manager) error) error {
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 15 * time.Second, Heartbeat: 2 * time.Second})
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 15 * time.Second, Heartbeat: 2 * time.Second, Margin: time.Second})
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func beforeFromConsul(ctx context.Context, client *api.Client, key string, work 
 }
 
 func fromConsul(ctx context.Context, st store.Store, work func(<-chan struct{}) error) error {
-	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 30 * time.Second, Heartbeat: 3 * time.Second})
+	m, err := tenure.Join(ctx, st, tenure.Options{TTL: 30 * time.Second, Heartbeat: 3 * time.Second, Margin: time.Second})
 	if err != nil {
 		return err
 	}

@@ -8,14 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
 const (
 	election = "x" // also the name of the group, the job and the cluster
-	ttl      = tenure.DefaultTTL
+	ttl      = 10 * time.Second
 	// period is the interval of jobs. Rows let whole periods pass, so that they strike every kind at work.
 	period = time.Minute
 	// offset is the time from the start of a period to a strike.

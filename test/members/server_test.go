@@ -56,3 +56,14 @@ func (c *cell) fill() {
 		return nil
 	})
 }
+
+// remote hides that a store is in memory, over which no member exits.
+type remote struct{ store.Store }
+
+func (r remote) Unwrap() store.Store { return r.Store }
+
+func (r remote) Capabilities() store.Capabilities {
+	caps := r.Store.Capabilities()
+	caps.Name = "remote"
+	return caps
+}

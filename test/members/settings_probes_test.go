@@ -52,6 +52,10 @@ var probes = []probe{
 	{field: "Options.Drift", set: func(h *host) { h.member.Drift = 0.1 }, scenes: inEachTerm(trustsAtMost(8500 * time.Millisecond))},
 	{field: "Options.Margin", set: func(h *host) { h.member.Margin = 2 * time.Second }, scenes: inEachTerm(trustsAtMost(8 * time.Second))},
 	{
+		field: "Options.NeverExit", base: func(h *host) { h.st = remote{h.st} }, set: func(h *host) { h.member.NeverExit = true },
+		scenes: inEachTerm(not(exitsInTime), exception{"Campaign TryCampaign", "always", "the process exits for late work only with CampaignOptions.ExitIfLate"}),
+	},
+	{
 		field: "Options.Logger", base: func(h *host) { h.member.Logger = slog.New(slog.DiscardHandler) }, set: func(h *host) { h.member.Logger = h.logger() },
 		scenes: bothPhases(logsAnOutage),
 	},
