@@ -113,6 +113,9 @@ func (p *program) replica(construct maker, name string) *replica {
 	if err != nil {
 		p.Fatal(err)
 	}
+	if e, ok := r.Manager.(*elected); ok {
+		e.seat.member.NeverExit = true // all replicas share this process
+	}
 	if err := errors.Join(
 		r.AddHealthzCheck("ping", healthz.Ping),
 		r.Add(always{func(ctx context.Context) error {

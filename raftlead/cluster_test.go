@@ -1,11 +1,11 @@
 package raftlead
 
 import (
-	"os"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"sync/atomic"
 	"testing"

@@ -16,10 +16,11 @@ type Work string
 
 // The kinds of work.
 const (
-	PlainWork   Work = "library"
+	PlainWork   Work = "`tenure run`"
 	UnitWork    Work = "tenure-unit@"
 	StoppedWork Work = "stop command"
-	JobWork     Work = "jobs"
+	JobWork     Work = "`tenure cron`"
+	LibraryWork Work = " a library"
 )
 
 // TTLRow is a row of the first table in docs/guide/ttl.md.

@@ -16,9 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/joblease"
 )
+
+// usualTTL is the TTL in most tables. It is the default of "tenure run".
+const usualTTL = 10 * time.Second
 
 // plan says how much to measure.
 type plan struct {
@@ -45,7 +47,7 @@ type plan struct {
 var (
 	full = plan{
 		timed: true, samples: 24, failOvers: 3, crowd: 50, jobsSettle: 2*joblease.TTL + 2*time.Second,
-		ttl: tenure.DefaultTTL, settle: 22 * time.Second, window: 20 * time.Second, idling: time.Minute,
+		ttl: usualTTL, settle: 22 * time.Second, window: 20 * time.Second, idling: time.Minute,
 		working:  working{replicas: 3, jobs: 20, rounds: 2},
 		past:     fullPast,
 		pausing:  pausing{clusters: 6, each: 6},

@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
@@ -70,7 +69,7 @@ func (b *bench) run(t *testing.T, s *storeenv.Store, members, handOvers, failOve
 
 // handOvers measures Tenure's hand-overs in an election with that many candidates.
 func (b *bench) handOvers(t *testing.T, s *storeenv.Store, candidates int) figures {
-	return b.run(t, s, candidates, b.samples, 0, tenure.DefaultTTL).HandOver
+	return b.run(t, s, candidates, b.samples, 0, usualTTL).HandOver
 }
 
 // worker is the work of a process that leads.

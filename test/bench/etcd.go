@@ -8,7 +8,6 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
@@ -19,7 +18,7 @@ func (b *bench) etcd(t *testing.T, s *storeenv.Store, tab *table) {
 	for _, n := range b.sizes(2, 100) {
 		ours := b.handOvers(t, s, n)
 		tab.row(titles[s.Kind], n, concurrencyTitle, ours, handOvers(t, b.samples, func() (field, error) {
-			return concurrencyPackage{endpointsOf(s), tenure.DefaultTTL}.enrol(t.Context(), n)
+			return concurrencyPackage{endpointsOf(s), usualTTL}.enrol(t.Context(), n)
 		}), floor)
 	}
 }

@@ -1,11 +1,14 @@
 package bench
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -46,11 +49,13 @@ func (b *bench) outages(t *testing.T) *table {
 	long, beat := 12*b.ttl, b.ttl*3/10
 	rivals := []rival{
 		b.members(storeenv.Etcd, b.ttl, usual.Round, 0),
+		program(storeenv.Etcd),
 		b.members(storeenv.Etcd, long, beat, beat),
 		b.members(storeenv.Etcd, long, time.Second, time.Second),
 		etcdsPackage(b.ttl),
 		etcdsPackage(long),
 		b.members(storeenv.Kube, b.ttl, usual.Round, 0),
+		program(storeenv.Kube),
 		b.members(storeenv.Kube, long, time.Second, time.Second),
 		clientGo(clientGoTimes{b.ttl, b.ttl * 2 / 3, b.ttl * 2 / 15}), // Tenure's TTL, in the proportions of the next row
 		clientGo(b.clientGoTimes()),
@@ -179,6 +184,43 @@ func (b *bench) members(kind storeenv.Kind, ttl, heartbeat, timeout time.Duratio
 		return e
 	}
 	return r
+}
+
+// program is a Go program with default options.
+func program(kind storeenv.Kind) rival {
+	defaults, _ := tenure.Options{}.Bounds() // the defaults are valid
+	return rival{kind, "Tenure in a program", "none", tenure.DefaultTTL, defaults.Round, 5, false, func(t *testing.T, s *storeenv.Store, n int) (e exposed) {
+		election, terms := newName(), make(chan tenure.Term, n)
+		for i := range n {
+			proxy := testenv.ProxyTo(t, addrOf(s))
+			e.proxies = append(e.proxies, proxy)
+			m, err := joinPatiently(t.Context(), open(t, s, proxy.Addr), tenure.Options{Logger: slog.New(slog.DiscardHandler)})
+			testenv.Check(t, err)
+			var leading sync.WaitGroup
+			t.Cleanup(func() { leading.Wait(); _ = m.Close() }) // reports the sessions that have expired
+			leading.Go(func() {
+				_ = m.Lead(t.Context(), election, func(ctx context.Context, term tenure.Term) error { // ends with the test
+					select {
+					case terms <- term:
+					default:
+					}
+					<-ctx.Done()
+					return nil
+				}, tenure.LeadOptions{})
+			})
+			if i == 0 {
+				e.lasted = receive(t, terms, "the first member leads").Held
+			}
+		}
+		e.fail = func() time.Duration {
+			failed := time.Now()
+			e.proxies[0].Cut()
+			defer e.proxies[0].Heal()
+			receive(t, terms, "the next member leads")
+			return time.Since(failed)
+		}
+		return e
+	}}
 }
 
 // awaitDeputies waits until n members have appointed a deputy.

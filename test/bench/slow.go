@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/internal/testenv/s3test"
@@ -192,7 +191,7 @@ func (b *bench) slowTrial(t *testing.T, c *tally, s *storeenv.Store, i int) {
 	receive(t, event("leader leads"), "the first candidate leads")
 	enrol("next", election, next)
 	receive(t, event("next waits"), "the second candidate waits")
-	const spread = tenure.DefaultTTL / 3 // the trials begin at different points of a heartbeat
+	const spread = usualTTL / 3 // the trials begin at different points of a heartbeat
 	drain(t.Context(), spread+spread*time.Duration(i)/time.Duration(b.leadersOn(h.slowDay)))
 	if b.timed && isLost() {
 		t.Error("the first term has ended without a fault; is the machine busy?")

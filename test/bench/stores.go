@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/consultest"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
@@ -74,7 +73,7 @@ func (b *bench) timeStore(t *testing.T, kind storeenv.Kind, r *storeRow) {
 		period = pollPeriod
 		t.Run("hand-overs", func(t *testing.T) { // its clients end here
 			stores := []store.Store{open(t, s, addrOf(s)), open(t, s, addrOf(s)), open(t, s, addrOf(s))}
-			enrol := func() (field, error) { return enrolOver(t.Context(), stores, len(stores), tenure.DefaultTTL) }
+			enrol := func() (field, error) { return enrolOver(t.Context(), stores, len(stores), usualTTL) }
 			r.handOver = polledHandOvers(t, b.samples, 1, period, enrol).figures()
 		})
 	} else {

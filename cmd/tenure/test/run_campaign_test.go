@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/round"
 )
@@ -27,9 +27,9 @@ func TestCampaign(t *testing.T) {
 	round.Also(t, "faults/leaders")
 	t.Parallel()
 	for _, fault := range []fault{
-		{name: "TERM of run", strike: term, ttl: tenure.DefaultTTL}, // no lease has to expire
-		{name: "KILL of run", strike: kill, ttl: tenure.DefaultTTL}, // the guard ends the session
-		{name: "KILL of the guard", strike: killGuard, ttl: tenure.DefaultTTL},
+		{name: "TERM of run", strike: term, ttl: times.TTL}, // no lease has to expire
+		{name: "KILL of run", strike: kill, ttl: times.TTL}, // the guard ends the session
+		{name: "KILL of the guard", strike: killGuard, ttl: times.TTL},
 		{name: "KILL of run and guard", strike: killBoth, atLeast: time.Second}, // work may continue
 		{name: "STOP of run", strike: stop},
 		{name: "STOP of run, guard and worker", strike: stopAll, stale: true},

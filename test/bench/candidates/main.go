@@ -30,7 +30,7 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-const ttl = tenure.DefaultTTL
+const ttl = 10 * time.Second
 
 // systems has functions that campaign, and return after an error or a term.
 var systems = map[string]func(*candidate, context.Context) error{
@@ -115,7 +115,7 @@ func (c *candidate) tenure(ctx context.Context) error {
 	c.log.Info("has opened the store")
 	trace := &tenure.Trace{Trouble: func(_, request string, err error) { c.trouble(fmt.Errorf("%s: %w", request, err)) }}
 	return store.Await(ctx, func(ctx context.Context) error {
-		m, err := tenure.Join(ctx, st, tenure.Options{ID: path.Base(c.id), Logger: c.log, Trace: trace})
+		m, err := tenure.Join(ctx, st, tenure.Options{ID: path.Base(c.id), TTL: ttl, Logger: c.log, Trace: trace})
 		if err != nil {
 			return err
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 func TestUnhealthyLeaderHandsOverAndWaitsUntilItIsWell(t *testing.T) {
@@ -61,7 +61,7 @@ func TestHealthCommandKnowsWhereItStands(t *testing.T) {
 		w.Setenv("TENURE_TOKEN", "another's")
 		a := w.start("a", "--endpoint 10.0.0.1:80 --health-cmd up")
 		w.equal(a.last("up").env("ELECTION MEMBER ENDPOINT STORE TOKEN"), "n a 10.0.0.1:80 mem:")
-		w.equal(a.last("up").cmd.Limit, tenure.DefaultTTL/3)
+		w.equal(a.last("up").cmd.Limit, times.TTL/3)
 		w.pass(2 * time.Second)
 		w.equal(a.last("up").env("TOKEN"), w.token())
 		w.drain("a")

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 func TestSignalsEndAWaitForTheMemberID(t *testing.T) {
@@ -112,6 +112,6 @@ func TestAStopWithoutTheStoreClaimsNoHandOver(t *testing.T) {
 		a := w.start("a", "")
 		a.cut()
 		a.signal(syscall.SIGINT).exits(130).says("stopped by a signal; the store has not confirmed the end of its lease")
-		w.pass(tenure.DefaultTTL)
+		w.pass(times.TTL)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -61,6 +62,16 @@ func TestTheFiguresOfTheTTLPageAreBounds(t *testing.T) {
 				stop = f.stop.Time(f.Lease())
 			}
 			expectBounds(t, row, f.Flags, stop)
+		}
+	}
+	for _, row := range testenv.TTLRows(t, testenv.LibraryWork) {
+		var opts tenure.Options
+		if row.Flags != nil {
+			f := parseRun(t, row.Flags, testenv.Words("app -- true"))
+			opts.TTL, opts.Heartbeat = f.TTL, f.Heartbeat
+		}
+		if b, err := opts.Bounds(); err != nil || b.Outage < row.Outage || b.Crash > row.Takeover {
+			t.Errorf("a library with %q has %+v, but the page says %v and %v; error: %v", row.Flags, b, row.Outage, row.Takeover, err)
 		}
 	}
 	for _, row := range testenv.TTLRows(t, testenv.JobWork) {
