@@ -42,7 +42,7 @@ function onError(error) {
 }
 
 try {
-  const options = { signal: quit.signal, onError };
+  const options = { signal: quit.signal, onError, neverExit: true };
   if (mode === "shards") await shards(name, Number(argument), work, options);
   else if (mode === "once") await once(name, argument, work, options).then(({ state, here }) => console.log(`finished ${state} ${here}`));
   else await lead(name, work, { ...options, ...(mode === "try" ? { timeoutMs: 0 } : { requeue: true }) });

@@ -94,14 +94,14 @@ def with_threads(args: list[str]) -> None:
     stop = threading.Event()
     read_commands(lambda line: obey(line, stop.set))
     if args[0] == "lead":
-        tenure.campaign(args[1], work, stop=stop)
+        tenure.campaign(args[1], work, stop=stop, never_exit=True)
     elif args[0] == "try":
-        with tenure.lead(args[1], timeout=0) as term:
+        with tenure.lead(args[1], timeout=0, never_exit=True) as term:
             work(term)
     elif args[0] == "once":
-        finished_job(tenure.once(args[1], args[2], work))
+        finished_job(tenure.once(args[1], args[2], work, never_exit=True))
     else:
-        tenure.shards(args[1], int(args[2]), work, stop=stop)
+        tenure.shards(args[1], int(args[2]), work, stop=stop, never_exit=True)
 
 
 async def with_asyncio(args: list[str]) -> None:
@@ -119,14 +119,14 @@ async def with_asyncio(args: list[str]) -> None:
 
     async def run() -> None:
         if args[0] == "lead":
-            await tenure.campaign_async(args[1], work)
+            await tenure.campaign_async(args[1], work, never_exit=True)
         elif args[0] == "try":
-            async with tenure.lead_async(args[1], timeout=0) as term:
+            async with tenure.lead_async(args[1], timeout=0, never_exit=True) as term:
                 await work(term)
         elif args[0] == "once":
-            finished_job(await tenure.once_async(args[1], args[2], work))
+            finished_job(await tenure.once_async(args[1], args[2], work, never_exit=True))
         else:
-            await tenure.shards_async(args[1], int(args[2]), work)
+            await tenure.shards_async(args[1], int(args[2]), work, never_exit=True)
 
     call = asyncio.create_task(run())
     loop = asyncio.get_running_loop()

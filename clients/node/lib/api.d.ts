@@ -42,7 +42,7 @@ export interface Options {
   id?: string | undefined;
   /** The address at which others reach this member. */
   endpoint?: string | undefined;
-  /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 10000, and 30000 for a job. */
+  /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 15000, and 33000 for a job. */
   ttlMs?: number | undefined;
   /** The time between lease renewals, in milliseconds. Default: derived from ttlMs if that is set, or else 2000 (3333 for a job). */
   heartbeatMs?: number | undefined;
@@ -52,6 +52,11 @@ export interface Options {
   peerAdvertise?: string | undefined;
   /** The time without a peer heartbeat after which a member is replaced, in milliseconds. Default: 3000. */
   peerTimeoutMs?: number | undefined;
+  /**
+   * Keeps the process alive even if work still runs when another member is about to lead. By default it exits then, which with the
+   * default TTL is 3.25 s after a lost term. Set this only if the work is fenced.
+   */
+  neverExit?: boolean | undefined;
   /**
    * The socket of a running agent. Default: TENURE_AGENT, unless store or program is set. Without a socket, the client starts an agent,
    * which the calls of one thread share.

@@ -9,7 +9,7 @@ const { clearTimeout, setTimeout } = require("node:timers");
 const { Call } = require("./call.js");
 const { electionKey } = require("./connect.js");
 const { ineffective, isAbort, skipped, TenureError, warning } = require("./error.js");
-const { MAX_TIMER_MS } = require("./seat.js");
+const { MAX_TIMER_MS } = require("./watchdog.js");
 
 /** The initial and maximum backoff of start() after an error that would make lead() reject. */
 const RESTART_MS = { first: 100, last: 10_000 };
@@ -170,6 +170,7 @@ function start(election, work = hold, options = {}) {
     work = hold;
   }
   const call = new Call("start", election, work, options, ["id", "endpoint", "priority"]);
+  if (work === hold) call.watched = undefined; // Only the caller knows when it works.
   if (isSwapped) call.warnOnce(ineffective(`start("${election}") ignores a function after its options; pass the work first`));
   const { id, endpoint, priority, ttlMs, heartbeatMs, peerListen, peerAdvertise, peerTimeoutMs } = options;
   // Check the types now. The campaign runs in the background, so no caller would see the agent reject the request.

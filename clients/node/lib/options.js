@@ -5,7 +5,7 @@
 const { ineffective, warning } = require("./error.js");
 
 const OF_ALL_CALLS = ["signal", "socket", "program", "store", "onError"];
-const OF_MEMBERS = ["ttlMs", "heartbeatMs", "peerListen", "peerAdvertise", "peerTimeoutMs"];
+const OF_MEMBERS = ["ttlMs", "heartbeatMs", "peerListen", "peerAdvertise", "peerTimeoutMs", "neverExit"];
 /** The options for which the agent treats 0 as "not set". */
 const POSITIVE = ["ttlMs", "heartbeatMs", "peerTimeoutMs", "retryDelayMs", "maxRuntimeMs", "waitTimeoutMs", "max", "weight"];
 /** The options that must be finite. JSON would encode NaN and Infinity as null. */

@@ -5,9 +5,11 @@
 // Test runners replace the global timers, and a term must not depend on those.
 const { performance } = require("node:perf_hooks");
 const { clearTimeout, setTimeout } = require("node:timers");
+const { MAX_TIMER_MS } = require("./watchdog.js");
 
-const MAX_TIMER_MS = 2 ** 31 - 1;
-/** How long work may keep running after a lost term, or after a clean stop, before the client warns. */
+/** After these losses, the next leader still waits until the deadline has passed. */
+const STILL_PROMISED = ["deposed", "disconnected"];
+/** How long work may keep running after a clean stop, or after a loss that does not end the process, before the client warns. */
 const OVERDUE_SECONDS = { lost: 2, clean: 10 };
 
 /** @typedef {import("./api.js").ShardTerm & import("./api.js").JobTerm} AnyTerm */
@@ -36,13 +38,21 @@ class Seat {
    * cannot be detected.
    */
   observes = false;
+  /** @type {import("./watchdog.js").Watch | undefined} set while the work runs, if late work ends the process */
+  watchdog;
+  /** From when stopMs counts, and when work that ignores a clean stop counts as hung. Both are by performance.now(). */
+  lostAt = Infinity;
+  hungAt = Infinity;
 
   /**
    * @param {Record<string, any>} elected
    * @param {(seat: Seat) => void} [confirm] set only for a patient job; asks the agent to extend a deadline that has passed
    */
-  constructor({ token, shard, index, count, epoch = 0, at, attempt = 1 }, confirm) {
+  constructor({ token, shard, index, count, epoch = 0, at, attempt = 1, stop_ms: stopMs, hung_ms: hungMs }, confirm) {
     this.confirm = confirm;
+    /** @type {number | undefined} how long the work has to return after a loss; undefined if the agent does not say */
+    this.stopMs = Number.isFinite(stopMs) ? stopMs : undefined;
+    this.hungMs = hungMs > 0 ? Number(hungMs) : Infinity;
     const { signal } = this.controller;
     const subscribe = () => ((this.observes = true), signal);
     const cause = () => {
@@ -72,19 +82,21 @@ class Seat {
   }
 
   /**
-   * Calls the work, and reports it if it outlives the term.
+   * Calls the work. If that outlives the term, the watchdog ends the process, or else it is reported.
    *
    * @param {(term: AnyTerm) => unknown} work
    * @param {(late: string) => void} report
    * @param {(outcome: import("./session.js").Outcome) => void} settled called immediately: the program may exit in the next microtask
+   * @param {import("./watchdog.js").Watch} [watchdog]
    */
-  async run(work, report, settled) {
+  async run(work, report, settled, watchdog) {
     const { token, shard } = this.term;
     const { signal } = this.controller;
     /** @type {NodeJS.Timeout | undefined} */
     let timer;
     let reported = false;
     const complain = () => {
+      if (this.lost && watchdog) return; // The work still has time to return, and the exit has its own message.
       reported = true;
       const term = shard === undefined ? `term ${token}` : `term ${token} of shard ${shard}`;
       const risk = this.lost ? "another process may already be leading" : "the next leader is waiting for it";
@@ -97,6 +109,8 @@ class Seat {
     };
     const ended = () => count(0);
     signal.addEventListener("abort", ended);
+    this.watchdog = watchdog;
+    this.setExit();
     let outcome;
     try {
       /** @type {any} */
@@ -105,11 +119,20 @@ class Seat {
     } catch (error) {
       outcome = { error };
     }
+    this.watchdog = undefined;
+    watchdog?.end();
     signal.removeEventListener("abort", ended);
     clearTimeout(timer);
     // If the work blocked the event loop, the timer could not fire, so check here too.
     if (!reported && !this.promised() && this.left() < -1000 * OVERDUE_SECONDS.lost) complain();
     settled(outcome);
+  }
+
+  setExit() {
+    const deadline = this.deadline?.mono ?? Infinity;
+    // The deadline of a patient job is not final, so only an actual loss counts.
+    const lostAt = this.confirm ? this.lostAt : Math.min(this.lostAt, deadline);
+    this.watchdog?.set(Math.min(lostAt + this.watchdog.stopMs, this.hungAt), deadline);
   }
 
   /** Returns the milliseconds until the deadline, by whichever clock leaves less time. */
@@ -139,6 +162,7 @@ class Seat {
   extend(asked, ms) {
     if (this.working && !this.promised()) return;
     this.deadline = { mono: asked.mono + ms, wall: asked.wall + ms };
+    this.setExit();
     this.watch();
   }
 
@@ -150,6 +174,11 @@ class Seat {
 
   /** @param {string} cause @param {boolean} lost */
   stop(cause, lost) {
+    if (!this.lost) {
+      if (lost) this.lostAt = Math.max(performance.now(), STILL_PROMISED.includes(cause) ? (this.deadline?.mono ?? 0) : 0);
+      else this.hungAt = Math.min(this.hungAt, performance.now() + this.hungMs);
+      this.setExit();
+    }
     this.lost ||= lost;
     if (this.lost) clearTimeout(this.timer);
     if (this.cause !== undefined) return;
@@ -160,4 +189,4 @@ class Seat {
   }
 }
 
-module.exports = { MAX_TIMER_MS, now, Seat };
+module.exports = { now, Seat };

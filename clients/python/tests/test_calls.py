@@ -309,7 +309,7 @@ class NeverSilentTest(Case):
         output = self.python("""
             async def main():
                 try:
-                    async with tenure.lead_async("job", ttl=600):
+                    async with tenure.lead_async("job", ttl=600, never_exit=True):
                         os.kill(agents()[-1], signal.SIGKILL)
                         try:
                             await asyncio.Event().wait()
@@ -325,7 +325,7 @@ class NeverSilentTest(Case):
     def test_a_blocked_loop_sees_the_end_and_gets_the_blame(self) -> None:
         output = self.python("""
             async def main():
-                async with tenure.lead_async("job", ttl=2) as term:
+                async with tenure.lead_async("job", ttl=2, never_exit=True) as term:
                     until(term.ended.is_set)
                     time.sleep(1)  # Longer than the client's own timers.
             asyncio.run(main())

@@ -14,7 +14,7 @@ from contextlib import AbstractAsyncContextManager
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from . import _request
+from . import _request, _watchdog
 from ._link import OVERDUE, Link
 from ._protocol import BaseTerm, Error, Outcome, V
 from ._request import OnceOptions, Options, ShardOptions
@@ -154,12 +154,14 @@ class _Lead:
         if sys.version_info >= (3, 11):
             self._cancelling = task.cancelling()
         self._driver.tasks[term] = task
+        self._driver.link.watch(term, "the body of lead_async()")
         return term
 
     async def __aexit__(
         self, kind: type[BaseException] | None, err: BaseException | None = None, *_: object
     ) -> None:
         term = self._term
+        _watchdog.unwatch(term)
         term._record(err)
         ours = term._cancels > 0
         if sys.version_info >= (3, 11):
@@ -232,7 +234,7 @@ async def once_async(
     _request.is_async(work)
     driver = Driver(Link(AsyncTerm, _request.job(job, schedule, options)))
     try:
-        await serve(driver, run)
+        await serve(driver, run, work)
     except Error as err:
         if isinstance(error, SystemExit):
             raise error from err
@@ -268,10 +270,13 @@ async def _call(work: Callable[[AsyncTerm], Awaitable[V]], term: AsyncTerm) -> V
 
 async def _serve(request: _request.Request, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:
     _request.is_async(work)  # Only validates: a lambda that returns a coroutine is fine too.
-    await serve(Driver(Link(AsyncTerm, request)), work)
+    await serve(Driver(Link(AsyncTerm, request)), work, work)
 
 
-async def serve(driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]]) -> None:
+async def serve(
+    driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]], users_work: object
+) -> None:
+    """Run work in a task for each term. It calls users_work, which messages name."""
     errors: list[BaseException] = []
     tasks: set[asyncio.Task[None]] = set()  # The loop keeps only weak references.
 
@@ -281,7 +286,8 @@ async def serve(driver: Driver, work: Callable[[AsyncTerm], Awaitable[object]]) 
             await asyncio.sleep(0)
         if term.held():
             try:
-                await _call(work, term)
+                with driver.link.watch(term, users_work):
+                    await _call(work, term)
             except SystemExit as err:
                 term._record(err)  # Record it before the loop's shutdown cancels the term.
                 raise

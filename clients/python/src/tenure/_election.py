@@ -40,6 +40,7 @@ class Election:
         self._name, self._options = name, options
         self._is_async = work is not None and _request.is_async(work)
         self._work: Callable[[Any], Any] = work or (lambda term: term.ended.wait())
+        self._has_work = work is not None
         self._run: _InThread | _InLoop | None = None
 
     def start(self) -> Election:
@@ -47,7 +48,9 @@ class Election:
         if (run := self._current()) and not run.link.closed:
             raise RuntimeError(f"the election {self._name!r} is already started: call stop() first")
         kind = _InLoop if self._is_async else _InThread
-        self._run = kind(_request.background(self._name, self._options), self._work)
+        request = _request.background(self._name, self._options)
+        request.exits = request.exits and self._has_work  # Only its caller knows when it works.
+        self._run = kind(request, self._work)
         return self
 
     def stop(self) -> None:
@@ -144,7 +147,8 @@ class _InThread(_Run):
             while term := self._driver.next():
                 self.term = term
                 try:
-                    _threads.refuse_awaitable(self._work(term))
+                    with self.link.watch(term, self._work):
+                        _threads.refuse_awaitable(self._work(term))
                 except Exception as err:
                     self._work_failed(term, err)
                 except SystemExit as err:  # This would end the thread silently, so log it.
@@ -189,7 +193,7 @@ class _InLoop(_Run):
                 self._work_failed(term, err)
 
         try:
-            await _asyncio.serve(self._driver, run)
+            await _asyncio.serve(self._driver, run, self._work)
         except Exception as err:
             self._failed(err)
 

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any, Literal, TypedDict
 
+from . import _timers
 from ._binary import packaged
 
 _LOOKUP_WAIT = 10  # Timeout of leader() in seconds. Only a frozen agent takes this long.
@@ -27,7 +28,7 @@ class LeaderOptions(TypedDict, total=False):
 
 class _AgentOptions(LeaderOptions, total=False):
     ttl: float
-    """The lease's time to live, in seconds. Default: the agent's --ttl, or 10; for a job, 30."""
+    """The lease's time to live, in seconds. Default: the agent's --ttl, or 15; for a job, 33."""
     heartbeat: float
     """Seconds between lease renewals. Default: derived from ttl if set, else 2 (3.3 for a job)."""
     peer_listen: str
@@ -36,6 +37,8 @@ class _AgentOptions(LeaderOptions, total=False):
     """The address at which other members reach peer_listen, if it differs."""
     peer_timeout: float
     """Seconds without a peer heartbeat after which a member is replaced. The default is 3."""
+    never_exit: bool
+    """Keep the process alive even if work still runs when another member is about to lead."""
 
 
 class _MemberOptions(_AgentOptions, total=False):
@@ -106,9 +109,14 @@ class Request:
         self.store: str | None = given.pop("store", os.getenv("TENURE_STORE"))
         self.election = self.path or self.store, name
         """A key that is equal for all calls that refer to the same election."""
+        self.exits = not _flag("never_exit", given.pop("never_exit", False))
+        """Whether late work ends the process."""
         self.first = {**first, "v": 1, **given}
         if not self.path:
             self.first["stay"] = True
+            if self.exits and first["op"] == "once":
+                self.first["pid"] = os.getpid()
+                self.first["signal"] = _timers.exit_signal() if os.getpid() == 1 else None
         self.warnings = [
             f"the call for {name!r} ignores {key}=0, and uses the default:"
             " pass a positive number, or leave it out"
@@ -165,6 +173,12 @@ def job(name: str, schedule: str | float | timedelta, options: OnceOptions) -> R
     else:
         first["every_ms"] = _milliseconds("schedule", schedule)
     return Request(name, first, options, OnceOptions)
+
+
+def _flag(name: str, value: object) -> bool:
+    if not isinstance(value, bool):  # The string "false" would count as true.
+        raise TypeError(f"{name} is {value!r}; it must be True or False")
+    return value
 
 
 def _milliseconds(name: str, value: object) -> int:

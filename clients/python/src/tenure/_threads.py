@@ -15,7 +15,7 @@ from contextlib import AbstractContextManager
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from . import _request
+from . import _request, _watchdog
 from ._link import Link, log
 from ._protocol import BaseTerm, Error, Outcome, V
 from ._request import OnceOptions, Options, ShardOptions
@@ -219,6 +219,7 @@ class _Lead:
         try:
             term = self._term = driver.next()
             assert term  # next() returns None only after leave(), and here that means an error.
+            driver.link.watch(term, "the body of lead()")
             return term
         except BaseException as err:
             self.__exit__(type(err))
@@ -229,6 +230,7 @@ class _Lead:
     ) -> None:
         driver, term, self._driver, self._term = self._driver, self._term, None, None
         if term:
+            _watchdog.unwatch(term)
             term._record(err)
         if driver:
             driver.close()
@@ -241,7 +243,8 @@ def lead(
 ) -> AbstractContextManager[Term, None]:
     """Wait until elected, and lead for one term: `with tenure.lead("nightly") as term:`.
 
-    Nothing interrupts the body, so it must watch `term.ended` or `term.held()`.
+    Nothing interrupts the body, so it must watch `term.ended` or `term.held()`. If it still runs
+    when another member is about to lead, the process exits.
     Raises TimeoutError if `timeout` seconds pass before the term begins. With `timeout=0` it
     tries once: it raises Taken if the election is not free, and Error if it cannot tell.
     """
@@ -264,7 +267,8 @@ def campaign(
     try:
         while term := driver.next():
             try:
-                refuse_awaitable(work(term))
+                with driver.link.watch(term, work):
+                    refuse_awaitable(work(term))
             except BaseException as err:
                 term._record(err)
                 raise
@@ -301,9 +305,10 @@ def once(
         while term := driver.next():
             error = None
             try:
-                value = work(term)
-                # Set this before any other call, during which a signal handler could raise.
-                term._completed = True
+                with driver.link.watch(term, work):
+                    value = work(term)
+                    # Set this before any other call, during which a signal handler could raise.
+                    term._completed = True
                 refuse_awaitable(value)
             except (Exception, SystemExit) as err:
                 error = err
@@ -343,7 +348,8 @@ def shards(
         working.add(term)  # Add before checking held(), so that close() misses no starting work.
         try:
             if term.held():
-                refuse_awaitable(work(term))
+                with driver.link.watch(term, work):
+                    refuse_awaitable(work(term))
         except BaseException as err:
             errors.append(err)
             term._record(err)

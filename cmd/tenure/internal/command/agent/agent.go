@@ -33,6 +33,8 @@ type agent struct {
 	// sharesLog means that the agent shares standard error with its client. The client logs each "trouble" event itself, so the agent
 	// avoids logging them twice; see client.sendTrouble.
 	sharesLog bool
+	// isChild means that the agent's client has started it, with --stdio.
+	isChild bool
 
 	program      program
 	clients      sync.Map                     // set of connected clients, with *client keys
@@ -55,7 +57,7 @@ func (f *flags) run(ctx context.Context) error {
 	// Clients start the agent with -q, but their users still need to be told when the store is unreachable.
 	const name = "agent"
 	a := &agent{release: cli.Version().Version, flags: f.Flags, log: f.Log(name, f.Quiet), opened: make(chan struct{})}
-	a.sharesLog = f.stdio && f.Quiet
+	a.isChild, a.sharesLog = f.stdio, f.stdio && f.Quiet
 	// With --stdio, nobody may see standard error, so the client gets the refusal as the answer to its request instead.
 	if err := f.RequireStore(); err != nil && !f.stdio {
 		return err

@@ -49,9 +49,9 @@ type jobCall struct {
 	*client
 	log       memberlog.Log
 	askWithin time.Duration // how soon after a run starts the client must send its first "ask"
-	margin    time.Duration // tenure.Options.Margin
-	mayBlock  bool          // the request set "patient": the run continues even if the client goes silent
-	delay     *storeDelay   // tracks whether the run is waiting only for the store
+	limits    limits
+	mayBlock  bool        // the request set "patient": the run continues even if the client goes silent
+	delay     *storeDelay // tracks whether the run is waiting only for the store
 
 	clientCtx     context.Context         // canceled when the client leaves or the agent stops
 	doCtx         context.Context         // passed to once.Do; outlives clientCtx so that a result can be recorded
@@ -126,7 +126,7 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 		askWithin = joblease.DefaultHeartbeat(opts.Member)
 		opts.Member.Heartbeat = cmp.Or(opts.Member.Heartbeat, askWithin)
 	}
-	j.askWithin, j.margin = askWithin, opts.Member.Margin
+	j.askWithin, j.limits = askWithin, limitsOf(opts.Member)
 
 	j.doCtx, j.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer j.cancellers.Wait()

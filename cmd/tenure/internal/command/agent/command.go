@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 )
@@ -63,7 +64,8 @@ func New(c *cli.Flags) *cobra.Command {
 	set.BoolVar(&f.probe, "probe", false, "start no agent; succeed if one answers on --socket")
 	set.StringVar(&f.modeText, "socket-mode", "0600", "permissions of the socket, in octal")
 	set.IntVar(&f.maxClients, "max-clients", defaultMaxClients, "client limit; 100 or fewer saves store connections")
-	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that choose none; for jobs 30s", Peers: true, Unwatched: true})
+	f.Add(cmd, member.FlagSet{TTL: "TTL of clients that choose none; for jobs 33s", Peers: true, Unwatched: true})
+	f.TTL, set.Lookup("ttl").DefValue = tenure.DefaultTTL, tenure.DefaultTTL.String() // clients get the default of programs
 	return cmd
 }
 

@@ -88,4 +88,5 @@
 //     unless they are waiting only for the store. They also count as "bye" for a client that then dies.
 //   - A14. A "leader" request does not join the election. It is answered from a read that is in flight or finished within lookupMaxAge, and
 //     that began after any client of this agent was last elected in that election.
+//   - A15. The agent signals no process but its parent, only with --stdio, and only while a lost run that named that process is not done.
 package agent

@@ -21,6 +21,8 @@ type Event struct {
 	Endpoint string   `json:"endpoint,omitempty"`
 	TTL      int64    `json:"ttl_ms,omitempty"`
 	Token    *int64   `json:"token,omitempty"`
+	Stop     int64    `json:"stop_ms,omitempty"`
+	Hung     int64    `json:"hung_ms,omitempty"`
 	Shard    string   `json:"shard,omitempty"`
 	Index    *int     `json:"index,omitempty"`
 	Count    int      `json:"count,omitempty"`

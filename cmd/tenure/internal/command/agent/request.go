@@ -58,6 +58,8 @@ type Request struct {
 	RetryDelay  float64 `json:"retry_delay_ms,omitempty"`
 	MaxRuntime  float64 `json:"max_runtime_ms,omitempty"`
 	WaitTimeout float64 `json:"wait_timeout_ms,omitempty"`
+	PID         int     `json:"pid,omitempty"`
+	Signal      int     `json:"signal,omitempty"`
 }
 
 // opens reports whether r is one of the requests that must come first on a connection.

@@ -77,7 +77,7 @@ func (j *jobCall) offerRun(ctx context.Context, run once.Run, keep *keepAlive) (
 	defer end(nil)
 	if j.doCtx.Err() == nil {
 		j.log.Info("elected", "a client is running the job for %s, token %d", stamp(run.At), run.Term.Token())
-		t = j.hold(campaign{in, end, j.askWithin, j.margin, keep}, runTerm{run.Term, held, run.At, run.Try})
+		t = j.hold(campaign{in, end, j.askWithin, j.limits, keep}, runTerm{run.Term, held, run.At, run.Try})
 	}
 	return t, cmp.Or(context.Cause(in), context.Cause(j.clientCtx))
 }

@@ -23,6 +23,9 @@ type termID struct {
 type term struct {
 	tenure.Term
 	termID
+	limits    limits
+	patient   bool          // the term is a run of a "patient" call
+	kill      *time.Timer   // see killIfLate; usually nil
 	done      chan struct{} // closed when the client's work has stopped
 	timer     *time.Timer   // fires no later than t.until
 	until     time.Time     // when the time promised to the client ends; initially the deadline for its first "ask"
@@ -64,10 +67,11 @@ func (t *term) resign() {
 
 // campaign holds the context and timings for one call to Member.Lead or shard.Run, or for one run of a job.
 type campaign struct {
-	ctx               context.Context
-	end               context.CancelCauseFunc
-	askWithin, margin time.Duration
-	keepAlive         *keepAlive // set only for a job whose request set "patient"
+	ctx       context.Context
+	end       context.CancelCauseFunc
+	askWithin time.Duration
+	limits    limits
+	keepAlive *keepAlive // set only for a job whose request set "patient"
 }
 
 // hold offers a term to the client, and blocks for as long as the client may be working, so that the member keeps the leadership (invariant
@@ -92,8 +96,8 @@ func (c *client) offer(in campaign, held tenure.Term) *term {
 		return nil
 	}
 	t := &term{Term: held, done: make(chan struct{}), until: time.Now().Add(in.askWithin), timer: time.NewTimer(in.askWithin)}
-	t.token = int64(held.Token())
-	e := Event{Ev: "elected", Token: &t.token}
+	t.token, t.limits, t.patient = int64(held.Token()), in.limits, in.keepAlive != nil
+	e := Event{Ev: "elected", Token: &t.token, Stop: in.limits.stop.Milliseconds(), Hung: in.limits.hung.Milliseconds()}
 	if s, ok := held.(*shard.Term); ok {
 		t.shard = s.Name()
 		e.Shard, e.Index, e.Count, e.Epoch = s.Name(), new(s.Index()), s.Count(), int64(s.Epoch())
@@ -163,7 +167,7 @@ func (c *client) expire(in campaign, t *term) (free time.Time, over bool) {
 	if !t.promised {
 		return free, true
 	}
-	return t.until.Add(in.margin), true
+	return t.until.Add(in.limits.margin), true
 }
 
 // stop sends the client a "stop" event for t, unless cause is nil or the client has already been told. A graceful stop may still be
@@ -180,6 +184,17 @@ func (c *client) stop(t *term, cause error) {
 		t.stoppedAt = time.Now()
 	}
 	t.stopping, t.lost = true, lost
+	if lost && t.patient && t.promised {
+		// A blocked job has relied on the open connection, so its time to stop begins only now.
+		from := time.Now()
+		if t.until.Before(from) {
+			t.until = from
+		}
+		if word == "deposed" {
+			from = t.until
+		}
+		c.killIfLate(t, from)
+	}
 	c.sendLocked(Event{Ev: "stop", Token: &t.token, Shard: t.shard, Cause: word, Lost: &lost, Message: cause.Error()})
 }
 
@@ -220,5 +235,8 @@ func (c *client) finish(id termID) {
 	if t := c.terms[id]; t != nil {
 		delete(c.terms, id)
 		close(t.done)
+		if t.kill != nil {
+			t.kill.Stop()
+		}
 	}
 }

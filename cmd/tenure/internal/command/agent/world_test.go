@@ -25,7 +25,7 @@ import (
 const (
 	ttl    = tenure.DefaultTTL
 	round  = ttl / 3
-	margin = time.Second
+	margin = 3500 * time.Millisecond
 )
 
 // world is a store with agents, in virtual time.
