@@ -115,6 +115,11 @@ class _Watchdog:
                     self._thread.start()
 
     def remove(self, term: BaseTerm) -> None:
+        if sys.is_finalizing():  # Python has halted the other threads, which may hold any lock.
+            self.works.pop(term, None)
+            if self._timers and not self.works:
+                self._timers.clear()
+            return
         with self._lock:
             if self.works.pop(term, None):
                 self.update()
