@@ -15,12 +15,3 @@ var displaced = slices.DeleteFunc([]int{commandFD, reportFD}, func(fd int) bool 
 	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0)
 	return err != nil || flags&unix.FD_CLOEXEC != 0
 })
-
-// displacedRights returns the control message that passes this process's inherited descriptors 3 and 4 to the guard, or nil if it has
-// neither.
-func displacedRights() []byte {
-	if len(displaced) == 0 {
-		return nil
-	}
-	return unix.UnixRights(displaced...)
-}

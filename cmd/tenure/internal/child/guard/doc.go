@@ -34,6 +34,7 @@
 //	both     protocol, deadline, exit, release,       messages and their values
 //	         stopcommand, log
 //	         lineage, killer                          walking and killing a process tree
+//	         tripwire                                 the kernel's kill after both have died
 //	         hostlock, holder                         the host lock of a stop command
 //	         program, sys, clock                      PATH lookup and system calls
 //
@@ -46,6 +47,7 @@
 //   - after [Command].Limit, which only the guard watches;
 //   - when the parent dies, for any reason;
 //   - when the guard dies. The kernel kills CMD immediately (PR_SET_PDEATHSIG), and the parent kills the rest of the group;
+//   - when the parent and the guard die together; see "Tripwires";
 //   - when CMD's main process ends. Background jobs left in its group are part of the work, so they get SIGTERM within a second, and
 //     SIGKILL after [LeftoverGrace]. [Exit] reports them. With [Command].Background they keep running, and only the other cases end them;
 //   - on [Guard.Stop] and [Guard.Kill].
@@ -137,6 +139,19 @@
 // The guard learns that the parent died when the socket closes. After SIGKILL on Linux, it finds out earlier, from /proc. It kills all
 // groups, and ends the [Session] when they are gone.
 //
+// # Tripwires
+//
+// On Linux, the kernel kills the command if the parent and the guard are killed together. A "tripwire" is a socket pair whose two ends both
+// processes hold, and never use. Both ends have O_ASYNC, SIGKILL as their signal, and one of the command's process groups as their owner.
+// When the last holder dies, the kernel closes one end, and signals the owner of the other. A pipe would work too, but any reader of
+// /proc/PID/fd could trip it, and pipes count against a small quota for each user.
+//
+//   - The guard aims a wire at CMD's group when it starts CMD, and at other groups when a walk sees them. The kernel remembers the group
+//     itself, so a reused ID is harmless.
+//   - The death of one holder trips nothing, so the other can still spare a relay such as sudo.
+//   - Each holder disarms the wires before it closes them, when the command is gone.
+//   - Without wires, the command runs all the same.
+//
 // # The terminal
 //
 // If the parent's stdin is a terminal and the parent is in the terminal's foreground group when CMD starts, CMD's group becomes the
@@ -187,8 +202,8 @@
 //   - A process in uninterruptible sleep (a dead NFS mount) ends only when that sleep ends. Wait waits for it.
 //   - A foreign process keeps running if it has no relay, or survives SIGTERM. [Command].Progress reports that, and Wait waits for the
 //     process. A relay that /proc hides is killed like any other process.
-//   - If the parent and the guard are both killed with SIGKILL at the same moment, CMD itself still dies on Linux, unless it is setuid or
-//     has cleared its parent-death signal. The rest of its group survives. On other systems CMD survives too.
+//   - If the parent and the guard are killed together, a group survives if it has no tripwire: no walk has seen it yet, the command has
+//     more groups than wires, or descriptors are scarce. So does a foreign process, and on other systems everything.
 //   - If the guard is killed before it has reported CMD's process ID, the processes that CMD has already forked survive.
 //   - Other Unixes have neither subreapers nor parent-death signals. There, the end of a group is detected by polling every few
 //     milliseconds. Windows is not supported.

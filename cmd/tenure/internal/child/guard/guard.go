@@ -113,7 +113,7 @@ func (g *Guard) begin(cmd Command, d Deadline) (*Process, error) {
 	if cmd.Daemons {
 		trackBystanders()
 	}
-	pr, err := g.pool.begin(cmd, run, displacedRights(), d)
+	pr, err := g.pool.begin(cmd, run, displaced, d)
 	if err != nil {
 		return nil, err
 	}

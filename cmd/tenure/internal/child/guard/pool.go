@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -130,7 +131,7 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	rights, err := rightsOf(s, p.null)
+	fds, err := descriptorsOf(s, p.null)
 	if p.Lost() { // report the loss first, because err may only mean that p.null was closed
 		return nil, ErrLost
 	}
@@ -140,7 +141,7 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	if cmd.Daemons {
 		p.tracking.Do(trackBystanders) // only once, or it would record the earlier commands
 	}
-	pr, err := p.begin(cmd, pack(cmd, false), rights, d)
+	pr, err := p.begin(cmd, pack(cmd, false), fds, d)
 	if err != nil {
 		return nil, err
 	}
@@ -151,9 +152,8 @@ func (p *Pool) Run(ctx context.Context, cmd Command, s Streams, d Deadline) (*Pr
 	return pr, nil
 }
 
-// begin sends the request to run a command. rights is the control message with the descriptors that the command does not inherit from the
-// guard.
-func (p *Pool) begin(cmd Command, run *runCommand, rights []byte, d Deadline) (*Process, error) {
+// begin sends the request to run a command. fds are the descriptors that the command does not inherit from the guard.
+func (p *Pool) begin(cmd Command, run *runCommand, fds []int, d Deadline) (*Process, error) {
 	d = d.earlier(cmd.StopTime())
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -175,6 +175,13 @@ func (p *Pool) begin(cmd Command, run *runCommand, rights []byte, d Deadline) (*
 	pr.command = cmd
 	if !cmd.OwnGroupOnly {
 		pr.lineage = lineage{}
+	}
+	if pr.lineage != nil && len(cmd.Args) > 0 {
+		pr.wires = newTripwires(p.single)
+	}
+	var rights []byte
+	if all := slices.Concat(fds, pr.wires.fds); len(all) > 0 { // the wires come last, so they are dropped first if the guard has no room
+		rights = syscall.UnixRights(all...)
 	}
 	p.running[pr.id] = pr
 	pr.adopts = adoptOrphans() // before the fork, so that this process always inherits the guard's orphans

@@ -43,8 +43,8 @@ func socketPair() (*net.UnixConn, *os.File, error) {
 	return conn.(*net.UnixConn), theirs, nil
 }
 
-// rightsOf returns the control message that passes s to another process.
-func rightsOf(s Streams, null *os.File) ([]byte, error) {
+// descriptorsOf returns the descriptors of s.
+func descriptorsOf(s Streams, null *os.File) ([]int, error) {
 	var fds []int
 	for _, f := range []*os.File{s.In, s.Out, s.Err} {
 		fd := int(cmp.Or(f, null).Fd()) // Fd also puts a pipe into blocking mode, as commands expect
@@ -53,7 +53,7 @@ func rightsOf(s Streams, null *os.File) ([]byte, error) {
 		}
 		fds = append(fds, fd)
 	}
-	return unix.UnixRights(fds...), nil
+	return fds, nil
 }
 
 // send writes a message to the guard without blocking. Normally the write is complete when send returns, so the message arrives even if

@@ -5,6 +5,7 @@ package guard
 import (
 	"io"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -22,8 +23,7 @@ func TestDescriptorsWaitForRoomInAFullSocket(t *testing.T) {
 		n, err = p.writeSome(m, false)
 		testenv.Check(t, err)
 	}
-	m.rights, err = rightsOf(Streams{}, theirs)
-	testenv.Check(t, err)
+	m.rights = syscall.UnixRights(int(theirs.Fd()))
 	if n, err := p.writeSome(m, false); n != 0 || err != nil {
 		t.Fatalf("a full socket took %d bytes: %v", n, err)
 	}

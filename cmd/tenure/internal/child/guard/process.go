@@ -49,6 +49,7 @@ type Process struct {
 	lingers   bool    // see Guard.Lingers
 	lineage   lineage // copy of the guard's lineage, without this process's session
 	surveyed  lineage
+	wires     tripwires
 	exit      Exit
 	err       error // why the command failed to start
 	over      bool
@@ -241,6 +242,7 @@ func (pr *Process) endMain() {
 // finish marks the process as over and removes it from the pool. pool.mu must be held.
 func (pr *Process) finish() {
 	pr.over = true
+	pr.wires.close()
 	pr.expiry.Stop()
 	if pr.grace != nil {
 		pr.grace.Stop()

@@ -222,11 +222,11 @@ func playParent(s *strand) {
 			}
 			session.Watch(g)
 			s.say("guard %d", g.pool.proc.Pid)
-		case "run": // milliseconds, arguments
+		case "run", "run-daemons": // milliseconds, arguments
 			ms, rest, _ := strings.Cut(arg, " ")
 			n, _ := strconv.Atoi(ms)
 			d := DeadlineAt(time.Now().Add(time.Duration(n) * time.Millisecond))
-			pid, err := g.Run(Command{Args: strings.Fields(rest)}, d)
+			pid, err := g.Run(Command{Args: strings.Fields(rest), Daemons: verb != "run"}, d)
 			if err != nil {
 				s.say("error %v", err)
 				return

@@ -390,6 +390,7 @@ func (s *supervisor) checkGroup(g *group) {
 	switch {
 	case g.emptied && len(g.others) == 0:
 		delete(s.groups, g.id)
+		g.wires.close()
 		if s.stoppers[g.id] == nil {
 			s.report(report{Op: opGone, ID: g.id, Killed: g.killReason(), Daemon: s.daemonOf(g), Code: g.daemonCode(), HadDaemons: g.hadDaemons})
 		}

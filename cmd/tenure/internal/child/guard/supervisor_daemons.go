@@ -87,6 +87,7 @@ func (s *supervisor) awaitDaemons(g *group) {
 	}
 	pid := s.firstDaemon(g)
 	if pid != 0 && g.leftoverEnd != 0 {
+		s.walk(g) // arm the daemon's tripwire now, because surveys are rare in a large pool
 		s.report(report{Op: opSurveyed, ID: g.id, Lineage: g.surveyed, Daemon: pid})
 	}
 	g.daemonized, g.leftoverEnd = pid != 0, 0

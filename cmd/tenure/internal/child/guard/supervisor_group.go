@@ -41,6 +41,7 @@ type group struct {
 	killing     bool
 	frozen      bool // suspended by kill, and waiting for killFrozen
 	killer      killer
+	wires       tripwires
 	deadline    Deadline
 	grace       int64 // boot time at which the grace period ends; 0 if not asked to stop
 	graceFor    Reason

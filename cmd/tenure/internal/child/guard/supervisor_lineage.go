@@ -37,6 +37,11 @@ func (s *supervisor) roots(g *group) []int {
 // permission to kill, and a process whose children are hidden in /proc.
 func (s *supervisor) walk(g *group) []descendant {
 	all := descendantsOf(s.roots(g))
+	if g.emptied {
+		g.wires.aim(all)
+	} else { // the walk misses the main group if /proc never lists children
+		g.wires.aim(append([]descendant{{pgid: g.pgid}}, all...))
+	}
 	if !g.foreign {
 		if pid := firstForeign(all); pid != 0 {
 			g.foreign = true

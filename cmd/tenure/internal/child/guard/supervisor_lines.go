@@ -44,7 +44,7 @@ func (l *lines) read(f func(line []byte) error) error {
 
 // receive reads into buf, and keeps the descriptors that come with the data.
 func (l *lines) receive() (int, error) {
-	control := make([]byte, unix.CmsgSpace(4*len(ownStreams)))
+	control := make([]byte, unix.CmsgSpace(4*(len(ownStreams)+2*maxWires)))
 	n, size, _, _, err := unix.Recvmsg(l.fd, l.buf[:], control, 0)
 	if err != nil {
 		return 0, err

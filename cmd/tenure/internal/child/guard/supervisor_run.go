@@ -20,7 +20,12 @@ func (s *supervisor) run(c command) error {
 		s.clientGone(s.stoppers[c.ID])
 		return nil
 	}
-	files := s.commands.takeFiles()
+	files, want := s.commands.takeFiles(), len(ownStreams)
+	if c.Run.Inherit {
+		want = len(c.Run.Displaced)
+	}
+	want = min(want, len(files))
+	files, wires := files[:want], receivedTripwires(files[want:])
 	defer closeAll(files)
 	if c.Run.Inherit {
 		files = withDisplaced(c.Run.Displaced, files)
@@ -32,19 +37,20 @@ func (s *supervisor) run(c command) error {
 	case len(files) < len(ownStreams):
 		failed.Error = "the guard did not receive the command's standard streams; raise the limit on open files"
 	default:
-		code, err := s.launch(c, cmd, files)
+		code, err := s.launch(c, cmd, files, wires)
 		if err == nil {
 			return nil
 		}
 		failed.Code, failed.Error = code, err.Error()
 		failed.Busy, failed.Untrusted = errors.Is(err, ErrBusy), errors.Is(err, ErrUntrusted)
 	}
+	wires.close()
 	s.report(failed)
 	return nil
 }
 
 // launch starts a command. If the command has a stop command, launch takes the host lock first.
-func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, err error) {
+func (s *supervisor) launch(c command, cmd Command, files []uintptr, wires tripwires) (code int, err error) {
 	g := &group{id: c.ID, inherits: c.Run.Inherit, lingers: cmd.Background, deadline: *c.Until, term: termOf(cmd.Env), stopSignal: cmd.StopSignal}
 	g.daemons = cmd.Daemons && cmd.Stop == nil
 	g.waitForAll = g.daemons && cmd.WaitForAll
@@ -66,6 +72,8 @@ func (s *supervisor) launch(c command, cmd Command, files []uintptr) (code int, 
 		}
 		return code, err
 	}
+	g.wires = wires
+	g.wires.aim([]descendant{{pgid: g.pgid}})
 	if st != nil {
 		st.client, s.stoppers[c.ID] = g, st
 	}

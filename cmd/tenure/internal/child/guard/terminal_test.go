@@ -132,6 +132,22 @@ func TestControlCReachesTheCommandOnly(t *testing.T) {
 	}
 }
 
+func TestTerminalComesBackWhileADaemonRuns(t *testing.T) {
+	s, tty := newStage(t), newPTY(t)
+	parent := tty.parent(s, nil)
+	parent.ask("run-daemons 3600000 %s %s", os.Args[0], cmdArg)
+	cmd := s.accept()
+	daemon := daemonize(s, cmd)
+	if got := tty.foreground(); got != cmd.pgid {
+		t.Errorf("the foreground group is %d, want the command's %d", got, cmd.pgid)
+	}
+	cmd.order("exit 0")
+	testenv.Eventually(t, "the parent has the terminal", func() bool { return tty.foreground() == parent.pgid })
+	daemon.ask("ping")
+	daemon.order("exit 0")
+	parent.read()
+}
+
 func TestTerminalSettingsAreRestored(t *testing.T) {
 	s := newStage(t)
 	tty := newPTY(t)
