@@ -40,7 +40,6 @@ type supervisor struct {
 	unsent   []byte              // encoded reports that flush has yet to write
 	strays   map[int]stray       // by process ID; updated with index
 	byOwner  map[uint64][]int    // the keys of strays, by stray.owner
-	reaped   bool                // a child has changed state since reap last checked the groups
 	nextHold int64               // boot time of holdOverdue's next check
 }
 
@@ -321,14 +320,13 @@ func (s *supervisor) reap() {
 	}
 	s.index = nil // reread after reaping, to include the orphans of every process that is gone
 	for _, g := range s.groups {
-		if !g.ended || g.waitsForDaemons() && !s.reaped { // a pool may have thousands of such commands
+		if !g.ended || g.waitsForDaemons() { // a pool may have thousands of such commands
 			continue
 		}
-		g.setOthers(groupsOf(s.roots(g), g.pgid))
+		s.refreshGroups(g)
 		s.awaitDaemons(g)
 		s.checkGroup(g)
 	}
-	s.reaped = false
 }
 
 // reapIn handles state changes of the children that the parameter which selects; it is passed to wait4 as the pid argument. reapIn reports
@@ -340,9 +338,11 @@ func (s *supervisor) reapIn(which int) (left bool) {
 		if pid <= 0 || err != nil {
 			return !errors.Is(err, syscall.ECHILD)
 		}
-		s.reaped = true
 		delete(s.strays, pid) // its ID may be reused
 		for _, g := range s.groups {
+			if slices.Contains(g.awaited, pid) {
+				g.awaited = nil
+			}
 			if g.daemonized && g.inherits && (status.Exited() || status.Signaled()) {
 				g.lastDaemon, g.hadDaemons = exited(status).exit(), g.hadDaemons || g.waitForAll
 			}

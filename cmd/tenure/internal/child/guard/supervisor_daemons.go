@@ -48,15 +48,17 @@ func (s *supervisor) straysOf(g *group) []int {
 	return slices.DeleteFunc(append(unowned, s.byOwner[g.id]...), func(pid int) bool { return !g.waitForAll && isHelper(pid) })
 }
 
-// waitsForDaemons reports whether only daemons are left of a running command. Nothing can change that until the guard reaps a child.
+// waitsForDaemons reports whether only daemons are left of a running command. Nothing can change that until the guard reaps one of them.
 func (g *group) waitsForDaemons() bool {
-	return g.daemonized && g.emptied && g.leftoverEnd == 0 && g.grace == 0 && !g.killing
+	return g.daemonized && g.emptied && len(g.awaited) > 0 && g.leftoverEnd == 0 && g.grace == 0 && !g.killing
 }
 
-// refreshGroups updates g.others while daemons do the work, because nothing wakes the guard when a daemon changes its group.
+// refreshGroups updates g.others once the main process has ended. Call it before a signal too, because nothing wakes the guard when a daemon
+// changes its group.
 func (s *supervisor) refreshGroups(g *group) {
-	if g.daemonized {
-		g.setOthers(groupsOf(s.roots(g), g.pgid))
+	if g.ended {
+		g.awaited = s.roots(g)
+		g.setOthers(groupsOf(g.awaited, g.pgid))
 	}
 }
 

@@ -38,6 +38,7 @@ type group struct {
 	outside     bool   // no remaining process in the group is a child of the guard, so the group must be polled
 	emptied     bool   // CMD's own group is gone, so pgid may be reused
 	others      []int  // the command's other process groups, once the main process has ended
+	awaited     []int  // the children of the guard that others was derived from; nil once one of them is reaped
 	killing     bool
 	frozen      bool // suspended by kill, and waiting for killFrozen
 	killer      killer
