@@ -168,7 +168,7 @@ func TestAMemberLogsThatItWorksWithoutItsStore(t *testing.T) {
 func TestBadHeartbeatsAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, heartbeat := range []time.Duration{-time.Second, 3, ttl/3 + 1} {
-		if _, err := (tenure.Options{Heartbeat: heartbeat}).Bounds(); !errors.Is(err, tenure.ErrInvalid) {
+		if _, err := (tenure.Options{TTL: ttl, Heartbeat: heartbeat}).Bounds(); !errors.Is(err, tenure.ErrInvalid) {
 			t.Errorf("heartbeat of %v: %v", heartbeat, err)
 		}
 	}
@@ -177,7 +177,7 @@ func TestBadHeartbeatsAreRefused(t *testing.T) {
 func TestTheDefaultHeartbeatFollowsTheTTL(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	for given, want := range map[time.Duration]time.Duration{3 * s: s, 6 * s: 2 * s, 8 * s: 2 * s, 0: 2 * s, 30 * s: 6 * s} {
+	for given, want := range map[time.Duration]time.Duration{3 * s: s, 6 * s: 2 * s, 8 * s: 2 * s, 0: 3 * s, 30 * s: 6 * s} {
 		if b, err := (tenure.Options{TTL: given}).Bounds(); err != nil || b.Round != want {
 			t.Errorf("TTL %v: got %v, %v; want %v", given, b.Round, err, want)
 		}

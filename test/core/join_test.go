@@ -27,7 +27,7 @@ func TestJoinRefusesOptionsThatCannotWork(t *testing.T) {
 		"short TTL":             {tenure.Options{TTL: tenure.MinTTL - 1}, []string{"TTL", "100ms"}},
 		"endless TTL":           {tenure.Options{TTL: 100 * 365 * 24 * time.Hour}, []string{"TTL of 876000h", "1h"}},
 		"negative margin":       {tenure.Options{Margin: -1}, []string{"margin of -1ns", "not be negative"}},
-		"endless margin":        {tenure.Options{Margin: math.MaxInt64}, []string{"margin of 2562047h", "100ms of the TTL of 10s"}},
+		"endless margin":        {tenure.Options{Margin: math.MaxInt64}, []string{"margin of 2562047h", "150ms of the TTL of 15s"}},
 		"margin beyond TTL/4":   {tenure.Options{TTL: 8 * time.Second, Margin: 2 * time.Second}, []string{"margin of 2s", "quarter of the TTL, 2s"}},
 		"margin and drift":      {tenure.Options{TTL: 8 * time.Second, Margin: 1921 * time.Millisecond}, []string{"margin of 1.921s", "drift of 0.01, which is 80ms of the TTL of 8s", "a quarter of the TTL, 2s", "lower them or lengthen the TTL"}},
 		"margin and much drift": {tenure.Options{TTL: time.Minute, Drift: 0.1, Margin: 10 * time.Second}, []string{"margin of 10s", "drift of 0.1, which is 6s of the TTL of 1m0s", "a quarter of the TTL, 15s"}},

@@ -456,7 +456,7 @@ func TestEachInvalidLeaderGetsItsOwnTimeToHandOver(t *testing.T) {
 		w.pass(round - time.Millisecond)
 		w.must(a.Resign(t.Context()))
 		await(w, "deposition", q.leads().Context().Done())
-		w.about("b was deposed", time.Since(q.won), tenure.DefaultTTL/3, round)
+		w.about("b was deposed", time.Since(q.won), ttl/3, round)
 	})
 }
 
