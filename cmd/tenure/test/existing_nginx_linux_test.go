@@ -149,7 +149,11 @@ func (c *nginxCluster) addHost() *nginxHost {
 		"127.0.0.1:8080", h.address,
 		"/var/log/nginx", h.id,
 	).Replace(c.recipe)
-	h.proc = c.shell(line).setenv("HOST_DIR="+c.path(h.id), "TENURE_STORE="+h.link.URL).begin()
+	h.proc = c.shell(line).setenv("HOST_DIR="+c.path(h.id), "TENURE_STORE="+h.link.URL)
+	// If the shell that started the tests exits, the kernel sends SIGCONT to their process group. A frozen leader in that group would wake up
+	// and keep its term, and the standby would wait forever.
+	h.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	h.begin()
 	return h
 }
 
