@@ -46,6 +46,9 @@ async def swallows(term):
         except asyncio.CancelledError:
             pass
 
+def pauses():
+    ctypes.PyDLL(None).system(b"sleep 3")  # Unlike sleep(3), no signal cuts this short.
+
 def lingers(term):  # This one returns, but only long after the exit was due.
     begin()
     term.ended.wait()
@@ -194,10 +197,10 @@ class LateTest(Case):
             ("a shard after a clean stop", work("lingers(term)", "shards('e', 1, work)"), CLEAN, 0),
             ("deposed", work("lingers(term)"), {"cause": "deposed", "lost": True}, 0),
             ("disconnected", work("lingers(term)"), None, 0),
-            ("a handle", handle + "ctypes.PyDLL(None).sleep(3)", {}, 2000),
+            ("a handle", handle + "pauses()", {}, 2000),
             (
                 "a job",
-                work("begin(); ctypes.PyDLL(None).sleep(3)", "once('e', 60, work)"),
+                work("begin(); pauses()", "once('e', 60, work)"),
                 {},
                 2000,
             ),
