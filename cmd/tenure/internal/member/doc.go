@@ -9,7 +9,7 @@
 //	signal     state                       action
 //	---------  --------------------------  ----------------------------------------------------------------
 //	TERM, INT  active                      start stopping: cancel the process's context
-//	HUP, QUIT  active, no child            the same, unless HUP triggers a reload or nohup ignores it
+//	HUP, QUIT  active, no child            the same, except HUP with nohup, Config.Reload or Config.Service
 //	HUP, USR2  any, with Config.Reload     request a reload
 //	TERM, INT  stopping, within 200 ms     ignore it as a duplicate; see SameSignal
 //	TERM, INT  stopping, CMD is running    kill CMD; tenure then shuts down normally

@@ -39,6 +39,7 @@ type Config struct {
 	Checks     bool   // the member health-checks its service in each term
 
 	Forward    bool             // pass signals on to children
+	Service    bool             // HUP is meant to reload the children, so without a terminal it never stops the process
 	StopSignal syscall.Signal   // optional extra signal treated like TERM; requires Forward, and must match each CMD's StopSignal
 	Reload     chan<- os.Signal // if not nil, receives HUP and USR2, which then don't stop the process
 	OnStop     func()           // if not nil, called after the first stop signal has canceled the context

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 )
 
@@ -28,7 +29,7 @@ const (
 type Signals struct {
 	forwards   bool
 	stopSignal syscall.Signal // see Config
-	nohup      bool           // HUP was ignored when the process started
+	nohup      bool           // HUP does not stop the process; see Config.Service, and nohup(1)
 	cancel     context.CancelCauseFunc
 	ch         chan os.Signal
 	quit       chan struct{}
@@ -61,7 +62,8 @@ func catchSignals(ctx context.Context, c Config, from chan os.Signal) (context.C
 
 // subscribe registers the signal handlers with the operating system.
 func (s *Signals) subscribe(c Config) {
-	s.nohup, s.ch = signal.Ignored(syscall.SIGHUP), make(chan os.Signal, 64)
+	s.nohup = signal.Ignored(syscall.SIGHUP) || c.Service && !guard.HasTerminal()
+	s.ch = make(chan os.Signal, 64)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // not signal.Ignore, which children would inherit
 	if c.Forward {
 		signal.Notify(s.ch)

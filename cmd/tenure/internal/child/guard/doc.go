@@ -26,6 +26,7 @@
 //	         supervisor_{run,start}                   starting CMD
 //	         supervisor_{group,lineage,continued}     tracking CMD's groups and descendants
 //	         supervisor_daemons, daemons              finding a command's daemons
+//	         supervisor_spare, spare                  sparing loggers and workers
 //	         supervisor_stopper                       running stop commands
 //	         supervisor_{release,deadterms}           ending a dead parent's session and terms
 //	parent   guard, pool*, process, session           the types that callers use
@@ -63,6 +64,9 @@
 // SIGTERM once the main process has ended. Before SIGKILL, the guard suspends the tree so that no process can leave it. Without
 // [Command].Daemons, two kinds of process survive: one that is already a daemon, and one in another session whose parent is hidden in /proc;
 // see [Command.Hidden].
+//
+// On Linux, a request to end spares loggers such as tee, and a reload signal (HUP, USR1 or USR2) also spares workers that would die of it.
+// The other processes of such a group are suspended for a moment, and signaled one by one. A kill spares neither.
 //
 // A walk can be slow, so CMD's own group is suspended before the walk that precedes a kill. If a deadline passes during any other walk, the
 // guard suspends the group in the middle of that walk.
@@ -204,6 +208,7 @@
 //     process. A relay that /proc hides is killed like any other process.
 //   - If the parent and the guard are killed together, a group survives if it has no tripwire: no walk has seen it yet, the command has
 //     more groups than wires, or descriptors are scarce. So does a foreign process, and on other systems everything.
+//     gVisor kills only the leader of each group.
 //   - If the guard is killed before it has reported CMD's process ID, the processes that CMD has already forked survive.
 //   - Other Unixes have neither subreapers nor parent-death signals. There, the end of a group is detected by polling every few
 //     milliseconds. Windows is not supported.

@@ -96,6 +96,9 @@ func (s *supervisor) wait() error {
 		if g.leftoverEnd != 0 && g.grace == 0 && !g.killing {
 			wakeAt(g.leftoverEnd)
 		}
+		if g.loggersEnd != 0 {
+			wakeAt(g.loggersEnd)
+		}
 	}
 	if len(s.unsent) > 0 {
 		wakeIn(groupPoll)
@@ -238,7 +241,7 @@ func (s *supervisor) command(line []byte) error {
 			s.survey(g)
 		}
 		s.refreshGroups(g)
-		g.signal(syscall.Signal(c.Signal))
+		g.send(syscall.Signal(c.Signal), g.groups())
 	case opStop:
 		g.stopped = true
 		s.claim(g)
@@ -326,6 +329,7 @@ func (s *supervisor) reap() {
 		s.refreshGroups(g)
 		s.awaitDaemons(g)
 		s.checkGroup(g)
+		g.endLoggers()
 	}
 }
 
@@ -363,8 +367,11 @@ func (s *supervisor) mainChanged(g *group, status syscall.WaitStatus) {
 		g.signal(syscall.SIGCONT)
 		go logline.Print(logline.Warn, "guard", "a leader cannot be suspended; resumed the command")
 	case stopped:
+		g.suspended = true
 		s.report(report{Op: opStopped, ID: g.id, Signal: int(sig)})
+	case continued(status) && g.spared && !g.suspended: // group.send has suspended it for a moment
 	case continued(status):
+		g.suspended = false
 		s.report(report{Op: opStopped, ID: g.id})
 	default:
 		g.ended, g.last = true, exited(status)
@@ -402,7 +409,7 @@ func (s *supervisor) checkGroup(g *group) {
 			g.stopSignal = 0
 		}
 		g.askedMain = false
-		g.signal(g.request())
+		g.send(g.request(), g.groups())
 		g.signal(syscall.SIGCONT)
 	case g.grace == 0 && !g.left && !g.daemonized && bootNow() >= g.leftoverEnd:
 		g.stopSignal = 0

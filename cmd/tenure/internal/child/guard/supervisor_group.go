@@ -33,6 +33,7 @@ type group struct {
 	lastDaemon  Exit   // how the latest process ended while daemonized was set
 	stopped     bool   // the parent has asked the command to end
 	held        bool   // suspended by supervisor.holdOverdue
+	suspended   bool   // opStopped has reported that the main process is suspended
 	left        bool   // opLeft has been reported
 	last        report // how CMD's main process ended
 	outside     bool   // no remaining process in the group is a child of the guard, so the group must be polled
@@ -53,6 +54,10 @@ type group struct {
 	stopSignal syscall.Signal // see Command.StopSignal; 0 once SIGTERM has replaced it
 	askedMain  bool           // so far, only the main process or the masters were asked to end
 	masters    []int          // with daemons, unreaped children of the guard that get stopSignal like a main process
+
+	processes  func() []descendant // walks the command's process tree; nil if send must spare nothing
+	spared     bool                // send has spared a process
+	loggersEnd int64               // boot time at which endLoggers stops the loggers, or 0
 
 	lineage    lineage // identifies the guard's children that belong to this command
 	claimed    bool    // its descendants were recorded by supervisor.claim, so the command was told to end
@@ -105,7 +110,7 @@ func (g *group) stop(grace time.Duration, why Reason) {
 			_ = syscall.Kill(pid, g.stopSignal) // it has not been reaped, so its ID cannot have been reused
 		}
 	} else {
-		g.signal(g.request())
+		g.send(g.request(), g.groups())
 	}
 	if !g.held {
 		g.signal(syscall.SIGCONT) // a stopped process cannot handle the request
@@ -118,19 +123,25 @@ func (g *group) request() syscall.Signal { return cmp.Or(g.stopSignal, syscall.S
 // signal sends sig to the command's process groups. Each group must still have an unreaped process, or its ID might already belong to an
 // unrelated group.
 func (g *group) signal(sig syscall.Signal) {
-	if !g.emptied {
-		_ = syscall.Kill(-g.pgid, sig) // it can fail if only zombies are left
-	}
-	for _, pgid := range g.others {
+	for _, pgid := range g.groups() {
 		_ = syscall.Kill(-pgid, sig) // it can fail if only zombies are left
 	}
+}
+
+// groups returns the process groups that get the command's signals.
+func (g *group) groups() []int {
+	if g.emptied {
+		return g.others
+	}
+	return append([]int{g.pgid}, g.others...)
 }
 
 // setOthers replaces the list of the command's other process groups. If the command has been asked to end, new groups are asked too.
 func (g *group) setOthers(others []int) {
 	for _, pgid := range others {
 		if g.grace != 0 && !g.killing && !g.askedMain && !slices.Contains(g.others, pgid) {
-			_, _ = syscall.Kill(-pgid, g.request()), syscall.Kill(-pgid, syscall.SIGCONT) // a stopped process needs SIGCONT to react
+			g.send(g.request(), []int{pgid})
+			_ = syscall.Kill(-pgid, syscall.SIGCONT) // a stopped process needs SIGCONT to react
 		}
 	}
 	g.others = others

@@ -82,6 +82,7 @@ func (s *supervisor) launch(c command, cmd Command, files []uintptr, wires tripw
 	}
 	if !cmd.OwnGroupOnly {
 		g.lineage, g.began = lineage{g.pgid: ""}, bootNow()
+		g.processes = func() []descendant { return descendantsOf(s.roots(g)) }
 		g.nextSurvey = addClamped(g.began, minSurveyGap)
 		g.nextVisit, g.session = g.nextSurvey, g.pgid
 		if g.inherits { // no other command shares the guard's session

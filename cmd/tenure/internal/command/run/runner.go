@@ -59,7 +59,7 @@ type runner struct {
 func run(ctx context.Context, f runFlags, election string, argv []string) (int, error) {
 	ctx, p, err := member.Start(ctx, &f.Flags, member.Config{
 		Name: election, InGroup: f.group.given(), Systemd: true, Forward: true, Release: f.release, Checks: f.checkCmd != "",
-		StopSignal: f.stopSignal.number,
+		StopSignal: f.stopSignal.number, Service: f.restart == restartAlways,
 	})
 	if err != nil {
 		return cli.ExitRunFailed, err

@@ -1,0 +1,55 @@
+package guard
+
+import (
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// loggers copy their input to a log, and exit at its end. No other reader of a pipe may be spared: psql would take the end of a dump that
+// was cut off for the end of the whole dump.
+var loggers = []string{"tee", "logger", "ts", "systemd-cat"}
+
+// isLogger reports whether a process logs what the command writes to a pipe.
+func isLogger(pid int) bool {
+	stream := func(fd string) (os.FileInfo, error) { return os.Stat("/proc/" + strconv.Itoa(pid) + "/fd/" + fd) }
+	switch name := nameOf(pid); {
+	case name == "cat" && procFile(pid, "cmdline") == "/bin/cat\x00": // what systemd-cat executes, with the journal as its output
+		if out, err := stream("1"); err != nil || out.Mode()&os.ModeSocket == 0 {
+			return false
+		}
+	case !slices.Contains(loggers, name):
+		return false
+	}
+	in, err := stream("0")
+	own, _ := os.Stdin.Stat() // tenure's own input does not end with the command
+	return err == nil && in.Mode()&os.ModeNamedPipe != 0 && !os.SameFile(in, own)
+}
+
+// workersAmong returns the processes that would die of a reload signal, although a master handles it for them. They are the master's forks,
+// as with gunicorn and PHP-FPM, and the subprocesses of those. In all, each process must follow its parent.
+func workersAmong(all []descendant, sig syscall.Signal) map[int]bool {
+	const statFlags, forkedWithoutExec = 6, 0x40 // PF_FORKNOEXEC
+	workers, masters := map[int]bool{}, map[int]bool{}
+	for _, d := range all {
+		stat := statsOf(d.pid)
+		if catches(d.pid, sig) || len(stat) <= statFlags {
+			masters[d.pid] = true
+			continue
+		}
+		parent, _ := strconv.Atoi(string(stat[statParent]))
+		flags, _ := strconv.ParseUint(string(stat[statFlags]), 10, 64)
+		workers[d.pid] = workers[parent] || masters[parent] && flags&forkedWithoutExec != 0
+	}
+	return workers
+}
+
+// catches reports whether a process has a handler for sig.
+func catches(pid int, sig syscall.Signal) bool {
+	_, rest, _ := strings.Cut(procFile(pid, "status"), "\nSigCgt:\t")
+	mask, _, _ := strings.Cut(rest, "\n")
+	bits, _ := strconv.ParseUint(mask, 16, 64) // 0 if the process is gone
+	return bits&(1<<(sig-1)) != 0
+}
