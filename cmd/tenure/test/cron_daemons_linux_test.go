@@ -70,11 +70,11 @@ func TestADaemonOfAJobOutlivesItsOutput(t *testing.T) {
 	})
 }
 
-func TestTheGuidesTeeOutlivesAStopSignal(t *testing.T) {
+func TestAStoppedJobLogsItsCleanUpThroughTee(t *testing.T) {
 	t.Parallel()
 	testenv.Slow(t)
 	w := newWorld(t)
-	script := testenv.Recipes(t, "docs/guide/cron.md", "(?s)```bash\n(exec > .*?)```")[0]
+	const script = `exec > >(tee -a backup.log) 2>&1; trap 'echo "cleaning up"; exit 143' TERM; ./backup`
 	testenv.Check(t, w.program("job", []byte("#!/bin/bash\n"+script)))
 	testenv.Check(t, w.program("backup", []byte("#!/bin/sh\necho works\nexec sleep 1000\n")))
 	p := w.once("exec ./job")
