@@ -2,6 +2,7 @@ package guard
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,7 @@ func workersAmong(all []descendant, sig syscall.Signal) map[int]bool {
 	for _, d := range all {
 		stat := statsOf(d.pid)
 		if catches(d.pid, sig) || len(stat) <= statFlags {
-			masters[d.pid] = true
+			masters[d.pid] = !isShell(d.pid)
 			continue
 		}
 		parent, _ := strconv.Atoi(string(stat[statParent]))
@@ -44,6 +45,12 @@ func workersAmong(all []descendant, sig syscall.Signal) map[int]bool {
 		workers[d.pid] = workers[parent] || masters[parent] && flags&forkedWithoutExec != 0
 	}
 	return workers
+}
+
+// isShell reports whether a process runs a shell. Its forks are not workers: a shell runs its trap only once they have exited.
+func isShell(pid int) bool {
+	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // its name would be that of the script
+	return slices.Contains([]string{"sh", "bash", "dash", "ash", "zsh", "ksh", "busybox"}, filepath.Base(program))
 }
 
 // catches reports whether a process has a handler for sig.

@@ -3,6 +3,8 @@ package guard
 import (
 	"bufio"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -14,7 +16,11 @@ import (
 // or "" at the end.
 func runScript(t *testing.T, script string) (pr *Process, next func() string) {
 	t.Helper()
-	bash := testenv.Program(t, "bash", "bash")
+	return runScriptWith(t, testenv.Program(t, "bash", "bash"), script)
+}
+
+func runScriptWith(t *testing.T, bash, script string) (pr *Process, next func() string) {
+	t.Helper()
 	r, w, err := os.Pipe()
 	testenv.Check(t, err)
 	t.Cleanup(func() { _ = r.Close() })
@@ -80,11 +86,21 @@ func TestAReloadSparesWorkers(t *testing.T) {
 		head -c 1 <&3 & other=$!
 		started tail; started head; echo ready; until [ "$reloaded" ]; do sleep 0.01; done
 		wait $other; kill $worker $(cat /proc/$worker/task/*/children); wait $worker; echo $?`
+	master := filepath.Join(t.TempDir(), "master") // under this name, bash does not count as a shell
+	testenv.Check(t, exec.CommandContext(t.Context(), "cp", testenv.Program(t, "bash", "bash"), master).Run())
 	for _, sig := range []syscall.Signal{syscall.SIGHUP, syscall.SIGUSR2} {
-		pr, next := runScript(t, script)
+		pr, next := runScriptWith(t, master, script)
 		testenv.Check(t, pr.Signal(sig))
 		if code := next(); code != "143" {
 			t.Errorf("after %v, the worker exited with %q, want 143 for the script's own TERM", sig, code)
 		}
+	}
+}
+
+func TestAReloadEndsASubshellSoThatTheTrapRuns(t *testing.T) {
+	pr, next := runScript(t, `trap 'echo reloaded; exit' HUP; (echo ready; sleep 1000; :)`)
+	testenv.Check(t, pr.Signal(syscall.SIGHUP))
+	if line := next(); line != "reloaded" {
+		t.Errorf("the script printed %q", line)
 	}
 }
