@@ -16,6 +16,7 @@ func (lineage) among(childIndex) []int                       { return nil }
 func (lineage) claim([]descendant) bool                      { return false }
 func (*killer) pass(lineage, func() []int)                   {}
 func (lineage) collect()                                     {}
+func waitingState([]descendant) string                       { return "" }
 func isLogger(int) bool                                      { return false }
 func workersAmong([]descendant, syscall.Signal) map[int]bool { return nil }
 func isHelper(int) bool                                      { return false }

@@ -29,6 +29,23 @@ func isLogger(pid int) bool {
 	return err == nil && in.Mode()&os.ModeNamedPipe != 0 && !os.SameFile(in, own)
 }
 
+// waitingState returns "" unless all processes are loggers or shells. Otherwise it returns a text that changes whenever one of the shells runs.
+func waitingState(all []descendant) string {
+	var state []string
+	for _, d := range all {
+		switch {
+		case isLogger(d.pid):
+			state = append(state, "logger")
+		case isShell(d.pid):
+			_, switches, _ := strings.Cut(procFile(d.pid, "status"), "voluntary_ctxt_switches")
+			state = append(state, strconv.Itoa(d.pid)+switches)
+		default:
+			return ""
+		}
+	}
+	return strings.Join(state, " ")
+}
+
 // workersAmong returns the processes that would die of a reload signal, although a master handles it for them. They are the master's forks,
 // as with gunicorn and PHP-FPM, and the subprocesses of those. In all, each process must follow its parent.
 func workersAmong(all []descendant, sig syscall.Signal) map[int]bool {
@@ -53,10 +70,15 @@ func isShell(pid int) bool {
 	return slices.Contains([]string{"sh", "bash", "dash", "ash", "zsh", "ksh", "busybox"}, filepath.Base(program))
 }
 
-// catches reports whether a process has a handler for sig.
+// catches reports whether a process has a handler for sig, or reads it with signalfd or sigwait.
 func catches(pid int, sig syscall.Signal) bool {
-	_, rest, _ := strings.Cut(procFile(pid, "status"), "\nSigCgt:\t")
-	mask, _, _ := strings.Cut(rest, "\n")
-	bits, _ := strconv.ParseUint(mask, 16, 64) // 0 if the process is gone
-	return bits&(1<<(sig-1)) != 0
+	status := procFile(pid, "status")
+	for _, field := range []string{"\nSigCgt:\t", "\nSigBlk:\t"} {
+		_, rest, _ := strings.Cut(status, field)
+		mask, _, _ := strings.Cut(rest, "\n")
+		if bits, _ := strconv.ParseUint(mask, 16, 64); bits&(1<<(sig-1)) != 0 { // 0 if the process is gone
+			return true
+		}
+	}
+	return strings.Contains(procFile(pid, "wchan"), "sigtimedwait") // which unblocks the signal while it waits
 }

@@ -104,3 +104,11 @@ func TestAReloadEndsASubshellSoThatTheTrapRuns(t *testing.T) {
 		t.Errorf("the script printed %q", line)
 	}
 }
+
+func TestAStopEndsALoggerThatItsScriptWaitsFor(t *testing.T) {
+	pr, next := runScript(t, `trap 'echo cleaned; exit' TERM; mkfifo fifo; exec 3<>fifo; (started tee; echo ready) & tee <fifo`)
+	pr.Stop(time.Hour)
+	if line := next(); line != "cleaned" {
+		t.Errorf("the script printed %q", line)
+	}
+}

@@ -329,6 +329,8 @@ func (s *supervisor) reap() {
 		s.refreshGroups(g)
 		s.awaitDaemons(g)
 		s.checkGroup(g)
+	}
+	for _, g := range s.groups {
 		g.endLoggers()
 	}
 }

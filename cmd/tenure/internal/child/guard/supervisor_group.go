@@ -57,7 +57,8 @@ type group struct {
 
 	processes  func() []descendant // walks the command's process tree; nil if send must spare nothing
 	spared     bool                // send has spared a process
-	loggersEnd int64               // boot time at which endLoggers stops the loggers, or 0
+	loggersEnd int64               // boot time of the next check in endLoggers, or 0
+	waiting    string              // the waitingState at the last check
 
 	lineage    lineage // identifies the guard's children that belong to this command
 	claimed    bool    // its descendants were recorded by supervisor.claim, so the command was told to end

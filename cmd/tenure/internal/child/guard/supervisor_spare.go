@@ -62,18 +62,21 @@ func (g *group) receivers(sig syscall.Signal, pgid int) (receivers []descendant,
 	return receivers, len(receivers) < len(members) && firstHidden(members) == 0
 }
 
-// endLoggers stops the loggers of a stopping command once they have been alone for leftoverDelay. They normally exit by themselves, but a
-// daemon that is allowed to stay may keep their pipe open.
+// endLoggers stops the loggers of a stopping command once nothing else has happened for leftoverDelay. They normally exit by themselves, but
+// a daemon that is allowed to stay may keep their pipe open, or a script may be waiting for them.
 func (g *group) endLoggers() {
 	switch {
 	case !g.spared || g.grace == 0 || g.killing:
 		g.loggersEnd = 0
-	case g.loggersEnd == 0:
-		if !slices.ContainsFunc(g.processes(), func(d descendant) bool { return !isLogger(d.pid) }) {
-			g.loggersEnd = addClamped(bootNow(), leftoverDelay)
-		}
 	case bootNow() >= g.loggersEnd:
-		g.spared, g.loggersEnd = false, 0
-		g.signal(syscall.SIGTERM)
+		before := g.waiting
+		g.waiting, g.loggersEnd = waitingState(g.processes()), addClamped(bootNow(), leftoverDelay)
+		if before != "" && g.waiting == before {
+			for _, d := range g.processes() {
+				if isLogger(d.pid) {
+					_ = syscall.Kill(d.pid, syscall.SIGTERM) // an error means that it has ended
+				}
+			}
+		}
 	}
 }
