@@ -87,12 +87,34 @@ const maxDepth = 4
 // redirection matches a word such as ">log" or "2>&1". If the second group is empty, the next word is the target.
 var redirection = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d*(<<-|[<>]+)(.*)$`) })
 
+// hereDocument matches the start of a here-document. Its group is the delimiter.
+var hereDocument = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:^|[^<])<<-?\s*['"\\]?([A-Za-z_]\w*)`) })
+
+// withoutDocuments removes the text of here-documents, which is input and not commands.
+func withoutDocuments(text string) string {
+	var kept strings.Builder
+	delimiter := ""
+	for line := range strings.Lines(text) {
+		if delimiter != "" {
+			if strings.TrimSpace(line) == delimiter {
+				delimiter = ""
+			}
+			continue
+		}
+		kept.WriteString(line)
+		if m := hereDocument().FindStringSubmatch(line); m != nil {
+			delimiter = m[1]
+		}
+	}
+	return kept.String()
+}
+
 // inLine returns the calls in a shell command line. They inherit c's wrappers.
 func (c call) inLine(line string, depth int) (calls []call) {
 	if depth == 0 {
 		return nil
 	}
-	commands, _ := shellwords.Split(line)
+	commands, _ := shellwords.Split(withoutDocuments(line))
 	for _, command := range commands {
 		var words []string
 		isTarget := false
@@ -122,7 +144,7 @@ func (c call) inWords(words []string, depth int) []call {
 			continue
 		case word == name && word[0] == '$' && len(words) > 0: // probably a wrapper, as in "$SUDO docker run"
 			continue
-		case !isWrapper:
+		case !isWrapper, name == "command" && len(words) > 0 && strings.EqualFold(words[0], "-v"): // which only looks the program up
 			c.program, c.args = word, words
 			return []call{c}
 		}

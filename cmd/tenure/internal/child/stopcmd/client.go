@@ -109,7 +109,11 @@ func hasRemoteCommand(args []string) bool {
 		return false
 	}
 	after, command := cutOptions(rest[1:], valued)
-	return len(command) > 0 || slices.ContainsFunc(append(before, after...), func(o option) bool {
+	options := slices.Concat(before, after)
+	if slices.Contains(options, option{name: "-N"}) { // the other words may be variables that hold options
+		return false
+	}
+	return len(command) > 0 || slices.ContainsFunc(options, func(o option) bool {
 		value := strings.ToLower(o.value)
 		return o.name == "-o" && strings.HasPrefix(value, "remotecommand") && strings.Trim(value[len("remotecommand"):], "= ") != "none"
 	})

@@ -118,3 +118,14 @@ func FuzzClient(f *testing.F) {
 		}
 	})
 }
+
+func TestWordsThatStartNoWorkAreNotRefused(t *testing.T) {
+	const document = "cat <<'EOF' >notes\nssh db uptime\nEOF\n"
+	for line, refused := range map[string]bool{
+		"exec ssh -N $SSH_OPTS tunnel@db": false, "command -v systemd-run": false, document: false, document + "ssh db work": true,
+	} {
+		if err := (Options{}).CheckStoppable("sh", "-c", line); (err != nil) != refused {
+			t.Errorf("%q: got %v, want a refusal: %v", line, err, refused)
+		}
+	}
+}
