@@ -44,7 +44,7 @@ export interface Options {
   endpoint?: string | undefined;
   /** The TTL of the lease, in milliseconds. Default: the agent's --ttl, or else 15000, and 33000 for a job. */
   ttlMs?: number | undefined;
-  /** The time between lease renewals, in milliseconds. Default: derived from ttlMs if that is set, or else 2000 (3333 for a job). */
+  /** The time between lease renewals, in milliseconds. Default: derived from ttlMs if that is set, or else 3000 (3333 for a job). */
   heartbeatMs?: number | undefined;
   /** The UDP address for heartbeats between members. A bare IP address takes any free port. */
   peerListen?: string | undefined;

@@ -30,7 +30,7 @@ class _AgentOptions(LeaderOptions, total=False):
     ttl: float
     """The lease's time to live, in seconds. Default: the agent's --ttl, or 15; for a job, 33."""
     heartbeat: float
-    """Seconds between lease renewals. Default: derived from ttl if set, else 2 (3.3 for a job)."""
+    """Seconds between lease renewals. Default: derived from ttl if set, else 3 (3.3 for a job)."""
     peer_listen: str
     """The UDP address for heartbeats between members. A bare IP address takes any free port."""
     peer_advertise: str

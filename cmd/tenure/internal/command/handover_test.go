@@ -32,7 +32,7 @@ func TestDeposeWaitsForTheNextLeader(t *testing.T) {
 		w.join("n", tenure.Options{ID: "b", Endpoint: "10.0.0.2:80"})
 		lines := values[cli.OutcomeJSON](w.do("depose n --yes --json --wait 1m").expect(0))
 		vacant, elected := lines[0], lines[1].EventJSON
-		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "10s", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator()}}
+		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "15s", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator()}}
 		equal(t, vacant, cli.OutcomeJSON{EventJSON: cli.EventJSON{Event: "vacant", Election: "n", Vacancy: &want}, Changed: true})
 		next := w.token("n")
 		equal(t, elected, cli.EventJSON{Event: "elected", Election: "n", Leader: "b", Endpoint: "10.0.0.2:80", Token: next})
