@@ -61,6 +61,7 @@ type Leadership struct {
 	ended    atomic.Bool
 	released atomic.Bool               // the term's work has stopped
 	running  atomic.Pointer[late.Call] // the user's function that runs in this term, if any
+	nested   late.Nested
 	// stopped is closed when the function given to Lead has returned, or when the caller of Campaign has resigned.
 	stopped  chan struct{}
 	stopOnce sync.Once
@@ -79,7 +80,7 @@ func newLeadership(s *session, c *candidacy, token Token, until protocol.Instant
 	}
 	ctx, note := memberapi.WithNote(parent, func() { s.m.history.began(l) })
 	l.note = note
-	l.ctx, l.cancel = context.WithCancelCause(leasetime.With(ctx, token, l.leaseUntil))
+	l.ctx, l.cancel = context.WithCancelCause(leasetime.With(l.nested.Context(ctx), token, l.leaseUntil))
 	l.evidence.Set(until)
 	return l
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/format/name"
@@ -240,6 +241,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		return &tenure.Error{Op: "schedule", Err: invalid("Run called while the scheduler is already running; wait for the first call to return")}
 	}
 	defer s.setRunning(false)
+	defer late.Nest(ctx)()
 	defer s.sessionless.StartNotifier()()
 	stop, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/host/clock"
@@ -26,6 +27,7 @@ type Leadership struct {
 	over   func() // called once another campaign may begin; a no-op under Lead
 	led    bool   // the term was started by Lead, which hands over once work returns
 
+	nested  late.Nested
 	ended   atomic.Bool
 	settled chan struct{}  // closed once the term has ended and the fields "lost" and "to" are set
 	lost    bool           // the term was lost, not given up
@@ -48,7 +50,7 @@ func newLeadership(ctx context.Context, e *Elector, at *node, token tenure.Token
 	if !led { // Campaign's context bounds only the wait, not the term
 		ctx = context.WithoutCancel(ctx)
 	}
-	l.ctx, l.cancel = context.WithCancelCause(ctx)
+	l.ctx, l.cancel = context.WithCancelCause(l.nested.Context(ctx))
 	l.settled = make(chan struct{})
 	l.proved.Mono = -1 // earlier than any real reading; a Witness's clock starts at 0
 	l.alone.Store(e.witness == nil)

@@ -79,7 +79,8 @@ func (h *holder) inheritsBackOff(f failure) bool {
 // enough to clear the backoff or the failure streak in f, the updated record is passed to the callback recovered. The work function runs on
 // its own goroutine, because it may call runtime.Goexit.
 func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early bool, err error) {
-	ctx, cancel := context.WithCancel(t.ctx)
+	var nested late.Nested
+	ctx, cancel := context.WithCancel(nested.Context(t.ctx))
 	defer cancel()
 	done := make(chan struct{})
 	var running atomic.Pointer[late.Call]
@@ -112,15 +113,15 @@ func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early b
 			ended = true
 		}
 	}
-	h.awaitStop(t, done, running.Load)
+	h.awaitStop(t, done, running.Load, &nested)
 	return early, err
 }
 
 // awaitStop waits for the function of an ended term, which closes done when it returns. The function ends the process only if another
 // member is about to get the shard. While this member keeps the shard, nothing overlaps, and its other shards go on working.
-func (h *holder) awaitStop(t *Term, done <-chan struct{}, running func() *late.Call) {
+func (h *holder) awaitStop(t *Term, done <-chan struct{}, running func() *late.Call, nested *late.Nested) {
 	w, since, unstuck := h.Late, time.Now(), func() {}
-	w.Term, w.Done, w.Running, w.Drain = t, done, running, h.opts.DrainTimeout
+	w.Term, w.Done, w.Running, w.Nested, w.Drain = t, done, running, nested, h.opts.DrainTimeout
 	w.Args = []any{"group", h.group, "shard", t.name, "token", t.token}
 	w.Overran = func() {
 		unstuck = h.stuck.Add(t.name, since)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
@@ -39,6 +40,7 @@ type lateScene struct {
 	defaults bool                                       // default options, instead of ExitIfLate and a short TTL
 	set      func(*tenure.Options, *tenure.LeadOptions) // changes those defaults
 	inMemory bool
+	job      bool          // the work first runs a job, whose result waits for the store for 30 s
 	exitsIn  time.Duration // at most 100 ms more; 0: the process lives
 	says     string
 }
@@ -112,7 +114,9 @@ var lateScenes = map[string]lateScene{
 	"default, Close": {
 		defaults: true, end: func(_ *world, a *node, _ func()) { _ = a.Close() }, work: never, exitsIn: 39*time.Second + defaultTrust + stopTime,
 	},
-	"a store in memory": {defaults: true, inMemory: true, end: cutOff, work: time.Minute, says: "OVERLAP"},
+	"default, a loss during a nested job":   {defaults: true, end: cutOff, job: true, work: 3 * time.Second, says: "OVERLAP"},
+	"default, late work after a nested job": {defaults: true, end: cutOff, job: true, work: never, exitsIn: stopTime + 50*time.Millisecond, says: "OVERLAP"},
+	"a store in memory":                     {defaults: true, inMemory: true, end: cutOff, work: time.Minute, says: "OVERLAP"},
 	"NeverExit": {
 		defaults: true, end: cutOff, work: time.Minute, says: "OVERLAP",
 		set: func(o *tenure.Options, _ *tenure.LeadOptions) { o.NeverExit = true },
@@ -183,6 +187,9 @@ func (s lateScene) play(t *testing.T, w *world) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	work := func(ctx context.Context, _ tenure.Term) error { //nolint:unparam // Lead sets the signature
+		if s.job {
+			_, _ = once.Now(ctx, a.st, "job", func(ctx context.Context, _ once.Run) error { <-ctx.Done(); return nil }, once.Options{}) // cannot be recorded
+		}
 		<-ctx.Done()
 		for ended := time.Now(); time.Since(ended) < s.work; time.Sleep(100 * time.Millisecond) { // virtual
 			if _, leads := b.Leading("x"); leads {

@@ -16,8 +16,8 @@
 //
 // Invariants:
 //
-//   - L1. With Limits.Exit, the process exits before another member may lead, unless it is frozen. Every wait for the store or the log is
-//     limited accordingly.
+//   - L1. With Limits.Exit, the process exits before another member may lead, unless it is frozen or a job runs in the term
+//     (nested.go). Every wait for the store or the log is limited accordingly.
 //   - L2. The process exits only while a function of the user runs. Waits for the store don't count, so a finished job can still record its
 //     result.
 package late
@@ -93,6 +93,7 @@ type Work struct {
 	Cancel <-chan struct{} // closed when nobody needs to time it any longer
 
 	Running func() *Call // returns the user's function that runs now, or nil
+	Nested  *Nested      // may be nil
 	Idle    func() bool  // reports whether only writes to the store remain, which deserve no warning
 
 	Overran func()
@@ -110,7 +111,7 @@ func (w Work) Await() {
 	overrun, hungAfter := after(w.Drain), w.hungAfter()
 	check := time.After(0)
 	var hung, overdue <-chan time.Time
-	warned, withdraw := false, func() {}
+	warned, excused, withdraw := false, false, func() {}
 	defer func() { withdraw() }()
 	for {
 		select {
@@ -128,10 +129,15 @@ func (w Work) Await() {
 				check = time.After(min(left, w.poll()))
 			}
 		case <-overdue:
-			if w.Exit > 0 {
+			switch {
+			case w.Exit > 0 && w.Nested.running() && !w.Asked:
+				overdue, excused = time.After(w.poll()), true
+			case excused:
+				overdue, excused = time.After(w.Exit), false
+			case w.Exit > 0:
 				w.exitIfRunning(slog.LevelError, "another member may lead now", nil)
 				overdue = time.After(w.poll())
-			} else if !w.idle() {
+			case !w.idle():
 				warned = true
 				w.Warn("the work goes on after its term was lost, perhaps beside the next leader; make it return when its context ends, or exit", w.Args...)
 			}

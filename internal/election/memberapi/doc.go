@@ -20,6 +20,7 @@
 //	renewal.key              a heartbeat               etcdstore, in Renew       each renewal costs one more read
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
 //	lazywatch.key            a session; the log        a driver, in Watch        the watch is probed as often as a reader's
+//	late.nestedKey           a term                    once                      a job that waits for the store ends the process
 //	leasetime.key            a term                    pgstore; a shard          a fenced write gets the shorter deadline of peers
 //	staleleases.key          "status"; "jobs"          the observer of leases    the answer waits for the TTL of a silent member
 //	staleleases.readerKey    commands that read        the observer of leases    no command says that it reads a replica
