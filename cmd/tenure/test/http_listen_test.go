@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -249,11 +250,17 @@ func TestListenerIsNotInherited(t *testing.T) {
 		t.Skip("this system does not show the files of a process")
 	}
 	w := newWorld(t)
-	p := w.do(args("run", "n", listening, "--", "sh", "-c", "ls -l /proc/$$/fd /proc/$PPID/fd")...).expect(0)
+	p := w.do(args("run", "n", listening, "--", "sh", "-c", "ls -l /proc/$$/fd /proc/$PPID/fd; echo unix; cat /proc/net/unix")...).expect(0)
 	p.site().expectClosed()
-	// The guard gets its commands over a socket, at descriptor 3.
-	if out := p.stdout.String(); strings.Contains(strings.Replace(out, " 3 -> socket:", "", 1), "socket:") || strings.Count(out, "/proc/") < 2 {
-		t.Errorf("files of CMD and its guard:\n%s", out)
+	files, unix, _ := strings.Cut(p.stdout.String(), "\nunix\n")
+	sockets := regexp.MustCompile(`socket:\[(\d+)\]`).FindAllStringSubmatch(files, -1)
+	if strings.Count(files, "/proc/") < 2 || len(sockets) == 0 {
+		t.Fatalf("files of CMD and its guard:\n%s", files)
+	}
+	for _, s := range sockets { // the guard has Unix sockets for its commands and its tripwires
+		if !slices.Contains(strings.Fields(unix), s[1]) {
+			t.Errorf("%s is not a Unix socket; files of CMD and its guard:\n%s", s[0], files)
+		}
 	}
 	w.expectEmpty()
 }

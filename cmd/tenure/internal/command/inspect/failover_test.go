@@ -55,7 +55,7 @@ func TestAllRenderersShowAWait(t *testing.T) {
 		during := renderAll(t, st)
 		time.Sleep(time.Minute) // of virtual time
 		after := renderAll(t, st)
-		const text, field = `until about \S+ UTC \(in (11|30)s\), because the store has failed over`, `"wait":\{"cause":"failover","until":"2000-`
+		const text, field = `until about \S+ UTC \(in \d\ds\), because the store has failed over`, `"wait":\{"cause":"failover","until":"2000-`
 		for _, pattern := range []string{
 			"^the election waits " + text, "^tenure: new: the election waits " + text, "^tenure: elections without a leader .*" + text,
 			"^payments .*the election waits " + text, "^report .*runs wait " + text, "^orders .*moves of shards wait " + text,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/diagnose/measure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/times"
 )
 
 func TestQuantilesAreTimesThatWereMeasured(t *testing.T) {
@@ -73,7 +74,7 @@ func TestAdviceIsTheShortestThatMeetsEveryNeed(t *testing.T) {
 			continue
 		}
 		meets := func(ttl time.Duration) bool {
-			b, err := tenure.Options{TTL: ttl}.Bounds()
+			b, err := times.Of(tenure.Options{TTL: ttl}).Bounds()
 			return err == nil && ttl >= c.shortest && b.Patience >= measure.SafetyFactor*c.slowest && measure.Away(b, c.slowest) >= c.outage
 		}
 		if !meets(a.TTL) || a.TTL > time.Second && meets(a.TTL-time.Second) {
