@@ -199,7 +199,7 @@ func TestWorkDoesNotOverlapAfterAnEarlyEnd(t *testing.T) {
 			defer members.Wait()
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			opts := tenure.Options{TTL: longTTL, Heartbeat: 200 * time.Millisecond}
+			opts := tenure.Options{TTL: longTTL, Heartbeat: 200 * time.Millisecond, NeverExit: true}
 
 			var lease atomic.Int64
 			var working, waited, succeeded atomic.Bool

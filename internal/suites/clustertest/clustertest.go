@@ -156,7 +156,7 @@ func (e *env) node(id string, opts cluster.Options) cluster.Node {
 	} else {
 		st := e.h.Open()
 		e.after = append(e.after, st.Close)
-		opts.TTL = e.h.TTL
+		opts.TTL, opts.NeverExit = e.h.TTL, true // all nodes share the test's process
 		n, err = cluster.New(st, clusterName, id, opts)
 	}
 	e.ok(err)
