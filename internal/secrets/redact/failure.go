@@ -56,15 +56,15 @@ var (
 )
 
 // Failure redacts the text of an error so that it is safe to store. It keeps only the scheme and host of each URL, and masks the passwords
-// in DSNs and key=value settings. It cannot recognize other secrets. Call it before truncating the text. Of a long text, it returns only
-// enough for a caller that keeps up to 256 bytes.
+// in DSNs and key=value settings, and the values of this process's secret variables. It cannot recognize other secrets. Call it before
+// truncating the text. Of a long text, it returns only enough for a caller that keeps up to 256 bytes.
 func Failure(text string) string { return FailureHead(text, usualKeep) }
 
 // FailureHead is like Failure, for a caller that keeps the given number of bytes. It returns a few bytes more, so that the caller can tell
 // that the text is truncated. The result may end within a character.
 func FailureHead(text string, keep int) string {
 	size := keep + utf8.UTFMax
-	text = text[:min(len(text), maxFailure)]
+	text = withoutVariables(text[:min(len(text), maxFailure)])
 	if len(text) >= clientLimit || strings.HasSuffix(text, "...") { // truncation may have removed the "@" after a password
 		text = withoutCutLogin(text)
 	}

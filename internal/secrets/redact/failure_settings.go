@@ -4,9 +4,14 @@ import (
 	"strings"
 )
 
-const (
-	passwordish = `pass(?:word|wd|phrase)|pwd`
-	secretish   = passwordish + `|token|secret|(?:api|access|account|client|secret|server)[_-]?key`
+var (
+	// passwordKeys and secretKeys list the keys of secret settings, except for those that end in "key". keyKinds lists how those begin.
+	passwordKeys = []string{"password", "passwd", "passphrase", "pwd"}
+	secretKeys   = append([]string{"token", "secret"}, passwordKeys...)
+	keyKinds     = []string{"api", "access", "account", "client", "secret", "server"}
+
+	passwordish = strings.Join(passwordKeys, "|")
+	secretish   = strings.Join(secretKeys, "|") + `|(?:` + strings.Join(keyKinds, "|") + `)[_-]?key`
 	// settingPattern matches a secret key and its value, such as password=x. Each alternative captures the value in its only group.
 	settingPattern = `(?is);(?:` + passwordish + `)=([^;\n"'{\\]+ [^;\n"'=]*` + plainValue + `)` + // ADO.NET allows spaces without quotes
 		`|(?:` + secretish + `)[ \t]*=[ \t]*(` + quotedValue + `|\{[^}]*\}?\S*|(?:[^;\n="']*;)?` + plainValue + `)` + // libpq, ODBC, env
@@ -20,10 +25,6 @@ var (
 	fencingToken = lazy(`^token=\d{1,19}[:;,.)]?$`)
 	// closingQuote matches a closing quote, and any punctuation after it, at the end of a word.
 	closingQuote = lazy(`\\*["'\x60][:,.)\]}]*$`)
-
-	// secretKeys lists the words that secretish matches, except for the ones that end in "key". keyKinds lists how those begin.
-	secretKeys = []string{"password", "passwd", "passphrase", "pwd", "token", "secret"}
-	keyKinds   = []string{"api", "access", "account", "client", "secret", "server"}
 )
 
 // withoutSettings hides the values of settings such as password=VALUE. It stops after enough settings to fill size bytes, and returns the
