@@ -54,6 +54,9 @@ type Config struct {
 	// Insecure allows the server to listen on non-loopback interfaces without requiring certificates from clients and peers. Anyone who can
 	// reach such a server can read and write everything. The server logs a warning for each such address.
 	Insecure bool
+	// SameUser makes a server on Linux refuse the gRPC requests of all local users but its own and root. It has no effect with ClientTLS or
+	// Insecure.
+	SameUser bool
 
 	// ElectionTimeout is how long the servers wait for a heartbeat from etcd's leader before they elect another. It must be the same on all
 	// servers. Default 1 s, at least 100 ms, at most 50 s. A session's minimum TTL is 1.5 times the ElectionTimeout, rounded up to whole

@@ -33,15 +33,15 @@ var errPending = status.Error(codes.Unavailable, "the server was restored, and i
 func (s *Server) interceptors() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-			if s.pending.Load() {
-				return nil, errPending
+			if err := s.admit(ctx); err != nil {
+				return nil, err
 			}
 			s.addReport(ctx, info.FullMethod)
 			return next(ctx, req)
 		}),
 		grpc.ChainStreamInterceptor(func(service any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-			if s.pending.Load() {
-				return errPending
+			if err := s.admit(stream.Context()); err != nil {
+				return err
 			}
 			return next(service, stream)
 		}),

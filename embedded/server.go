@@ -221,7 +221,7 @@ func (s *Server) etcdConfig(initial, state string) *embed.Config {
 	c.AutoCompactionMode, c.AutoCompactionRetention = embed.CompactorModePeriodic, s.conf.Retention.String()
 	c.EnableGRPCGateway = false // Tenure does not need the JSON gateway
 	c.ServiceRegister, c.UserHandlers = s.grpc.register(s.conf.ServiceRegister), s.conf.UserHandlers
-	c.GRPCAdditionalServerOptions = append(s.interceptors(), grpc.WaitForHandlers(true)) // grpcServers.stop relies on WaitForHandlers
+	c.GRPCAdditionalServerOptions = append(append(s.interceptors(), s.conf.userCheck()...), grpc.WaitForHandlers(true)) // grpcServers.stop relies on WaitForHandlers
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(s.conf.Logger, s.fatal))
 	return c
 }

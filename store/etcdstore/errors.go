@@ -48,6 +48,9 @@ func failed(err error, what string) error {
 	}
 	known := rpctypes.Error(err)
 	sentinel, remedy := store.ErrUnavailable, ""
+	if status.Code(err) == codes.PermissionDenied { // such as another user's request to "tenure serve"
+		sentinel = store.ErrDenied
+	}
 	for _, a := range answers {
 		if errors.Is(known, a.etcd) {
 			sentinel = a.store

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os/signal"
 	"sync/atomic"
 	"syscall"
@@ -15,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/host/localuser"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/internal/storectx/staleleases"
 	"github.com/tenure-go/tenure/promtrace"
@@ -43,6 +45,7 @@ func NewUI(c *cli.Flags) *cobra.Command {
 
 The command prints the URL of the page, opens it where there is a desktop, and runs until it is
 interrupted. The page changes nothing. Members and servers with --listen show the same page.
+On Linux, only you and root can open it, unless you give --listen.
 
 To link to a job, an election or a group, copy the link next to its name, or add #job=NAME,
 #election=NAME or #group=NAME to the page's URL, with NAME URL-encoded. A search is in the
@@ -97,7 +100,11 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	if observeMembers(ctx, cmd, st) {
 		name += " (a replica: if it lags, live members are shown as dead)"
 	}
-	site := f.listen.ServeSite(l, uiPages(st, name), func(trouble string) { cmd.PrintErrf("tenure: HTTP: %s\n", cli.OneLine(trouble)) })
+	report := func(trouble string) { cmd.PrintErrf("tenure: HTTP: %s\n", cli.OneLine(trouble)) }
+	if !cmd.Flags().Changed("listen") {
+		l = sameUser{l, stores.Throttle(func(err error) { report(err.Error() + "; to serve all users of this host, give --listen") })}
+	}
+	site := f.listen.ServeSite(l, uiPages(st, name), report)
 	defer site.Close()
 	if err := f.print(cmd, site.URL()+"/"); err != nil {
 		return err
@@ -107,6 +114,27 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	}
 	<-ctx.Done()
 	return nil
+}
+
+// sameUser is a listener that closes the connections of other users.
+type sameUser struct {
+	net.Listener
+	report func(error)
+}
+
+func (l sameUser) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		why := localuser.Check(conn)
+		if why == nil {
+			return conn, nil
+		}
+		l.report(why)
+		_ = conn.Close() // nothing was written
+	}
 }
 
 // observeMembers makes st monitor heartbeats in the background from now on. That way, even an occasional page request can tell immediately

@@ -95,7 +95,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 		flags.StringVar(&t.Key, whose+"-key", "", "that certificate's key")
 		flags.StringVar(&t.CA, whose+"-ca", "", "authorities that must have signed the certificates of "+whose+"s")
 	}
-	flags.BoolVar(&f.conf.Insecure, "insecure", false, "let other hosts connect without certificates")
+	flags.BoolVar(&f.conf.Insecure, "insecure", false, "let other hosts and users connect without certificates")
 	flags.DurationVar(&f.conf.ElectionTimeout, "election-timeout", 0, "time without heartbeats before servers elect a new leader (default 1s)")
 	flags.DurationVar(&f.conf.Retention, "retention", 0, "how long to keep the log of changes (default 5m)")
 	flags.Int64Var(&f.conf.Quota, "quota", 0, "largest size of the database in bytes (default 2 GiB)")
@@ -120,6 +120,7 @@ func (f *serveFlags) markIgnored(cmd *cobra.Command) {
 
 func (f *serveFlags) config(log io.Writer) (embedded.Config, error) {
 	conf := f.conf
+	conf.SameUser = true
 	conf.Name = cmp.Or(conf.Name, embedded.NameIn(conf.Dir), shortHostname())
 	for address, files := range map[*string]embedded.TLS{
 		&conf.Client: conf.ClientTLS, &conf.ListenClient: conf.ClientTLS, &conf.Peer: conf.PeerTLS, &conf.ListenPeer: conf.PeerTLS,
