@@ -18,6 +18,7 @@ type source struct {
 	name    string
 	data    []byte
 	skipped string // why this directory entry is skipped, or ""
+	mode    os.FileMode
 }
 
 // Read parses the crontab at path, which may be a file or a directory of crontabs. If there are bad lines, the error is a *RefusedError.
@@ -26,11 +27,15 @@ func Read(path string, s Settings) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	warnings, refused := otherWriters(path, files)
+	if refused != nil {
+		return nil, &RefusedError{refused}
+	}
 	table, err := parseFiles(files, s)
 	if err != nil {
 		return nil, err
 	}
-	table.Warnings = append(otherWriters(path, files), table.Warnings...)
+	table.Warnings = append(warnings, table.Warnings...)
 	return table, nil
 }
 
@@ -46,7 +51,7 @@ func Fingerprint(path string) (string, error) {
 	}
 	var parts []string
 	for _, f := range files {
-		parts = append(parts, f.name, f.skipped, fmt.Sprint(len(f.data)), string(f.data))
+		parts = append(parts, f.name, f.skipped, fmt.Sprint(f.mode, len(f.data)), string(f.data))
 	}
 	return identity(parts), nil
 }
@@ -60,8 +65,12 @@ var leftover = lazyRegexp(`(?i)^#|(~|,v|\.(bak|backup|old|orig|rej|save|swp|tmp|
 // load reads the file at path or, if path is a directory, the crontabs in it, sorted by name.
 func load(path string) (files []source, err error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		data, err := smallfile.Head(path, MaxSize+1)
-		return []source{{name: path, data: data}}, unreadable(path, err)
+		f := source{name: path}
+		if err == nil {
+			f.mode = info.Mode()
+		}
+		f.data, err = smallfile.Head(path, MaxSize+1)
+		return []source{f}, unreadable(path, err)
 	}
 	// Kubernetes updates a ConfigMap by swapping this symlink. Resolve it once, so that all files come from the same version.
 	folder, err := filepath.EvalSymlinks(filepath.Join(path, "..data"))
@@ -90,7 +99,12 @@ func load(path string) (files []source, err error) {
 			f.skipped = "its name suggests a backup or a document; rename it if it is a crontab"
 		case err == nil && !info.Mode().IsRegular():
 			f.skipped = "it is not a regular file; put each crontab directly in the directory"
+		case err == nil && foreignEntry(path, entries[name], info) != "":
+			f.skipped = foreignEntry(path, entries[name], info) + "; make it owned and writable only by root"
 		default:
+			if err == nil {
+				f.mode = info.Mode()
+			}
 			f.data, err = smallfile.Head(entries[name], left+1)
 			if err != nil {
 				return nil, unreadable(f.name, err)

@@ -123,9 +123,9 @@ func (p *parser) read(all []string) bool {
 		switch {
 		case settings == nil && (line == "" || line[0] == '#'):
 			if lostSettings().MatchString(line) && !ownCommand.MatchString(line) {
-				p.warn(n, `this comment has no effect; for a name or options, write "# tenure:" with the colon. A new name creates a new job`)
+				p.refuse(n, errors.New(`this comment looks like a job's name or options: write "# tenure:" with the colon, or reword the comment`))
 			} else if m := label.FindStringSubmatch(line); m != nil && misspelt(strings.ToLower(m[1]), "tenure") {
-				p.warn(n, `this comment has no effect; for a name or options, write "tenure" instead of %q. A new name creates a new job`, m[1])
+				p.refuse(n, fmt.Errorf(`this comment looks like a job's name or options: write "tenure" instead of %q, or reword the comment`, m[1]))
 			}
 		case len(line) > MaxLine:
 			p.refuse(n, fmt.Errorf("the line is %d bytes long, and the limit is %d; move the command into a script", len(line), MaxLine))

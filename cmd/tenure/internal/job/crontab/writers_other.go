@@ -2,5 +2,10 @@
 
 package crontab
 
-// otherWriters returns nothing, because this system has no root user.
-func otherWriters(string, []source) []Problem { return nil }
+import "io/fs"
+
+// This system has no root user, so it does not matter who can write a crontab.
+
+func otherWriters(string, []source) (warnings, refused []Problem) { return nil, nil }
+
+func foreignEntry(string, string, fs.FileInfo) string { return "" }

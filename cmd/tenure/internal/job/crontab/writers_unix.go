@@ -14,22 +14,39 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 )
 
-// Anyone who can modify root's crontab can run commands as root. Debian's cron skips such a file. Tenure only warns, because a crontab in a
-// source checkout or a bind mount often belongs to another user on purpose.
+// Anyone who can modify root's crontab can run commands as root. So root refuses a crontab that every user can change. In a directory of
+// root's, it also skips each file that Debian's cron skips for its owner or mode. Otherwise it only warns, because a crontab in a source
+// checkout or a bind mount often belongs to one other user on purpose.
 
 // maxLinks is the maximum number of symbolic links to follow, which guards against loops.
 const maxLinks = 40
 
-// otherWriters returns a warning for each of the files that a user other than root can change. It adds another if path is a directory to
-// which such a user can add a crontab. There are no warnings unless this process runs as root.
-func otherWriters(path string, files []source) (warnings []Problem) {
+// foreignEntry says why root must skip a file in the crontab directory dir, or returns "".
+func foreignEntry(dir, file string, info fs.FileInfo) string {
+	why := writers(file, info, false)
+	if why == "" || os.Geteuid() != 0 {
+		return ""
+	}
+	if parent, err := os.Stat(dir); err == nil && owner(parent) != 0 {
+		return ""
+	}
+	return why
+}
+
+// otherWriters returns a problem for each of the files that a user other than root can change. It adds another if path is a directory to
+// which such a user can add a crontab. There are no problems unless this process runs as root.
+func otherWriters(path string, files []source) (warnings, refused []Problem) {
 	if os.Geteuid() != 0 {
-		return nil
+		return nil, nil
 	}
 	check := func(file, action string) {
-		if why := exposure(file); why != "" {
-			warnings = append(warnings, Problem{file, 0, fmt.Sprintf(
-				"another user can %s and so run commands as root, because %s; make it owned and writable only by root, or run tenure cron as another user", action, why)})
+		why, public := exposure(file)
+		problem := Problem{file, 0, fmt.Sprintf(
+			"another user can %s and so run commands as root, because %s; make it owned and writable only by root, or run tenure cron as another user", action, why)}
+		if public {
+			refused = append(refused, problem)
+		} else if why != "" {
+			warnings = append(warnings, problem)
 		}
 	}
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -40,17 +57,17 @@ func otherWriters(path string, files []source) (warnings []Problem) {
 			check(f.name, "change this crontab")
 		}
 	}
-	return warnings
+	return warnings, refused
 }
 
 // exposure explains how a user other than root could modify or replace the file at path, or returns "" if no such user can. It resolves the
 // path one component at a time, as the kernel does, because any directory or link along the way could be used to redirect the path. If
-// there are several reasons, it returns the one closest to the file.
-func exposure(path string) (why string) {
+// there are several reasons, it returns the one closest to the file, but prefers one that applies to every user. The result public reports that.
+func exposure(path string) (why string, public bool) {
 	if !filepath.IsAbs(path) {
 		dir, err := os.Getwd()
 		if err != nil {
-			return ""
+			return "", false
 		}
 		path = dir + "/" + path // not Join, which would clean away "link/.."
 	}
@@ -60,24 +77,26 @@ func exposure(path string) (why string) {
 		rest = rest[1:]
 		info, err := os.Lstat(next)
 		if err != nil || info.Mode()&fs.ModeDevice != 0 { // for example /dev/null, or /dev/stdin as a pipe
-			return why
+			return why, public
 		}
 		if info.Mode().Type() != fs.ModeSymlink {
 			at = next
 			// In a sticky directory such as /tmp, others can add entries, but cannot replace those of root.
 			passing := len(rest) > 0 && strings.Trim(strings.Join(rest, ""), ".") != ""
-			if reason := writers(at, info, passing && info.Mode()&fs.ModeSticky != 0); reason != "" {
-				why = reason
+			sticky := info.Mode()&fs.ModeSticky != 0
+			reason := writers(at, info, passing && sticky)
+			if open := reason != "" && info.Mode()&0o002 != 0 && !sticky && (info.IsDir() || info.Mode().IsRegular()); open || reason != "" && !public {
+				why, public = reason, open
 			}
 			continue
 		}
 		// A link's owner matters only in a sticky directory, where the owner can replace the link.
-		if dir, err := os.Lstat(at); err == nil && owner(info) != 0 && dir.Mode()&fs.ModeSticky != 0 && writers(at, dir, false) != "" {
+		if dir, err := os.Lstat(at); err == nil && owner(info) != 0 && dir.Mode()&fs.ModeSticky != 0 && writers(at, dir, false) != "" && !public {
 			why = belongsTo(next, info)
 		}
 		target, err := os.Readlink(next)
 		if err != nil {
-			return why
+			return why, public
 		}
 		if filepath.IsAbs(target) {
 			at = "/"
@@ -85,7 +104,7 @@ func exposure(path string) (why string) {
 		rest = append(strings.Split(target, "/"), rest...)
 		links++
 	}
-	return why
+	return why, public
 }
 
 // writers describes who other than root can write to a file or directory, or returns "". Group 0 counts as root.
@@ -95,12 +114,12 @@ func writers(path string, info fs.FileInfo, onlyOwner bool) string {
 	switch {
 	case !ok:
 		return ""
+	case info.Mode()&0o002 != 0 && !onlyOwner:
+		who = "every user"
 	case stat.Uid != 0:
 		return belongsTo(path, info)
 	case onlyOwner:
 		return ""
-	case info.Mode()&0o002 != 0:
-		who = "every user"
 	case info.Mode()&0o020 == 0:
 		return ""
 	case hasACL(path): // with an ACL, the group bits are the ACL mask
