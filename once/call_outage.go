@@ -102,10 +102,13 @@ func (p *progress) pauseLeft(js jobState) time.Duration {
 	if js.entry == nil && p.expectsResult { // the record is missing; only the leader checks whether the store lost it or a host deleted it
 		r = p.seen.record
 	}
+	if js.hasOrphan() {
+		r = js.other.run
+	}
 	if p.mayGetResult(r) {
 		return max(p.poller.storeUptime.left(), p.doubtLeft())
 	}
-	return max(p.timeLeft(js.record), p.doubtLeft())
+	return max(p.timeLeft(js.record), p.doubtLeft(), time.Until(p.notBefore))
 }
 
 // explainPause warns, once per run, that the call is waiting for the late result of a run whose term has ended. Otherwise the job would

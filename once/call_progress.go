@@ -31,6 +31,9 @@ type progress struct {
 	obstacle error        // why the last campaign could not start: a full store or a failed health check
 	doubted  doubtWait    // the last wait for other hosts to say whether the job has run
 
+	versions  []version // the job's other versions, as of the last turn
+	notBefore time.Time // the end of the backoff after another version's seat was taken
+
 	lastOrder   string // describes the last pause or drain that blocked the call, to explain a missed time
 	lastOrderAt time.Time
 
@@ -40,7 +43,7 @@ type progress struct {
 
 func newProgress(c *call) progress {
 	p := progress{call: c, place: c.planned, last: Record{At: c.planned.at}}
-	if r := c.opts.Previous; !c.byHand && r.At.Equal(p.at) && slices.Contains([]State{Done, Failed, Lost}, r.State) {
+	if r := c.opts.Previous; !c.byHand && r.At.Equal(p.at) && slices.Contains([]State{Done, Failed, Lost, Covered}, r.State) {
 		p.seen.note(r, inherited)
 	}
 	return p
@@ -120,6 +123,9 @@ func (p *progress) missedError(js jobState, more ...error) error {
 		if unreadable == nil && r.State == Running && r.Token == modified(js.seat) && !forLaterTime {
 			err.addAs(fmt.Errorf("the run for %s on %s has not ended", stamp(r.At), r.Member), runCause(r))
 		}
+	}
+	if js.other.busy != "" && js.pause == nil {
+		err.add(fmt.Errorf("%s, which does the same work, was running or paused", js.other.busy))
 	}
 	if p.obstacle != nil {
 		err.add(p.obstacle)

@@ -79,8 +79,9 @@ func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host 
 		return nil, nil, nil
 	case unreadable != nil:
 	case !old.agrees(s, now):
-		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; the job can run twice or be skipped "+
-			"until all hosts use the same schedule; if you have just changed it on all hosts, ignore this warning", p, old.Host, old)
+		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; while hosts disagree, the job runs at the earlier of two "+
+			"neighboring times; if you have just changed the schedule on all hosts, ignore this warning", p, old.Host, old)
+		p.Was, p.Contested = old.plan(), old.contests(p.plan())
 		p.Missed, err = missedBefore(ctx, st, job, s, now)
 		if err != nil {
 			return nil, disagreement, err

@@ -19,7 +19,8 @@ import (
 //	could not start (ErrUnable)                     yes, immediately, by each call that was not unable itself
 //	may still run in an unresponsive agent client   no
 //	was stopped by an operator (call_run_stop.go)   no
-//	is rejected by Options.Retry                    no; see also refusesFullError
+//	is rejected by Options.Retry                    no; see also refusesFullError. The default allows only a
+//	                                                  lost run whose work has yielded, or any with Retries
 //	was interrupted by a stop, drain or transfer    yes, immediately, with the same try number; see maxStops
 //	any other, with Options.Retries                 up to that many times, after RetryDelay, on any host. Past
 //	                                                  the next scheduled time, only a lost run, below 3 losses
@@ -126,7 +127,7 @@ func (p *progress) isOpen(r Record) bool {
 // isFinal reports whether this call has nothing left to do for the scheduled time.
 func (p *progress) isFinal(js jobState) bool {
 	hasEnded := js.entry != nil && js.record.State != Running
-	return hasEnded && !p.needsRun(js.record) && !p.isOpen(js.record)
+	return hasEnded && !p.needsRun(js.record) && !p.isOpen(js.record) && !js.followsRun()
 }
 
 // isTakenOver reports whether this call has used its only try, and another host has started the next one.
@@ -138,7 +139,7 @@ func (p *progress) isTakenOver(js jobState) bool {
 // nextTry returns the try number for the run that follows r. For the first run, r is zero.
 func (p *progress) nextTry(r Record) int {
 	switch {
-	case r.State == "":
+	case r.State == "", r.State == Covered:
 		return 1
 	case r.marks.Stopped, r.marks.Unable && !p.unable:
 		return max(r.Tries, 1)

@@ -127,6 +127,7 @@ func TestARunThatARestartCutsOffIsRepeated(t *testing.T) {
 	for _, stop := range []string{"1h20m", "2h20m"} { // also after the next time
 		t.Run(stop, func(t *testing.T) {
 			inFleet(t, func(t *testing.T, f *fleet) {
+				f.retry = repeatLost
 				f.takes = 3 * time.Hour
 				a := f.start("a", false, "job")
 				until(t, stop)
@@ -143,6 +144,7 @@ func TestARunThatARestartCutsOffIsRepeated(t *testing.T) {
 // The job may restart its own scheduler.
 func TestARunThatEveryRestartCutsOffIsGivenUp(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
+		f.retry = repeatLost
 		f.takes = 3 * time.Hour
 		a := f.start("a", false, "job")
 		until(t, "1h1m")

@@ -61,9 +61,11 @@ func (t *turn) undoRun(ctx context.Context, js jobState, r Record, end memberapi
 
 // endCutOff handles a run whose term ended before its work finished.
 func (t *turn) endCutOff(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
-	r.Error = t.whyCutOff(ctx)
+	r.Error, r.marks.Yielded = t.whyCutOff(ctx), end.Yielded
 	end.Err = cmp.Or(end.Err, context.Cause(ctx))
-	if t.byHand && t.opts.Finished != nil { // make the record final here, because no other host handles a manual run
+	// No other host handles a manual run, and there may be none to report the loss for a call of Do that is ending. So make the record final.
+	leaves := t.replicas == nil && t.callCtx.Err() != nil && !errors.Is(context.Cause(ctx), tenure.ErrLost)
+	if t.opts.Finished != nil && (t.byHand || leaves && !t.opts.Retry(r.lost())) {
 		end.Err = fmt.Errorf("%w: %w", ErrLost, end.Err)
 		return t.recordEnd(ctx, js, r.lost(), end, begun)
 	}
@@ -76,7 +78,7 @@ func (t *turn) endWithResult(ctx context.Context, js jobState, r Record, end mem
 	r.marks.Final = end.Kind == memberapi.Stopped || end.Kind == memberapi.Abandoned
 	switch {
 	case errors.Is(end.Err, ErrLost):
-		r.Error = lossText(end.Err)
+		r.Error, r.marks.Yielded = lossText(end.Err), end.Yielded
 		refused := t.refusesFullError(r.lost(), fullLossText(end.Err))
 		if t.opts.Finished == nil && t.opts.Retries == 0 && !refused { // with no hook and no retries, leave the lost run to other hosts
 			t.markCutOff(ctx, r, begun)
@@ -147,7 +149,8 @@ func (t *turn) markCutOff(ctx context.Context, r Record, begun *store.Entry) {
 	lost := errors.Is(context.Cause(ctx), tenure.ErrLost)
 	loops := t.mayBegin != nil && r.marks.Stops >= maxStops // only a Scheduler can get into a loop of stops and reruns
 	r.marks.Stopped = ctx.Err() != nil && !lost && !t.byHand && !loops
-	if lost && t.callCtx.Err() == nil || r.Error == "" && !r.marks.Stopped {
+	r.marks.NoRepeat = !t.choseRetries && !r.marks.Yielded
+	if lost && t.callCtx.Err() == nil || r.Error == "" && !r.marks.Stopped && !r.marks.Yielded {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(t.poller.timeout, time.Second))

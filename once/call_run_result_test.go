@@ -109,6 +109,7 @@ func TestOnlyANewProcessWaitsBeforeItRepeatsALostRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFleet(t, func(t *testing.T, f *fleet) {
+				f.retry = repeatLost
 				f.takes = 10 * time.Minute
 				a := f.start("a", false, "job")
 				pass(31 * time.Minute)

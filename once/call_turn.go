@@ -8,6 +8,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 )
 
 // Once a call leads the job's election, it reads the record and follows the first matching row:
@@ -16,6 +17,8 @@ import (
 //	------------------------------  -------------------------------------------------------------
 //	this call's own run, whose      write the outcome
 //	  outcome is not recorded yet
+//	none or covered, and another    see call_versions.go and call_turn_period.go
+//	  version has served the time
 //	none; it is too late to begin   end with ErrMissed
 //	none                            write "running"; call the function; write "done" or "failed"
 //	running, and its host may have  release the seat until that host has had time to write
@@ -24,7 +27,7 @@ import (
 //	                                  Otherwise write "lost"; if no retry is allowed, end with ErrLost
 //	failed, or lost                 if a retry is allowed, release the seat until it is due, and run
 //	                                  the job again. Otherwise close the record, and end
-//	done                            end
+//	done, or covered                end
 //
 // A call remembers the last record that it wrote or read. If the store loses that record, the call uses the remembered one and writes it
 // back. Options.Previous passes this memory on to the next call. But if later runs may have pushed the record out, the call just ends,
@@ -105,13 +108,16 @@ func (t *turn) step(ctx context.Context, js jobState) error {
 		return t.endTrimmed()
 	}
 	r, forgotten, err := t.forgottenRecord(ctx, js)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case forgotten:
-	case js.entry == nil && t.isLate():
-		return t.missedError(js)
-	default:
+	}
+	if !forgotten {
+		if handled, err := t.stepBesideVersions(ctx, js); handled {
+			return err
+		}
+		if js.entry == nil && t.isLate() {
+			return t.missedError(js)
+		}
 		r = js.record
 	}
 	if t.mayGetResult(r) && !t.settled {
@@ -146,7 +152,7 @@ func (t *turn) stepAfter(ctx context.Context, js jobState, r Record, forgotten b
 	if running {
 		r = r.lost()
 		if r.Token == t.cutOff.Token && !r.marks.Final { // add the cause that we remember, unless an operator's stop is recorded
-			r.Ended, r.Error = t.cutOff.Ended, t.cutOff.Error
+			r.Ended, r.Error, r.marks.Yielded = t.cutOff.Ended, t.cutOff.Error, t.cutOff.marks.Yielded
 		}
 		if t.retryDelay(r) > 0 && !r.marks.Stopped {
 			r.Ended, due = t.now(), false
@@ -156,7 +162,8 @@ func (t *turn) stepAfter(ctx context.Context, js jobState, r Record, forgotten b
 	case again && due:
 		return t.run(ctx, js, r)
 	case running:
-		t.conclude(r, fmt.Errorf("%w on %s in try %d, and may have done its work; the job will not run again for %s", ErrLost, r.Member, max(r.Tries, 1), stamp(t.at)), false, "")
+		t.conclude(r, fmt.Errorf("%w on %s in try %d, and may have done its work; the job will not run again for %s; %s",
+			ErrLost, r.Member, max(r.Tries, 1), stamp(t.at), jobrecord.LostAdvice(t.job, t.at, t.replicas != nil)), false, "")
 	case forgotten: // write the record back, so that other hosts don't repeat the run
 		t.pending = &outcome{token: r.Token, record: r, value: r.encode()}
 	case !again && !t.isOpen(r):

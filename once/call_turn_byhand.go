@@ -38,6 +38,9 @@ func (t *turn) runByHand(ctx context.Context, js jobState) (err error) {
 			prefix, entries = keyspace.RunsOf(t.job), js.scheduled
 		}
 	} else {
+		if err := checkNoRetry(t.job, lastBegun(t.job, js.scheduled), t.now(), t.replicas != nil); err != nil {
+			return err
+		}
 		at = t.now()
 		for entryOf(entries, prefix+stamp(at)) != nil || entryOf(js.scheduled, keyOf(t.job, at)) != nil {
 			at = at.Add(time.Millisecond)

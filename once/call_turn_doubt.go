@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
-	"github.com/tenure-go/tenure/internal/format/name"
 )
 
 // Say a job finishes, and the store then loses the record in a crash. The next call finds no record, or an older one that asks for another
@@ -106,15 +105,11 @@ func (t *turn) stepInDoubt(ctx context.Context, js jobState, r Record, d doubt) 
 		return nil
 	}
 	r = t.lostInDoubt(js, r)
-	r.marks.Doubt, r.marks.Final = d.lostAt.UnixMicro(), !t.retriesInDoubt
+	r.marks.Doubt, r.marks.Final = d.lostAt.UnixMicro(), !t.choseRetries
 	why := doubtText(d)
 	var err error
 	if !t.needsRun(r) {
-		command := name.Command("tenure once", t.job, "--again", stamp(t.at)) + " -- CMD"
-		if t.replicas != nil {
-			command = name.Command("tenure jobs", t.job, "--run", "--again", stamp(t.at))
-		}
-		why += "; if not, run: " + command
+		why += "; if not, run: " + jobrecord.AgainCommand(t.job, t.at, t.replicas != nil)
 		r.marks.Final, err = true, fmt.Errorf("%w for %s: %s", ErrLost, stamp(t.at), why)
 	}
 	r.Error = shorten(why)

@@ -63,6 +63,7 @@ type agingJob struct {
 	*fleet
 	bytes   atomic.Int64
 	failing []int // runs
+	last    *once.Scheduler
 }
 
 func runAt(n int) time.Time { return time.Date(2000, 1, 1, 0, 30+n, 0, 0, time.UTC) }
@@ -80,6 +81,7 @@ func (j *agingJob) startReplica(id string) {
 		Host: id, Member: tenure.Options{ID: id, TTL: time.Hour, History: true}, Ended: func(string, once.Record, error) {},
 	})
 	noError(j.t, err)
+	j.last = s
 	noError(j.t, s.Set([]once.Task{{Name: "job", Schedule: once.Every(time.Minute), Work: j.work}}))
 	j.live.Go(func() {
 		defer st.Close()
@@ -211,6 +213,8 @@ func TestThePagesOfAHistoryGoWithIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withAgingJob(t, 1, func(t *testing.T, j *agingJob) {
 				j.passRun(25)
+				noError(t, j.last.Set(nil))
+				pass(time.Second)
 				noError(t, remove(t.Context(), j.st))
 				if keys := keysUnder(t, j.st, "history"); len(keys) != 0 {
 					t.Errorf("%q are left", keys)

@@ -10,9 +10,12 @@ import (
 // the members of other jobs use up all the space, a call waits until some have left. If the store has no room for another job, the new
 // job's calls fail with store.ErrTooLarge.
 
-// wasTrimmed reports whether the store may have deleted the call's record to make room. It considers only the keptRuns scheduled times up
-// to spec.Trimmed, so that a clock that was once far ahead does not block the job.
+// wasTrimmed reports whether the call's record may have been deleted to make room. It considers only the keptRuns scheduled times up to
+// spec.Trimmed, so that a clock that was once far ahead does not block the job.
 func (t *turn) wasTrimmed(js jobState) bool {
+	if t.precedesAllRecords(js) {
+		return true
+	}
 	at := t.at
 	if t.schedule == nil || at.After(js.trimmed) {
 		return false
@@ -25,6 +28,24 @@ func (t *turn) wasTrimmed(js jobState) bool {
 		}
 	}
 	return false
+}
+
+// precedesAllRecords reports whether this host's clock is so far behind that the job has only kept records of later times. If this host has
+// written all of them, its clock was ahead and has been corrected, so the job must go on.
+func (t *turn) precedesAllRecords(js jobState) (foreign bool) {
+	if t.schedule == nil || len(js.scheduled) < keptRuns {
+		return false
+	}
+	for _, e := range js.scheduled {
+		switch r, err := decode(t.job, e); {
+		case err != nil, r.ByHand:
+		case r.At.Before(t.at):
+			return false
+		case r.hostName() != t.opts.Host:
+			foreign = true
+		}
+	}
+	return foreign
 }
 
 // keptAtLeast is the number of records per job that every store keeps, even when it is full.
@@ -54,7 +75,7 @@ func (t *turn) endTrimmed() error {
 		t.last = r
 		return nil
 	}
-	advice := "compare the clocks of the hosts"
+	advice := "compare the clocks of the hosts; if the later times came from a wrong clock, delete the job's records"
 	if t.seen.revision != 0 {
 		advice = "see the log of " + t.seen.record.Member + " for the result"
 	}

@@ -77,17 +77,17 @@ func (l *loop) awaitDead() {
 // checkJob reads the job's state, and ends the call if there is no point in waiting longer. failure is the error of the previous read, or
 // nil. If it is not nil, checkJob retries the read for up to storeOutageTimeout.
 func (l *loop) checkJob(failure error) {
-	turns := l.turns
+	turns, q := l.turns, l.wholeJob()
 	l.send(func(ctx context.Context, c *call) func() {
 		ctx, waits := failover.Notice(ctx, c.st)
 		var listing store.Listing
 		var err error
 		if failure == nil {
-			listing, err = c.list(ctx, c.wholeJob())
+			listing, err = c.list(ctx, q)
 		} else {
 			ctx, cancel := context.WithTimeoutCause(ctx, storeOutageTimeout, failure)
 			defer cancel()
-			listing, err = c.awaitList(ctx, c.wholeJob(), c.trouble(warn.RequestReadRuns))
+			listing, err = c.awaitList(ctx, q, c.trouble(warn.RequestReadRuns))
 		}
 		delay := waits().Election(c.job)
 		return func() {
@@ -121,7 +121,7 @@ func (l *loop) onCheck(listing *store.Listing, delay *failover.Delay, err error)
 		l.endWaiting(js.record, nil)
 	case js.entry == nil && delay != nil:
 		l.endWaiting(js.record, l.missedError(js, briefError{errors.New(delay.Text("runs wait")), causeFailover}))
-	case js.entry == nil, barred && js.seat == nil:
+	case js.entry == nil, barred && js.seat == nil && !js.followsRun():
 		l.endWaiting(js.record, l.missedError(js))
 	default:
 		l.wait.timer = time.After(l.limit)

@@ -13,8 +13,8 @@ import (
 // separately from those of scheduled times.
 //
 // Now calls work at most once, so the retry options have no effect, and Retries and RetryDelay cause a warning. Now waits while the job's
-// election is paused, indefinitely unless Options.WaitTimeout is set. It ignores a drain of Options.Host. In all other respects Now behaves
-// like [Do].
+// election is paused, indefinitely unless Options.WaitTimeout is set. It ignores a drain of Options.Host. While a retry of a scheduled
+// run is pending, it fails with [ErrRunning]; [Again] replaces that retry. In all other respects Now behaves like [Do].
 func Now(ctx context.Context, st store.Store, job string, work func(context.Context, Run) error, opts Options) (Record, error) {
 	c, err := newHandCall(st, job, work, opts)
 	if err != nil {

@@ -261,7 +261,7 @@ func TestAHostThatOnlyReadsTakesOverFromADeadOne(t *testing.T) {
 	overSmall(t, func(t *testing.T, _ small, hosts []*host) {
 		var j journal
 		a, b := hosts[0], hosts[1]
-		b.opts.Retry = nil
+		b.opts.Retry = repeatLost
 		ctx, kill := context.WithCancel(t.Context())
 		var live sync.WaitGroup
 		live.Go(func() { _, _ = a.do(ctx, j.work("a", time.Hour, nil)) })

@@ -170,7 +170,7 @@ func (s *simulation) start(name string, off time.Duration) *simHost {
 }
 
 func (h *simHost) do() {
-	opts := once.Options{Clock: h.clock, Member: tenure.Options{TTL: 300 * time.Millisecond}}
+	opts := once.Options{Clock: h.clock, Member: tenure.Options{TTL: 300 * time.Millisecond}, Retry: repeatLost}
 	if !h.s.again {
 		opts.Retry = func(once.Record) bool { return false }
 	}

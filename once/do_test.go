@@ -44,11 +44,19 @@ func bubble(t *testing.T, f func(t *testing.T, a, b, c *host)) {
 	})
 }
 
+// repeatLost is the policy of --retry lost.
+func repeatLost(r once.Record) bool { return r.State == once.Lost }
+
 // pass lets virtual time pass.
 func pass(d time.Duration) { time.Sleep(d) } // in a bubble
 
+// do repeats lost runs unless the test has chosen a policy, because most tests observe a takeover by its run.
 func (h *host) do(ctx context.Context, work func(context.Context, once.Run) error) (once.Record, error) {
-	return once.Do(ctx, h, "nightly", once.Every(time.Hour), work, h.opts)
+	opts := h.opts
+	if opts.Retry == nil && opts.Retries == 0 {
+		opts.Retry = repeatLost
+	}
+	return once.Do(ctx, h, "nightly", once.Every(time.Hour), work, opts)
 }
 
 // journal collects which hosts have done the job.

@@ -24,23 +24,23 @@
 //     manually.
 //   - The first try begins before the next scheduled time, or not at all. If several scheduled times pass during a long run, the job runs
 //     only for the last of them.
+//   - If hosts disagree about the schedule or the time zone, the job runs once in each period, at the earlier time. The later time is
+//     recorded as [Covered].
 //
-// # When a job can run twice
+// # Lost runs
 //
-// Make your job safe to repeat. It can run again for the same time in these cases:
+// A run is lost in these cases:
 //
-//   - A host dies before it has recorded the end of its run, or it cannot reach the store while the other hosts can. The run is lost, and
-//     another host repeats it, unless [Options.Retry] refuses.
-//   - The program shuts down and cancels the run, or an operator uses Drain, Depose or Transfer on the member that runs the job. Such a run
-//     is lost, too. To end a run without a repeat, use "tenure jobs NAME --stop".
+//   - Its host dies before it has recorded the end of the run, or cannot reach the store while the other hosts can.
+//   - The program shuts down and cancels the run, or an operator uses Drain, Depose or Transfer on the member that runs the job.
 //   - The store is unavailable for so long that the run's term ends. With the default TTL of 33 s, a term survives an outage of 22 s. If
-//     the run finishes before its term ends, its host records the result when the store is back. The other hosts wait a short time for that
-//     result, and repeat the run only if it does not arrive.
-//   - The store loses the record, for example in a restore from a backup, and one of the hosts has not seen that record.
-//   - A host's clock is so far behind that the store has already deleted the record of the scheduled time that the host computes.
+//     the run finishes before its term ends, its host records the result when the store is back.
 //
-// By default, a job that returns an error is not retried; see [Options.Retries]. After a failure, retries and later runs prefer a different
-// host.
+// A lost run may have done its work, so it is reported like a failure, and not repeated. [Again] makes it up. The exception is a function
+// that returns the error of its canceled context, because it has said that it is not done. To end a run without a repeat, use "tenure jobs
+// NAME --stop". To repeat other runs, set [Options.Retry] or [Options.Retries]. Retries and later runs prefer a different host.
+//
+// A job can also run twice if the store loses its record, for example in a restore from a backup, and no host can know of that.
 //
 // # Draining a host
 //

@@ -24,6 +24,9 @@ const (
 	Done    State = jobrecord.Done    // succeeded; the job does not run again for this time
 	Failed  State = jobrecord.Failed  // ended with an error
 	Lost    State = jobrecord.Lost    // interrupted, so nobody knows how much of its work it did
+	// Covered means that the job has not run for this time, because another version of it has served the time: one with another schedule or
+	// time zone, or with another name. Member, Host and Began describe that run, and Note names it. It may have failed.
+	Covered State = "covered"
 )
 
 // Record is what the store keeps about the last run for a scheduled time.
@@ -83,6 +86,8 @@ func stamp(t time.Time) string { return jobrecord.Stamp(t) }
 
 func keyOf(job string, at time.Time) string { return keyspace.RunsOf(job) + stamp(at) }
 
+func recordsPrefix(job string) string { return keyspace.DataPrefix + keyspace.RunsOf(job) }
+
 // format is the format version of a job's stored values.
 const format = jobrecord.Format
 
@@ -92,6 +97,9 @@ func (r Record) encode() []byte {
 }
 
 func (r Record) value() jobrecord.Value {
+	if r.State == Covered {
+		r.State = Done // see Marks.CoveredBy
+	}
 	return jobrecord.Value{
 		Format: format, State: string(r.State), Member: r.Member, Token: r.Token, Began: r.Began.UTC(), Ended: r.Ended.UTC(),
 		Error: r.Error, Host: r.Host, ExitCode: r.ExitCode, ByHand: r.ByHand, TimedOut: r.TimedOut,
@@ -106,6 +114,9 @@ func (r Record) hostName() string { return cmp.Or(r.Host, r.Member, jobrecord.Un
 // longer than the one it replaces, so the result can always be written. Room is reserved for only the start of an error text, so that 100
 // concurrent runs fit into a small store.
 func (r Record) encodePadded(opts Options) []byte {
+	if r.State != Running {
+		return r.encode()
+	}
 	room := len(`,"ended":"2006-01-02T15:04:05.000Z","error":"","exit":-2147483648,"timeout":true`) + reservedError
 	if opts.Retries > 0 || opts.Finished != nil {
 		room += len(`,"retry":"2006-01-02T15:04:05.000000000Z"`) // also enough for the "closer" field, which is shorter
@@ -150,6 +161,9 @@ func decode(job string, e store.Entry) (Record, error) {
 		}
 		return Record{}, fmt.Errorf("%w: the run under the key %q cannot be read: %w; %s", tenure.ErrCorrupt, keyspace.DataPrefix+e.Key, err, remedy)
 	}
+	if v.State == jobrecord.Done && v.CoveredBy != "" {
+		v.State = string(Covered)
+	}
 	return Record{at, State(v.State), v.Member, v.Token, v.Began.UTC(), v.Ended.UTC(), v.Error, v.Host, v.ExitCode, "", v.ByHand, v.TimedOut, v.Tries, v.Note, "", v.Marks, packStarts(v.Earlier)}, nil
 }
 
@@ -172,7 +186,7 @@ func head(text string, size int) string {
 // the late result of an earlier run.
 func lastBegun(job string, records []store.Entry) (newest Record) {
 	for _, e := range records {
-		if r, err := decode(job, e); err == nil && r.Token >= newest.Token {
+		if r, err := decode(job, e); err == nil && r.State != Covered && r.Token >= newest.Token {
 			newest = r
 		}
 	}

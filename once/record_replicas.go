@@ -40,7 +40,7 @@ type peer struct {
 	Start   string    `json:"start,omitempty"`
 	Vouched time.Time `json:"vouched,omitzero"`
 
-	digests, schedules map[jobHash]digestHash // indexes of Jobs and Schedules; only decodePeer sets schedules
+	digests, schedules map[jobHash]digestHash // indexes of Jobs and Schedules
 	created, modified  store.Revision         // the entry's revisions; set only by peersUnder
 }
 
@@ -87,24 +87,6 @@ func (p peer) has(job string) bool {
 func (p peer) sharesJob(other peer) bool {
 	for job := range p.digests {
 		if _, has := other.digests[job]; has {
-			return true
-		}
-	}
-	return false
-}
-
-// mayDuplicate reports whether the replica p may be running one of the other replica's tasks under a different job name. That is possible
-// if the two have a task digest in common, and the other replica has a scope but p does not.
-func (p peer) mayDuplicate(other peer) bool {
-	if p.Scope != "" || other.Scope == "" {
-		return false
-	}
-	digests := map[digestHash]bool{}
-	for _, digest := range p.digests {
-		digests[digest] = digest != digestHash{}
-	}
-	for _, digest := range other.digests {
-		if digests[digest] {
 			return true
 		}
 	}

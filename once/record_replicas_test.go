@@ -16,7 +16,7 @@ func FuzzAnnouncement(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		l := &store.Listing{Entries: []store.Entry{{Key: keyspace.ReplicaJobsPrefix + "a", Value: value}, {Key: keyspace.LastSeenPrefix + "a", Value: value}}}
 		lastSeenIn(l)
-		if d := newComparison(l, peersIn(l)).of("n", spec{}); d.text != "" {
+		if d := newComparison(l, peersIn(l)).of("n", spec{}, nil); d.text != "" {
 			t.Errorf("a lone replica differs: %s", d.text)
 		}
 	})

@@ -62,6 +62,11 @@ func leadingToken(l *store.Listing, job string) tenure.Token {
 // isUnfinished reports whether a stored record is still running or waiting for a retry.
 func (r Record) isUnfinished() bool { return r.State == Running || !r.marks.RetryAt.IsZero() }
 
+// awaitsRetry reports whether a retry of r is planned, and not so long overdue that all its hosts must be gone.
+func (r Record) awaitsRetry(now time.Time) bool {
+	return !r.marks.RetryAt.IsZero() && now.Sub(r.marks.RetryAt) < maxAllowance
+}
+
 // isSuccess reports whether a stored record has a successful result.
 func (r Record) isSuccess() bool { return r.State == Done && !r.awaitsCommand() }
 
@@ -69,7 +74,7 @@ func (r Record) isUnsuccessful() bool { return r.State == Failed || r.State == L
 
 // lost returns the running record r marked as lost, for use after its term has ended.
 func (r Record) lost() Record {
-	r.State, r.marks.Limit = Lost, 0
+	r.State, r.marks.Limit, r.marks.NoRepeat = Lost, 0, false
 	if !r.marks.Stopped {
 		r.marks.Losses++
 	}

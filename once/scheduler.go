@@ -22,8 +22,9 @@ import (
 
 // Task describes a job for a [Scheduler] to run.
 //
-// Keep a task's Name. Unless the task has a Source.ID, a new name makes a new job, which has no records and is not paused. During a
-// rollout, both the old and the new job run.
+// Keep a task's Name. Unless the task has a Source.ID, a new name makes a new job, which has no records. If the replica also drops a paused
+// job with the same schedule, the new job takes over that pause. During a rollout, both jobs run, unless the scheduler has a scope and they
+// have the same Source.Digest. Then they share their pause, each time runs under only one name, and the other records it as [Covered].
 type Task struct {
 	Name     string // the job's name, unless a scope or Source.ID changes it; see Run.Job
 	Schedule Schedule
@@ -62,8 +63,8 @@ type SchedulerOptions struct {
 	//
 	// A scheduler retires any job in its scope for which no live scheduler has a task; see [Job.Retired].
 	Scope string
-	// Grace is how long running jobs may continue after the context passed to Run is done. A job that takes longer is canceled, and another
-	// replica may repeat it. Keep Grace below the time after which the process is killed: 30 s in Kubernetes, and 10 s in Docker. The
+	// Grace is how long running jobs may continue after the context passed to Run is done. A job that takes longer is canceled, and counts
+	// as lost; see [Options.Retry]. Keep Grace below the time after which the process is killed: 30 s in Kubernetes, and 10 s in Docker. The
 	// default is 6 s in a Docker or Podman container outside Kubernetes, and 20 s elsewhere. To cancel jobs immediately, set it to
 	// time.Nanosecond.
 	Grace time.Duration
@@ -229,7 +230,7 @@ func (s *Scheduler) warn(job string, err error) {
 // Run runs the tasks until ctx is done. It survives lost sessions and store outages, including an outage at startup.
 //
 // When ctx is done, running jobs get SchedulerOptions.Grace to finish, and then their contexts are canceled. A run that is canceled this
-// way counts as lost, so another replica may repeat it. Run returns nil once all job functions have returned, so a function that hangs
+// way counts as lost; see [Options.Retry]. Run returns nil once all job functions have returned, so a function that hangs
 // blocks Run.
 //
 // No job begins after ctx is done, with one exception. If a job is already due and no other replica can take it, this scheduler still

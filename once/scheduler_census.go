@@ -23,8 +23,8 @@ import (
 //
 //   - The header has no census. Older releases drop the census on every commit, so they never leave a stale one.
 //   - The replica found fewer unprefixed jobs than the census lists for its scope.
-//   - A task has no job yet, so it may have to adopt one, or to warn that it replaces one.
-//   - The replica has no scope, and a replica with a scope may be doing the same work.
+//   - A task has no job yet, so it may have to adopt or replace one.
+//   - A job replaces one that the replica has not found.
 //   - A retired job in any scope is due for deletion.
 //   - The store is a small store. Every read transfers all keys anyway, so its header has no census.
 //
@@ -78,6 +78,8 @@ type scan struct {
 	peers  map[string]peer
 	tasks  map[string]Task
 	own    peer // the list of those tasks that this replica publishes
+
+	lineages map[string]*lineage // by job; set only for the scan that the reconciliation uses
 }
 
 // unprefixedOf returns the names of a scope's jobs that lack the scope's prefix.
@@ -101,12 +103,15 @@ func (s *scan) suffices(now time.Time) bool {
 		return false
 	}
 	for job, t := range s.tasks {
-		mayBeRenamed := t.Source.Digest != "" && isAbsent(s.stored[job]) // warnOfRenames must find the old job
+		mayBeRenamed := t.Source.Digest != "" && isAbsent(s.stored[job]) // its predecessor may have no scope
 		if mayBeRenamed || !isSettled(t, job, s.stored[job]) {
 			return false
 		}
+		if k := s.stored[job]; k != nil && slices.ContainsFunc(k.origin.Follows, func(old string) bool { return s.stored[old] == nil && !underScope(scope, old) }) {
+			return false
+		}
 	}
-	return !slices.ContainsFunc(slices.Collect(maps.Values(s.peers)), s.own.mayDuplicate)
+	return true
 }
 
 // isSettled reports whether chooseJobs matched the task to job by a rule that only considers the task's own scope. If so, jobs in other
@@ -128,7 +133,7 @@ func isExpired(retired, now time.Time) bool {
 // scan reads the jobs that this replica needs to reconcile. It tries narrow reads first, and falls back to reading all jobs.
 func (g *reconciler) scan(ctx context.Context) (*scan, error) {
 	scope := g.opts.Scope
-	known := slices.Concat(g.unprefixed, slices.Collect(maps.Keys(g.taskTable.tasks)), slices.Collect(maps.Keys(g.dropped)))
+	known := slices.Concat(g.unprefixed, g.linked, slices.Collect(maps.Keys(g.taskTable.tasks)), slices.Collect(maps.Keys(g.dropped)))
 	guessed := slices.Clone(known)
 	for _, t := range g.set.tasks {
 		guessed = append(guessed, t.Name)
@@ -187,7 +192,7 @@ func (g *reconciler) read(ctx context.Context, q store.Query) (*scan, error) {
 		return nil, err
 	}
 	s := &scan{Listing: l, lostAt: lostAt, header: headerOf(l.Entry(headerKey)), stored: jobsIn(&l), peers: peersIn(&l)}
-	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.taskTable.tasks)
+	s.tasks = chooseJobs(g.set.tasks, g.opts.Scope, s.stored, g.taskTable.tasks, g.namer(&s.header))
 	s.own = g.announcement(s.tasks)
 	s.peers[s.own.Member] = s.own
 	return s, nil

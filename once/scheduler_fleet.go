@@ -21,7 +21,6 @@ import (
 //
 //   - It has the same scope.
 //   - It has a job that this replica also has, or may have to retire.
-//   - It may be doing this replica's work under another job name; see peer.mayDuplicate.
 //   - It has no announcement that this release can read.
 //
 // Invariants:
@@ -76,7 +75,7 @@ func (rf *replicaFilter) mayShare(s replicaKeys) bool {
 
 // isRelated reports whether s is a live replica whose changes can affect this replica's jobs. The rules are at the top of this file.
 func (rf *replicaFilter) isRelated(s replicaKeys) bool {
-	return rf.mayShare(s) || s.peer != nil && (rf.own.Scope != "" && s.peer.Scope == rf.own.Scope || rf.own.mayDuplicate(*s.peer))
+	return rf.mayShare(s) || s.peer != nil && rf.own.Scope != "" && s.peer.Scope == rf.own.Scope
 }
 
 // hasSameJobs reports whether s has the same scope and jobs as this replica. If so, its arrival needs no reconciliation.
@@ -180,6 +179,18 @@ func (f *fleetView) rivals() (ids []string) {
 	return ids
 }
 
+// anyOther reports whether the announcement of another replica satisfies the function is, which must not block.
+func (f *fleetView) anyOther(is func(*peer) bool) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, s := range f.replicas {
+		if s.peer != nil && s.peer.Member != f.filter.own.Member && is(s.peer) {
+			return true
+		}
+	}
+	return false
+}
+
 // announcementOf returns the list of jobs that a member has published, or nil.
 func (f *fleetView) announcementOf(member string) *peer {
 	f.mu.Lock()
@@ -211,7 +222,7 @@ func (g *reconciler) updateFilter(s *scan) {
 		rf.jobs[job] = true
 	}
 	for job, k := range s.stored {
-		if g.dropped[job] || g.opts.Scope != "" && k.origin.Scope == g.opts.Scope {
+		if g.dropped[job] || g.isOwn(k) {
 			rf.jobs[hashJob(job)] = true
 		}
 	}

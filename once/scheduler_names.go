@@ -15,6 +15,17 @@ func scoped(scope, name string) string {
 	return scope + "/" + name
 }
 
+// namer returns the function that names a task's new job. If the store has no epoch yet, it chooses the one that the next commit writes.
+func (g *reconciler) namer(h *header) func(Task) string {
+	salt, salted := h.nextEpoch(), g.opts.private.SaltedName
+	return func(t Task) string {
+		if t.Source.ID != "" && salted != nil {
+			t.Name = salted(t.Name, salt)
+		}
+		return scoped(g.opts.Scope, t.Name)
+	}
+}
+
 // taskKey identifies a task across calls of Set.
 type taskKey struct{ name, id string }
 
@@ -28,8 +39,9 @@ type chooser struct {
 }
 
 // chooseJobs picks a job for each task, and returns the tasks by job name. The map stored holds the jobs in the store, and the map before
-// holds this scheduler's previous choice. The rules below are in order of priority: each is tried on all remaining tasks before the next.
-func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before map[string]Task) map[string]Task {
+// holds this scheduler's previous choice, and newName returns the name for a task's new job.
+// The rules below are in order of priority: each is tried on all remaining tasks before the next.
+func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before map[string]Task, newName func(Task) string) map[string]Task {
 	c := &chooser{scope: scope, stored: stored, open: slices.Clone(tasks), chosen: map[string]Task{}}
 	byID, former := map[string][]string{}, map[taskKey][]string{}
 	for _, job := range slices.SortedFunc(maps.Keys(stored), func(a, b string) int {
@@ -44,7 +56,7 @@ func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before m
 		former[taskKey{t.Name, t.Source.ID}] = []string{job}
 	}
 	ofID := func(t Task) []string { return byID[t.Source.ID] }
-	ofName := func(t Task) []string { return []string{scoped(scope, t.Name), t.Name} }
+	ofName := func(t Task) []string { return []string{newName(t), scoped(scope, t.Name), t.Name} }
 	sameDigest := func(t Task, job string) bool { return stored[job].origin.Digest == t.Source.Digest }
 
 	// Tasks that the user named explicitly come first, so that no other task can take their names.
@@ -69,9 +81,9 @@ func chooseJobs(tasks []Task, scope string, stored map[string]*jobKeys, before m
 	for n := 0; len(c.open) > 0; n++ {
 		c.assign(func(t Task) []string {
 			if n == 0 {
-				return []string{scoped(scope, t.Name)}
+				return []string{newName(t)}
 			}
-			return []string{fmt.Sprintf("%s-%d", scoped(scope, t.Name), n+1)}
+			return []string{fmt.Sprintf("%s-%d", newName(t), n+1)}
 		}, func(t Task, job string) bool {
 			unowned := stored[job] == nil || stored[job].origin.Scope == ""
 			return scope == "" || unowned || c.inScope(t, job)

@@ -19,12 +19,14 @@ type app struct {
 	*once.Scheduler
 	f        *fleet
 	host     string
+	st       *faultstore.Store
 	stop     context.CancelFunc
 	warnings journal
 }
 
 func (f *fleet) app(host, scope string, lines ...string) *app {
-	a, st := &app{f: f, host: host}, faultstore.New(f.st.Open())
+	st := faultstore.New(f.st.Open())
+	a := &app{f: f, host: host, st: st}
 	st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: time.Millisecond}) // so that decisions overlap
 	var err error
 	a.Scheduler, err = once.NewScheduler(st, once.SchedulerOptions{

@@ -174,21 +174,6 @@ func TestAScopeRetiresAJobWhenItsLastHolderOfAnotherScopeGoes(t *testing.T) {
 	})
 }
 
-func TestAReplicaWarnsWhenAScopeArrivesWithItsWork(t *testing.T) {
-	inFleet(t, func(t *testing.T, f *fleet) {
-		first := f.app("first", "shop", "php x 1")
-		f.expectJobs("shop/php[first]")
-		first.stop()
-		f.expectJobs("shop/php[]")
-		a := f.app("a", "", "php x 1")
-		f.expectJobs("php[a] shop/php[]")
-		a.warnings.expect(t, "")
-		f.app("second", "shop", "php x 1")
-		f.expectJobs("php[a] shop/php[second]")
-		a.warnings.expect(t, "php")
-	})
-}
-
 func TestABystanderDeletesTheRetiredJobsOfAServiceThatIsGone(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
 		a := f.app("a", "shop", "old x 1")

@@ -32,7 +32,7 @@ import (
 //
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go and
 // scheduler_vouch.go recover from a store that lost data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from
-// reading other services' jobs. scheduler_renames.go warns of renamed jobs, and scheduler_stop.go starts the jobs that were already due at
+// reading other services' jobs. scheduler_succession.go links renamed jobs, and scheduler_stop.go starts the jobs that were already due at
 // shutdown.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
@@ -53,13 +53,17 @@ type replica struct {
 	member            *tenure.Member // set before the first task table is published
 	runs              sync.Map       // job name to *taskCall, for the jobs running on this replica
 
+	detached atomic.Int64  // number of runs whose work has outlived their term
+	idle     chan struct{} // closed when startCalls has returned
+
 	left      chan struct{} // closed when reconcileLoop has returned
 	withdrawn bool          // the published list of jobs was deleted; valid once r.left is closed
 
 	taskTables         chan *taskTable // from reconcileLoop to startCalls
 	changed, requested chan struct{}   // the watches use these to wake reconcileLoop and startCalls, respectively
 
-	announced  atomic.Pointer[peer] // this replica's published list of jobs, as of the last reconciliation
+	announced  atomic.Pointer[peer]                 // this replica's published list of jobs, as of the last reconciliation
+	versions   atomic.Pointer[map[string][]version] // by job, as of the last reconciliation
 	fleet      fleetView
 	restored   atomic.Pointer[restorePoint]
 	memory     memory
@@ -85,6 +89,8 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r.fleet.replicas, r.fleet.requests = map[string]replicaKeys{}, map[string]bool{}
 	poller.changing = func() []string { return r.fleet.keysOfRivals(keyspace.ReplicasPrefix) }
 	r.restored.Store(new(restorePoint))
+	r.versions.Store(new(map[string][]version))
+	r.idle = make(chan struct{})
 	r.memory.last, r.memory.requested = map[string]rememberedRun{}, map[string]bool{}
 	r.latest.byJob, r.startID, poller.losses.changed = map[string]Record{}, rand.Text()[:8], r.changed
 	r.audits.causes = map[string]knownCauses{}

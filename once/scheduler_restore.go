@@ -1,6 +1,7 @@
 package once
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -27,7 +28,8 @@ type header struct {
 	Restored []byte  `json:"restored,omitempty"` // concatenated jobHash of each job restored in this epoch
 	Census   *census `json:"census,omitempty"`
 
-	cond store.Cond // holds until another replica writes the header
+	cond     store.Cond // holds until another replica writes the header
+	proposed string     // see nextEpoch
 }
 
 // headerOf decodes the header. If the store has none, e is nil and the returned epoch is empty.
@@ -40,11 +42,15 @@ func headerOf(e *store.Entry) (g header) {
 	return g
 }
 
+// nextEpoch returns the epoch that the header has after the next commit.
+func (g *header) nextEpoch() string {
+	g.proposed = cmp.Or(g.Epoch, g.proposed, rand.Text()[:10])
+	return g.proposed
+}
+
 // after returns the updated header, to be written in the same commit as the given changes.
 func (g header) after(changes []change) header {
-	if g.Epoch == "" {
-		g.Epoch = rand.Text()[:10]
-	}
+	g.Epoch = g.nextEpoch()
 	for _, c := range changes {
 		if h := hashJob(c.job); c.restores {
 			g.Restored = slices.Concat(g.Restored, h[:])
@@ -113,7 +119,7 @@ func (m *memory) note(r storedRecord) bool {
 // apply updates m with a change to a record. m.mu must be held.
 func (m *memory) apply(r storedRecord) {
 	setMember(m.requested, r.Entry.Key, r.run.State == Running && r.run.marks.Request != "")
-	switch old, ended := m.last[r.job], r.run.State != "" && r.run.State != Running; {
+	switch old, ended := m.last[r.job], r.run.State == Done || r.run.isUnsuccessful(); {
 	case ended && r.run.Token >= old.token: // even in a new epoch, where a call may have written back an older run
 		m.last[r.job] = rememberedRun{r.Entry, r.run.Token, m.epoch}
 	case old.Key == r.Entry.Key && old.epoch == m.epoch: // e.g. a retry began; the calls for that time remember unfinished runs themselves
@@ -157,15 +163,6 @@ func (r *replica) mayBegin(js jobState, term tenure.Token) bool {
 		return false
 	}
 	return term > s.revision
-}
-
-// watchOrders shows the store's handle every pause and drain, so that it can restore them after a loss. An idle replica doesn't poll them.
-func (r *replica) watchOrders(ctx context.Context) {
-	for _, err := range store.Follow(ctx, r.st, keyspace.ControlPrefix, nil) {
-		if err != nil {
-			return // not fatal, because the polls still see every pause and drain
-		}
-	}
 }
 
 // restorations returns the changes that restore the last runs after the store has lost its data. Only the first replica restores

@@ -34,17 +34,13 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 				{Name: "paused", Schedule: once.Every(5 * time.Second), Work: runs.work("paused", 0, nil)},
 				{Name: "resumed", Schedule: daily, Work: nothing},
 				{Name: "failed", Schedule: daily, Work: exits(1, "")},
-				{Name: "deleted", Schedule: daily, Work: exits(1, "")},
 			}))
 			live.Go(func() { _ = s.Run(ctx) }) // the test looks at the store
 		}
 		pass(time.Second)
-		for _, job := range []string{"failed", "deleted"} {
-			_, err := once.Request(ctx, operator, job, true)
-			noError(t, err)
-		}
+		_, err := once.Request(ctx, operator, "failed", true)
+		noError(t, err)
 		pass(10 * time.Second)
-		noError(t, once.Delete(ctx, operator, "deleted"))
 		noError(t, tenure.NewView(operator, "resumed").Unpause(ctx))
 		expect := func(want string) {
 			t.Helper()
@@ -74,7 +70,8 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 		expect("failed:false paused:true ")
 		runs.expect(t, "")
 		noError(t, tenure.NewView(operator, "paused").Unpause(ctx))
-		noError(t, once.Delete(ctx, operator, "failed"))
+		_, err = once.Now(ctx, operator, "failed", nothing, operator.opts)
+		noError(t, err)
 		heal()
 		expect("")
 	})
@@ -160,15 +157,4 @@ func TestRetriesWithoutADelayBackOff(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestAReplicaWithoutAScopeWarnsOfWorkThatRunsTwice(t *testing.T) {
-	inFleet(t, func(t *testing.T, f *fleet) {
-		shop := f.app("shop", "shop", "php x 1", "other y 1")
-		pass(time.Minute)
-		a := f.app("a", "", "php x 1", "other y 2")
-		until(t, "2h1m")
-		a.warnings.expect(t, "php")
-		shop.warnings.expect(t, "")
-	})
 }

@@ -28,11 +28,52 @@ import (
 //   - A last call polls only after its replica has withdrawn its announcement. So if all replicas stop together, at least one of them sees
 //     no other replica, and runs the job.
 //   - If another replica takes the job, the last call costs one poll, which all last calls share.
-//   - A last call begins at most one run. It never starts a retry, a requested run or a later scheduled time.
+//   - A last call begins at most one run. It never starts a retry or a requested run.
+//
+// A restart waits for the running jobs, and the next process only runs times that are less than lateStart old. So during a restart, a time
+// that comes later also gets a last call, if jobs are still running after bridgeAfter. Jobs that are due more often get none, because they
+// could keep the process from ever ending.
 
 // lastCallTimeout limits how long a scheduler that is shutting down tries to start a job that was already due. The grace period is not
 // enough of a limit, because in "tenure cron" it can be a day.
 const lastCallTimeout = 30 * time.Second
+
+// bridgeAfter is how long a restarting scheduler leaves a time to the next process.
+const bridgeAfter = lateStart / 2
+
+// bridgeRestart keeps handling scheduled times after the stop, while a restart waits for running jobs.
+func (dp *dispatcher) bridgeRestart(before time.Time) {
+	if restarts := dp.opts.private.Restarts; restarts == nil || !dp.isWorking() || !restarts() {
+		return
+	}
+	dp.bridging = true
+	for dp.isWorking() {
+		time.Sleep(clockCheck / 10)
+		now := dp.opts.Clock().Round(0)
+		dp.tick(now, now.Sub(before))
+		before = now
+	}
+}
+
+func (r *replica) isWorking() (working bool) {
+	for range r.runs.Range {
+		return true
+	}
+	return r.detached.Load() > 0
+}
+
+// awaitBridge reports whether a time that came during a restart needs a last call.
+func (tc *taskCall) awaitBridge() bool {
+	if next := tc.c.next; !next.IsZero() && next.Sub(tc.at) <= bridgeAfter {
+		return false
+	}
+	select {
+	case <-time.After(bridgeAfter - tc.r.opts.Clock().Sub(tc.at)):
+		return true
+	case <-tc.r.idle:
+		return false
+	}
+}
 
 // lastCall implements environment for the final attempt to start a job that was already due when its scheduler began to shut down.
 type lastCall struct {
@@ -47,7 +88,7 @@ func (tc *taskCall) runLastCall(ctx context.Context, set int64, p *progress, gra
 	r := tc.r
 	begun := p.seen.revision != 0 || p.ran
 	heldByOrder := p.heldBy != nil && (p.heldBy.pause != nil || p.heldBy.drain != nil)
-	if tc.state != triggerWanted || !tc.isScheduled() || begun || heldByOrder {
+	if tc.state != triggerWanted || !tc.isScheduled() || begun || heldByOrder || tc.inRestart && !tc.awaitBridge() {
 		return errStopped
 	}
 	<-r.left

@@ -24,6 +24,7 @@ type fleet struct {
 	t     *testing.T
 	st    *memstore.Store
 	takes time.Duration // each run
+	retry func(once.Record) bool
 	live  sync.WaitGroup
 
 	mu       sync.Mutex
@@ -99,7 +100,7 @@ func (f *fleet) start(name string, catchUp bool, jobs ...string) *scheduler {
 
 func (s *scheduler) tasks(catchUp bool, jobs ...string) (tasks []once.Task) {
 	for _, job := range jobs {
-		tasks = append(tasks, once.Task{Name: job, Schedule: once.Every(time.Hour), CatchUp: catchUp, Work: func(ctx context.Context, r once.Run) error {
+		tasks = append(tasks, once.Task{Name: job, Schedule: once.Every(time.Hour), CatchUp: catchUp, Retry: s.f.retry, Work: func(ctx context.Context, r once.Run) error {
 			s.f.mu.Lock()
 			s.f.runs = append(s.f.runs, fleetRun{job, s.name, r.At, time.Since(r.At)})
 			s.f.mu.Unlock()
@@ -179,6 +180,7 @@ func jobNames(n int) (names []string) {
 
 func TestReplicasShareOutTheJobsAndTakeOverAtOnce(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
+		f.retry = repeatLost
 		f.takes = time.Minute
 		until(t, "59m")
 		jobs := jobNames(90)
@@ -258,6 +260,7 @@ func TestTimesThatPassWithoutAReplica(t *testing.T) {
 
 func TestAReplicaThatStartsDuringARunTakesOver(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
+		f.retry = repeatLost
 		f.takes = 20 * time.Minute
 		a := f.start("a", false, "job")
 		until(t, "1h10m")
@@ -357,6 +360,7 @@ func TestRunEndsWhenTheMemberIsInvalid(t *testing.T) {
 
 func TestACallThatWaitsForALateResultSaysSoOnce(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
+		f.retry = repeatLost
 		f.takes = 10 * time.Minute
 		a := f.start("a", false, "x")
 		until(t, "1h1m")

@@ -46,7 +46,7 @@ type latestRuns struct {
 
 // isAheadOf reports whether r has news that the record old, for the same time, is missing.
 func (r Record) isAheadOf(old Record) bool {
-	order := []State{"", Running, Lost, Failed, Done}
+	order := []State{"", Covered, Running, Lost, Failed, Done}
 	return old.State != Done && cmp.Or(cmp.Compare(r.Token, old.Token), slices.Index(order, r.State)-slices.Index(order, old.State)) > 0
 }
 

@@ -29,7 +29,7 @@ type Job struct {
 	// failed runs, the last 3 lost runs, the last 3 repeated runs and the last success, even if they are older. Running even older times
 	// with Again can displace the oldest 11 of the 50.
 	Runs        []Record
-	Last        *Record   // the most recently started run, ignoring successes of Again for older times; nil if none
+	Last        *Record   // the most recently started run, ignoring covered times and successes of Again for older times; nil if none
 	LastEnded   *Record   // like Last, but only considers runs that have ended
 	LastSuccess time.Time // when the most recent successful run ended; zero if there is none
 
@@ -166,6 +166,7 @@ type jobKeys struct {
 	older         []store.Entry  // archived records, from keyspace.OlderRunsKey
 	pause         *store.Entry
 	order         string         // describes the pause, or the drains of all replicas, that blocks the job; else empty
+	orderSince    time.Time      // since when that order has blocked the job; zero if unknown
 	oldestReplica store.Revision // revision at which the job's oldest live replica announced itself; 0 if none
 	announced     time.Time      // when one of its replicas last started or changed its jobs
 
@@ -243,7 +244,7 @@ func fleetIn(l *store.Listing) fleetKeys {
 
 // describe fills in the fields of k that depend on the job's replicas.
 func (f fleetKeys) describe(k *jobKeys) {
-	k.stopping, k.lastSeen, k.difference = hostsWith(f.stopping, k.name), f.seen[hashJob(k.name)], f.differences.of(k.name, k.spec)
+	k.stopping, k.lastSeen, k.difference = hostsWith(f.stopping, k.name), f.seen[hashJob(k.name)], f.differences.of(k.name, k.spec, k.origin.Follows)
 	k.replicas, k.refused = hostsWith(f.peers, k.name), refusals(f.peers, k.name)
 	k.setObstacles(f.listing, f.peers)
 	k.announced = lastAnnouncement(f.peers, k.name)
@@ -327,6 +328,9 @@ func (k *jobKeys) job(now time.Time) Job {
 			r.Output = k.output[stamp(r.At)]
 		}
 		j.Runs = append(j.Runs, r)
+		if r.State == Covered {
+			continue
+		}
 		if !r.ByHand {
 			j.RetryAt = r.marks.RetryAt
 		}

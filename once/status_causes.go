@@ -20,8 +20,8 @@ import (
 //	another run lasted from before the time until the next  the records                    yes
 //	whatever a host saw while it waited to run the job      that host's call               yes
 //	another run was in progress at the time                 the records                    yes
-//	the job is paused, or all its replicas are drained,     the pause or the drains        as an inference
-//	  and it has not run since
+//	the job has been paused, or all its replicas drained,   the pause or the drains        as an inference
+//	  since before the time, and it has not run since
 //	the time passed before any live replica started         the replica that starts first  as an inference
 //	the job has no replica, and has not run since           the announcements              no
 //
@@ -62,13 +62,13 @@ func (k *jobKeys) setObstacles(l *store.Listing, peers map[string]peer) {
 		}
 		k.oldestReplica = min(cmp.Or(k.oldestReplica, p.created), p.created)
 		if drain := cmp.Or(l.Entry(keyspace.DrainKey(p.Host)), l.Entry(keyspace.DrainKey(p.Member))); drain != nil {
-			drains = append(drains, drainCause(drain))
+			drains, k.orderSince = append(drains, drainCause(drain)), later(k.orderSince, controlIn(drain).Since)
 		} else {
 			free = true
 		}
 	}
 	if k.pause != nil {
-		k.order = pauseCause(k.pause)
+		k.order, k.orderSince = pauseCause(k.pause), controlIn(k.pause).Since
 	} else if !free {
 		slices.Sort(drains)
 		k.order = strings.Join(slices.Compact(drains), "; ")
@@ -107,7 +107,7 @@ func (k *jobKeys) explain(t time.Time, s Schedule, known knownCauses) gap {
 	}
 	g.Inferred = true
 	switch {
-	case k.order != "" && !k.hasBegunSince(t):
+	case k.order != "" && !t.Before(k.orderSince) && !k.hasBegunSince(t):
 		g.Why = k.order
 	case t.Before(known.started) && t.After(k.spec.LastMissed) && !k.hadReplicaBefore(t):
 		g.Why = fmt.Sprintf("no replica was running and connected to the store; %s started at %s", known.host, stamp(known.started.Truncate(time.Second)))

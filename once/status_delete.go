@@ -14,15 +14,15 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// ErrRunning means that a job cannot be deleted, because a host is running it or waiting to run it.
+// ErrRunning means that a job cannot be deleted, because a host has it, or cannot be run manually, because a retry is pending.
 var ErrRunning = errors.New("once: the job is in use")
 
 // deletesAtOnce is the maximum number of keys that Delete removes in one transaction.
 const deletesAtOnce = 32
 
 // Delete removes a job from the store: its schedule, source, records and their output, and its election's history and pause. It works even
-// if the store is full. Remove the job from all hosts first, because a host that still has it will record it again, and may repeat the run
-// for the current scheduled time.
+// if the store is full. Remove the job from all hosts first, because a host that still has it may repeat the run for the current scheduled
+// time. Delete refuses while a [Scheduler] has the job, or a host runs it.
 //
 // If the job was moved from st to another store (see package move), it stays paused in st, so that a host that still uses st cannot run it.
 //
@@ -68,7 +68,7 @@ func keysToDelete(ctx context.Context, st store.Store, job string) (keys []strin
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	q := keysOfJob(job)
-	q.Prefixes = append(q.Prefixes, keyspace.CandidatesOf(job), keyspace.HistoryPagesOf(job))
+	q.Prefixes = append(q.Prefixes, keyspace.CandidatesOf(job), keyspace.HistoryPagesOf(job), keyspace.ReplicaJobsPrefix)
 	l, err := st.List(ctx, q)
 	if err != nil {
 		return nil, nil, err
@@ -78,6 +78,7 @@ func keysToDelete(ctx context.Context, st store.Store, job string) (keys []strin
 	var busy error
 	for _, e := range l.Entries {
 		switch {
+		case strings.HasPrefix(e.Key, keyspace.ReplicaJobsPrefix):
 		case e.Key == keyspace.DataPrefix+keyspace.JobSourceKey(job):
 			source = []string{e.Key}
 		case strings.HasPrefix(e.Key, keyspace.DataPrefix):
@@ -94,6 +95,9 @@ func keysToDelete(ctx context.Context, st store.Store, job string) (keys []strin
 				busy = fmt.Errorf("%w: %q is waiting to run it; remove the job from all hosts, and stop that member", ErrRunning, c.Member)
 			}
 		}
+	}
+	if hosts := hostsWith(peersIn(&l), job); hosts != nil && busy == nil {
+		busy = fmt.Errorf("%w: the replica on %q has it, and could repeat a run; remove the job from all hosts first", ErrRunning, hosts[0])
 	}
 	data = append(data, source...)
 	if len(data) == 0 {

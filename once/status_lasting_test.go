@@ -77,6 +77,7 @@ func TestALostRunCountsAsFailedOnlyIfNoReplicaRepeatsIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFleet(t, func(t *testing.T, f *fleet) {
+				f.retry = repeatLost
 				f.takes = 30 * time.Second
 				a := f.start("a", false, "job")
 				until(t, "2h0m5s")

@@ -2,7 +2,7 @@ package once
 
 import "time"
 
-// When a replica dies during a run, another one repeats the run, or records that it won't. That can take several seconds (see storeUptime),
+// When a replica dies during a run that may be retried, another one repeats the run, or records that it won't. That can take several seconds (see storeUptime),
 // during which the record shows a lost run with no retry planned. Readers must not report the job as failed in that window, but must do so
 // if no replica ever acts. Nothing records when the run was lost, so readers assume that it lasted at most as long as the last successful
 // run, and measure the window from there.
@@ -14,7 +14,7 @@ func (k *jobKeys) repeatOfLostRun(now time.Time) (at time.Time, awaited bool) {
 		return at, false
 	}
 	r := k.runs[len(k.runs)-1]
-	if !r.unclosed || r.ByHand || r.marks.Final || r.marks.Losses > 0 {
+	if !r.unclosed || r.ByHand || r.marks.Final || r.marks.NoRepeat || r.marks.Losses > 0 {
 		return at, false
 	}
 	end := r.Began

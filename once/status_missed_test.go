@@ -165,7 +165,7 @@ func TestReplicasWithoutAHookNoteAMissedTimeAndLeaveItsReport(t *testing.T) {
 	}
 }
 
-func TestARetryShowsAfterARunByHandUntilAgainCancelsIt(t *testing.T) {
+func TestAgainCancelsAPendingRetry(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
 		tries := 0
 		l := &listeners{fleet: f, change: func(t *once.Task) {
@@ -175,11 +175,9 @@ func TestARetryShowsAfterARunByHandUntilAgainCancelsIt(t *testing.T) {
 		l.add()
 		until(t, "33m")
 		mended := func(context.Context, once.Run) error { return nil }
-		_, err := once.Now(t.Context(), f.st, "n", mended, once.Options{})
-		noError(t, err)
 		j, err := once.ReadJob(t.Context(), f.st, "n")
 		if noError(t, err); j.RetryAt.Minute() != 37 || j.Failed() {
-			t.Errorf("after the run by hand: %+v", j)
+			t.Errorf("after the failure: %+v", j)
 		}
 		_, err = once.Again(t.Context(), f.st, "n", j.Runs[0].At, mended, once.Options{})
 		noError(t, err)

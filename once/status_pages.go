@@ -37,8 +37,6 @@ func (p jobPage) query() store.Query {
 	return q
 }
 
-func recordsPrefix(job string) string { return keyspace.DataPrefix + keyspace.RunsOf(job) }
-
 // pagesOf returns pages that select exactly the given jobs.
 func pagesOf(jobs []string) (pages []jobPage) {
 	for some := range slices.Chunk(jobs, rereadJobs) {

@@ -336,7 +336,7 @@ func newCachedJob(k jobKeys, j Job, now time.Time) *cachedJob {
 // status. That is true of most jobs, and recomputing thousands of them would take most of a scrape's time.
 func (k *jobKeys) isSettled(j Job, now time.Time) bool {
 	open := func(r Record) bool {
-		return r.State != Done && r.State != Failed || r.ByHand || r.isUnfinished() || r.marks.Detached != "" || r.At.After(now)
+		return r.State == Running || r.State == Lost || r.ByHand || r.isUnfinished() || r.marks.Detached != "" || r.At.After(now)
 	}
 	marked := slices.ContainsFunc([]time.Time{k.spec.Since, k.spec.Trimmed, k.spec.LastMissed}, now.Before)
 	return j.Due.After(now) && j.Due.Equal(j.Next) && j.LastMissed.IsZero() && !marked && !slices.ContainsFunc(j.Runs, open)

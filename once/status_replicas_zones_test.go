@@ -61,47 +61,30 @@ func TestReplicasDifferInZoneData(t *testing.T) {
 				}
 				l.Entries = append(l.Entries, store.Entry{Key: keyspace.ReplicaJobsPrefix + host, Value: keyspace.Encode(p)})
 			}
-			if got := strings.TrimPrefix(newComparison(l, peersIn(l)).of("n", newSpec(a, "a", time.Now())).text, "the replicas have "); got != c.want {
+			if got := strings.TrimPrefix(newComparison(l, peersIn(l)).of("n", newSpec(a, "a", time.Now()), nil).text, "the replicas have "); got != c.want {
 				t.Errorf("%s: %q, want %q", name, got, c.want)
 			}
 		})
 	}
 }
 
-func TestWarningOfOtherZoneData(t *testing.T) {
+func TestHostsWithOtherZoneDataRunOnceEachNight(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		st, work := memstore.New(), func(context.Context, Run) error { return nil }
-		do := func(host string, s Schedule, wantWarning bool) {
+		st := memstore.New()
+		do := func(host string, s Schedule, want State) {
 			t.Helper()
 			time.Sleep(time.Until(s.Next(time.Now()))) // virtual time
-			warnings := make(chan string, 10)
-			if _, err := Do(t.Context(), st, "n", s, work, Options{Host: host, Warn: func(err error) { warnings <- err.Error() }}); err != nil {
-				t.Fatal(err)
-			}
-			warned := false
-			for len(warnings) > 0 {
-				warned = strings.Contains(<-warnings, "time zone data for Asia/Tokyo differ") || warned
-			}
-			if warned != wantWarning {
-				t.Errorf("%s at %v: warned: %v", host, time.Now(), warned)
+			r, err := Do(t.Context(), st, "n", s, func(context.Context, Run) error { return nil }, Options{Host: host})
+			if err != nil || r.State != want {
+				t.Errorf("%s at %v: %s, %v; want %s", host, time.Now(), r.State, err, want)
 			}
 		}
 		current, old := withZoneData(t, "0 3 * * *", 0, 0), withZoneData(t, "0 3 * * *", -9, 99)
-		do("a", old, false)
-		do("a", old, false)
-		do("b", current, true)
-		do("a", old, false)
-		time.Sleep(2 * time.Hour) // virtual time
-		do("b", current, false)   // all hosts are updated
-
-		time.Sleep(23 * time.Hour) // virtual time
-		if _, err := Now(t.Context(), st, "n", work, Options{Host: "a"}); err != nil {
-			t.Fatal(err)
-		}
-		do("b", current, false)
-		do("a", withZoneData(t, "0 4 * * *", 0, 0), false) // a rollout of another schedule
-		do("b", current, false)
-		do("a", withZoneData(t, "0 4 * * *", 0, 0), false)
+		do("a", old, Done)
+		do("b", current, Covered)
+		do("a", old, Done)
+		do("b", current, Covered)
+		do("b", current, Done) // all hosts are updated
 	})
 }

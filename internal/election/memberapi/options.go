@@ -18,6 +18,10 @@ type Call struct {
 type Scheduler struct {
 	Hurry    <-chan struct{} // closing it cuts the shutdown grace period short; see NewShutdown
 	JobNames func([]string)  // called with the jobs' stored names whenever they may have changed
+	// SaltedName returns the name for a new job whose task has a Source.ID. The salt is a random value that all replicas read from the store.
+	SaltedName func(name, salt string) string
+	// Restarts is called when the scheduler has been told to stop, and reports whether a new process will follow as soon as this one ends.
+	Restarts func() bool
 }
 
 // SetCall and SetScheduler store private settings in a *once.Options and a *once.SchedulerOptions, respectively.

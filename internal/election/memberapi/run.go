@@ -26,6 +26,8 @@ const (
 type End struct {
 	Kind EndKind
 	Err  error // the result of the work
+	// Yielded means that the work has itself said that it stopped before it was done. If the run counts as lost, it is repeated by default.
+	Yielded bool
 	// Detached is work that is still running, or nil. Unless Kind is GoesOn, it consists of background processes that the run left behind.
 	// Only a once.Scheduler keeps track of it.
 	Detached *Detached
@@ -43,12 +45,12 @@ func Work[R any](work func(context.Context, R) End) func(context.Context, R) err
 	return func(ctx context.Context, r R) error { return endError{work(ctx, r)} }
 }
 
-// EndOf converts the error that a job's function returned into an End.
-func EndOf(result error) End {
+// EndOf converts the error that a job's function returned into an End. The argument yielded applies unless the function comes from Work.
+func EndOf(result error, yielded bool) End {
 	if e, ok := result.(endError); ok { //nolint:errorlint // nothing lies between Work and package once
 		return e.End
 	}
-	return End{Kind: Returned, Err: result}
+	return End{Kind: Returned, Err: result, Yielded: yielded}
 }
 
 // Detached is work that keeps running after its run's function has returned.

@@ -70,10 +70,14 @@ func isPauseOrDrain(key string) bool {
 	return ok
 }
 
-// withTombstones adds a tombstone to ops for each pause or drain that they delete. l is the listing on which they are conditional.
+// withTombstones adds a tombstone to ops for each pause or drain that they delete, unless they write the tombstones themselves. l is the
+// listing on which they are conditional.
 func withTombstones(ops []store.Op, l store.Listing) []store.Op {
 	lifted, lifts := keyspace.DecodeLifted(l.Entry(keyspace.LiftedKey)), false
 	for _, op := range ops {
+		if op.Key == keyspace.LiftedKey {
+			return ops
+		}
 		if op.Delete && isPauseOrDrain(op.Key) {
 			lifted.Add(op.Key, l.Revision)
 			lifts = true

@@ -69,8 +69,9 @@ func (t *trimmer) decode(j *job) []record {
 		if !r.ByHand {
 			regular++
 		}
-		r.pinned = r.pinned || i == 0 || !r.ByHand && regular <= 2 || r.State == jobrecord.Done && !succeeded
-		succeeded = succeeded || r.State == jobrecord.Done
+		success := r.State == jobrecord.Done && r.CoveredBy == ""
+		r.pinned = r.pinned || i == 0 || !r.ByHand && regular <= 2 || success && !succeeded
+		succeeded = succeeded || success
 	}
 	slices.SortFunc(all, func(a, b record) int { return b.at.Compare(a.at) })
 	return all

@@ -50,6 +50,9 @@ func (l *Lifted) Add(key string, rev store.Revision) {
 	l.Merge(Lifted{Orders: map[uint32]store.Revision{hashOrder(key): rev}})
 }
 
+// Copy gives the order under the key to the same tombstone as the one under the key from.
+func (l *Lifted) Copy(from, to string) { l.Add(to, l.Orders[hashOrder(from)]) }
+
 // Merge adds the tombstones of other, keeps the newest ones, and reports whether that has changed l.
 func (l *Lifted) Merge(other Lifted) (changed bool) {
 	all := map[uint32]store.Revision{}

@@ -1,14 +1,12 @@
 package snapshot
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
-	"github.com/tenure-go/tenure/internal/format/name"
 	"github.com/tenure-go/tenure/internal/format/unstopped"
 	"github.com/tenure-go/tenure/once"
 )
@@ -18,21 +16,13 @@ func Retrying(j once.Job) bool {
 	return !j.RetryAt.IsZero() || j.Last != nil && j.Last.State == once.Running && j.Last.Tries > 1
 }
 
-// PendingRetry returns a message for an operator who has just run a job manually, saying that a retry is still scheduled. It returns "" if
-// there is none.
-func PendingRetry(j once.Job) string {
-	var failed once.Record
-	for _, r := range j.Runs {
-		if !r.ByHand && r.Token > failed.Token {
-			failed = r
-		}
-	}
-	if j.RetryAt.IsZero() {
+// LostAdvice says what to do about a job that has failed because its last run was lost. It returns "" for any other job.
+func LostAdvice(j once.Job) string {
+	r := j.LastEnded
+	if r == nil || r.State != once.Lost || r.ByHand || !j.Failed() || Retrying(j) {
 		return ""
 	}
-	at := failed.At.Format(time.RFC3339)
-	return fmt.Sprintf(`the retry for %s is scheduled for %s; to cancel it, run "%s -- true"`,
-		at, j.RetryAt.Format(time.RFC3339), name.Command("tenure once", j.Name, "--again", at))
+	return "the run for " + jobrecord.Stamp(r.At) + " was lost; " + jobrecord.LostAdvice(j.Name, r.At, NeedsReplicas(j))
 }
 
 // RecentMiss is how long job listings keep mentioning a missed run.

@@ -63,7 +63,7 @@ func LateStart(j once.Job, r once.Record) time.Duration {
 		r = earlier[0]
 	}
 	anyPoint := strings.HasPrefix(j.Schedule, "@every ") && !NeedsReplicas(j)
-	if late := r.Began.Sub(r.At); late > lateMargin && !r.ByHand && r.Tries <= 1 && !anyPoint {
+	if late := r.Began.Sub(r.At); late > lateMargin && !r.ByHand && r.State != once.Covered && r.Tries <= 1 && !anyPoint {
 		return late
 	}
 	return 0

@@ -9,10 +9,17 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-func TestTheCommandThatCancelsARetryCanBePasted(t *testing.T) {
-	at := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
-	got := snapshot.PendingRetry(once.Job{Name: "shop/daily mail", RetryAt: at.Add(time.Minute), Runs: []once.Record{{At: at, Token: 1}}})
-	if want := `tenure once 'shop/daily mail' --again 2026-01-02T03:00:00Z -- true`; !strings.Contains(got, want) {
-		t.Errorf("%q lacks %q", got, want)
+func TestAdviceForALostRunCanBePasted(t *testing.T) {
+	lost := &once.Record{At: time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC), State: once.Lost}
+	j := once.Job{Name: "shop/daily mail", Last: lost, LastEnded: lost}
+	got := snapshot.LostAdvice(j)
+	for _, want := range []string{`tenure once 'shop/daily mail' --again 2026-01-02T03:00:00Z -- CMD`, "--retry lost", "--ttl"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q does not contain %q", got, want)
+		}
+	}
+	j.RetryAt = lost.At.Add(time.Minute)
+	if got := snapshot.LostAdvice(j); got != "" {
+		t.Errorf("advice while a retry is pending: %q", got)
 	}
 }

@@ -1,6 +1,11 @@
 package jobrecord
 
-import "strings"
+import (
+	"strings"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/format/name"
+)
 
 // Paused is the prefix of the stored cause when a scheduled time was missed only because the job was paused.
 const Paused = "the job was paused"
@@ -10,3 +15,17 @@ const DoubtTag = "the store lost data or failed over"
 
 // IsInDoubt reports whether the store may have lost the result of the try whose record has these marks and this error text.
 func (m Marks) IsInDoubt(text string) bool { return m.Doubt != 0 && strings.HasPrefix(text, DoubtTag) }
+
+// AgainCommand returns the command that runs a job for a past time. The argument scheduler says whether the job has replicas.
+func AgainCommand(job string, at time.Time, scheduler bool) string {
+	if scheduler {
+		return name.Command("tenure jobs", job, "--run", "--again", Stamp(at))
+	}
+	return name.Command("tenure once", job, "--again", Stamp(at)) + " -- CMD"
+}
+
+// LostAdvice tells an operator what to do about a lost run that is not repeated.
+func LostAdvice(job string, at time.Time, scheduler bool) string {
+	return "if its work is not done, run: " + AgainCommand(job, at, scheduler) +
+		"; --retry lost (in a program, the retry option) repeats lost runs, and a longer --ttl lets a run survive a longer outage of the store"
+}

@@ -63,6 +63,11 @@ type Marks struct {
 	Detached  string         `json:"rest,omitempty"`    // what still runs after leadership was given up; see DetachedCommand
 	Stoppable bool           `json:"obeys,omitempty"`   // the detached work obeys keyspace.JobStopKey
 	Doubt     int64          `json:"doubt,omitempty"`   // the store's loss of data for which a try counts as lost, as Unix time in microseconds
+	Yielded   bool           `json:"yield,omitempty"`   // the work has said that it stopped before it was done, so it is repeated by default
+	NoRepeat  bool           `json:"once,omitempty"`    // the run's host would not repeat it after a loss; set only until the run ends
+	// CoveredBy names the job whose run has served this time instead. The state is then Done, because release 0.11.0 rejects a new state, but
+	// the record is not a success.
+	CoveredBy string `json:"covered,omitempty"`
 
 	DetachedAlive bool `json:"-"` // set by a reader if the scheduler that runs the detached work is alive
 }

@@ -1,0 +1,227 @@
+package once_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/once"
+)
+
+// In these tests a task is "NAME ID DIGEST". An unnamed crontab line has both, a named line has only a digest, and a typical Go task has
+// neither. All tasks run hourly.
+
+func TestEachTimeRunsOnceInARollout(t *testing.T) {
+	for name, c := range map[string]struct {
+		oldScope, newScope string
+		before, after      string // tasks, separated by commas
+		during, afterwards string // the runs
+	}{
+		"line gets a name":        {"s", "s", "php x 1", "tick  1", "s/php@1", "s/tick@2"},
+		"line loses its name":     {"s", "s", "tick  1", "php x 1", "s/tick@1", "s/php@2"},
+		"line is renamed":         {"s", "s", "tick  1", "tock  1", "s/tick@1", "s/tock@2"},
+		"line is edited":          {"s", "s", "php x 1", "sh y 2", "s/php@1", "s/sh@2"},
+		"line is split":           {"s", "s", "php x 1", "sh y 2,rm z 3", "s/php@1", "s/rm@2 s/sh@2"},
+		"lines are merged":        {"s", "s", "kept  4,sh y 2,rm z 3", "php x 1,kept  4", "s/kept@1 s/rm@1 s/sh@1", "s/kept@2 s/php@2"},
+		"scope comes with a name": {"", "s", "php x 1", "tick  1", "php@1", "s/tick@2"},
+
+		"line is added beside a renamed one": {"s", "s", "php x 1", "tick  1,sh y 2", "s/php@1 s/sh@1", "s/sh@2 s/tick@2"},
+		"two roles share a scope":            {"s", "s", "files  1", "database  2", "s/database@1 s/files@1", "s/database@2"},
+		"neighbor has the same line":         {"s", "t", "tick  1", "tick  1", "s/tick@1 t/tick@1", "t/tick@2"},
+		"copy without a scope":               {"", "", "tick  1", "tock  1", "tick@1 tock@1", "tock@2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(t *testing.T, f *fleet) {
+				old := f.app("a", c.oldScope, strings.Split(c.before, ",")...)
+				pass(time.Minute)
+				f.app("b", c.newScope, strings.Split(c.after, ",")...)
+				until(t, "1h10m")
+				f.expect(c.during)
+				jobs, err := once.Jobs(t.Context(), f.st)
+				noError(t, err)
+				for _, j := range jobs {
+					if ran := strings.Contains(c.during, j.Name+"@"); j.Late || len(j.Missed) > 0 || j.Failed() || j.LastSuccess.IsZero() == ran {
+						t.Errorf("during the rollout: %+v", j)
+					}
+				}
+				old.stop()
+				until(t, "2h10m")
+				f.expect(c.afterwards)
+			})
+		})
+	}
+}
+
+func TestNewJobTakesOverAPause(t *testing.T) {
+	const (
+		reload  = iota // the old replica gets the new tasks
+		restart        // the old replica stops before the new one starts
+		rollout        // the old replica keeps running
+		gap            // like reload, but the old replica has no tasks for a while
+	)
+	for name, c := range map[string]struct {
+		how                int
+		oldScope, newScope string
+		before, after      string
+		paused, want       string // jobs
+	}{
+		"renamed":               {restart, "s", "s", "tick  1", "tock  1", "s/tick", "s/tick s/tock"},
+		"edited":                {rollout, "s", "s", "php x 1", "sh y 2", "s/php", "s/php s/sh"},
+		"renamed after a gap":   {gap, "s", "s", "php x 1", "tick  1", "s/php", "s/php s/tick"},
+		"renamed with no scope": {restart, "", "", "php x 1", "tick  1", "php", "php tick"},
+		"Go task, by Set":       {reload, "", "", "tick  ", "tock  ", "tick", "tick tock"},
+		"Go task, in a scope":   {rollout, "s", "s", "tick  ", "tock  ", "s/tick", "s/tick s/tock"},
+
+		"job is added":         {rollout, "s", "s", "tick  1", "tick  1,tock  2", "s/tick", "s/tick"},
+		"retired earlier":      {gap, "s", "s", "php x 1", "sh y 2", "s/php", "s/php"},
+		"unrelated, no scope":  {rollout, "", "", "tick  1", "tock  2", "tick", "tick"},
+		"neighbor's same line": {rollout, "s", "t", "tick  1", "tick  1", "s/tick", "s/tick"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(t *testing.T, f *fleet) {
+				a := f.app("a", c.oldScope, strings.Split(c.before, ",")...)
+				pass(time.Minute)
+				noError(t, tenure.NewView(f.st, c.paused).Pause(t.Context(), tenure.Reason{}))
+				switch c.how {
+				case restart:
+					a.stop()
+				case gap:
+					a.set()
+				}
+				pass(time.Minute)
+				if after := strings.Split(c.after, ","); c.how == reload || c.how == gap {
+					a.set(after...)
+				} else {
+					f.app("b", c.newScope, after...)
+				}
+				f.expectPaused(c.want)
+			})
+		})
+	}
+}
+
+func TestVersionsSharePausesAndUnpauses(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		b := f.app("b", "s", "tock  1")
+		f.expectPaused("")
+		for _, names := range [][2]string{{"s/tick", "s/tock"}, {"s/tock", "s/tick"}, {"s/tock", "s/tock"}} {
+			noError(t, tenure.NewView(f.st, names[0]).Pause(t.Context(), tenure.Reason{}))
+			f.expectPaused("s/tick s/tock")
+			noError(t, tenure.NewView(f.st, names[1]).Unpause(t.Context()))
+			f.expectPaused("")
+		}
+		b.stop()
+		f.app("c", "s", "tock  1")
+		f.expectPaused("")
+	})
+}
+
+func TestTwoRolesInAScopeArePausedSeparately(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.app("a", "s", "files  1")
+		pass(time.Minute)
+		f.app("b", "s", "database  2")
+		pass(time.Minute)
+		noError(t, tenure.NewView(f.st, "s/files").Pause(t.Context(), tenure.Reason{}))
+		f.app("c", "s", "database  2")
+		f.expectPaused("s/files")
+	})
+}
+
+// Two applications have the same scope by mistake, so one of them never runs.
+func TestJobThatIsOnlyCoveredDivergesAfterAnHour(t *testing.T) {
+	for name, oldScope := range map[string]string{"same scope": "s", "no scope": ""} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(t *testing.T, f *fleet) {
+				f.app("a", oldScope, "php x 1")
+				pass(time.Minute)
+				f.app("b", "s", "tick  1")
+				until(t, "1h10m")
+				j := readJob(t, f, "s/tick")
+				if len(j.Runs) != 1 || j.Runs[0].State != once.Covered || j.Runs[0].Host != "a" || j.Last != nil || j.Diverged {
+					t.Errorf("after 40 minutes: %+v", j)
+				}
+				until(t, "1h40m")
+				if j := readJob(t, f, "s/tick"); !j.Diverged {
+					t.Errorf("after 70 minutes: %+v", j)
+				}
+			})
+		})
+	}
+}
+
+func TestRenamedJobRunsATimeThatCameDuringTheRestart(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.app("a", "s", "tick  1")
+		until(t, "59m50s")
+		a.stop()
+		until(t, "1h0m10s")
+		f.app("a", "s", "tock  1")
+		until(t, "1h1m")
+		f.expect("s/tock@1")
+	})
+}
+
+// Nobody would look at the old job, because it retires.
+func TestRenamedJobReportsTheLostRunOfItsPredecessor(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.takes = 30 * time.Minute
+		a := f.app("a", "s", "tick  1")
+		until(t, "1h5m")
+		a.st.Inject(partition)
+		until(t, "1h10m")
+		f.app("b", "s", "tock  1")
+		until(t, "1h15m")
+		if j := readJob(t, f, "s/tock"); !j.Failed() || j.Last.State != once.Lost || j.Last.Host != "a" {
+			t.Errorf("%+v", j)
+		}
+		f.expect("s/tick@1")
+		a.stop()
+	})
+}
+
+func TestDeleteRefusesAJobThatAReplicaHas(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		if err := once.Delete(t.Context(), f.st, "s/tick"); !errors.Is(err, once.ErrRunning) {
+			t.Errorf("Delete: %v", err)
+		}
+		a.set("other  2")
+		pass(time.Minute)
+		noError(t, once.Delete(t.Context(), f.st, "s/tick"))
+		f.expectJobs("s/other[a]")
+	})
+}
+
+func TestClaimDoesNotBringBackADeletedVersion(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		a.set("tock  1")
+		pass(time.Minute)
+		noError(t, once.Delete(t.Context(), f.st, "s/tick"))
+		until(t, "1h1m")
+		f.expectJobs("s/tock[a]")
+	})
+}
+
+// expectPaused checks which jobs are paused a few seconds from now.
+func (f *fleet) expectPaused(want string) {
+	f.t.Helper()
+	pass(5 * time.Second)
+	jobs, err := once.Jobs(f.t.Context(), f.st)
+	noError(f.t, err)
+	var got []string
+	for _, j := range slices.DeleteFunc(jobs, func(j once.Job) bool { return !j.Paused }) {
+		got = append(got, j.Name)
+	}
+	if strings.Join(got, " ") != want {
+		f.t.Errorf("paused jobs %q, want %q", got, want)
+	}
+}
