@@ -15,6 +15,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/hook"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -34,6 +35,9 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	case r.State == once.Lost:
 		why := cmp.Or(r.Error, "a stop, a crash or a lost connection interrupted it")
 		r.Error = "the run was lost on " + host + ": " + why + ", and it may have done part of its work"
+		if inCrontab := j.LocalName != ""; !r.ByHand {
+			r.Error += "; " + jobrecord.LostAdvice(j.Name, r.At, inCrontab)
+		}
 	case r.Error != "":
 	case r.State == once.Failed:
 		r.Error = "the run has failed on " + host

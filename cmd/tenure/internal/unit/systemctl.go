@@ -37,6 +37,12 @@ func HostShutsDown(ctx context.Context) bool {
 	return strings.TrimSpace(out) == "stopping"
 }
 
+// IsRestarting reports whether systemd has a job to restart the named unit. It returns false if systemctl fails.
+func IsRestarting(ctx context.Context, name string) bool {
+	out, _ := systemctl(ctx, "list-jobs", "--no-legend", "--", name)
+	return name != "" && slices.Contains(strings.Fields(out), "restart")
+}
+
 // queue queues a start or stop job for the units, without waiting for it to finish.
 func queue(ctx context.Context, verb, mode string, names []string) error {
 	if len(names) == 0 {

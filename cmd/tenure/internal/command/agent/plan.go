@@ -115,7 +115,7 @@ func withYear(schedule string) string {
 
 // retries converts the request's "retry" and "retries" fields into once.Options.Retry and Retries.
 func (r Request) retries() (after func(once.Record) bool, n int, err error) {
-	policy := jobopt.RetryLost
+	policy := jobopt.RetryNever
 	if r.Retry != "" {
 		if err := policy.Set(r.Retry); err != nil {
 			return nil, 0, fmt.Errorf("invalid retry %.40q: %w", r.Retry, err)

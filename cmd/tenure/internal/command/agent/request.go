@@ -43,6 +43,7 @@ type Request struct {
 	Stay      bool    `json:"stay,omitempty"`
 	Patient   bool    `json:"patient,omitempty"`
 	Complete  bool    `json:"complete,omitempty"`
+	Yielded   bool    `json:"yielded,omitempty"`
 
 	PeerListen    string  `json:"peer_listen,omitempty"`
 	PeerAdvertise string  `json:"peer_advertise,omitempty"`

@@ -49,6 +49,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 		keep.limit, _ = ctx.Deadline()
 	}
 	t, gone := j.offerRun(ctx, run, keep)
+	defer func() { end.Yielded = t == nil || !t.promised || t.report != nil && t.report.Yielded }() // without a promise, no work has begun
 
 	switch {
 	case t == nil:

@@ -18,8 +18,8 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 )
 
-const help = `Runs the jobs of a crontab. Start it with the same FILE and --store on every host or in every
-container: each job runs once for each scheduled time, on one of them.
+const help = `Runs the jobs of a crontab. Start it with the same FILE, --name and --store on every host or in
+every container: each job runs once for each scheduled time, on one of them.
 
 FILE may be a folder. A comment directly above a job gives it a name, and options instead of the flags:
 
@@ -40,11 +40,11 @@ type flags struct {
 func New(c *cli.Flags) *cobra.Command {
 	f := &flags{Flags: member.Flags{Flags: c}}
 	cmd := &cobra.Command{
-		Use:   "cron FILE [flags]",
+		Use:   "cron FILE --name NAME [flags]",
 		Short: "Run the jobs of a crontab, each on one host",
 		Long:  help,
 		Example: `  tenure cron --check crontab
-  tenure cron crontab --store postgres://app@db/app --listen 127.0.0.1:9100`,
+  tenure cron crontab --name shop --store postgres://app@db/app --listen 127.0.0.1:9100`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return cli.Usage(cmd, "want the name of one crontab file or directory, got %d arguments", len(args))
@@ -62,7 +62,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set := cmd.Flags()
 	set.BoolVar(&f.check, "check", false, "print the next times of each job, and run nothing; needs no store")
 	set.BoolVar(&f.userColumn, "user-column", false, "a user follows each schedule, as in /etc/crontab (default: detect it)")
-	set.StringVar(&f.name, "name", "", "name of this crontab, to keep its jobs apart from other crontabs")
+	set.StringVar(&f.name, "name", "", "name of this crontab, the same on all its replicas; not needed with --check")
 	set.BoolVar(&f.rawOutput, "raw-output", false, "print the output of jobs unchanged, without the job's name")
 	f.Add(cmd, member.FlagSet{
 		Host:  true,
@@ -102,6 +102,10 @@ func (f *flags) run(cmd *cobra.Command, file string) error {
 	if f.check {
 		cli.WarnIgnored(cmd)
 		return f.printCheck(cmd, file, table, time.Now())
+	}
+	if f.name == "" {
+		return cli.Usage(cmd, "--name is missing: give all replicas of this crontab the same name, and no other crontab, as in --name shop; "+
+			"existing jobs keep their records and pauses")
 	}
 	if err := f.RequireStore(); err != nil {
 		return err

@@ -18,12 +18,7 @@ import (
 
 // localName returns the job's name, prefixed with --name if that is set. It does not consult the store, which may still know the job by its
 // unprefixed name.
-func (d *daemon) localName(j *crontab.Job) string {
-	if d.name == "" {
-		return j.Name
-	}
-	return d.name + "/" + j.Name
-}
+func (d *daemon) localName(j *crontab.Job) string { return d.name + "/" + j.Name }
 
 // stopLeftovers runs the jobs' stop commands in the background. They clean up work that a killed replica left on this host, before any
 // replica retries that work. The caller must call the returned function.

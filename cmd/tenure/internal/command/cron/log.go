@@ -123,6 +123,8 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
 	case memberapi.MarksOf(r).Detached == jobrecord.DetachedCommand && err == nil: // still running; its end is logged later
+	case r.State == once.Covered && err == nil:
+		l.Info("covered", job, "the command does not run for %s; %s", at, cli.Plain(r.Note))
 	case here && r.State == once.Done && err == nil:
 		l.Info("done", job, "the run for %s is done after %v%s", at, took, try)
 	case here && r.State == once.Failed:
@@ -130,6 +132,9 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 	case here && r.State == once.Lost, errors.Is(err, once.ErrLost):
 		if r.Error != "" {
 			try += ": " + cli.Plain(r.Error)
+		}
+		if marks := memberapi.MarksOf(r); !r.ByHand && !marks.IsInDoubt(r.Error) && marks.RetryAt.IsZero() && (marks.NoRepeat || marks.Losses > 0) {
+			try += "; " + cli.Plain(jobrecord.LostAdvice(job, r.At, true))
 		}
 		l.Warn("lost", job, "the run for %s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member, jobrecord.UnknownHost)), try)
 	case err != nil:

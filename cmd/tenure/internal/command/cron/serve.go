@@ -104,7 +104,14 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 		},
 		Warn: func(name string, err error) { d.log.Warn("warning", cmp.Or(name, self), "%v", err) },
 	}
-	memberapi.SetScheduler(&opts, memberapi.Scheduler{Hurry: hurry, JobNames: obey})
+	memberapi.SetScheduler(&opts, memberapi.Scheduler{
+		Hurry: hurry, SaltedName: crontab.SaltedName,
+		Restarts: func() bool { return d.isRestarting(context.WithoutCancel(ctx)) },
+		JobNames: func(jobs []string) {
+			obey(jobs)
+			d.site.keep(jobs)
+		},
+	})
 	d.scheduler, err = once.NewScheduler(st, opts)
 	if err == nil {
 		err = d.set(table)
@@ -130,13 +137,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 	return err
 }
 
-func (d *daemon) set(t *crontab.Table) error {
-	if err := d.scheduler.Set(d.tasks(t)); err != nil {
-		return err
-	}
-	d.site.keep(d.name, t.Jobs)
-	return nil
-}
+func (d *daemon) set(t *crontab.Table) error { return d.scheduler.Set(d.tasks(t)) }
 
 // announce logs the warnings and the summary of a crontab that has just been loaded.
 func (d *daemon) announce(t *crontab.Table) {

@@ -29,7 +29,7 @@ const (
 //
 // Call release after the last job has ended.
 func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ <-chan struct{}, release func()) {
-	if !systemd.Managed() || d.defaults.Finish != jobopt.MaxGrace {
+	if !d.extendsStop() {
 		return nil, func() {}
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(stop))
@@ -51,6 +51,13 @@ func (d *daemon) superviseStop(stop context.Context, p *member.Process) (_ <-cha
 		cancel()
 		helpers.Wait()
 	}
+}
+
+func (d *daemon) extendsStop() bool { return systemd.Managed() && d.defaults.Finish == jobopt.MaxGrace }
+
+// isRestarting reports whether systemd is waiting for this process's jobs in order to start its successor.
+func (d *daemon) isRestarting(ctx context.Context) bool {
+	return d.extendsStop() && unit.IsRestarting(ctx, systemd.OwnService())
 }
 
 // awaitShutdown waits until the stop context is done and the host is shutting down. It returns false if ctx is done first.

@@ -14,7 +14,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/listen"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/status/web"
@@ -101,16 +100,14 @@ func (s *site) reloaded(ok bool) {
 }
 
 // keep deletes the metrics of the jobs that are no longer in the crontab. jobs is the new list.
-func (s *site) keep(scope string, jobs []crontab.Job) {
+func (s *site) keep(jobs []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.jobs
 	s.jobs = map[string]bool{}
-	for _, j := range jobs {
-		for _, name := range []string{j.Name, scope + "/" + j.Name} { // the store may use either name
-			s.jobs[name] = true
-			delete(old, name)
-		}
+	for _, name := range jobs {
+		s.jobs[name] = true
+		delete(old, name)
 	}
 	for name := range old {
 		s.metrics.Forget(name)

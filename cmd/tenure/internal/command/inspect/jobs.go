@@ -149,12 +149,8 @@ func (f *jobsFlags) remove(cmd *cobra.Command, st store.Store, job string) error
 	if err := f.Confirm("%s: delete the job with its schedule, its runs and its history?", cli.Plain(job)); err != nil {
 		return err
 	}
-	j, _ := once.ReadJob(cmd.Context(), st, job) // an error only suppresses the warning below
 	if err := once.Delete(cmd.Context(), st, job); err != nil {
 		return err
-	}
-	if len(j.Replicas) > 0 {
-		cmd.PrintErrf("tenure: warning: %s runs again at its next time, unless you remove it from these replicas: %s\n", cli.Plain(job), cli.NamesText(j.Replicas, 3))
 	}
 	return f.PrintOrder(cmd, cli.Plain(job)+" is deleted", cli.OrderJSON{Event: "deleted", Election: job, Changed: true})
 }

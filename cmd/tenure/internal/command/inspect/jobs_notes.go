@@ -11,12 +11,15 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-// printJobNotes prints the notes below the job table: one line for each job that missed a run within the last period, for each replica that
-// rejected a crontab reload, and for each difference between the replicas' crontabs.
+// printJobNotes prints the notes below the job table: one line for each job that has lost a run or missed one within the last period,
+// for each replica that rejected a crontab reload, and for each difference between the replicas' crontabs.
 func printJobNotes(w io.Writer, jobs []once.Job, period time.Duration) error {
 	var missed, ofReplicas []string
 	differing := map[string][]string{} // job names by difference; one changed variable affects a whole crontab
 	for _, j := range jobs {
+		if advice := snapshot.LostAdvice(j); advice != "" {
+			missed = append(missed, cli.Plain(j.Name+": "+advice))
+		}
 		if snapshot.MissedWithin(j, period) && !j.Late {
 			missed = append(missed, fmt.Sprintf("%s: the last missed time is %s: %s", cli.Plain(j.Name), moment(j.LastMissed), cli.Plain(j.WhyMissed(j.LastMissed))))
 		}

@@ -42,9 +42,6 @@ func (f *jobsFlags) request(cmd *cobra.Command, st store.Store, job string) erro
 		t.addRun(r)
 		err = cmp.Or(t.print(cmd.OutOrStdout()), err)
 	}
-	if j, _ := once.ReadJob(ctx, st, job); snapshot.PendingRetry(j) != "" { // only a hint, so ignore errors
-		cmd.PrintErrf("tenure: %s: %s\n", cli.Plain(job), cli.Plain(snapshot.PendingRetry(j)))
-	}
 	switch {
 	case r.State == once.Running && err != nil:
 		return fmt.Errorf("%s: stopped waiting, but the run goes on: %w", cli.Plain(job), err)

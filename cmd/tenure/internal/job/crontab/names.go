@@ -55,6 +55,15 @@ func (p *parser) names() {
 	})
 }
 
+// generatedSuffix matches the hashes at the end of a generated name.
+var generatedSuffix = regexp.MustCompile(`(-[0-9a-f]{8}){1,3}$`)
+
+// SaltedName returns the name under which a new job with a generated name is stored. Names are public, for example in the metrics, and the
+// plain hash of a command would confirm a guess of its password.
+func SaltedName(name, salt string) string {
+	return generatedSuffix.ReplaceAllString(name, "") + digest(salt, name)
+}
+
 // distinguish appends suffix(j) to the name of each job whose name is not unique.
 func distinguish(jobs []*Job, suffix func(*Job) string) {
 	count := map[string]int{}

@@ -19,9 +19,7 @@ func MarkIgnored(flags *pflag.FlagSet, jobs ...Options) {
 		cli.MarkIgnoredZero(flags, "retry-delay", "the delay rises from 1s to 1m; use 1ms to retry immediately")
 	case !some(func(o Options) bool { return o.RetryDelay > 0 }):
 	case !some(func(o Options) bool { return o.Retry == RetryLost }):
-		cli.MarkIgnored(flags, "with --retry never or --retries 0; leave it out", "retry-delay")
-	case !flags.Changed("retry"):
-		cli.MarkIgnored(flags, "after a failure, because only lost runs are repeated; add --retries, or --retry lost if you mean that", "retry-delay")
+		cli.MarkIgnored(flags, "without a retry; add --retries, or leave it out", "retry-delay")
 	}
 	if !some(func(o Options) bool { return o.OnFailure != "" || o.OnSuccess != "" || o.OnMissed != "" }) {
 		cli.MarkIgnored(flags, "without --on-failure, --on-success or --on-missed; to limit the job, use --max-runtime", "hook-timeout")
