@@ -97,7 +97,7 @@ export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
   timeZone?: string | undefined;
   /** The name of this host in job records and for "tenure drain". */
   host?: string | undefined;
-  /** Which runs are retried. Default: "lost". */
+  /** Which runs are retried. By default, only one that gave up or threw its cancellation. */
   retry?: "never" | "lost" | "failed" | undefined;
   /** The maximum number of retries for one scheduled time. */
   retries?: number | undefined;
@@ -112,7 +112,7 @@ export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
 /** The result of a job for one scheduled time. */
 export interface OnceResult<T> {
   /** "pending" means that the call stopped waiting for a result, because the next scheduled time is near or the program is stopping. */
-  readonly state: "done" | "failed" | "lost" | "missed" | "pending";
+  readonly state: "done" | "failed" | "lost" | "missed" | "covered" | "pending";
   /** Whether this call executed the last run. */
   readonly here: boolean;
   /** The scheduled time. */

@@ -31,6 +31,9 @@ class Seat {
   result;
   working = false;
   lost = false;
+  /** The job has said that it is not done. */
+  yielded = false;
+  began = false;
   /** Whether the run counts as interrupted. It is true until the work ends; conclude in session.js then decides. */
   cutOff = true;
   /**
@@ -60,7 +63,11 @@ class Seat {
       this.observes ||= this.cause !== undefined;
       return this.cause;
     };
-    const giveUp = () => (subscribe(), this.stop("cancelled", false));
+    const giveUp = () => {
+      subscribe();
+      this.yielded = true;
+      this.stop("cancelled", false);
+    };
     // Check the deadline whenever the signal is read. If the event loop was blocked, the timer that aborts it has not fired yet.
     for (const name of ["aborted", "reason", "throwIfAborted"]) {
       Object.defineProperty(signal, name, { get: () => (cause(), Reflect.get(Object.getPrototypeOf(signal), name, signal)) });

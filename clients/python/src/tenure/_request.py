@@ -72,7 +72,7 @@ class OnceOptions(_AgentOptions, total=False):
     host: str
     """The name of this host in job records and for `tenure drain`."""
     retry: Literal["never", "lost", "failed"]
-    """Which runs are retried. The default is "lost"."""
+    """Which runs are retried. By default, only one that gave up or raised its cancellation."""
     retries: int
     """The maximum number of retries for one scheduled time."""
     retry_delay: float

@@ -288,7 +288,7 @@ def once(
     """Call work(term) for the current scheduled time, in only one of the calling processes.
 
     Call it from every process's scheduler at each scheduled time. `schedule` is a cron expression
-    or a period. The other processes wait, so that they can repeat a lost run, and return before
+    or a period. The other processes wait, so that they can report a lost run, and return before
     the next scheduled time.
 
     If work raises, the run is recorded as failed, and the exception is re-raised unless a retry in

@@ -4,8 +4,8 @@ A new leader must know when each task last ran, so that it neither skips nor rep
 times are kept in the broker, as a message in a queue that has no consumer. Invariants:
 
 - Only the leader uses the queue. Each message holds the times of all tasks.
-- A time is saved after its task was sent. So a kill can repeat a task, but cannot lose one.
-- SIGTERM and SIGINT are deferred until the task has been sent and its time has been saved.
+- A time is saved before its task is sent. So a kill can lose a task, but cannot repeat one.
+- SIGTERM and SIGINT are deferred until the time has been saved and its task has been sent.
 - A new message is added before the older ones are removed. If they disagree, the latest time wins.
 
 Tenure's own jobs cannot be used here: they need a cron schedule, but Celery's schedules are code.
@@ -57,9 +57,11 @@ class Scheduler(beat.Scheduler):
 
     def apply_entry(self, entry: Any, producer: Any = None) -> None:
         with _undisturbed():
-            super().apply_entry(entry, producer)
             self._last_runs[entry.name] = self.schedule[entry.name].last_run_at.timestamp()
             self._save()
+            super().apply_entry(entry, producer)
+            if self._unsaved:  # Sending waits for a broker that is down, and saving does not.
+                self._save()
 
     def close(self) -> None:
         if self._unsaved:
