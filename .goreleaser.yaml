@@ -69,6 +69,7 @@ nfpms:
       - {src: dist/files/units/tenure-address@.service, dst: /usr/lib/systemd/system/tenure-address@.service, file_info: *file}
       - {src: dist/files/units/tenure-address-keeper@.service, dst: /usr/lib/systemd/system/tenure-address-keeper@.service, file_info: *file}
       - {src: dist/files/units/tenure-cron@.service, dst: /usr/lib/systemd/system/tenure-cron@.service, file_info: *file}
+      - {src: examples/systemd/tenure-stores.target, dst: /usr/lib/systemd/system/tenure-stores.target, file_info: *file}
       - {src: dist/files/units/tenure-serve.service, dst: /usr/lib/systemd/system/tenure-serve.service, file_info: *file}
       - {src: dist/files/man.gz/*, dst: /usr/share/man/man1/, file_info: *file}
       - {src: dist/files/completions/tenure.bash, dst: /usr/share/bash-completion/completions/tenure, file_info: *file}

@@ -27,7 +27,7 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: cron}}}}
       serviceAccountName: worker
-      terminationGracePeriodSeconds: 130 # more than twice --grace
+      terminationGracePeriodSeconds: 86500 # an old pod finishes its running jobs, for up to a day; limit them with --max-runtime
       securityContext:
         runAsNonRoot: true
         seccompProfile: {type: RuntimeDefault}
@@ -39,7 +39,7 @@ spec:
           image: tenure-example
           imagePullPolicy: IfNotPresent
           command: [tenure]
-          args: [cron, /etc/tenure/crontab, --name=cron, --grace=1m, "--listen=:9100", --listen-anywhere]
+          args: [cron, /etc/tenure/crontab, --name=cron, "--listen=:9100", --listen-anywhere]
           env: [{name: TENURE_STORE, value: "kube:///worker?label=app=worker"}]
           volumeMounts:
             - {name: crontab, mountPath: /etc/tenure} # a subPath mount would not get updates
