@@ -3,6 +3,7 @@
 package test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,7 +30,7 @@ func (w *world) awaitJob(name, what string, ok func(once.Job) bool) {
 // awaitRecord waits until the job n has a matching record.
 func (w *world) awaitRecord(what string, ok func(once.Record) bool) {
 	w.t.Helper()
-	w.awaitJob("n", what, func(job once.Job) bool { return slices.ContainsFunc(job.Runs, ok) })
+	w.awaitJob(cmp.Or(w.job, "n"), what, func(job once.Job) bool { return slices.ContainsFunc(job.Runs, ok) })
 }
 
 func TestKilledBackgroundProcessesAreReported(t *testing.T) {

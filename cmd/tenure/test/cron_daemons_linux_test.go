@@ -45,7 +45,7 @@ func TestADaemonOfAJobOutlivesItsOutput(t *testing.T) {
 			talk := w.talker()
 			w.crontab("# tenure: n " + job)
 			p := w.cron()
-			w.awaitJob("n", "three runs", func(j once.Job) bool { return len(j.Runs) >= 3 })
+			w.awaitJob("shop/n", "three runs", func(j once.Job) bool { return len(j.Runs) >= 3 })
 			talk("1")
 			p.signal(syscall.SIGTERM)
 			p.expect(0)

@@ -17,7 +17,7 @@ func TestCronJobsKnowTheirUser(t *testing.T) {
 	for given, home := range map[string]string{"OTHER=": me.HomeDir, "HOME=/data": "/data"} {
 		w := newWorld(t)
 		w.crontab(`@every 1s echo "is $HOME,$USER,$LOGNAME;"`)
-		p := w.command("cron", "crontab", "--ttl", keptTTL).unsetenv("HOME").unsetenv("USER").unsetenv("LOGNAME").setenv(given).begin()
+		p := w.command("cron", "crontab", "--name", "shop", "--ttl", keptTTL).unsetenv("HOME").unsetenv("USER").unsetenv("LOGNAME").setenv(given).begin()
 		p.stdout.await(p, ";\n")
 		p.printed(&p.stdout, "is "+home+","+me.Username+","+me.Username+";")
 	}

@@ -67,7 +67,7 @@ func TestCronRunsHooksAsItRunsTheJob(t *testing.T) {
 		`# tenure: n --retry failed --retry-delay 10ms --keep-output --show-command --on-failure 'echo "$WORD $(basename "$PWD") $TENURE_TRIES $TENURE_OUTPUT"'`,
 		"@every 6s (printf 'no room' >&2; exit 3) 2>&1",
 		"HOME="+w.path("missing"), "# tenure: homeless", "@every 1s true")
-	p := w.cron("--name", "shop", "--on-failure", `echo "$TENURE_ELECTION $TENURE_STATE [$TENURE_EXIT_CODE] $TENURE_REASON"`)
+	p := w.cron("--on-failure", `echo "$TENURE_ELECTION $TENURE_STATE [$TENURE_EXIT_CODE] $TENURE_REASON"`)
 	p.stdout.await(p, "shop/n | word home 3 no room\n")
 	p.stderr.await(p, " in try 3: exit code 3")
 	p.stdout.await(p, "shop/homeless | shop/homeless failed [] ")
@@ -93,7 +93,7 @@ func TestTheGuidesWebhookAndDeadMansSwitch(t *testing.T) {
 	w.crontab("no_proxy=*", strings.Replace(text, "0 3 * * *", "@every 1s", 1))
 	testenv.Check(t, w.program("backup", []byte("#!/bin/sh\n[ -e go ] || { echo 'disk \"a&b\" is full' >&2; exit 37; }\n")))
 	w.cron()
-	await("POST /hook backup: exit code 37: disk \"a&b\" is full\n")
+	await("POST /hook shop/backup: exit code 37: disk \"a&b\" is full\n")
 	if _, pinged := calls.Load("GET /backup "); pinged {
 		t.Error("the switch is pinged after a failure")
 	}

@@ -23,7 +23,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 	begin := func(t *testing.T, flags ...string) (*world, *proc) {
 		t.Parallel()
 		w := newWorld(t)
-		w.crontab("# tenure: n --overlap --retry never --keep-output",
+		w.crontab("# tenure: n --overlap --keep-output",
 			"@every 1s touch begun; while [ ! -e go ]; do sleep 0.05; done; printf broken >&2; exit 3")
 		p := w.cron(append(flags, "--on-failure", printsResult, "--on-success", "echo success")...)
 		w.awaitFile("begun") // on a busy machine, the first run gives up its seat before the guard has started
@@ -35,16 +35,16 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		p.signal(syscall.SIGTERM)
 		p.stderr.await(p, "stopped by a signal")
 		w.letGo()
-		p.expect(0).says(strings.Repeat("n | n failed [3] 1 [exit code 3] [broken]\n", count(p, "runs the command")))
+		p.expect(0).says(strings.Repeat("shop/n | shop/n failed [3] 1 [exit code 3] [broken]\n", count(p, "runs the command")))
 	})
 	t.Run("and records its failure", func(t *testing.T) {
 		w, p := begin(t, "--host", "a")
 		p.stderr.await(p, "goes on beside later runs")
-		w.awaitJob("n", "a run without the seat", hasDetachedWork)
-		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed).expectSays("job n on a")
+		w.awaitJob("shop/n", "a run without the seat", hasDetachedWork)
+		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed).expectSays("job shop/n on a")
 		w.letGo()
 		w.do("drain", "--host", "a", "--wait", "10m", "--yes").expect(0)
-		w.awaitJob("n", "a late failure", func(j once.Job) bool {
+		w.awaitJob("shop/n", "a late failure", func(j once.Job) bool {
 			return j.Failed() && j.LastSuccess.IsZero() && slices.ContainsFunc(j.Runs, func(r once.Record) bool {
 				return r.Note == jobrecord.Overlapped && r.State == once.Failed && r.ExitCode == 3 && r.Ended.After(r.Began)
 			}) && slices.ContainsFunc(j.Runs, func(r once.Record) bool { return r.Output == "broken" })
@@ -57,24 +57,24 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		w, p := begin(t, "--host", "a")
 		p.stderr.awaitTimes(p, "goes on beside later runs", 2)
 		w.do("drain", "--host", "a", "--wait", "100ms", "--yes").expect(cli.ExitFailed)
-		w.do("jobs", "n", "--stop", "--yes", "--reason", "wrong text").expect(0)
-		w.awaitJob("n", "only stopped runs", func(j once.Job) bool {
+		w.do("jobs", "shop/n", "--stop", "--yes", "--reason", "wrong text").expect(0)
+		w.awaitJob("shop/n", "only stopped runs", func(j once.Job) bool {
 			return !slices.ContainsFunc(j.Runs, func(r once.Record) bool { return r.State != once.Failed || !strings.Contains(r.Error, "wrong text") })
 		})
 		p.stdout.awaitTimes(p, "wrong text", 2) // the hooks
 	})
 	t.Run("and --again mends its loss", func(t *testing.T) {
 		w, p := begin(t)
-		w.awaitJob("n", "a run without the seat", hasDetachedWork)
+		w.awaitJob("shop/n", "a run without the seat", hasDetachedWork)
 		p.signal(syscall.SIGKILL)
 		var at time.Time
-		w.awaitJob("n", "a lost run", func(j once.Job) bool {
+		w.awaitJob("shop/n", "a lost run", func(j once.Job) bool {
 			at = j.Runs[0].At
 			return j.Runs[0].State == once.Lost
 		})
-		w.do("jobs", "n", "--stop", "--yes").expect(cli.ExitTrouble) // its replica may only be cut off
-		w.do("jobs", "n", "--stop", "--yes").expect(0)
-		w.do("once", "n", "--again", at.Format(time.RFC3339), "--on-success", "exit 7", "--", "true").expect(0)
+		w.do("jobs", "shop/n", "--stop", "--yes").expect(cli.ExitTrouble) // its replica may only be cut off
+		w.do("jobs", "shop/n", "--stop", "--yes").expect(0)
+		w.do("once", "shop/n", "--again", at.Format(time.RFC3339), "--on-success", "exit 7", "--", "true").expect(0)
 		if r := w.records()[0]; r.State != once.Done || len(r.Earlier()) != 1 || !strings.Contains(r.Note, "--on-success") || !strings.Contains(r.Note, "7") {
 			t.Errorf("want a success after a loss, with the failure of its hook: %+v", r)
 		}
@@ -83,9 +83,9 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 		w, p := begin(t)
 		p.stderr.await(p, "goes on beside later runs")
 		w.letGo()
-		w.do("jobs", "n", "--run", "--again", "2020-01-01 03:00", "--wait").expect(cli.ExitTrouble)
+		w.do("jobs", "shop/n", "--run", "--again", "2020-01-01 03:00", "--wait").expect(cli.ExitTrouble)
 		p.stderr.await(p, "2020-01-01T03:00:00Z has failed")
-		w.do("jobs", "n", "--run", "--again", "yesterday").expect(cli.ExitFailed).expectSays("--again")
+		w.do("jobs", "shop/n", "--run", "--again", "yesterday").expect(cli.ExitFailed).expectSays("--again")
 	})
 	t.Run("up to its time limit", func(t *testing.T) {
 		_, p := begin(t, "--max-runtime", "1500ms")
@@ -116,10 +116,10 @@ func TestDrainWaitsForBackgroundProcesses(t *testing.T) {
 	w := newWorld(t)
 	w.crontab("# tenure: n --background --grace 1h", "@every 1s (while [ ! -e go ]; do sleep 0.05; done) &")
 	p := w.cron("--host", "a")
-	w.awaitJob("n", "background processes", hasDetachedWork)
+	w.awaitJob("shop/n", "background processes", hasDetachedWork)
 	p.signal(syscall.SIGTERM) // a replica that stops still has them
 	p.stderr.await(p, "stopped by a signal")
-	w.do("drain", "--host", "a", "--wait", "300ms", "--yes").expect(cli.ExitFailed).expectSays("job n on a")
+	w.do("drain", "--host", "a", "--wait", "300ms", "--yes").expect(cli.ExitFailed).expectSays("job shop/n on a")
 	w.letGo()
 	p.expect(0)
 	w.do("drain", "--host", "a", "--wait", "10m", "--yes").expect(0)
@@ -152,7 +152,7 @@ func TestHooksHearOfMissedTimesAndLostRuns(t *testing.T) {
 		a.signal(syscall.SIGTERM)
 		a.expect(0)
 		w.letGo()
-		b := w.cron("--retry", "never", "--on-failure", printsResult)
+		b := w.cron("--on-failure", printsResult)
 		b.stdout.await(b, "n lost [] 1 [the run was lost on a: ")
 		w.do("jobs", "--check", "--missed", "1h").expect(cli.ExitTrouble)
 		w.do("jobs", "--missed", "1h").expect(cli.ExitUsage)
@@ -198,7 +198,7 @@ func TestAQuietCronDoesNotLogTheTimesOfAPause(t *testing.T) {
 	w.crontab("# tenure: n", "@every 1s echo works")
 	quiet := w.cron("-q")
 	quiet.stdout.await(quiet, "works")
-	w.do("pause", "n", "--yes").expect(0)
+	w.do("pause", "shop/n", "--yes").expect(0)
 	loud := w.cron()
 	if loud.stderr.awaitTimes(loud, "the election is paused", 3); count(quiet, "the election is paused") > 0 {
 		t.Errorf("with -q: %s", quiet.stderr.String())

@@ -25,7 +25,7 @@ func TestCronFollowsAConfigMap(t *testing.T) {
 	}
 	publish("1", `@every 1s echo '{"version":1}'`+"\n")
 	testenv.Check(t, os.Symlink("..data/jobs", w.path("map/jobs")))
-	p := w.start("cron", "map", "--ttl", keptTTL, "--raw-output", "--json")
+	p := w.start("cron", "map", "--name", "shop", "--ttl", keptTTL, "--raw-output", "--json")
 	p.stdout.await(p, `{"version":1}`+"\n")
 	publish("2", `@every 1s echo '{"version":2}'`+"\n")
 	p.stdout.await(p, "}\n"+`{"version":2}`+"\n")
@@ -59,8 +59,8 @@ func TestARunByHandWarnsOfARefusedEdit(t *testing.T) {
 	p := w.cron()
 	p.stderr.await(p, "1 job")
 	w.crontab("# tenure: n", "0 33 * * * false")
-	w.awaitJob("n", "the refusal", func(job once.Job) bool { return len(job.Refused) > 0 })
-	w.do("jobs", "n", "--run", "--wait").expect(0).expectSays("its earlier command")
+	w.awaitJob("shop/n", "the refusal", func(job once.Job) bool { return len(job.Refused) > 0 })
+	w.do("jobs", "shop/n", "--run", "--wait").expect(0).expectSays("its earlier command")
 }
 
 func TestCronTellsTheManagerOfAReloadAfterUSR2(t *testing.T) {
@@ -68,7 +68,7 @@ func TestCronTellsTheManagerOfAReloadAfterUSR2(t *testing.T) {
 	testenv.Slow(t)
 	w, m := newWorld(t), newManager(t)
 	w.crontab("@yearly true")
-	p := w.managed(m, "cron", "crontab").setenv("WATCHDOG_USEC=60000000").begin()
+	p := w.managed(m, "cron", "crontab", "--name", "shop").setenv("WATCHDOG_USEC=60000000").begin()
 	for _, text := range []string{"READY=1", "WATCHDOG=1", "STATUS=crontab: 1 job"} {
 		m.await(text)
 	}

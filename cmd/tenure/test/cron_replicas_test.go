@@ -30,10 +30,11 @@ func TestCronLogsThePauseOfAnAdoptedJob(t *testing.T) {
 	testenv.Slow(t)
 	w := newWorld(t)
 	w.crontab("# tenure: n", "@every 1s echo works")
-	unnamed := w.cron()
+	u := newUpgrade(w, releasedCommand(t, unnamedCrontabs))
+	unnamed := u.as("old").start("cron", "crontab", "--ttl", keptTTL)
 	unnamed.stdout.await(unnamed, "works")
-	w.do("pause", "n", "--yes").expect(0)
-	for _, p := range []*proc{unnamed, w.cron("--name", "shop")} {
+	u.as("new").do("pause", "n", "--yes").expect(0)
+	for _, p := range []*proc{unnamed, w.cron()} {
 		p.stderr.await(p, "job n is paused")
 	}
 }

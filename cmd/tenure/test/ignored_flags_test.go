@@ -58,7 +58,7 @@ func TestAFlagWithoutAnEffectGetsOneWarning(t *testing.T) {
 		{line: "once n -q --now --every 1d -- true", ignored: "every"},
 		{line: "once n -q --again 2020-01-01 --every 1d --retries 1 --on-missed true -- true", ignored: "on-missed retries"},
 
-		{line: "cron crontab -q --retry-delay 1s", comment: "--hook-timeout 1s", ignored: "retry-delay hook-timeout", until: "works"},
+		{line: "cron crontab --name shop -q --retry-delay 1s", comment: "--hook-timeout 1s", ignored: "retry-delay hook-timeout", until: "works"},
 		{line: check + "--retry-delay 1s --hook-timeout 1s --stop-timeout 1s", ignored: "hook-timeout retry-delay stop-timeout"},
 		{line: check + "--retry-delay 1s --hook-timeout 1s --stop-timeout 1s", comment: "--retry failed --on-failure true --stop-cmd true"},
 		{line: check + "--retries 1 --on-failure true --stop-cmd true", comment: "--retry-delay 1s --hook-timeout 1s --stop-timeout 1s"},

@@ -46,7 +46,7 @@ func TestAWaitingMemberNamesEachOrderAndItsEnd(t *testing.T) {
 		"election e": {"run", "e", "--id", "a", "--", "true"},
 		"group g":    {"run", "g", "--id", "a", "--shards", "2", "--", "true"},
 		"job o":      {"once", "o", "--host", "a", "--every", "1h", "--", "true"},
-		"job c":      {"cron", w.path("crontab"), "--host", "a"},
+		"job shop/c": {"cron", w.path("crontab"), "--name", "shop", "--host", "a"},
 	} {
 		_, short, _ := strings.Cut(name, " ")
 		w.do("pause", short, "--yes", "--reason", "a migration").expect(0)

@@ -70,13 +70,13 @@ func TestJobsRunAsksAReplica(t *testing.T) {
 	release := func() { testenv.Check(t, os.WriteFile(w.path("go"), nil, 0o600)) }
 
 	w.do("jobs", "other", "--run").expect(cli.ExitNoKey).expectSays("has no such job")
-	w.do("jobs", "bad", "--run", "--wait").expect(cli.ExitTrouble).matches(` a .* failed \(by hand\): exit code 37\n    \| own\n$`)
+	w.do("jobs", "shop/bad", "--run", "--wait").expect(cli.ExitTrouble).matches(` a .* failed \(by hand\): exit code 37\n    \| own\n$`)
 
-	w.do("jobs", "n", "--run").expect(0).matches(` a .* running \(by hand\)\n$`)
+	w.do("jobs", "shop/n", "--run").expect(0).matches(` a .* running \(by hand\)\n$`)
 	release()
 	replica.stdout.await(replica, "finished")
 
-	waits := w.start("jobs", "n", "--run", "--wait")
+	waits := w.start("jobs", "shop/n", "--run", "--wait")
 	replica.stdout.awaitTimes(replica, "works", 2)
 	waits.signal(syscall.SIGINT)
 	waits.expect(cli.ExitFailed).expectSays("goes on")
@@ -84,13 +84,13 @@ func TestJobsRunAsksAReplica(t *testing.T) {
 	replica.stdout.awaitTimes(replica, "finished", 2)
 
 	release()
-	if r := decode[snapshot.RunJSON](t, w.do("jobs", "n", "--run", "--wait", "--json").expect(0).stdout.String()); r.State != "done" || !r.ByHand {
+	if r := decode[snapshot.RunJSON](t, w.do("jobs", "shop/n", "--run", "--wait", "--json").expect(0).stdout.String()); r.State != "done" || !r.ByHand {
 		t.Errorf("%+v", r)
 	}
 
-	w.do("pause", "n", "--yes").expect(0)
-	w.do("jobs", "n", "--run").expect(cli.ExitFailed).expectSays("paused")
+	w.do("pause", "shop/n", "--yes").expect(0)
+	w.do("jobs", "shop/n", "--run").expect(cli.ExitFailed).expectSays("paused")
 	replica.signal(syscall.SIGTERM)
 	replica.expect(0)
-	w.do("jobs", "bad", "--run").expect(cli.ExitNobody).expectSays("no live replica")
+	w.do("jobs", "shop/bad", "--run").expect(cli.ExitNobody).expectSays("no live replica")
 }

@@ -39,7 +39,7 @@ var memberKinds = []memberKind{
 		waits: "waits for shards", stops: "got TERM", hup: "got HUP", quit: "got QUIT", forwards: true, forced: 128 + 15},
 	{name: "once", args: []string{"once", "n", "--every", "52w", "--grace", "1h", "--", "sh", "-c", stubbornWork},
 		waits: "waits for its turn", stops: "got ", hup: "got HUP", quit: "got QUIT", idleCode: 128, forced: 128 + 9},
-	{name: "cron", args: []string{"cron", "crontab", "--grace", "1h"},
+	{name: "cron", args: []string{"cron", "crontab", "--name", "shop", "--grace", "1h"},
 		waits: "waits for scheduled times", stops: "stopped by a signal", hup: "crontab: 1 job", reloads: true, forced: 128 + 15},
 	{name: "campaign", args: []string{"campaign", "n", "--listen", "127.0.0.1:0", "--hook-timeout", "1h",
 		"--on-elected", "echo works", "--on-lost", stubbornWork},

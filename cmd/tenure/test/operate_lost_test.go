@@ -17,15 +17,19 @@ import (
 func TestQuietCommandRestoresLostPause(t *testing.T) {
 	t.Parallel()
 	const work = "touch worked; sleep 1"
-	const warning = "has restored it; to end it, run: tenure unpause n\n"
 	for kind, line := range map[string][]string{
 		"election": {"run", "n", "--", "sh", "-c", work},
 		"group":    {"run", "n", "--shards", "1", "--", "sh", "-c", work},
-		"crontab":  {"cron", "crontab"},
+		"crontab":  {"cron", "crontab", "--name", "shop"},
 		"job":      {"once", "n", "--now", "--", "sh", "-c", work},
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
+			name := "n"
+			if kind == "crontab" {
+				name = "shop/n"
+			}
+			warning := "has restored it; to end it, run: tenure unpause " + name + "\n"
 			testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
 				server, ttl := storeenv.Own(t, storeenv.RedisFull), scale.Of(lastingTTL)
 				w := newWorldOver(t, t.TempDir(), server.URL)
@@ -33,7 +37,7 @@ func TestQuietCommandRestoresLostPause(t *testing.T) {
 				line := slices.Concat(line[:2], []string{"-q", "--ttl", ttl.String()}, line[2:])
 				w.workOnce(w.start(line...)) // so the backup knows the group or job, and the restore is no empty store
 				restore := server.Backup()
-				w.do("pause", "n", "--yes").expect(0)
+				w.do("pause", name, "--yes").expect(0)
 
 				p := w.start(line...)
 				testenv.Eventually(t, "its start", func() bool { return kind == "job" || len(w.sessions()) > 0 }) // a paused job has no session
@@ -45,7 +49,7 @@ func TestQuietCommandRestoresLostPause(t *testing.T) {
 				if count(p, warning) > 0 && slices.Contains(w.files(), "worked") {
 					t.Errorf("the work began despite the pause:\n%s", p.stderr.String())
 				}
-				testenv.Eventually(t, "the unpause", func() bool { return w.do("unpause", "n").code == 0 }) // refused during the wait
+				testenv.Eventually(t, "the unpause", func() bool { return w.do("unpause", name).code == 0 }) // refused during the wait
 				w.workOnce(p)
 				switch warnings := count(p, warning); {
 				case warnings == 0:

@@ -49,6 +49,8 @@ type world struct {
 	env   []string
 	mark  string // in the environment of every process
 
+	job string // the job that records and awaitRecord read; if empty, n
+
 	binary string               // if empty, that of self
 	attr   *syscall.SysProcAttr // for some processes
 

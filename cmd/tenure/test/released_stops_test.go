@@ -9,6 +9,7 @@ import (
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -19,11 +20,11 @@ const (
 )
 
 // stopsDuringRun begins a run of dataRestarted, and stops its host.
-func (w *world) stopsDuringRun(st store.Store) {
+func (w *world) stopsDuringRun(st store.Store, retry func(once.Record) bool) {
 	w.t.Helper()
 	ctx, stop := context.WithCancel(w.t.Context())
 	defer stop()
-	_, err := runDaily(ctx, st, dataRestarted, 1, "restless", nil, func(ctx context.Context) error {
+	_, err := runDaily(ctx, st, dataRestarted, 1, "restless", retry, func(ctx context.Context) error {
 		stop()
 		<-ctx.Done()
 		return ctx.Err()
@@ -37,7 +38,7 @@ func (w *world) fillWithStops() {
 	w.t.Helper()
 	st := w.openStore(w.store)
 	for range dataStops + 1 {
-		w.stopsDuringRun(st)
+		w.stopsDuringRun(st, nil)
 	}
 	w.expectStops(st, dataStops)
 }
@@ -61,8 +62,9 @@ func (w *world) expectStops(st store.Store, earlier int) {
 }
 
 // continuesOldStops stops one more run. The count goes on, so an upgrade does not prolong a loop of restarts.
+// It asks for the repeat, because the records of 0.11.0 do not say that the function has returned its cancellation.
 func (w *world) continuesOldStops(st store.Store) {
 	w.t.Helper()
-	w.stopsDuringRun(st)
+	w.stopsDuringRun(st, isLost)
 	w.expectStops(st, dataStops+1)
 }

@@ -91,7 +91,7 @@ func TestAJobRunsElsewhereIfAnotherUserHasItsLock(t *testing.T) {
 	t.Run("cron", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)
-		w.holdLock("n", locktest.Listens)
+		w.holdLock("shop/n", locktest.Listens)
 		w.crontab("# tenure: n", "@every 1s echo works")
 		a := w.cron("-q", "--host", "a", "--stop-cmd", "touch stopped")
 		a.stderr.awaitTimes(a, untrustedHolder, 2) // at the start, and for a run

@@ -134,13 +134,12 @@ func TestUnitOfAMemberLeavesItTheTimeItNeeds(t *testing.T) {
 	}
 }
 
-// A time that falls due in a restart runs only if the replica is back within a minute.
-func TestUnitOfACrontabStopsWithinAMinute(t *testing.T) {
+// A run that a deployment cuts short is not repeated. With --grace, a stop would not wait for a long run.
+func TestUnitOfACrontabLetsItsJobsFinish(t *testing.T) {
 	t.Parallel()
 	s := readService(t, "tenure-cron@.service")
-	grace, stop := lastTime(t, []string{s["ExecStart"]}, "--grace"), s.duration(t, "TimeoutStopSec")
-	if grace == 0 || stop <= 2*grace || stop >= time.Minute {
-		t.Errorf("--grace=%v, TimeoutStopSec=%v; want two graces within the timeout, and that within a minute", grace, stop)
+	if strings.Contains(s["ExecStart"], "--grace") || s["Type"] != "notify" || s["KillMode"] != "process" {
+		t.Errorf("want no --grace, Type=notify to extend the stop, and KillMode=process to spare the jobs: %v", s)
 	}
 }
 
@@ -162,7 +161,7 @@ func TestUnitsAreVerified(t *testing.T) {
 	t.Parallel()
 	verify := testenv.Program(t, "systemd-analyze", "systemd")
 	dir := t.TempDir()
-	for _, name := range []string{"tenure@.service", "tenure-unit@.service", "tenure-cron@.service", "tenure-serve.service"} {
+	for _, name := range []string{"tenure@.service", "tenure-unit@.service", "tenure-cron@.service", "tenure-serve.service", "tenure-stores.target"} {
 		text, err := os.ReadFile(filepath.Join(unitsDir, name))
 		if err != nil {
 			t.Fatal(err)
@@ -174,7 +173,7 @@ func TestUnitsAreVerified(t *testing.T) {
 		}
 	}
 	out, err := exec.Command(verify, "verify", "--man=no", filepath.Join(dir, "tenure@nightly.service"), filepath.Join(dir, "tenure-unit@app.service"),
-		filepath.Join(dir, "tenure-cron@shop.service"), filepath.Join(dir, "tenure-serve.service")).CombinedOutput()
+		filepath.Join(dir, "tenure-cron@shop.service"), filepath.Join(dir, "tenure-serve.service"), filepath.Join(dir, "tenure-stores.target")).CombinedOutput()
 	out = regexp.MustCompile(`(?m)^(/usr)?/lib/systemd/system/.*\n`).ReplaceAll(out, nil) // it also reads the units of other packages
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v: %s", err, out)

@@ -40,7 +40,7 @@ var usualUses = map[string]usualUse{
 		until: "at work", child: "__guard",
 	},
 	"once":           {args: args("n", "--schedule", "@yearly", "--keep-output", "--", "false"), child: "__guard"},
-	"cron":           {args: args("crontab", "--listen", "ADDRESS"), until: "at work", child: "__guard"},
+	"cron":           {args: args("crontab", "--name", "shop", "--listen", "ADDRESS"), until: "at work", child: "__guard"},
 	"campaign":       {args: args("n", "--listen", "ADDRESS", "--on-elected", "echo at work"), until: "at work"},
 	"agent":          {args: args("--socket", "agent.sock"), until: "uses the store"},
 	"install":        {args: args(".")},

@@ -113,7 +113,7 @@ func newStruckServers(t *testing.T) *struckServers {
 	c.journal = &journal{t: t, path: c.w.path("journal")}
 	c.start(threeServers...)
 	// By default a run that an outage interrupts is repeated.
-	c.w.crontab("# tenure: tick --retry never", `@every 1s echo "$TENURE_SCHEDULED" >>times`, "")
+	c.w.crontab("# tenure: tick", `@every 1s echo "$TENURE_SCHEDULED" >>times`, "")
 	testenv.Check(t, os.WriteFile(c.w.path("times"), nil, 0o600))
 	for _, id := range []string{"m1", "m2"} {
 		c.members = append(c.members, c.w.cron("--id", "cron-"+id, "--ttl", "3s"),

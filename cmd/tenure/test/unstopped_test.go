@@ -26,7 +26,7 @@ func TestAFailingStopCommandIsShownUntilItSucceeds(t *testing.T) {
 	}{
 		"run":    {[]string{"run", "n", "--restart", "always", "--stop-cmd", stop, "--", "sh", "-c", work}, "n", nil},
 		"shards": {[]string{"run", "n", "--shards", "1", "--stop-cmd", stop, "--", "sh", "-c", work}, "n/0", []string{"shards", "shards n"}},
-		"cron":   {[]string{"cron", "crontab"}, "n", []string{"jobs", "jobs n", "jobs --check"}},
+		"cron":   {[]string{"cron", "crontab", "--name", "shop"}, "shop/n", []string{"jobs", "jobs shop/n", "jobs --check"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,7 +45,7 @@ func TestAFailingStopCommandIsShownUntilItSucceeds(t *testing.T) {
 			}
 			awaitShown(true)
 			m.await("STATUS=" + note)
-			for _, line := range append(c.readers, "status", "status n") {
+			for _, line := range append(c.readers, "status", "status "+strings.TrimSuffix(c.election, "/0")) {
 				code := 0
 				if line == "jobs --check" {
 					code = cli.ExitTrouble

@@ -96,15 +96,17 @@ func TestAStoppedRunCausesNoWarningOfALoss(t *testing.T) {
 	})
 }
 
-func TestDeleteWarnsOfAJobThatAReplicaStillHas(t *testing.T) {
+func TestDeleteRefusesAJobThatAReplicaStillHas(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		replica, err := once.NewScheduler(w.st, once.SchedulerOptions{Host: "a", Scope: "shop"})
 		testenv.Check(t, err)
 		testenv.Check(t, replica.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Work: func(context.Context, once.Run) error { return nil }}}))
 		w.running.Go(func() { _ = replica.Run(t.Context()) }) // the test looks at the store
 		pass(90 * time.Second)
-		w.do("jobs shop/n --delete --yes").expect(0).expectSays("runs again at its next time, unless you remove it from these replicas: a")
+		w.do("jobs shop/n --delete --yes").expect(cli.ExitFailed).expectSays(`the replica on "a" has it`)
+		w.do("jobs shop/n").expect(0).matches(`00:01:00.* done\n`)
+		testenv.Check(t, replica.Set(nil))
 		pass(time.Minute)
-		w.do("jobs shop/n").expect(0).matches(`00:02:00.* done\n`)
+		w.do("jobs shop/n --delete --yes").expect(0)
 	})
 }

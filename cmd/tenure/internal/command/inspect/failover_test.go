@@ -61,7 +61,7 @@ func TestAllRenderersShowAWait(t *testing.T) {
 			"^payments .*the election waits " + text, "^report .*runs wait " + text, "^orders .*moves of shards wait " + text,
 			"^backup, report: runs wait " + text, "^orders: moves of shards wait " + text,
 			`^\{"election":"new".*` + field, `^\{"job":"report".*` + field, `^\{"group":"orders".*` + field,
-			`"names":\["backup","report"\]`, `"names":\["mail","orders","payments"\]`,
+			`"names":\["backup","report"\]`, `"names":\["mail","payments"\]`, `"names":\["orders"\]`,
 			`^tenure_store_wait_seconds\{cause="failover"`, `^tenure_job_wait_seconds.*"report"`, `^tenure_group_wait_seconds.*"orders"`,
 		} {
 			if p := map[string]string{pattern: ""}; factsIn(during, p) == nil || factsIn(after, p) != nil {

@@ -44,6 +44,8 @@ func inShop(t *testing.T, test func(shop)) {
 
 func pass(d time.Duration) { time.Sleep(d) } // of virtual time
 
+func isLost(r once.Record) bool { return r.State == once.Lost }
+
 func (s shop) hourly(work func(context.Context, once.Run) error) once.Task {
 	schedule, err := once.Parse("@hourly", time.UTC)
 	testenv.Check(s, err)
@@ -167,6 +169,7 @@ func TestTheHistoryFindsAStartThatALaterOneHasReplaced(t *testing.T) {
 			retry.Sleep(ctx, 10*time.Minute)
 			return ctx.Err()
 		})
+		task.Retry = isLost
 		link := faultstore.New(s.st)
 		shop{s.T, link}.replica("a", task)
 		pass(35 * time.Minute)
@@ -289,6 +292,7 @@ func TestAJobSaysWhyItFailedWasMissedOrWasSlow(t *testing.T) {
 			pass(time.Second)
 			return nil
 		})
+		task.Retry = isLost
 		_, stop := s.replica("old", task)
 		pass(35 * time.Minute)
 		s.replica("new", task)

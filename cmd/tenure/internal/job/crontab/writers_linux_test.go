@@ -1,6 +1,8 @@
 package crontab
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -14,7 +16,7 @@ import (
 func rootsTree(t *testing.T, script string) string {
 	t.Helper()
 	dir := folder(t, map[string]string{"d/tab": "@daily x\n"})
-	if os.Geteuid() != 0 || exposure(dir) != "" {
+	if why, _ := exposure(dir); os.Geteuid() != 0 || why != "" {
 		t.Skip("needs root, and a temporary directory that only root can change")
 	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
@@ -43,11 +45,10 @@ func TestRootIsWarnedOfOtherWriters(t *testing.T) {
 		{"chgrp 7 d/tab; chmod 644 d/tab", "d/tab", ""},
 		{"chmod 1777 d", "d/tab", ""},
 		{"ln -s d/tab link; chown -h 7 link", "link", ""},
-		{"chown 7 d/tab", "d", "/d/tab belongs to user 7"},
-		{"chmod 666 d/tab", "d/tab", "/d/tab is writable by every user (mode 0666)"},
+		{"chown 7 d/tab", "d/tab", "/d/tab belongs to user 7"},
+		{"chown -R 7 d", "d", "/d belongs to user 7"}, // a checkout of another user
 		{"chgrp 7 d/tab; chmod 664 d/tab", "d/tab", "writable by group 7"},
 		{"chown 7 d", "d/tab", "/d belongs to user 7"},
-		{"chmod 777 .", "d/tab", "writable by every user"},
 		{"chmod 1777 d", "d", "add a crontab"},
 		{"chmod 1777 d", "d/.", "add a crontab"},
 		{"ln -s $PWD/d/tab link; chown 7 d", "link", "/d belongs to user 7"},
@@ -58,10 +59,61 @@ func TestRootIsWarnedOfOtherWriters(t *testing.T) {
 	}
 }
 
+func wantRefusal(t *testing.T, path, want string) {
+	t.Helper()
+	_, err := Read(path, settings())
+	if _, refused := errors.AsType[*RefusedError](err); !refused || !strings.Contains(err.Error(), want) {
+		t.Errorf("%s: got %v, want a refusal with %q", path, err, want)
+	}
+}
+
+func TestRootRefusesACrontabThatEveryUserCanChange(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ script, path, want string }{
+		{"chmod 666 d/tab", "d/tab", "/d/tab is writable by every user (mode 0666)"},
+		{"chown 7 d/tab; chmod 666 d/tab", "d/tab", "/d/tab is writable by every user"},
+		{"chown -R 7 d; chmod 666 d/tab", "d", "/d/tab is writable by every user"},
+		{"chmod 777 d", "d", "add a crontab"},
+		{"chmod 777 .", "d/tab", "writable by every user"},
+		{"chmod 777 .; chown 7 d/tab", "d/tab", "writable by every user"}, // the closer reason alone is only a warning
+		{"ln -s d/tab link; chmod 666 d/tab", "link", "/d/tab is writable by every user"},
+	} {
+		t.Run(c.script, func(t *testing.T) { wantRefusal(t, rootsTree(t, c.script)+"/"+c.path, c.want) })
+	}
+}
+
+func TestRootSkipsFilesThatOthersCanChangeInItsDirectory(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{
+		"chown 7 d/other":                    "belongs to user 7",
+		"chmod 666 d/other":                  "writable by every user",
+		"chgrp 7 d/other; chmod 664 d/other": "writable by group 7",
+	} {
+		t.Run(script, func(t *testing.T) {
+			table, err := Read(rootsTree(t, "echo '@daily y' >d/other; "+script)+"/d", settings())
+			testenv.Check(t, err)
+			if len(table.Jobs) != 1 || table.Jobs[0].Command != "x" || !strings.Contains(fmt.Sprint(table.Warnings), want) {
+				t.Errorf("got the jobs %v and the warnings %v, want only x, and %q", table.Jobs, table.Warnings, want)
+			}
+		})
+	}
+}
+
+// A replica reloads when the fingerprint changes, so it notices a chmod that causes or ends a refusal.
+func TestTheFingerprintIncludesTheMode(t *testing.T) {
+	t.Parallel()
+	file := folder(t, map[string]string{"tab": "@daily x\n"}) + "/tab"
+	before, err := Fingerprint(file)
+	testenv.Check(t, errors.Join(err, os.Chmod(file, 0o666)))
+	if after, err := Fingerprint(file); err != nil || after == before {
+		t.Errorf("the fingerprint was %q, and is %q; error %v", before, after, err)
+	}
+}
+
 func TestReadOnlyConfigMapCausesNoWarning(t *testing.T) {
 	t.Parallel()
 	dir := rootsTree(t, "mkdir map; cp -r d map/..1; ln -s ..1 map/..data; ln -s ..data/tab map/tab; chgrp -hR 7 map; chmod 2777 map; chmod 666 d/tab")
-	wantWarning(t, dir+"/map/tab", "writable by every user")
+	wantRefusal(t, dir+"/map/tab", "writable by every user")
 	if err := syscall.Mount(dir, dir, "", syscall.MS_BIND, ""); err != nil {
 		t.Skip("cannot mount:", err)
 	}
@@ -69,5 +121,5 @@ func TestReadOnlyConfigMapCausesNoWarning(t *testing.T) {
 	testenv.Check(t, syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
 	wantWarning(t, dir+"/map", "")
 	wantWarning(t, dir+"/map/tab", "")
-	wantWarning(t, dir+"/d/tab", "writable by every user") // as under ProtectSystem=strict
+	wantRefusal(t, dir+"/d/tab", "writable by every user") // as under ProtectSystem=strict
 }
