@@ -111,7 +111,7 @@ func (f *farStore) countOnce(work time.Duration) {
 func (f *farStore) countCron() {
 	file := filepath.Join(f.t.TempDir(), "crontab")
 	testenv.Check(f.t, os.WriteFile(file, []byte("@every 5s echo \"due=$TENURE_SCHEDULED\" 'works'\n"), 0o600))
-	c := f.start("cron", file, "--raw-output")
+	c := f.start("cron", file, "--name", newName(), "--raw-output")
 	for run := 2; run < 2+tripSamples; run++ {
 		c.output.Await(f.t, c.Process, " works\n", run)
 		before := strings.Split(c.output.String(), " works\n")[run-1]

@@ -12,7 +12,7 @@ const (
 	run     = "tenure run work --ttl 30s --listen $LISTEN "
 	service = run + "-- work"
 	group   = "tenure run orders --ttl 30s --listen $LISTEN --shards 2 -- work"
-	cron    = "tenure cron crontab --listen $LISTEN"
+	cron    = "tenure cron crontab --name shop --listen $LISTEN"
 )
 
 func alerts(names ...string) []string { return names }

@@ -89,7 +89,7 @@ func retriesSucceed(s *site) {
 func plannedPause(s *site) {
 	first, second := s.fleet("# tenure: often", "* * * * * true", "# tenure: seldom", hourly(3*time.Minute)+"true")
 	s.monitor()
-	names := []string{"work", "orders", "often", "seldom"}
+	names := []string{"work", "orders", "shop/often", "shop/seldom"}
 	for _, name := range names {
 		s.tenure("pause", name, "--yes")
 	}

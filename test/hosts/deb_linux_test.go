@@ -27,7 +27,7 @@ func theShippedUnits(t *testing.T, g *guest) {
 		g.write("your-crontab", crontab)
 		g.follow("cron")
 		g.await("grep -x '/root root root /root' /run/login")
-		g.run("systemctl reload tenure-cron@shop")
+		g.run("systemctl is-active tenure-stores.target; systemctl reload tenure-cron@shop")
 	})
 	g.step("the watchdog ends a frozen member", func() {
 		g.signal("tenure@worker", "STOP")
@@ -74,8 +74,9 @@ func theShippedUnits(t *testing.T, g *guest) {
 		g.run("! systemctl is-active app")
 	})
 	g.step("without a package", func() {
-		g.run("cp /mnt/tenure /mnt/examples/systemd/*.service .")
+		g.run("cp /mnt/tenure /mnt/examples/systemd/*.{service,target} .")
 		g.follow("without package", "member", "cron", "server", "unit")
+		g.run("systemctl is-active tenure-stores.target")
 		g.awaitWork("guest")
 		g.await("systemctl is-active app")
 	})

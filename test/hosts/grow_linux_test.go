@@ -56,7 +56,7 @@ func (c *cluster) beginAlone(program string) {
 	c.a.put("note", noteScript)
 	c.a.put("crontab", tickCrontab)
 	c.a.background(store + "tenure run web -- ./server")
-	c.a.background(store + "tenure cron crontab")
+	c.a.background(store + "tenure cron crontab --name shop")
 	c.awaitWork()
 }
 

@@ -31,7 +31,6 @@ var manual = map[string]block{
 	"member":          {systemdPage, "tenure@worker"},
 	"cron":            {systemdPage, "--now tenure-cron@shop"},
 	"upgrade":         {systemdPage, "tenure drain"},
-	"upgrade alone":   {systemdPage, "while tenure jobs"},
 	"server":          {systemdPage, "tenure-serve"},
 	"example up":      {containerPage, "compose up"},
 	"example kill":    {containerPage, "docker kill"},

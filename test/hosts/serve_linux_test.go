@@ -167,7 +167,7 @@ func (c *cluster) loseAll() {
 		c.setUp(h)
 	}
 	c.a.expect(task(c.t, "list"), 1)
-	old := []work{c.lastWork("web"), c.lastWork("tick")}
+	old := []work{c.lastWork("web"), c.lastWork("shop/tick")}
 	c.restore(c.backup)
 	c.operate("! tenure status | grep later")
 	c.startMembers(nil)
@@ -221,7 +221,7 @@ func (c *cluster) startMembers(verifier *host) {
 		} else {
 			h.background(strings.Replace(join, "tenure verify\n", "", 1))
 		}
-		h.background(export + "; tenure cron crontab")
+		h.background(export + "; tenure cron crontab --name shop")
 	}
 	for _, h := range c.members {
 		(&news{host: h}).await("web: member .* waits to lead")
@@ -293,8 +293,8 @@ func (c *cluster) lastWork(election string) work {
 // awaitWork waits for more work of the leader, and for another run of the job.
 func (c *cluster) awaitWork() {
 	c.t.Helper()
-	web, tick := len(c.journal("web")), len(c.journal("tick"))
-	testenv.Eventually(c.t, "the leader and the job work", func() bool { return len(c.journal("web")) > web && len(c.journal("tick")) > tick+1 })
+	web, tick := len(c.journal("web")), len(c.journal("shop/tick"))
+	testenv.Eventually(c.t, "the leader and the job work", func() bool { return len(c.journal("web")) > web && len(c.journal("shop/tick")) > tick+1 })
 }
 
 // news is the log of a host from some moment on.

@@ -24,7 +24,7 @@ var programs = map[string]func() []string{
 	tenureRun: func() []string {
 		return []string{*command, "run", "web", "--ttl", ttl.String(), "--heartbeat", "2s", "--", "sh", "-c", `printf 'work%s\n' =$$; exec sleep 3600`}
 	},
-	"tenure cron": func() []string { return []string{*command, "cron", "--raw-output", "testdata/crontab"} },
+	"tenure cron": func() []string { return []string{*command, "cron", "--name=shop", "--raw-output", "testdata/crontab"} },
 	"Python":      func() []string { return []string{"python3", "-B", "testdata/jobs.py"} },
 }
 
