@@ -204,7 +204,7 @@ func (d *day) expectNoDoubleRun() {
 
 // expectDifferenceShown checks that an operator can learn of an old crontab.
 func (d *day) expectDifferenceShown(r *release, s subject) {
-	if !slices.ContainsFunc(d.hosts, func(h *host) bool { return strings.Contains(h.out.String(), "can run twice") }) {
+	if !slices.ContainsFunc(d.hosts, func(h *host) bool { return strings.Contains(h.out.String(), "while hosts disagree") }) {
 		d.t.Error("no replica has logged that the schedules differ")
 	}
 	if s.name != tenureCron {

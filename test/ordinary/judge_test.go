@@ -48,8 +48,17 @@ func (p price) covers(c cell, w work) bool {
 		p.harm == c.tenure[w].harm && c.tenure[w].wait <= p.upTo
 }
 
-// judge takes the cells row by row.
-func judge(rows [][]cell, prices []price) (v measured.Verdict) {
+// judge takes the cells of each table row by row. It leaves out an empty table.
+func judge(prices []price, tables ...[][]cell) (v measured.Verdict) {
+	for _, rows := range tables {
+		if len(rows) > 0 {
+			v.AddTable(pairsOf(rows, prices))
+		}
+	}
+	return v
+}
+
+func pairsOf(rows [][]cell, prices []price) [][]measured.Pair {
 	pairs := make([][]measured.Pair, len(rows))
 	for i, row := range rows {
 		for _, c := range row {
@@ -57,8 +66,7 @@ func judge(rows [][]cell, prices []price) (v measured.Verdict) {
 			pairs[i] = append(pairs[i], p)
 		}
 	}
-	v.AddTable(pairs)
-	return v
+	return pairs
 }
 
 // weigh returns Tenure's harms, and says which of them are worse than the rival's.
@@ -118,7 +126,7 @@ func TestAPriceExcusesOnlyItsOwnHarm(t *testing.T) {
 		"the rival is as bad":  {cell{"reboot", "ours", "theirs", only(longRun, paid), only(longRun, paid)}, 0},
 		"worse for other work": {cell{"reboot", "ours", "theirs", only(longRun, paid), only(shortRun, outcome{harm: never})}, 1},
 	} {
-		if v := judge([][]cell{{c.cell}}, prices); len(v.Faults) != c.faults {
+		if v := judge(prices, [][]cell{{c.cell}}); len(v.Faults) != c.faults {
 			t.Errorf("%s: got the faults %q, want %d", name, v.Faults, c.faults)
 		}
 	}
@@ -126,13 +134,13 @@ func TestAPriceExcusesOnlyItsOwnHarm(t *testing.T) {
 
 func TestTheTableMarksEachWorseCell(t *testing.T) {
 	lost, unharmed := only(dailyJob, outcome{harm: never}), only(dailyJob, outcome{late, slack})
-	v := judge([][]cell{
+	v := judge([]price{{"outage", []string{"ours"}, []work{dailyJob}, never, 0, "No time runs twice."}}, [][]cell{
 		{{"outage", "ours", "theirs", lost, unharmed}},
 		{{"deployment", "ours", "theirs", lost, unharmed}},
 		{{"upgrade", "ours", "theirs", unharmed, unharmed}},
 		{{"reboot", "ours", "theirs", only(dailyJob, outcome{late, time.Minute}), lost}},
 		{{"kill", "ours", "theirs", only(dailyJob, outcome{late, slack + time.Second}), unharmed}},
-	}, []price{{"outage", []string{"ours"}, []work{dailyJob}, never, 0, "No time runs twice."}})
+	})
 	const want = `| event | ours | theirs |
 |---|---|---|
 | outage | **daily job: never** | no harm |

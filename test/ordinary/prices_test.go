@@ -17,10 +17,11 @@ const (
 
 // The names of Tenure's columns.
 const (
-	tenureCron   = "`tenure cron`"
-	pythonRecipe = "APScheduler with Tenure"
-	nodeRecipe   = "node-cron with Tenure"
-	celeryRecipe = "Celery beat with Tenure"
+	tenureCron      = "`tenure cron`"
+	tenureCronRetry = "`tenure cron --retry lost`"
+	pythonRecipe    = "APScheduler with Tenure"
+	nodeRecipe      = "node-cron with Tenure"
+	celeryRecipe    = "Celery beat with Tenure"
 )
 
 // The promises that cost something, as the manual prints them below the table.
@@ -28,16 +29,16 @@ const (
 	needsStore  = "Only one replica runs each time. The store chooses it, so a run that falls due in an outage begins when the store is back."
 	waitsForTTL = "Runs never overlap, even if a promoted standby lacks the last commits. So a job that was between two runs also " +
 		"[waits for its TTL](guide/ttl.md#what-waits)."
-	needsLease = "The work of a dead host goes to another one. The store cannot tell a dead host from one that it does not hear, so a run cannot " +
-		"survive an outage that is longer than its lease. A Python or Node job that ignores its term then runs beside its repeat."
-	noPileUp = "Times do not pile up: a run begins before the next time of its job, or not at all."
-	oneBeat  = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
-	ownTimes = "Each time of a replica's schedule runs, also in a rollout or a rollback. Tenure cannot tell which of two schedules is right, " +
-		"so the job runs at the times of both. The replicas log that, and `tenure jobs` shows it for `tenure cron`."
+	needsLease = "A dead host must not block a job. The store cannot tell a dead host from one that it does not hear, so an outage that is longer " +
+		"than the lease kills a running command. The run is reported as lost, and is repeated only with `--retry lost`."
+	noPileUp  = "Times do not pile up: a run begins before the next time of its job, or not at all."
+	oneBeat   = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
+	movedTime = "A job that is moved to a later time runs at that time. Callers of `once` cannot see each other's schedules, so the first call " +
+		"with another schedule looks like such a move. From the next day on, the job runs only at the earlier time."
 )
 
 var (
-	jobSubjects = []string{tenureCron, pythonRecipe, nodeRecipe}
+	jobSubjects = []string{tenureCron, tenureCronRetry, pythonRecipe, nodeRecipe}
 	dueWork     = []work{dailyJob, thisMinute}
 )
 
@@ -49,10 +50,10 @@ var prices = []price{
 	{restart60, jobSubjects, dueWork, late, 67 * time.Second, needsStore},
 	{restart60, jobSubjects, []work{nextMinute}, late, 7 * time.Second, needsStore},
 	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
-	{restart60, []string{tenureCron}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
-	{restart60, []string{pythonRecipe, nodeRecipe}, []work{longRun}, twice, 0, needsLease},
+	{restart60, []string{tenureCron}, []work{longRun}, never, 0, needsLease},
+	{restart60, []string{tenureCronRetry}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
 	{restart60, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
 	{kill, []string{celeryRecipe}, dueWork, late, 55 * time.Second, oneBeat},
-	{oldCrontab, jobSubjects, []work{dailyJob}, twice, 0, ownTimes},
+	{oldCrontab, []string{pythonRecipe, nodeRecipe}, []work{dailyJob}, twice, 0, movedTime},
 }

@@ -35,8 +35,17 @@ var subjects = []subject{
 	{celeryRecipe, "Celery beat alone", celeryWithTenure, celeryAlone, time.Minute, true},
 }
 
+// repeating is the only subject with a flag. It has a table of its own, with the events that end a run, and shares the first subject's rival.
+var repeating = subject{tenureCronRetry, subjects[0].rivalName, cronWithRetries, nil, time.Second, false}
+
+func cronWithRetries(t *testing.T, r *release, l *ledger, jobs []job) service {
+	s := cronWithTenure(t, r, l, jobs)
+	s.line += " --retry lost"
+	return s
+}
+
 func cronWithTenure(t *testing.T, _ *release, _ *ledger, jobs []job) service {
-	return service{files: crontab(t, jobs), line: "tenure cron crontab", ready: "waits for scheduled times"}
+	return service{files: crontab(t, jobs), line: "tenure cron crontab --name shop", ready: "waits for scheduled times"}
 }
 
 func supercronic(t *testing.T, _ *release, _ *ledger, jobs []job) service {

@@ -27,11 +27,11 @@ func TestOrdinaryDays(t *testing.T) {
 	needHosts(t, "ordinary")
 	source, err := filepath.Abs(*tree)
 	testenv.Check(t, err)
-	rows := observe(t, newRelease(t, *command, source))
-	if len(rows) == 0 {
+	rows, withRetries := observe(t, newRelease(t, *command, source))
+	if len(rows)+len(withRetries) == 0 {
 		t.Skip("NOT TESTED: the comparison with the rivals: no row is complete")
 	}
-	v := judge(rows, prices)
+	v := judge(prices, rows, withRetries)
 	text := fmt.Sprintf("%s\n*Each cell once.\n%s.*\n", v.Markdown(), measured.Origin(t))
 	t.Log("\n" + text)
 	if *page != "" && len(rows) == len(events) {
@@ -42,8 +42,8 @@ func TestOrdinaryDays(t *testing.T) {
 	}
 }
 
-// observe runs all days side by side, and returns the complete rows.
-func observe(t *testing.T, r *release) [][]cell {
+// observe runs all days side by side, and returns the complete rows of the tables for the default flags and for --retry lost.
+func observe(t *testing.T, r *release) (rows, withRetries [][]cell) {
 	var running sync.WaitGroup
 	starting := make(chan struct{}, startsAtOnce)
 	launch := func(e event, s subject, column string, result *outcomes) {
@@ -73,7 +73,7 @@ func observe(t *testing.T, r *release) [][]cell {
 		})
 	}
 
-	rows := make([][]cell, len(events))
+	rows = make([][]cell, len(events))
 	for i, e := range events {
 		for _, s := range subjects {
 			rows[i] = append(rows[i], cell{event: e.name, subject: s.name, rivalName: s.rivalName})
@@ -85,9 +85,19 @@ func observe(t *testing.T, r *release) [][]cell {
 			launch(e, s, s.rivalName, &rows[i][k].rival)
 		}
 	}
+	repeated := make([]outcomes, len(events))
+	for i, e := range events {
+		if e.endsRuns {
+			launch(e, repeating, repeating.name, &repeated[i])
+		}
+	}
 	running.Wait()
 
-	return slices.DeleteFunc(rows, func(row []cell) bool {
+	for i, e := range events {
+		withRetries = append(withRetries, []cell{{e.name, repeating.name, repeating.rivalName, repeated[i], rows[i][0].rival}})
+	}
+	isIncomplete := func(row []cell) bool {
 		return slices.ContainsFunc(row, func(c cell) bool { return c.tenure == nil || c.rival == nil })
-	})
+	}
+	return slices.DeleteFunc(rows, isIncomplete), slices.DeleteFunc(withRetries, isIncomplete)
 }
