@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -29,9 +30,10 @@ type cell struct {
 	kind            kind
 	server          server
 	noLogger        bool
-	folder          string        // see file
-	memberTTL       time.Duration // 0: the default of the kind
-	interval, piece time.Duration // of the job, and of a piece of work
+	retry           func(once.Record) bool // the job's policy; nil is the default
+	folder          string                 // see file
+	memberTTL       time.Duration          // 0: the default of the kind
+	interval, piece time.Duration          // of the job, and of a piece of work
 	hosts           []*host
 	mishaps         chan func() error // to the work that runs
 	live            sync.WaitGroup

@@ -127,6 +127,7 @@ func contextEnds(c *cell) string {
 }
 
 func cutOff(c *cell) string {
+	c.retry = retryLost
 	h := c.startWork()
 	heal := h.link.Inject(silent)
 	if !c.replaced(h, 3*ttl) {

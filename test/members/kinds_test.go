@@ -66,11 +66,14 @@ func runScheduler(ctx context.Context, h *host) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Set([]once.Task{{Name: election, Schedule: once.Every(h.c.interval), Work: h.job}}); err != nil {
+	if err := s.Set([]once.Task{{Name: election, Schedule: once.Every(h.c.interval), Work: h.job, Retry: h.c.retry}}); err != nil {
 		return err
 	}
 	return s.Run(ctx)
 }
+
+// retryLost is the policy of --retry lost. Without it, nobody takes over a job whose host has failed.
+func retryLost(r once.Record) bool { return r.State == once.Lost }
 
 // runDo calls Do at each scheduled time. It ends with any error other than that of a missed time or a lost run.
 func runDo(ctx context.Context, h *host) error {
@@ -81,7 +84,7 @@ func runDo(ctx context.Context, h *host) error {
 	}
 	for sleep(ctx, time.Until(next)) {
 		next = schedule.Next(time.Now())
-		_, err := once.Do(ctx, h.st, election, schedule, h.job, once.Options{Host: h.name, Member: h.options(""), Warn: h.report})
+		_, err := once.Do(ctx, h.st, election, schedule, h.job, once.Options{Host: h.name, Member: h.options(""), Warn: h.report, Retry: h.c.retry})
 		if err != nil && !errors.Is(err, once.ErrMissed) && !errors.Is(err, once.ErrLost) {
 			return err
 		}

@@ -138,6 +138,7 @@ func (c *cell) needProofOfDeath() {
 
 // restartsAtOnce lets a process die at work, and starts the host again over the same data. The new start should not wait for the TTL.
 func restartsAtOnce(h *host) bool {
+	h.c.retry = retryLost
 	c := h.c
 	c.needProofOfDeath()
 	h.member.TTL = 2 * period
