@@ -185,6 +185,24 @@ func TestRenamedJobReportsTheLostRunOfItsPredecessor(t *testing.T) {
 	})
 }
 
+// A call of Do knows nothing of versions, like a replica of release 0.11.0.
+func TestRunUnderTheNewNameExcludesAHostThatOnlyKnowsTheOld(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.takes = 70 * time.Minute
+		a := f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		a.set("tock  1")
+		until(t, "1h10m")
+		if r, err := once.Do(t.Context(), f.st, "s/tick", once.Every(time.Hour), nothing, once.Options{}); err != nil || r.State != once.Covered {
+			t.Errorf("the same time: %+v, %v", r, err)
+		}
+		if r, err := once.Now(t.Context(), f.st, "s/tick", nothing, once.Options{WaitTimeout: 10 * time.Minute}); !errors.Is(err, once.ErrMissed) {
+			t.Errorf("a manual run during the long one: %+v, %v", r, err)
+		}
+		a.stop()
+	})
+}
+
 func TestDeleteRefusesAJobThatAReplicaHas(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
 		a := f.app("a", "s", "tick  1")
