@@ -153,6 +153,7 @@ func (g *reconciler) likeness(to Source, a absentee, hasSameTimes bool) int {
 // findPredecessors adds to l the jobs that the task's job replaces.
 func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees []absentee) {
 	t, isNew := s.tasks[job], isAbsent(s.stored[job])
+	_, had := g.taskTable.tasks[job] // if so, the job only looks new because the store has lost it
 	own, times := planOf(t.Schedule), hashDigest(schedule.Fingerprint(t.Schedule))
 	hasSameTimes := func(a absentee) bool { return times != digestHash{} && (a.times == times || a.spec.plan() == own) }
 	best, likeness := sameTimes, map[string]int{}
@@ -166,12 +167,14 @@ func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees
 			if !a.isRetired() {
 				best = max(best, n)
 			}
+		} else if isNew && !had && a.paused && t.Source.Digest != "" && a.origin.Digest == t.Source.Digest {
+			g.warnOnce(job, "copies "+a.name, fmt.Errorf("the new job has the same command as the paused job %q of another application, "+
+				"but is not paused; if it must not run either, pause it too", a.name))
 		}
 	}
 	distance := func(a absentee) int { return max(a.origin.Line-t.Source.Line, t.Source.Line-a.origin.Line) }
 	slices.SortStableFunc(found, func(a, b absentee) int { return cmp.Or(compareRecency(a.jobKeys, b.jobKeys), distance(a)-distance(b)) })
 	var follows []string
-	_, had := g.taskTable.tasks[job] // if so, the job only looks new because the store has lost it
 	for _, a := range found {
 		switch n := likeness[a.name]; {
 		case n < best:

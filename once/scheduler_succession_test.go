@@ -121,6 +121,18 @@ func TestVersionsSharePausesAndUnpauses(t *testing.T) {
 	})
 }
 
+// Another scope may be another application, so its pause does not apply.
+func TestNewJobWarnsOfAPausedCopyInAnotherScope(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		noError(t, tenure.NewView(f.st, "s/tick").Pause(t.Context(), tenure.Reason{}))
+		b := f.app("b", "t", "tick  1", "other  2")
+		f.expectPaused("s/tick")
+		b.warnings.expect(t, "t/tick")
+	})
+}
+
 func TestTwoRolesInAScopeArePausedSeparately(t *testing.T) {
 	inFleet(t, func(t *testing.T, f *fleet) {
 		f.app("a", "s", "files  1")
