@@ -81,7 +81,7 @@ func nextSpec(ctx context.Context, st store.Store, job string, s Schedule, host 
 	case !old.agrees(s, now):
 		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; while hosts disagree, the job runs at the earlier of two "+
 			"neighboring times; if you have just changed the schedule on all hosts, ignore this warning", p, old.Host, old)
-		p.Was, p.Contested = old.plan(), old.contests(p.plan())
+		p.Was, p.Contested = old.plan(), old.contests(p.plan(), host)
 		p.Missed, err = missedBefore(ctx, st, job, s, now)
 		if err != nil {
 			return nil, disagreement, err

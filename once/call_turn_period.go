@@ -14,7 +14,8 @@ import (
 //
 //   - A live replica has another schedule, or already had ours when the other run began.
 //   - The stored schedule is ours, and was stored before the other run. So that host has other zone files.
-//   - The stored schedule has changed only its zone, or has changed back; see spec.contests.
+//   - The stored schedule has changed only its zone.
+//   - Another host has changed it back. A scheduler ignores that, because it has the first sign, and somebody may only have tried the job.
 //
 // Invariants:
 //
@@ -47,10 +48,15 @@ func (t *turn) rivalRun(js jobState) (Record, bool) {
 
 // isDisputed reports whether the hosts disagree about the schedule, so that the run r covers the call's time.
 func (t *turn) isDisputed(stored spec, own plan, r Record) bool {
-	rival, disputed := stored.Was, stored.Contested || !r.Began.Before(stored.Since)
-	if !stored.agrees(t.schedule, t.opts.Clock()) { // we have not replaced it yet
-		rival, disputed = stored.plan(), stored.contests(own)
+	rival, disputed := stored.Was, stored.Contested
+	agrees := stored.agrees(t.schedule, t.opts.Clock())
+	if !agrees { // we have not replaced it yet
+		rival, disputed = stored.plan(), stored.contests(own, t.opts.Host)
 	}
+	if r.ByHand || r.earlier != "" { // any host may make up an old schedule's time
+		r.Began = r.At
+	}
+	disputed = disputed && (t.replicas == nil || rival.Text == own.Text) || agrees && !r.Began.Before(stored.Since)
 	if s, err := (spec{Text: rival.Text, Zone: rival.Zone}).schedule(); err == nil && hasTime(s, r.At) && hasTime(s, t.at) {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// Each call is "TIME|SCHEDULE|ZONE", and starts at that time, counted from midnight UTC. An asterisk marks the calls that must run the job.
+// Each call is "TIME|SCHEDULE|ZONE", and starts at that time, counted from midnight UTC. Each schedule and zone has its own host. An asterisk marks the calls that must run the job.
 func TestHostsThatDisagreeRunOnceInEachPeriod(t *testing.T) {
 	t.Parallel()
 	for name, calls := range map[string][]string{
@@ -35,7 +35,7 @@ func TestHostsThatDisagreeRunOnceInEachPeriod(t *testing.T) {
 					s, err := once.Parse(parts[1], zone)
 					noError(t, err)
 					ran := false
-					r, err := once.Do(t.Context(), st, "job", s, func(context.Context, once.Run) error { ran = true; return nil }, once.Options{Warn: func(error) {}})
+					r, err := once.Do(t.Context(), st, "job", s, func(context.Context, once.Run) error { ran = true; return nil }, once.Options{Host: parts[1] + parts[2], Warn: func(error) {}})
 					if err != nil || ran != mustRun || (r.State == once.Covered) == mustRun {
 						t.Errorf("%s: ran is %v, with %+v and %v", call, ran, r, err)
 					}
@@ -46,6 +46,32 @@ func TestHostsThatDisagreeRunOnceInEachPeriod(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestScheduleThatChangesOnAllReplicasRunsAtItsNextTime(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.start("a", false)
+		set := func(line string) {
+			tasks := a.tasks(false, "job")
+			var err error
+			tasks[0].Schedule, err = once.Parse(line, time.UTC)
+			noError(t, errors.Join(err, a.Set(tasks)))
+			pass(time.Minute)
+		}
+		set("0 3 * * *")
+		until(t, "3h30m")
+		set("0 4 * * *")
+		_, err := once.RequestAgain(t.Context(), f.st, "job", time.Date(2000, 1, 1, 3, 0, 0, 0, time.UTC).Add(-time.Minute), true)
+		noError(t, err)
+		until(t, "4h30m")
+		f.expect("job@2 job@3 job@4")
+
+		set("0 22 * * *") // only to try it
+		until(t, "22h30m")
+		set("0 4 * * *")
+		until(t, "28h30m")
+		f.expect("job@22 job@4")
+	})
 }
 
 func TestCoveredTimeDoesNotHideAFailure(t *testing.T) {
@@ -81,6 +107,21 @@ func TestHostWhoseClockIsFarBehindRepeatsNothing(t *testing.T) {
 		}
 		if err := call("a", -1000); err != nil || runs != 61 {
 			t.Errorf("the host whose clock was corrected: %d runs, and %v", runs, err)
+		}
+	})
+}
+
+func TestLongerPeriodRunsAlthoughAllRecordsAreLater(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := memstore.New()
+		for i := range 60 {
+			_, err := once.Do(t.Context(), st, "job", once.Every(time.Minute), nothing, once.Options{Host: fmt.Sprint("pod-", i)})
+			noError(t, err)
+			pass(time.Minute)
+		}
+		if r, err := once.Do(t.Context(), st, "job", once.Every(24*time.Hour), nothing, once.Options{Warn: func(error) {}}); err != nil || r.State != once.Done {
+			t.Errorf("%+v, %v", r, err)
 		}
 	})
 }

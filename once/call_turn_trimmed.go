@@ -33,13 +33,13 @@ func (t *turn) wasTrimmed(js jobState) bool {
 // precedesAllRecords reports whether this host's clock is so far behind that the job has only kept records of later times. If this host has
 // written all of them, its clock was ahead and has been corrected, so the job must go on.
 func (t *turn) precedesAllRecords(js jobState) (foreign bool) {
-	if t.schedule == nil || len(js.scheduled) < keptRuns {
+	if t.next.IsZero() || len(js.scheduled) < keptRuns {
 		return false
 	}
 	for _, e := range js.scheduled {
 		switch r, err := decode(t.job, e); {
 		case err != nil, r.ByHand:
-		case r.At.Before(t.at):
+		case r.At.Before(t.next): // even a time after ours may come from a more frequent schedule
 			return false
 		case r.hostName() != t.opts.Host:
 			foreign = true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -69,7 +70,7 @@ func (p *progress) refreshVersions() {
 	}
 }
 
-// versionKeys returns the keys that observeVersions needs, except for the pauses, which a scheduler's poller always reads.
+// versionKeys returns the keys that observeVersions needs, except for the pauses and drains, which a scheduler's poller always reads.
 func (p *progress) versionKeys() (keys []string) {
 	for _, v := range p.versions {
 		keys = append(keys, keyspace.SeatKey(v.job), scheduledPlace(v.job, p.at).key())
@@ -79,18 +80,20 @@ func (p *progress) versionKeys() (keys []string) {
 
 func sourceKey(job string) string { return keyspace.DataPrefix + keyspace.JobSourceKey(job) }
 
-// withVersions extends a query for the whole job to its versions.
+// withVersions extends a leader's query to the job's versions.
 func (p *progress) withVersions(q store.Query) store.Query {
 	for _, v := range p.versions {
-		q.Keys = append(q.Keys, keyspace.SeatKey(v.job), keyspace.PauseKey(v.job), sourceKey(v.job))
-		q.Prefixes = append(q.Prefixes, recordsPrefix(v.job))
+		q.Keys = append(q.Keys, keyspace.PauseKey(v.job), sourceKey(v.job))
+	}
+	if p.versions != nil {
+		q.Keys, q.Prefixes = append(q.Keys, p.versionKeys()...), append(q.Prefixes, keyspace.DrainPrefix)
 	}
 	return q
 }
 
 func (p *progress) observeVersions(l *store.Listing) (s versionState) {
 	for _, v := range p.versions {
-		led, live := isTaken(l.Entry(keyspace.SeatKey(v.job))), p.replicas.hasReplica(v.job)
+		led, live := isTaken(l.Entry(keyspace.SeatKey(v.job))), p.replicas.hasReplica(v.job, l)
 		if led || v.sharesPause() && l.Entry(keyspace.PauseKey(v.job)) != nil {
 			s.busy = v.job
 		}
@@ -216,9 +219,13 @@ func (t *turn) excludeVersions(ctx context.Context, js jobState, r Record) (tx s
 			return tx, release, false
 		}
 		if at := scheduledPlace(v.job, t.at); t.place == scheduledPlace(t.job, t.at) && js.listing.Entry(at.key()) == nil {
-			oldest := trim(dataUnder(js.listing, keyspace.RunsOf(v.job)), at.dataKey, keptRuns)
 			tx.If = append(tx.If, store.Absent(at.key()))
-			tx.Then = append(append(tx.Then, oldest[:min(len(oldest), 1)]...), store.Put(at.key(), t.coveredBy(t.job, r).encode(), store.NoLease))
+			tx.Then = append(tx.Then, store.Put(at.key(), t.coveredBy(t.job, r).encode(), store.NoLease))
+			if ops := t.beginTx(js).Then; len(ops) > 0 { // an old claim goes when our own record of its time does
+				if old, ok := strings.CutPrefix(ops[0].Key, recordsPrefix(t.job)); ok {
+					tx.Then = append(tx.Then, store.Delete(recordsPrefix(v.job)+old))
+				}
+			}
 		}
 	}
 	return tx, release, true

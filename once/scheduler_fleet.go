@@ -46,6 +46,7 @@ type fleetView struct {
 type replicaFilter struct {
 	own      peer
 	jobs     map[jobHash]bool // this replica's jobs, and those it may have to retire
+	versions map[jobHash]bool // the other versions of this replica's jobs
 	revision store.Revision   // revision of the scan that the filter was built from
 	sources  []byte           // hashSources of this replica's tasks
 	idsAlone bool             // some task has a Source.ID but no Source.Digest
@@ -217,6 +218,12 @@ func (g *reconciler) updateFilter(s *scan) {
 	rf := replicaFilter{own: s.own, jobs: map[jobHash]bool{}, revision: s.Revision, sources: hashSources(s.tasks)}
 	for _, t := range s.tasks {
 		rf.idsAlone = rf.idsAlone || t.Source.ID != "" && t.Source.Digest == ""
+	}
+	rf.versions = map[jobHash]bool{}
+	for _, l := range s.lineages {
+		for _, v := range l.versions {
+			rf.versions[hashJob(v.job)] = true
+		}
 	}
 	for job := range s.own.digests {
 		rf.jobs[job] = true

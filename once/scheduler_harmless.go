@@ -20,6 +20,7 @@ import (
 //	has one of our jobs with a different digest               the conflict needs a warning, and a task may move
 //	has an extra job, and is missing one of ours              both may be the same task, which would run twice
 //	has an extra job, and one of our tasks has only an ID     no digest shows whether that task has moved
+//	has another version of one of our jobs                    it may have both, which ends their link
 //	dropped a job that no live replica has                    the job may have to be retired
 //	dropped one of our jobs, and had different sources        the store may still have its Source for the job
 //	has left, and the watch may have merged changes           it may have added a job just before leaving
@@ -89,7 +90,7 @@ func (f *fleetView) isHarmless(before, now replicaKeys, merged bool) bool {
 func (rf *replicaFilter) agreesWith(p *peer) bool {
 	shared := 0
 	for job, theirs := range p.digests {
-		if ours, has := rf.own.digests[job]; has && ours != theirs {
+		if ours, has := rf.own.digests[job]; has && ours != theirs || rf.versions[job] {
 			return false
 		} else if has {
 			shared++

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once/internal/schedule"
+	"github.com/tenure-go/tenure/store"
 )
 
 // A job's name is its identity, so a renamed task, or an unnamed line with another command, gets a new job. On its own, that job would run
@@ -18,12 +19,15 @@ import (
 //
 //	the job that the replica lacks                                  is
 //	--------------------------------------------------------------  -------------------------------------------------------
-//	has no scope, and the same digest, file and schedule            a predecessor: the scope is being added
+//	has no scope, and the same digest, file and schedule, and one   a predecessor: the scope is being added
+//	  of the two is unnamed (has a Source.ID)
 //	is in another scope                                             unrelated
-//	has the same digest                                             a predecessor: it was renamed
+//	has the same digest                                             a predecessor: it was renamed. A retired job counts
+//	                                                                  only if there is no more recent predecessor
 //	is retired, or is the predecessor of another job by its digest  unrelated
 //	has another file or schedule                                    unrelated
-//	is unnamed (has a Source.ID), or the new job is                 a predecessor: it was edited; the same line is preferred
+//	is unnamed, or the new job is                                   a predecessor: it was edited. If there are as many such
+//	                                                                  jobs as new ones, they are paired in file order
 //	any other                                                       perhaps renamed, so the new job gets a copy of its pause
 //
 // Without a scope, a rollout cannot be told from a deliberate copy on another host. So such a replica only copies the pause of a job with the
@@ -36,6 +40,7 @@ import (
 //
 //   - A link is committed before the predecessor's retirement, which deletes its schedule, and before the new job's first call.
 //   - A link applies in both directions. After a rollback, each job names the other, and the higher generation counts as the newer.
+//   - A link ends if a replica has both jobs, or the two belong to different scopes.
 //   - Release 0.11.0 stores no links. So an existing job without live versions also looks for them among the jobs of live replicas.
 
 const (
@@ -60,7 +65,6 @@ const (
 	unrelated = iota
 	sameTimes
 	edited
-	editedInPlace
 	sameDigest
 )
 
@@ -79,20 +83,63 @@ func (g *reconciler) findLineages(s *scan) map[string]*lineage {
 		all[job] = &lineage{}
 		if k := s.stored[job]; !isAbsent(k) {
 			all[job].succession = k.origin.succession
-			all[job].Follows = slices.DeleteFunc(slices.Clone(k.origin.Follows), func(old string) bool { return s.stored[old] == nil })
+			all[job].Follows = slices.DeleteFunc(slices.Clone(k.origin.Follows), func(old string) bool { return !s.mayLink(job, old) })
 		}
 	}
 	g.setVersions(s, all)
-	absentees := g.absentees(s, all)
-	for job, l := range all {
-		hasLiveVersion := slices.ContainsFunc(l.versions, func(v version) bool { return !v.retired })
-		if len(absentees) > 0 && (isAbsent(s.stored[job]) || !hasLiveVersion) {
-			g.findPredecessors(s, job, l, absentees)
+	if absentees := g.absentees(s, all); len(absentees) > 0 {
+		for _, jobs := range s.seekers(all, absentees) {
+			for i, job := range jobs {
+				g.findPredecessors(s, job, all[job], absentees, func(n int) (int, bool) { return i, n == len(jobs) })
+			}
 		}
 	}
 	g.setVersions(s, all)
 	g.addFormerNames(s, all)
 	return all
+}
+
+// mayLink reports whether the job other can be a version of one of this replica's jobs.
+func (s *scan) mayLink(job, other string) bool {
+	k := s.stored[other]
+	if k == nil || k.origin.Scope != "" && s.own.Scope != "" && k.origin.Scope != s.own.Scope {
+		return false
+	}
+	own, theirs := hashJob(job), hashJob(other)
+	for _, p := range s.peers {
+		_, hasOwn := p.digests[own]
+		if _, hasTheirs := p.digests[theirs]; hasOwn && hasTheirs {
+			return false
+		}
+	}
+	return true
+}
+
+// seekers returns the jobs that may need a predecessor. Those that may be edits of the same lines form a group, in file order.
+func (s *scan) seekers(all map[string]*lineage, absentees []absentee) map[string][]string {
+	digests, holders := map[string]bool{}, map[string]peer{}
+	for _, a := range absentees {
+		digests[a.origin.Digest] = digests[a.origin.Digest] || a.origin.Digest != "" && !a.isRetired()
+		for _, p := range a.holders {
+			holders[p.Member] = p
+		}
+	}
+	peers, groups := slices.Collect(maps.Values(holders)), map[string][]string{}
+	byLine := func(a, b string) int { return cmp.Or(s.tasks[a].Source.Line-s.tasks[b].Source.Line, cmp.Compare(a, b)) }
+	for _, job := range slices.SortedFunc(maps.Keys(all), byLine) {
+		hasLiveVersion := slices.ContainsFunc(all[job].versions, func(v version) bool { return !v.retired })
+		if !isAbsent(s.stored[job]) && (hasLiveVersion || !anyLacks(peers, job)) {
+			continue
+		}
+		t := s.tasks[job]
+		group := fmt.Sprint(digests[t.Source.Digest], t.Source.File, "\x00", schedule.Fingerprint(t.Schedule))
+		groups[group] = append(groups[group], job)
+	}
+	return groups
+}
+
+func anyLacks(peers []peer, job string) bool {
+	return slices.ContainsFunc(peers, func(p peer) bool { return !p.has(job) })
 }
 
 // absentees returns the jobs that may be predecessors. It omits those that only matter to a new job, unless there is one.
@@ -137,56 +184,75 @@ func (g *reconciler) likeness(to Source, a absentee, hasSameTimes bool) int {
 	from := a.origin.Source
 	renamed, samePlace := from.Digest != "" && from.Digest == to.Digest, hasSameTimes && from.File == to.File
 	_, dropped := g.taskTable.tasks[a.name]
+	bothNamed := from.ID == "" && to.ID == ""
 	switch {
-	case renamed && (from.Scope == to.Scope || from.Scope == "" && samePlace):
+	case renamed && (from.Scope == to.Scope || from.Scope == "" && samePlace && !bothNamed):
 		return sameDigest
 	case from.Scope != to.Scope, a.isRetired(), a.taken, !samePlace, to.Scope == "" && !dropped:
 		return unrelated
-	case from.ID == "" && to.ID == "":
+	case bothNamed:
 		return sameTimes
-	case from.Line == to.Line:
-		return editedInPlace
 	}
 	return edited
 }
 
-// findPredecessors adds to l the jobs that the task's job replaces.
-func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees []absentee) {
+// bestMatches reduces the jobs that are like a task to its predecessors. The argument found holds them by their likeness.
+func bestMatches(found [sameDigest + 1][]absentee, place func(of int) (index int, ok bool)) (matches []absentee, likeness int) {
+	renamed, edits := found[sameDigest], found[edited]
+	slices.SortStableFunc(renamed, func(a, b absentee) int { return compareRecency(a.jobKeys, b.jobKeys) })
+	if live := slices.DeleteFunc(slices.Clone(renamed), absentee.isRetired); len(live) > 0 {
+		return live, sameDigest
+	}
+	if len(edits) > 0 {
+		replaced := map[string]bool{} // these are reached through their successors
+		for _, a := range edits {
+			for _, old := range a.origin.Follows {
+				replaced[old] = replaced[old] || slices.ContainsFunc(edits, func(o absentee) bool { return o.name == old && o.origin.Generation < a.origin.Generation })
+			}
+		}
+		edits = slices.DeleteFunc(edits, func(a absentee) bool { return replaced[a.name] })
+		slices.SortStableFunc(edits, func(a, b absentee) int { return a.origin.Line - b.origin.Line })
+		i, paired := place(len(edits))
+		if paired {
+			return edits[i : i+1], edited
+		}
+		first := max(min(i-maxVersions/2, len(edits)-maxVersions), 0) // there is room only for the nearest
+		return edits[first:min(first+maxVersions, len(edits))], edited
+	}
+	if len(renamed) > 0 {
+		return renamed[:1], sameDigest
+	}
+	return found[sameTimes], sameTimes
+}
+
+// findPredecessors adds to l the jobs that the task's job replaces. The function place returns the job's index in its group of seekers, and
+// whether that group has the given size.
+func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees []absentee, place func(of int) (index int, ok bool)) {
 	t, isNew := s.tasks[job], isAbsent(s.stored[job])
 	_, had := g.taskTable.tasks[job] // if so, the job only looks new because the store has lost it
 	own, times := planOf(t.Schedule), hashDigest(schedule.Fingerprint(t.Schedule))
 	hasSameTimes := func(a absentee) bool { return times != digestHash{} && (a.times == times || a.spec.plan() == own) }
-	best, likeness := sameTimes, map[string]int{}
-	var found []absentee
+	var found [sameDigest + 1][]absentee
 	for _, a := range absentees {
-		if !isNew && !slices.ContainsFunc(a.holders, func(p peer) bool { return !p.has(job) }) {
-			continue
-		}
-		if n := g.likeness(t.Source, a, hasSameTimes(a)); n != unrelated {
-			found, likeness[a.name] = append(found, a), n
-			if !a.isRetired() {
-				best = max(best, n)
-			}
-		} else if isNew && !had && a.paused && t.Source.Digest != "" && a.origin.Digest == t.Source.Digest {
+		switch n := g.likeness(t.Source, a, hasSameTimes(a)); {
+		case n != unrelated && (isNew || anyLacks(a.holders, job)):
+			found[n] = append(found[n], a)
+		case isNew && !had && a.paused && t.Source.Digest != "" && a.origin.Digest == t.Source.Digest:
 			g.warnOnce(job, "copies "+a.name, fmt.Errorf("the new job has the same command as the paused job %q of another application, "+
 				"but is not paused; if it must not run either, pause it too", a.name))
 		}
 	}
-	distance := func(a absentee) int { return max(a.origin.Line-t.Source.Line, t.Source.Line-a.origin.Line) }
-	slices.SortStableFunc(found, func(a, b absentee) int { return cmp.Or(compareRecency(a.jobKeys, b.jobKeys), distance(a)-distance(b)) })
+	matches, likeness := bestMatches(found, place)
 	var follows []string
-	for _, a := range found {
-		switch n := likeness[a.name]; {
-		case n < best:
-		case n > sameTimes && g.opts.Scope != "":
+	for _, a := range matches {
+		linked := likeness > sameTimes && g.opts.Scope != ""
+		if linked {
 			follows = append(append(follows, a.name), a.origin.Follows...) // an even older replica may still be running
-			if isNew && hasSameTimes(a) {
-				l.since = later(l.since, a.spec.Since)
-			}
-			if isNew && a.isRetired() {
-				l.pausedAs = append(l.pausedAs, a.name)
-			}
-		case isNew && !had:
+		}
+		if isNew && linked && hasSameTimes(a) {
+			l.since = later(l.since, a.spec.Since)
+		}
+		if isNew && !had && (!linked || a.isRetired()) {
 			l.pausedAs = append(l.pausedAs, a.name)
 		}
 	}
@@ -195,7 +261,7 @@ func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees
 	}
 	follows, l.Follows = append(follows, l.Follows...), nil
 	for _, old := range follows {
-		if _, kept := s.tasks[old]; !kept && s.stored[old] != nil && !slices.Contains(l.Follows, old) {
+		if _, kept := s.tasks[old]; !kept && s.mayLink(job, old) && !slices.Contains(l.Follows, old) {
 			l.Follows, l.Generation = append(l.Follows, old), max(l.Generation, s.stored[old].origin.Generation+1)
 		}
 	}
@@ -222,7 +288,7 @@ func (g *reconciler) setVersions(s *scan, all map[string]*lineage) {
 	}
 	for other, k := range s.stored {
 		for _, job := range k.origin.Follows {
-			if all[job] != nil && !slices.Contains(linked[job], other) {
+			if all[job] != nil && !slices.Contains(linked[job], other) && s.mayLink(job, other) {
 				linked[job] = append(linked[job], other)
 			}
 		}
@@ -299,8 +365,8 @@ func isAbsent(k *jobKeys) bool { return k == nil || k.isRetired() }
 func (r *replica) versionsOf(job string) []version { return (*r.versions.Load())[job] }
 
 // hasReplica implements replicas.
-func (r *replica) hasReplica(job string) bool {
-	return r.fleet.anyOther(func(p *peer) bool { return p.has(job) })
+func (r *replica) hasReplica(job string, drains *store.Listing) bool {
+	return r.fleet.anyOther(func(p *peer) bool { return p.has(job) && !p.isDrained(drains) })
 }
 
 // disputes implements replicas.

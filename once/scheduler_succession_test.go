@@ -28,10 +28,11 @@ func TestEachTimeRunsOnceInARollout(t *testing.T) {
 		"lines are merged":        {"s", "s", "kept  4,sh y 2,rm z 3", "php x 1,kept  4", "s/kept@1 s/rm@1 s/sh@1", "s/kept@2 s/php@2"},
 		"scope comes with a name": {"", "s", "php x 1", "tick  1", "php@1", "s/tick@2"},
 
-		"line is added beside a renamed one": {"s", "s", "php x 1", "tick  1,sh y 2", "s/php@1 s/sh@1", "s/sh@2 s/tick@2"},
-		"two roles share a scope":            {"s", "s", "files  1", "database  2", "s/database@1 s/files@1", "s/database@2"},
-		"neighbor has the same line":         {"s", "t", "tick  1", "tick  1", "s/tick@1 t/tick@1", "t/tick@2"},
-		"copy without a scope":               {"", "", "tick  1", "tock  1", "tick@1 tock@1", "tock@2"},
+		"line is added beside a renamed one":      {"s", "s", "php x 1", "tick  1,sh y 2", "s/php@1 s/sh@1", "s/sh@2 s/tick@2"},
+		"two roles share a scope":                 {"s", "s", "files  1", "database  2", "s/database@1 s/files@1", "s/database@2"},
+		"neighbor has the same line":              {"s", "t", "tick  1", "tick  1", "s/tick@1 t/tick@1", "t/tick@2"},
+		"named job of a neighbor without a scope": {"", "s", "tick  1", "tock  1", "s/tock@1 tick@1", "s/tock@2"},
+		"copy without a scope":                    {"", "", "tick  1", "tock  1", "tick@1 tock@1", "tock@2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFleet(t, func(t *testing.T, f *fleet) {
@@ -70,6 +71,7 @@ func TestNewJobTakesOverAPause(t *testing.T) {
 	}{
 		"renamed":               {restart, "s", "s", "tick  1", "tock  1", "s/tick", "s/tick s/tock"},
 		"edited":                {rollout, "s", "s", "php x 1", "sh y 2", "s/php", "s/php s/sh"},
+		"edited and shifted":    {restart, "s", "s", "p p 1,q q 2,kept  3", "kept  3,p2 p2 4,q2 q2 5", "s/q", "s/q s/q2"},
 		"renamed after a gap":   {gap, "s", "s", "php x 1", "tick  1", "s/php", "s/php s/tick"},
 		"renamed with no scope": {restart, "", "", "php x 1", "tick  1", "php", "php tick"},
 		"Go task, by Set":       {reload, "", "", "tick  ", "tock  ", "tick", "tick tock"},
@@ -118,6 +120,75 @@ func TestVersionsSharePausesAndUnpauses(t *testing.T) {
 		b.stop()
 		f.app("c", "s", "tock  1")
 		f.expectPaused("")
+	})
+}
+
+func TestLinkEndsWhenTheJobsTurnOutToBeDifferent(t *testing.T) {
+	for name, c := range map[string]struct{ oldScope, scope, tasks, paused, want string }{
+		"a replica has both":       {"s", "s", "php x 1,tick  1", "s/php", "s/tick@1"},
+		"the old job gets a scope": {"", "t", "php x 1", "php", "s/tick@1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(t *testing.T, f *fleet) {
+				a := f.app("a", c.oldScope, "php x 1")
+				pass(time.Minute)
+				f.app("b", "s", "tick  1")
+				pass(time.Minute)
+				f.app("c", c.scope, strings.Split(c.tasks, ",")...)
+				pass(time.Minute)
+				a.stop()
+				pass(time.Minute)
+				noError(t, tenure.NewView(f.st, c.paused).Pause(t.Context(), tenure.Reason{}))
+				f.expectPaused(c.paused)
+				until(t, "1h1m")
+				f.expect(c.want)
+			})
+		})
+	}
+}
+
+// The manual of 0.11.0 said to pause a job before renaming it, so such a pause may be left over.
+func TestPauseOfAnEarlierNameDoesNotComeBack(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.app("a", "s", "php x 1")
+		pass(time.Minute)
+		a.set("tick  1")
+		pass(26 * time.Hour)
+		noError(t, tenure.NewView(f.st, "s/php").Pause(t.Context(), tenure.Reason{}))
+		a.set("tock  1")
+		f.expectPaused("s/php")
+	})
+}
+
+func TestDrainedPredecessorGetsNoHeadStart(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		f.app("b", "s", "tock  1")
+		noError(t, tenure.Drain(t.Context(), f.st, "a", tenure.Reason{}))
+		until(t, "1h0m1s")
+		f.expect("s/tock@1")
+	})
+}
+
+func TestClaimsAreTrimmedAndLeaveTheOldRecords(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		s, err := once.NewScheduler(f.st, once.SchedulerOptions{Scope: "s"})
+		noError(t, err)
+		f.live.Go(func() { _ = s.Run(t.Context()) })
+		runAs := func(name string, d time.Duration) {
+			noError(t, s.Set([]once.Task{{Name: name, Schedule: once.Every(time.Minute), Work: nothing, Source: once.Source{Digest: "1"}}}))
+			pass(d)
+		}
+		runAs("tick", 5*time.Minute+time.Second)
+		runAs("tock", 2*time.Hour)
+		states := map[once.State]int{}
+		for _, r := range readJob(t, f, "s/tick").Runs {
+			states[r.State]++
+		}
+		if states[once.Done] < 4 || states[once.Covered] != 50 {
+			t.Errorf("the old job's records: %v", states)
+		}
 	})
 }
 
