@@ -16,7 +16,7 @@ import (
 func eachAddress(t *testing.T, test func(t *testing.T, accept func() net.Conn, host, port string)) {
 	for name, host := range map[string]string{"IPv4": "127.0.0.1", "IPv6": "::1", "IPv4 from an IPv6 socket": "::ffff:127.0.0.1"} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := os.Stat(tables[net.IPv6len]); err != nil && name != "IPv4" {
+			if _, err := os.Stat("/proc/net/tcp6"); err != nil && name != "IPv4" {
 				t.Skip("needs IPv6:", err)
 			}
 			l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", net.JoinHostPort(host, "0"))
