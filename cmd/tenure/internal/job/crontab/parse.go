@@ -103,12 +103,13 @@ func (p *parser) keep(step func(*Job) error) {
 var (
 	settingsLine = regexp.MustCompile(`(?i)^#+\s*tenure\s*:(.*)$`)
 	// jobLine also matches a job that is commented out.
-	jobLine = regexp.MustCompile(`^[#\s]*[0-9*@~?]`)
+	jobLine   = regexp.MustCompile(`^[#\s]*[0-9*@~?]`)
+	activeJob = regexp.MustCompile(`^\s*[0-9*@~?]`)
 	// lostSettings matches a comment that looks like a "# tenure:" line with the colon missing, such as "# tenure backup" or "# tenure
 	// backup --overlap".
 	lostSettings = lazyRegexp(`(?i)^#+\s*tenure(?:\s*[-=;,]\s*|\s+)(?:([\w.-]+)\s*$|([\w.-]+\s+|"[^"]*"\s+)?--?\w)`)
 	// ownCommand matches a comment that shows a tenure command line, such as "# tenure cron /etc/crontab".
-	ownCommand = regexp.MustCompile(`(?i)^#+\s*tenure\s+(cron|crontab|once|run|jobs|status)(\s|$)`)
+	ownCommand = regexp.MustCompile(`(?i)^#+\s*tenure\s+(cron|crontab|once|run|jobs|status|history|ui|(un)?pause|(un)?drain)(\s|$)`)
 )
 
 // read parses the lines of one file. It sets each job's Command to all the text after the schedule, for later passes to split up. It
@@ -122,10 +123,10 @@ func (p *parser) read(all []string) bool {
 		settings := settingsLine.FindStringSubmatch(line)
 		switch {
 		case settings == nil && (line == "" || line[0] == '#'):
-			if lostSettings().MatchString(line) && !ownCommand.MatchString(line) {
-				p.refuse(n, errors.New(`this comment looks like a job's name or options: write "# tenure:" with the colon, or reword the comment`))
-			} else if m := label.FindStringSubmatch(line); m != nil && misspelt(strings.ToLower(m[1]), "tenure") {
-				p.refuse(n, fmt.Errorf(`this comment looks like a job's name or options: write "tenure" instead of %q, or reword the comment`, m[1]))
+			if n < len(all) && activeJob.MatchString(all[n]) {
+				p.refuse(n, checkComment(line))
+			} else if err := checkComment(line); err != nil {
+				p.warn(n, "%v", err)
 			}
 		case len(line) > MaxLine:
 			p.refuse(n, fmt.Errorf("the line is %d bytes long, and the limit is %d; move the command into a script", len(line), MaxLine))
@@ -150,6 +151,18 @@ func (p *parser) read(all []string) bool {
 		}
 	}
 	return true
+}
+
+// checkComment returns an error if an ordinary comment looks like a misspelt "# tenure:" line.
+func checkComment(line string) error {
+	const looks = "this comment looks like a job's name or options: "
+	if lostSettings().MatchString(line) && !ownCommand.MatchString(line) {
+		return errors.New(looks + `write "# tenure:" with the colon, or reword the comment`)
+	}
+	if m := label.FindStringSubmatch(line); m != nil && misspelt(strings.ToLower(m[1]), "tenure") {
+		return fmt.Errorf(looks+`write "tenure" instead of %q, or reword the comment`, m[1])
+	}
+	return nil
 }
 
 // blank reports whether r is white space, including the Unicode spaces found in text copied from web pages.

@@ -31,5 +31,8 @@ func TestAMalformedCommentRefusesTheFile(t *testing.T) {
 		if _, refused := errors.AsType[*RefusedError](err); !refused || !strings.Contains(err.Error(), "tab:2: ") || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: got %v, want a refusal of line 2 with %s", comment, err, says)
 		}
+		if table, err := Parse("tab", []byte(comment+"\n\n@daily x"), settings()); err != nil || len(table.Warnings) != 1 {
+			t.Errorf("%q as a heading: got %+v, %v, want a warning", comment, table, err)
+		}
 	}
 }
