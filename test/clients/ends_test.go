@@ -32,37 +32,61 @@ type end struct {
 	runtimes string // "": all
 }
 
+// The ways in which a run is lost.
 const (
-	repeated = "try 1" // the run was cut off in order
-	crashed  = "try 2"
-	threaded = "threads gevent eventlet"
+	yielded = "yielded" // the job gave up, or raised its cancellation
+	cutOff  = "cut off" // it returned after it saw the stop, or its program exited in order
+	crashed = "crashed"
 )
+
+// afterLoss holds what the next call gets, by retry policy. The policy "" is the default.
+var afterLoss = map[string]map[string]string{
+	yielded: {"": "try 1"},
+	cutOff:  {"": "lost", "lost": "try 1"},
+	crashed: {"": "lost", "lost": "try 2"},
+}
+
+// byPolicy returns e for each retry policy that matters to it, with the result to expect.
+func (e end) byPolicy() map[string]end {
+	all := map[string]end{"": e}
+	for retry, want := range afterLoss[e.want] {
+		e.want = want
+		all[retry] = e
+	}
+	return all
+}
+
+const threaded = "threads gevent eventlet"
 
 var ends = []end{
 	{"job", "returns", "", "", "done", ""},
 	{"job", "throws", "", "", "failed", ""},
 	{"job", "exits 0", "", "", "done", ""},
 	{"job", "exits 3", "", "", "failed", ""},
-	{"job", "gives up", "", "", repeated, ""},
+	{"job", "gives up", "", "", yielded, ""},
 	{"job", "throws in a timer", "", "", crashed, "node"},
 	{"job", "blocks", "", "silence", "done", ""},
 	{"job", "returns", "goes on", "TERM to all", "done", ""},
 	{"job", "throws", "goes on", "TERM to all", "failed", ""},
 	{"job", "exits 0", "goes on", "TERM to all", "done", threaded + " asyncio"},
-	{"job", "exits 0", "goes on", "TERM to all", repeated, "node"},
+	{"job", "exits 0", "goes on", "TERM to all", cutOff, "node"},
 	{"job", "returns", "pool", "TERM to all", "done", "threads"},
 	{"job", "returns", "cancels", "TERM", "done", threaded + " node"},
-	{"job", "subscribes", "cancels", "TERM", repeated, "asyncio node"},
+	{"job", "subscribes", "cancels", "TERM", cutOff, "asyncio node"},
+	{"job", "raises its cancellation", "cancels", "TERM", yielded, "asyncio node"},
+	{"job", "raises its cancellation", "", "TERM to a shared agent", yielded, "asyncio node"},
 	{"job", "returns", "", "TERM to a shared agent", "done", threaded + " node"},
-	{"job", "polls", "", "TERM to a shared agent", repeated, ""},
-	{"job", "subscribes", "", "TERM to a shared agent", repeated, ""},
-	{"job", "hangs", "exits", "TERM", repeated, ""},
-	{"job", "subscribes", "exits", "TERM to all", repeated, ""},
-	{"job", "hangs", "exits inside", "TERM", repeated, "node"},
-	{"job", "hangs", "throws", "TERM", repeated, "threads"},
-	{"job", "exits 0", "", "INT", repeated, threaded + " asyncio"},
-	{"job", "hangs", "", "TERM to all", repeated, ""},
-	{"job", "hangs", "signals itself", "TERM to all", repeated, "node"},
+	{"job", "polls", "", "TERM to a shared agent", cutOff, ""},
+	{"job", "subscribes", "", "TERM to a shared agent", cutOff, ""},
+	{"job", "hangs", "exits", "TERM", yielded, threaded + " asyncio"}, // Python raises the exit inside the job
+	{"job", "hangs", "exits", "TERM", cutOff, "node"},
+	{"job", "subscribes", "exits", "TERM to all", yielded, threaded},
+	{"job", "subscribes", "exits", "TERM to all", cutOff, "asyncio node"},
+	{"job", "hangs", "exits inside", "TERM", cutOff, "node"},
+	{"job", "hangs", "throws", "TERM", yielded, "threads"},
+	{"job", "exits 0", "", "INT", yielded, threaded + " asyncio"},
+	{"job", "hangs", "", "TERM to all", cutOff, ""},
+	{"job", "hangs", "signals itself", "TERM to all", cutOff, "node"},
 	{"job", "hangs", "", "KILL", crashed, ""},
 
 	{"job", "returns", "awaits and exits 0", "TERM", "done", "asyncio node"},
@@ -70,11 +94,12 @@ var ends = []end{
 	{"job", "returns", "awaits and throws", "TERM", "done", "node"},
 	{"job", "returns", "awaits and dies", "TERM", "done", "asyncio node"},
 	{"job", "throws", "awaits and exits 0", "TERM", "failed", "asyncio node"},
-	{"job", "gives up", "awaits and exits 0", "TERM", repeated, "asyncio node"},
+	{"job", "gives up", "awaits and exits 0", "TERM", yielded, "asyncio node"},
 	{"job", "returns", "awaits first and exits 3", "TERM", "done", "asyncio node"},
 	{"job", "returns", "awaits first and throws", "TERM", "done", "node"},
 	{"job", "throws", "awaits first and exits 0", "TERM", "failed", "asyncio node"},
-	{"job", "gives up", "awaits first and exits 0", "TERM", repeated, "asyncio node"},
+	{"job", "gives up", "awaits first and exits 0", "TERM", yielded, "asyncio node"},
+	{"job", "throws", "awaits first, cancels and exits 0", "TERM", cutOff, "node"},
 	{"job", "returns no promise and exits 3", "", "", "done", "node"},
 	{"job", "returns no promise and dies", "", "", "done", "node"},
 	{"job", "returns into TERM", "exits", "", "done", "threads"},
@@ -124,12 +149,14 @@ func TestEnds(t *testing.T) {
 			if !strings.Contains(cmp.Or(e.runtimes, runtime), runtime) {
 				continue
 			}
-			t.Run(runtime+"/"+strings.Join([]string{e.kind, e.function, e.program, e.event}, ","), func(t *testing.T) {
-				t.Parallel()
-				testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
-					return newScene(t, filepath.Join(here, todaysClients)).play(e, line, scale)
-				}))
-			})
+			for retry, e := range e.byPolicy() {
+				t.Run(runtime+"/"+strings.Join([]string{e.kind, e.function, e.program, e.event, retry}, ","), func(t *testing.T) {
+					t.Parallel()
+					testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
+						return newScene(t, filepath.Join(here, todaysClients), retry).play(e, line, scale)
+					}))
+				})
+			}
 		}
 	}
 }
@@ -137,16 +164,17 @@ func TestEnds(t *testing.T) {
 // A scene is one run of an end, with a store of its own.
 type scene struct {
 	*testing.T
-	dir string
-	env []string
-	out testenv.Output // of the program and its agent
+	dir   string
+	retry string // the policy of all calls
+	env   []string
+	out   testenv.Output // of the program and its agent
 }
 
-func newScene(t *testing.T, clients string) *scene {
+func newScene(t *testing.T, clients, retry string) *scene {
 	dir, err := os.MkdirTemp("", "ends") //nolint:usetesting // the path of t.TempDir can be too long for a socket
 	testenv.Check(t, err)
-	s := &scene{T: t, dir: dir, env: append(os.Environ(), "TENURE_STORE=sqlite:"+dir+"/db", "TENURE_AGENT=", "TENURE_BIN=/bin/sh",
-		"PYTHONPATH="+clients+"/python/src", "CLIENT="+clients+"/node", "TTL=600", "TMPDIR="+dir)}
+	s := &scene{T: t, dir: dir, retry: retry, env: append(os.Environ(), "TENURE_STORE=sqlite:"+dir+"/db", "TENURE_AGENT=", "TENURE_BIN=/bin/sh",
+		"PYTHONPATH="+clients+"/python/src", "CLIENT="+clients+"/node", "TTL=600", "RETRY="+retry, "TMPDIR="+dir)}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(&s.out)
@@ -204,7 +232,7 @@ func (s *scene) play(e end, line []string, scale testenv.Scale) error {
 	if e.program != "" {
 		s.await("signalled")
 	}
-	if e.function != "hangs" && e.function != "subscribes" && e.event != "INT" {
+	if !slices.Contains([]string{"hangs", "subscribes", "raises its cancellation"}, e.function) && e.event != "INT" {
 		testenv.Check(s.T, os.WriteFile(s.dir+"/go", nil, 0o600))
 	}
 	testenv.Eventually(s.T, "the end of the program, and of its own agent", p.HasEnded)
@@ -213,7 +241,7 @@ func (s *scene) play(e end, line []string, scale testenv.Scale) error {
 		return err
 	}
 	// The agent waits only briefly for its own signal. If that comes later, it takes the program's end for a crash.
-	if e.event == "TERM to all" && e.function == "hangs" && (got == crashed || e.kind != "job") {
+	if e.event == "TERM to all" && e.function == "hangs" && (got == "try 2" || e.kind != "job") {
 		return testenv.Latef("got %q, want %q", got, e.want)
 	}
 	return fmt.Errorf("got %q, want %q", got, e.want)
@@ -234,6 +262,8 @@ func (s *scene) checkRuns(e end, got string) error {
 		return nil
 	case slices.ContainsFunc(runs[:repeats], func(run string) bool { return !strings.Contains(run, "unblocked\n") }):
 		return errors.New("two runs overlap")
+	case got == "lost" && repeats == 0:
+		return testenv.Latef("the job has lost its term")
 	case strings.HasPrefix(got, "try "): // the next call runs it, too
 		repeats++
 	case repeats == 0:
@@ -312,7 +342,7 @@ func (s *scene) nextCall() string {
 	var out testenv.Output
 	cmd.Stdout = &out
 	testenv.Run(s.T, cmd)
-	_, err = fmt.Fprintln(in, `{"op":"once","v":1,"job":"e","schedule":"@yearly","ttl_ms":600000,"heartbeat_ms":500}`)
+	_, err = fmt.Fprintf(in, `{"op":"once","v":1,"job":"e","schedule":"@yearly","ttl_ms":600000,"heartbeat_ms":500,"retry":%q}`+"\n", s.retry)
 	testenv.Check(s.T, err)
 	var e struct {
 		State   string

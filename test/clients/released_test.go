@@ -55,11 +55,12 @@ func inRelease(t *testing.T, language string, files ...string) (found []string) 
 	return found
 }
 
-// unittestMain is "python -m unittest" without the test of 0.11.0 that expects an agent to run without a store.
+// unittestMain is "python -m unittest" without the tests of 0.11.0 that expect an agent to run without a store, or to repeat every lost run.
 const unittestMain = `import unittest
+outdated = "test_a_missing_store_and_hasty_work_are_logged", "test_an_interrupted_run_is_lost_and_runs_again"
 class Loader(unittest.TestLoader):
     def getTestCaseNames(self, case):
-        return [name for name in super().getTestCaseNames(case) if name != "test_a_missing_store_and_hasty_work_are_logged"]
+        return [name for name in super().getTestCaseNames(case) if name not in outdated]
 unittest.main(None, testLoader=Loader())`
 
 // TestReleasesPassTheTestsOfTheClients runs the tests in which a client starts its own agent: terms,
@@ -118,15 +119,16 @@ func TestReleasesHandOverThroughSockets(t *testing.T) {
 
 // releasedEnds have one end for each word that the protocol got together with patient calls.
 var releasedEnds = map[string]end{
-	"give_up":  {kind: "job", function: "gives up", want: repeated},
+	"give_up":  {kind: "job", function: "gives up", want: "try 1"},
 	"patient":  {kind: "job", function: "blocks", event: "silence", want: "done"},
 	"stay":     {kind: "job", function: "returns", program: "goes on", event: "TERM to all", want: "done"},
 	"complete": {kind: "job", function: "returns", event: "TERM to a shared agent", want: "done"},
-	"bye":      {kind: "job", function: "hangs", program: "exits", event: "TERM", want: repeated},
+	"bye":      {kind: "job", function: "hangs", program: "exits", event: "TERM", want: "try 1"},
 	"stop":     {kind: "job", function: "returns", program: "cancels", event: "TERM", want: "done"},
 }
 
-// TestReleasesAgreeOnHowAJobEnds plays those ends. It needs a release with patient calls.
+// TestReleasesAgreeOnHowAJobEnds plays those ends. It needs a release with patient calls. Releases up to 0.11.0 have another default
+// for retries, so the calls choose a policy.
 func TestReleasesAgreeOnHowAJobEnds(t *testing.T) {
 	bothWays(t, func(t *testing.T, clients, command string) {
 		probes := clientProbes(t, clients)
@@ -142,7 +144,7 @@ func TestReleasesAgreeOnHowAJobEnds(t *testing.T) {
 				t.Run(runtime+"/"+word, func(t *testing.T) {
 					t.Parallel()
 					testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
-						s := newScene(t, clients)
+						s := newScene(t, clients, "lost")
 						testenv.Check(t, os.WriteFile(s.dir+"/agent", fmt.Appendf(nil, `echo $$ >pid; exec '%s' agent "$@"`, command), 0o600))
 						return s.play(e, line, scale)
 					}))

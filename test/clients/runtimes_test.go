@@ -47,7 +47,7 @@ func TestOtherRuntimes(t *testing.T) {
 					}
 					t.Parallel()
 					testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
-						return newScene(t, filepath.Join(here, todaysClients)).play(e, slices.Clip(line), scale)
+						return newScene(t, filepath.Join(here, todaysClients), "").play(e.byPolicy()[""], slices.Clip(line), scale)
 					}))
 				})
 			}

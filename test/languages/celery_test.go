@@ -83,3 +83,18 @@ func TestRecipeForCeleryBeatSendsADueTaskOnce(t *testing.T) {
 		t.Errorf("beat has started %d times: it has ignored TERM", n)
 	}
 }
+
+// Beat is killed immediately after it has sent a task, and "tenure run" starts it again.
+func TestRecipeForCeleryBeatRepeatsNoTaskAfterAKill(t *testing.T) {
+	round.Only(t, "days")
+	t.Parallel()
+	w, worker := newCelery(t)
+	w.env = append(w.env, "KILL_AFTER_SENDING=1")
+	beat := w.startBeat()
+	worker.await("the fatal task", 1)
+	beat.await("is starting", 2)
+	worker.await("sent with token", 3)
+	if n := strings.Count(worker.out.String(), "the fatal task"); n != 1 {
+		t.Errorf("the task was sent %d times", n)
+	}
+}

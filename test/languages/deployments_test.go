@@ -24,7 +24,7 @@ var graceful = []framework{
 	{name: "APScheduler", line: "python3 scheduler.py"},
 }
 
-// control does not wait for its job, so another host repeats the run. The test must notice that.
+// control does not wait for its job, so the run is lost. The test must notice that.
 var control = framework{name: "control", line: "node nest.js"}
 
 // A host is a service with two workers, each with its scheduler and its agent.
@@ -150,8 +150,8 @@ func TestDeploymentsRepeatAndSkipNoTime(t *testing.T) {
 			switch {
 			case hits == 0:
 				t.Error("no stop has met a running job")
-			case f == control && len(twice) == 0:
-				t.Error("the control has repeated no time")
+			case f == control && (len(never) == 0 || len(twice) > 0):
+				t.Errorf("the control must lose a run, and repeat none; twice: %v; never: %v", twice, never)
 			case f != control && len(twice)+len(never) > 0:
 				t.Errorf("twice: %v; never: %v", twice, never)
 			}

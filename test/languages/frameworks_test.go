@@ -153,35 +153,30 @@ func TestNoTimeRunsTwice(t *testing.T) {
 				}
 			}
 			w.nextRun(struck)
-			checkRuns(t, w.runs(), struck)
+			checkRuns(t, w.runs(), struck, f.name == "uvicorn")
 		})
 	}
 }
 
-// checkRuns allows a time to run again only after a lost run, and for three tries.
-func checkRuns(t *testing.T, runs []*run, struck map[int]bool) {
+// checkRuns allows no time to begin twice, even if its first run was cut off. The exception is a server that cancels its job when it stops.
+func checkRuns(t *testing.T, runs []*run, struck map[int]bool, cancels bool) {
 	t.Helper()
 	ofTime, ofProcess := map[string]*run{}, map[int]*run{}
 	for _, r := range runs {
 		ofProcess[r.pid] = r
 	}
-	cutOff, tries := 0, map[string]int{}
+	cutOff := 0
 	for _, r := range runs {
 		if struck[r.pid] && !r.ended {
 			cutOff++
 		}
-		tries[r.at]++
-		if before := ofTime[r.at]; before != nil {
-			lost := before.lost || struck[before.pid] && ofProcess[before.pid] == before
-			if !lost || tries[r.at] > 3 {
-				t.Errorf("a time has run twice: %+v, and then %+v", *before, *r)
-			}
+		if before := ofTime[r.at]; before != nil && (!cancels || !struck[before.pid] || ofProcess[before.pid] != before) {
+			t.Errorf("a time has run twice: %+v, and then %+v", *before, *r)
 		}
 		ofTime[r.at] = r
 	}
 	times := slices.Sorted(maps.Keys(ofTime))
-	t.Logf("%d times from %s to %s in %d processes; %d runs cut off, %d repeats",
-		len(times), times[0], times[len(times)-1], len(ofProcess), cutOff, len(runs)-len(times))
+	t.Logf("%d times from %s to %s in %d processes; %d runs cut off", len(times), times[0], times[len(times)-1], len(ofProcess), cutOff)
 }
 
 func TestTheClientWarnsIfAPSchedulerCanDropJobs(t *testing.T) {

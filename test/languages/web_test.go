@@ -169,7 +169,7 @@ func TestRecipesLeadWithTheNewCodeAfterAReload(t *testing.T) {
 			if pid := w.freshRun().pid; pid == held.pid || pid == server.Cmd.Process.Pid {
 				t.Errorf("process %d still runs the job with the old code", pid)
 			}
-			checkRuns(t, w.runs(), nil)
+			checkRuns(t, w.runs(), nil, false)
 		})
 	}
 }

@@ -111,7 +111,10 @@ export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
 
 /** The result of a job for one scheduled time. */
 export interface OnceResult<T> {
-  /** "pending" means that the call stopped waiting for a result, because the next scheduled time is near or the program is stopping. */
+  /**
+   * "covered" means that a host with another schedule or time zone has run the job for this period. "pending" means that the call stopped
+   * waiting for a result, because the next scheduled time is near or the program is stopping.
+   */
   readonly state: "done" | "failed" | "lost" | "missed" | "covered" | "pending";
   /** Whether this call executed the last run. */
   readonly here: boolean;
@@ -191,8 +194,9 @@ export function shards(group: string, count: number, work: (term: ShardTerm) => 
  * process, with that scheduler's schedule: a cron expression (with six fields, the first is the seconds), or a period in
  * milliseconds. A period that is not a whole number of seconds causes a warning. "tenure jobs" shows the records.
  *
- * If the process dies during the work, a waiting process runs it again. The promise rejects if the last run threw in this call, or
- * if the agent cannot be reached. If the store is unreachable, it waits until the next scheduled time or waitTimeoutMs, and then rejects.
+ * If the process dies during the work, the run is lost, and is repeated only with retry: "lost". The promise rejects if the last run threw
+ * in this call, or if the agent cannot be reached. If the store is unreachable, it waits until the next scheduled time or waitTimeoutMs, and
+ * then rejects.
  */
 export function once<T>(job: string, schedule: string | number, work: (term: JobTerm) => T | PromiseLike<T>, options?: OnceOptions): Promise<OnceResult<T>>;
 

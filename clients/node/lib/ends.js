@@ -1,5 +1,5 @@
 // Detects that the program is stopping, and whether its exit interrupts a job. A job that calls process.exit() itself has finished, but
-// a job that is cut off by a signal listener's process.exit() must be run again.
+// a job that is cut off by a signal listener's process.exit() is lost.
 //
 // Adding a signal listener disables Node's default of exiting. So the client listens for a signal only while the program does too, and
 // removes its listener before the program's listeners run. That way it never changes whether a signal ends the process.

@@ -31,8 +31,9 @@ class Seat {
   result;
   working = false;
   lost = false;
-  /** The job has said that it is not done. */
+  /** Whether the job gave up or threw its cancellation, so that it may be repeated by default. */
   yielded = false;
+  /** Whether the work was called. */
   began = false;
   /** Whether the run counts as interrupted. It is true until the work ends; conclude in session.js then decides. */
   cutOff = true;

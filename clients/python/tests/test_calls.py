@@ -86,7 +86,7 @@ class OnceTest(Case):
             """)
         self.assertEqual(output, "1\n2\nfailed\n" * 2)
 
-    def test_an_interrupted_run_is_lost_and_runs_again(self) -> None:
+    def test_a_run_that_a_signal_handler_interrupts_is_repeated(self) -> None:
         output = self.python("""
             signal.signal(signal.SIGTERM, lambda *_: sys.exit())
             try:

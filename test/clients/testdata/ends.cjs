@@ -9,12 +9,14 @@ const { lead, once, start } = require(process.env.CLIENT);
 const [kind, does, program] = process.argv.slice(3);
 const stop = new AbortController();
 const options = { ttlMs: 1000 * process.env.TTL, signal: stop.signal };
+if (process.env.RETRY && kind === "job") options.retry = process.env.RETRY;
 const say = (word) => writeSync(1, `${word}\n`);
 
 async function work(term) {
   if (program === "exits inside") await process.on("SIGTERM", onTerm);
   say("begun");
   if (does === "subscribes") return event(term.signal, "abort");
+  if (does === "raises its cancellation") return sleep(600_000, undefined, { signal: term.signal });
   if (does === "blocks") return execSync("until [ -e go ]; do sleep 0.05; done"), say("unblocked"), term.held();
   while (does === "polls" ? term.held() : !existsSync("go")) await sleep(20);
   if (does === "throws") throw new Error("broken");
@@ -48,7 +50,7 @@ function onTerm() {
   if (program.startsWith("awaits and")) awaitAndQuit();
   say("signalled");
   if (program.startsWith("exits")) process.exit(0);
-  if (program === "cancels") stop.abort();
+  if (program.includes("cancels")) stop.abort();
   if (program === "signals itself" && process.listenerCount("SIGTERM") === 1) process.off("SIGTERM", onTerm).kill(process.pid);
 }
 

@@ -21,6 +21,8 @@ import time
 import tenure
 
 OPTIONS = {"ttl": float(os.environ["TTL"])}
+if os.environ["RETRY"] and KIND == "job":
+    OPTIONS["retry"] = os.environ["RETRY"]
 stop = threading.Event()
 
 

@@ -210,7 +210,7 @@ async def once_async(
 ) -> Outcome[V]:
     """Do the same as once(), but run work(term) in a task.
 
-    The end of the term cancels the task. A run that is cancelled is repeated elsewhere.
+    The end of the term cancels the task. If it raises CancelledError, it is repeated elsewhere.
     """
     error: BaseException | None = None
     value: V | None = None

@@ -2,15 +2,24 @@
 
 import os
 import signal
+from datetime import datetime, timezone
 
 from celery import Celery
 from celery.beat import BeatLazyFunc
 from celery.schedules import crontab
+from celery.signals import after_task_publish
 
 
 def while_sending():
     if os.getenv("TERM_WHILE_SENDING"):
         signal.raise_signal(signal.SIGTERM)
+
+
+@after_task_publish.connect(sender="tasks.fatal")
+def die(**_):
+    if not os.path.exists("died"):
+        os.mkdir("died")
+        signal.raise_signal(signal.SIGKILL)
 
 
 app = Celery(broker=os.environ["BROKER"])
@@ -19,6 +28,10 @@ app.conf.beat_schedule = {
     "report": {"task": "tasks.report", "schedule": 1, "args": [os.getenv("TENURE_TOKEN")]},
     "bill": {"task": "tasks.bill", "schedule": crontab(), "args": [BeatLazyFunc(while_sending)]},
 }
+if os.getenv("KILL_AFTER_SENDING"):
+    long_ago = datetime(2000, 1, 1, tzinfo=timezone.utc)
+    overdue = {"task": "tasks.fatal", "schedule": 3600, "last_run_at": long_ago}
+    app.conf.beat_schedule["fatal"] = overdue
 
 
 @app.task
@@ -35,6 +48,11 @@ def bill(_):
 def log(job: str) -> None:
     with open("runs.log", "a") as file:
         file.writelines(f"{event} - {os.getpid()} {job}\n" for event in ("start", "end"))
+
+
+@app.task
+def fatal():
+    print("the fatal task")
 
 
 @app.task

@@ -150,6 +150,9 @@ func (j *jobCall) sendResult(r Request, record once.Record, err error, began tim
 	if record.Member != "" {
 		e.Member = &record.Member
 	}
+	if record.State == once.Covered {
+		e.Message = record.Note
+	}
 	if err != nil {
 		e.Message = err.Error()
 	}

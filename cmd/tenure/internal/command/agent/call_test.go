@@ -84,7 +84,9 @@ func TestACloseAfterDoneKeepsTheSuccess(t *testing.T) {
 	})
 }
 
-func TestAnotherClientRepeatsARunThatWasCutOff(t *testing.T) {
+const retryLost = `,"retry":"lost"`
+
+func TestRetryLostRepeatsARunThatWasCutOff(t *testing.T) {
 	for name, c := range map[string]struct {
 		end     func(*testAgent, *peer)
 		attempt int
@@ -110,9 +112,9 @@ func TestAnotherClientRepeatsARunThatWasCutOff(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a := w.agent()
-				p := a.request(hourly)
+				p := a.request(hourly + retryLost)
 				p.begin()
-				other := w.agent().request(hourly)
+				other := w.agent().request(hourly + retryLost)
 				c.end(a, p)
 				ended := time.Now()
 				e := other.begin()
@@ -124,6 +126,79 @@ func TestAnotherClientRepeatsARunThatWasCutOff(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestByDefaultOnlyAYieldedRunIsRepeated(t *testing.T) {
+	const lost, yielded = `{"op":"done","token":%d,"lost":true}`, `{"op":"done","token":%d,"lost":true,"yielded":true}`
+	stops := map[string]func(*testAgent, *peer){
+		"no stop":  func(*testAgent, *peer) {},
+		"bye":      func(_ *testAgent, p *peer) { p.say(`{"op":"bye"}`) },
+		"shutdown": func(a *testAgent, p *peer) { a.stop(errShutdown); p.expectStop("shutdown", false) },
+		"expiry":   func(a *testAgent, p *peer) { loseSession(a); p.expect("stop") },
+	}
+	for name, c := range map[string]struct {
+		fields, done string
+		repeated     bool
+	}{
+		"yielded":               {"", yielded, true},
+		"yielded, but no retry": {`,"retry":"never"`, yielded, false},
+		"returned":              {"", lost, false},
+		"died":                  {"", "", false},
+	} {
+		for cause, stop := range stops {
+			if c.repeated && cause == "expiry" { // a host without a lease cannot tell the others that its run has yielded
+				continue
+			}
+			t.Run(name+"/"+cause, func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					a := w.agent()
+					p := a.request(patient + c.fields)
+					p.begin()
+					other := w.agent().request(patient + c.fields)
+					stop(a, p)
+					if c.done == "" {
+						p.close()
+					} else {
+						p.say(c.done, p.token)
+					}
+					if c.repeated {
+						other.begin()
+						other.complete()
+						other.expectFinished("done", true)
+					} else {
+						other.expectFinished("lost", false)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestByDefaultARunWithoutAPromiseIsRepeated(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.agent().request(hourly)
+		p.expect("elected")
+		other := w.agent().request(hourly)
+		p.close()
+		other.begin()
+		other.done()
+		other.expectFinished("done", true)
+	})
+}
+
+func TestARunInAnotherTimeZoneCoversTheCall(t *testing.T) {
+	const nightly = onceLine + `,"schedule":"0 3 * * *","time_zone":`
+	inWorld(t, func(w *world) {
+		time.Sleep(2 * time.Hour) // virtual; until 03:00 in Berlin
+		p := w.agent().request(nightly + `"Europe/Berlin"`)
+		p.begin()
+		p.done()
+		ran := p.expectFinished("done", true)
+		time.Sleep(time.Hour) // virtual
+		if e := w.agent().request(nightly+`"UTC"`).expectFinished("covered", false); !strings.Contains(e.Message, ran.At) {
+			w.Errorf("the message %q does not name the run for %s", e.Message, ran.At)
+		}
+	})
 }
 
 func TestADoneWithoutAPromiseIsNoSuccess(t *testing.T) {

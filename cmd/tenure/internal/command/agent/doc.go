@@ -64,6 +64,8 @@
 //	"done" with an error                          failed
 //	"done"                                        done
 //
+// Unless the request has a retry policy, a lost or interrupted run is repeated only if it got no promise, or if its "done" has "yielded".
+//
 // # Invariants
 //
 //   - A1. A promise never extends past Term.Until, as read after the ask arrived.
@@ -83,7 +85,7 @@
 //   - A11. The agent exits without waiting for the store only if its input has ended and no terms remain. If the result of a job's last try
 //     is not recorded yet, it also takes a TERM or INT after the end of the input, or the expiry of longestStay.
 //   - A12. An expired promise ends a patient call's run only after the time limit, a connection failure, or a loss that was not caused by a
-//     store outage. After an outage the call waits for the client's "done", but other hosts may repeat the run.
+//     store outage. After an outage the call waits for the client's "done", but other hosts may declare the run lost.
 //   - A13. After a request with "stay", no catchable signal ends the agent or a term. TERM and INT cancel calls that are merely waiting,
 //     unless they are waiting only for the store. They also count as "bye" for a client that then dies.
 //   - A14. A "leader" request does not join the election. It is answered from a read that is in flight or finished within lookupMaxAge, and

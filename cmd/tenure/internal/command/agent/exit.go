@@ -25,7 +25,7 @@ const (
 // awaitExit waits for an agent with --stdio to finish, and returns its result. Once the input and all terms have ended, it waits only
 // briefly for the store, because the client may be waiting for the agent to exit (invariant A11 in doc.go).
 //
-// The exception is a job result that is not recorded yet, since another host would repeat that run. awaitExit then waits until limit has
+// The exception is a job result that is not recorded yet, since that run would count as lost. awaitExit then waits until limit has
 // elapsed or another TERM or INT arrives. It logs a warning about the long wait, and then calls onStay.
 func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error, limit time.Duration, onStay func()) error {
 	select {
@@ -45,7 +45,7 @@ func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error, limit
 		if stays && !announced && time.Since(began) >= exitTimeout {
 			announced = true
 			a.log.Warn("waiting", "stays after the end of its program for up to %.0f hours, waiting for the store to record the result of %s; "+
-				"\"kill %d\" stops the agent, but the work may then be repeated", limit.Hours(), jobs, os.Getpid())
+				"\"kill %d\" stops the agent, but the run may then count as lost", limit.Hours(), jobs, os.Getpid())
 			onStay()
 		}
 		if stays || a.anyClient(func(c *client) bool { return len(c.terms) > 0 }) {
@@ -53,7 +53,7 @@ func (a *agent) awaitExit(inputEnded <-chan struct{}, result <-chan error, limit
 		}
 	}
 	if jobs := a.unrecordedJobs(); jobs != "" {
-		a.log.Warn("trouble", "exiting before the store has confirmed the result of %s, so the work may be repeated; see \"tenure jobs\"", jobs)
+		a.log.Warn("trouble", "exiting before the store has confirmed the result of %s, so the run may count as lost; see \"tenure jobs\"", jobs)
 		return nil
 	}
 	a.log.Warn("trouble", "the store did not answer within %v after the client disconnected; the next leader may have to wait for the TTL", exitTimeout)

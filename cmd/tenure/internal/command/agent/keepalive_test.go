@@ -44,7 +44,7 @@ func TestASilentRunEndsWithItsConnectionOrItsLease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a := w.agent()
-				p, other := a.request(patient), w.agent().request(patient)
+				p, other := a.request(patient+retryLost), w.agent().request(patient+retryLost)
 				p.begin()
 				time.Sleep(3 * ttl) // virtual
 				ended := time.Now()
