@@ -94,12 +94,12 @@ func TestHostWhoseClockIsFarBehindRepeatsNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		st, start, runs := memstore.New(), time.Now(), 0
-		call := func(host string, minute time.Duration) error {
-			opts := once.Options{Host: host, Clock: func() time.Time { return start.Add(minute * time.Minute) }}
+		call := func(host string, minute int) error {
+			opts := once.Options{Host: host, Clock: func() time.Time { return start.Add(time.Duration(minute) * time.Minute) }}
 			_, err := once.Do(t.Context(), st, "job", once.Every(time.Minute), func(context.Context, once.Run) error { runs++; return nil }, opts)
 			return err
 		}
-		for minute := range time.Duration(60) {
+		for minute := range 60 {
 			noError(t, call("a", minute))
 		}
 		if err := call("b", 5); !errors.Is(err, once.ErrMissed) || runs != 60 {
