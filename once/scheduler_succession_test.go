@@ -123,6 +123,23 @@ func TestVersionsSharePausesAndUnpauses(t *testing.T) {
 	})
 }
 
+func TestLinesWithTheSameCommandKeepTheirOwnPauses(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.app("a", "s")
+		set := func(hourly, daily string) {
+			noError(t, a.Set([]once.Task{
+				{Name: hourly, Schedule: once.Every(time.Hour), Work: nothing, Source: once.Source{Digest: "1"}},
+				{Name: daily, Schedule: once.Every(24 * time.Hour), Work: nothing, Source: once.Source{Digest: "1"}},
+			}))
+			pass(time.Minute)
+		}
+		set("sync-1", "sync-2")
+		noError(t, tenure.NewView(f.st, "s/sync-2").Pause(t.Context(), tenure.Reason{}))
+		set("hourly", "daily")
+		f.expectPaused("s/daily s/sync-2")
+	})
+}
+
 func TestLinkEndsWhenTheJobsTurnOutToBeDifferent(t *testing.T) {
 	for name, c := range map[string]struct{ oldScope, scope, tasks, paused, want string }{
 		"a replica has both":       {"s", "s", "php x 1,tick  1", "s/php", "s/tick@1"},
