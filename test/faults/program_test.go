@@ -155,6 +155,7 @@ func (p *program) campaign(ctx context.Context) error {
 		Trouble:       func(_, request string, err error) { p.trouble(fmt.Errorf("%s: %w", request, err)) },
 		DuplicateWait: func(string, string, time.Duration) { p.say(note{Kind: waitsForID}, nil) },
 	}}
+	opts.NeverExit = p.Careless || p.Deaf // the controls work past their terms on purpose
 	opts.Heartbeat, opts.PeerListen, opts.PeerTimeout = p.Heartbeat, p.PeerListen, p.PeerTimeout
 	var deputy atomic.Value
 	opts.Trace.Peer = func(i tenure.PeerInfo) {

@@ -59,7 +59,8 @@ func (p *program) runWorker(ctx context.Context) error {
 	for id, elections := range map[string][]string{p.ID: {steady, requeuing, resigning}, disturbed + "/" + p.ID: {disturbed}} {
 		var m *tenure.Member
 		if err := p.awaitStart(ctx, func(ctx context.Context) (err error) {
-			m, err = tenure.Join(ctx, p.st, tenure.Options{ID: id, TTL: p.TTL, FlapLimit: -1, Trace: p.termTrace()})
+			// The work tries fenced writes after its term, so it may return late.
+			m, err = tenure.Join(ctx, p.st, tenure.Options{ID: id, TTL: p.TTL, FlapLimit: -1, NeverExit: true, Trace: p.termTrace()})
 			return err
 		}); err != nil {
 			return err
@@ -211,7 +212,7 @@ func (p *program) runNode(ctx context.Context) error {
 		p.say(note{Kind: violated, Text: fmt.Sprintf("%s is said to have a tick of %v", other.ID, other.Tick)}, nil)
 	}
 	n, err := cluster.New(p.st, fleet, p.ID, cluster.Options{
-		TTL: p.TTL, Tick: tick, Trace: &cluster.Trace{Leadership: p.termTrace(), TickDiffers: tickDiffers},
+		TTL: p.TTL, Tick: tick, NeverExit: true, Trace: &cluster.Trace{Leadership: p.termTrace(), TickDiffers: tickDiffers},
 		Leader:   func(ctx context.Context, t tenure.Term) error { defer alone()(); return p.reportWork(ctx, t) },
 		Follower: func(ctx context.Context) error { defer alone()(); sleep(ctx, rand.N(p.TTL)); return nil },
 	})

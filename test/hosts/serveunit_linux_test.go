@@ -38,7 +38,7 @@ func theUnitOfAServer(g *guest) {
 		g.run(strings.Replace(fromManual(g.t, "set up"), ",b=10.0.0.2:2380,c=10.0.0.3:2380", "", 1))
 		g.follow("start")
 		g.await(task(g.t, "list"))
-		g.run("pgrep -u $(grep ^tenure-serve: /etc/passwd | cut -d: -f3) -f 'serve .* --client-cert .* --peer-cert .* --listen-anywhere$'")
+		g.run("pgrep -u $(grep ^tenure-serve: /etc/passwd | cut -d: -f3) -f 'serve .* --client-cert .* --peer-cert .* --listen 127.0.0.1:2381$'")
 		g.run(withStore("tenure run held -- true; tenure pause held --yes --reason 'before the backup'"))
 		g.run(task(g.t, "back up"))
 	})
