@@ -2,10 +2,9 @@ export GO ?= go
 
 # The versions of the tools, here and nowhere else.
 ACTIONLINT_VERSION   := v1.7.12
-GOLANGCILINT_VERSION := v2.15.0
+GOLANGCILINT_VERSION := v2.16.0
 GOVULNCHECK_VERSION  := v1.11.0
-# Newer ones want a newer Go.
-GORELEASER_VERSION   := v2.14.0
+GORELEASER_VERSION   := v2.20.7
 
 actionlint   := bin/actionlint-$(ACTIONLINT_VERSION)/actionlint
 golangcilint := bin/golangci-lint-$(GOLANGCILINT_VERSION)/golangci-lint
@@ -49,7 +48,7 @@ clients: ## check and test the clients for Python and Node
 
 # To serve it below a path: make site SITE_BASE=/tenure/
 .PHONY: site
-site: ## build the manual as a static site, into dist/site; needs Node 20
+site: ## build the manual as a static site, into dist/site; needs Node 26
 	@tools/site/build
 
 # For other machines too: make npm PLATFORMS='darwin-arm64 linux-amd64'

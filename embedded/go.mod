@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/embedded
 
-go 1.26.0
+go 1.27.0
 
 // This module runs a server. etcd 3.7.1 does not sync the folder of a snapshot that it has received, and with its gRPC a client can
 // exhaust the memory (CVE-2026-84304). 3.7.2 mends both, but has a golang.org/x/net with a fault in HTTP/2 (CVE-2026-78669).

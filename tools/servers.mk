@@ -29,8 +29,8 @@ GARAGE_PACKAGE := garage=2.2.0
 COMPOSE_PACKAGE := docker-compose=2.26.1
 # Debian 12's FastAPI has no lifespan.
 WEB_PACKAGES := python=3.12 fastapi-core=0.136.3 uvicorn=0.54.0 flask=3.1.3 apscheduler=3.11.2
-# The newest runtimes for the clients. CI has the oldest Node that they support, and Debian's Python.
-RUNTIME_PACKAGES := python=3.15.1 nodejs=26.10.0
+# CI tests the client with Debian's Python, and the round also with the newest one.
+NEW_PYTHON_PACKAGE := python=3.15.1
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 
@@ -104,8 +104,8 @@ compose: bin/compose/bin/docker-compose #: the same for Docker Compose
 .PHONY: python-web
 python-web: bin/python-web/bin/uvicorn #: the same for FastAPI, uvicorn and Flask
 
-.PHONY: runtimes-new
-runtimes-new: bin/runtimes-new/bin/node #: the same for the newest Python and Node
+.PHONY: python-new
+python-new: bin/python-new/bin/python3 #: the same for the newest Python
 
 .PHONY: kube-node
 kube-node: bin/kube-node/bin/kubelet #: the same for the kubelet, kubectl and the rest of a cluster
@@ -122,13 +122,13 @@ bin/compose/bin/docker-compose: package := $(COMPOSE_PACKAGE)
 bin/compose/bin/docker-compose: title := Docker Compose
 bin/python-web/bin/uvicorn: package := $(WEB_PACKAGES)
 bin/python-web/bin/uvicorn: title := FastAPI
-bin/runtimes-new/bin/node: package := $(RUNTIME_PACKAGES)
-bin/runtimes-new/bin/node: title := the newest Python and Node
+bin/python-new/bin/python3: package := $(NEW_PYTHON_PACKAGE)
+bin/python-new/bin/python3: title := the newest Python
 bin/kube-node/bin/kubelet: package := $(NODE_PACKAGES)
 bin/kube-node/bin/kubelet: title := the kubelet
 # The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
 bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compose/bin/docker-compose bin/python-web/bin/uvicorn \
-bin/runtimes-new/bin/node bin/kube-node/bin/kubelet:
+bin/python-new/bin/python3 bin/kube-node/bin/kubelet:
 	if command -v micromamba >/dev/null; then \
 		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
 		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \

@@ -30,7 +30,7 @@ jobs:
     timeout-minutes: 60
     # The stages install Debian's packages. Tests mount disks and make namespaces, which needs a privileged container.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     strategy:
       fail-fast: false
@@ -49,7 +49,7 @@ jobs:
           restore-keys: ${{ matrix.stage }}-
       - uses: actions/setup-node@v4 # Debian's Node is too old for clients/node
         with:
-          node-version: 20
+          node-version: 26
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: github.event_name == 'pull_request'
         run: git switch -c pull-request # .ci/modules requires current pins on a detached HEAD, but not on a branch
@@ -69,6 +69,6 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache-dependency-path: "**/go.sum"
       - run: make test

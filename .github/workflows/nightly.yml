@@ -25,7 +25,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 350
     container: # as in ci.yml
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init ${{ matrix.group == 'pods' && '--cgroupns=host -v /var/tmp -v /lib/modules:/lib/modules:ro' || '' }}
     strategy:
       fail-fast: false
@@ -37,7 +37,7 @@ jobs:
           fetch-depth: 0 # earlier releases are commits
       - uses: actions/setup-node@v4 # Debian's Node is too old for clients/node
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2 # for MySQL, Garage, a new PostgreSQL and Kubernetes
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -58,7 +58,7 @@ jobs:
   vulnerabilities:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     steps:
       - uses: actions/checkout@v4
         with:

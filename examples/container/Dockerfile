@@ -1,7 +1,7 @@
 # Runs tenure as PID 1 of a container, with a program under it. Build it from the root of the
 # repository: docker build -f examples/container/Dockerfile -t tenure-example .
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 # Disable cgo to get a static binary with no dependencies.

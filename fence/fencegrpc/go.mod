@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/fence/fencegrpc
 
-go 1.26.0
+go 1.27.0
 
 // As old as that of store/etcdstore, for programs that embed an etcd server.
 require (

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/route/routegrpc
 
-go 1.26.0
+go 1.27.0
 
 // The oldest version of gRPC that has grpc.NewClient, so that nobody is forced to a newer one.
 require (

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/store/etcdstore
 
-go 1.26.0
+go 1.27.0
 
 // A program that embeds an etcd server gets these modules in the server's version, and does
 // not compile with newer lines of them. So they are as old as they can be: 3.5.13 is the

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/store/mysqlstore
 
-go 1.26.0
+go 1.27.0
 
 // Before 1.10.2, a truncated greeting makes the MySQL driver panic, also before TLS (GHSA-9qjq-77h9-895w).
 require (

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/store/s3store
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/aws/aws-sdk-go-v2 v1.36.3

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/store/sqlitestore
 
-go 1.26.0
+go 1.27.0
 
 // Before modernc.org/sqlite 1.46.2, processes that write and checkpoint together can corrupt the file. Before 1.48.2, each failed
 // attempt to open a file leaks memory, and a store repeats such attempts until one succeeds.

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/test/etcdlines
 
-go 1.26.0
+go 1.27.0
 
 replace (
 	github.com/tenure-go/tenure => ../..

@@ -1,6 +1,6 @@
 module github.com/tenure-go/tenure/test/etcdlines
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/tenure-go/tenure v0.0.0-20270105200929-f8615418aa80

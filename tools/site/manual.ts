@@ -24,7 +24,7 @@ function targets(page: string, tokens: Token[], attribute: "href" | "src"): stri
   return tokens
     .flatMap((token) => token.children ?? [])
     .flatMap((child) => child.attrGet(attribute) ?? [])
-    .flatMap((href) => resolveLink(page, href)?.file ?? []);
+    .flatMap((href) => resolveLink(page, String(href))?.file ?? []);
 }
 
 /** Returns the first heading of a page, as HTML. */
