@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -50,30 +49,12 @@ func FlagError(cmd *cobra.Command, err error) error {
 		if err := unexpanded("--"+e.GetFlag().Name, e.GetValue()); err != nil {
 			return Usage(cmd, "%w", err)
 		}
-		return Usage(cmd, "invalid argument %q for %q: %w", e.GetValue(), "--"+e.GetFlag().Name, wanted(e.Unwrap()))
+		return Usage(cmd, "invalid argument %q for %q: %w", e.GetValue(), "--"+e.GetFlag().Name, e.Unwrap())
 	}
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		return Usage(cmd, "%w%s", err, flagHint(cmd, e))
 	}
 	return Usage(cmd, "%w", err)
-}
-
-// wanted replaces an error from strconv or time with one that describes a valid value.
-func wanted(err error) error {
-	number, ok := errors.AsType[*strconv.NumError](err)
-	switch {
-	case strings.HasPrefix(err.Error(), "time: "): // package time exports no error for this
-		return errors.New("want a duration with a unit, such as 90s, 15m or 2h")
-	case !ok:
-		return err
-	case number.Func == "ParseBool":
-		return errors.New("want true or false")
-	case errors.Is(err, strconv.ErrRange):
-		return errors.New("the number has too many digits")
-	case number.Func == "ParseFloat":
-		return errors.New("want a number")
-	}
-	return errors.New("want a whole number")
 }
 
 // flagHint returns a hint to append to an unknown-flag error, or "".

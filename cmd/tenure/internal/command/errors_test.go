@@ -48,9 +48,9 @@ func TestMistakesInACommandLine(t *testing.T) {
 
 		{"run n --tll 5s -- df", cli.ExitRunFailed, `unknown flag: --tll: did you mean --ttl?`},
 		{"run n -ttl 5s -- df", cli.ExitRunFailed, `unknown shorthand flag: 't' in -ttl: did you mean --ttl?`},
-		{"wait n --timeout 3", cli.ExitUsage, `invalid argument "3" for "--timeout": want a duration with a unit, such as 90s, 15m or 2h; see "tenure wait --help"`},
-		{"depose n --token x", cli.ExitUsage, `invalid argument "x" for "--token": want a whole number; see "tenure depose --help"`},
-		{"status --json=x", cli.ExitUsage, `invalid argument "x" for "--json": want true or false; see "tenure status --help"`},
+		{"wait n --timeout 3", cli.ExitUsage, `invalid argument "3" for "--timeout": must be a duration like "30s" or "5m"; see "tenure wait --help"`},
+		{"depose n --token x", cli.ExitUsage, `invalid argument "x" for "--token": must be an integer; see "tenure depose --help"`},
+		{"status --json=x", cli.ExitUsage, `invalid argument "x" for "--json": must be true or false; see "tenure status --help"`},
 	} {
 		code, stdout, stderr := typed(t, strings.Fields(c.line)...)
 		if want := "tenure: " + c.want + "\n"; code != c.code || stdout != "" || stderr != want {
