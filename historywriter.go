@@ -59,12 +59,9 @@ type pendingTerms struct {
 
 // termEvent is the beginning of a term or, if ended is not zero, its end.
 type termEvent struct {
-	term   *Leadership
-	ended  time.Time
-	frozen string // explains why the loss of the term was noticed late, or ""; see warn.Frozen
-	// At most one of these is set, if the work has not stopped in time.
-	overran time.Duration // how long it took to stop
-	deposed error         // why the leader was deposed meanwhile
+	term  *Leadership
+	ended time.Time
+	notes history.Notes
 }
 
 func newHistoryWriter(m *Member) *historyWriter {
@@ -79,16 +76,15 @@ func (h *historyWriter) began(l *Leadership) {
 
 func (h *historyWriter) ended(l *Leadership) {
 	if h != nil && l.note.Kept() {
-		now := time.Now()
-		ev := termEvent{term: l, ended: now}
+		ev := termEvent{term: l, ended: time.Now()}
 		if until := l.Until(); errors.Is(l.Cause(), ErrLost) && until.After(l.began) {
-			ev.frozen = warn.Frozen(until)
-			if ev.frozen != "" {
+			ev.notes.Frozen = warn.Frozen(until)
+			if ev.notes.Frozen != "" {
 				ev.ended = until
 			}
 		}
 		h.events.Put(ev)
-		l.recordedEnd.Store(&now)
+		l.recordedEnd.Store(&ev)
 	}
 }
 
@@ -96,12 +92,19 @@ func (h *historyWriter) ended(l *Leadership) {
 // from when the work was told to stop, is still needed in case the process dies in between. If the work was killed, the end is always
 // recorded again, because the earlier record could not mention that.
 func (h *historyWriter) stopped(l *Leadership) {
-	end := l.recordedEnd.Swap(nil)
-	if end != nil && (time.Since(*end) >= slowStop || l.note.Killed()) && !errors.Is(l.Cause(), ErrLost) {
-		ev := termEvent{term: l, ended: time.Now()}
-		if took := ev.ended.Sub(*end); took > l.c.limits.Drain && !h.m.guarded { // "tenure run --failback" compares the cause
-			ev.overran = took
-		}
+	recorded := l.recordedEnd.Swap(nil)
+	if recorded == nil || errors.Is(l.Cause(), ErrLost) {
+		return
+	}
+	ev := *recorded
+	took := time.Since(ev.ended)
+	if ev.notes.Deposed == "" {
+		ev.ended = time.Now()
+	}
+	if took > l.c.limits.Drain {
+		ev.notes.Overran = warn.Rounded(took)
+	}
+	if took >= slowStop && ev.notes.Deposed == "" || l.note.Killed() {
 		h.events.Put(ev)
 	}
 }
@@ -109,11 +112,14 @@ func (h *historyWriter) stopped(l *Leadership) {
 // deposed records that the leader was deposed while its work was stopping. The term keeps the time at which the work was told to stop,
 // because nothing shows that it did anything useful afterwards. So the history shows the gap until the next term.
 func (h *historyWriter) deposed(l *Leadership, cause error) {
-	if h == nil || h.m.guarded && errors.Is(l.Cause(), ErrTransferred) { // "tenure run --failback" compares the cause
+	recorded := l.recordedEnd.Load()
+	if recorded == nil {
 		return
 	}
-	if end := l.recordedEnd.Swap(nil); end != nil {
-		h.events.Put(termEvent{term: l, ended: *end, deposed: cause})
+	ev := *recorded
+	ev.notes.Deposed = cause.Error()
+	if l.recordedEnd.CompareAndSwap(recorded, &ev) { // or the work has stopped meanwhile
+		h.events.Put(ev)
 	}
 }
 
@@ -222,22 +228,8 @@ func (h *historyWriter) take() (urgent bool) {
 		urgent = urgent || !l.note.IsRun()
 		t := history.NewTerm(l.token, l.Member(), h.m.opts.Endpoint, l.began)
 		if !n.ended.IsZero() {
-			cause := storedCause(l)
-			// Readers derive outages and failures from the start of the cause, so that must stay. They recognize a death by its end.
-			switch {
-			case history.Died(cause):
-			case n.deposed != nil:
-				cause += fmt.Sprintf(" (before its work had stopped: %v)", n.deposed)
-			case n.overran > 0:
-				cause += fmt.Sprintf(" (its work took %v to stop)", warn.Rounded(n.overran))
-			}
-			if l.note.Killed() {
-				cause += history.KilledAfterGrace
-			}
-			if n.frozen != "" {
-				cause += "; " + n.frozen
-			}
-			t = t.End(n.ended, cause)
+			n.notes.Killed = l.note.Killed()
+			t = t.EndWith(n.ended, storedCause(l), n.notes)
 			if errors.Is(l.Cause(), ErrLost) {
 				h.recovery = n.ended.Add(6 * min(h.m.opts.TTL, shortTTL))
 			}

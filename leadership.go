@@ -66,7 +66,7 @@ type Leadership struct {
 	stopped  chan struct{}
 	stopOnce sync.Once
 
-	recordedEnd atomic.Pointer[time.Time] // the end time sent to the history; cleared once the work has stopped
+	recordedEnd atomic.Pointer[termEvent] // the end that was sent to the history; cleared once the work has stopped
 	failure     atomic.Pointer[error]     // the function's error, if that ended the term; kept for the history
 }
 

@@ -37,10 +37,6 @@ const (
 	ClientDied = "the client was killed, or has crashed"
 )
 
-// KilledAfterGrace is appended to the cause of a term whose command did not stop in time. It is stored, so it must not change. It begins
-// with a space because --failback in older releases expects a space after the name of a transfer's target.
-const KilledAfterGrace = " (the command was killed at the end of its --grace)"
-
 // Died reports whether the stored cause of an ended term shows that its leader died.
 func Died(cause string) bool {
 	return cause == "" || strings.HasSuffix(cause, ProcessDied) || strings.HasSuffix(cause, ClientDied)

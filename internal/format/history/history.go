@@ -53,10 +53,7 @@ func NewTerm(token keyspace.Token, member, endpoint string, from time.Time) Term
 }
 
 // End returns a copy of t with its end time and cause set.
-func (t Term) End(to time.Time, cause string) Term {
-	t.To, t.Cause = moment(to), cmp.Or(shortened(cause), noReason)
-	return t
-}
+func (t Term) End(to time.Time, cause string) Term { return t.EndWith(to, cause, Notes{}) }
 
 // moment converts t to UTC and truncates it to milliseconds, so that stored times are easy to read and compare.
 func moment(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }

@@ -192,7 +192,7 @@ func asRuns(job once.Job, terms []tenure.PastTerm) (kept []tenure.PastTerm) {
 		ending := history.EndingOf(t.Cause)
 		clean, failed := ending == history.Released, ending == history.RunFailed
 		unknown := ending == history.Open || ending == history.Unrecorded
-		cause, killed := strings.CutSuffix(t.Cause, history.KilledAfterGrace)
+		cause, notes := history.CutNotes(t.Cause)
 		t.Cause = cause
 		switch r, ran := runStartedIn(job, t); {
 		case ran && (clean || failed || unknown || r.Error != "" && strings.HasSuffix(t.Cause, r.Error)):
@@ -204,9 +204,7 @@ func asRuns(job once.Job, terms []tenure.PastTerm) (kept []tenure.PastTerm) {
 		case !failed:
 			t.Cause = strings.TrimSuffix("no run on record; "+t.Cause, "; ")
 		}
-		if killed {
-			t.Cause += history.KilledAfterGrace
-		}
+		t.Cause += notes
 		kept = append(kept, t)
 	}
 	return kept

@@ -143,7 +143,8 @@ func failbackDelay(base time.Duration, terms []tenure.PastTerm, member string, p
 	mark := keyspace.Order(failbackReason(priority)).String()
 	delay = base
 	for i := len(terms) - 1; i > 0; i-- {
-		t, byFailback := terms[i], strings.HasSuffix(terms[i-1].Cause, mark)
+		before, _ := history.CutNotes(terms[i-1].Cause)
+		t, byFailback := terms[i], strings.HasSuffix(before, mark)
 		settled := (byFailback || t.Member == member) && t.To.Sub(t.From) >= settledTerm
 		forgotten := byFailback && now.Sub(terms[i-1].To) >= failbackMemory
 		if settled || forgotten {
@@ -155,11 +156,4 @@ func failbackDelay(base time.Duration, terms []tenure.PastTerm, member string, p
 		}
 	}
 	return delay, setbacks
-}
-
-// endedByFailback reports whether the term was ended by a failback. Every version of Tenure recognizes a failback by the suffix of the
-// stored cause, so callers must not append anything to that cause.
-func endedByFailback(t tenure.Term) bool {
-	cause := context.Cause(t.Context())
-	return cause != nil && strings.Contains(cause.Error(), keyspace.Order{By: failbackBy}.String())
 }

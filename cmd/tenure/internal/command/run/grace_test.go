@@ -3,7 +3,6 @@
 package run
 
 import (
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -54,16 +53,26 @@ func TestOtherEndsDoNotBlameTheGrace(t *testing.T) {
 	})
 }
 
-func TestAKillLeavesTheCauseOfAFailbackRecognizable(t *testing.T) {
+func TestHistoryNotesAKillAfterAFailback(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := w.start("a", "--grace 500ms -- stubborn")
 		w.start("b", "--priority 1 --failback 5s")
 		w.pass(10 * time.Second)
 		a.says("--grace of 500ms")
-		w.recorded("tenure: transferred to b" + keyspace.Order(failbackReason(1)).String())
-		if _, causes := w.history(); strings.Contains(causes, history.KilledAfterGrace) {
-			w.Errorf("older releases do not recognize the failback in %q", causes)
-		}
+		w.recorded("tenure: transferred to b" + keyspace.Order(failbackReason(1)).String() + history.KilledAfterGrace)
+	})
+}
+
+func TestHistoryNotesAKillAfterADepose(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.start("a", "-- stubborn")
+		w.start("b", "")
+		a.term()
+		w.pass(2 * time.Second)
+		w.depose()
+		a.exits(137)
+		w.recorded("(before its work had stopped: tenure: deposed")
+		w.recorded(")" + history.KilledAfterGrace)
 	})
 }
 

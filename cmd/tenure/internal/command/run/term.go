@@ -139,9 +139,7 @@ func (r *runner) reportGrace(t tenure.Term, exit guard.Exit) {
 	case warning == "":
 	case !inGroup:
 		r.Log.Warn("warning", "%s", warning)
-		if !endedByFailback(t) {
-			memberapi.NoteIn(t.Context()).SetKilled()
-		}
+		memberapi.NoteIn(t.Context()).SetKilled()
 	case r.flags.group.sharded():
 		r.Log.Warn("warning", "shard %s: %s", cli.Plain(s.Name()), warning)
 	default:

@@ -1,0 +1,57 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A term's cause says why its work was told to stop. What happened afterwards, such as a kill, is stored as notes at the end of that
+// cause, because older releases do not trim a history that has an unknown field. Only this file knows their wording and their order.
+
+// Notes are the events that followed the end of a term.
+type Notes struct {
+	Deposed string        // why the leader was deposed while its work was stopping
+	Overran time.Duration // how long the work took to stop, if that was longer than allowed
+	Killed  bool          // the command was killed because it did not stop in time
+	Frozen  string        // why the loss of the term was noticed late
+}
+
+// These texts begin the notes. They are stored, so they must not change. Each begins with a space, which ends the name of a transfer's target.
+const (
+	deposedNote = " (before its work had stopped: "
+	overranNote = " (its work took "
+	// KilledAfterGrace is the note of a term whose command did not stop in time.
+	KilledAfterGrace = " (the command was killed at the end of its --grace)"
+)
+
+// EndWith returns a copy of t with its end time and cause set. It shortens the cause before it appends the notes, so no note is cut off.
+func (t Term) EndWith(to time.Time, cause string, n Notes) Term {
+	t.To, t.Cause = moment(to), cmp.Or(shortened(cause), noReason)
+	if Died(t.Cause) { // readers recognize a death by the end of the cause
+		return t
+	}
+	switch {
+	case n.Deposed != "":
+		t.Cause += deposedNote + shortened(n.Deposed) + ")"
+	case n.Overran > 0 && !n.Killed: // a kill says as much
+		t.Cause += fmt.Sprintf("%s%v to stop)", overranNote, n.Overran)
+	}
+	if n.Killed {
+		t.Cause += KilledAfterGrace
+	}
+	if n.Frozen != "" {
+		t.Cause += "; " + n.Frozen
+	}
+	return t
+}
+
+// CutNotes splits a stored cause into the reason why the term ended, and the notes on how its work stopped.
+func CutNotes(stored string) (cause, notes string) {
+	cause = stored
+	for _, note := range []string{deposedNote, overranNote, KilledAfterGrace} {
+		cause, _, _ = strings.Cut(cause, note)
+	}
+	return cause, stored[len(cause):]
+}

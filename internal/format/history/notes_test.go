@@ -1,0 +1,23 @@
+package history
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestNotesSurviveALongCause(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("x", 2*MaxText)
+	for want, n := range map[string]Notes{
+		"":                              {},
+		" (its work took 5m0s to stop)": {Overran: 5 * time.Minute},
+		KilledAfterGrace:                {Killed: true, Overran: time.Minute},
+		" (before its work had stopped: " + shortened(long) + ")" + KilledAfterGrace: {Killed: true, Deposed: long},
+	} {
+		cause, notes := CutNotes(Term{}.EndWith(time.Now(), long, n).Cause)
+		if cause != shortened(long) || notes != want {
+			t.Errorf("%+v: got %q and %q, want the notes %q", n, cause, notes, want)
+		}
+	}
+}
