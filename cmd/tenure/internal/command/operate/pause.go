@@ -3,6 +3,7 @@ package operate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/format/name"
 	"github.com/tenure-go/tenure/internal/status/snapshot"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -48,6 +50,12 @@ unpause".`,
 			group, err := wholeGroup(cmd.Context(), st, args[0])
 			if err != nil {
 				return err
+			}
+			if s, err := findShard(cmd.Context(), st, args[0]); err != nil {
+				return err
+			} else if s != nil {
+				return fmt.Errorf(`%s is a shard, which cannot be paused alone: pause its whole group with "%s"`,
+					cli.Plain(args[0]), name.Command("tenure pause", s.status.Group))
 			}
 			view := tenure.NewView(st, args[0])
 			job := !group && isJob(cmd.Context(), st, args[0])
