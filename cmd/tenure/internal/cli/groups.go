@@ -17,9 +17,6 @@ func CheckCount(flag string, n int) error {
 
 // CheckShardNames returns an error if a list of shard names is invalid or probably mistyped.
 func CheckShardNames(flag string, names []string) error {
-	if len(names) == 0 {
-		return fmt.Errorf("%s is empty: want names, separated by commas", flag)
-	}
 	seen := make(map[string]bool, len(names))
 	for _, name := range names {
 		if err := CheckText("a name in "+flag, name, 1, shard.MaxName); err != nil {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"sync"
@@ -52,7 +53,7 @@ var remedies = []struct {
 
 // ErrorLine formats a command's fatal error as one line, followed by advice if there is any. It redacts secrets that appear in args.
 func ErrorLine(err error, args []string) string {
-	line := Message(OneLine(WithoutSecrets(err.Error(), args)))
+	line := Abridged(Message(OneLine(WithoutSecrets(err.Error(), args))))
 	if !errors.Is(err, store.ErrUnavailable) {
 		return line
 	}
@@ -62,6 +63,15 @@ func ErrorLine(err error, args []string) string {
 		}
 	}
 	return line
+}
+
+// Abridged drops the middle of a message that quotes a huge value. The start says what is wrong, and the end says what to do.
+func Abridged(message string) string {
+	const most, kept = 4096, 400
+	if len(message) <= most {
+		return message
+	}
+	return strings.ToValidUTF8(fmt.Sprintf("%s[... %d bytes ...]%s", message[:kept], len(message)-2*kept, message[len(message)-kept:]), "")
 }
 
 // PageURL returns the URL of a manual page, such as "guide/risks.md". Messages link to the web because "go install" doesn't install the

@@ -91,7 +91,7 @@ func TestOnlyAnHTTPCheckMayHaveALogin(t *testing.T) {
 		"redis://u:secret@127.0.0.1:1":     "only an http:// URL",
 	} {
 		for _, flag := range []string{"--check-cmd", "--health-cmd"} {
-			_, _, stderr := typed(t, "run", "n", flag, url, "--release=", "--", "true")
+			_, _, stderr := typed(t, "run", "n", flag, url, "--release=$(HASH)", "--", "true")
 			if !strings.Contains(stderr, want) || strings.Contains(stderr, "secret") {
 				t.Errorf("%s %s: got %q, want %q", flag, url, stderr, want)
 			}

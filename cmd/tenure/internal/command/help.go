@@ -117,7 +117,7 @@ func useOurHelp(root *cobra.Command) {
 }
 
 // refusedHelp returns an error if --help follows a mistyped command, or belongs to a CMD given without "--". Otherwise "tenure run n df -h"
-// would print help and succeed without running anything. Cobra's help function cannot return an error, so Perform calls this again.
+// would print help and succeed without running anything. Cobra's help function cannot return an error, so dispatch calls this again.
 func refusedHelp(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("help") || cli.Misplaced(cmd) == nil {
 		return nil

@@ -28,7 +28,7 @@ func TestBadArguments(t *testing.T) {
 		w.do("once", "", "--every", "1h", "--", "true").fails(cli.ExitRunFailed, "job name is empty: want 1 to 1024 bytes")
 		run(long).fails(cli.ExitRunFailed, "election name has 1025 bytes: want at most 1024")
 		run("caf\xe9").fails(cli.ExitRunFailed, `election name "caf\xe9" is not UTF-8`)
-		run("n", "--id", "").fails(cli.ExitRunFailed, "--id is empty: want 1 to 1024 bytes")
+		run("n", "--id", "").fails(cli.ExitRunFailed, "--id is empty")
 		run("n", "--id", long).fails(cli.ExitRunFailed, "--id has 1025 bytes: want at most 1024")
 		run("n", "--id", "caf\xe9").fails(cli.ExitRunFailed, `--id "caf\xe9" is not UTF-8`)
 		run("n", "--endpoint", strings.Repeat(long, 5)).fails(cli.ExitRunFailed, "--endpoint has 5125 bytes: want at most 4096")
@@ -100,7 +100,7 @@ func TestBadOrders(t *testing.T) {
 		w.do("depose n --yes --reason", "\xe9").fails(cli.ExitUsage, `--reason "\xe9" is not UTF-8`)
 		w.do("transfer n m --yes --to a").fails(cli.ExitUsage, "want the name of one election, got 2 arguments")
 		w.do("transfer n --yes").fails(cli.ExitUsage, "want --to MEMBER")
-		w.do("transfer n --yes --to", "").fails(cli.ExitUsage, "--to is empty: want 1 to 1024 bytes")
+		w.do("transfer n --yes --to", "").fails(cli.ExitUsage, "--to is empty")
 		w.do("transfer n --yes --to", long).fails(cli.ExitUsage, "--to has 1025 bytes")
 		w.do("transfer n --yes --to a --timeout 0").fails(cli.ExitUsage, "invalid --timeout 0s: want more than 0s")
 		w.do("transfer n --yes --to a --token -1").fails(cli.ExitUsage, "invalid --token -1")
@@ -154,7 +154,7 @@ func TestBadClusterArguments(t *testing.T) {
 		w.do("state list c k --prefix", "").fails(cli.ExitUsage, "both KEY and --prefix are given: leave one of them out")
 		w.do("state list c --prefix", key).fails(cli.ExitUsage, "--prefix has 1025 bytes: want at most 1024")
 		w.do("state list c --prefix", "\xe9").fails(cli.ExitUsage, `--prefix "\xe9" is not UTF-8`)
-		w.do("state list c --node", "").fails(cli.ExitUsage, "--node is empty: want 1 to 256 bytes")
+		w.do("state list c --node", "").fails(cli.ExitUsage, "--node is empty")
 		w.do("state list c --node", name).fails(cli.ExitUsage, "--node has 257 bytes: want at most 256")
 		w.do("state watch").fails(cli.ExitUsage, "want CLUSTER [KEY], got 0 arguments")
 		w.do("state watch c k --prefix p").fails(cli.ExitUsage, "both KEY and --prefix are given: leave one of them out")
@@ -179,7 +179,7 @@ func TestBadClusterArguments(t *testing.T) {
 func TestUnusualNames(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		for _, name := range []string{
-			"a/b", "/", "..", "../../etc/passwd", "%", "%2F", "100%", "line\nbreak", "-dash", "--", "--json", " ", "tab\there",
+			"a/b", "/", "..", "../../etc/passwd", "%", "%2F", "100%", "line\nbreak", "-dash", "--", "--json", " a ", "tab\there",
 			"caf\u00e9", "\U0001f411", "\u200b", "'\"$x`", strings.Repeat("x", tenure.MaxName),
 		} {
 			testName(t, w, name)

@@ -130,7 +130,7 @@ func TestNoSuchNode(t *testing.T) {
 func TestUnusualNamesInClusters(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		for _, name := range []string{
-			"a/b", "..", "%2F", "line\nbreak\tand tab", "-dash", "--", "--json", " ", `"quoted"`, "caf\u00e9 \U0001f411\u200b", "'\"$x`",
+			"a/b", "..", "%2F", "line\nbreak\tand tab", "-dash", "--", "--json", " a ", `"quoted"`, "caf\u00e9 \U0001f411\u200b", "'\"$x`",
 			strings.Repeat("x", cluster.MaxName),
 		} {
 			testClusterName(t, w, name)
@@ -141,7 +141,7 @@ func TestUnusualNamesInClusters(t *testing.T) {
 func testClusterName(t *testing.T, w *world, name string) {
 	n := w.nodeOf(w.st, name, name, cluster.Options{NeverLead: true, Endpoint: name, Version: name, Tags: map[string]string{name: name}})
 	nodes := w.start("nodes --watch --json --", name)
-	state := w.start("state watch --json --prefix", name, "--", name)
+	state := w.start("state watch --json", "--prefix="+name, "--", name)
 	w.do("state put --", name, name, name, name).expect(0).says(cli.Plain(name) + " publishes " + cli.Plain(name) + "\n")
 	if got, ok, err := n.Get(t.Context(), name); string(got) != name || !ok || err != nil {
 		t.Errorf("the node has %q, %v, %v", got, ok, err)

@@ -102,7 +102,7 @@ func TestWatchRefusesWhatCannotBeTheFile(t *testing.T) {
 		testenv.Check(t, os.Symlink("nowhere", dir+"/dangling"))
 		testenv.Check(t, os.Mkdir(dir+"/dir", 0o700))
 		testenv.Check(t, os.WriteFile(dir+"/file", nil, 0o600))
-		w.do("watch n --write=").fails(cli.ExitUsage, "--write is empty: give a file")
+		w.do("watch n --write=").fails(cli.ExitUsage, "--write is empty")
 		w.do("watch n --write", dir+"/dir").fails(cli.ExitFailed, "dir is a directory: give a file in it")
 		w.do("watch n --write", dir+"/dangling").fails(cli.ExitFailed, "broken link")
 		testenv.Check(t, syscall.Mkfifo(dir+"/pipe", 0o600))

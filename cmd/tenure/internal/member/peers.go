@@ -26,11 +26,7 @@ func (p *Peers) add(flags *pflag.FlagSet) {
 // only the much longer TTL.
 func (p *Peers) check(flags *pflag.FlagSet) error {
 	for _, name := range []string{"peer-listen", "peer-advertise", "peer-timeout"} {
-		switch flag := flags.Lookup(name); {
-		case flag == nil || !flag.Changed:
-		case flag.Value.String() == "":
-			return fmt.Errorf("--%s is empty: give an address, or leave it out", name)
-		case p.Listen == "":
+		if flags.Changed(name) && p.Listen == "" {
 			return fmt.Errorf("--%s needs --peer-listen", name)
 		}
 	}

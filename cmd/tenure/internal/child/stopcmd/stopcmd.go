@@ -46,8 +46,6 @@ func (o Options) Given() bool {
 // Check reports invalid values of the flags that Add has defined.
 func (o Options) Check(flags *pflag.FlagSet) error {
 	switch {
-	case flags.Changed("stop-cmd") && strings.TrimSpace(o.Line) == "":
-		return errors.New("--stop-cmd is empty: give a shell command, or none")
 	case flags.Changed("stop-timeout") && (o.Timeout < minTimeout || o.Timeout > maxTimeout):
 		return fmt.Errorf("invalid --stop-timeout %v: want %v to %v", o.Timeout, minTimeout, maxTimeout)
 	}

@@ -93,11 +93,6 @@ func New(c *cli.Flags) *cobra.Command {
 
 // check reports flags that are invalid or would have no effect.
 func (f *campaignFlags) check(cmd *cobra.Command, election string) error {
-	for name, text := range f.hooks {
-		if *text == "" && cmd.Flags().Changed(name) {
-			return fmt.Errorf("--%s is empty: give a command, or leave it out", name)
-		}
-	}
 	if f.timeout <= 0 || f.timeout > maxHookTimeout {
 		return fmt.Errorf("invalid --hook-timeout %v: want more than 0s and at most %v", f.timeout, maxHookTimeout)
 	}

@@ -59,6 +59,7 @@ type keyFlags struct{ prefix string }
 
 func (f *keyFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.prefix, "prefix", "", "instead of KEY: all keys that begin with this (default all keys)")
+	cli.AllowEmpty(cmd.Flags(), "prefix")
 }
 
 // read returns the key selected by the KEY argument or --prefix. If many is true, key is a prefix.

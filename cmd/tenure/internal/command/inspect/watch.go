@@ -38,9 +38,6 @@ replica, it keeps the last leader, because it cannot tell a dead leader from rep
 		Args: cli.OneElection,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("write") {
-				if file == "" {
-					return cli.Usage(cmd, "--write is empty: give a file")
-				}
 				f, err := newLeaderFile(c, args[0], file)
 				if err != nil {
 					return err

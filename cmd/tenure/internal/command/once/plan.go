@@ -93,9 +93,6 @@ func (f *onceFlags) zonePlan() (p plan, err error) {
 // parseSchedule parses --schedule. It rejects the zone prefixes and "@every" that once.Parse accepts, because those have their own flags.
 func parseSchedule(line string, zone *time.Location) (once.Schedule, error) {
 	words := strings.Fields(line)
-	if len(words) == 0 {
-		return nil, errors.New(`it is empty, perhaps because a variable is not set: want a schedule such as "0 3 * * *" or @daily`)
-	}
 	if variable, zone, ok := strings.Cut(words[0], "="); ok && (variable == cronZoneEnv || variable == "TZ") {
 		return nil, fmt.Errorf("%s= is not part of a schedule: remove it, and add --time-zone %s", variable, name.ForShell(zone))
 	}

@@ -24,8 +24,6 @@ func TestLimitsOfARunAreChecked(t *testing.T) {
 		"--max-stopped 999ms":                  "invalid --max-stopped 999ms: want at least 1s",
 		"--health-cmd true --health-grace -1s": "invalid --health-grace -1s",
 		"--health-grace 1s":                    "--health-grace needs --health-cmd",
-		"--health-cmd ' '":                     "--health-cmd is empty",
-		"--check-cmd ''":                       "--check-cmd is empty",
 		"--check-start 5s":                     "--check-start needs --check-cmd",
 		"--check-cmd true --check-start 0s":    "invalid --check-start 0s: want at least 1s",
 		"--check-cmd true --shards 2":          "--check-cmd does not work with --shards: use --health-cmd",
@@ -33,13 +31,11 @@ func TestLimitsOfARunAreChecked(t *testing.T) {
 		"--failback 1s --max-hold 1h":          "--failback would undo each hand-over of --max-hold",
 		"--failback 1s --slots 2":              "--failback does not work with --slots",
 		"--failback 1s --shards 2":             "--failback does not work with --shards",
-		"--pre-stop ''":                        "--pre-stop is empty",
 	})
 }
 
 func TestBadReleasesAndURLsOfChecks(t *testing.T) {
 	refuses(t, map[string]string{
-		"--release ''":                          "pod-template-hash",
 		"--release $(POD_TEMPLATE_HASH)":        "not expanded",
 		"--release " + strings.Repeat("x", 129): "at most 128",
 		"--release a --slots 2":                 "slots",
@@ -60,7 +56,6 @@ func TestFlagsOfGroupsAreChecked(t *testing.T) {
 		"--shards 2 --slots 2":         "exclude each other",
 		"--shard-names 'a,b,a'":        "twice",
 		"--shard-names 'a,,b'":         "empty",
-		"--shard-names=":               "empty",
 		"--weight 2":                   "--weight needs --shards",
 		"--slots 2 --max-shards 2":     "--max-shards needs --shards",
 		"--slots 2 --priority 1":       "--priority does not work",
@@ -80,7 +75,6 @@ func TestFlagsOfGroupsAreChecked(t *testing.T) {
 
 func TestBadStopCommandsAreRefused(t *testing.T) {
 	refuses(t, map[string]string{
-		"--stop-cmd=":                            "--stop-cmd is empty",
 		"--stop-timeout=1s":                      "needs --stop-cmd",
 		"--stop-cmd=x --stop-timeout=0s":         "want 100ms to 10m",
 		"--stop-cmd=x --stop-timeout=15s":        "with --ttl 23s --heartbeat 3s",
@@ -109,7 +103,6 @@ func TestPeerFlagsThatAreRefused(t *testing.T) {
 	refuses(t, map[string]string{
 		"--peer-timeout=1s":                         "--peer-timeout needs --peer-listen",
 		"--peer-advertise=127.0.0.1:1":              "--peer-advertise needs --peer-listen",
-		"--peer-listen=":                            "--peer-listen is empty",
 		"--peer-listen=127.0.0.1:70000":             "127.0.0.1:70000",
 		"--peer-listen=127.0.0.1 --peer-timeout=0":  "invalid --peer-timeout 0s",
 		"--peer-listen=127.0.0.1 --peer-timeout=1m": "less than the --ttl of 10s",

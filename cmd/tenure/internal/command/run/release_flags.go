@@ -29,8 +29,6 @@ func (f *runFlags) checkRelease(cmd *cobra.Command) error {
 	switch {
 	case !cmd.Flags().Changed("release"):
 		return nil
-	case f.release == "":
-		return errors.New("--release is empty: give it the pod's label pod-template-hash, or controller-revision-hash in a StatefulSet")
 	case strings.Contains(f.release, "$("):
 		return fmt.Errorf("--release %q has a variable that was not expanded, so all releases would have that name: define it in the container's env", f.release)
 	case f.group.given():

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -126,11 +125,6 @@ func (f *runFlags) check(cmd *cobra.Command, election string) error {
 		return fmt.Errorf("invalid --failback %v: want at least %v, or leave it out to disable failback", f.failback, minHold)
 	case f.failback != 0 && f.maxHold != 0:
 		return errors.New("--failback would undo each hand-over of --max-hold: leave one of them out")
-	}
-	for _, name := range []string{"health-cmd", "check-cmd", "pre-stop"} {
-		if flag := cmd.Flags().Lookup(name); flag.Changed && strings.TrimSpace(flag.Value.String()) == "" {
-			return fmt.Errorf("--%s is empty: give a shell command, or leave it out", name)
-		}
 	}
 	for name, line := range map[string]string{"health-cmd": f.healthCmd, "check-cmd": f.checkCmd} {
 		if _, err := shellcmd.ParseProbe(line); err != nil {

@@ -18,6 +18,7 @@ type source struct {
 	name    string
 	data    []byte
 	skipped string // why this directory entry is skipped, or ""
+	doubt   string // why this directory entry may not be meant to run, or ""
 	mode    os.FileMode
 }
 
@@ -62,6 +63,9 @@ var document = lazyRegexp(`^README|(?i)^(readme|licen[cs]e|copying|changelog|(co
 // leftover matches the names of backup files left by editors, users and package managers.
 var leftover = lazyRegexp(`(?i)^#|(~|,v|\.(bak|backup|old|orig|rej|save|swp|tmp|disabled|(dpkg|ucf|apk)-\w+|(rpm|pac)(new|save|orig)))$`)
 
+// plainName matches the names that Debian's cron accepts in /etc/cron.d, also with an extension that is usual for a crontab.
+var plainName = lazyRegexp(`^[\w-]+$|\.(cron|crontab|tab|txt)$`)
+
 // load reads the file at path or, if path is a directory, the crontabs in it, sorted by name.
 func load(path string) (files []source, err error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
@@ -104,6 +108,10 @@ func load(path string) (files []source, err error) {
 		default:
 			if err == nil {
 				f.mode = info.Mode()
+			}
+			if !plainName().MatchString(name) {
+				f.doubt = `its jobs run here, but Debian's cron would skip a file with this name; ` +
+					`to switch it off, end the name with ".disabled", and to keep it, use only letters, digits, - and _`
 			}
 			f.data, err = smallfile.Head(entries[name], left+1)
 			if err != nil {

@@ -36,6 +36,9 @@ func parseFiles(files []source, s Settings) (*Table, error) {
 			p.table.Warnings = append(p.table.Warnings, Problem{f.name, 0, "skipped, because " + f.skipped})
 			continue
 		}
+		if f.doubt != "" {
+			p.table.Warnings = append(p.table.Warnings, Problem{f.name, 0, f.doubt})
+		}
 		all, err := lines(f.data)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", cli.Plain(f.name), err)
@@ -78,7 +81,7 @@ func (t *Table) add(file *Table) {
 
 func (p *parser) refuse(line int, err error) {
 	if err != nil {
-		p.refused = append(p.refused, Problem{p.file, line, cli.OneLine(err.Error())})
+		p.refused = append(p.refused, Problem{p.file, line, cli.Abridged(cli.OneLine(err.Error()))})
 	}
 }
 

@@ -32,7 +32,12 @@ func (j *Job) set(text string) error {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	j.Add(flags)
-	if err := flags.Parse(commands[0]); err != nil {
+	cli.AllowEmpty(flags, "on-failure", "on-success", "on-missed") // turns off the hook of the command line
+	args, err := cli.CheckValues(flags, commands[0], "")
+	if err != nil {
+		return err
+	}
+	if err := flags.Parse(args); err != nil {
 		var known string
 		flags.VisitAll(func(f *pflag.Flag) {
 			if !f.Hidden {

@@ -61,6 +61,10 @@ func (p *parser) commands() {
 				p.warn(j.Line, `%% is read as a percent sign here, but Debian's cron would end the command at it; write \%% to mean the same in both`)
 			}
 		}
+		if strings.Contains(command, `\\`) {
+			p.warn(j.Line, `the shell gets \\ unchanged here, as from cronie, but Debian's cron would turn it into \; `+
+				`if the line comes from Debian, write \ instead, and otherwise move the command into a script`)
+		}
 		j.Command, j.Input = command, input
 		commands, _ := shellwords.Split(j.Command)
 		if lateSettings.MatchString(command + " " + input) {

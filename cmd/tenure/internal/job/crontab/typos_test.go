@@ -36,3 +36,36 @@ func TestAMalformedCommentRefusesTheFile(t *testing.T) {
 		}
 	}
 }
+
+func TestCommentDropsNoValue(t *testing.T) {
+	t.Parallel()
+	for options, says := range map[string]string{
+		"--overlap false":                        "--overlap takes no separate value",
+		"--retries 1 --retries 2":                "--retries is given twice",
+		"--time-zone ''":                         "--time-zone is empty",
+		"--on-failure --catch-up":                "--on-failure has no value",
+		"--grace " + strings.Repeat("x", 10_000): "bytes ...]",
+	} {
+		if _, err := Parse("tab", []byte("# tenure: "+options+"\n@daily x"), settings()); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%.40q: got %.200v, want %q", options, err, says)
+		}
+	}
+	if j := parse(t, "# tenure: --retries 010 --on-failure ''\n@daily x").Jobs[0]; j.Retries != 10 {
+		t.Errorf("got %d retries, want 10", j.Retries)
+	}
+}
+
+func TestWarnsWhereDebianDiffers(t *testing.T) {
+	t.Parallel()
+	table, err := Read(folder(t, map[string]string{
+		"clean": `@daily find . -exec rm {} \\;`, "tidy_up-2": `@daily find . -exec ls {} \;`, "purge.off": "@daily purge", "app.cron": "@daily app",
+	}), settings())
+	if err != nil || len(table.Jobs) != 4 || len(table.Warnings) != 2 {
+		t.Fatalf("got %+v, %v, want four jobs and two warnings", table, err)
+	}
+	for _, want := range []string{`would turn it into \`, "purge.off: its jobs run here"} {
+		if got := fmt.Sprint(table.Warnings); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q", got, want)
+		}
+	}
+}
