@@ -218,7 +218,8 @@ metadata: {name: drop-unused-account}
 target: {kind: ServiceAccount, labelSelector: "tenure-account,tenure-account!=added"}
 patch: "{apiVersion: v1, kind: ServiceAccount, metadata: {name: unused}, $patch: delete}"
 ---
-# These flags come before yours, so yours override them. The TTL survives a 24 s store outage.
+# These flags come before yours, so yours override them; tenure recognizes their end by this --lock-file.
+# The TTL survives a 24 s store outage.
 apiVersion: builtin
 kind: PatchTransformer
 metadata: {name: end}

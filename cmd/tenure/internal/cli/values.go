@@ -13,6 +13,10 @@ import (
 // takes "--wait=30s" for the value of "--reason $UNSET", and reads 010 as 8. So every command line, and every "# tenure:" comment, passes
 // through CheckValues first. The rule is that each value is used as the user meant it, or refused.
 
+// The unit tenure-serve and the Kustomize component preset some flags, and let the user's flags, which follow, replace them. lastPresets
+// holds the last preset flag of each. Users have copies of these files, so the words must not change.
+var lastPresets = []string{"--data=/var/lib/tenure-serve", "--lock-file=/opt/tenure-lock/lock"}
+
 // emptyKey is the flag annotation that AllowEmpty sets.
 const emptyKey = "empty"
 
@@ -25,9 +29,7 @@ func AllowEmpty(flags *pflag.FlagSet, names ...string) {
 
 // CheckValues returns args in a form in which flags.Parse loses nothing, or an error if that is impossible. It leaves unknown flags and
 // malformed values to the parser.
-//
-// overrides is the part of args that a packaged unit has taken from $FLAGS, or "". A flag in it may replace the unit's own value.
-func CheckValues(flags *pflag.FlagSet, args []string, overrides string) ([]string, error) {
+func CheckValues(flags *pflag.FlagSet, args []string) ([]string, error) {
 	args = slices.Clone(args)
 	seen := map[*pflag.Flag]string{}
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
@@ -64,10 +66,13 @@ func CheckValues(flags *pflag.FlagSet, args []string, overrides string) ([]strin
 				args[i] = strings.TrimSuffix(args[i], value) + clean
 			}
 			_, isList := f.Value.(pflag.SliceValue)
-			if before, ok := seen[f]; ok && before != clean && !isList && !isOverride(overrides, f, value) {
+			if before, ok := seen[f]; ok && before != clean && !isList {
 				return nil, fmt.Errorf("--%s is given twice, with different values: it takes one, so remove the other or run the command for each", f.Name)
 			}
 			seen[f] = clean
+		}
+		if slices.Contains(lastPresets, args[i]) {
+			clear(seen)
 		}
 	}
 	return args, nil
@@ -105,15 +110,6 @@ func isWholeFlag(word string) bool { return word[1] == '-' || len(word) == 2 || 
 // isAnswer reports whether a word looks like the value of a switch.
 func isAnswer(word string) bool {
 	return slices.Contains([]string{"true", "false", "yes", "no", "on", "off"}, strings.ToLower(word))
-}
-
-// isOverride reports whether overrides sets f exactly once, and to value.
-func isOverride(overrides string, f *pflag.Flag, value string) bool {
-	words := slices.DeleteFunc(strings.Fields(overrides), func(word string) bool {
-		name, _, _ := strings.Cut(strings.TrimLeft(word, `"'`), "=")
-		return name != "--"+f.Name
-	})
-	return len(words) == 1 && strings.Contains(overrides, value)
 }
 
 // cleanValue returns the text that makes f take value as it was meant.

@@ -24,35 +24,31 @@ func sampleFlags() *pflag.FlagSet {
 
 func TestCheckValues(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ args, overrides, want string }{ // | separates the arguments
-		{"--lines|010", "", "lines=10"},
-		{"-yn-010", "", "lines=-10 yes=true"},
-		{"-n=08|--lines=8", "", "lines=8"},
-		{"-n|00", "", "lines=0"},
-		{"--reason|010", "", "reason=010"},
-		{"--names|a\nb\n\nc", "", "names=[a,b,c]"},
-		{"--names=\ufeffa,\r\nb\r|--names|c", "", "names=[a,b,c]"},
-		{"--names|\"a,b\"\nc", "", `names=["a,b",c]`},
-		{"--names|a,,b", "", "item 2 is empty"},
-		{"--names|a,", "", "item 2 is empty"},
-		{"--names|\n", "", "--names is empty"},
-		{"--names|a\n\"b", "", "line 2"},
-		{"--prefix|", "", "prefix="},
-		{"--reason=--yes", "", "reason=--yes"},
-		{"--reason|--other", "", "reason=--other"},
-		{"--reason|-new disk", "", "reason=-new disk"},
-		{"--reason|-y", "", "--reason has no value before -y"},
-		{"-yn|--yes", "", "--lines has no value before --yes"},
-		{"-y|OFF", "", "--yes takes no separate value"},
-		{"-y|--|true|--reason|", "", "yes=true"},
-		{"-n1|--lines|2", "", "--lines is given twice"},
-		{"--reason=a|--reason|b", "--reason b", "reason=b"},
-		{"--reason=a|--reason=b c", `"--reason=b c"`, "reason=b c"},
-		{"--reason|b|--reason=c", "--reason b", "--reason is given twice"},
-		{"--reason|a|--reason|b", "--reason a --reason b", "--reason is given twice"},
+	for _, c := range []struct{ args, want string }{ // | separates the arguments
+		{"--lines|010", "lines=10"},
+		{"-yn-010", "lines=-10 yes=true"},
+		{"-n=08|--lines=8", "lines=8"},
+		{"-n|00", "lines=0"},
+		{"--reason|010", "reason=010"},
+		{"--names|a\nb\n\nc", "names=[a,b,c]"},
+		{"--names=\ufeffa,\r\nb\r|--names|c", "names=[a,b,c]"},
+		{"--names|\"a,b\"\nc", `names=["a,b",c]`},
+		{"--names|a,,b", "item 2 is empty"},
+		{"--names|a,", "item 2 is empty"},
+		{"--names|\n", "--names is empty"},
+		{"--names|a\n\"b", "line 2"},
+		{"--prefix|", "prefix="},
+		{"--reason=--yes", "reason=--yes"},
+		{"--reason|--other", "reason=--other"},
+		{"--reason|-new disk", "reason=-new disk"},
+		{"--reason|-y", "--reason has no value before -y"},
+		{"-yn|--yes", "--lines has no value before --yes"},
+		{"-y|OFF", "--yes takes no separate value"},
+		{"-y|--|true|--reason|", "yes=true"},
+		{"-n1|--lines|2", "--lines is given twice"},
 	} {
 		flags := sampleFlags()
-		args, err := CheckValues(flags, strings.Split(c.args, "|"), c.overrides)
+		args, err := CheckValues(flags, strings.Split(c.args, "|"))
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%q: got %v, want %q", c.args, err, c.want)
@@ -75,7 +71,7 @@ func FuzzCheckValues(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		typed, flags := strings.Split(line, "|"), sampleFlags()
-		args, err := CheckValues(flags, typed, "")
+		args, err := CheckValues(flags, typed)
 		if err != nil || strings.Contains(line, "test.") { // the parser skips the flags of "go test"
 			return
 		}

@@ -2,6 +2,8 @@ package command
 
 import (
 	"cmp"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/testenv"
 )
 
 // TestNoFlagDropsAValue gives every flag of every command the values that the parser would drop or misread.
@@ -63,14 +66,29 @@ func TestPauseRefusesOneShard(t *testing.T) {
 	})
 }
 
-func TestOnlyTheCommandsOfUnitsReadFLAGS(t *testing.T) {
-	t.Setenv("FLAGS", "--host b --ttl 1ns")
-	for line, want := range map[string]string{
-		"run n --ttl 5s --ttl 1ns -- true": "invalid --ttl 1ns",
-		"drain --host a --host b":          "--host is given twice",
-	} {
-		if err := dispatch(t.Context(), NewRoot(), strings.Fields(line)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", line, err, want)
+func TestUsersOverridePackagedFlags(t *testing.T) {
+	t.Parallel()
+	preset := func(file, pattern string) (words []string) {
+		text, err := os.ReadFile("../../../../examples/" + file)
+		testenv.Check(t, err)
+		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1) {
+			words = append(strings.Fields(m[1]), words...) // the component inserts each flag at the front
+		}
+		return words
+	}
+	unit := preset("systemd/tenure-serve.service", `ExecStart=\S+ (serve .+) \$FLAGS\n`)
+	component := append([]string{"run"}, preset("kustomize/tenure/steps.yaml", `command/2, value: "?([^"}]+)`)...)
+	for flag, args := range map[string][]string{"--data": unit, "--ttl": component, "--lock-file": component} {
+		cmd, _, err := NewRoot().Find(args)
+		testenv.Check(t, err)
+		if len(args) < 2 {
+			t.Fatalf("found no preset flags in %q", args)
+		}
+		if _, err := cli.CheckValues(cmd.Flags(), slices.Concat(args, []string{flag, "1s"})); err != nil {
+			t.Errorf("%q with %s: %v", args, flag, err)
+		}
+		if _, err := cli.CheckValues(cmd.Flags(), slices.Concat(args, []string{flag, "1s", flag, "2s"})); err == nil {
+			t.Errorf("%q accepts %s twice", args, flag)
 		}
 	}
 }

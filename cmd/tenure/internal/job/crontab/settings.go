@@ -33,7 +33,7 @@ func (j *Job) set(text string) error {
 	flags.SetOutput(io.Discard)
 	j.Add(flags)
 	cli.AllowEmpty(flags, "on-failure", "on-success", "on-missed") // turns off the hook of the command line
-	args, err := cli.CheckValues(flags, commands[0], "")
+	args, err := cli.CheckValues(flags, commands[0])
 	if err != nil {
 		return err
 	}
