@@ -23,7 +23,7 @@ func newPayload(r *http.Request) (*payload, error) {
 	case r.Body == nil || r.Body == http.NoBody || r.ContentLength == 0:
 		return &payload{}, nil
 	case r.ContentLength < 0 || r.ContentLength > maxReplay:
-		return &payload{long: &revocableBody{ReadCloser: r.Body}}, nil
+		return &payload{long: &revocableBody{Reader: r.Body}}, nil
 	}
 	kept := make([]byte, r.ContentLength)
 	_, err := io.ReadFull(r.Body, kept)
@@ -33,10 +33,11 @@ func newPayload(r *http.Request) (*payload, error) {
 // open returns a reader for the whole body. It returns false if the body is streamed and has already been partly read.
 func (p *payload) open() (io.ReadCloser, bool) {
 	if p.long != nil {
-		if !p.long.state.CompareAndSwap(fresh, revoked) {
+		p.long.revoke()
+		if p.long.state.Load() == spent {
 			return nil, false
 		}
-		p.long = &revocableBody{ReadCloser: p.long.ReadCloser}
+		p.long = &revocableBody{Reader: p.long.Reader}
 		return p.long, true
 	}
 	return p.again(), true
@@ -48,19 +49,32 @@ func (p *payload) again() io.ReadCloser { return io.NopCloser(bytes.NewReader(p.
 // revocableBody is a streamed body that can be taken back for another attempt, as long as nothing has been read from it. Once it is
 // revoked, reads by the old attempt fail.
 type revocableBody struct {
-	io.ReadCloser
+	io.Reader
 	state atomic.Int32
 }
 
 const (
 	fresh int32 = iota
 	begun
-	revoked
+	revoked // before the first read
+	spent   // revoked after the first read
 )
 
 func (u *revocableBody) Read(b []byte) (int, error) {
-	if !u.state.CompareAndSwap(fresh, begun) && u.state.Load() == revoked {
-		return 0, errors.New("route: the body is being sent to another leader")
+	if !u.state.CompareAndSwap(fresh, begun) && u.state.Load() != begun {
+		return 0, errors.New("route: the attempt to send the body has ended")
 	}
-	return u.ReadCloser.Read(b)
+	return u.Reader.Read(b)
+}
+
+func (u *revocableBody) revoke() {
+	if !u.state.CompareAndSwap(fresh, revoked) {
+		u.state.CompareAndSwap(begun, spent)
+	}
+}
+
+// Close ends the attempt. It leaves the client's body open for the next one; the server closes that.
+func (u *revocableBody) Close() error {
+	u.revoke()
+	return nil
 }
