@@ -65,7 +65,7 @@ func TestHooksCanOnlyStrengthenCommits(t *testing.T) {
 			return conn.Exec(ctx, "SET synchronous_commit = "+c.hooked).Close()
 		}
 		set := func(ctx context.Context, conn *pgx.Conn) error { return setLow(ctx, conn.PgConn()) }
-		param := func(_ context.Context, conf *pgx.ConnConfig) error { //nolint:unparam // the type of a hook
+		param := func(_ context.Context, conf *pgx.ConnConfig) error {
 			conf.RuntimeParams["synchronous_commit"] = c.hooked
 			return nil
 		}

@@ -223,6 +223,6 @@ func (l *lister) text(t types.Type) string {
 		}
 		return name
 	default:
-		return types.TypeString(t, l.from)
+		return strings.ReplaceAll(types.TypeString(t, l.from), "interface{}", "any")
 	}
 }

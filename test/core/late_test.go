@@ -186,7 +186,7 @@ func (s lateScene) play(t *testing.T, w *world) {
 	b := w.join("b")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	work := func(ctx context.Context, _ tenure.Term) error { //nolint:unparam // Lead sets the signature
+	work := func(ctx context.Context, _ tenure.Term) error {
 		if s.job {
 			_, _ = once.Now(ctx, a.st, "job", func(ctx context.Context, _ once.Run) error { <-ctx.Done(); return nil }, once.Options{}) // cannot be recorded
 		}
