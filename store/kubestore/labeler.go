@@ -46,6 +46,7 @@ func newLabeler(conf *rest.Config, label PodLabel) (*labeler, error) {
 		}
 		label.Pod = host
 	}
+	//nolint:staticcheck // the replacement is missing in the oldest supported client-go
 	if wrong := append(validation.IsQualifiedName(label.Key), validation.IsValidLabelValue(label.Value)...); len(wrong) > 0 {
 		return nil, fmt.Errorf("%w: kubernetes: invalid label %q=%q: %s", store.ErrInvalid, label.Key, label.Value, wrong[0])
 	}

@@ -30,6 +30,7 @@ const (
 
 func (m Metadata) validate() error {
 	for key, value := range m.Labels {
+		//nolint:staticcheck // the replacement is missing in the oldest supported client-go
 		if wrong := append(wrongKey(key), validation.IsValidLabelValue(value)...); len(wrong) > 0 {
 			return fmt.Errorf("invalid label %q: %s", key, wrong[0])
 		}
@@ -51,6 +52,7 @@ func wrongKey(key string) []string {
 	if strings.HasPrefix(key, ownPrefix) {
 		return []string{"the store itself uses the prefix " + ownPrefix + ": choose another one"}
 	}
+	//nolint:staticcheck // the replacement is missing in the oldest supported client-go
 	return validation.IsQualifiedName(key)
 }
 
