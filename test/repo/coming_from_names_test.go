@@ -1,7 +1,7 @@
 package repo_test
 
 // concurrencyVersion is that of go.etcd.io/etcd/client/v3.
-const concurrencyVersion = "v3.7.3"
+const concurrencyVersion = "v3.7.5"
 
 var concurrencyNames = []string{
 	"Session", "NewSession", "Session.Client", "Session.Lease", "Session.Ctx", "Session.Done", "Session.Orphan",
@@ -21,8 +21,8 @@ var concurrencyNames = []string{
 
 // The versions of k8s.io/client-go and of sigs.k8s.io/controller-runtime.
 const (
-	clientGoVersion          = "v0.37.2"
-	controllerRuntimeVersion = "v0.25.2"
+	clientGoVersion          = "v0.38.0"
+	controllerRuntimeVersion = "v0.25.3"
 )
 
 var leaderElectionNames = []string{

@@ -90,7 +90,7 @@ func TestComingFromRefusesAPageThatIsWrong(t *testing.T) {
 		"a Test that does not exist":      {"doozer", "`TestAReceiverOfDoozerLearnsItsRoles`", "`TestNothing`", "no TestNothing"},
 		"a name that is missing":          {"etcd-concurrency", "`Session.Orphan`", "`Session`", "no row of a table for Session.Orphan"},
 		"a name that is not exported":     {"etcd-concurrency", "`Session.Orphan`", "`Session.Orphans`", "does not export Session.Orphans"},
-		"a name of another package":       {"client-go", "`LeaderCallbacks`", "`Session`", "leaderelection v0.37.2 does not export Session"},
+		"a name of another package":       {"client-go", "`LeaderCallbacks`", "`Session`", "leaderelection v0.38.0 does not export Session"},
 		"a row without an Example":        {"etcd-concurrency", "| `Example_tryLock` |", "| |", "neither an Example nor"},
 		"a row with a cell too many":      {"etcd-concurrency", "| `Example_tryLock` |", "| | `Example_tryLock` |", "cells"},
 		"an option that is missing":       {"locks", "`--conflict-exit-code`", "`-E`", "no row of a table for --conflict-exit-code of flock"},

@@ -587,7 +587,7 @@ func TestBadCampaigns(t *testing.T) {
 		{nil, "want the name of one election, got 0 arguments"},
 		{[]string{""}, "election name is empty"},
 		{[]string{"n", "m"}, "got 2 arguments"},
-		{[]string{"n", "--on-elected", ""}, "--on-elected is empty: give a command, or leave it out"},
+		{[]string{"n", "--on-elected", ""}, "--on-elected is empty"},
 		{[]string{"n", "--hook-timeout", "0"}, "invalid --hook-timeout 0s: want more than 0s and at most 24h0m0s"},
 		{[]string{"n", "--hook-timeout", "2000000h"}, "invalid --hook-timeout 2000000h0m0s"},
 		{[]string{"n", "--ttl", "1ms"}, "invalid --ttl 1ms"},
