@@ -37,7 +37,7 @@ type Run struct {
 
 const (
 	missed = "missed"
-	// maxRuns limits how many recent runs of a job are shown, and maxOlder how many older failures are shown after them.
+	// maxRuns limits how many recent runs of a job are shown, and maxOlder how many older failures, and as many missed times, after them.
 	maxRuns, maxOlder = 30, 3
 )
 
@@ -68,8 +68,15 @@ func lastRuns(j once.Job, pace snapshot.Pace, n int) []Run {
 	}
 	n = min(n, len(joined))
 	last := slices.Clone(joined[:n])
+	// Count missed times separately, or a few of them would hide a failure and its output.
+	failures, misses := min(n, maxOlder), min(n, maxOlder)
 	for _, r := range joined[n:] {
-		if r.troubled() && len(last) < n+min(n, maxOlder) {
+		left := &failures
+		if r.State == missed {
+			left = &misses
+		}
+		if r.troubled() && failures > 0 && *left > 0 {
+			*left--
 			r.Older = true
 			last = append(last, r)
 		}
