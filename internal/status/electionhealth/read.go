@@ -20,18 +20,31 @@ const (
 	jobsAtOnce = 40
 )
 
-// Finding is an election that is in an outage, is failing, or both.
+// Recent is how long after its last term an election that has stopped cleanly is still worth showing.
+const Recent = time.Hour
+
+// Finding is an election that is in an outage, is failing, or has stopped recently.
 type Finding struct {
 	Election string
 	Outage   *Outage
 	Failing  *Failing
+	Stopped  time.Time // when its last term ended; set only by FindWithStopped
 }
 
 // Find returns a store's findings, sorted by election name. It makes one request, plus one for every 40 elections that look unhealthy. If
 // the error matches ErrCorrupt, the findings that could be read are returned too.
 func Find(ctx context.Context, st store.Store) ([]Finding, error) {
+	found, err := FindWithStopped(ctx, st)
+	return slices.DeleteFunc(found, Finding.isStopped), err
+}
+
+// FindWithStopped is like Find, but also returns the elections without members whose last term ended cleanly within [Recent]. These may
+// be jobs or groups: every job is such an election between its runs, so ruling them out would cost many requests.
+func FindWithStopped(ctx context.Context, st store.Store) ([]Finding, error) {
 	return find(ctx, st, store.Prefix(keyspace.LeadersPrefix, keyspace.CandidatesPrefix, keyspace.PausePrefix, keyspace.HistoryPrefix))
 }
+
+func (f Finding) isStopped() bool { return !f.Stopped.IsZero() }
 
 // FindOne is like Find, but checks a single election. It returns the zero Finding if the election is healthy.
 func FindOne(ctx context.Context, st store.Store, election string) (Finding, error) {
@@ -39,7 +52,7 @@ func FindOne(ctx context.Context, st store.Store, election string) (Finding, err
 		Keys:     []string{keyspace.SeatKey(election), keyspace.PauseKey(election), keyspace.HistoryKey(election)},
 		Prefixes: []string{keyspace.CandidatesOf(election)},
 	})
-	if len(found) == 0 {
+	if len(found) == 0 || found[0].isStopped() {
 		return Finding{}, err
 	}
 	return found[0], err
@@ -72,6 +85,8 @@ func find(ctx context.Context, st store.Store, q store.Query) ([]Finding, error)
 		}
 		if f.Outage != nil || f.Failing != nil {
 			found, suspects = append(found, f), append(suspects, election)
+		} else if !s.Members && s.Last != nil && time.Since(s.Last.To) < Recent {
+			found = append(found, Finding{Election: election, Stopped: s.Last.To})
 		}
 	}
 	kinds, err := Kinds(ctx, st, suspects)
@@ -87,7 +102,7 @@ func find(ctx context.Context, st store.Store, q store.Query) ([]Finding, error)
 			found[i] = Finding{}
 		}
 	}
-	return slices.DeleteFunc(found, func(f Finding) bool { return f.Outage == nil && f.Failing == nil }), corrupt
+	return slices.DeleteFunc(found, func(f Finding) bool { return f.Outage == nil && f.Failing == nil && !f.isStopped() }), corrupt
 }
 
 // Kind says what an election is for.

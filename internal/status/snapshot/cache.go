@@ -43,7 +43,7 @@ type Cache struct {
 	drains    cachedRead[Drain]
 }
 
-// Read is like the package-level [Read] with All parts.
+// Read is like the package-level [Read] with All parts. It also has entries for elections that have stopped recently.
 func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
 	noticing, waits := failover.Notice(ctx, st)
 	elections, err := tenure.Survey(noticing, st)
@@ -57,7 +57,7 @@ func (c *Cache) Read(ctx context.Context, st store.Store) (Snapshot, error) {
 	changed := !maps.Equal(tokens, c.tokens)
 	c.tokens = tokens
 	r := results{elections: elections, withFailing: true}
-	r.outages, r.outagesErr = c.outages.get(ctx, st, changed, electionhealth.Find)
+	r.outages, r.outagesErr = c.outages.get(ctx, st, changed, electionhealth.FindWithStopped)
 	r.jobs, r.jobsErr = c.jobs.get(ctx, st, changed, c.readJobs)
 	r.summaries = c.summaries
 	r.groups, r.groupsErr = c.groups.Read(ctx, st, slices.Collect(maps.Keys(tokens)))

@@ -71,6 +71,7 @@ type Entry struct {
 	Summary Summary   // summary of Job; set only by a Cache
 	Failing *electionhealth.Failing
 	Outage  *electionhealth.Outage
+	Stopped time.Time          // when the last term ended, if that was clean and recent and no member is left; set only by a Cache
 	Group   *shardhealth.Group // set if this election picks the member that assigns a group's shards
 
 	Drains    []Drain          // drains that apply to its candidates, or to its job's hosts
@@ -235,7 +236,7 @@ func (r *results) merge() Snapshot {
 // setFinding copies f's outage and failing state into e, unless they contradict what else is known about e.
 func (e *Entry) setFinding(f electionhealth.Finding) {
 	if e.mayBeOutage() {
-		e.Outage = f.Outage
+		e.Outage, e.Stopped = f.Outage, f.Stopped
 	}
 	if e.mayBeFailing() {
 		e.Failing = f.Failing

@@ -77,3 +77,26 @@ func TestMembersThatRecordNothingAreGone(t *testing.T) {
 		})
 	}
 }
+
+// A new reader finds a stopped election in the history, for an hour after its last term. A job between two runs is not one.
+func TestNewReaderFindsStoppedElection(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(t *testing.T, st *counting, r *Reader) {
+		m := join(t, st, "m", true)
+		lead(m, "web")
+		pass(time.Minute)
+		if err := m.Close(); err != nil {
+			t.Fatal(err)
+		}
+		stopped := time.Now()
+		do(t, st, "backup", "a", 24*time.Hour, succeed)
+		pass(keepGone - time.Minute)
+		if e := only(t, r); e.Name != "web" || !e.Gone || e.Outage || e.Unrecorded || len(e.Terms) != 1 || !e.Since.Equal(stopped) {
+			t.Errorf("within the hour: %+v", e)
+		}
+		pass(2 * time.Minute)
+		if doc := read(t, r); len(doc.Elections) != 0 {
+			t.Errorf("after the hour: %+v", doc.Elections)
+		}
+	})
+}

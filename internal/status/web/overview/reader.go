@@ -33,7 +33,7 @@ const (
 	leastApart = time.Second
 	// keepGone is how long an election stays in the document after its last member has left. An election in an outage stays until the
 	// outage is cleared.
-	keepGone = time.Hour
+	keepGone = electionhealth.Recent
 	// seenBetween limits the gap between two reads for dating a change. If the reads are at most this far apart, the second read's time is
 	// shown as the time of the change.
 	seenBetween = 5 * time.Second
@@ -98,7 +98,7 @@ func (r *Reader) Read(ctx context.Context) (*Document, error) {
 		if e.Job != nil {
 			jobs = append(jobs, e)
 			delete(r.known, e.Election)
-		} else if e.Group == nil && (e.Present || e.Outage != nil || e.Failing != nil) {
+		} else if e.Group == nil && (e.Present || e.Outage != nil || e.Failing != nil || isStopped(s, e)) {
 			elections[e.Election] = e
 		}
 	}
@@ -118,6 +118,11 @@ func (r *Reader) Read(ctx context.Context) (*Document, error) {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), name.Compare(a.Name, b.Name))
 	})
 	return doc, nil
+}
+
+// isStopped reports whether e is an election that has stopped recently. While jobs or groups are missing from s, it could be one of those.
+func isStopped(s snapshot.Snapshot, e snapshot.Entry) bool {
+	return time.Since(e.Stopped) < keepGone && (snapshot.Readable(s.Incomplete) || errors.Is(s.Incomplete, store.ErrDenied))
 }
 
 // rank returns a sort key that puts the elections that may need attention first.
@@ -150,6 +155,11 @@ func (r *Reader) track(all map[string]snapshot.Entry, now time.Time) {
 		e.outage, e.failing = entry.Outage != nil, entry.Failing
 		switch {
 		case entry.Present:
+		case !entry.Stopped.IsZero():
+			if !e.gone.Equal(entry.Stopped) { // it may have run and stopped again while nobody looked
+				r.trackOne(tenure.Status{Election: election}, now, false)
+				e.gone, e.due = entry.Stopped, now
+			}
 		case e.gone.IsZero():
 			r.trackOne(tenure.Status{Election: election}, now, seen)
 			e.gone = now
