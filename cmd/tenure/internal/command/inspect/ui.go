@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
+	"os"
 	"os/signal"
+	"strings"
 	"sync/atomic"
 	"syscall"
 
@@ -18,6 +21,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
 	"github.com/tenure-go/tenure/internal/host/localuser"
 	"github.com/tenure-go/tenure/internal/status/web"
+	"github.com/tenure-go/tenure/internal/status/web/overview"
 	"github.com/tenure-go/tenure/internal/storectx/staleleases"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/store"
@@ -96,6 +100,7 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	if name == stores.Local {
 		name = stores.Absolute(name)
 	}
+	file, isFile := strings.CutPrefix(stores.Absolute(name), "sqlite:")
 	name = storeurl.Redacted(name)
 	if observeMembers(ctx, cmd, st) {
 		name += " (a replica: if it lags, live members are shown as dead)"
@@ -104,7 +109,11 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("listen") {
 		l = sameUser{l, stores.Throttle(func(err error) { report(err.Error() + "; to serve all users of this host, give --listen") })}
 	}
-	site := f.listen.ServeSite(l, uiPages(st, name), report)
+	pages := uiPages(st, name)
+	if isFile {
+		pages.Overview = requireFile(file, pages.Overview)
+	}
+	site := f.listen.ServeSite(l, pages, report)
 	defer site.Close()
 	if err := f.print(cmd, site.URL()+"/"); err != nil {
 		return err
@@ -114,6 +123,28 @@ func (f *uiFlags) serve(cmd *cobra.Command) error {
 	}
 	<-ctx.Done()
 	return nil
+}
+
+// requireFile makes the page warn while the SQLite file is missing, which a read-only store would show as an empty store. If the file has
+// existed before, the read fails, so that the page keeps the last state.
+func requireFile(path string, read func(context.Context) (*overview.Document, error)) func(context.Context) (*overview.Document, error) {
+	missing := func() bool {
+		_, err := os.Stat(path)
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	existed := !missing()
+	return func(ctx context.Context) (*overview.Document, error) {
+		gone := missing()
+		if gone && existed {
+			return nil, fmt.Errorf("the file %s was moved or removed", path)
+		}
+		existed = !gone
+		doc, err := read(ctx)
+		if gone && err == nil {
+			doc.Trouble = "The file " + path + " does not exist yet. Start a member, or check --store."
+		}
+		return doc, err
+	}
 }
 
 // sameUser is a listener that closes the connections of other users.
