@@ -124,6 +124,9 @@ func (w *world) start(args ...string) *process {
 		_ = read.Close()
 	})
 	p := &process{Process: testenv.Run(w.t, cmd)}
+	if args[0] == "run" && w.store == "sqlite:"+w.db {
+		w.t.Cleanup(p.stop) // after a kill, its guard could create the file again while the test removes the directory
+	}
 	_ = write.Close() // the process has its own copy
 	reader.Go(func() {
 		defer close(urls)

@@ -160,7 +160,7 @@ func TestJobsAndAnOutageThatNobodySaw(t *testing.T) {
 	if err := tenure.NewView(st, "it's gone").ClearHistory(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	page.awaitText("#summary", "1 election, all with a leader")
+	page.awaitText("#summary", "1 election, with a leader")
 }
 
 func TestFailingAndStuckShards(t *testing.T) {

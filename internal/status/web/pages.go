@@ -102,9 +102,10 @@ func Handler(p Pages, anyHost bool) http.Handler {
 	}
 	if p.Overview != nil {
 		cache := newOverviewCache(p.Overview)
-		pages["/"], pages["/page.css"], pages["/page.js"], pages["/icon.svg"] = frontPage(), file("page.css"), file("page.js"), file("icon.svg")
-		pages["/jobs.js"], pages["/runs.js"], pages["/groups.js"] = file("jobs.js"), file("runs.js"), file("groups.js")
-		pages["/links.js"] = file("links.js")
+		pages["/"] = frontPage()
+		for _, name := range []string{"icon.svg", "page.css", "page.js", "groups.js", "highlight.js", "jobs.js", "links.js", "runs.js", "summary.js"} {
+			pages["/"+name] = file(name)
+		}
 		pages["/overview.json"] = func(w http.ResponseWriter, r *http.Request, _ string) { cache.reply(w, r) }
 	}
 	return readOnly{anyHost, pages}

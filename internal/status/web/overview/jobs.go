@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/status/snapshot"
 	"github.com/tenure-go/tenure/once"
 )
@@ -20,7 +19,7 @@ type Job struct {
 	Due         time.Time `json:"due,omitzero"`     // if late, the first scheduled time that had no run
 	HeldBy      string    `json:"heldBy,omitempty"` // if late, the member that holds the job but is not running it
 	Paused      *Order    `json:"paused,omitempty"`
-	Next        time.Time `json:"next,omitzero"`
+	Next        time.Time `json:"next,omitzero"` // zero while a pause or drains keep the job from running
 	LastSuccess time.Time `json:"lastSuccess,omitzero"`
 	Last        *Run      `json:"last,omitempty"` // without Output and Earlier
 	Runs        []Run     `json:"runs,omitempty"` // includes missed times; newest first
@@ -34,6 +33,7 @@ type Job struct {
 	Line     int       `json:"line,omitempty"`
 	Command  string    `json:"command,omitempty"`
 	Replicas []string  `json:"replicas,omitzero"` // absent unless the job needs replicas
+	Drained  []string  `json:"drained,omitempty"` // the drained ones among Replicas
 
 	Usual      int64  `json:"usual,omitempty"` // the usual duration of a run, in milliseconds
 	OutputHint string `json:"outputHint,omitempty"`
@@ -56,7 +56,7 @@ type Job struct {
 func renderJobs(jobs []snapshot.Entry) []Job {
 	all := make([]Job, 0, len(jobs))
 	for _, e := range jobs {
-		all = append(all, renderJob(*e.Job, e.Summary, e.Status, runLimit(len(jobs))))
+		all = append(all, renderJob(e, runLimit(len(jobs))))
 	}
 	rank := func(j Job) int {
 		deserted := j.Replicas != nil && len(j.Replicas) == 0
@@ -66,7 +66,8 @@ func renderJobs(jobs []snapshot.Entry) []Job {
 	return all
 }
 
-func renderJob(j once.Job, summary snapshot.Summary, s tenure.Status, runs int) Job {
+func renderJob(e snapshot.Entry, runs int) Job {
+	j, summary, s := *e.Job, e.Summary, e.Status
 	out := Job{Name: j.Name, Schedule: j.Schedule, Zone: j.Zone, Failed: j.Failed(), Late: j.Late, Next: j.Next, LastSuccess: j.LastSuccess}
 	out.Retired, out.Retrying, out.RetryAt = j.Retired, snapshot.Retrying(j), j.RetryAt
 	out.Crontab, out.File, out.Line, out.Command = j.Source.Scope, j.Source.File, j.Source.Line, cmp.Or(j.Source.Command, j.Source.Label)
@@ -98,6 +99,14 @@ func renderJob(j once.Job, summary snapshot.Summary, s tenure.Status, runs int) 
 	}
 	if s.Paused != nil {
 		out.Paused = &Order{By: s.Paused.By, Why: s.Paused.Why}
+	}
+	for _, host := range out.Replicas {
+		if slices.ContainsFunc(e.Drains, func(d snapshot.Drain) bool { return d.Name == host }) {
+			out.Drained = append(out.Drained, host)
+		}
+	}
+	if out.Paused != nil || len(out.Drained) > 0 && len(out.Drained) == len(out.Replicas) {
+		out.Next, out.RetryAt = time.Time{}, time.Time{}
 	}
 	if j.Err != nil {
 		out.Trouble = troubleText(j.Err)

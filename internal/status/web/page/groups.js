@@ -6,7 +6,7 @@
 const fewMembers = 3; // so many are named in the line of a group
 
 const noun = (g) => g.slots ? "slot" : "shard";
-const counted = (g, n) => `${n} ${noun(g)}${n === 1 ? "" : "s"}`;
+const counted = (g, n) => many(n, noun(g));
 
 // which shows ranges or names of shards, and how many more there are. The noun keeps a number from looking like a count.
 function which(g, {count, parts, more}) {
@@ -104,6 +104,10 @@ const groupKind = {
   cells: groupCells,
   details: (g) => [g.troubles && troubles(g), node("section", "", node("h3", "", `Members and their ${noun(g)}s`), holders(g))].filter(Boolean),
   troubled: (g) => g.troubled,
+  conditions: [
+    {label: "in trouble", className: "bad", test: (g) => g.troubled},
+    {label: "paused", className: "warn", test: (g) => g.paused},
+  ],
   words: (g) => [g.name, ...(g.members ?? []).flatMap((m) => [m.member, m.endpoint])],
   news: (g) => g.state,
 };

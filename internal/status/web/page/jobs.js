@@ -4,6 +4,7 @@
 "use strict";
 
 const deserted = (j) => j.replicas?.length === 0;
+const drained = (j) => j.drained && j.drained.length === j.replicas.length;
 
 // place names the line of a crontab.
 const place = (j) => j.file && node("span", "", named(j.file), j.line && `, line ${j.line}`);
@@ -18,7 +19,8 @@ function states(j) {
   const all = [
     j.failed && node("strong", "bad", "failed"), j.late && node("strong", "warn", "late"),
     j.retrying ? node("strong", "warn", "retrying") : j.last?.state === "running" && node("span", "good", "running"),
-    j.paused && node("span", "warn", "paused"), deserted(j) && node("strong", "warn whole", "no replica"), j.retired && node("span", "dim", "retired"),
+    j.paused && node("span", "warn", "paused"), drained(j) && node("span", "warn", "drained"),
+    deserted(j) && node("strong", "warn whole", "no replica"), j.retired && node("span", "dim", "retired"),
     j.refused && node("strong", "warn", "outdated"), j.unattended && node("strong", "warn", "unattended"),
     j.diverged ? node("strong", "warn", "diverged") : j.difference && node("span", "warn", "differs"),
   ].filter(Boolean);
@@ -45,14 +47,21 @@ function jobCells(j) {
     j.trouble && node("p", "warn", node("bdi", "", j.trouble)),
   ].filter(Boolean);
   const schedule = j.schedule ? [named(j.schedule, "schedule"), j.zone && node("small", "", " in\u00a0", named(j.zone))] : [node("span", "dim", "not recorded")];
-  const replicas = j.replicas ? [deserted(j) ? node("span", "warn", "none") : `${j.replicas.length} live`] : [];
   const next = j.retryAt ? node("span", "warn", ago(j.retryAt, "retry in ", "", true)) : j.next && ago(j.next, "in ", "", true);
-  return fields([["State", [...states(j), bars(j)]], ["Last run", last], ["Schedule", schedule], ["Next run", next ? [next] : []], ["Replicas", replicas]]);
+  return fields([["State", [...states(j), bars(j)]], ["Last run", last], ["Schedule", schedule], ["Next run", next ? [next] : []], ["Replicas", replicas(j)]]);
+}
+
+// replicas counts the replicas that can run the job, and those that are drained.
+function replicas(j) {
+  if (!j.replicas) return [];
+  if (deserted(j)) return [node("span", "warn", "none")];
+  const live = j.replicas.length - (j.drained?.length ?? 0);
+  return [live && `${live} live`, live && j.drained && ", ", j.drained && node("span", "warn", `${j.drained.length} drained`)];
 }
 
 function hosts(j) {
   if (deserted(j)) return ["None. Start one, or remove the job: ", command("jobs", j.name, "--delete")];
-  return j.replicas.flatMap((host, i) => [i && ", ", named(host)]);
+  return j.replicas.flatMap((host, i) => [i && ", ", named(host), j.drained?.includes(host) && node("span", "warn", " (drained)")]);
 }
 
 function jobDetails(j) {
@@ -64,7 +73,7 @@ function jobDetails(j) {
       j.outputHint && node("h3", "", "Output"), j.outputHint && node("p", "", j.outputHint),
       j.last?.state === "running" && node("h3", "", "Stop this run"), j.last?.state === "running" && node("p", "", command("jobs", j.name, "--stop")),
       j.crontab && node("h3", "", "Crontab"), j.crontab && node("p", "", named(j.crontab)),
-      j.replicas && node("h3", "", "Live replicas"), j.replicas && node("p", "", ...hosts(j)),
+      j.replicas && node("h3", "", "Replicas"), j.replicas && node("p", "", ...hosts(j)),
       j.replicas?.length && node("h3", "", "Run it now"),
       j.replicas?.length && j.lost && node("p", "warn", "The lost run may have done some or all of its work. Read the log of its host first."),
       j.replicas?.length && node("p", "", command("jobs", j.name, "--run")),
@@ -75,11 +84,23 @@ function jobDetails(j) {
 // jobKind tells a Card how to show a job.
 const jobKind = {
   noun: "job",
-  className: (j) => j.retired ? "gone" : j.failed ? "free" : j.paused || jobKind.troubled(j) ? "late" : j.last ? "" : "gone",
+  className: (j) => j.retired ? "gone" : j.failed ? "free" : j.paused || drained(j) || jobKind.troubled(j) ? "late" : j.last ? "" : "gone",
   source,
   cells: jobCells,
   details: jobDetails,
   troubled: (j) => j.failed || j.late || j.retrying || deserted(j) || j.diverged || Boolean(j.refused),
+  conditions: [
+    {label: "failed", className: "bad", test: (j) => j.failed},
+    {label: "late", className: "warn", test: (j) => j.late},
+    {label: "retrying", className: "warn", test: (j) => j.retrying},
+    {label: "without a replica", className: "warn", test: deserted},
+    {label: "outdated", className: "warn", test: (j) => j.refused},
+    {label: "diverged", className: "warn", test: (j) => j.diverged},
+    {label: "paused", className: "warn", test: (j) => j.paused},
+    {label: "drained", className: "warn", test: drained},
+    {label: "missed a time", className: "warn", test: (j) => j.lastMissed && !j.retired},
+    {label: "failed and recovered", className: "warn", test: (j) => j.lastFailure && !j.failed && !j.retrying && !j.retired},
+  ],
   words: (j) => [j.name, j.crontab, j.file, j.command, ...j.replicas ?? [], ...(j.runs ?? []).map((r) => r.host)],
   news: (j) => j.failed ? "failed" : j.late ? "late" : j.unattended ? "unattended" : j.diverged ? "diverged" :
     j.retrying ? "retrying" : deserted(j) ? "no replica" : j.retired ? "retired" : j.refused ? "outdated" : "ok",

@@ -5,7 +5,7 @@
 
 const pause = 1000; // between two requests, in ms; after failures it doubles, up to longPause
 const longPause = 15000;
-const patience = 8000; // with one request
+const patience = 8000; // with one request, and with the age of the last answer
 const fewCards = 4; // so many elections, or failed jobs, are open from the start
 const fewLines = 10; // so many drains, and so much work that has not stopped, get a line
 const fewJobs = 20; // so many are shown from the start, and five times as many after each click
@@ -18,6 +18,8 @@ let tag = ""; // its ETag
 let answered = 0; // when the server has answered last
 let ahead = 0; // how far the server's clock is ahead of the browser's, in ms
 let failures = 0; // in a row
+let failure = ""; // why the last request has failed
+let stale = false; // the page warns that it may be wrong
 let asking = false;
 let timer;
 let today = new Date().toDateString();
@@ -45,7 +47,7 @@ function named(text, className) {
 
 // command shows a command about an election or a job, to be copied into a shell. The name is the value of nameFlag, if there is one.
 function command(verb, name, flag = "", nameFlag = "") {
-  let word = /^[\w.\/:@+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+  let word = /^[\w./:@+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
   if (invisible.test(name) || name.includes("\\")) word = "NAME"; // shells differ in how they quote these
   const words = nameFlag ? [nameFlag, word, flag] : name.startsWith("-") ? [flag, "--", word] : [word, flag];
   return node("code", "", ["tenure", verb, ...words].filter(Boolean).join(" "));
@@ -231,6 +233,14 @@ const electionKind = {
     node("section", "", node("h3", "", "Members"), members(e)),
   ],
   troubled: (e) => e.failing || !e.leader && (!e.gone || e.outage || e.unrecorded),
+  conditions: [
+    {label: "outage", isNoun: true, className: "bad", test: (e) => e.outage},
+    {label: "failing", className: "bad", test: (e) => e.failing && !e.outage},
+    {label: "without a leader", className: "bad", test: (e) => !e.leader && !e.gone && !e.outage && !e.failing},
+    {label: "paused", className: "warn", test: (e) => e.paused},
+    {label: "may have crashed", className: "warn", test: (e) => e.unrecorded && !e.failing},
+    {label: "without members", className: "dim", test: (e) => e.gone && !electionKind.troubled(e)},
+  ],
   words: (e) => [e.name, ...(e.members ?? []).flatMap((m) => [m.member, m.endpoint])],
   news: (e) => e.failing ? "failing" : e.leader ? `${e.leader.member} leads` : "no leader",
 };
@@ -311,8 +321,9 @@ class List {
   // found reports whether the selection, or else the search and the filter, let an election or a job through.
   found(data) {
     if (selected) return selected.noun === this.kind.noun && selected.name === data.name;
-    if ($("free").checked && !this.kind.troubled(data)) return false;
-    const text = this.kind.words(data).join("\n").toLowerCase();
+    const all = conditions(this.kind, data);
+    if ($("free").checked && all.every((c) => c.className === "dim")) return false;
+    const text = [...this.kind.words(data), ...all.map((c) => c.label)].join("\n").toLowerCase();
     return $("search").value.toLowerCase().split(/\s+/).every((word) => text.includes(word));
   }
 
@@ -415,46 +426,6 @@ function show() {
   summarize(overview);
 }
 
-// summarize counts the elections, groups and jobs, and their problems.
-function summarize({elections, groups, jobs: withOld, trouble, unstopped = []}) {
-  const jobs = withOld.filter((j) => !j.retired);
-  const count = (all, test) => all.filter(test).length;
-  const many = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
-  const outages = count(elections, (e) => e.outage);
-  const gone = count(elections, (e) => e.gone && !e.outage && !e.failing);
-  const failing = count(elections, (e) => e.failing && !e.outage);
-  const free = count(elections, (e) => !e.leader && !e.gone && !e.outage && !e.failing);
-  const all = elections.length - gone;
-  const failed = count(jobs, (j) => j.failed);
-  const late = count(jobs, (j) => j.late);
-  const summary = $("summary");
-  summary.replaceChildren();
-  if (elections.length || !(groups.length || jobs.length)) {
-    summary.append(many(all, "election"));
-    if (outages) summary.append(", ", node("span", "bad", many(outages, "outage")));
-    if (failing) summary.append(", ", node("span", "bad", `${failing} failing`));
-    if (free) summary.append(", ", node("span", "bad", `${free} without a leader`));
-    if (all && !trouble && !elections.some(electionKind.troubled)) summary.append(", all with a leader");
-    if (gone) summary.append(`; ${gone} without members`);
-    if (groups.length || jobs.length) summary.append(". ");
-  }
-  const short = count(groups, groupKind.troubled);
-  if (groups.length) summary.append(many(groups.length, "group"));
-  if (short) summary.append(", ", node("span", "bad", `${short} in trouble`));
-  if (groups.length && jobs.length) summary.append(". ");
-  if (jobs.length) summary.append(many(jobs.length, "job"));
-  if (failed) summary.append(", ", node("span", "bad", `${failed} failed`));
-  if (late) summary.append(", ", node("strong", "warn", `${late} late`));
-  for (const [n, words] of [[count(jobs, (j) => j.retrying), "retrying"], [count(jobs, deserted), "without a replica"], [count(jobs, (j) => j.refused), "outdated"],
-    [count(jobs, (j) => j.diverged), "diverged"]]) {
-    if (n) summary.append(", ", node("strong", "warn", `${n} ${words}`));
-  }
-  const left = countUnstopped(unstopped);
-  if (left) summary.append(". ", node("span", "bad", `${left} not stopped`));
-  const problems = left + outages + failing + free + short + count(jobs, jobKind.troubled);
-  document.title = `${problems ? `(${problems}) ` : ""}${selected ? `${selected.name} · ` : ""}Tenure`;
-}
-
 // arrange puts the items in order, moves few of them, and keeps the focus.
 function arrange(list, items) {
   const focus = document.activeElement;
@@ -470,12 +441,6 @@ function arrange(list, items) {
   if (focus !== document.activeElement && list.contains(focus)) focus.focus({preventScroll: true});
 }
 
-// tell shows why the page may be wrong.
-function tell(text) {
-  if ($("why").textContent !== text) $("why").textContent = text;
-  $("trouble").className = text ? "shown" : "";
-}
-
 // tick keeps the times right.
 function tick() {
   if (today !== new Date().toDateString()) { // from midnight on, yesterday's times need a date
@@ -484,8 +449,7 @@ function tick() {
   }
   document.querySelectorAll("time[data-before]").forEach(refresh);
   document.querySelectorAll(".day").forEach(draw);
-  const age = Math.floor((Date.now() - answered) / 1000) * 1000;
-  $("old").textContent = failures && overview ? `This is the state of ${age < 1000 ? "0 s" : span(age)} ago.` : "";
+  showTrouble();
 }
 
 // ask gets the present overview and shows it. It returns when the next request is planned.
@@ -493,6 +457,7 @@ async function ask() {
   clearTimeout(timer);
   if (asking || document.hidden) return;
   asking = true;
+  showTrouble(); // a tab that was hidden is stale until the answer arrives
   try {
     take(await request());
   } finally {
@@ -514,20 +479,16 @@ async function request() {
 }
 
 function take({reply, body, error}) {
-  if (error) {
-    failures++;
-    tell(error);
-    return;
-  }
-  failures = 0;
+  failure = error ?? "";
+  failures = error ? failures + 1 : 0;
+  if (error) return;
   answered = Date.now();
   ahead = Number(reply.headers.get("Tenure-Now")) - answered;
   if (body) {
     overview = body;
     tag = reply.headers.get("ETag") ?? "";
-    show();
+    keepHighlight(show);
   }
-  tell(overview.trouble ?? "");
 }
 
 // keys: "/" goes to the search, Escape clears it, and the arrows go from card to card.

@@ -7,8 +7,12 @@ const hidden = /[^\P{C}\n\t]/gu;
 const tallest = 10; // a bar shows at most so many usual durations, so that one run does not flatten all others
 const fewRuns = 3; // so many of the newest runs are listed even if nothing has happened to them
 
-// said shows a text of a user or a program in a line. Control characters become visible.
-const said = (text) => node("bdi", "", text.replace(hidden, escaped));
+// storedTime matches a time in a cause that package once has written. It leaves alone the time in a suggested command, such as "--again TIME".
+const storedTime = /(?<=the run for |started at |failed over at |scheduled time, |with the time )(\d{4}-\d\d-\d\dT[\d:.]+Z)/;
+
+// said shows a cause in a line. Control characters become visible, and times in UTC become local, like all others on the page.
+const said = (text) => node("bdi", "", ...text.replace(hidden, escaped).split(storedTime)
+  .map((part, i) => i % 2 && !Number.isNaN(Date.parse(part)) ? clock(part, true) : part));
 
 // printed shows what a program has printed. Control characters become visible, except line breaks and tabs.
 function printed(text) {
