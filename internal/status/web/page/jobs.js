@@ -56,7 +56,7 @@ function replicas(j) {
   if (!j.replicas) return [];
   if (deserted(j)) return [node("span", "warn", "none")];
   const live = j.replicas.length - (j.drained?.length ?? 0);
-  return [live && `${live} live`, live && j.drained && ", ", j.drained && node("span", "warn", `${j.drained.length} drained`)];
+  return [live && `${live} live`, live && j.drained && ", ", j.drained && node("span", "warn whole", `${j.drained.length} drained`)];
 }
 
 function hosts(j) {
