@@ -3,8 +3,10 @@
 package browser
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
+	"image/png"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -54,6 +56,49 @@ func TestSite(t *testing.T) {
 			site.await(page+" among the first three results for "+query, fmt.Sprintf("document.querySelector(%q)", result))
 			value[bool](site, fmt.Sprintf("document.querySelector(%q).click() === undefined", result))
 			site.awaitText("main h1", query)
+		}
+	})
+
+	t.Run("search for a flag", func(t *testing.T) {
+		for query, section := range map[string]string{"--catch-up": "tenure-cron", "--retry": "tenure-once", "--ttl": "tenure-run"} {
+			site := openSite(t, home, screen(1280, 800, "light"))
+			site.do(chromedp.Click("#local-search button"))
+			// Enter the query in one step, so that there are no results for a part of it.
+			site.await("the search field", "document.querySelector('#localsearch-input')")
+			linkRun(site, fmt.Sprintf("{ const e = document.querySelector('#localsearch-input'); e.value = %q; e.dispatchEvent(new Event('input')) }", query))
+			site.await("results for "+query, "document.querySelector('.results a')")
+			if got, want := value[string](site, "document.querySelector('.results a').href"), home+"docs/cli.html#"+section; got != want {
+				t.Errorf("the first result for %s is %s, want %s", query, got, want)
+			}
+		}
+	})
+
+	t.Run("flag descriptions fit", func(t *testing.T) {
+		for _, width := range []int64{1280, phoneWidth} {
+			site := openSite(t, home, screen(width, 800, "light"))
+			site.visit(home + "docs/cli.html")
+			site.awaitText("main", "a shutdown waits only this long")
+			const cutOff = `[...document.querySelectorAll('main :is(pre, dl)')]
+				.filter(e => /^\s*(-\w, )?--/.test(e.textContent) && e.scrollWidth > e.clientWidth).length`
+			if n := value[int](site, cutOff); n > 0 {
+				t.Errorf("%d lists of flags are cut off on a screen of %d pixels", n, width)
+			}
+		}
+	})
+
+	t.Run("wide table has a shadow", func(t *testing.T) {
+		for _, colours := range []string{"light", "dark"} {
+			site := openSite(t, home, screen(phoneWidth, 740, colours))
+			site.visit(home + "docs/guide/monitoring.html")
+			linkRun(site, "window.table = [...document.querySelectorAll('main table')].find(e => e.scrollWidth > e.clientWidth + 50)")
+			linkRun(site, "table.rows[1].scrollIntoView({block: 'center', inline: 'start'})")
+			if !hasShadow(site) {
+				t.Errorf("%s: nothing shows that the table continues on the right", colours)
+			}
+			linkRun(site, "table.scrollLeft = table.scrollWidth")
+			if hasShadow(site) {
+				t.Errorf("%s: the table has a shadow at its end", colours)
+			}
 		}
 	})
 
@@ -110,6 +155,18 @@ func TestSite(t *testing.T) {
 }
 
 const phoneWidth = 360
+
+// hasShadow reports whether the right edge of window.table is shaded. It compares two pixels in the padding of the first row below the head.
+func hasShadow(site *tab) bool {
+	site.t.Helper()
+	at := value[[]float64](site, `[table.getBoundingClientRect().right - 3, table.getBoundingClientRect().right - 60,
+		table.rows[1].getBoundingClientRect().top + 3].map(n => n * devicePixelRatio)`)
+	picture, err := png.Decode(bytes.NewReader(get(site, chromedp.CaptureScreenshot())))
+	testenv.Check(site.t, err)
+	edge, _, _, _ := picture.At(int(at[0]), int(at[2])).RGBA()
+	inside, _, _, _ := picture.At(int(at[1]), int(at[2])).RGBA()
+	return max(edge, inside)-min(edge, inside) > 0x2800 // more than a cell's border differs from the background
+}
 
 // sitePage is what readSitePage finds on a page.
 type sitePage struct {

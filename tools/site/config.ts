@@ -6,6 +6,7 @@ import { defineConfig } from "vitepress";
 import { copyPages, readManual } from "./manual";
 import { markdownOptions } from "./markdown";
 import { repositoryURL, top } from "./repository";
+import { searchOptions } from "./search";
 
 const base = path.posix.join("/", process.env.SITE_BASE ?? "", "/");
 const srcDir = "pages";
@@ -13,11 +14,6 @@ const srcDir = "pages";
 const { sidebar, pages } = readManual("docs/README.md");
 copyPages(pages, srcDir);
 fs.cpSync(path.join(top, "internal/status/web/page/icon.svg"), path.join(srcDir, "public/icon.svg"));
-
-/** Ranks the top of a page, which has no headings above it, before the sections of other pages. It runs in the browser. */
-function boostDocument(_id: unknown, _term: string, section?: { titles?: string[] }): number {
-  return section?.titles?.length === 0 ? 2 : 1;
-}
 
 export default defineConfig({
   title: "Tenure",
@@ -38,9 +34,6 @@ export default defineConfig({
     ],
     sidebar,
     outline: [2, 3],
-    search: {
-      provider: "local",
-      options: { detailedView: true, miniSearch: { searchOptions: { boostDocument } } },
-    },
+    search: { provider: "local", options: searchOptions },
   },
 });

@@ -16,6 +16,7 @@ export function markdownOptions(pages: Set<string>): MarkdownOptions {
       md.disable("emoji"); // it would turn "8)" into a face
       keepTextLiteral(md);
       fenceIndentedCode(md);
+      listFlags(md);
       rewriteLinks(md, pages);
     },
   };
@@ -38,6 +39,17 @@ function fenceIndentedCode(md: MarkdownRenderer): void {
       if (token.type === "code_block") Object.assign(token, { type: "fence", info: "text" });
     }
   });
+}
+
+/** Turns a block of flags from the command's help into a list whose descriptions wrap. It keeps the spaces, by which search.ts finds the flags. */
+function listFlags(md: MarkdownRenderer): void {
+  const fence = md.renderer.rules.fence;
+  md.renderer.rules.fence = (tokens, i, ...rest) => {
+    const lines = md.utils.escapeHtml(tokens[i]?.content ?? "").replace(/\n {8,}/g, " ").trimEnd().split("\n");
+    const flags = lines.map((line) => /^ *((?:-\w, )?--[\w-]+(?: \S+)?) {2,}(.+)$/.exec(line));
+    if (!flags.every((flag) => flag !== null)) return fence?.(tokens, i, ...rest) ?? "";
+    return `<dl class="flags">${flags.map(([, name, text]) => `\n  <dt>${name}</dt>  <dd>${text}</dd>`).join("")}\n</dl>\n`;
+  };
 }
 
 /** Points links to pages at the site, and links to all other files at the repository. */
