@@ -153,7 +153,7 @@ func NewRunWithOutput(r once.Record) RunJSON {
 // JobEntry returns the Entry for a job that the caller has already read. The other arguments supply the work that members failed to stop
 // and the failover delays, from which JobEntry picks those of this job.
 func JobEntry(j once.Job, left []unstopped.Work, waits failover.Survey) Entry {
-	e := Entry{Status: tenure.Status{Election: j.Name}, Job: &j, Unstopped: unstopped.Of(left, j.Name)}
+	e := Entry{Election: j.Name, Job: &j, Unstopped: unstopped.Of(left, j.Name)}
 	e.setWait(waits)
 	return e
 }

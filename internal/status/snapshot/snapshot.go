@@ -197,7 +197,7 @@ func (r *results) merge() Snapshot {
 	byName := make(map[string]*Entry, len(r.elections))
 	entry := func(election string) *Entry {
 		if byName[election] == nil {
-			byName[election] = &Entry{Status: tenure.Status{Election: election}}
+			byName[election] = &Entry{Election: election}
 		}
 		return byName[election]
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/tenure-go/tenure/internal/status/electionhealth"
 	"github.com/tenure-go/tenure/internal/status/shardhealth"
 	"github.com/tenure-go/tenure/once"
-	"github.com/tenure-go/tenure/shard"
 )
 
 // The outages may be older or newer than the other parts.
@@ -27,7 +26,7 @@ func TestTheOtherPartsOverruleAnOutage(t *testing.T) {
 		"a leader":              {with(tenure.Status{Leader: &tenure.Leader{}}), false},
 		"a pause":               {with(tenure.Status{Paused: &tenure.Reason{}}), false},
 		"a job":                 {results{jobs: []once.Job{{Name: "n"}}}, false},
-		"a group":               {results{groups: []shardhealth.Group{{Status: shard.Status{Group: "n"}}}}, false},
+		"a group":               {results{groups: []shardhealth.Group{{Group: "n"}}}, false},
 	} {
 		c.outages = []electionhealth.Finding{{Election: "n", Outage: &electionhealth.Outage{Election: "n"}}}
 		if s := c.merge(); len(s.Entries) != 1 || (s.Entries[0].Outage != nil) != c.outage {
