@@ -212,7 +212,7 @@ func peersAreApart(s *site) {
 // The TTL lasts until the repair.
 func leaderIsCutOff(s *site) {
 	link := s.store.Link()
-	s.awaitWork(s.start(run + "--ttl 5m --heartbeat 3s --store '" + link.URL + "' -- work"))
+	s.awaitWork(s.start("tenure run work --listen $LISTEN --ttl 5m --heartbeat 3s --store '" + link.URL + "' -- work"))
 	s.start(service)
 	s.monitor()
 	link.Cut()

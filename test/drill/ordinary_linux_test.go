@@ -104,7 +104,7 @@ func plannedPause(s *site) {
 func storeRestarts(outage time.Duration, flags string) func(*site) {
 	return func(s *site) {
 		s.write("crontab", "*/3 * * * * true")
-		s.pair(run + flags + " -- work")
+		s.pair("tenure run work --listen $LISTEN " + flags + " -- work")
 		s.start("tenure run orders --listen $LISTEN --shards 1 " + flags + " -- work")
 		s.start(cron + " " + flags)
 		s.monitor()

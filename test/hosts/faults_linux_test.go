@@ -67,7 +67,10 @@ func (g *guest) addOther(flags ...string) {
 // startOther returns when "tenure run" with these arguments is a candidate.
 func (g *guest) startOther(args ...string) *testenv.Output {
 	t, out := g.t, new(testenv.Output)
-	cmd := g.tenure(append([]string{"run", "--id=other", "--ttl=30s"}, args...)...)
+	if !slices.Contains(args, "--ttl") {
+		args = append([]string{"--ttl=30s"}, args...)
+	}
+	cmd := g.tenure(append([]string{"run", "--id=other"}, args...)...)
 	cmd.Stdout, cmd.Stderr = out, out
 	t.Cleanup(func() {
 		if t.Failed() {

@@ -29,8 +29,12 @@ func TestAnEmptyStoreIsRefused(t *testing.T) {
 			if args[0] == "run" {
 				code = cli.ExitRunFailed
 			}
-			expectOneError(t, w.do(append([]string{"--store", empty}, args...)...).expect(code).says(""),
-				"--store is empty", "a variable is not set", "name the store")
+			flagCode := code
+			if strings.TrimSpace(empty) == "" && code == cli.ExitFailed { // the rule for all flags refuses it first
+				flagCode = cli.ExitUsage
+			}
+			expectOneError(t, w.do(append([]string{"--store", empty}, args...)...).expect(flagCode).says(""),
+				"--store is empty", "a variable is not set")
 			expectOneError(t, w.command(args...).setenv("HOME="+w.dir, stores.StoreEnv+"="+empty).begin().expect(code).says(""),
 				"TENURE_STORE is empty", "name the store")
 		}

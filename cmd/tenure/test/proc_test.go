@@ -243,7 +243,7 @@ type proc struct {
 
 // command prepares a command line; begin starts it.
 func (w *world) command(args ...string) *proc {
-	p := &proc{t: w.t, cmd: testenv.Command(append([]string{cmp.Or(w.binary, self(w.t))}, args...)...)}
+	p := &proc{t: w.t, cmd: testenv.Command(append([]string{cmp.Or(w.binary, self(w.t))}, dropOverridden(args)...)...)}
 	p.cmd.Env = slices.Clone(w.env)
 	if w.binary != "" { // an earlier release
 		for _, texts := range [][]string{p.cmd.Args, p.cmd.Env} {
@@ -259,6 +259,27 @@ func (w *world) command(args ...string) *proc {
 	defer w.mu.Unlock()
 	w.procs = append(w.procs, p)
 	return p
+}
+
+// presetFlags are the flags to which helpers give a value that a test may replace.
+var presetFlags = []string{"--store", "--ttl", "--heartbeat", "--grace", "--check-start", "--election-timeout", "--quota", "--on-elected", "--on-lost"}
+
+// dropOverridden removes each preset flag that is given again later, because tenure refuses a second value.
+func dropOverridden(args []string) []string {
+	for i, arg := range args {
+		if arg == "--" {
+			break
+		}
+		if !slices.Contains(presetFlags, arg) || i+2 > len(args) {
+			continue
+		}
+		rest := args[i+2:]
+		next := slices.IndexFunc(rest, func(word string) bool { return word == "--" || word == arg || strings.HasPrefix(word, arg+"=") })
+		if next >= 0 && rest[next] != "--" {
+			return dropOverridden(slices.Concat(args[:i], rest))
+		}
+	}
+	return args
 }
 
 func (p *proc) setenv(vars ...string) *proc {
@@ -302,7 +323,7 @@ func (w *world) refuse(args ...string) *proc {
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(&p.stdout)
 	root.SetErr(&p.stderr)
-	p.code = command.Perform(w.t.Context(), root, append([]string{"--store", w.store}, args...))
+	p.code = command.Perform(w.t.Context(), root, dropOverridden(append([]string{"--store", w.store}, args...)))
 	return p
 }
 
