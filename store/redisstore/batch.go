@@ -9,8 +9,8 @@ import (
 
 // Each request takes a connection from go-redis's pool for a whole round trip. If the server is far away, a few hundred shards that write
 // checkpoints take all connections, and the renewals of the lease queue behind them. So once there are as many commits in flight as
-// the pool has connections, further commits are collected in batches, and each batch is sent as one pipeline. The pool's queue then
-// stays short.
+// the pool has connections, further commits are collected in batches, and each batch is sent as one pipeline. A batch counts as
+// one commit in flight, and waits for its turn outside the pool, because large commits fill a batch each. The pool's queue then stays short.
 //
 // Each commit remains a script call of its own, with its own reply or error. That matters because a caller sends its commit again after
 // some errors, such as NOSCRIPT. Only the wait for the replicas and the check of the server's role are shared, and they follow the last
@@ -48,8 +48,8 @@ func (m *master) batchingSender(replicas *quorum) sender {
 			return alone(ctx, c)
 		}
 		select {
-		case m.loneCommits <- struct{}{}:
-			defer func() { <-m.loneCommits }()
+		case m.batches.Slots <- struct{}{}:
+			defer func() { <-m.batches.Slots }()
 			return alone(ctx, c)
 		default:
 		}
@@ -68,6 +68,9 @@ func (m *master) sendBatch(ctx context.Context, commits []queuedCommit) ([]commi
 	}
 	confirmed := commits[0].replicas.wait(ctx, p, m, byAll)
 	cmds, demoted := m.sendWithRole(ctx, p)
+	if err := cmds[0].Err(); err != nil && answerIn(err) == "" {
+		return nil, err // no commit was answered, so the time that this took is not the server's latency
+	}
 	unconfirmed, results := confirmed(), make([]commitResult, len(commits))
 	for i := range results {
 		if value, err := cmds[i].(*redis.Cmd).Result(); err != nil && !errors.Is(err, redis.Nil) {

@@ -75,6 +75,11 @@ func TestEachCommitOfABatchHasItsOwnOutcome(t *testing.T) {
 	if r := send(1); !errors.Is(r[1].reply.unconfirmed, store.ErrUnavailable) {
 		t.Errorf("without the replica that must confirm: got %+v", r)
 	}
+	expired, cancel := context.WithDeadline(t.Context(), time.Time{})
+	defer cancel()
+	if r, err := m.sendBatch(expired, []queuedCommit{{[]any{"ECHO", "late"}, newQuorum(Options{}, false)}}); err == nil {
+		t.Errorf("a batch that has timed out counts as answered: got %+v", r)
+	}
 	do(t, s, fmt.Sprint("REPLICAOF 127.0.0.1 ", redistest.New(t).Port))
 	if r := send(0); !errors.Is(r[1].err, errReplica) {
 		t.Errorf("on a replica: got %+v", r)

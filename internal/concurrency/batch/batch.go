@@ -4,7 +4,9 @@
 //	state  event                                               next state
 //	-----  --------------------------------------------------  ----------
 //	open   a request joins                                     open
-//	open   the previous batch is done, or is overdue           sent
+//	open   the previous batch is done, or is overdue           ready
+//	ready  a request joins                                     ready
+//	ready  a slot is free; see Queue.Slots                     sent
 //	sent   Send returns                                        done
 //
 // Invariants:
@@ -15,6 +17,7 @@
 //   - Do returns when its caller's context ends, without canceling the other requests in the batch. The context passed to Send is canceled
 //     only when all callers have stopped waiting.
 //   - A queued request is dropped if its context ends before the batch is sent.
+//   - A batch of queued requests holds a slot while it is in flight.
 package batch
 
 import (
@@ -34,6 +37,8 @@ type Queue[Request, Reply any] struct {
 	Size func(Request) float64
 	// Queued, if not nil, is called when a request has to wait in a batch. The end function is later called with the request's error.
 	Queued func(context.Context) (end func(error))
+	// Slots, if not nil, is a semaphore that limits the batches in flight. The owner of the queue may also use it for other requests.
+	Slots chan struct{}
 
 	mu      sync.Mutex
 	last    *batch[Request, Reply] // the newest batch; nil once that batch is done
@@ -120,6 +125,14 @@ func (q *Queue[Request, Reply]) open() {
 		q.mu.Unlock()
 		if gather > 0 {
 			retry.Sleep(b.patient, gather)
+		}
+		if q.Slots != nil {
+			select {
+			case q.Slots <- struct{}{}:
+				defer func() { <-q.Slots }()
+			case <-b.ctx.Done():
+				return
+			}
 		}
 		q.mu.Lock()
 		b.open = false

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -129,4 +130,42 @@ func TestWaitBehindABatchWithoutAnAnswer(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Each request fills a batch, so none waits longer than MaxWait for the one before it.
+func TestFullBatchesWaitForASlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slots, callers = 4, 100
+		var inFlight, sent atomic.Int64
+		q := batch.Queue[int, int]{Slots: make(chan struct{}, slots), Size: func(int) float64 { return 0.6 }}
+		q.Send = func(_ context.Context, requests []int) ([]int, error) {
+			sent.Add(1)
+			defer inFlight.Add(-1)
+			if n := inFlight.Add(1); n > slots+1 { // the first request is sent immediately
+				t.Errorf("%d batches are in flight", n)
+			}
+			time.Sleep(200 * time.Millisecond) // virtual time: the latency of the server
+			return requests, nil
+		}
+		var running sync.WaitGroup
+		for caller := range callers {
+			running.Go(func() {
+				impatient, limit := caller >= callers/2, time.Hour
+				if impatient {
+					limit = 100 * time.Millisecond
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), limit)
+				defer cancel()
+				if _, err := q.Do(ctx, caller); (err != nil) != impatient {
+					t.Errorf("caller %d: got %v", caller, err)
+				}
+			})
+			time.Sleep(time.Microsecond) // virtual time: the callers arrive in order
+		}
+		running.Wait()
+		q.Close()
+		if sent.Load() != callers/2 || len(q.Slots) != 0 {
+			t.Errorf("%d batches were sent, and %d slots are still taken; want %d and 0", sent.Load(), len(q.Slots), callers/2)
+		}
+	})
 }
