@@ -26,6 +26,8 @@ const (
 //		return err
 //	}, func(err error) { slog.Warn("the store is unreachable", "error", err) })
 //
+// If the server has asked for a delay with Retry-After, Await waits that long, up to a minute.
+//
 // Keep your own work out of try. Await would mistake a timeout in that work for an outage, and repeat the work forever.
 //
 // While Kubernetes and Consul start, they refuse correct credentials. So Await retries their refusals for about ten seconds, if they follow
@@ -45,6 +47,9 @@ func Await(ctx context.Context, try func(context.Context) error, report func(err
 		if !again || ctx.Err() != nil {
 			next.Stop()
 			return err
+		}
+		if wait, _ := retry.Busy(err); wait > 0 {
+			next.Reset(wait)
 		}
 		if away {
 			grace.Outage()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/coldstart"
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -114,4 +115,19 @@ func TestAwaitSurvivesTheStartOfAStore(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAwaitObeysRetryAfter(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		answers := []error{retry.BusyError{Err: store.ErrUnavailable, Wait: 5 * time.Second}, nil}
+		began := time.Now()
+		err := store.Await(t.Context(), func(context.Context) (err error) {
+			err, answers = answers[0], answers[1:]
+			return err
+		}, nil)
+		if took := time.Since(began); err != nil || took != 5*time.Second {
+			t.Errorf("got %v after %v, want success after 5s", err, took)
+		}
+	})
 }

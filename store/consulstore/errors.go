@@ -64,7 +64,8 @@ func (r *registers) fail(err error) error {
 		kind = store.ErrTooLarge
 	}
 	if errors.Is(kind, store.ErrUnavailable) && transient(err) {
-		err = retry.BusyError{Err: err}
+		delayed, _ := errors.AsType[retryAfterError](err)
+		err = retry.BusyError{Err: err, Wait: delayed.wait, Throttled: answer.Code == http.StatusTooManyRequests}
 	}
 	if setting == doubtful || errors.Is(kind, store.ErrDenied) && answer.Code != 0 { // a starting server has not loaded its tokens and policies
 		err = coldstart.RefusalError{Err: err}
@@ -94,8 +95,7 @@ const (
 func (f *failure) Error() string   { return fmt.Sprintf("%v: consul: %v%s", f.kind, f.cause, f.help) }
 func (f *failure) Unwrap() []error { return []error{f.kind, f.cause} }
 
-// transient reports whether err is a 429 or 5xx response, after which a read is retried. A lost connection is not retried: package regstore
-// must see that error, because the servers may have been restored from a snapshot.
+// transient reports whether err is a 429 or 5xx response.
 func transient(err error) bool {
 	answer, _ := errors.AsType[api.StatusError](err)
 	return answer.Code == http.StatusTooManyRequests || answer.Code >= http.StatusInternalServerError

@@ -42,7 +42,7 @@ type confirmation struct {
 func (r *registers) Refresh(ctx context.Context, name string, known regstore.Version) ([]byte, regstore.Version, error) {
 	if known != "" {
 		var same bool
-		err := r.reads.Do(transient, func() (err error) {
+		err := r.retryRead(ctx, func() (err error) {
 			same, err = r.same(ctx, name, known)
 			return err
 		})

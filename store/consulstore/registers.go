@@ -71,7 +71,7 @@ func boundWait(ctx context.Context, limit time.Duration) (context.Context, conte
 
 // Load implements regstore.Registers.
 func (r *registers) Load(ctx context.Context, name string) (value []byte, version regstore.Version, err error) {
-	err = r.reads.Do(transient, func() (err error) {
+	err = r.retryRead(ctx, func() (err error) {
 		value, version, _, err = r.read(ctx, name, 0, 0)
 		return err
 	})

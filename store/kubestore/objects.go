@@ -52,7 +52,7 @@ type objects struct {
 	seen    *regstore.BookMirror
 	holders holders
 	known   known
-	delays  delays
+	delays  retry.Delays
 	reads   retry.Budget
 	denied  atomic.Bool // the RBAC role does not allow list or watch
 	allowed atomic.Bool // checkRights has succeeded

@@ -47,8 +47,8 @@ func TestRetryAfterIsObeyed(t *testing.T) {
 			for _, name := range []string{"a", "b"} {
 				for range 10 {
 					ctx, cancel := context.WithTimeout(t.Context(), 900*time.Millisecond)
-					if _, _, err := o.Load(ctx, name); !errors.Is(err, store.ErrUnavailable) {
-						t.Error(err)
+					if _, _, err := o.Load(ctx, name); !errors.Is(err, store.ErrUnavailable) || retry.Throttled(err) != (code == http.StatusTooManyRequests) {
+						t.Errorf("%d: throttled is %v, and the error is %v", code, retry.Throttled(err), err)
 					}
 					cancel()
 				}
@@ -117,7 +117,7 @@ func TestAThrottledRequestIsRetriedWithBackoff(t *testing.T) {
 
 		requests, refusals = 0, 1000
 		_, err = o.Swap(t.Context(), "a", "1", nil)
-		if !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "too many requests") || requests > 25 {
+		if !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "too many requests") || !retry.Throttled(err) || requests > 25 {
 			t.Errorf("a lasting limit, after %d requests: %v", requests, err)
 		}
 	})
@@ -145,17 +145,6 @@ func TestOnlyReadsAreRetriedAfterAServerError(t *testing.T) {
 		testenv.Check(t, err)
 		if _, err := o.Swap(t.Context(), "a", "", []byte("a")); !errors.Is(err, store.ErrUnavailable) || requests != 5 {
 			t.Errorf("a write, after %d requests: %v", requests, err)
-		}
-	})
-}
-
-func FuzzRetryAfter(f *testing.F) {
-	for _, text := range []string{"1", "-1", "18446744073709551615", "Fri, 31 Dec 2100 23:59:59 GMT"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if d := retryAfter(text); d < 0 || d > longestDelay {
-			t.Error(d)
 		}
 	})
 }

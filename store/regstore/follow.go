@@ -26,12 +26,14 @@ const (
 func (s *Store) followBook() {
 	pauses := retry.Backoff{Min: failPause, Max: longestPause}
 	for s.ctx.Err() == nil {
-		if s.next() == nil {
+		err := s.next()
+		if err == nil {
 			pauses.Reset()
 			continue
 		}
 		s.distrustCache()
-		if retry.Sleep(s.ctx, pauses.Next()) {
+		wait, _ := retry.Busy(err)
+		if retry.Sleep(s.ctx, max(pauses.Next(), wait)) {
 			_, _ = s.load(s.ctx) // a restored server may reuse versions, so reload; on error, the cache stays suspect
 		}
 	}

@@ -46,7 +46,15 @@ func (c *call) isHeartbeat() bool { return retry.IsHeartbeat(c.ctx) }
 
 // load returns the store's current state. If the driver implements Refresher and the cache can be trusted, load fetches the value only if
 // the version has changed.
-func (s *Store) load(ctx context.Context) (cached, error) {
+func (s *Store) load(ctx context.Context) (now cached, err error) {
+	err = s.obey(ctx, Book, func() (err error) {
+		now, err = s.loadOnce(ctx)
+		return err
+	})
+	return now, err
+}
+
+func (s *Store) loadOnce(ctx context.Context) (cached, error) {
 	s.mu.Lock()
 	before, doubts := s.cached, s.doubts
 	var known Version

@@ -17,11 +17,7 @@ func (s *Store) swapRegister(ctx context.Context, name string, old Version, valu
 	bounded, done := s.bound(ctx)
 	defer done()
 	for {
-		sent := time.Now()
 		version, err := s.swapWithRetries(bounded, name, old, value)
-		if err == nil || errors.Is(err, ErrRefused) {
-			s.pace.measured(time.Since(sent))
-		}
 		promoted, ok := errors.AsType[*revisions.PromotedError](err)
 		if !ok {
 			return version, s.fail(ctx, err)
@@ -39,14 +35,26 @@ func (s *Store) swapWithRetries(ctx context.Context, name string, old Version, v
 		wait, busy := retry.Busy(err)
 		return busy && wait == 0 && !retry.IsHeartbeat(ctx) && ctx.Err() == nil
 	}
-	var first error
-	err = s.swaps.Do(transient, func() error {
-		version, err = s.registers.Swap(ctx, name, old, value)
-		first = cmp.Or(first, err)
-		return err
+	subject := name
+	if old == "" && name != Book {
+		subject = newRegisters
+	}
+	var uncertain error // the first failure that may have taken effect
+	err = s.obey(ctx, subject, func() error {
+		return s.swaps.Do(transient, func() (err error) {
+			sent := time.Now()
+			version, err = s.registers.Swap(ctx, name, old, value)
+			if err == nil || errors.Is(err, ErrRefused) {
+				s.pace.measured(time.Since(sent))
+			}
+			if _, busy := retry.Busy(err); busy && !retry.Throttled(err) {
+				uncertain = cmp.Or(uncertain, err)
+			}
+			return err
+		})
 	})
 	if err != nil {
-		return "", first // a later copy may have been refused because the first one took effect, so the outcome is unknown
+		return "", cmp.Or(uncertain, err) // a later copy may have been refused because an earlier one took effect
 	}
 	return version, nil
 }

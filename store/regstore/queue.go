@@ -25,6 +25,7 @@ import (
 //   - A request serves only calls that began before it was sent.
 //   - A request is canceled only when all of its callers have given up, so one caller's timeout never fails another caller.
 //   - A batch whose request hangs stops being the active batch, so that it doesn't block later calls.
+//   - A heartbeat never waits for a batch of other calls, because that batch may be waiting for Retry-After.
 
 // call is one caller's queued read or change of the book, the register that holds all of the store's keys.
 type call struct {
@@ -58,6 +59,8 @@ type batch struct {
 	queue *queue
 	calls []*call
 	alone bool // the batch has a single call, which must not be merged with others
+	// yields is set if the batch has taken its calls, and none is a heartbeat. It is guarded by Store.mu.
+	yields bool
 }
 
 // do adds a call to the queue, and waits for its result.
@@ -69,6 +72,9 @@ func (q *queue) do(c *call) error {
 	c.done = make(chan error, 1)
 	s.mu.Lock()
 	q.waiting = append(q.waiting, c)
+	if q.active != nil && q.active.yields && c.isHeartbeat() {
+		q.active = nil
+	}
 	q.start()
 	s.mu.Unlock()
 	select {
@@ -176,6 +182,7 @@ func (b *batch) refill() bool {
 		b.calls, q.waiting = append(b.calls, q.waiting...), nil
 	}
 	b.dropAbandoned()
+	b.yields = !slices.ContainsFunc(b.calls, (*call).isHeartbeat)
 	return len(b.calls) > 0
 }
 

@@ -46,6 +46,7 @@ type client struct {
 
 	region atomic.Pointer[string]
 	skew   atomic.Int64 // time.Duration by which the server's clock is ahead; only used for signing
+	opened atomic.Bool  // open has succeeded at least once
 }
 
 // request describes a read or a conditional write of one object. Retrying is safe, because the condition lets at most one attempt take
@@ -94,7 +95,10 @@ func (a answer) badKeys() bool {
 	return a.is("ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId", "InvalidAccessKeyId", "SignatureDoesNotMatch")
 }
 
-// do sends a request, and retries it as long as that can help. It returns an error only if it got no HTTP response.
+func (a answer) retryAfter() time.Duration { return redial.RetryAfter(a.status, a.header) }
+
+// do sends a request, and retries it as long as that can help. It leaves a response with Retry-After to the caller, unless a term is about
+// to end. It returns an error only if it got no HTTP response.
 func (c *client) do(ctx context.Context, q request) (answer, error) {
 	pauses := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second, Jitter: retry.Around}
 	uncertain := false
@@ -106,12 +110,16 @@ func (c *client) do(ctx context.Context, q request) (answer, error) {
 		region := *c.region.Load()
 		a, err := c.send(ctx, q, keys, region)
 		a.uncertain = uncertain
-		again := false
+		again, pause := false, pauses.Next()
 		switch {
 		case err != nil:
 			again, uncertain = attempt == 1 && broken(err), true
 			err = noAnswer(err)
 		case a.status < http.StatusMultipleChoices, a.status == http.StatusNotModified:
+		case a.retryAfter() > 0 && !retry.IsUrgent(ctx):
+			// Open waits here, because it would otherwise start over, and all requests of its probe would have to succeed in a row.
+			pause, uncertain = a.retryAfter(), uncertain || a.status != http.StatusTooManyRequests
+			again = !c.opened.Load() && pause <= requestTime
 		case a.status >= http.StatusInternalServerError && a.status != http.StatusNotImplemented:
 			again, uncertain = true, true // even for SlowDown: a gateway may return it although the write succeeded
 		case a.throttled(), a.status == http.StatusConflict, a.is("RequestTimeout"):
@@ -123,7 +131,7 @@ func (c *client) do(ctx context.Context, q request) (answer, error) {
 		default:
 			again = c.followRegion(a, region)
 		}
-		if !again || attempt == attempts || !retry.Sleep(ctx, pauses.Next()) {
+		if !again || attempt == attempts || !retry.Sleep(ctx, pause) {
 			return a, err
 		}
 	}

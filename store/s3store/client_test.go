@@ -55,6 +55,49 @@ func TestPassingTroubleIsRetried(t *testing.T) {
 	}
 }
 
+func TestRetryAfterIsPassedOnWithoutARetry(t *testing.T) {
+	t.Parallel()
+	r, harm := harmed(t)
+	for _, c := range []struct {
+		statuses  []int // only the last answer has Retry-After
+		throttled bool
+	}{
+		{[]int{429}, true},
+		{[]int{503}, false},
+		{[]int{500, 429}, false}, // the first attempt may have taken effect
+	} {
+		var requests atomic.Int64
+		harm(int64(len(c.statuses)), func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+			n := int(requests.Add(1))
+			if n == len(c.statuses) {
+				w.Header().Set("Retry-After", "5")
+			}
+			refuse(w, c.statuses[n-1], "SlowDown")
+		})
+		_, err := r.Swap(t.Context(), "a", "", []byte("a"))
+		fails(t, err, store.ErrUnavailable, "SlowDown")
+		if wait, _ := retry.Busy(err); wait != 5*time.Second || retry.Throttled(err) != c.throttled {
+			t.Errorf("statuses %v: the wait is %v, and throttled is %v", c.statuses, wait, retry.Throttled(err))
+		}
+	}
+}
+
+func TestOpenWaitsForRetryAfterInItsProbe(t *testing.T) {
+	t.Parallel()
+	var rejected atomic.Pointer[time.Time]
+	opened(t, at(front(t, func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if r.Method == http.MethodPut && rejected.CompareAndSwap(nil, new(time.Now())) {
+			w.Header().Set("Retry-After", "1")
+			refuse(w, http.StatusTooManyRequests, "SlowDown")
+			return
+		}
+		if at := rejected.Load(); at != nil && time.Since(*at) < time.Second {
+			t.Errorf("%s came %v after the rejection", r.Method, time.Since(*at))
+		}
+		pass.ServeHTTP(w, r)
+	})))
+}
+
 func TestALostSuccessIsNoRefusal(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(http.ResponseWriter){

@@ -103,7 +103,7 @@ func (c *client) explain(q request, a answer) error {
 		e.atStart = store.ErrInvalid
 	}
 	if errors.Is(e.kind, store.ErrUnavailable) && (a.throttled() || a.status >= http.StatusInternalServerError) {
-		e.cause = retry.BusyError{Err: e.cause}
+		e.cause = retry.BusyError{Err: e.cause, Wait: a.retryAfter(), Throttled: a.status == http.StatusTooManyRequests && !a.uncertain}
 	}
 	return e
 }

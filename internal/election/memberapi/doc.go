@@ -16,7 +16,7 @@
 //	handlestate.joiningKey   a member, when it joins   the handle, in a read     a refused member may leave an empty store behind
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
-//	retry.heartbeatKey       a heartbeat               kubestore; regstore       a leader waits for Retry-After beyond its deadline
+//	retry.heartbeatKey       a heartbeat               HTTP drivers; regstore    a leader waits for Retry-After beyond its deadline
 //	renewal.key              a heartbeat               etcdstore, in Renew       each renewal costs one more read
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
 //	lazywatch.key            a session; the log        a driver, in Watch        the watch is probed as often as a reader's

@@ -1,0 +1,57 @@
+package regstore
+
+import (
+	"context"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+)
+
+// A busy server may say when to try again (Retry-After), which the driver passes on in a retry.BusyError. The call then waits and retries.
+// If it failed instead, a member could join only if about ten requests in a row got past the server's limit.
+//
+//	state of a call   event                        next state
+//	waiting           the delay has passed         in flight
+//	waiting           longestDelayed has passed    failed, with the server's last answer and the rest of the delay
+//	in flight         an answer with Retry-After   waiting
+//	in flight         any other result             done
+//
+// Invariants:
+//
+//   - T1. Until a delay has passed, no other call sends a request for the same register. All new registers count as one.
+//   - T2. Heartbeats are exempt, because their session paces them. They don't queue behind a waiting call either; see queue.do.
+//   - T3. A call waits for at most longestDelayed, whatever the server asks for.
+//   - T4. A wait does not count as the server's latency.
+
+// longestDelayed is how long after its start a call may still wait for Retry-After.
+const longestDelayed = 10 * time.Second
+
+// newRegisters is the subject of the delay for creating a register. It is shared, because each attempt to join uses a new name.
+const newRegisters = "/create"
+
+// obey calls try, which sends requests for one register, and repeats it after each answer with Retry-After.
+func (s *Store) obey(ctx context.Context, name string, try func() error) error {
+	if retry.IsHeartbeat(ctx) {
+		return try()
+	}
+	deadline := time.Now().Add(longestDelayed)
+	for {
+		if err := s.awaitDelay(ctx, name, deadline); err != nil {
+			return err
+		}
+		if err := try(); !s.delays.Add(name, err) {
+			return err
+		}
+	}
+}
+
+func (s *Store) awaitDelay(ctx context.Context, name string, deadline time.Time) error {
+	if s.delays.Pending(name) == nil {
+		return nil
+	}
+	bounded, done := s.bound(ctx)
+	defer done()
+	bounded, cancel := context.WithDeadline(bounded, deadline)
+	defer cancel()
+	return s.fail(ctx, s.delays.Wait(bounded, name))
+}

@@ -1,0 +1,245 @@
+package regstore_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
+)
+
+// gateway stands in front of registers, and answers some requests with 429 and Retry-After.
+type gateway struct {
+	regstore.Registers
+
+	mu       sync.Mutex
+	wait     time.Duration
+	rejects  func(context.Context) bool // nil accepts all requests
+	requests int
+}
+
+// throttle changes which requests are rejected. It returns the number of requests since the last call.
+func (g *gateway) throttle(wait time.Duration, rejects func(context.Context) bool) (requests int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	requests, g.requests = g.requests, 0
+	g.wait, g.rejects = wait, rejects
+	return requests
+}
+
+func (g *gateway) admit(ctx context.Context) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.requests++
+	if g.rejects != nil && g.rejects(ctx) {
+		return retry.BusyError{Err: errors.New("status 429"), Wait: g.wait, Throttled: true}
+	}
+	return nil
+}
+
+func (g *gateway) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	if err := g.admit(ctx); err != nil {
+		return nil, "", err
+	}
+	return g.Registers.Load(ctx, name)
+}
+
+func (g *gateway) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	if err := g.admit(ctx); err != nil {
+		return "", err
+	}
+	return g.Registers.Swap(ctx, name, old, value)
+}
+
+// Changed ends after ten seconds, like a blocking query.
+func (g *gateway) Changed(ctx context.Context, name string, version regstore.Version) error {
+	if err := g.admit(ctx); err != nil {
+		return err
+	}
+	query, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	_ = g.Registers.Changed(query, name, version)
+	return ctx.Err()
+}
+
+func behindGateway(t *testing.T, server regstore.Registers) (*regstore.Store, *gateway) {
+	g := &gateway{Registers: server}
+	s := regstore.New(g, regstore.Options{Name: "throttled"})
+	testenv.CloseAtEnd(t, s)
+	return s, g
+}
+
+func memberOf(t *testing.T, s store.Store, id string) *tenure.Member {
+	m, err := tenure.Join(t.Context(), s, tenure.Options{ID: id})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, m)
+	return m
+}
+
+func always(context.Context) bool { return true }
+
+func nextRequests(n int) func(context.Context) bool {
+	return func(context.Context) bool { n--; return n >= 0 }
+}
+
+var putA = store.Tx{Then: []store.Op{store.Put("data/a", nil, store.NoLease)}}
+
+func TestThrottledStandbySendsLessThanAnIdleOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := regstore.NewMemory()
+		healthy, _ := behindGateway(t, server)
+		_, err := memberOf(t, healthy, "a").Campaign(t.Context(), "job", tenure.CampaignOptions{})
+		testenv.Check(t, err)
+		s, g := behindGateway(t, server)
+		standby := memberOf(t, s, "b")
+		go func() { _, _ = standby.Campaign(t.Context(), "job", tenure.CampaignOptions{}) }() // ends with the test
+		time.Sleep(time.Minute)                                                               // virtual time
+		g.throttle(0, nil)
+		time.Sleep(time.Minute) // virtual time
+		idle := g.throttle(5*time.Second, always)
+		time.Sleep(time.Minute) // virtual time
+		if throttled := g.throttle(0, nil); throttled > idle {
+			t.Errorf("%d requests while throttled, and %d while idle", throttled, idle)
+		}
+	})
+}
+
+// T1 and T3.
+func TestCallWaitsForRetryAfter(t *testing.T) {
+	t.Parallel()
+	for name, call := range map[string]func(context.Context, store.Store) error{
+		"Commit": func(ctx context.Context, s store.Store) error { _, err := s.Commit(ctx, putA); return err },
+		"List":   func(ctx context.Context, s store.Store) error { _, err := s.List(ctx, store.Keys("a")); return err },
+		"Grant":  func(ctx context.Context, s store.Store) error { _, err := s.Grant(ctx, time.Hour); return err },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, g := behindGateway(t, regstore.NewMemory())
+				_, err := s.Commit(t.Context(), putA)
+				testenv.Check(t, err)
+
+				g.throttle(time.Minute, always)
+				began := time.Now()
+				for range 3 {
+					if err := call(t.Context(), s); !errors.Is(err, store.ErrUnavailable) || !retry.Throttled(err) {
+						t.Errorf("got %v, want the server's answer", err)
+					}
+				}
+				if n := g.throttle(0, nil); n != 1 || time.Since(began) != 30*time.Second {
+					t.Errorf("three calls have sent %d requests in %v, want 1 in 30s", n, time.Since(began))
+				}
+
+				time.Sleep(30 * time.Second) // virtual time
+				g.throttle(2*time.Second, nextRequests(2))
+				began = time.Now()
+				if err := call(t.Context(), s); err != nil || time.Since(began) != 4*time.Second {
+					t.Errorf("got %v after %v, want success after 4s", err, time.Since(began))
+				}
+			})
+		})
+	}
+}
+
+// A 429 had no effect, so it leaves no doubt about a write that is then refused.
+func TestThrottledCommitSurvivesAConflict(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := regstore.NewMemory()
+		s, g := behindGateway(t, server)
+		other, _ := behindGateway(t, server)
+		_, err := s.Commit(t.Context(), putA)
+		testenv.Check(t, err)
+		g.throttle(time.Second, nextRequests(1))
+		time.AfterFunc(time.Millisecond, func() {
+			if _, err := other.Commit(t.Context(), putA); err != nil {
+				t.Error(err)
+			}
+		})
+		_, err = s.Commit(t.Context(), putA)
+		testenv.Check(t, err)
+	})
+}
+
+// T2.
+func TestWaitingCallsDoNotCostATerm(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, g := behindGateway(t, regstore.NewMemory())
+		term, err := memberOf(t, s, "a").Campaign(t.Context(), "job", tenure.CampaignOptions{})
+		testenv.Check(t, err)
+		for _, wait := range []time.Duration{time.Second, 9 * time.Second, time.Minute} {
+			calls := 0
+			g.throttle(wait, func(ctx context.Context) bool {
+				if retry.IsHeartbeat(ctx) {
+					return false
+				}
+				calls++
+				return calls%4 != 0
+			})
+			var callers sync.WaitGroup
+			for range 3 {
+				callers.Go(func() {
+					for began := time.Now(); time.Since(began) < 2*time.Minute; time.Sleep(time.Second) { // virtual time
+						_, _ = s.Commit(t.Context(), putA)
+						_, _ = s.List(t.Context(), store.Keys("a"))
+					}
+				})
+			}
+			callers.Wait()
+			if !term.Held() {
+				t.Fatalf("with Retry-After %v, the term has ended: %v", wait, term.Cause())
+			}
+		}
+		g.throttle(0, nil)
+		time.Sleep(time.Minute) // virtual time: the last delay passes
+	})
+}
+
+// patient imitates Kubernetes' driver, which waits for Retry-After itself, except in a heartbeat.
+type patient struct {
+	regstore.Registers
+	wait atomic.Int64
+}
+
+func (p *patient) await(ctx context.Context) {
+	if !retry.IsHeartbeat(ctx) {
+		retry.Sleep(ctx, time.Duration(p.wait.Load()))
+	}
+}
+
+func (p *patient) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	p.await(ctx)
+	return p.Registers.Load(ctx, name)
+}
+
+func (p *patient) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	p.await(ctx)
+	return p.Registers.Swap(ctx, name, old, value)
+}
+
+// T2. The slow writes raise the time after which a read counts as hung.
+func TestHeartbeatDoesNotQueueBehindAWaitingRead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		driver := &patient{Registers: regstore.NewMemory()}
+		s, _ := behindGateway(t, driver)
+		driver.wait.Store(int64(9 * time.Second))
+		_, err := s.Grant(t.Context(), time.Hour)
+		testenv.Check(t, err)
+		go func() { _, _ = s.List(t.Context(), store.Keys("a")) }() // ends with the test
+		synctest.Wait()
+		began := time.Now()
+		if _, err := s.List(retry.Heartbeat(t.Context(), false), store.Keys("a")); err != nil || time.Since(began) > 0 {
+			t.Errorf("got %v after %v, want an immediate answer", err, time.Since(began))
+		}
+	})
+}
