@@ -19,13 +19,13 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// These tests are of heartbeats that a busy server rejects. H1 to H4 are the invariants in heartbeat.go.
+// These tests are of heartbeats that a busy server rejects. H1 to H6 are the invariants in heartbeat.go.
 
 const bothSteps = faultstore.OpRenew | faultstore.OpList
 
 // rejects returns the fault of a server that answers 429, with the given Retry-After.
 func rejects(ops faultstore.Op, retryAfter time.Duration) faultstore.Fault {
-	return faultstore.Fault{Name: "busy", Ops: ops, Err: retry.BusyError{Err: fmt.Errorf("%w: status 429", store.ErrUnavailable), Wait: retryAfter}}
+	return faultstore.Fault{Name: "busy", Ops: ops, Err: retry.BusyError{Err: fmt.Errorf("%w: status 429", store.ErrUnavailable), Wait: retryAfter, Throttled: true}}
 }
 
 func same[T comparable](t *testing.T, what string, got, want T) {
@@ -44,7 +44,8 @@ func (n *node) rejectsAllButEvery(nth int, retryAfter time.Duration) {
 
 func TestLeaderKeepsItsTermIfFewRequestsSucceed(t *testing.T) {
 	t.Parallel()
-	for retryAfter, nth := range map[time.Duration]int{0: 10, time.Second: 10, time.Minute: 5} {
+	const nth = 12 // H6: the same for every Retry-After
+	for _, retryAfter := range []time.Duration{0, time.Second, time.Minute} {
 		t.Run(retryAfter.String(), func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
 				a := w.join("a")
@@ -85,8 +86,8 @@ func TestLeaderObeysRetryAfterUntilItsLastInterval(t *testing.T) {
 		w.pass(time.Until(l.Until()) - round - time.Millisecond)
 		same(t, "renewals before the last interval", a.st.Hits("busy"), 1)
 		w.pass(ttl / 4)
-		if n := a.st.Hits("busy") - 1; n < 5 || n > 17 {
-			t.Errorf("%d renewals in the last interval; want about 8", n)
+		if n := a.st.Hits("busy") - 1; n < 10 || n > 31 {
+			t.Errorf("%d renewals in the last interval; want about 15", n)
 		}
 	})
 }
@@ -389,6 +390,40 @@ func TestLogNamesTheLastErrorWhenATermExpires(t *testing.T) {
 				if !named || !errors.Is(l.Cause(), cause) {
 					t.Errorf("the term has ended with %v, and the log is %q", l.Cause(), lines.all())
 				}
+			})
+		})
+	}
+}
+
+func TestRejoinSlowsDownOnlyIfTheServerThrottles(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		answer      retry.BusyError
+		least, most int // attempts in the second minute
+		back        time.Duration
+	}{
+		"429":                  {retry.BusyError{Throttled: true}, 1, 7, 30 * time.Second},
+		"503":                  {retry.BusyError{}, 39, 121, 2 * time.Second},
+		"503 with Retry-After": {retry.BusyError{Wait: 10 * time.Second}, 5, 7, 10 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				a := w.join("a")
+				c.answer.Err = store.ErrUnavailable
+				acceptRenewals := a.st.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Err: c.answer})
+				acceptGrants := a.st.Inject(faultstore.Fault{Name: "grant", Ops: faultstore.OpGrant, Err: c.answer})
+				w.pass(time.Minute)
+				before := a.st.Hits("grant")
+				w.pass(time.Minute)
+				if n := a.st.Hits("grant") - before; n < c.least || n > c.most {
+					t.Errorf("%d attempts in a minute; want %d to %d", n, c.least, c.most)
+				}
+				acceptRenewals()
+				acceptGrants()
+				ctx, cancel := context.WithTimeout(t.Context(), c.back+time.Millisecond)
+				defer cancel()
+				_, err := a.Session(ctx)
+				w.must(err)
 			})
 		})
 	}
