@@ -101,7 +101,7 @@ func TestHandlesFollowRenewedCertificates(t *testing.T) {
 	hooked := programDB(t, srv.URL("template1"), stdlib.OptionBeforeConnect(func(_ context.Context, c *pgx.ConnConfig) error {
 		now, err := pgx.ParseConfig(url("verify-full"))
 		if err == nil {
-			c.TLSConfig = now.TLSConfig
+			*c = *now
 		}
 		return err
 	}))

@@ -110,3 +110,21 @@ func TestANamedPipeIsReadOnce(t *testing.T) {
 		}
 	}
 }
+
+// Since version 5.14, pgx reads the files of a client certificate for each connection, which a pipe does not allow.
+func TestClientKeyFromAPipeIsKept(t *testing.T) {
+	pipe := filepath.Join(newHome(t), "key")
+	certs, err := testenv.NewCerts(t.TempDir())
+	must(t, err)
+	key, err := os.ReadFile(certs.ClientKey)
+	must(t, err)
+	must(t, syscall.Mkfifo(pipe, 0o600))
+	done := make(chan error)
+	go func() { done <- os.WriteFile(pipe, key, 0) }()
+	conf, err := dsn.Parse("postgres://a?sslmode=require&sslcert=" + certs.Client + "&sslkey=" + pipe)
+	must(t, err)
+	must(t, <-done)
+	if n := len(conf.ConnConfig.TLSConfig.Certificates); n != 1 {
+		t.Errorf("got %d certificates, want 1", n)
+	}
+}

@@ -104,7 +104,7 @@ func (l *lender) apply(_ context.Context, c *pgx.ConnConfig) error {
 	now := a.conf.Copy()
 	a.follow(now)
 	c.User, c.Password = now.User, now.Password
-	dsn.SetServers(&c.Config, dsn.Servers(&now.Config))
+	dsn.TakeServers(&c.Config, &now.Config)
 	return nil
 }
 

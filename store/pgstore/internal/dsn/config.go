@@ -127,11 +127,17 @@ func (c *conversion) authorities() error {
 }
 
 func (c *conversion) pair() error {
+	var pair tls.Certificate
 	cert, key, err := credentials.MendPair(c.files.cert, c.files.key)
-	if cert == nil {
+	switch {
+	case cert != nil:
+		pair, err = tls.X509KeyPair(cert, key)
+	case isPipe(c.files.cert) || isPipe(c.files.key): // pgx would read it again for each connection
+		c.set("sslkey", "") // after an error, pgx then fails instead of waiting for the pipe
+		pair, err = credentials.Pair(c.files.cert, c.files.key)
+	default:
 		return err
 	}
-	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		return err
 	}

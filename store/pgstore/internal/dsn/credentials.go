@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"reflect"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -17,7 +18,7 @@ func Rereading(url string) func(context.Context, *pgx.ConnConfig) error {
 	return func(_ context.Context, conf *pgx.ConnConfig) error {
 		if now := reread(url, conf); now != nil {
 			conf.User, conf.Password = now.User, cmp.Or(now.Password, conf.Password)
-			conf.TLSConfig, conf.Fallbacks = now.TLSConfig, now.Fallbacks
+			TakeServers(&conf.Config, &now.Config)
 		}
 		return nil
 	}
@@ -116,6 +117,19 @@ func Servers(conf *pgconn.Config) []*pgconn.FallbackConfig {
 // SetServers replaces the servers that pgx tries.
 func SetServers(conf *pgconn.Config, all []*pgconn.FallbackConfig) {
 	conf.Host, conf.Port, conf.TLSConfig, conf.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
+}
+
+// TakeServers gives conf the servers of from, with their TLS settings. Since pgx 5.14, a client certificate belongs to an unexported field of
+// the configuration that was parsed. So the result is a copy of from, with the other exported fields of conf.
+func TakeServers(conf, from *pgconn.Config) {
+	merged := *from
+	for field, value := range reflect.ValueOf(conf).Elem().Fields() {
+		if field.IsExported() {
+			reflect.ValueOf(&merged).Elem().FieldByIndex(field.Index).Set(value)
+		}
+	}
+	SetServers(&merged, Servers(from))
+	*conf = merged
 }
 
 // Identity holds the credentials for a login.

@@ -91,13 +91,11 @@ func (f files) checkSizes() error {
 	return nil
 }
 
-// anyPipe reports whether any of the files is a pipe or another special file, where a second read could block.
-func (f files) anyPipe() bool {
-	return slices.ContainsFunc(f.all(), func(name string) bool {
-		info, err := os.Stat(name)
-		return err == nil && !info.Mode().IsRegular() && name != os.DevNull
-	})
+// isPipe reports whether a file is a pipe or another special file, where a second read could block.
+func isPipe(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && !info.Mode().IsRegular() && name != os.DevNull
 }
 
 // NamesPipe reports whether one of the files of an address can be read only once.
-func NamesPipe(address string) bool { return filesOf(address).anyPipe() }
+func NamesPipe(address string) bool { return slices.ContainsFunc(filesOf(address).all(), isPipe) }
