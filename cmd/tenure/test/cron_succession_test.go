@@ -74,6 +74,11 @@ func TestAChangedLineRunsOnceBesideTheLastRelease(t *testing.T) {
 				if names[0] == names[1] {
 					t.Fatalf("both lines are the job %s", names[0])
 				}
+				var linked time.Time
+				if order == "downgrade" { // the old release introduces the change, and runs it before anybody can know of it
+					first.stderr.await(first, "the job replaces")
+					linked = time.Now()
+				}
 				w.awaitRuns(4)
 				for _, name := range names {
 					w.expectSharedPause(name, names)
@@ -82,7 +87,8 @@ func TestAChangedLineRunsOnceBesideTheLastRelease(t *testing.T) {
 				first.stop(syscall.SIGTERM)
 				w.awaitRuns(2)
 				second.stop(syscall.SIGTERM)
-				if times := w.timesIn("times"); len(slices.CompactFunc(slices.Clone(times), time.Time.Equal)) != len(times) {
+				times := slices.DeleteFunc(w.timesIn("times"), linked.After)
+				if len(slices.CompactFunc(slices.Clone(times), time.Time.Equal)) != len(times) {
 					t.Errorf("a time has run twice: %v\n%s\n%s", times, first.stderr.String(), second.stderr.String())
 				}
 				w.expectSuccessesIn("times")
