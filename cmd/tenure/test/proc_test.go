@@ -262,7 +262,9 @@ func (w *world) command(args ...string) *proc {
 }
 
 // presetFlags are the flags to which helpers give a value that a test may replace.
-var presetFlags = []string{"--store", "--ttl", "--heartbeat", "--grace", "--check-start", "--election-timeout", "--quota", "--on-elected", "--on-lost"}
+var presetFlags = []string{
+	"--store", "--ttl", "--heartbeat", "--grace", "--check-start", "--election-timeout", "--quota", "--listen", "--stop-timeout", "--on-elected", "--on-lost",
+}
 
 // dropOverridden removes each preset flag that is given again later, because tenure refuses a second value.
 func dropOverridden(args []string) []string {
@@ -270,11 +272,15 @@ func dropOverridden(args []string) []string {
 		if arg == "--" {
 			break
 		}
-		if !slices.Contains(presetFlags, arg) || i+2 > len(args) {
+		flag, _, hasValue := strings.Cut(arg, "=")
+		if !slices.Contains(presetFlags, flag) || i+2 > len(args) {
 			continue
 		}
-		rest := args[i+2:]
-		next := slices.IndexFunc(rest, func(word string) bool { return word == "--" || word == arg || strings.HasPrefix(word, arg+"=") })
+		rest := args[i+1:]
+		if !hasValue {
+			rest = rest[1:]
+		}
+		next := slices.IndexFunc(rest, func(word string) bool { return word == "--" || word == flag || strings.HasPrefix(word, flag+"=") })
 		if next >= 0 && rest[next] != "--" {
 			return dropOverridden(slices.Concat(args[:i], rest))
 		}
