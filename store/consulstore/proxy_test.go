@@ -99,7 +99,7 @@ func TestRejectedRequestsAreBusyAndRepeated(t *testing.T) {
 		_, err = st.Commit(t.Context(), put)
 		testenv.Check(t, err)
 		rejections.Store(100)
-		_, err = st.Commit(t.Context(), put)
+		_, err = st.(*Store).registers.Swap(t.Context(), "a", "", []byte("a"))
 		if _, busy := retry.Busy(err); !busy || !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("status %d: busy is %v, and the error is %v", status, busy, err)
 		}

@@ -13,7 +13,7 @@ import (
 //	state of a call   event                        next state
 //	waiting           the delay has passed         in flight
 //	waiting           longestDelayed has passed    failed, with the server's last answer and the rest of the delay
-//	in flight         an answer with Retry-After   waiting
+//	in flight         Retry-After, or any 429      waiting
 //	in flight         any other result             done
 //
 // Invariants:
@@ -26,10 +26,14 @@ import (
 // longestDelayed is how long after its start a call may still wait for Retry-After.
 const longestDelayed = 10 * time.Second
 
+// assumedDelay stands in for the Retry-After of a 429 that has none, once the quick retries have failed. A member that gave up halfway
+// through joining would waste the requests that the server has accepted.
+const assumedDelay = time.Second
+
 // newRegisters is the subject of the delay for creating a register. It is shared, because each attempt to join uses a new name.
 const newRegisters = "/create"
 
-// obey calls try, which sends requests for one register, and repeats it after each answer with Retry-After.
+// obey calls try, which sends requests for one register, and repeats it after a 429 or an answer with Retry-After.
 func (s *Store) obey(ctx context.Context, name string, try func() error) error {
 	if retry.IsHeartbeat(ctx) {
 		return try()
@@ -39,7 +43,11 @@ func (s *Store) obey(ctx context.Context, name string, try func() error) error {
 		if err := s.awaitDelay(ctx, name, deadline); err != nil {
 			return err
 		}
-		if err := try(); !s.delays.Add(name, err) {
+		err := try()
+		if wait, _ := retry.Busy(err); wait == 0 && retry.Throttled(err) {
+			err = retry.BusyError{Err: err, Wait: retry.Around(assumedDelay), Throttled: true}
+		}
+		if !s.delays.Add(name, err) {
 			return err
 		}
 	}

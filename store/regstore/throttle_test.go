@@ -3,6 +3,7 @@ package regstore_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -78,7 +79,7 @@ func behindGateway(t *testing.T, server regstore.Registers) (*regstore.Store, *g
 }
 
 func memberOf(t *testing.T, s store.Store, id string) *tenure.Member {
-	m, err := tenure.Join(t.Context(), s, tenure.Options{ID: id})
+	m, err := tenure.Join(t.Context(), s, tenure.Options{ID: id, Logger: slog.New(slog.DiscardHandler)})
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, m)
 	return m
@@ -242,4 +243,66 @@ func TestHeartbeatDoesNotQueueBehindAWaitingRead(t *testing.T) {
 			t.Errorf("got %v after %v, want an immediate answer", err, time.Since(began))
 		}
 	})
+}
+
+// bucket limits the requests of several clients, with a burst of one second.
+type bucket struct {
+	mu           sync.Mutex
+	rate, tokens float64
+	filled       time.Time
+}
+
+func (b *bucket) rejects(context.Context) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.tokens, b.filled = min(b.rate, b.tokens+time.Since(b.filled).Seconds()*b.rate), time.Now()
+	if b.tokens < 1 {
+		return true
+	}
+	b.tokens--
+	return false
+}
+
+func TestLeadersReturnToAServerWithLittleSpareCapacity(t *testing.T) {
+	t.Parallel()
+	for _, retryAfter := range []time.Duration{0, time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			const services = 24
+			var leaders atomic.Int64
+			var gateways []*gateway
+			for range services {
+				s, g := behindGateway(t, regstore.NewMemory())
+				gateways = append(gateways, g)
+				m := memberOf(t, s, "a")
+				go func() { // ends with the test
+					_ = m.Lead(t.Context(), "job", func(ctx context.Context, _ tenure.Term) error {
+						leaders.Add(1)
+						defer leaders.Add(-1)
+						<-ctx.Done()
+						return nil
+					}, tenure.LeadOptions{})
+				}()
+				time.Sleep(170 * time.Millisecond) // virtual time
+			}
+			throttle := func(rejects func(context.Context) bool) (requests int) {
+				for _, g := range gateways {
+					requests += g.throttle(retryAfter, rejects)
+				}
+				return requests
+			}
+			defer throttle(nil)
+			throttle(nil)
+			time.Sleep(30 * time.Second) // virtual time
+			idle := float64(throttle(always)) / 30
+			time.Sleep(15 * time.Second) // virtual time
+			throttle((&bucket{rate: 1.3 * idle, filled: time.Now()}).rejects)
+			began := time.Now()
+			for leaders.Load() < services && time.Since(began) < 90*time.Second { // it usually takes 55 s, but the backoffs are random
+				time.Sleep(time.Second) // virtual time
+			}
+			if n := leaders.Load(); n < services {
+				t.Errorf("with Retry-After %v, only %d of %d leaders are back", retryAfter, n, services)
+			}
+		})
+	}
 }
