@@ -27,7 +27,7 @@ import (
 const longestDelayed = 10 * time.Second
 
 // assumedDelay stands in for the Retry-After of a 429 that has none, once the quick retries have failed. A member that gave up halfway
-// through joining would waste the requests that the server has accepted.
+// through joining would waste the requests that the server has accepted. The delay doubles twice within a call.
 const assumedDelay = time.Second
 
 // newRegisters is the subject of the delay for creating a register. It is shared, because each attempt to join uses a new name.
@@ -39,13 +39,14 @@ func (s *Store) obey(ctx context.Context, name string, try func() error) error {
 		return try()
 	}
 	deadline := time.Now().Add(longestDelayed)
+	assumed := retry.Backoff{Min: assumedDelay, Max: 4 * assumedDelay, Jitter: retry.Around}
 	for {
 		if err := s.awaitDelay(ctx, name, deadline); err != nil {
 			return err
 		}
 		err := try()
 		if wait, _ := retry.Busy(err); wait == 0 && retry.Throttled(err) {
-			err = retry.BusyError{Err: err, Wait: retry.Around(assumedDelay), Throttled: true}
+			err = retry.BusyError{Err: err, Wait: assumed.Next(), Throttled: true}
 		}
 		if !s.delays.Add(name, err) {
 			return err
