@@ -20,7 +20,7 @@ func (s *Server) storeAddress(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	moved := membership.Member{ID: voters[0].ID, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{own}}}
+	moved := membership.Member{ID: voters[0].ID, PeerURLs: []string{own}}
 	if _, err := s.raft().UpdateMember(ctx, moved); err != nil {
 		return fmt.Errorf("store the peer address %s: %w", own, err)
 	}

@@ -90,7 +90,7 @@ func TestARemovalWaitsForAnElectionButNotForDeadServers(t *testing.T) {
 	} {
 		var all []surveyed
 		for state := range strings.FieldsSeq(servers) {
-			all = append(all, surveyed{report: report{Health: states[state]}})
+			all = append(all, surveyed{Health: states[state]})
 		}
 		if mayBeElecting(all) != waits {
 			t.Errorf("%s: want %t", servers, waits)

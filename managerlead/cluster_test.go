@@ -112,7 +112,7 @@ func (c *virtualCluster) serve(r *http.Request) (any, *apierrors.StatusError) {
 	found, resource := c.leases[name], coordination.Resource("leases")
 	switch {
 	case name == "leases":
-		list := coordination.LeaseList{ListMeta: meta.ListMeta{ResourceVersion: fmt.Sprint(c.version)}}
+		list := coordination.LeaseList{ResourceVersion: fmt.Sprint(c.version)}
 		if l := c.leases[selected(r)]; l != nil {
 			list.Items = append(list.Items, *l)
 		}
@@ -123,7 +123,7 @@ func (c *virtualCluster) serve(r *http.Request) (any, *apierrors.StatusError) {
 	case found == nil:
 		return nil, apierrors.NewNotFound(resource, name)
 	case r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "as=Table"):
-		return meta.Table{ListMeta: meta.ListMeta{ResourceVersion: found.ResourceVersion}}, nil
+		return meta.Table{ResourceVersion: found.ResourceVersion}, nil
 	case r.Method == http.MethodGet:
 		return found, nil
 	case r.Method == http.MethodDelete:

@@ -81,7 +81,7 @@ func (e *events) subject() *coordination.Lease {
 			break
 		}
 	}
-	return &coordination.Lease{ObjectMeta: meta.ObjectMeta{Namespace: e.lease.Namespace, Name: e.lease.Name}}
+	return &coordination.Lease{Namespace: e.lease.Namespace, Name: e.lease.Name}
 }
 
 func (e *events) write(what string, at meta.Time) error {
@@ -89,7 +89,7 @@ func (e *events) write(what string, at meta.Time) error {
 	ctx, cancel := context.WithTimeout(context.Background(), eventTimeout)
 	defer cancel()
 	_, err := e.sink.Create(ctx, &core.Event{
-		ObjectMeta: meta.ObjectMeta{Name: fmt.Sprintf("%s.%x", lease.Name, at.UnixNano())},
+		Name: fmt.Sprintf("%s.%x", lease.Name, at.UnixNano()),
 		InvolvedObject: core.ObjectReference{
 			APIVersion: "coordination.k8s.io/v1", Kind: "Lease",
 			Namespace: lease.Namespace, Name: lease.Name, UID: lease.UID, ResourceVersion: lease.ResourceVersion,

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 12)) }
 func config(t *testing.T) *rest.Config {
 	t.Helper()
 	cluster := apiServer(t)
-	return &rest.Config{Host: cluster.URL, BearerToken: kubetest.Admin, TLSClientConfig: rest.TLSClientConfig{CAFile: cluster.CA}}
+	return &rest.Config{Host: cluster.URL, BearerToken: kubetest.Admin, CAFile: cluster.CA}
 }
 
 // maker makes a manager.

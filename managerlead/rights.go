@@ -205,7 +205,7 @@ func tryLease(ctx context.Context, leases coordinationclient.LeaseInterface, nam
 	failed := func(err error) bool { // a bad request means that an admission webhook does not support dry runs
 		return err != nil && !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) && !apierrors.IsBadRequest(err)
 	}
-	lease := &coordination.Lease{ObjectMeta: meta.ObjectMeta{Name: name}}
+	lease := &coordination.Lease{Name: name}
 	if got != nil {
 		if _, err := leases.Create(ctx, lease, meta.CreateOptions{DryRun: dryRun}); failed(err) {
 			return err

@@ -147,8 +147,8 @@ func (e *elected) exitIfLate(t abandonedTerm) {
 		return
 	}
 	go late.Work{ // like the runnables, this goroutine may run until the process exits
-		Limits: late.Limits{Margin: s.margin(), Exit: late.StopTime(s.margin())},
-		Term:   t, Done: e.stopped, Running: late.Elsewhere,
+		Margin: s.margin(), Exit: late.StopTime(s.margin()),
+		Term: t, Done: e.stopped, Running: late.Elsewhere,
 		Logger: s.member.Logger, Member: s.member.ID, Args: []any{"election", s.election},
 	}.Await()
 }

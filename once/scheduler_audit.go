@@ -101,7 +101,7 @@ func (r *replica) suspect(job string, d possibleMiss) {
 
 // audit polls a job until its possible miss is resolved or the scheduler stops.
 func (r *replica) audit(job string) {
-	a := auditor{r: r, job: job, claim: claim{st: r.st}}
+	a := auditor{r: r, job: job, st: r.st}
 	for pause := minAllowance; retry.Sleep(r.stop, pause); {
 		t, d, ok := r.audits.get(job)
 		if ok && !a.check(t, d) {

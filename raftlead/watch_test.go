@@ -170,7 +170,7 @@ func TestAHeartbeatThatWasOnItsWayDuringAnElectionDoesNotHideIt(t *testing.T) {
 // Each reader keeps its place in the list. No other reference may keep the elements before it.
 func TestTransitionsThatWereReadAreGarbage(t *testing.T) {
 	w := &Watch{id: "a"}
-	w.now.Store(&node{Transition: Transition{Seq: 1}, gone: make(chan struct{})})
+	w.now.Store(&node{Seq: 1, gone: make(chan struct{})})
 	first := weak.Make(w.now.Load())
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

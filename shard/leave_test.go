@@ -25,7 +25,7 @@ func (c *crew) stopInOutage(h *hand) (returned bool, heal func()) {
 
 func TestAMemberWithoutShardsLeavesAfterRunHasReturned(t *testing.T) {
 	inMemory(t, 1, func(c *crew) {
-		long := role{Options: tenure.Options{TTL: time.Minute, Heartbeat: time.Second}}
+		long := role{TTL: time.Minute, Heartbeat: time.Second}
 		a, b := c.add("a", long), c.add("b", long)
 		returned, heal := c.stopInOutage(b)
 		heal()

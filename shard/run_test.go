@@ -103,12 +103,12 @@ func TestRunLeavesWhileDrainedOrUnhealthy(t *testing.T) {
 	onEachStore(t, 8, func(c *crew) {
 		c.opts.Settle = time.Second
 		var sick atomic.Bool
-		a := c.add("a", role{Options: tenure.Options{History: true, Health: func(context.Context) error {
+		a := c.add("a", role{History: true, Health: func(context.Context) error {
 			if sick.Load() {
 				return errors.New("sick")
 			}
 			return nil
-		}}})
+		}})
 		c.add("b")
 		terms := c.held(a)
 		c.is(tenure.Drain(c.Context(), c.st, "a", tenure.Reason{}), nil)

@@ -121,7 +121,7 @@ func TestDeleteLosesARaceWithAPlanner(t *testing.T) {
 
 // starter is a member that is about to join the group g with one shard.
 func starter(st store.Store) *runner {
-	return &runner{Member: memberapi.Member{Store: st, Warn: func(string, ...any) {}}, group: "g", opts: Options{Count: 1}}
+	return &runner{Store: st, Warn: func(string, ...any) {}, group: "g", opts: Options{Count: 1}}
 }
 
 func TestTheFirstSpecWins(t *testing.T) {

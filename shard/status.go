@@ -123,7 +123,7 @@ func statuses(l store.Listing) ([]Status, error) {
 	var errs []error
 	for _, group := range slices.SortedFunc(maps.Keys(events), name.Compare) {
 		s := newState(group)
-		s.apply(store.Batch{Changes: store.Changes{Revision: l.Revision, Events: events[group]}})
+		s.apply(store.Batch{Revision: l.Revision, Events: events[group]})
 		if s.specRev == 0 {
 			continue
 		}

@@ -114,7 +114,7 @@ func (f *follower) list(ctx context.Context) (Batch, error) {
 	if err != nil {
 		return Batch{}, err
 	}
-	batch := Batch{Changes: Changes{Revision: l.Revision}, Listed: true, Since: f.rev}
+	batch := Batch{Revision: l.Revision, Listed: true, Since: f.rev}
 	now := make(map[string]Revision, len(l.Entries))
 	for _, e := range l.Entries {
 		now[e.Key] = e.Modified

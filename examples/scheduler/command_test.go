@@ -47,7 +47,7 @@ func start(ctx context.Context, t *testing.T, what string, args ...string) *comm
 	dir := t.TempDir()
 	c := &command{
 		t: t, ctx: ctx, cmd: exec.CommandContext(ctx, self, append(args, "-dir", dir)...), dir: dir, done: make(chan struct{}),
-		report:  report{killed: map[int]int{}, joined: map[int]bool{}, ended: map[int]bool{}, cutOff: map[int]bool{}},
+		killed: map[int]int{}, joined: map[int]bool{}, ended: map[int]bool{}, cutOff: map[int]bool{},
 		running: map[string]int{}, terms: map[tenure.Token]int{},
 	}
 	c.cmd.Env = append(os.Environ(), commandEnv+"="+what)

@@ -39,7 +39,7 @@ func serveNames(t *testing.T) (*testenv.Certs, *rest.Config) {
 	srv.EnableHTTP2 = true
 	srv.StartTLS()
 	t.Cleanup(srv.Close)
-	return certs, &rest.Config{Host: srv.URL, TLSClientConfig: rest.TLSClientConfig{CAFile: certs.CA, CertFile: certs.Client, KeyFile: certs.ClientKey}}
+	return certs, &rest.Config{Host: srv.URL, CAFile: certs.CA, CertFile: certs.Client, KeyFile: certs.ClientKey}
 }
 
 func TestCertificatesWithAByteOrderMark(t *testing.T) {

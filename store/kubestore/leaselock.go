@@ -254,7 +254,7 @@ func (l *LeaseLock) put(ctx context.Context, lease *coordination.Lease) error {
 
 // create creates the Lease with this process as its holder.
 func (l *LeaseLock) create(ctx context.Context) error {
-	return l.hold(ctx, &coordination.Lease{ObjectMeta: meta.ObjectMeta{Namespace: l.old.Namespace, Name: l.old.Name}})
+	return l.hold(ctx, &coordination.Lease{Namespace: l.old.Namespace, Name: l.old.Name})
 }
 
 // hold writes a Lease with this process as its holder.

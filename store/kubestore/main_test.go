@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m, 3)) }
 func config(t testing.TB, token string) *rest.Config {
 	t.Helper()
 	server := apiServer(t)
-	return &rest.Config{Host: server.URL, BearerToken: token, TLSClientConfig: rest.TLSClientConfig{CAFile: server.CA}}
+	return &rest.Config{Host: server.URL, BearerToken: token, CAFile: server.CA}
 }
 
 var namespaces atomic.Int64

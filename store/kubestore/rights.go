@@ -62,7 +62,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 		return nil
 	}
 	name := o.object("lease-check")
-	absent := &coordination.Lease{ObjectMeta: meta.ObjectMeta{Namespace: o.namespace, Name: name, ResourceVersion: "1", UID: "none"}}
+	absent := &coordination.Lease{Namespace: o.namespace, Name: name, ResourceVersion: "1", UID: "none"}
 	verbs := []string{"get", "update", "delete"}
 	requests := []func() *rest.Request{
 		func() *rest.Request { return o.client.Get().Name(name) },

@@ -46,7 +46,7 @@ func (s *queueingServer) outcomes() (text string) {
 func TestAStallLeavesNoLongRowOfBrokenLogins(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &queueingServer{fakeServer: fakeServer{loginTakes: 10 * time.Minute}}
+		s := &queueingServer{loginTakes: 10 * time.Minute}
 		p := programsPool(t, s)
 		for range 120 {
 			_ = writeWithin(t, p, 3*time.Second) // the server stalls
@@ -65,7 +65,7 @@ func TestKeptLoginsAreFewAndDelayNothing(t *testing.T) {
 		func(_ *testing.T, p *pool) error { return p.close() },
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &queueingServer{fakeServer: fakeServer{loginTakes: time.Hour}}
+			s := &queueingServer{loginTakes: time.Hour}
 			p := programsPool(t, s)
 			for range 300 {
 				_ = writeWithin(t, p, time.Second) // the address is silent

@@ -19,7 +19,7 @@ import (
 // queued returns a request that waits, but does not ask for a connection before the test sends it.
 func queued(t *testing.T, st *Store, readOnly bool, read func(pgx.Rows) error, sql string) *request {
 	t.Helper()
-	r := &request{statement: statement{sql: sql}, read: read, readOnly: readOnly, yielded: true}
+	r := &request{sql: sql, read: read, readOnly: readOnly, yielded: true}
 	r.waiting, r.stopWaiting = context.WithCancel(t.Context())
 	st.waiting.add(r)
 	return r

@@ -73,7 +73,7 @@ func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) ([]expiry.Pulse
 	var all []expiry.Pulse
 	for _, id := range ids {
 		if ttl, listed := at.book.leases[id]; listed {
-			all = append(all, expiry.Pulse{Lease: store.Lease{ID: id, TTL: ttl}})
+			all = append(all, expiry.Pulse{ID: id, TTL: ttl})
 		}
 	}
 	for some := range slices.Chunk(all, pulsesAtOnce) {

@@ -192,7 +192,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(200, []byte("<ListBucketResult><Name>app</Name></ListBucketResult>"))
 	f.Add(200, wrap([]byte("value")))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		c, a := &client{address: address{bucket: "app"}}, answer{status: status, body: body, fault: parseFault(body)}
+		c, a := &client{bucket: "app"}, answer{status: status, body: body, fault: parseFault(body)}
 		if root := a.document(); !strings.Contains(string(body), root) || root != "" && status != http.StatusOK {
 			t.Errorf("%q with the status %d is the document %q", body, status, root)
 		}

@@ -39,7 +39,7 @@ func updated(t *testing.T, conf *rest.Config, rounds int) (s sample) {
 	client, err := typed.NewForConfig(conf)
 	testenv.Check(t, err)
 	leases := client.Leases("default")
-	l, err := leases.Create(ctx, &coordination.Lease{ObjectMeta: meta.ObjectMeta{Name: newName()}}, meta.CreateOptions{})
+	l, err := leases.Create(ctx, &coordination.Lease{Name: newName()}, meta.CreateOptions{})
 	testenv.Check(t, err)
 	w, err := leases.Watch(ctx, meta.ListOptions{FieldSelector: "metadata.name=" + l.Name, ResourceVersion: l.ResourceVersion})
 	testenv.Check(t, err)

@@ -116,7 +116,7 @@ func openKube(t *testing.T, s *storeenv.Store, conf *rest.Config) store.Store {
 
 func kubeConfig(s *storeenv.Store, addr string) *rest.Config {
 	return &rest.Config{
-		Host: "https://" + addr, BearerToken: kubetest.Admin, TLSClientConfig: rest.TLSClientConfig{CAFile: s.Server.(*kubetest.Server).CA},
+		Host: "https://" + addr, BearerToken: kubetest.Admin, CAFile: s.Server.(*kubetest.Server).CA,
 		Dial: new(net.Dialer).DialContext, // or all clients share one connection
 	}
 }

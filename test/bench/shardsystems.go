@@ -77,7 +77,7 @@ func (g *group) prepareTenure(sys system, set setting, addr string, s *sharer) (
 		default:
 		}
 	}}
-	work := func(ctx context.Context, t *shard.Term) error { //nolint:unparam // shard.Run wants this type
+	work := func(ctx context.Context, t *shard.Term) error {
 		g.got(s, t.Index())
 		<-ctx.Done()
 		g.lost(s, t.Index())

@@ -59,7 +59,7 @@ var connect = sync.OnceValues(func() (*apiClient, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(certificate)
-	c := &apiClient{Client: http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}}
+	c := &apiClient{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}
 	c.token, _, _ = strings.Cut(string(tokens), ",")
 	return c, reports.listen()
 })

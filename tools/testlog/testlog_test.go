@@ -80,7 +80,7 @@ func TestACrashJustAfterAPassedTestIsPrinted(t *testing.T) {
 		f.add(event{name: test, Action: "output", Output: line})
 	}
 	f.add(event{name: test, Action: "pass"})
-	if got := f.add(event{name: name{Package: "p"}, Action: "fail"}); got != "fatal error: x\n" {
+	if got := f.add(event{Package: "p", Action: "fail"}); got != "fatal error: x\n" {
 		t.Errorf("got %q", got)
 	}
 }

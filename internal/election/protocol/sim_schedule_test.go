@@ -131,7 +131,7 @@ var weights = [opKinds]float64{
 // makeSchedule makes the schedule of a seed.
 func makeSchedule(seed uint64, abuse bool, mut mutation) schedule {
 	r := rand.New(rand.NewPCG(seed, 1))
-	s := schedule{seed: seed, setting: setting{
+	s := schedule{seed: seed,
 		abuse:     abuse,
 		members:   2 + min(r.IntN(6), r.IntN(6)), // small numbers are more frequent
 		elections: 1 + min(r.IntN(3), r.IntN(3)),
@@ -141,8 +141,7 @@ func makeSchedule(seed uint64, abuse bool, mut mutation) schedule {
 		watches:   int(seed / 3 % 4),
 		mutation:  mut,
 		crossing:  seed%8 == 0,
-		overlaps:  seed%5 == 1,
-	}}
+		overlaps:  seed%5 == 1}
 	drift := simDrift / 2.01 // so the rates of any two clocks differ by less than simDrift
 	if abuse && r.IntN(2) == 0 {
 		drift = 0.2

@@ -36,7 +36,7 @@ type loggedStreak struct {
 
 // NewFailures returns a Failures for one client of the store. log may be nil.
 func NewFailures(log *slog.Logger, ttl time.Duration) *Failures {
-	empty := loggedStreak{Streak: Streak{Gap: ttl}}
+	empty := loggedStreak{Gap: ttl}
 	return &Failures{log: Logger(log), gap: max(streakGap, ttl), storeOutage: empty, refusals: empty}
 }
 

@@ -136,8 +136,8 @@ func (d *deployment) stop(r *replica) {
 
 func configMap(kind string, i, version int) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprint(kind, i), Labels: map[string]string{"checksum": "true"}},
-		Data:       map[string]string{"version": fmt.Sprint(version)},
+		Namespace: "default", Name: fmt.Sprint(kind, i), Labels: map[string]string{"checksum": "true"},
+		Data: map[string]string{"version": fmt.Sprint(version)},
 	}
 }
 
@@ -186,7 +186,7 @@ func (d *deployment) shared(replicas ...*replica) {
 
 func TestEachObjectIsReconciledByOneReplicaAtATime(t *testing.T) {
 	api := testenv.Own(t, kubetest.Start)
-	admin, err := client.New(&rest.Config{Host: api.URL, BearerToken: kubetest.Admin, QPS: -1, TLSClientConfig: rest.TLSClientConfig{CAFile: api.CA}}, client.Options{})
+	admin, err := client.New(&rest.Config{Host: api.URL, BearerToken: kubetest.Admin, QPS: -1, CAFile: api.CA}, client.Options{})
 	testenv.Check(t, err)
 	d := &deployment{T: t, client: admin, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
 	testenv.Check(t, api.Config(d.kubeconfig, kubetest.Admin))

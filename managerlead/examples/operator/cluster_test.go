@@ -54,20 +54,20 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{T: t, network: nettest.New(t), namespace: "n" + strings.ToLower(rand.Text()), kubeconfig: filepath.Join(t.TempDir(), "config")}
 	server := apiServer(t)
-	admin, err := client.New(&rest.Config{Host: server.URL, BearerToken: kubetest.Admin, TLSClientConfig: rest.TLSClientConfig{CAFile: server.CA}, QPS: -1},
+	admin, err := client.New(&rest.Config{Host: server.URL, BearerToken: kubetest.Admin, CAFile: server.CA, QPS: -1},
 		client.Options{})
 	testenv.Check(t, err)
 	c.admin = client.WithFieldValidation(client.NewNamespacedClient(admin, c.namespace), metav1.FieldValidationStrict)
-	testenv.Check(t, admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: c.namespace}}))
+	testenv.Check(t, admin.Create(t.Context(), &corev1.Namespace{Name: c.namespace}))
 	c.apply("operator.yaml")
-	testenv.Check(t, c.admin.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "demo", Labels: map[string]string{"stamp": "true"}}}))
+	testenv.Check(t, c.admin.Create(t.Context(), &corev1.ConfigMap{Name: "demo", Labels: map[string]string{"stamp": "true"}}))
 
 	var deployment appsv1.Deployment
 	testenv.Check(t, c.admin.Get(t.Context(), client.ObjectKey{Name: "operator"}, &deployment))
 	testenv.Check(t, c.admin.Get(t.Context(), client.ObjectKey{Name: "operator"}, &c.policy))
 	c.template = deployment.Spec.Template.Spec
 	var token authenticationv1.TokenRequest
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: c.template.ServiceAccountName}}
+	account := &corev1.ServiceAccount{Namespace: c.namespace, Name: c.template.ServiceAccountName}
 	testenv.Check(t, admin.SubResource("token").Create(t.Context(), account, &token))
 
 	c.api, err = c.network.Add("api")

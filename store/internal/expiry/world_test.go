@@ -147,7 +147,7 @@ func (w *world) startWith(d Driver, k kind) process {
 
 func (w *world) renew(p process, k kind) {
 	for _, id := range p.ids {
-		pulse := Pulse{Lease: store.Lease{ID: id, TTL: k.ttl}}
+		pulse := Pulse{ID: id, TTL: k.ttl}
 		if !k.old {
 			pulse.Written = time.Now().Add(k.skew)
 		}

@@ -127,7 +127,7 @@ func TestProgress(t *testing.T) {
 		true:  {{1, -2}, nil},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := world{Tail: Tail{ReportCatchUp: catchUp}}
+			w := world{ReportCatchUp: catchUp}
 			w.put("a")
 			w.put("b")
 			w.watch(t, "a", 0).expect(t, want[0]...)
@@ -230,7 +230,7 @@ func TestEveryWatchGetsItsChangesOnceAndInOrder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			keys := []string{"", "a", "a/", "a/1", "ab", "b"}
-			w := world{Tail: Tail{ReportCatchUp: seed%2 == 0}}
+			w := world{ReportCatchUp: seed%2 == 0}
 			var checks []func()
 			fill := func() {
 				w.Add(store.Revision(len(w.log)), w.log[max(0, int(w.Upto())-r.IntN(3)):]...)

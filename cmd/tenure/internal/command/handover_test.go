@@ -32,8 +32,8 @@ func TestDeposeWaitsForTheNextLeader(t *testing.T) {
 		w.join("n", tenure.Options{ID: "b", Endpoint: "10.0.0.2:80"})
 		lines := values[cli.OutcomeJSON](w.do("depose n --yes --json --wait 1m").expect(0))
 		vacant, elected := lines[0], lines[1].EventJSON
-		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "15s", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator()}}
-		equal(t, vacant, cli.OutcomeJSON{EventJSON: cli.EventJSON{Event: "vacant", Election: "n", Vacancy: &want}, Changed: true})
+		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "15s", By: cli.Operator()}
+		equal(t, vacant, cli.OutcomeJSON{Event: "vacant", Election: "n", Vacancy: &want, Changed: true})
 		next := w.token("n")
 		equal(t, elected, cli.EventJSON{Event: "elected", Election: "n", Leader: "b", Endpoint: "10.0.0.2:80", Token: next})
 		// a stands back now, so nobody takes over at once.
@@ -74,7 +74,7 @@ func TestVacancyIsShownWithItsReason(t *testing.T) {
 
 		w.do("status n").expect(0).says(candidates("a|deposed|0|-|10.0.0.1:80") + "vacant: " + vacancy + "\n")
 		w.do("status").expect(0).says(table("ELECTION|LEADER|TOKEN|ENDPOINT|WAITING|NOTE", "n|-|-|-|0|vacant: "+vacancy))
-		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "1h0m0s", ReasonJSON: snapshot.ReasonJSON{By: by, Why: "does\nnot answer"}}
+		want := snapshot.VacancyJSON{Deposed: "a", Endpoint: "10.0.0.1:80", Token: token, TTL: "1h0m0s", By: by, Why: "does\nnot answer"}
 		s := value[snapshot.StatusJSON](w.do("status n --json").expect(0))
 		if s.Leader != nil || s.Vacancy == nil || *s.Vacancy != want || s.Candidates[0].State != "deposed" {
 			t.Errorf("got %+v, want the vacancy %+v", s, want)

@@ -15,7 +15,7 @@ const sinceTheStart = " (since 2000-01-01 00:00:00Z)"
 func TestDrainOfAMemberThatDoesNotRun(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		got := value[cli.OrderJSON](w.do("drain a --yes --reason r --json").expect(0))
-		equal(t, got, cli.OrderJSON{Event: "draining", Member: "a", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator(), Why: "r"}, Changed: true})
+		equal(t, got, cli.OrderJSON{Event: "draining", Member: "a", By: cli.Operator(), Why: "r", Changed: true})
 		w.member("n", "a")
 		w.do("leader n").expect(cli.ExitNobody)
 		drained := "a is drained by " + cli.Operator() + ": r" + sinceTheStart + "; to undo, run: tenure undrain a\n"
@@ -72,7 +72,7 @@ func TestStatusShowsDrainsOfMembersThatDoNotRun(t *testing.T) {
 func TestPause(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		got := value[cli.OrderJSON](w.do("pause n --yes --reason", "a\tmove", "--json").expect(0))
-		equal(t, got, cli.OrderJSON{Event: "paused", Election: "n", ReasonJSON: snapshot.ReasonJSON{By: cli.Operator(), Why: "a\tmove"}, Changed: true})
+		equal(t, got, cli.OrderJSON{Event: "paused", Election: "n", By: cli.Operator(), Why: "a\tmove", Changed: true})
 		w.member("n", "a")
 		w.do("leader n").expect(cli.ExitNobody)
 		paused := `paused by ` + cli.Operator() + `: "a\tmove"` + sinceTheStart

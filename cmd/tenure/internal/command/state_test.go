@@ -79,7 +79,7 @@ func TestStateList(t *testing.T) {
 		want := []inspect.ValueJSON{
 			{Cluster: "c", Node: "a", Key: "shards/1", DataJSON: text("")},
 			{Cluster: "c", Node: "b", Key: "shards/1", DataJSON: text("one")},
-			{Cluster: "c", Node: "b", Key: "shards/2", DataJSON: inspect.DataJSON{Base64: []byte(binary)}},
+			{Cluster: "c", Node: "b", Key: "shards/2", Base64: []byte(binary)},
 			{Cluster: "c", Node: "none"},
 		}
 		got := values[inspect.ValueJSON](w.do("state list c --prefix shards/ --json").expect(0))

@@ -19,7 +19,7 @@ type streams struct {
 }
 
 func (e *Executor) open(j Job) (_ *streams, err error) {
-	s := &streams{Streams: guard.Streams{In: j.Stdin}, flush: j.Flush}
+	s := &streams{In: j.Stdin, flush: j.Flush}
 	s.releasePipes = func() { e.release(j.Name, s.pipes) }
 	if j.Stdin == nil {
 		s.In, s.closeInput, err = child.NewInput(j.Input)

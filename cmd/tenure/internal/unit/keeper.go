@@ -49,7 +49,7 @@ func Open(ctx context.Context, log memberlog.Log, named []string, unstopped func
 	if os.Geteuid() != 0 {
 		return nil, errors.New("--unit needs root; set User= in the managed unit, not in the member's unit; " + rootless)
 	}
-	k := &Keeper{folder: folder{root: "/", key: keyOf(log.Election)}, selection: selection{Named: named}, log: log, unstopped: unstopped}
+	k := &Keeper{root: "/", key: keyOf(log.Election), selection: selection{Named: named}, log: log, unstopped: unstopped}
 	lock, err := k.folder.lock()
 	if err != nil {
 		return nil, err

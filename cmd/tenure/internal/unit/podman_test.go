@@ -145,7 +145,7 @@ func TestAShutdownTrustsEmptyGroupsOnlyForWorkInsideThem(t *testing.T) {
 			t.Errorf("%s: want %v", description, want)
 		}
 	}
-	r := (&term{selection: selection{Own: "tenure-unit@a.service", Known: []string{"a.service"}}}).classify(map[int]string{
+	r := (&term{Own: "tenure-unit@a.service", Known: []string{"a.service"}}).classify(map[int]string{
 		2: "0::/system.slice/a.service/runtime\n", 3: "0::/system.slice/tenure-unit@a.service\n", 4: "0::/system.slice/tenure-unit@b.service\n",
 		5: "0::/machine.slice/libpod-1.scope\n", 6: "0::/user.slice/user@1000.service/a.service\n",
 	})

@@ -58,7 +58,7 @@ func (h *hosts) search(ctx context.Context, conf *pgconn.Config, best host, time
 	first, others := split(conf, best)
 	for _, s := range append(first, others...) {
 		if !slices.ContainsFunc(all, func(p probe) bool { return p.host == hostOf(s) }) {
-			all = append(all, probe{choice: choice{host: hostOf(s)}, place: len(all)})
+			all = append(all, probe{host: hostOf(s), place: len(all)})
 		}
 	}
 	var logins sync.WaitGroup

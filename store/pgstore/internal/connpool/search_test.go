@@ -8,7 +8,7 @@ import (
 func TestTheChoiceBetweenTwoHosts(t *testing.T) {
 	t.Parallel()
 	up := func(role logicalRole, timeline uint64) probe {
-		return probe{choice: choice{standing: standing{timeline: timeline}}, role: role, ended: true}
+		return probe{timeline: timeline, role: role, ended: true}
 	}
 	stalled := func(role logicalRole) probe {
 		p := up(role, 1)

@@ -36,7 +36,7 @@ type benchFlags struct {
 
 // NewBench returns the command "tenure bench".
 func NewBench(c *cli.Flags) *cobra.Command {
-	f := benchFlags{trialFlags: trialFlags{Flags: c}}
+	f := benchFlags{Flags: c}
 	cmd := &cobra.Command{
 		Use:     "bench",
 		Short:   "Measure hand-overs and takeovers over a store",

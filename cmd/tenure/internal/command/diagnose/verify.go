@@ -50,7 +50,7 @@ type verifyFlags struct {
 
 // NewVerify returns the command "tenure verify".
 func NewVerify(c *cli.Flags) *cobra.Command {
-	f := verifyFlags{trialFlags: trialFlags{Flags: c, judges: true}}
+	f := verifyFlags{Flags: c, judges: true}
 	cmd := &cobra.Command{
 		Use:     "verify",
 		Short:   "Test whether a store is fit for elections, and recommend a TTL",

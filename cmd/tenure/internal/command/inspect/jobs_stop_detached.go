@@ -112,7 +112,7 @@ func detachedOutcome(st store.Store, j once.Job, before once.Record) (once.Recor
 }
 
 func asRun(r once.Record) jobstop.Run {
-	return jobstop.Run{At: r.At, Value: jobrecord.Value{State: string(r.State), Host: r.Host, Member: r.Member}}
+	return jobstop.Run{At: r.At, State: string(r.State), Host: r.Host, Member: r.Member}
 }
 
 // reportUnreached prints a line and returns an error if detached work is running on a replica that is too old to obey stop orders.

@@ -136,7 +136,7 @@ func (f *drainFlags) drainMember(cmd *cobra.Command, st store.Store, member stri
 	if err := tenure.Drain(cmd.Context(), st, member, order); err != nil {
 		return err
 	}
-	out := DrainJSON{OrderJSON: cli.OrderJSON{Event: "draining", Member: member, ReasonJSON: snapshot.NewReasonJSON(order), Changed: changed}}
+	out := DrainJSON{Event: "draining", Member: member, ReasonJSON: snapshot.NewReasonJSON(order), Changed: changed}
 	err := printDrain(cmd, f.Flags, out, cli.Plain(member)+text)
 	if err != nil || f.wait == 0 {
 		return err

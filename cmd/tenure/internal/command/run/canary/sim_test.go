@@ -104,7 +104,7 @@ func (s *sim) control() {
 }
 
 func (s *sim) add(release string) {
-	s.pods = append(s.pods, &pod{Member: Member{ID: fmt.Sprint("pod-", s.next()), Release: release}, enrolled: s.next()})
+	s.pods = append(s.pods, &pod{ID: fmt.Sprint("pod-", s.next()), Release: release, enrolled: s.next()})
 }
 
 // evict deletes a pod, which its ReplicaSet replaces.
@@ -138,7 +138,7 @@ func (s *sim) restart(p *pod) {
 	if s.order == p {
 		s.order = &pod{} // its session is gone
 	}
-	*p = pod{Member: Member{ID: p.ID, Release: p.Release}, enrolled: s.next()}
+	*p = pod{ID: p.ID, Release: p.Release, enrolled: s.next()}
 	s.read(p) // before its campaign
 }
 
