@@ -51,4 +51,12 @@ const isError = (value) => value instanceof Error || types.isNativeError(value);
 /** @param {unknown} error */
 const isAbort = (error) => typeof error === "object" && error !== null && "name" in error && error.name === "AbortError";
 
-module.exports = { forShell, ineffective, installError, isAbort, isError, isIneffective, skipped, TenureError, warning };
+exports.forShell = forShell;
+exports.ineffective = ineffective;
+exports.installError = installError;
+exports.isAbort = isAbort;
+exports.isError = isError;
+exports.isIneffective = isIneffective;
+exports.skipped = skipped;
+exports.TenureError = TenureError;
+exports.warning = warning;

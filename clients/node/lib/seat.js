@@ -197,4 +197,5 @@ class Seat {
   }
 }
 
-module.exports = { now, Seat };
+exports.now = now;
+exports.Seat = Seat;

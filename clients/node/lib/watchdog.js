@@ -190,4 +190,6 @@ class Watch {
   }
 }
 
-module.exports = { MAX_TIMER_MS, Tap, Watch };
+exports.MAX_TIMER_MS = MAX_TIMER_MS;
+exports.Tap = Tap;
+exports.Watch = Watch;
