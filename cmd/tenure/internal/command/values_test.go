@@ -63,6 +63,7 @@ func TestPauseRefusesOneShard(t *testing.T) {
 		w.withAllKindsOfWork()
 		w.do("pause g/eu --yes").fails(cli.ExitFailed, `pause its whole group with "tenure pause g"`)
 		w.do("pause shop/n --yes").expect(0)
+		w.do("pause g/migrate --yes").expect(0)
 	})
 }
 

@@ -51,9 +51,7 @@ unpause".`,
 			if err != nil {
 				return err
 			}
-			if s, err := findShard(cmd.Context(), st, args[0]); err != nil {
-				return err
-			} else if s != nil {
+			if s, _ := findShard(cmd.Context(), st, args[0]); s != nil { // any other name below a group's can be paused in advance
 				return fmt.Errorf(`%s is a shard, which cannot be paused alone: pause its whole group with "%s"`,
 					cli.Plain(args[0]), name.Command("tenure pause", s.status.Group))
 			}
