@@ -26,23 +26,34 @@ const (
 	KilledAfterGrace = " (the command was killed at the end of its --grace)"
 )
 
+// FailbackBy is the author of a transfer that "tenure run --failback" has ordered. It is stored, so it must not change.
+const FailbackBy = "--failback"
+
 // EndWith returns a copy of t with its end time and cause set. It shortens the cause before it appends the notes, so no note is cut off.
 func (t Term) EndWith(to time.Time, cause string, n Notes) Term {
 	t.To, t.Cause = moment(to), cmp.Or(shortened(cause), noReason)
 	if Died(t.Cause) { // readers recognize a death by the end of the cause
 		return t
 	}
+	var notes string
 	switch {
 	case n.Deposed != "":
-		t.Cause += deposedNote + shortened(n.Deposed) + ")"
+		notes = deposedNote + shortened(n.Deposed) + ")"
 	case n.Overran > 0 && !n.Killed: // a kill says as much
-		t.Cause += fmt.Sprintf("%s%v to stop)", overranNote, n.Overran)
+		notes = fmt.Sprintf("%s%v to stop)", overranNote, n.Overran)
 	}
 	if n.Killed {
-		t.Cause += KilledAfterGrace
+		notes += KilledAfterGrace
 	}
 	if n.Frozen != "" {
-		t.Cause += "; " + n.Frozen
+		notes += "; " + n.Frozen
+	}
+	// Readers recognize a failback by the words after the target's name, and its priority by the end of the cause.
+	const byFailback = " by " + FailbackBy
+	if transfer, why, ok := strings.Cut(t.Cause, byFailback+": "); ok && notes != "" {
+		t.Cause = transfer + byFailback + notes + "; requested" + byFailback + ": " + why
+	} else {
+		t.Cause += notes
 	}
 	return t
 }

@@ -9,11 +9,11 @@ import (
 func TestNotesSurviveALongCause(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 2*MaxText)
-	for want, n := range map[string]Notes{
-		"":                              {},
-		" (its work took 5m0s to stop)": {Overran: 5 * time.Minute},
-		KilledAfterGrace:                {Killed: true, Overran: time.Minute},
-		" (before its work had stopped: " + shortened(long) + ")" + KilledAfterGrace: {Killed: true, Deposed: long},
+	for n, want := range map[Notes]string{
+		{}:                                   "",
+		{Overran: 5 * time.Minute}:           " (its work took 5m0s to stop)",
+		{Killed: true, Overran: time.Minute}: KilledAfterGrace,
+		{Killed: true, Deposed: long}:        " (before its work had stopped: " + shortened(long) + ")" + KilledAfterGrace,
 	} {
 		cause, notes := CutNotes(Term{}.EndWith(time.Now(), long, n).Cause)
 		if cause != shortened(long) || notes != want {

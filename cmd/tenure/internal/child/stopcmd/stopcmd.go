@@ -45,8 +45,7 @@ func (o Options) Given() bool {
 
 // Check reports invalid values of the flags that Add has defined.
 func (o Options) Check(flags *pflag.FlagSet) error {
-	switch {
-	case flags.Changed("stop-timeout") && (o.Timeout < minTimeout || o.Timeout > maxTimeout):
+	if flags.Changed("stop-timeout") && (o.Timeout < minTimeout || o.Timeout > maxTimeout) {
 		return fmt.Errorf("invalid --stop-timeout %v: want %v to %v", o.Timeout, minTimeout, maxTimeout)
 	}
 	return nil

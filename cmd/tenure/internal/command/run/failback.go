@@ -30,9 +30,6 @@ import (
 // overrides an operator's transfer.
 
 const (
-	// failbackBy is the Reason.By of a failback. It is stored in the history together with the Reason.Why from failbackReason. Both strings
-	// are parsed later, so neither may change.
-	failbackBy = "--failback"
 	// If a failback leads to a term shorter than settledTerm, the delay before the next failback doubles, up to maxFailback. Such failbacks
 	// are remembered for failbackMemory. A term that lasts for settledTerm resets the delay.
 	settledTerm    = time.Hour
@@ -41,9 +38,9 @@ const (
 )
 
 // failbackReason returns the reason to record for a failback. It identifies the member by priority, because a member's ID may change on
-// every restart.
+// every restart. The reason is parsed later, so it must not change.
 func failbackReason(priority int) tenure.Reason {
-	return tenure.Reason{By: failbackBy, Why: fmt.Sprintf("it has the higher priority %d", priority)}
+	return tenure.Reason{By: history.FailbackBy, Why: fmt.Sprintf("it has the higher priority %d", priority)}
 }
 
 // claim is a snapshot of the conditions for a failback: this member is healthy, is next in the queue, and has a higher priority than the
@@ -134,7 +131,7 @@ func chosenByOperator(terms []tenure.PastTerm, leader tenure.Leader) bool {
 	}
 	rest, named := strings.CutPrefix(terms[i-1].Cause, tenure.ErrTransferred.Error()+" to "+leader.Member)
 	wholeID := rest == "" || rest[0] == ' ' || rest[0] == ':'
-	return named && wholeID && !strings.HasPrefix(rest, keyspace.Order{By: failbackBy}.String())
+	return named && wholeID && !strings.HasPrefix(rest, keyspace.Order{By: history.FailbackBy}.String())
 }
 
 // failbackDelay returns how long a member must wait before a failback. It also returns how many recent failbacks to a member of the same
@@ -143,8 +140,7 @@ func failbackDelay(base time.Duration, terms []tenure.PastTerm, member string, p
 	mark := keyspace.Order(failbackReason(priority)).String()
 	delay = base
 	for i := len(terms) - 1; i > 0; i-- {
-		before, _ := history.CutNotes(terms[i-1].Cause)
-		t, byFailback := terms[i], strings.HasSuffix(before, mark)
+		t, byFailback := terms[i], strings.HasSuffix(terms[i-1].Cause, mark)
 		settled := (byFailback || t.Member == member) && t.To.Sub(t.From) >= settledTerm
 		forgotten := byFailback && now.Sub(terms[i-1].To) >= failbackMemory
 		if settled || forgotten {

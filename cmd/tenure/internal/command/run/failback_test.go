@@ -31,7 +31,7 @@ func TestFailbackDelayFollowsTheHistory(t *testing.T) {
 	}{
 		"no failback":         {[]term{{"a", time.Second, "command failed"}}, time.Minute},
 		"three have failed":   {slices.Repeat(failed, 3), 8 * time.Minute},
-		"after a kill":        {[]term{{"b", time.Minute, toA + history.KilledAfterGrace}, failed[1]}, 2 * time.Minute},
+		"after a kill":        {[]term{{"b", time.Minute, history.Term{}.EndWith(time.Now(), toA, history.Notes{Killed: true}).Cause}, failed[1]}, 2 * time.Minute},
 		"many have failed":    {slices.Repeat(failed, 49), maxFailback},
 		"one has lasted":      {slices.Concat(failed, []term{{"b", time.Minute, toA}, {"a2", time.Hour, "tenure: resigned"}}, failed), 2 * time.Minute},
 		"an own term lasted":  {slices.Concat(failed, []term{{"b", time.Minute, "tenure: resigned"}, {"a", time.Hour, "tenure: resigned"}}), time.Minute},

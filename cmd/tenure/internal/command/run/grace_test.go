@@ -59,7 +59,7 @@ func TestHistoryNotesAKillAfterAFailback(t *testing.T) {
 		w.start("b", "--priority 1 --failback 5s")
 		w.pass(10 * time.Second)
 		a.says("--grace of 500ms")
-		w.recorded("tenure: transferred to b" + keyspace.Order(failbackReason(1)).String() + history.KilledAfterGrace)
+		w.recorded("tenure: transferred to b by --failback" + history.KilledAfterGrace + "; requested" + keyspace.Order(failbackReason(1)).String())
 	})
 }
 
