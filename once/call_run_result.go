@@ -94,6 +94,7 @@ func (p *progress) logResult() {
 func (t *turn) writeResult(run *store.Entry) (*store.Entry, error) {
 	ctx, cancel := linger(t.callCtx)
 	defer cancel()
+	ctx = retry.Final(ctx)
 	member, writes := t.opts.Member, troubleOf(t.sessionless, t.opts.Member, t.job, warn.RequestRecordRun)
 	refusals := warn.NewRefusals(member.RefusalLimit, member.TTL)
 	pauses := retry.Backoff{Min: shortestPause, Max: resultPause(member.TTL), Jitter: retry.Below}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 )
 
 // Concurrent calls on a handle are batched so that they share requests. A handle has one queue for reads of the book, and one for changes.
@@ -68,6 +70,10 @@ func (q *queue) do(c *call) error {
 	s := q.store
 	if err := s.checkOpen(c.ctx); err != nil {
 		return err
+	}
+	if retry.IsFinal(c.ctx) {
+		s.finalCalls.Add(1)
+		defer s.finalCalls.Add(-1)
 	}
 	c.done = make(chan error, 1)
 	s.mu.Lock()

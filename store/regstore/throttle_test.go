@@ -13,6 +13,7 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -144,6 +145,42 @@ func TestCallWaitsForRetryAfter(t *testing.T) {
 				began = time.Now()
 				if err := call(t.Context(), s); err != nil || time.Since(began) != 4*time.Second {
 					t.Errorf("got %v after %v, want success after 4s", err, time.Since(began))
+				}
+			})
+		})
+	}
+}
+
+// T5. The gateway rejects requests only for a moment, but asks for a long delay.
+func TestEndOfWorkDoesNotWaitForALongRetryAfter(t *testing.T) {
+	t.Parallel()
+	for name, work := range map[string]func(t *testing.T, s store.Store, blip func()){
+		"leader": func(t *testing.T, s store.Store, blip func()) {
+			m := memberOf(t, s, "a")
+			term, err := m.Campaign(t.Context(), "job", tenure.CampaignOptions{})
+			testenv.Check(t, err)
+			blip()
+			testenv.Check(t, term.Resign(t.Context()))
+			testenv.Check(t, m.Close())
+		},
+		"job": func(t *testing.T, s store.Store, blip func()) {
+			_, err := once.Now(t.Context(), s, "job", func(context.Context, once.Run) error { blip(); return nil }, once.Options{})
+			testenv.Check(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				server := regstore.NewMemory()
+				s, g := behindGateway(t, server)
+				var recovers time.Time
+				work(t, s, func() {
+					recovers = time.Now().Add(1500 * time.Millisecond)
+					g.throttle(30*time.Second, func(context.Context) bool { return time.Now().Before(recovers) })
+				})
+				other, _ := behindGateway(t, server)
+				_, leads, err := tenure.NewView(other, "job").Read(t.Context())
+				if late := time.Since(recovers); late > 4*time.Second || leads || err != nil {
+					t.Errorf("the work has ended %v after the server recovered; still leads: %v, %v", late, leads, err)
 				}
 			})
 		})

@@ -165,7 +165,7 @@ func control(m manager.Manager) (reconciled chan struct{}, err error) {
 		return nil, err
 	}
 	return reconciled, c.Watch(source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		q.Add(reconcile.Request{NamespacedName: types.NamespacedName{Name: "job"}})
+		q.Add(reconcile.Request{Name: "job"})
 		return nil
 	}))
 }

@@ -45,3 +45,12 @@ func IsHeartbeat(ctx context.Context) bool { return ctx.Value(heartbeatKey{}) !=
 
 // IsUrgent reports whether ctx belongs to an urgent heartbeat.
 func IsUrgent(ctx context.Context) bool { return ctx.Value(heartbeatKey{}) == true }
+
+type finalKey struct{}
+
+// Final marks a call that ends work: a hand-over, the end of a lease, or a job's result. Other hosts wait for it, and its process may be
+// about to exit. So a small store tries it again after a second, even if the server has asked for a longer delay.
+func Final(ctx context.Context) context.Context { return context.WithValue(ctx, finalKey{}, true) }
+
+// IsFinal reports whether ctx derives from a result of Final.
+func IsFinal(ctx context.Context) bool { return ctx.Value(finalKey{}) != nil }

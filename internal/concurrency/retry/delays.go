@@ -40,6 +40,13 @@ func (d *Delays) Add(subject string, err error) bool {
 	return true
 }
 
+// Remove ends a subject's delay early.
+func (d *Delays) Remove(subject string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.latest, subject)
+}
+
 // Pending returns nil if a request may be sent. Otherwise it returns a BusyError with the server's answer and the rest of the delay.
 func (d *Delays) Pending(subject string) error {
 	d.mu.Lock()

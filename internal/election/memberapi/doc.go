@@ -17,6 +17,7 @@
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
 //	retry.heartbeatKey       a heartbeat               HTTP drivers; regstore    a leader waits for Retry-After beyond its deadline
+//	retry.finalKey           a hand-over, a result     regstore                  the end of work waits for a long Retry-After
 //	renewal.key              a heartbeat               etcdstore, in Renew       each renewal costs one more read
 //	expiry.notesKey          a store that reopens      the observer of leases    each new handle times a dead lease from the start
 //	lazywatch.key            a session; the log        a driver, in Watch        the watch is probed as often as a reader's
