@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
