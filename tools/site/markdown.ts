@@ -46,7 +46,7 @@ function listFlags(md: MarkdownRenderer): void {
   const fence = md.renderer.rules.fence;
   md.renderer.rules.fence = (tokens, i, ...rest) => {
     const lines = md.utils.escapeHtml(tokens[i]?.content ?? "").replace(/\n {8,}/g, " ").trimEnd().split("\n");
-    const flags = lines.map((line) => /^ *((?:-\w, )?--[\w-]+(?: \S+)?) {2,}(.+)$/.exec(line));
+    const flags = lines.map((line) => /^ *((?:-\w, )?--[\w-]+(?:[ []\S+)?) {2,}(.+)$/.exec(line));
     if (!flags.every((flag) => flag !== null)) return fence?.(tokens, i, ...rest) ?? "";
     return `<dl class="flags">${flags.map(([, name, text]) => `\n  <dt>${name}</dt>  <dd>${text}</dd>`).join("")}\n</dl>\n`;
   };

@@ -14,7 +14,7 @@ function boostDocument(id: unknown, term: string, section?: { titles?: string[] 
 /** Adds the field "flags", which holds the flags that a section defines: those that begin a line and are followed by a description. */
 function extractField(section: Record<string, string>, field: string): string {
   if (field !== "flags") return section[field] ?? "";
-  return section.text?.match(/(?<=^ +(-\w, )?)--[\w-]+(?=( \S+)? {2})/gm)?.join(" ") ?? "";
+  return section.text?.match(/(?<=^ +(-\w, )?)--[\w-]+(?=([ []\S+)? {2})/gm)?.join(" ") ?? "";
 }
 
 /**
