@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -85,8 +86,13 @@ func (h *host) awaitReady() {
 	}
 }
 
+// checkAlive fails if the service has ended. If Tenure has ended it because a job outlived its term, it restarts it, as a supervisor would.
 func (h *host) checkAlive() {
-	if h.init.HasEnded() {
+	switch {
+	case !h.init.HasEnded():
+	case strings.Contains(h.out.String()[h.seen:], "tenure: the process exits"):
+		h.start()
+	default:
 		h.t.Fatalf("%q has ended on %s:\n%s", h.line, h.name, h.out.String())
 	}
 }

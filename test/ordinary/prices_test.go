@@ -31,6 +31,8 @@ const (
 		"[waits for its TTL](guide/ttl.md#what-waits)."
 	needsLease = "A dead host must not block a job. The store cannot tell a dead host from one that it does not hear, so an outage that is longer " +
 		"than the lease kills a running command. The run is reported as lost, and is repeated only with `--retry lost`."
+	inDoubt = "A promoted standby may lack the record of a run, and callers of `once` cannot see each other. So a time that falls due in a failover " +
+		"may have run: it is reported as lost, and runs only with `retry` set to `lost`."
 	noPileUp  = "Times do not pile up: a run begins before the next time of its job, or not at all."
 	oneBeat   = "Two beats never send side by side. So a beat stops in an outage that is longer than its lease, and a killed beat is replaced only after its TTL."
 	movedTime = "A job that is moved to a later time runs at that time. Callers of `once` cannot see each other's schedules, so the first call " +
@@ -50,10 +52,11 @@ var prices = []price{
 	{restart60, jobSubjects, dueWork, late, 67 * time.Second, needsStore},
 	{restart60, jobSubjects, []work{nextMinute}, late, 7 * time.Second, needsStore},
 	{restart60, jobSubjects, []work{thisMinute}, never, 0, noPileUp},
-	{restart60, []string{tenureCron}, []work{longRun}, never, 0, needsLease},
+	{restart60, []string{tenureCron, pythonRecipe, nodeRecipe}, []work{longRun}, never, 0, needsLease},
 	{restart60, []string{tenureCronRetry}, []work{longRun}, interrupted, 45 * time.Second, needsLease},
 	{restart60, []string{celeryRecipe}, dueWork, late, 45 * time.Second, oneBeat},
 	{promotion, jobSubjects, dueWork, late, 56 * time.Second, waitsForTTL},
+	{promotion, []string{pythonRecipe, nodeRecipe}, dueWork, never, 0, inDoubt},
 	{kill, []string{celeryRecipe}, dueWork, late, 55 * time.Second, oneBeat},
 	{oldCrontab, []string{pythonRecipe, nodeRecipe}, []work{dailyJob}, twice, 0, movedTime},
 }
