@@ -36,6 +36,11 @@ var leaderElectionNames = []string{
 	"NewLeaderHealthzAdaptor", "HealthzAdaptor.Check", "HealthzAdaptor.Name", "HealthzAdaptor.SetLeaderElection",
 	"MetricsProvider", "MetricsProvider.NewLeaderMetric", "SetProvider", "LeaderMetric", "LeaderMetric.On",
 	"LeaderMetric.Off", "LeaderMetric.SlowpathExercised",
+	"CandidateConfig", "CandidateConfig.BinaryVersion", "CandidateConfig.CandidateName",
+	"CandidateConfig.CandidateNamespace", "CandidateConfig.Clientset", "CandidateConfig.EmulationVersion",
+	"CandidateConfig.Logger", "CandidateConfig.Strategy", "CandidateConfig.TargetLease", "NewCandidateWithConfig",
+	"LeaderElectionConfig.Recovery", "RecoveryConfig", "RecoveryConfig.RecoveryDeadline", "LeaderElector.RegisterPausable",
+	"Pausable", "LeaderElector.WriteGate", "ErrWriteGateClosed",
 }
 
 var resourceLockNames = []string{
@@ -66,7 +71,7 @@ var controllerRuntimeNames = []string{
 // The versions of github.com/hashicorp/consul, and of its module api.
 const (
 	consulVersion    = "v1.21.0"
-	consulAPIVersion = "v1.34.5"
+	consulAPIVersion = "v1.35.0"
 )
 
 var consulLockNames = []string{
