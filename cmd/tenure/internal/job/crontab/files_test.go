@@ -107,3 +107,18 @@ func TestObstacles(t *testing.T) {
 		t.Error("another user may run a private program")
 	}
 }
+
+func TestWarnsWhereDebianDiffers(t *testing.T) {
+	t.Parallel()
+	table, err := Read(folder(t, map[string]string{
+		"clean": `@daily find . -exec rm {} \\;`, "tidy_up-2": `@daily find . -exec ls {} \;`, "purge.off": "@daily purge", "app.cron": "@daily app",
+	}), settings())
+	if err != nil || len(table.Jobs) != 4 || len(table.Warnings) != 2 {
+		t.Fatalf("got %+v, %v, want four jobs and two warnings", table, err)
+	}
+	for _, want := range []string{`would turn it into \`, "purge.off: its jobs run here"} {
+		if got := fmt.Sprint(table.Warnings); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q", got, want)
+		}
+	}
+}

@@ -54,18 +54,3 @@ func TestCommentDropsNoValue(t *testing.T) {
 		t.Errorf("got %d retries, want 10", j.Retries)
 	}
 }
-
-func TestWarnsWhereDebianDiffers(t *testing.T) {
-	t.Parallel()
-	table, err := Read(folder(t, map[string]string{
-		"clean": `@daily find . -exec rm {} \\;`, "tidy_up-2": `@daily find . -exec ls {} \;`, "purge.off": "@daily purge", "app.cron": "@daily app",
-	}), settings())
-	if err != nil || len(table.Jobs) != 4 || len(table.Warnings) != 2 {
-		t.Fatalf("got %+v, %v, want four jobs and two warnings", table, err)
-	}
-	for _, want := range []string{`would turn it into \`, "purge.off: its jobs run here"} {
-		if got := fmt.Sprint(table.Warnings); !strings.Contains(got, want) {
-			t.Errorf("got %s, want %q", got, want)
-		}
-	}
-}
