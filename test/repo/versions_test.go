@@ -58,31 +58,32 @@ func TestTheCodeKnowsTheLastReleaseOfTheChangelog(t *testing.T) {
 	}
 }
 
-// "make release" reads the table, and the tests of older releases read the list of commits.
+// "make release" reads the table, and the tests of upgrades and of stored data read the list of commits.
 func TestTheTableOfReleasesAgreesWithTheChangelogAndTheTools(t *testing.T) {
 	t.Parallel()
-	page := fileText(t, "docs/upgrading.md")
 	var table, commits, changelog []string
-	rows := releaseRow.FindAllStringSubmatch(page, -1)
-	for i, row := range rows {
+	for _, row := range releaseRow.FindAllStringSubmatch(fileText(t, "docs/upgrading.md"), -1) {
 		table, commits = append(table, row[1]+" of "+row[3]), append(commits, row[2])
-		steps := "### Upgrade from " + row[1]
-		if i < len(rows)-1 && !strings.Contains(fileText(t, "CHANGELOG.md"), "\n"+steps+"\n") {
-			t.Errorf("CHANGELOG.md needs the steps from %s, under %q", row[1], steps)
-		}
 	}
 	if list := strings.Fields(fileText(t, "tools/released/commits")); !slices.Equal(commits, list) {
 		t.Errorf("docs/upgrading.md has the commits %q, and tools/released/commits has %q", commits, list)
 	}
-	for _, heading := range slices.Backward(releaseHeading.FindAllStringSubmatch(fileText(t, "CHANGELOG.md"), -1)) {
-		if !strings.Contains(heading[1], "-") {
-			changelog = append(changelog, heading[1]+" of "+heading[2])
+	text, previous := fileText(t, "CHANGELOG.md"), ""
+	for _, heading := range slices.Backward(releaseHeading.FindAllStringSubmatch(text, -1)) {
+		if strings.Contains(heading[1], "-") {
+			continue
 		}
+		if steps := "### Upgrade from " + previous; previous != "" && !strings.Contains(text, "\n"+steps+"\n") {
+			t.Errorf("CHANGELOG.md needs the steps to %s, under %q", heading[1], steps)
+		}
+		changelog, previous = append(changelog, heading[1]+" of "+heading[2]), heading[1]
 	}
-	if len(changelog) == len(table)+1 { // the commit of a release cannot name itself
-		changelog = changelog[:len(table)]
+	if len(changelog) == 0 {
+		t.Fatal("CHANGELOG.md has no release")
 	}
-	if !slices.Equal(table, changelog) {
+	// The changelog omits the oldest releases. The table may lack the newest, because the commit of a release cannot name itself.
+	first := slices.Index(table, changelog[0])
+	if first < 0 || !slices.Equal(table[first:], changelog) && !slices.Equal(table[first:], changelog[:len(changelog)-1]) {
 		t.Errorf("docs/upgrading.md has the releases %q, and CHANGELOG.md has %q", table, changelog)
 	}
 }
@@ -99,7 +100,7 @@ func TestTheChangelogIsSorted(t *testing.T) {
 				t.Errorf("write %q as \"## [VERSION] - DATE\"", line)
 			}
 		case strings.HasPrefix(line, "### "):
-			next := slices.Index(kinds, strings.TrimRight(line, " .0123456789"))
+			next := slices.Index(kinds, strings.TrimRight(strings.TrimSuffix(line, " or earlier"), " .0123456789"))
 			if next <= at {
 				t.Errorf("%s has %q: use the headings %q, in that order", release, line, kinds)
 			}
