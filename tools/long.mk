@@ -30,8 +30,9 @@ FUZZ     ?= work
 fuzz: #: every fuzz target of every module
 	@tools/fuzz $(FUZZTIME) $(FUZZ)
 
-# The page that gets measured tables.
-PAGE ?= docs/benchmarks.md
+# The pages that get measured tables. Only "make benchmarks" writes to MANUAL.
+PAGE   ?= test/bench/README.md
+MANUAL ?= docs/benchmarks.md
 
 .PHONY: ordinary
 ordinary: build supercronic etcd kube consul #: restarts, deployments and reboots, beside the tools that Tenure replaces; writes their tables; needs root
@@ -72,14 +73,14 @@ mutants: #: remove each safety check, and expect a quick test to fail
 
 # One table, by the name in its marker: make benchmarks ONLY=stores
 # With the logs of the slow days: make benchmarks ONLY=slow FLAGS='-artifacts -outputdir /tmp'
-# Other sizes, into a copy of the page: make benchmarks PAGE=/tmp/copy.md FLAGS='-samples 300 -candidates 100'
+# Other sizes, into copies of the pages: make benchmarks MANUAL=/tmp/benchmarks.md PAGE=/tmp/README.md FLAGS='-samples 300 -candidates 100'
 .PHONY: benchmarks
-benchmarks: build etcd kube consul nats versitygw supercronic ## measure, and write docs/benchmarks.md; needs root on an idle Linux
+benchmarks: build etcd kube consul nats versitygw supercronic ## measure, and write the benchmarks' tables; needs root on an idle Linux
 ifneq ($(ONLY),promotions)
-	cd test/bench && GOWORK=off $(gotest) -count=1 -v -timeout 120m -run '^TestTables$$' . -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
+	cd test/bench && GOWORK=off $(gotest) -count=1 -v -timeout 120m -run '^TestTables$$' . -page '$(abspath $(MANUAL))' -page '$(abspath $(PAGE))' -only '$(ONLY)' $(FLAGS)
 endif
 ifeq ($(filter-out promotions,$(ONLY)),)
-	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 30m -parallel 4 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -page '$(abspath $(PAGE))'
+	TENURE_SCALE=1 $(gotest) -count=1 -v -timeout 30m -parallel 4 -run '^TestTheCostOfASwitchover$$' ./cmd/tenure/test -page '$(abspath $(MANUAL))'
 endif
 
 .PHONY: bench

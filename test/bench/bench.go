@@ -1,10 +1,10 @@
-// Package bench writes the tables of docs/benchmarks.md. It needs Linux.
+// Package bench writes the tables of docs/benchmarks.md, and some of README.md in this directory. It needs Linux.
 //
 // "tenure bench" times Tenure's hand-overs and takeovers. This package runs that command, and adds
 // the floor of each store, the same times for other systems, and the cost of idle members and of jobs.
 //
-// "make benchmarks" measures and writes the page. A plain "go test" takes a few samples of
-// everything and writes a copy of the page, to see that the measurements still work.
+// "make benchmarks" measures and writes both pages. A plain "go test" takes a few samples of
+// everything and writes copies of the pages, to see that the measurements still work.
 package bench
 
 import (
@@ -91,7 +91,7 @@ type bench struct {
 	failing sync.Mutex // held while a quick takeover is measured
 }
 
-// part measures one table of the page.
+// part measures one table.
 type part struct {
 	name    string
 	measure func(*bench, *testing.T) *table

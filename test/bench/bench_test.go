@@ -14,29 +14,51 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/measured"
 )
 
-const manual = "../../docs/benchmarks.md"
+// published lists the pages that have measured tables.
+var published = []string{manual, details}
+
+const (
+	manual  = "../../docs/benchmarks.md"
+	details = "README.md"
+)
 
 // tablesAtOnce limits the load of the short mode. With all tables at once, the servers on two slow cores miss their timeouts.
 const tablesAtOnce = 4
 
 var (
-	pageFlag       = flag.String("page", "", "measure in full, and write the tables to this file")
+	pagesFlag      []string
 	onlyFlag       = flag.String("only", "", "the names of the only tables to measure, with commas between them")
 	samplesFlag    = flag.Int("samples", 0, "another number of hand-overs")
 	candidatesFlag = flag.Int("candidates", 0, "another size of an election in the comparisons")
 	commandFlag    = flag.String("command", "", "measure this tenure, such as an earlier one, instead of building the command")
 )
 
-func TestMain(m *testing.M) { os.Exit(testenv.Main(m, len(parts))) }
+func TestMain(m *testing.M) {
+	flag.Func("page", "measure in full, and write to this `file` the tables that it has markers for; repeat it for each page", func(path string) error {
+		pagesFlag = append(pagesFlag, path)
+		return nil
+	})
+	os.Exit(testenv.Main(m, len(parts)))
+}
+
+// copyPages returns the paths of temporary copies of the published pages.
+func copyPages(t *testing.T) []string {
+	var copies []string
+	for _, page := range published {
+		text, err := os.ReadFile(page)
+		testenv.Check(t, err)
+		path := filepath.Join(t.TempDir(), filepath.Base(page))
+		testenv.Check(t, os.WriteFile(path, text, 0o600))
+		copies = append(copies, path)
+	}
+	return copies
+}
 
 func TestTables(t *testing.T) {
 	testenv.Slow(t)
-	b, page := &bench{plan: full}, *pageFlag
-	if page == "" {
-		b.plan, page = short, filepath.Join(t.TempDir(), "benchmarks.md")
-		text, err := os.ReadFile(manual)
-		testenv.Check(t, err)
-		testenv.Check(t, os.WriteFile(page, text, 0o600))
+	b, pages := &bench{plan: full}, pagesFlag
+	if len(pages) == 0 {
+		b.plan, pages = short, copyPages(t)
 	} else {
 		t.Setenv(testenv.RequireEnv, "all") // a table must not lose rows
 	}
@@ -46,9 +68,11 @@ func TestTables(t *testing.T) {
 		names := strings.Split(*onlyFlag, ",")
 		chosen = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !slices.Contains(names, p.name) })
 		if len(chosen) != len(names) {
-			t.Fatalf("invalid -only %q: the markers in %s have the names of the tables", *onlyFlag, manual)
+			t.Fatalf("invalid -only %q: the markers in %s have the names of the tables", *onlyFlag, strings.Join(published, " and "))
 		}
 	}
+	pageOf, err := locate(pages, chosen)
+	testenv.Check(t, err)
 	b.tenure = *commandFlag
 	if b.tenure == "" && slices.ContainsFunc(chosen, part.needsCommand) {
 		b.tenure = b.buildCommand(t)
@@ -57,11 +81,7 @@ func TestTables(t *testing.T) {
 	if *onlyFlag != "" {
 		footer = fromOtherRun(measured.Origin(t))
 	} else {
-		old, err := os.ReadFile(page)
-		testenv.Check(t, err)
-		text, err := beginRun(string(old), measured.Origin(t), parts)
-		testenv.Check(t, err)
-		testenv.Check(t, os.WriteFile(page, []byte(text), 0o644))
+		testenv.Check(t, beginPages(pages, measured.Origin(t), pageOf))
 	}
 	var writing sync.Mutex
 	var running sync.WaitGroup
@@ -78,7 +98,7 @@ func TestTables(t *testing.T) {
 				}
 				writing.Lock()
 				defer writing.Unlock()
-				testenv.Check(t, measured.Rewrite(page, p.name, text))
+				testenv.Check(t, measured.Rewrite(pageOf[p.name], p.name, text))
 			})
 		})
 		if b.timed && !p.patient {

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,26 +38,58 @@ func TestATableKeepsItsOriginUntilItIsMeasuredAgain(t *testing.T) {
 	}
 }
 
-func TestThePageHasExactlyTheTablesThatAreMeasured(t *testing.T) {
-	names := []string{
-		originMarker,
-		"ordinary",                                     // test/ordinary
-		"ordinary-recipes",                             // test/interop
-		"ordinary-address", "ordinary-units", "podman", // test/hosts
-		"ordinary-pods", "service-pods", // test/pods
-		"promotions", // cmd/tenure/test
+// The tables of other packages must be on the page that tools/long.mk passes to them.
+func TestThePagesHaveExactlyTheTablesThatAreMeasured(t *testing.T) {
+	want := map[string][]string{
+		manual: {originMarker, "promotions"}, // cmd/tenure/test
+		details: {
+			originMarker,
+			"ordinary",                                     // test/ordinary
+			"ordinary-recipes",                             // test/interop
+			"ordinary-address", "ordinary-units", "podman", // test/hosts
+			"ordinary-pods", "service-pods", // test/pods
+		},
 	}
-	for _, p := range parts {
-		names = append(names, p.name)
-	}
-	page, err := os.ReadFile(manual)
+	pageOf, err := locate(published, parts)
 	testenv.Check(t, err)
-	for _, name := range names {
-		if _, err := measured.Replace(string(page), name, ""); err != nil {
-			t.Errorf("%s: %v", manual, err)
+	for name, path := range pageOf {
+		want[path] = append(want[path], name)
+	}
+	for path, names := range want {
+		page, err := os.ReadFile(path)
+		testenv.Check(t, err)
+		for _, name := range names {
+			if _, err := measured.Replace(string(page), name, ""); err != nil {
+				t.Errorf("%s: %v", path, err)
+			}
+		}
+		if n := measured.Count(string(page)); n != len(names) {
+			t.Errorf("%s has %d tables, and %d are measured", path, n, len(names))
 		}
 	}
-	if n := measured.Count(string(page)); n != len(names) {
-		t.Errorf("%s has %d tables, and %d are measured", manual, n, len(names))
+}
+
+func TestAWholeRunRewritesBothPages(t *testing.T) {
+	pages := copyPages(t)
+	pageOf, err := locate(pages, parts)
+	testenv.Check(t, err)
+	testenv.Check(t, beginPages(pages, "Friday", pageOf))
+	for _, p := range parts {
+		testenv.Check(t, measured.Rewrite(pageOf[p.name], p.name, "new\n"))
+	}
+	for _, path := range pages {
+		page, err := os.ReadFile(path)
+		testenv.Check(t, err)
+		if text := string(page); !strings.Contains(text, "\n*Friday.*\n") || !strings.Contains(text, "\nnew\n") || strings.Contains(text, otherRun) {
+			t.Errorf("want only the new origin and new tables in %s, got:\n%s", path, text)
+		}
+	}
+}
+
+func TestATableMustBeOnExactlyOnePage(t *testing.T) {
+	for _, pages := range [][]string{{manual}, {manual, details, details}} {
+		if _, err := locate(pages, parts); err == nil {
+			t.Errorf("%q: got no error", pages)
+		}
 	}
 }

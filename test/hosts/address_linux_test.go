@@ -149,7 +149,7 @@ const keepalivedConfig = `vrrp_instance web {
 
 const (
 	waitsForTheLease = "Two hosts must not have the address. So if the leader cannot tell the store that it has stopped, the next host waits for " +
-		"[the TTL or the peer timeout](guide/ttl.md)."
+		"[the TTL or the peer timeout](../../docs/guide/ttl.md)."
 	needsTheStore   = "A leader cannot tell an outage of the store from a cut, so it gives the address up before its lease ends."
 	oneAfterAnother = "The next host adds the address only after the last one has removed it, and systemd starts a process for each step."
 )

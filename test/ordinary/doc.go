@@ -2,7 +2,7 @@
 // host reboots. All programs are real, and have their default settings or those of the manual's recipe.
 //
 // "make ordinary" runs each event of events_linux_test.go against each subject of subjects_linux_test.go, and writes the table in
-// docs/benchmarks.md. It fails if Tenure does more harm than its rival, unless prices_test.go names the promise that costs that harm.
+// test/bench/README.md. It fails if Tenure does more harm than its rival, unless prices_test.go names the promise that costs that harm.
 //
 // "make round ONLY=failovers" uses the same rig for a campaign of restarts and promotions at random moments.
 //

@@ -24,11 +24,11 @@ const (
 	celeryRecipe    = "Celery beat with Tenure"
 )
 
-// The promises that cost something, as the manual prints them below the table.
+// The promises that cost something, as test/bench/README.md prints them below the table.
 const (
 	needsStore  = "Only one replica runs each time. The store chooses it, so a run that falls due in an outage begins when the store is back."
 	waitsForTTL = "Runs never overlap, even if a promoted standby lacks the last commits. So a job that was between two runs also " +
-		"[waits for its TTL](guide/ttl.md#what-waits)."
+		"[waits for its TTL](../../docs/guide/ttl.md#what-waits)."
 	needsLease = "A dead host must not block a job. The store cannot tell a dead host from one that it does not hear, so an outage that is longer " +
 		"than the lease kills a running command. The run is reported as lost, and is repeated only with `--retry lost`."
 	inDoubt = "A promoted standby may lack the record of a run, and callers of `once` cannot see each other. So a time that falls due in a failover " +
