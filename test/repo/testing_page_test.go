@@ -9,10 +9,10 @@ import (
 
 var testOrFuzzName = regexp.MustCompile("`((?:Test|Fuzz)[A-Z]\\w+)`")
 
-// The page names only tests that exist.
+// test/README.md names only tests that exist.
 func TestThePageOfTestsIsRight(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("docs/testing.md")
+	page, err := os.ReadFile("test/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
