@@ -4,5 +4,6 @@
 // The store and the member "other" run beside it. The tests mostly wait, so many run at a time. Only the test of a job without memory
 // needs a kernel of its own, and runs in an emulated machine.
 //
-// "make round ONLY=failovers" runs the tasks of docs/stores/serve.md. They need six hosts, which are namespaces and have no systemd.
+// Tests with several hosts use namespaces instead, and a script that stands in for systemd. "make test-all" follows
+// docs/guide/three-hosts.md in this way, and "make round ONLY=failovers" runs the tasks of docs/stores/serve.md.
 package hosts

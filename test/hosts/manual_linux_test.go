@@ -19,6 +19,7 @@ const (
 	containerPage = "examples/container/README.md"
 	nightlyPage   = "docs/guide/nightly-job.md"
 	servePage     = "docs/stores/serve.md"
+	hostsPage     = "docs/guide/three-hosts.md"
 )
 
 var manual = map[string]block{
@@ -38,9 +39,14 @@ var manual = map[string]block{
 	"backup.timer":    {nightlyPage, "[Timer]"},
 	"cron image":      {"docs/guide/cron.md", "ENTRYPOINT"},
 
-	"certificates":  {servePage, "openssl req"},
-	"set up":        {servePage, "useradd"},
-	"start":         {servePage, "```sh\nsystemctl enable"},
+	"certificates": {hostsPage, "openssl req"},
+	"copy":         {hostsPage, "scp "},
+	"set up":       {hostsPage, "useradd"},
+	"start":        {hostsPage, "--now tenure-serve"},
+	"members' key": {hostsPage, "-t /etc/tenure "},
+	"crontab":      {hostsPage, "--now tenure-cron@shop"},
+	"check":        {hostsPage, "tenure servers"},
+
 	"join":          {servePage, "tenure verify"},
 	"variables":     {servePage, "set -a"},
 	"list":          {servePage, "```sh\ntenure servers\n"},

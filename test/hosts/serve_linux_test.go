@@ -25,7 +25,7 @@ const (
 		tenure jobs daily --json | grep -o '"began":"[^"]*"'`
 )
 
-// cluster is the set-up of servePage.
+// cluster is the set-up of hostsPage.
 type cluster struct {
 	*site
 	certificates     string // the folder on the operator's machine
@@ -34,7 +34,7 @@ type cluster struct {
 	records, backup  string
 }
 
-// The test runs the blocks of servePage unchanged, except for the name and the address in the first line of the set-up.
+// The test runs the blocks of hostsPage and servePage unchanged, except for the name and the address in the first line of the set-up.
 func TestTheTasksOfThreeServers(t *testing.T) {
 	round.Also(t, "failovers/namespaces")
 	c := &cluster{site: newSite(t), certificates: t.TempDir()}
@@ -204,7 +204,12 @@ func (c *cluster) setUp(h *host) {
 
 func (c *cluster) copySetUp(h *host) {
 	c.copyCertificate(h, h.Name)
-	h.put("set-up.sh", strings.Replace(fromManual(c.t, "set up"), "name=a address=10.0.0.1", "name="+h.Name+" address="+h.Address, 1))
+	h.put("set-up.sh", h.personalize(fromManual(c.t, "set up")))
+}
+
+// personalize makes the one change that hostsPage asks for: the name and the address in the first line of the set-up.
+func (h *host) personalize(script string) string {
+	return strings.Replace(script, "name=a address=10.0.0.1", "name="+h.Name+" address="+h.Address, 1)
 }
 
 // Only one member runs "tenure verify", and only once, because that takes half a minute.
@@ -213,6 +218,7 @@ func (c *cluster) startMembers(verifier *host) {
 	export, _, _ := strings.Cut(join, "\n")
 	for _, h := range c.members {
 		c.copyCertificate(h, "app")
+		h.run(fromManual(c.t, "members' key"))
 		h.put("server", leaderScript)
 		h.put("note", noteScript)
 		h.put("crontab", tickCrontab)
@@ -244,15 +250,7 @@ func (c *cluster) operate(script string) string {
 
 func (c *cluster) awaitHealth() {
 	c.t.Helper()
-	for end := time.Now().Add(testenv.Patience); ; time.Sleep(500 * time.Millisecond) { // each try starts a process
-		out, code := c.a.try(task(c.t, "list"))
-		if code == 0 && strings.Contains(out, "3 of 3 servers work") {
-			return
-		}
-		if time.Now().After(end) {
-			c.t.Fatalf("not within %v: all servers work; exit code %d:\n%s", testenv.Patience, code, out)
-		}
-	}
+	c.a.awaitOutput(task(c.t, "list"), "3 of 3 servers work")
 }
 
 // work is a line of the journal.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/nettest"
@@ -31,13 +32,23 @@ type host struct {
 	init *testenv.Process // its end kills all other processes
 }
 
+// newSite returns a site for a long test, which runs only with the flag -tenure.
 func newSite(t *testing.T) *site {
 	if *command == "" {
 		t.Skip(`"make round ONLY=failovers" runs this test`)
 	}
+	return buildSite(t)
+}
+
+// buildSite returns a site whose hosts have the command and the units. It builds the command unless -tenure names one.
+func buildSite(t *testing.T) *site {
 	s := &site{t: t, network: nettest.New(t), shared: t.TempDir()}
-	onOwnMachine(t, ".", fmt.Sprintf(`to=%q; chmod 755 "$to"; install -D -t "$to/bin" testdata/systemctl; install %q "$to/bin/tenure"
-		cp ../../examples/systemd/tenure-serve.service "$to"; touch "$to/journal"`, s.shared, *command))
+	install := fmt.Sprintf(`install %q "$to/bin/tenure"`, *command)
+	if *command == "" {
+		install = `go build -C ../../cmd/tenure -buildvcs=false -ldflags='-s -w' -o "$to/bin/tenure"`
+	}
+	onOwnMachine(t, ".", fmt.Sprintf(`to=%q; install -D -t "$to/bin" testdata/systemctl; %s
+		cp ../../examples/systemd/*.service "$to"; touch "$to/journal"; chmod -R a+rX "$to"`, s.shared, install))
 	return s
 }
 
@@ -58,7 +69,7 @@ func (s *site) add(name string) *host {
 func (h *host) newDisk() {
 	h.disk = h.t.TempDir()
 	onOwnMachine(h.t, h.disk, `umask 022; mkdir -p etc root run var/lib var/log var/backups
-		echo root:x:0:0::/root:/bin/sh >etc/passwd; echo root:x:0: >etc/group; touch var/log/tenure-serve`)
+		echo root:x:0:0::/root:/bin/sh >etc/passwd; echo root:x:0: >etc/group; touch var/log/messages`)
 }
 
 func (h *host) powerOn() {
@@ -114,13 +125,27 @@ func (h *host) run(script string) string {
 	return h.expect(script, 0)
 }
 
+// awaitOutput repeats a script until it succeeds and prints a text.
+func (h *host) awaitOutput(script, text string) {
+	h.t.Helper()
+	for end := time.Now().Add(testenv.Patience); ; time.Sleep(500 * time.Millisecond) { // each try starts a process
+		out, code := h.try(script)
+		if code == 0 && strings.Contains(out, text) {
+			return
+		}
+		if time.Now().After(end) {
+			h.t.Fatalf("on %s:\n%s\nhas not succeeded with %q within %v; exit code %d:\n%s", h.Name, script, text, testenv.Patience, code, out)
+		}
+	}
+}
+
 // background starts a script that runs until the host is off. Its output goes to the log.
 func (h *host) background(script string) {
 	h.t.Helper()
-	h.run("(" + script + ") >>/var/log/tenure-serve 2>&1 &")
+	h.run("(" + script + ") >>/var/log/messages 2>&1 &")
 }
 
-func (h *host) log() string { return readFile(h.t, h.disk, "var/log/tenure-serve") }
+func (h *host) log() string { return readFile(h.t, h.disk, "var/log/messages") }
 
 // put writes a file into the home of root.
 func (h *host) put(name, text string) {

@@ -23,21 +23,23 @@ import (
 
 var guideBlock = regexp.MustCompile("(?ms)^(<!-- not run: [^\n]+ -->\n)?```sh\n(.*?)^```$")
 
-// guide returns the commands of a page. It fails if the page has none.
+// guide returns the commands of a page, or those of one section if page ends in "#Heading". It fails if there are none.
 func guide(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/guide/" + page + ".md")
-	if err != nil {
-		t.Fatal(err)
+	name, heading, _ := strings.Cut(page, "#")
+	text := string(readFile(t, "../../../docs/guide/"+name+".md"))
+	if heading != "" {
+		_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
+		text, _, _ = strings.Cut(text, "\n## ")
 	}
 	var commands strings.Builder
-	for _, m := range guideBlock.FindAllStringSubmatch(string(text), -1) {
+	for _, m := range guideBlock.FindAllStringSubmatch(text, -1) {
 		if m[1] == "" {
 			commands.WriteString(m[2])
 		}
 	}
 	if commands.Len() == 0 {
-		t.Fatalf("%s.md has no commands", page)
+		t.Fatalf("%s has no commands", page)
 	}
 	return commands.String()
 }
@@ -70,12 +72,11 @@ func (w *world) bash(script string) *proc {
 func TestTheGuidesCommandsWork(t *testing.T) {
 	t.Parallel()
 	for page, prints := range map[string]string{
-		"nightly-job":     "exit code 124\n",
-		"routing":         `"leads":true`,
-		"cron":            "tick | for ",
-		"maintenance":     "",
-		"../stores/serve": "",
-		"shards":          "of 6",
+		"routing":                            `"leads":true`,
+		"cron":                               "tick | for ",
+		"maintenance":                        "",
+		"../stores/serve#Try it on one host": "",
+		"shards":                             "of 6",
 	} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
