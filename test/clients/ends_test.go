@@ -281,14 +281,10 @@ func (s *scene) lostRuns() (lost int) {
 	testenv.Check(s.T, err)
 	var job struct {
 		Last struct {
-			Tries   int
 			Earlier []struct{ State string }
 		}
 	}
 	testenv.Check(s.T, json.Unmarshal(out, &job))
-	if job.Last.Earlier == nil { // an agent of an old release only counts them
-		return max(job.Last.Tries-1, 0)
-	}
 	for _, try := range job.Last.Earlier {
 		if try.State == "lost" {
 			lost++

@@ -44,8 +44,8 @@ type protocolCase struct {
 //	quiet       wait for this many milliseconds
 //
 // An event is a line of the client, a line of the probe, "connect", "close", or the probe's "exit". An object matches a
-// line that has its fields, and a string matches a line that starts with its words. An ask may come at any time. Any
-// other event fails the case.
+// line that has its fields, and a string matches a line that starts with its words. An ask or a bye may come at any
+// time. Any other event fails the case.
 //
 // A busy machine can fail a step with "prompt", because the client must act before a short deadline; see check. A delay
 // cannot fail any other step.
@@ -115,7 +115,7 @@ func play(probe []string, c protocolCase, scale int) error {
 
 	s := &stage{scale: scale, events: make(chan any), over: make(chan struct{})}
 	if s.hello = map[string]any{"ev": "hello", "v": 1, "agent": "cases"}; !c.Old {
-		s.hello["ops"] = []string{"lead", "ask", "done", "share", "try", "once", "trouble"}
+		s.hello["ops"] = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "due"}
 	}
 	var stderr testenv.Output
 	cmd := testenv.Command(slices.Concat(probe, strings.Fields(c.Args))...)
@@ -244,6 +244,9 @@ func (s *stage) next(timeout <-chan time.Time, want []any) ([]any, error) {
 		if s.asks = append(s.asks, line); s.answerAll != nil {
 			s.answer(*s.answerAll)
 		}
+		return want, nil
+	}
+	if line, ok := event.(map[string]any); ok && line["op"] == "bye" {
 		return want, nil
 	}
 	fits := func(pattern any) bool { return matches(pattern, event) }

@@ -24,7 +24,7 @@ export async function listen(t) {
   t.after(() => server.close());
   await once(server, "listening");
 
-  async function accept(ops = ["try", "once", "heartbeat", "peers"]) {
+  async function accept(ops = ["due"]) {
     const [conn] = (await connections.next()).value;
     t.after(() => conn.destroy());
     const lines = createInterface({ input: conn })[Symbol.asyncIterator]();

@@ -157,7 +157,7 @@ test("a caller that cancels a job too late waits for its record, however it has 
   const play = async ([state, end]) => {
     const stop = new AbortController();
     const begin = (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal });
-    const { call, agent, started } = await calling(t, begin, ["once", "patient"]);
+    const { call, agent, started } = await calling(t, begin);
     assert.equal("ttl_ms" in agent.request, false);
     await agent.elect(7);
     const run = await started();
@@ -218,7 +218,7 @@ test("a program that stops waits for a run that the store holds back", async (t)
   const handler = () => {};
   process.on("SIGTERM", handler);
   t.after(() => process.off("SIGTERM", handler));
-  const { call, agent, started, logged } = await calling(t, (work, options) => once("job", "@daily", work, options), ["once", "patient"]);
+  const { call, agent, started, logged } = await calling(t, (work, options) => once("job", "@daily", work, options));
   const later = performance.now() + HOUR;
   t.mock.method(performance, "now", () => later);
   agent.send({ ev: "delayed" }, { ev: "trouble", code: "unreachable", message: "away" });
@@ -236,7 +236,7 @@ test("a program that stops reads the lines that came while it was blocked", asyn
   const handler = () => {};
   process.on("SIGTERM", handler);
   t.after(() => process.off("SIGTERM", handler));
-  const { call, agent } = await calling(t, (work, options) => once("job", "@daily", work, options), ["once", "patient"]);
+  const { call, agent } = await calling(t, (work, options) => once("job", "@daily", work, options));
   const later = performance.now() + HOUR;
   t.mock.method(performance, "now", () => later);
   agent.send({ ev: "elected", token: 7 });
@@ -251,7 +251,7 @@ test("a job that is given up is named only if it was due", async (t) => {
   for (const [due, end] of [true, false].flatMap((due) => ends.map((end) => [due, end]))) {
     const stop = new AbortController();
     const begin = (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal });
-    const { call, agent, log, logged } = await calling(t, begin, ["once", "patient", "due"]);
+    const { call, agent, log, logged } = await calling(t, begin);
     agent.send({ ev: "due", due }, { ev: "trouble", code: "back" });
     await logged();
     if (end === "abort") stop.abort();

@@ -28,7 +28,7 @@ async function play(t, program, stop, { left = HOUR, ...elected } = {}) {
   let errors = "";
   child.stderr.on("data", (text) => (errors += text));
   const closed = once(child, "close");
-  const agent = await accept(["once", "patient"]);
+  const agent = await accept();
   agent.conn.on("error", () => {}); // The program may exit with unread lines.
   const term = { token: 7, shard: agent.request.shards && "0" };
   agent.send({ ev: "elected", ...term, stop_ms: 400, ...elected });

@@ -30,11 +30,6 @@ test("a burst of questions needs one connection", async (t) => {
   for (const found of await Promise.all(calls)) assert.equal(found.member, "a");
 });
 
-test("leader says that the agent is too old", async (t) => {
-  const { socket, accept } = await listen(t);
-  await Promise.all([assert.rejects(leader("nightly", { socket }), { code: "install", message: /too old for leader\(\)/ }), accept()]);
-});
-
 test("a job knows the number of its try", async () => {
   const seen = [];
   const work = (term) => assert.equal(seen.push(term.attempt), 2);

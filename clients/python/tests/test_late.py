@@ -85,7 +85,7 @@ class LateTest(Case):
                 def send(**event: object) -> None:
                     conn.sendall(json.dumps({"token": 7, "shard": "0", **event}).encode() + b"\n")
 
-                send(ev="hello", v=1, ops=["once", "patient"])
+                send(ev="hello", v=1, ops=["due"])
                 lines.readline()
                 send(ev="elected", **{"stop_ms": 200, **elected})
                 lines.readline()
@@ -228,7 +228,8 @@ class LateTest(Case):
         with clock, mock.patch.object(_protocol, "uptime", return_value=100):
             for stop, want in (LOST, 103.25), (CLEAN, 100 + 3600 + 3.25):
                 session = _protocol.Session(_protocol.BaseTerm, {"op": "lead"})
-                session.feed(b'{"ev":"hello","v":1}\n{"ev":"elected","token":7,"stop_ms":3250}\n')
+                session.feed(b'{"ev":"hello","v":1,"ops":["due"]}\n')
+                session.feed(b'{"ev":"elected","token":7,"stop_ms":3250}\n')
                 session.tick()
                 session.feed(b'{"ev":"valid","token":7,"left_ms":3600000}\n')
                 session.feed(json.dumps({"ev": "stop", "token": 7, **stop}).encode() + b"\n")

@@ -47,7 +47,7 @@ class LeaderTest(Case):
                 except tenure.Error as err:
                     print(err.code, err)
             """)
-        self.assertRegex(output, r"^version leader\(\).*v0.6.0.*upgrade.*\ninvalid ")
+        self.assertRegex(output, r"^version .*v0.6.0.*upgrade.*\ninvalid ")
 
     def test_an_agent_that_the_store_refuses_is_replaced(self) -> None:
         output = self.python("""

@@ -9,7 +9,7 @@ from unittest import mock
 
 from tenure._protocol import MAX_LINE, BaseTerm, Session
 
-HELLO = b'{"ev":"hello","v":1}\n'
+HELLO = b'{"ev":"hello","v":1,"ops":["due"]}\n'
 ELECTED = b'{"ev":"elected","token":7}\n'
 VALID = b'{"ev":"valid","token":7,"left_ms":9000}\n'
 
@@ -60,21 +60,6 @@ class SessionTest(unittest.TestCase):
         self.now.return_value = (3, 3)
         session.tick()
         self.assertEqual(session.output.count(b'"ask"'), 2)
-
-    def test_options_that_the_agent_ignores_bring_a_warning(self) -> None:
-        both: dict[str, object] = {"heartbeat_ms": 3000, "peer_listen": "127.0.0.1"}
-        for ops, options, ignored in (
-            (None, both, ["heartbeat", "peers"]),
-            (["heartbeat"], both, ["peers"]),
-            (["heartbeat", "peers"], both, []),
-            (None, {}, []),
-        ):
-            session = Session(BaseTerm, {"op": "lead", **options})
-            session.feed(json.dumps({"ev": "hello", "v": 1, "ops": ops}).encode() + b"\n")
-            self.assertIsNone(session.failure)
-            self.assertEqual(len(session.troubles), len(ignored))
-            for index, op in enumerate(ignored):
-                self.assertIn(f"options for {op}", session.troubles[index][1])
 
     def test_bad_lines_end_the_term(self) -> None:
         for data in (
