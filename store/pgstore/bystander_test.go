@@ -4,7 +4,6 @@ package pgstore
 
 import (
 	"context"
-	"os"
 	"strings"
 	"testing"
 
@@ -29,35 +28,6 @@ func TestABystanderReceivesNoForeignValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			standBy(t, newDatabase(t), opts, 1000, 4000, 100_000)
-		})
-	}
-}
-
-func TestTheSchemaOfAReleaseGetsOutlines(t *testing.T) {
-	t.Parallel()
-	testenv.Slow(t)
-	released, err := os.ReadFile("testdata/schema-4a436f8.sql")
-	must(t, err)
-	for name, upgrade := range map[string]func(t *testing.T, url, its string){
-		"by a member that owns it": func(t *testing.T, url, _ string) { open(t, url, Options{}) },
-		"by an administrator":      func(t *testing.T, url, _ string) { administer(t, url, Schema(DefaultSchema)) },
-		"never": func(t *testing.T, _, its string) {
-			if warning := open(t, its, Options{}).Warning(); warning != "" {
-				t.Errorf("the warning is %q", warning)
-			}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			url := newDatabase(t)
-			role, its := newRole(t, url)
-			administer(t, url, string(released)+grantsFor(role))
-			upgrade(t, url, its)
-			if name == "never" { // the notifications still have the values that fit
-				standBy(t, its, Options{}, 100_000)
-				return
-			}
-			standBy(t, its, Options{}, 4000)
 		})
 	}
 }

@@ -111,10 +111,10 @@ const hasten = "UPDATE tenure.leases SET ttl = 1e9 WHERE ttl = 3600e9"
 func TestALeaderThatStallsInAStatementIsReplaced(t *testing.T) {
 	t.Parallel()
 	direct := func(t *testing.T) string { return newDatabase(t) }
-	oldTables := func(t *testing.T) string { // which an ordinary user may not upgrade
+	ordinaryUser := func(t *testing.T) string {
 		address := newDatabase(t)
 		role, its := newRole(t, address)
-		administer(t, address, releasedSchema+grantsFor(role)+"GRANT CREATE ON SCHEMA public TO "+role)
+		administer(t, address, Schema(DefaultSchema)+grantsFor(role)+"GRANT CREATE ON SCHEMA public TO "+role)
 		return its
 	}
 	for name, c := range map[string]struct {
@@ -122,13 +122,13 @@ func TestALeaderThatStallsInAStatementIsReplaced(t *testing.T) {
 		fence    fencer
 		opts     Options
 	}{
-		"direct":                   {direct, (*Store).Fence, Options{}},
-		"behind a pooler":          {pooled, (*Store).Fence, Options{}},
-		"serializable":             {serializable, (*Store).Fence, Options{}},
-		"function":                 {pooled, calledFence, Options{}},
-		"tables of d661af1":        {oldTables, (*Store).Fence, Options{}},
-		"e0f03ff":                  {oldTables, releasedFence, Options{OneConnection: true}},
-		"e0f03ff, behind a pooler": {pooled, releasedFence, Options{}},
+		"direct":                    {direct, (*Store).Fence, Options{}},
+		"behind a pooler":           {pooled, (*Store).Fence, Options{}},
+		"serializable":              {serializable, (*Store).Fence, Options{}},
+		"function":                  {pooled, calledFence, Options{}},
+		"ordinary user":             {ordinaryUser, (*Store).Fence, Options{}},
+		"no gates":                  {ordinaryUser, ungatedFence, Options{OneConnection: true}},
+		"no gates, behind a pooler": {pooled, ungatedFence, Options{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

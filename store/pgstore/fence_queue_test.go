@@ -24,22 +24,19 @@ import (
 // writers is the number of overlapping transactions in tests and benchmarks.
 const writers = 32
 
-// The statements with which the releases up to e0f03ff fence a transaction.
-const (
-	releasedLimitSQL = `SELECT bool_and(set_config(name, (CASE WHEN setting::bigint BETWEEN 1 AND $1 THEN setting::bigint ELSE $1 END)::text, true) IS NOT NULL)
-		FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'statement_timeout', 'transaction_timeout')`
-	releasedFenceSQL = `SELECT true FROM "tenure".entries WHERE substr(key, 1, 1000) = substr($1::bytea, 1, 1000) AND key = $1::bytea AND modified = $2 FOR SHARE`
-)
+// ungatedLimitSQL sets the timeouts of a transaction that is fenced without the gates.
+const ungatedLimitSQL = `SELECT bool_and(set_config(name, (CASE WHEN setting::bigint BETWEEN 1 AND $1 THEN setting::bigint ELSE $1 END)::text, true) IS NOT NULL)
+	FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'statement_timeout', 'transaction_timeout')`
 
 // fencer is the type of Store.Fence.
 type fencer func(s *Store, ctx context.Context, tx pgx.Tx, guard store.Cond, until time.Time) error
 
-func releasedFence(s *Store, ctx context.Context, tx pgx.Tx, guard store.Cond, until time.Time) error { //nolint:revive // the order of a method
-	if _, err := tx.Exec(ctx, releasedLimitSQL, pgx.QueryExecModeExec, time.Until(until).Milliseconds()); err != nil {
+func ungatedFence(s *Store, ctx context.Context, tx pgx.Tx, guard store.Cond, until time.Time) error { //nolint:revive // the order of a method
+	if _, err := tx.Exec(ctx, ungatedLimitSQL, pgx.QueryExecModeExec, time.Until(until).Milliseconds()); err != nil {
 		return err
 	}
 	revision := int64(revisions.Own(s.revisionStore, guard).Revision)
-	return tx.QueryRow(ctx, releasedFenceSQL, pgx.QueryExecModeExec, []byte(guard.Key), revision).Scan(new(bool))
+	return tx.QueryRow(ctx, ungatedFenceSQL, pgx.QueryExecModeExec, []byte(guard.Key), revision).Scan(new(bool))
 }
 
 // calledFence is the fence of Store.Tx.
@@ -111,7 +108,7 @@ func TestAChangeOfTheSeatGetsThroughOverlappingTransactions(t *testing.T) {
 		"depose, serializable":   {"depose", serializable, (*Store).Fence, 8},
 		"depose, function":       {"depose", direct, calledFence, 8},
 		"revocation, function":   {"revoke", direct, calledFence, 8},
-		"depose e0f03ff":         {"depose", direct, releasedFence, 8},
+		"depose without gates":   {"depose", direct, ungatedFence, 8},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,12 +12,12 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// There are two ways to fence a transaction. The statements in fence.go work with every version of the schema, but the server plans them
+// There are two ways to fence a transaction. The statements in fence.go need no right to call a function, but the server plans them
 // each time, because a pooler may not support prepared statements. The SQL function fence_1 caches its plan, and can be called in the same
 // message as BEGIN. Both ways guarantee the following:
 //
 //   - The user's function runs only after the server has locked the seat's row at the term's revision. The lock lasts until the transaction
-//     ends, and blocks changes by members of every release, at every isolation level.
+//     ends, and blocks changes at every isolation level.
 //   - The gates (advisory locks) are taken before the row lock; see fence_queue.go.
 //   - The timeouts count from when the transaction gets its connection, and also limit the fence's own waits. A shorter timeout is kept.
 //   - No lock, setting or prepared statement remains after the transaction.
@@ -48,14 +48,14 @@ func (s *Store) callFence(guard store.Cond, until time.Time, exec func(call stri
 	case strings.Contains(err.Error(), fenceRefusal):
 		return errOver
 	case strings.Contains(err.Error(), fenceFunction):
-		s.tables.fenceFunction.Store(false)
+		s.tables.noFenceFunction.Store(true)
 		return errNoFenceFunction
 	}
 	return err
 }
 
 // callsFence reports whether transactions should try the SQL function fence_1.
-func (s *Store) callsFence() bool { return !s.ungated && s.tables.fenceFunction.Load() }
+func (s *Store) callsFence() bool { return !s.ungated && !s.tables.noFenceFunction.Load() }
 
 // beginWithFence sends BEGIN and the call of fence_1 in one message. conn must belong to a pool, because older versions of pgx close the
 // connection if BEGIN fails.

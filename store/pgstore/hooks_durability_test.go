@@ -172,7 +172,7 @@ func TestAHookCannotWeakenCommitsBehindAPooler(t *testing.T) {
 	}
 }
 
-// Hardened databases revoke set_config. Tenure 0.9.0 did not need it, with or without hooks.
+// Hardened databases revoke set_config. Tenure must work without it, with or without hooks.
 func TestHooksWorkWithoutTheRightToCallSetConfig(t *testing.T) {
 	t.Parallel()
 	base := newDatabase(t)

@@ -37,8 +37,6 @@ func TestAListingReadsOnlyItsOwnRows(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, url := t.Context(), newDatabase(t)
 			open(t, url, Options{})
-			administer(t, url, "ALTER FUNCTION tenure.list_1 RESET enable_seqscan") // as in an older release
-			open(t, url, Options{})
 			conn, err := pgx.Connect(ctx, url)
 			testenv.Check(t, err)
 			defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()

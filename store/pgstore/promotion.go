@@ -99,7 +99,7 @@ func parseWriter(text string) (w writer) {
 // was made, or zero if that is unknown. Without that time, a job that runs a day after the failover would count as possibly lost.
 func (s database) examineChange(ctx context.Context) (copied bool, since time.Time, err error) {
 	c, err := s.inspect(ctx)
-	if err != nil || !c.dated {
+	if err != nil || !c.current {
 		return false, since, s.fail(ctx, err)
 	}
 	var stored, current string

@@ -12,7 +12,7 @@ import (
 const (
 	// DefaultSchema is the schema that is used if Options.Schema is empty.
 	DefaultSchema = "tenure"
-	// format is the version of the tables. Members refuse a higher version, so don't raise it while older members can still use the tables.
+	// format is the version of the tables. Members refuse a higher version, so don't raise it while the last release can still use the tables.
 	format = 1
 	// oldest is the oldest supported server version, in the format of server_version_num.
 	oldest = 120000

@@ -195,7 +195,7 @@ END LOOP;
 --
 -- Any role may send and receive notifications, so the changes go to a channel with a secret name; see feed_secret.go.
 --
--- To recognize this version, members look for "channel_1". Older releases look for the variables "secret_channel" and "outline".
+-- To recognize this version, members look for "channel_1". Release 0.11.0 looks for the variable "secret_channel".
 CREATE OR REPLACE FUNCTION "tenure".write_1(rev bigint, deletes boolean[], keys bytea[], vals bytea[], on_lease bigint[])
 RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
@@ -232,7 +232,7 @@ BEGIN
 	IF secret_channel IS NOT NULL THEN -- a notification takes 8000 bytes; without the events, watches read the log
 		PERFORM pg_notify(secret_channel, concat_ws(E'\n', rev + 1, CASE WHEN octet_length(notice) < 7900 THEN notice END));
 	END IF;
-	PERFORM pg_notify('tenure', (rev + 1)::text); -- second, so that only older members read the log
+	PERFORM pg_notify('tenure', (rev + 1)::text); -- second, so that only feeds without the secret read the log
 	IF (rev + 1) % 256 = 0 THEN
 		PERFORM "tenure".compact_1(rev + 1 - 10000);
 	END IF;

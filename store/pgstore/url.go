@@ -48,8 +48,8 @@ func splitPostgres(rest string) (libpq string, opts Options, err error) {
 	}
 	head, query := dsn.CutQuery(rest)
 	if first, _, _ := strings.Cut(rest, "?"); first != head && ownParam.MatchString(head) {
-		// The first parameters contain an "@", so libpq reads them as part of the user name. Earlier releases still took Tenure's own
-		// parameters from there. Do the same, so that the URL keeps naming the same store.
+		// The first parameters contain an "@", so libpq reads them as part of the user name. Tenure's own parameters count there
+		// anyway. Ignoring schema= would select another store.
 		head, query = first, rest[len(first):]
 	}
 	var others []string
