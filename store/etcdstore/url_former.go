@@ -13,7 +13,7 @@ import (
 	"github.com/tenure-go/tenure/store/storeurl"
 )
 
-// formerly implements storeurl.Driver.Former. Earlier releases read a different prefix from some URLs: "/p/" from "etcd://a//p", and
+// formerly implements storeurl.Driver.Former. Release 0.11.0 can read a different prefix from some URLs: "/p/" from "etcd://a//p", and
 // "/b/p/" from "etcd://a,http://b/p". formerly returns a URL for that old prefix, or "" if the prefix is the same.
 func formerly(text, spelled string) string {
 	scheme, rest, _ := strings.Cut(text, ":")
@@ -26,13 +26,13 @@ func formerly(text, spelled string) string {
 	return u.String()
 }
 
-// formerPrefix returns the prefix that earlier releases read from the text after "etcd:".
+// formerPrefix returns the prefix that release 0.11.0 can read from the text after "etcd:".
 func formerPrefix(rest string) (string, bool) {
 	rest, _, _ = strings.Cut(strings.TrimPrefix(rest, "//"), "?")
 	authority, path, _ := strings.Cut(rest, "/")
 	hosts := strings.Split(authority[strings.LastIndexByte(authority, '@')+1:], ",")
 	if strings.ContainsFunc(authority, unicode.IsSpace) || !slices.ContainsFunc(hosts, func(host string) bool { return !isScheme(host) }) {
-		return "", false // earlier releases couldn't connect with such a URL
+		return "", false // no store was ever created with such a URL
 	}
 	prefix, err := url.PathUnescape(path)
 	return prefix, err == nil

@@ -11,9 +11,8 @@ import (
 )
 
 // same reports whether the book (the field that holds all elections) is still at the given version, without fetching its value. It reads
-// the stamp, a small field with the book's version and a copy of the change counter. Older releases increment the counter without updating
-// the stamp, so the stamp is valid only if its copy is current. A script could read the version directly, but read-only users may not run
-// scripts.
+// the stamp, a small field with the book's version and a copy of the change counter. The stamp is valid only if that copy is current.
+// A script could read the version directly, but read-only users may not run scripts.
 func (r *registers) same(ctx context.Context, version regstore.Version) (bool, error) {
 	same, err := redial.Do(ctx, r.link, func(ctx context.Context, m *master) (bool, error) {
 		p := m.Pipeline()

@@ -57,7 +57,7 @@ local function load()
   end
   if f[1] ~= FORMAT then error(string.find(f[1], '^[1-9]%d*$') and 'TENURE newer' or 'TENURE foreign', 0) end
   head = {revision = tonumber(f[2]), mark = f[3], ring = f[4], floor = tonumber(f[5]), bytes = tonumber(f[6]), segments = f[7], dying = tonumber(f[8])}
-  head.master = f[10] and string.match(f[10], '%x+$') == f[9] and f[10] or f[9] -- earlier releases write only 'master'
+  head.master = f[10] and string.match(f[10], '%x+$') == f[9] and f[10] or f[9] -- a stored head may have only 'master'
   if not (head.revision and head.mark and head.ring and head.floor and head.bytes and head.segments and head.dying)
       or not range('-', '+', 1)[1] then -- INDEX is never empty, and the read also checks its type
     error('TENURE damaged', 0)
@@ -197,7 +197,7 @@ local function advance(events, weight)
 end
 
 -- announce begins a revision without events, as the notice of a commit. It returns the field and the value for the log. The name of
--- the field has the outline, because earlier releases ignore that name.
+-- the field has the outline.
 local function announce(events)
   local outlines = {}
   for i = 1, #events, 2 do outlines[i], outlines[i + 1] = events[i], outline(events[i + 1]) end

@@ -13,12 +13,11 @@ import (
 	"github.com/tenure-go/tenure/store/regstore"
 )
 
-// A virtual-hosted endpoint such as https://BUCKET.HOST already names the bucket, so the path must not. An older release put the bucket
-// into the path as well, and so created its store in the folder BUCKET/NAME instead of NAME. If old and new members used different folders,
-// each group would elect its own leader. So the object BUCKET/NAME/book decides for all releases. It is either a book (a store's state), or
-// a marker called the signpost:
+// A virtual-hosted endpoint such as https://BUCKET.HOST already names the bucket, so the path must not. Release 0.4.0 puts the bucket
+// into the path as well, so its stores are in the folder BUCKET/NAME instead of NAME. Members in different folders would each elect a
+// leader. So the object BUCKET/NAME/book decides. It is either a book (a store's state), or a marker called the signpost:
 //
-//	the object is    this release                                   the older release
+//	the object is    this release                                   release 0.4.0
 //	---------------  ---------------------------------------------  ------------------
 //	a book           uses BUCKET/NAME, and warns                    uses BUCKET/NAME
 //	the signpost     uses NAME                                      says "upgrade"
@@ -27,7 +26,7 @@ import (
 //
 // Both releases create the object only if it is absent, so members with the same URL and permissions never use different folders.
 
-// signpost is the content of the marker object. The older release sees it as a newer format, and refuses to start.
+// signpost is the content of the marker object. Release 0.4.0 sees it as a newer format, and refuses to start.
 const signpost = magic + "signpost\nThis object keeps older members from starting a second store here. Do not delete it.\n"
 
 // locate decides whether the endpoint is virtual-hosted, and which folder the store is in. It must be called before any other use of r. It
@@ -106,10 +105,10 @@ func (a answer) document() string {
 	return root.XMLName.Local
 }
 
-// putSignpost tries to create the signpost, a marker object that keeps the older release from creating a second store at path. It returns
-// nil if the object now exists, or if the write is forbidden and would therefore be forbidden to the older release too.
+// putSignpost tries to create the signpost, a marker object that keeps release 0.4.0 from creating a second store at path. It returns
+// nil if the object now exists, or if the write is forbidden and would therefore be forbidden to that release too.
 func (r *registers) putSignpost(ctx context.Context, path string) error {
-	if err := r.probeOnce(ctx); err != nil { // don't lock out older releases if this release can't use the server either
+	if err := r.probeOnce(ctx); err != nil { // write nothing to a server that Tenure refuses
 		return err
 	}
 	q := r.writing(http.MethodPut, "", "")
@@ -121,7 +120,7 @@ func (r *registers) putSignpost(ctx context.Context, path string) error {
 	return r.explain(q, a)
 }
 
-// errSignpost returns the error for finding the signpost (a marker that blocks older releases) in place of the store's state.
+// errSignpost returns the error for finding the signpost in place of the store's state.
 func errSignpost(key string) error {
 	return fmt.Errorf("%w: s3: the object %s says that the store is in the folder without the bucket's name: "+
 		"if NAME in s3://BUCKET/NAME begins with the bucket's name, remove that part; then restart", store.ErrUnsupported, key)

@@ -12,12 +12,10 @@ import "time"
 //
 // A clock's ID consists of the boot ID and the time namespace. Equal IDs prove that two clocks are the same, but different IDs prove
 // nothing, because containers can have their own boot IDs. So along with its clock, a process records a kernel ID: the ID that the kernel
-// assigns to its internal memory file system at boot, which a container can neither hide nor change. That is stored in a separate table,
-// which earlier releases ignore.
+// assigns to its internal memory file system at boot, which a container can neither hide nor change. That is stored in a separate table.
 //
 // To take over ("adopt") the file, a process records its own clock and resets every lease to its full TTL. Processes that were already
-// using the file then see a different clock, and apply the same rules. So a takeover never ends a lease early, and locks out no process
-// except those of earlier releases, which compare only clock IDs.
+// using the file then see a different clock, and apply the same rules. So a takeover never ends a lease early, and locks out no process.
 
 // clockMapping says how to convert between this process's clock and the times stored in the file.
 type clockMapping struct {

@@ -62,8 +62,7 @@
 //   - Revisions and tokens keep increasing, as long as some handle remembers the old ones. An election's requests fail with
 //     [store.ErrWentBack] for one TTL after the loss, so that any earlier leader has stopped. Then the election resumes.
 //
-// If only -wal or -shm is removed, nothing is lost: a handle that still has them open replaces the database with a complete copy. Handles
-// of older releases that cannot do this fail until they are reopened.
+// If only -wal or -shm is removed, nothing is lost: a handle that still has them open replaces the database with a complete copy.
 //
 // To make a backup, use SQLite's ".backup". To restore it, remove the database along with its -wal and -shm files, and move the backup into
 // its place. Opening the backup next to the old -wal file can corrupt it. A program that uses this package must not open and close the

@@ -339,7 +339,7 @@ func TestClocksOfOneKernelShareAFile(t *testing.T) {
 	}
 }
 
-// An earlier release records only the name of its clock. If a process with the same name knows
+// A file may have only the name of its clock. If a process with the same name knows
 // more, it records that for the others.
 func TestClockOfAnEarlierReleaseIsNamed(t *testing.T) {
 	t.Parallel()

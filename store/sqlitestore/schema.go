@@ -187,7 +187,7 @@ func (s *Store) build(c *conn) error {
 	if err := c.script(schema); err != nil {
 		return err
 	}
-	// Older releases allocate lease IDs from a counter. Start it at a random number, so that their IDs don't collide with another file's.
+	// The file format has a counter for lease IDs. It starts at a random number, so that no ID from it collides with another file's.
 	if _, err := c.exec("INSERT INTO state VALUES (1, 0, 0, ?, 0, ?, 0)", randomLease(), s.clock.id()); err != nil {
 		return err
 	}

@@ -55,8 +55,8 @@ func openURL(ctx context.Context, url string, how storeurl.Options) (store.Store
 	return st, nil
 }
 
-// formerly implements storeurl.Driver.Former. Earlier releases treated quotes, white space and "~" as part of the path. formerly returns
-// the URL as those releases understood it, or "" if its meaning has not changed.
+// formerly implements storeurl.Driver.Former. Release 0.11.0 treats quotes, white space and "~" as part of the path if such a
+// file exists. formerly returns the URL of that file, or "" if text has none of them.
 func formerly(text, spelled string) string {
 	rest, ok := strings.CutPrefix(text, "sqlite:")
 	if path := urlparams.Absolute(fileOf(text)); ok && rest != "" && path != fileOf(spelled) {

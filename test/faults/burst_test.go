@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -26,20 +25,13 @@ func sharedReplyLost(c *cell) {
 	a := c.lead(spec{ID: "a", URL: g.URL})
 	work := a.leads()
 	g.DelayWrites(burstWrite)
-	bursts := func() {
-		for _, lossAfter := range []time.Duration{0, burstWrite / 2} { // the first commit may go alone
-			time.AfterFunc(lossAfter, g.LoseReply)
-			if n := a.order(burst); n.is(errWrongResult) {
-				c.t.Errorf("%+v", n)
-			} else if n.is(errUnchecked) {
-				c.miss("%+v", n)
-			}
+	for _, lossAfter := range []time.Duration{0, burstWrite / 2} { // the first commit may go alone
+		time.AfterFunc(lossAfter, g.LoseReply)
+		if n := a.order(burst); n.is(errWrongResult) {
+			c.t.Errorf("%+v", n)
+		} else if n.is(errUnchecked) {
+			c.miss("%+v", n)
 		}
-	}
-	bursts()
-	if url := c.store.URL; strings.HasPrefix(url, "s3:") {
-		c.queue(spec{ID: "b", URL: url + "&format=2"}) // converts the store
-		bursts()
 	}
 	c.harmed(g, 4)
 	g.DelayWrites(0)

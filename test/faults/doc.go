@@ -1,5 +1,5 @@
 // Package faults tests the table "What fails" of docs/guarantees.md on each store, with real servers
-// and with members that are processes. It has only tests: docs/testing.md says how to run them.
+// and with members that are processes. It has only tests: test/README.md says how to run them.
 //
 //   - A new row of "What fails" needs an entry in rows_test.go, with its faults or the name of a test in test/core.
 //   - A fault is a function that takes a cell. Its entry lists the features that it needs from a store.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
@@ -39,24 +38,14 @@ func TestEverySpellingHasOneLeader(t *testing.T) {
 	}
 }
 
-// TestElectionsStayWhereEarlierReleasesPutThem checks elections that an earlier release has stored
-// under an unintended prefix. They must continue there.
-func TestElectionsStayWhereEarlierReleasesPutThem(t *testing.T) {
+// Release 0.11.0 reads another prefix from the URL if that prefix holds elections. Ignoring them would give two leaders.
+func TestAURLIsRefusedIfItsFormerStoreIsInUse(t *testing.T) {
 	t.Parallel()
 	_, hosts := startEtcd(t, etcdtest.Options{})
-	dir := t.TempDir()
-	earlier := newWorldOver(t, dir, "etcd://"+hosts+"/%2Fp")
-	old := earlier.lead("old", append([]string{"n"}, forever...)...)
+	former := newWorldOver(t, t.TempDir(), "etcd://"+hosts+"/%2Fp")
+	former.lead("old", append([]string{"n"}, forever...)...)
 	w := newWorldOver(t, t.TempDir(), "etcd://"+hosts+"//p")
-	p := w.do("leader", "n").expect(0).says("old\n")
-	expectOneError(t, p, "//p", "using store", earlier.store, "please write it that way")
-	w.start(append([]string{"run", "--id", "new", "n"}, forever...)...)
-	earlier.awaitCandidate("new")
-	old.signal(syscall.SIGTERM)
-	old.wait()
-
-	w.do("pause", "n", "--yes", "--store", "etcd://"+hosts+"/p").expect(0)
-	expectOneError(t, w.do("leader", "n").expect(cli.ExitFailed).says(""), "can mean", "both hold elections: name the one that you mean")
+	expectOneError(t, w.do("run", "n", "--", "echo", "leads").expect(cli.ExitRunFailed).says(""), former.store, "name that store")
 }
 
 func TestFilesStayWhereEarlierReleasesPutThem(t *testing.T) {

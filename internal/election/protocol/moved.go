@@ -136,7 +136,7 @@ func (s *Session) lookedAtMark(now Instant, ev Looked) {
 	}
 	s.noteMark(name, pause)
 	switch {
-	case pause != nil && m.Control.Left == 0: // no receipt: an older release made the move, or the store was full
+	case pause != nil && m.Control.Left == 0: // the move left no receipt, as in a full store
 		receipted := m.Mark
 		receipted.Control.Left = pause.Modified
 		s.writeMark(now, name, &receipted, store.Tx{

@@ -22,7 +22,7 @@ type moveState uint8
 const (
 	notMoved       moveState = iota
 	moved                    // with a receipt, so every member that sees the mark must remember it
-	movedNoReceipt           // by an older release; a loss before a member has added the receipt ends it
+	movedNoReceipt           // a loss before a member has added the receipt ends it
 	moveEnded
 )
 

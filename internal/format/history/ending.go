@@ -9,7 +9,7 @@ import (
 )
 
 // Ending classifies how a term ended. It is stored as a prefix (a "tag") of the term's cause: Cause adds the tag, and EndingOf parses it.
-// It is not a separate JSON field, because older releases do not trim a history that contains an unknown field.
+// It is not a separate JSON field, because a small store does not trim a history that has a field unknown to the writer.
 type Ending int
 
 // The endings of a term.

@@ -8,7 +8,7 @@ import (
 )
 
 // A term's cause says why its work was told to stop. What happened afterwards, such as a kill, is stored as notes at the end of that
-// cause, because older releases do not trim a history that has an unknown field. Only this file knows their wording and their order.
+// cause, for the same reason as an Ending. Only this file knows their wording and their order.
 
 // Notes are the events that followed the end of a term.
 type Notes struct {

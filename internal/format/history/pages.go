@@ -13,8 +13,8 @@ import (
 //
 // Invariants:
 //   - A page is never modified. A commit that adds or deletes pages also writes or deletes the record.
-//   - The record repeats the last term of the last page. If that term is missing from the record, the pages are stale and are ignored. This
-//     matters because older releases, which don't know about pages, delete a history by deleting only the record.
+//   - The record repeats the last term of the last page. If that term is missing from the record, the pages are stale and are ignored.
+//     So a history whose record alone was deleted does not come back.
 //   - If a term is stored twice, the record's copy wins, and otherwise the later page's.
 
 const (

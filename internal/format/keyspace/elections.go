@@ -19,8 +19,7 @@ const (
 	ReadinessPrefix  = "readiness/"
 	DataPrefix       = "data/"
 
-	// historyPagesPrefix is deliberately outside HistoryPrefix, because older releases would mistake a page under that prefix for an
-	// election's history.
+	// historyPagesPrefix is outside HistoryPrefix, so that a listing of the histories does not include their pages.
 	historyPagesPrefix = "history-pages/"
 
 	// Operators' orders: pauses, drains and transfers. Every session polls these keys. A session that must react immediately also watches

@@ -49,7 +49,7 @@ func HandRunsOf(job string) string { return NotesOf(job) + jobHandRuns }
 func OutputsOf(job string) string { return NotesOf(job) + jobOutputs }
 
 // OlderRunsKey holds copies of a job's last failed, lost and repeated runs, once their own records have been deleted. The key is under
-// OutputsOf, so that older releases trim and delete it like a run's output.
+// OutputsOf, so that it is trimmed and deleted like a run's output.
 func OlderRunsKey(job string) string { return NotesOf(job) + jobOlderRuns }
 
 // These prefixes include DataPrefix.
@@ -62,7 +62,7 @@ const (
 	FleetPrefix = OncePrefix + "-replicas"
 	// ReplicasPrefix has one key per scheduler that accepts jobs. Every poll reads these keys, so they are kept small.
 	ReplicasPrefix = FleetPrefix + "/"
-	// ReplicaJobsPrefix lists each scheduler's jobs. Schedulers of older releases do not write it.
+	// ReplicaJobsPrefix lists each scheduler's jobs.
 	ReplicaJobsPrefix = FleetPrefix + "-jobs/"
 	// StoppingPrefix lists the jobs of each scheduler that is shutting down and waiting for its last runs.
 	StoppingPrefix = FleetPrefix + "-stopping/"

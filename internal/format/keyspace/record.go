@@ -67,21 +67,21 @@ type Control struct {
 	Format int `json:"v"`
 	Order
 	// Token, To and Session describe a transfer. Token identifies the term that must hand over, and To is the member that takes over.
-	// Session is that member's session when it was seen in the queue; older clients omit it.
+	// Session is that member's session when it was seen in the queue, if known.
 	Token   Token  `json:"token,omitempty"`
 	To      string `json:"to,omitempty"`
 	Session string `json:"session,omitempty"`
-	// Stop marks a transfer without a target, which stops a job's run. Older releases treat it as an ordinary transfer.
+	// Stop marks a transfer without a target, which stops a job's run.
 	Stop bool `json:"stop,omitempty"`
 	// Move marks a pause written by package move. It is "in" in the new store, and "out" in the old one.
 	Move string `json:"move,omitempty"`
-	// Store is the new store's ID, if Move is "out". Older clients omit it.
+	// Store is the new store's ID, if Move is "out". A stored pause may omit it.
 	Store string `json:"store,omitempty"`
-	// Left is the value that was written to ReceiptKey together with this pause, if Move is "out". Older clients omit it.
+	// Left is the value that was written to ReceiptKey together with this pause, if Move is "out". A stored pause may omit it.
 	Left store.Revision `json:"left,omitempty"`
 	// Host names the drained host, if the member is drained only because its host is. Undraining the host then also undrains the member.
 	Host string `json:"host,omitempty"`
-	// Since is when an operator first issued this pause or drain, by the operator's clock. Older clients and package move omit it.
+	// Since is when an operator first issued this pause or drain, by the operator's clock. A stored order may omit it.
 	Since time.Time `json:"since,omitzero"`
 }
 
@@ -147,12 +147,12 @@ type Member struct {
 	// Process is the process.Name of the process whose death proves that the member has stopped. It is empty if the member's work could
 	// outlive that process.
 	Process string `json:"process,omitempty"`
-	// Host is the member's host: draining that host drains the member. Members that run jobs and older clients omit it.
+	// Host is the member's host: draining that host drains the member. Members that run jobs omit it.
 	Host string `json:"host,omitempty"`
 	About
 }
 
-// About describes the program that a member runs. Older clients omit it.
+// About describes the program that a member runs.
 type About struct {
 	Version string `json:"version,omitempty"` // Tenure's version
 	Release string `json:"release,omitempty"` // the release of the user's program

@@ -113,7 +113,7 @@ const (
 	Plain Kind = iota
 	Job
 	Group       // elects the member that assigns a group's shards
-	GroupMember // represents one member of a group; older agents left histories for these
+	GroupMember // represents one member of a group; a store may have histories of these
 )
 
 // Kinds returns the kind of each election. It makes one request for every 40 names.

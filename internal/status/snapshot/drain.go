@@ -23,7 +23,7 @@ type Drain struct {
 	Name string `json:"name"` // a member, a host that runs jobs, or a whole host
 	Host bool   `json:"host"` // issued with --host
 	ReasonJSON
-	Since   time.Time `json:"since,omitzero"`    // zero for drains issued by older releases
+	Since   time.Time `json:"since,omitzero"`    // zero if the drain was stored without it
 	Members []string  `json:"members,omitempty"` // running members that it applies to
 	Jobs    []string  `json:"jobs,omitempty"`    // jobs that have a replica on that host, or last ran there
 	Undrain string    `json:"undrain"`           // the command that ends the drain

@@ -9,7 +9,7 @@ import (
 )
 
 // SetPauseTimes sets PausedSince in the paused entries. It makes one request, or none if no entry is paused. The times stay zero if that
-// request fails, and for pauses issued by older releases.
+// request fails, and for pauses that were stored without a time.
 func SetPauseTimes(ctx context.Context, st store.Store, entries []Entry) {
 	if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Paused != nil }) {
 		return

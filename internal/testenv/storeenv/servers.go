@@ -67,7 +67,7 @@ func (s *Store) addr() string {
 // acceptDataLoss is in every Redis URL, so that a test's new store elects without waiting one TTL.
 const acceptDataLoss = "&accept=data-loss"
 
-// Strict removes accept=data-loss from any store URL in text. Use it to test the defaults, and for releases up to 0.11.0, which reject
+// Strict removes accept=data-loss from any store URL in text. Use it to test the defaults, and for release 0.11.0, which rejects
 // that parameter.
 func Strict(text string) string { return strings.ReplaceAll(text, acceptDataLoss, "") }
 

@@ -119,12 +119,11 @@ func TestEveryDeadLeaseEndsWithinFourTTLs(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			ttls, skews := []time.Duration{ttl, ttl, ttl / 3, time.Hour}, []time.Duration{0, time.Hour, -time.Hour}
 			ttls, skews = ttls[:1+r.IntN(len(ttls))], skews[r.IntN(len(skews)):]
-			olds, deaths := r.Float64()/2, r.Float64()*1.5
+			deaths := r.Float64() * 1.5
 			var dead []process
 			for i := range 2 + r.IntN(40) {
 				p := w.start(kind{
 					ttl: ttls[r.IntN(len(ttls))], skew: skews[r.IntN(len(skews))], leases: r.IntN(2), place: 1 + r.Int64N(1<<29),
-					old: i > 0 && r.Float64() < olds,
 				})
 				if i > 0 && r.Float64() < deaths {
 					dead = append(dead, p)
@@ -210,7 +209,7 @@ func TestAHandleWithoutALeaseObservesOnlyWhileItIsUsed(t *testing.T) {
 			t.Errorf("under a watch the lease has outlived its last renewal by %.2f TTLs", ttls)
 		}
 		done()
-		list(o, w.start(kind{ttl: ttl, old: true}))
+		list(o, w.start(kind{ttl: ttl}))
 		time.Sleep(3 * ttl) // virtual
 		if rows, _ := w.count(time.Hour); rows > 0 {
 			t.Errorf("an unused handle has read %d rows", rows)
@@ -254,11 +253,10 @@ func TestAwaitOverdue(t *testing.T) {
 		dies, found bool
 		waits       time.Duration // at most
 	}{
-		"alive":                    {holder: kind{ttl: ttl}},
-		"alive with a slow clock":  {holder: kind{ttl: ttl, skew: -time.Hour}, waits: ttl / 2},
-		"alive in the old release": {holder: kind{ttl: ttl, old: true}},
-		"dead":                     {holder: kind{ttl: ttl}, dies: true, found: true, waits: ttl},
-		"dead with a fast clock":   {holder: kind{ttl: ttl, skew: time.Hour}, dies: true},
+		"alive":                   {holder: kind{ttl: ttl}},
+		"alive with a slow clock": {holder: kind{ttl: ttl, skew: -time.Hour}, waits: ttl / 2},
+		"dead":                    {holder: kind{ttl: ttl}, dies: true, found: true, waits: ttl},
+		"dead with a fast clock":  {holder: kind{ttl: ttl, skew: time.Hour}, dies: true},
 	} {
 		for _, readOnly := range []bool{false, true} {
 			inWorld(t, func(t *testing.T, w *world) {

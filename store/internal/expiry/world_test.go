@@ -99,7 +99,6 @@ type kind struct {
 	beat   time.Duration // between two renewals; zero: a third of the TTL
 	leases int           // beside the first
 	skew   time.Duration // of its wall clock
-	old    bool          // it is of the release d661af1
 	place  int64         // in the ring; zero: any
 }
 
@@ -116,9 +115,6 @@ func (w *world) startWith(d Driver, k kind) process {
 	p := process{Observer: w.observerWith(d, false)}
 	if k.place != 0 {
 		p.first = store.LeaseID(k.place << handleBits)
-	}
-	if k.old {
-		p.Close()
 	}
 	for range 1 + k.leases {
 		p.ids = append(p.ids, p.NewID())
@@ -147,10 +143,7 @@ func (w *world) startWith(d Driver, k kind) process {
 
 func (w *world) renew(p process, k kind) {
 	for _, id := range p.ids {
-		pulse := Pulse{ID: id, TTL: k.ttl}
-		if !k.old {
-			pulse.Written = time.Now().Add(k.skew)
-		}
+		pulse := Pulse{ID: id, TTL: k.ttl, Written: time.Now().Add(k.skew)}
 		w.mu.Lock()
 		if l := w.leases[id]; l != nil && !l.ended.IsZero() {
 			w.t.Error("the lease of a live process has ended")

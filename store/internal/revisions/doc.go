@@ -33,7 +33,6 @@
 // attached to a lease with the longest TTL that the store has had, so it disappears by itself even if the handle that wrote it dies.
 //
 // During the hold, a handle first refuses all requests of members. Later it admits the commits of each election whose own TTL has passed.
-// Older releases wait for the whole hold.
 //
 // # Failovers
 //

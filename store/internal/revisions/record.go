@@ -31,7 +31,7 @@ type record struct {
 	Base   store.Revision `json:"base"` // added to the store's revisions
 	TTL    time.Duration  `json:"ttl"`  // in nanoseconds; the longest TTL of any lease so far
 
-	// Older releases drop these fields when they write the record.
+	// A stored record may be missing these fields.
 	Floor  time.Duration  `json:"floor,omitempty"`  // the TTL assumed for elections not in Scopes; see record.floor
 	Scopes scopeTTLs      `json:"scopes,omitempty"` // the longest TTL of each scope (roughly, an election), if above Floor
 	Origin string         `json:"origin,omitempty"` // the original Life, if RenameLife has replaced it
@@ -100,7 +100,7 @@ func NewLife(value []byte) ([]byte, error) {
 	return r.reborn(r.Base).encode(), err
 }
 
-// RenameLife is like NewLife, but only handles of older releases see a change. Those releases don't implement rules F6 and F7 of package
+// RenameLife is like NewLife, but only handles of 0.4.0 and earlier see a change. They don't implement rules F6 and F7 of package
 // failover. So on a store without Capabilities.VisibleEarly, their terms must end at a failover.
 func RenameLife(value []byte) ([]byte, error) {
 	r, err := decode(value)

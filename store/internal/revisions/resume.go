@@ -14,7 +14,7 @@ import (
 // first leader that used a longer TTL. The wait is then too short for that leader. Other candidates in its election use the same TTL, so
 // the wait is extended or resumed when one of them records it (rule F12 of package failover).
 const (
-	// waitedKey records how long the last failover's wait was. It is separate from jumpsKey, because older releases rewrite that key.
+	// waitedKey records how long the last failover's wait was.
 	waitedKey = keyspace.WaitedKey
 	// clockError is the largest difference between two wall clocks that longAgo tolerates (rules F12 and F13 of package failover).
 	clockError = time.Hour
@@ -23,8 +23,7 @@ const (
 	shortestTimer = time.Second
 )
 
-// waited is the value of waitedKey: when the last failover's wait began, and how long it is. It is zero if an older release started the
-// wait.
+// waited is the value of waitedKey: when the last failover's wait began, and how long it is. It is zero if the key is absent.
 type waited struct {
 	Began  time.Time     `json:"began"`  // the old primary has acknowledged nothing since this time
 	Length time.Duration `json:"length"` // once FailoverKey is gone, at least this much has passed since Began

@@ -80,7 +80,7 @@ func TestALongerTTLOutlastsTheRunningTimer(t *testing.T) {
 	})
 }
 
-// Older releases do not write the key.
+// A stored wait may be missing the key.
 func TestAFailoverWithoutAReadableTimeCountsAsOld(t *testing.T) {
 	const key = ".tenure/waited"
 	for name, op := range map[string]store.Op{"missing": store.Delete(key), "corrupt": store.Put(key, []byte("{"), store.NoLease)} {

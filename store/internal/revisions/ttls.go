@@ -26,8 +26,8 @@ type scopeTTLs map[uint32]time.Duration
 
 func hashScope(scope string) uint32 { return crc32.ChecksumIEEE([]byte(scope)) }
 
-// floor returns the TTL to assume for a scope (roughly, an election) that is not in r.Scopes. Older releases record no scopes, and drop
-// Floor when they write the record. The result is then the store's longest TTL.
+// floor returns the TTL to assume for a scope (roughly, an election) that is not in r.Scopes. For a record without Floor, that is the
+// store's longest TTL.
 func (r record) floor() time.Duration { return max(cmp.Or(r.Floor, r.TTL), lowestFloor) }
 
 // hasScopes reports whether per-scope TTLs matter, because the store's longest TTL is above the floor.
@@ -96,8 +96,8 @@ func (s *Store) unrecorded(k known, tx store.Tx) scopeTTLs {
 	return news
 }
 
-// recordRivals records the TTLs of the leaders and candidates in a member's listing, because members of older releases do not record their
-// own.
+// recordRivals records the TTLs of the leaders and candidates in a member's listing, because members of 0.4.0 and earlier do not record
+// their own. They could otherwise lead concurrently with a successor after a failover.
 func (s *Store) recordRivals(ctx context.Context, k known, entries []store.Entry) {
 	if !k.hasScopes() || !s.leases.anyLive() {
 		return

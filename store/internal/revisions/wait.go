@@ -57,7 +57,7 @@ func putProgress(timer store.LeaseID, p progress) store.Op {
 	return store.Put(progressKey(timer), value, timer)
 }
 
-// progress returns the stored progress of a wait. There is none if an older release started the wait.
+// progress returns the stored progress of a wait.
 func (k known) progress(w wait) (p progress, stored bool) {
 	value, stored := k.timers[progressKey(w.timer)]
 	if json.Unmarshal(value, &p) != nil {

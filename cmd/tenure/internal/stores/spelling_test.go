@@ -9,7 +9,7 @@ import (
 )
 
 // spellings lists texts that people write for the URL of a store, with the URL that each text
-// means. The field before is the store that earlier releases read from the text, if that was
+// means. The field before is the store that release 0.11.0 can read from the text, if that is
 // another one.
 var spellings = []struct{ text, url, before string }{
 	// URLs as in the help, or nearly so. They stay unchanged, but for relative paths.
@@ -94,7 +94,7 @@ func TestEverySpellingMeansTheSameStore(t *testing.T) {
 	}
 }
 
-// formerly returns the store that earlier releases read from a text, if that was another one.
+// formerly returns the store that release 0.11.0 can read from a text, if that is another one.
 func formerly(text, spelled string) string {
 	for _, d := range Drivers {
 		if d.Former != nil && d.Former(text, spelled) != "" {

@@ -49,11 +49,11 @@ type Value struct {
 	Marks
 }
 
-// Marks holds the fields of a record that only package once acts on. Older releases ignore them.
+// Marks holds the fields of a record that only package once acts on.
 type Marks struct {
 	Losses    int            `json:"losses,omitempty"`  // number of lost tries for this time, not counting Stopped ones
 	Stopped   bool           `json:"stopped,omitempty"` // the run was interrupted by a graceful shutdown
-	Stops     int            `json:"stops,omitempty"`   // number of earlier tries that were Stopped; older releases drop it
+	Stops     int            `json:"stops,omitempty"`   // number of earlier tries that were Stopped
 	Unable    bool           `json:"unable,omitempty"`  // the run failed because it could not start
 	Final     bool           `json:"final,omitempty"`   // do not retry: an operator or Retry said so, or timed-out work may still run
 	RetryAt   time.Time      `json:"retry,omitzero"`    // when the next try is due; zero if none is planned

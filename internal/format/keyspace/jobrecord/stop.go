@@ -2,8 +2,7 @@ package jobrecord
 
 import "strings"
 
-// StopTag is the prefix of the error of a run that an operator stopped. The stop order is stored in the error text because older releases
-// preserve that field when they finalize a record.
+// StopTag is the prefix of the error of a run that an operator stopped. It is part of the stored format.
 const StopTag = "stopped by "
 
 // IsStopped reports whether an operator stopped the run whose record has these marks and this error text.

@@ -17,17 +17,16 @@ import (
 // A store can turn a trial away although it keeps every rule: its driver refuses the server's settings, or writes must wait because the
 // store may have lost data. This file gets the trial past both.
 
-// open opens the store, and sets t.opened. If the driver refuses the server's settings and despiteRisk is true, it opens the store as a
+// open opens the store. If the driver refuses the server's settings and despiteRisk is true, it opens the store as a
 // user would who accepts the risk.
 func (t *trial) open(ctx context.Context, url string, despiteRisk bool) (store.Store, error) {
-	st, opened, err := stores.Open(warn.AsTrial(ctx), url, stores.ToWrite)
-	t.opened = opened
+	st, err := stores.OpenToWrite(warn.AsTrial(ctx), url)
 	refusal, refused := errors.AsType[*failover.RiskError](err)
 	if !refused || !despiteRisk {
 		return st, err
 	}
 	t.risk, t.refused = refusal.Risk, true
-	return stores.OpenToWrite(warn.AsTrial(ctx), accepting(opened))
+	return stores.OpenToWrite(warn.AsTrial(ctx), accepting(t.url))
 }
 
 // accepting adds accept=data-loss to a URL.
