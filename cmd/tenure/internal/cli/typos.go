@@ -85,7 +85,7 @@ func meant(word string, names []string) string {
 	word = strings.ToLower(word)
 	best, least := "", min(len(word)/3, 2)+1
 	for _, name := range names {
-		if n := editDistance(word, name); n < least {
+		if n := EditDistance(word, name); n < least {
 			best, least = name, n
 		}
 	}
@@ -96,8 +96,8 @@ func meant(word string, names []string) string {
 	return best
 }
 
-// editDistance returns the number of insertions, deletions, substitutions and swaps of adjacent letters that turn a into b, capped at 3.
-func editDistance(a, b string) int {
+// EditDistance returns the number of insertions, deletions, substitutions and swaps of adjacent letters that turn a into b, capped at 3.
+func EditDistance(a, b string) int {
 	var count func(a, b string, most int) int
 	count = func(a, b string, most int) int {
 		for a != "" && b != "" && a[0] == b[0] {

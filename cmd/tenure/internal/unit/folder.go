@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/tenure-go/tenure/cmd/tenure/internal/atomicfile"
 	"github.com/tenure-go/tenure/internal/host/smallfile"
 )
 
@@ -64,18 +65,12 @@ func (f folder) remove(files ...string) (err error) {
 	return err
 }
 
-// replaceFile writes a file atomically. The temporary file starts with a dot, so systemd ignores it.
+// replaceFile writes a file atomically. The file gets exactly the given mode, whatever it had before and whatever the member's UMask= is.
 func replaceFile(path, text string, mode os.FileMode) error {
-	draft := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
-	file, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
+	if err := atomicfile.Write(path, []byte(text), mode); err != nil {
 		return err
 	}
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(draft, path)
+	return os.Chmod(path, mode)
 }
 
 // installFile is like replaceFile, but first creates the parent directory if needed.

@@ -3,7 +3,6 @@ package unit
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -48,9 +47,6 @@ func (f folder) passToken(ctx context.Context, s set) (line string, warnings []s
 	why := s.noOverride(ctx, f)
 	if why == "" {
 		err := replaceFile(file, passOn, 0o644)
-		if err == nil {
-			err = os.Chmod(file, 0o644) // override the member's UMask=
-		}
 		if err == nil {
 			return overrideVariable + "=" + file + "\n", nil
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/cmd/tenure/internal/atomicfile"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/status/snapshot"
@@ -127,7 +128,7 @@ func (f *leaderFile) write(ctx context.Context, cmd *cobra.Command, latest <-cha
 	if !ok {
 		return nil // leaderFile.observe has stopped, and reports its own error
 	}
-	if err := replaceFile(f.path, text); err != nil {
+	if err := atomicfile.Write(f.path, text, 0o644); err != nil {
 		return fmt.Errorf("--write: %w", err)
 	}
 	var again <-chan time.Time
@@ -143,7 +144,7 @@ func (f *leaderFile) write(ctx context.Context, cmd *cobra.Command, latest <-cha
 			return nil
 		}
 		again = nil
-		if err := replaceFile(f.path, text); err != nil {
+		if err := atomicfile.Write(f.path, text, 0o644); err != nil {
 			f.report(cmd, err)
 			again = time.After(pauses.Next())
 			continue

@@ -162,7 +162,7 @@ func checkComment(line string) error {
 	if lostSettings().MatchString(line) && !ownCommand.MatchString(line) {
 		return errors.New(looks + `write "# tenure:" with the colon, or reword the comment`)
 	}
-	if m := label.FindStringSubmatch(line); m != nil && misspelt(strings.ToLower(m[1]), "tenure") {
+	if m := label.FindStringSubmatch(line); m != nil && cli.EditDistance(strings.ToLower(m[1]), "tenure") == 1 {
 		return fmt.Errorf(looks+`write "tenure" instead of %q, or reword the comment`, m[1])
 	}
 	return nil

@@ -15,8 +15,8 @@ import (
 )
 
 var (
-	// timeField matches a sixth or seventh word that can only be a schedule field, not a user or command. Don't widen it: earlier releases
-	// treat every other word as the start of the command.
+	// timeField matches a sixth or seventh word that can only be a schedule field, not a user or command. Don't widen it: every other word
+	// starts the command, so existing lines would change their meaning.
 	timeField = lazyRegexp(`^(?i:[-*?,0-9]|mon|tue|wed|thu|fri|sat|sun)(?i:[-*?,/0-9]|mon|tue|wed|thu|fri|sat|sun)*$`)
 	// otherWeekday matches a "command" that is probably the weekday and year of a seven-field schedule, in a syntax that timeField doesn't
 	// accept.

@@ -39,11 +39,7 @@ func (j *Job) set(text string) error {
 	}
 	if err := flags.Parse(args); err != nil {
 		var known string
-		flags.VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden {
-				known += " --" + f.Name
-			}
-		})
+		flags.VisitAll(func(f *pflag.Flag) { known += " --" + f.Name })
 		return fmt.Errorf("%s; the options of a job are%s", cli.Plain(err.Error()), known)
 	}
 	j.comment = flags

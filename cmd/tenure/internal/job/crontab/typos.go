@@ -13,17 +13,6 @@ var (
 	otherZoneName = lazyRegexp(`(?i)^(CRON(TAB)?[-_.]*(TZ|ZT|(TIME_?)?ZONE)|TZ_?CRON)$`)
 )
 
-// misspelt reports whether one typing error turns want into word: a wrong, missing or extra letter, or two swapped ones.
-func misspelt(word, want string) bool {
-	for word != "" && want != "" && word[0] == want[0] {
-		word, want = word[1:], want[1:]
-	}
-	for word != "" && want != "" && word[len(word)-1] == want[len(want)-1] {
-		word, want = word[:len(word)-1], want[:len(want)-1]
-	}
-	return max(len(word), len(want)) == 1 || len(word) == 2 && len(want) == 2 && word[0] == want[1] && word[1] == want[0]
-}
-
 // warnSteps warns about a step that exceeds its field's range, such as */90 in the minute field.
 func (p *parser) warnSteps(j *Job) {
 	fields := strings.Fields(j.When)

@@ -1,11 +1,13 @@
 //go:build !unix
 
-package inspect
+package atomicfile
 
 import (
 	"errors"
+	"os"
 )
 
-func replaceFile(string, []byte) error {
+// Write always fails.
+func Write(string, []byte, os.FileMode) error {
 	return errors.New("this system cannot replace a file atomically")
 }
