@@ -8,8 +8,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// Draining a host is implemented by draining each of its members, so the protocol knows nothing about hosts, and older releases obey it
-// too. "tenure drain --host" writes a drain key for the host, lists the members, and drains those on that host. A member that registers
+// Draining a host is implemented by draining each of its members, so the protocol knows nothing about hosts.
+// "tenure drain --host" writes a drain key for the host, lists the members, and drains those on that host. A member that registers
 // later drains itself. Registration is conditional on the host's key, which rules out two races:
 //
 //   - No member is missed. It either registered before the key was written, and is in the list, or it drains itself as it registers.

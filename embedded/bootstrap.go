@@ -40,7 +40,7 @@ import (
 //
 //   - A server that has lost its data votes only if a majority of the servers have lost theirs, and no other server answers.
 //   - A server marked Lost never starts a new cluster. It may join one, or be restored.
-//   - Earlier releases treat a waiting server as unreachable, and launch etcd immediately. known.go guards against them.
+//   - A server with data from before it first served, such as an old disk image, skips this table. known.go guards against it.
 
 // emptyHeader marks the reply of a server that has no data and is waiting for its peers. Its value is the ID of the cluster that the server
 // would start.
@@ -180,8 +180,7 @@ func (s *Server) awaitPeers(ctx context.Context, urls map[string]string, judge f
 }
 
 // originKey holds a random value that is written when a cluster is created, and survives restores. It identifies the cluster better than
-// etcd's cluster ID, which is derived from the addresses and so repeats after all data is lost. Clusters created by earlier releases do not
-// have the key.
+// etcd's cluster ID, which is derived from the addresses and so repeats after all data is lost. A cluster may have been created without the key.
 const originKey = "tenure.servers/origin"
 
 func (s *Server) markOrigin(ctx context.Context) {

@@ -81,7 +81,7 @@ func TestAnEmptyServerGivesAnOutdatedOneNoMajority(t *testing.T) {
 	rebuild(t, confs, c, last)
 }
 
-// Such a server has launched etcd without data, as an empty one of an earlier release has.
+// Such a server has launched etcd without data, as a plain etcd server does.
 func TestAServerThatWasRestoredAgainGivesNoMajority(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

@@ -21,7 +21,7 @@ import (
 )
 
 // reportKey is the gRPC metadata key with which a caller of etcd's Status requests a health report. The reply carries the report as JSON in
-// a header of the same name. Older releases and plain etcd servers ignore it.
+// a header of the same name. Plain etcd servers ignore it.
 const reportKey = "tenure-report-bin"
 
 // askTimeout is the timeout for querying one server. It is longer than the server's own health check takes.

@@ -18,8 +18,6 @@
 // writes it back. A process remembers the mark in its store handle, so all members that share the handle know of it. With a custom driver
 // that is not built on regstore, each member remembers only what it saw itself.
 //
-// If CHANGELOG.md lists a restriction on moves for the members' release, upgrade them first.
-//
 // A group of package shard cannot move while it runs. Stop its members, call shard.Delete, and move the group's name like an election, so
 // that the tokens keep increasing. Then start the members with the new store.
 package move

@@ -66,7 +66,7 @@ func (f *forgetful) move(from, to store.Store) {
 	time.Sleep(10 * time.Second) // virtual
 }
 
-// markWithoutReceipt moves the election as older releases do.
+// markWithoutReceipt moves the election as if the store had no room for a receipt.
 func (f *forgetful) markWithoutReceipt() {
 	mark := store.Put(keyspace.PauseKey(election), []byte(`{"v":1,"move":"out"}`), store.NoLease)
 	_, err := f.from.Commit(f.t.Context(), store.Tx{Then: []store.Op{mark, store.Delete(keyspace.SeatKey(election))}})

@@ -213,7 +213,7 @@ func (m *mover) raise(ctx context.Context, above store.Revision) error {
 
 // finish completes a move that was interrupted after it had paused the election permanently in the old store.
 func (m *mover) finish(ctx context.Context, from *side) error {
-	if from.went == "" { // an older release wrote this pause; those copy the data only afterwards
+	if from.went == "" { // a pause without the new store's ID was written before the data was copied
 		if _, err := m.carry(ctx, from); err != nil {
 			return err
 		}

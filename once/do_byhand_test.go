@@ -29,7 +29,7 @@ func TestARunByHandNeverOverlapsAScheduledOne(t *testing.T) {
 			t.Errorf("%+v, %v; between %+v and %+v", r, err, before, after)
 		}
 		j.expect(t, "a b c")
-		if n := len(keysUnder(t, a, "data/once/")); n != 2 { // earlier releases read these
+		if n := len(keysUnder(t, a, "data/once/")); n != 2 { // part of the stored format
 			t.Errorf("%d records of scheduled times, want 2", n)
 		}
 	})

@@ -107,7 +107,7 @@ func (r Record) value() jobrecord.Value {
 	}
 }
 
-// hostName returns the host of the run. Records of earlier releases have only the member, and that of a try in doubt has neither.
+// hostName returns the host of the run. Some stored records have only the member, and that of a try in doubt has neither.
 func (r Record) hostName() string { return cmp.Or(r.Host, r.Member, jobrecord.UnknownHost) }
 
 // encodePadded encodes a running record, padded with spaces to reserve room for its result. A full store still accepts a value that is no

@@ -9,8 +9,7 @@ import (
 
 // A job keeps only its latest records, so a long series of successes would erase every trace of a failure, and the reverse. To prevent
 // that, the last few failed, lost and repeated runs and the last success are archived: the commit that deletes such a record copies it to
-// keyspace.OlderRunsKey. The record can't just stay under its own key, because older releases would report the gap after it as missed
-// times.
+// keyspace.OlderRunsKey. The record can't just stay under its own key, because readers would report the gap after it as missed times.
 //
 // Invariants:
 //

@@ -48,8 +48,7 @@ func (g gap) equal(other gap) bool {
 	return g.From.Equal(other.From) && g.To.Equal(other.To) && g.Why == other.Why && g.Inferred == other.Inferred
 }
 
-// missMarks is the part of a job's stored schedule that tracks missed times. It isn't stored under its own key, because older releases
-// would leave that key behind when they delete a retired job from a small store.
+// missMarks is the part of a job's stored schedule that tracks missed times.
 type missMarks struct {
 	LastMissed time.Time `json:"last_missed,omitzero"` // the latest missed time, kept even after the records around it are deleted
 	MadeUp     time.Time `json:"made_up,omitzero"`     // equals LastMissed once a manual run has made up for it; outlives that run's record

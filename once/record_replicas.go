@@ -28,10 +28,10 @@ type peer struct {
 	replicaInfo
 	Scope string `json:"scope,omitempty"`
 	Jobs  []byte `json:"jobs"` // a jobHash followed by a digestHash for each job, sorted
-	// Schedules holds a hash of each job's schedule, in the order of Jobs. Older releases omit this field and the next.
+	// Schedules holds a hash of each job's schedule, in the order of Jobs.
 	Schedules []byte    `json:"schedules,omitempty"`
 	Since     time.Time `json:"since,omitzero"` // when Jobs, Schedules or Zones last changed
-	// Zones holds the replica's UTC offsets for the time zones of its jobs, by zone name. Older releases omit it.
+	// Zones holds the replica's UTC offsets for the time zones of its jobs, by zone name.
 	Zones map[string]schedule.Offsets `json:"zones,omitempty"`
 	// Refused is the reason that was passed to Scheduler.Refuse.
 	Refused string `json:"refused,omitempty"`

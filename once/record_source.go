@@ -7,7 +7,7 @@ import (
 )
 
 // origin records where a job is defined and whether it is retired. It is stored under keyspace.JobSourceKey, separately from the job's
-// schedule, because older releases overwrite the stored schedule.
+// schedule, which retiring deletes.
 type origin struct {
 	Format int `json:"v"`
 	Source

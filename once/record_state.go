@@ -12,7 +12,7 @@ import (
 
 // judge returns r in the state that users should see. A host that dies can't update its record, so the result depends on whether the run's
 // owner is still alive. The owner is the run's term or, for detached work, its replica. l must contain the job's seat and the members.
-// Retries use the stored state instead, as they do in older releases.
+// Retries use the stored state instead.
 //
 //	the stored record                       the owner is alive       the owner is gone
 //	--------------------------------------  -----------------------  -----------------

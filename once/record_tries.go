@@ -9,7 +9,7 @@ import (
 )
 
 // Each scheduled time has only one record, so a retry overwrites the record of the previous try, and keeps a summary of it. Apart from
-// being displayed, the summaries only affect which host tries first, so older releases and full stores may drop them.
+// being displayed, the summaries only affect which host tries first, so a store that is full may drop them.
 
 // Earlier returns the earlier tries for the same scheduled time, oldest first. Only the first one and the last four are kept, or fewer in a
 // small store. Each of them failed or was lost. The records contain the host, the times, the try number, the start of the error and the end

@@ -21,7 +21,7 @@ import (
 //
 // A replica falls back to reading all jobs, and takes a new census, in these cases:
 //
-//   - The header has no census. Older releases drop the census on every commit, so they never leave a stale one.
+//   - The header has no census.
 //   - The replica found fewer unprefixed jobs than the census lists for its scope.
 //   - A task has no job yet, so it may have to adopt or replace one.
 //   - A job replaces one that the replica has not found.

@@ -33,7 +33,7 @@ import (
 // sourcedPeer is the stored form of the list of jobs that a replica publishes.
 type sourcedPeer struct {
 	peer
-	Sources []byte `json:"sources,omitempty"` // see hashSources; omitted by older releases
+	Sources []byte `json:"sources,omitempty"` // see hashSources
 }
 
 func announceSources(p peer, tasks map[string]Task) sourcedPeer {

@@ -124,8 +124,8 @@ func TestAReplicaReceivesNoRunsOfOtherServices(t *testing.T) {
 
 func TestARestartFindsAdoptedJobsWhoseLinesAreRenamedOrGone(t *testing.T) {
 	t.Parallel()
-	for _, older := range []bool{false, true} {
-		t.Run(fmt.Sprint("an older release has committed: ", older), func(t *testing.T) {
+	for _, dropped := range []bool{false, true} {
+		t.Run(fmt.Sprint("without a census: ", dropped), func(t *testing.T) {
 			inFleet(t, func(t *testing.T, f *fleet) {
 				a := f.app("a", "", "php x 1", "gone y 2")
 				f.expectJobs("gone[a] php[a]")
@@ -133,8 +133,8 @@ func TestARestartFindsAdoptedJobsWhoseLinesAreRenamedOrGone(t *testing.T) {
 				b := f.app("b", "shop", "php x 1", "gone y 2")
 				f.expectJobs("gone[b] php[b]")
 				b.stop()
-				if older {
-					f.commitAsOlderRelease()
+				if dropped {
+					f.dropCensus()
 				}
 				c := f.app("c", "shop", "php x 1")
 				f.expectJobs("gone[]- php[c]")
@@ -146,8 +146,8 @@ func TestARestartFindsAdoptedJobsWhoseLinesAreRenamedOrGone(t *testing.T) {
 	}
 }
 
-// commitAsOlderRelease rewrites the header with the fields that earlier releases know.
-func (f *fleet) commitAsOlderRelease() {
+// dropCensus rewrites the header without its census.
+func (f *fleet) dropCensus() {
 	const key = "data/once-guard"
 	l, err := f.st.List(f.t.Context(), store.Keys(key))
 	noError(f.t, err)

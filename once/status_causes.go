@@ -26,8 +26,7 @@ import (
 //	the job has no replica, and has not run since           the announcements              no
 //
 // A claim (see status_missed.go) stores the causes in the job's spec, so they survive after the pauses, drains and records are gone. A
-// stored cause never changes, except that one observed by a host replaces an inference. Older releases drop the causes when they write the
-// spec.
+// stored cause never changes, except that one observed by a host replaces an inference.
 
 // Causes that a host observed itself. They omit details that would differ between missed times, so that consecutive times can share one
 // stored cause.

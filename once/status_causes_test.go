@@ -240,7 +240,7 @@ func TestTheLastFailuresOutliveAnyNumberOfSuccesses(t *testing.T) {
 		}
 		l, err := tenure.Data(a).List(t.Context(), store.Prefix(keyspace.RunsOf("nightly")))
 		noError(t, err)
-		for _, e := range l.Entries { // earlier releases need 50 times in a row
+		for _, e := range l.Entries { // a reader needs 50 times in a row
 			if len(l.Entries) != 50 || strings.Contains(string(e.Value), "earlier") {
 				t.Fatalf("%d records, with %s", len(l.Entries), e.Value)
 			}

@@ -32,8 +32,7 @@ func TestReplicasDifferInZoneData(t *testing.T) {
 	const nightly, differs = "0 3 * * *", "different time zone data for Asia/Tokyo (one version on a; another on b)"
 	for name, c := range map[string]struct {
 		a, b     string
-		from, to int  // the days on which the data of b differ
-		old      bool // b announces no zones
+		from, to int // the days on which the data of b differ
 		want     string
 	}{
 		"same data":               {a: nightly, b: nightly},
@@ -46,7 +45,6 @@ func TestReplicasDifferInZoneData(t *testing.T) {
 		"not at the next time":    {a: "0 3 15 10 *", b: "0 3 15 10 *", from: -9, to: 99},
 		"same times":              {a: "*/5 * * * *", b: "*/5 * * * *", from: -9, to: 99},
 		"office hours":            {a: "*/5 9-17 * * *", b: "*/5 9-17 * * *", from: -9, to: 99, want: differs},
-		"earlier release":         {a: nightly, b: nightly, from: -9, to: 99, old: true},
 		"another schedule":        {a: nightly, b: "0 4 * * *", from: -9, to: 99, want: "different schedules (one version on a; another on b)"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -56,9 +54,7 @@ func TestReplicasDifferInZoneData(t *testing.T) {
 			for i, s := range []Schedule{a, b} {
 				host, tasks := "ab"[i:i+1], map[string]Task{"n": {Schedule: s}}
 				p := newPeer(replicaInfo{format, host, host}, "", tasks)
-				if host == "a" || !c.old {
-					p.Zones = zonesOf(tasks, time.Now())
-				}
+				p.Zones = zonesOf(tasks, time.Now())
 				l.Entries = append(l.Entries, store.Entry{Key: keyspace.ReplicaJobsPrefix + host, Value: keyspace.Encode(p)})
 			}
 			if got := strings.TrimPrefix(newComparison(l, peersIn(l)).of("n", newSpec(a, "a", time.Now()), nil).text, "the replicas have "); got != c.want {

@@ -22,8 +22,7 @@ import (
 // Invariants:
 //
 //   - Only readers use these keys, so a failed write never delays a job.
-//   - A job without such a key is never unattended. So restarting an older release, which writes no key, raises no alert, and neither does
-//     deleting a key. A live replica recreates a deleted key.
+//   - A job without such a key is never unattended. So deleting a key raises no alert. A live replica recreates it.
 
 const (
 	// Replicas write their last-seen time every seenEvery, and a job is unattended once that time is older than longestAbsence. So a
@@ -64,6 +63,6 @@ func (k *jobKeys) isUnattended(j Job, now time.Time) bool {
 		return false
 	}
 	limit := k.lastSeen.Add(longestAbsence)
-	takenOver := k.hasBegunSince(limit) || k.spec.Since.After(limit) // Do, or an older release, runs the job without writing a last-seen key
+	takenOver := k.hasBegunSince(limit) || k.spec.Since.After(limit) // Do runs the job without writing a last-seen key
 	return now.After(limit) && !takenOver
 }

@@ -71,21 +71,20 @@ func TestSlotsAndShardsDoNotMix(t *testing.T) {
 	}
 }
 
-func TestSlotsOfAnOlderReleaseConvertWithoutAStop(t *testing.T) {
+func TestSlotsThatAreStoredAsACountConvert(t *testing.T) {
 	inMemory(t, 0, func(c *crew) {
 		c.opts.Slots = 2
 		c.write(store.Put(crewKeys+"spec", []byte(`{"v":1,"count":2}`), store.NoLease))
-		shards := c.older("shards", "")
+		shards := c.bystander("shards")
 		refused := c.add("refused")
 		<-refused.done
 		c.is(refused.err, tenure.ErrInvalid)
 		c.is(c.st.Revoke(c.Context(), shards), nil)
 
-		c.write(store.Put(crewKeys+"s/1", nil, c.older("old", `,"max":1`)))
 		c.add("a")
 		c.pass(5 * time.Second)
-		c.counts(0, 1)
-		if s := c.status(); !s.Slots || s.Spec.Count != 0 || !slices.Equal(s.Members[1].Shards, []string{"1"}) {
+		c.counts(1)
+		if s := c.status(); !s.Slots || s.Spec.Count != 0 || s.Spec.Len() != 2 {
 			c.Fatalf("%+v", s)
 		}
 	})
@@ -116,9 +115,7 @@ func TestChangeLosesNoNameAndMayLeaveNone(t *testing.T) {
 			c.Fatalf("%d terms, want 9: %+v", c.begun(), c.status())
 		}
 
-		old, all := c.older("old", `,"leaving":true`), c.status().Spec.Names
-		c.is(shard.Change(ctx, c.st, crewGroup, nil, all), tenure.ErrInvalid)
-		c.is(c.st.Revoke(ctx, old), nil)
+		all := c.status().Spec.Names
 		c.is(shard.Change(ctx, c.st, crewGroup, nil, all), nil)
 		c.add("b")
 		c.names()
@@ -143,7 +140,7 @@ func TestFewerSlotsHoldAfterTheStoreForgets(t *testing.T) {
 }
 
 func TestTheNewestRememberedSpecWins(t *testing.T) {
-	for _, first := range []string{"", `{"v":1,"names":["north"]}`} { // an older member may write its options first
+	for _, first := range []string{"", `{"v":1,"names":["north"]}`} { // a new member may write its options first
 		onEachStore(t, 0, func(c *crew) {
 			c.opts.Names = []string{"north"}
 			a, b := c.add("a"), c.add("b")
@@ -164,7 +161,7 @@ func TestTheNewestRememberedSpecWins(t *testing.T) {
 			}
 			c.names("north", "west")
 
-			// An older release changes the names on purpose, and knows no editions.
+			// A changed spec counts as the newest, even without an edition.
 			c.write(store.Put(crewKeys+"spec", []byte(`{"v":1,"names":["south"]}`), store.NoLease))
 			c.pass(3 * crewTTL)
 			c.names("south")

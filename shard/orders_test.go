@@ -12,11 +12,11 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// older writes the key of a member of the release before orders, and returns its lease.
-func (c *crew) older(id, fields string) store.LeaseID {
+// bystander writes the key of a member that does nothing, and returns its lease.
+func (c *crew) bystander(id string) store.LeaseID {
 	lease, err := c.st.Grant(c.Context(), time.Hour)
 	c.is(err, nil)
-	c.write(store.Put(crewKeys+"m/"+keyspace.SessionID(lease.ID), []byte(`{"v":1,"id":"`+id+`","weight":1`+fields+`}`), lease.ID))
+	c.write(store.Put(crewKeys+"m/"+keyspace.SessionID(lease.ID), []byte(`{"v":1,"id":"`+id+`","weight":1}`), lease.ID))
 	return lease.ID
 }
 
@@ -84,11 +84,6 @@ func TestOrdersThatCannotWorkAreRefused(t *testing.T) {
 		c.is(shard.Depose(ctx, c.st, crewGroup, free), tenure.ErrNoLeader)
 		c.is(shard.Transfer(ctx, c.st, crewGroup, held, "nobody"), tenure.ErrNotCandidate)
 		c.is(shard.Transfer(ctx, c.st, crewGroup, held, b.ID()), tenure.ErrNotCandidate)
-
-		c.older("old", "")
-		c.pass(time.Second)
-		c.is(shard.Depose(ctx, c.st, crewGroup, free), tenure.ErrInvalid)
-		c.is(shard.Transfer(ctx, c.st, crewGroup, held, "old"), tenure.ErrInvalid)
 
 		c.is(view.Pause(ctx, tenure.Reason{}), nil)
 		c.is(shard.Depose(ctx, c.st, crewGroup, held), tenure.ErrPaused)

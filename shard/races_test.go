@@ -82,7 +82,7 @@ func (c *crew) lease(h *hand) store.LeaseID {
 	return s.Lease()
 }
 
-// give writes a new seat for shard 0, and returns its token. Like a planner of an older release, it leaves the shard's order alone.
+// give writes a new seat for shard 0, and returns its token. It leaves the shard's order alone.
 func (c *crew) give(to store.LeaseID) tenure.Token {
 	res, err := c.st.Commit(c.Context(), store.Tx{Then: []store.Op{store.Put(crewKeys+"s/0", nil, to)}})
 	c.is(err, nil)

@@ -119,7 +119,7 @@ func (s *state) take(part string, ev store.Event) {
 		if !ev.Deleted {
 			s.stored, err = decodeSpec(e.Value)
 		}
-		if s.stored.Edition == 0 && e.Modified > e.Created { // an older release, which writes no edition, changed the spec
+		if s.stored.Edition == 0 && e.Modified > e.Created { // a changed spec that was stored without an edition
 			s.stored.Edition = e.Modified
 		}
 		s.spec = s.stored.spec()

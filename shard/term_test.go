@@ -97,7 +97,7 @@ func TestVerifyNoticesTheNextHolder(t *testing.T) {
 		a := c.add("a")
 		old := c.held(a)[0]
 		a.st.Inject(stallGroup())
-		c.give(c.older("b", ""))
+		c.give(c.bystander("b"))
 		c.refuses(old, tenure.ErrDispossessed)
 	})
 }
