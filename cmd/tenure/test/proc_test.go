@@ -245,7 +245,7 @@ type proc struct {
 func (w *world) command(args ...string) *proc {
 	p := &proc{t: w.t, cmd: testenv.Command(append([]string{cmp.Or(w.binary, self(w.t))}, dropOverridden(args)...)...)}
 	p.cmd.Env = slices.Clone(w.env)
-	if w.binary != "" { // an earlier release
+	if w.binary != "" { // the last release
 		for _, texts := range [][]string{p.cmd.Args, p.cmd.Env} {
 			for i, text := range texts {
 				texts[i] = storeenv.Strict(text)

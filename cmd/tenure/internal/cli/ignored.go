@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// A flag that has no effect causes a warning rather than an error, because command lines that earlier releases accepted must keep working.
+// A flag that has no effect causes a warning rather than an error, because the command line still does what it says.
 // A command marks such flags while validating them. Then either member.Start logs the warnings, or the command calls WarnIgnored.
 
 // ignoredKey is the annotation that holds the warning about a flag.

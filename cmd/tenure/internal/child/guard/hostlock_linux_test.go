@@ -49,7 +49,7 @@ func TestAnUntrustedHolderRefusesAStartButNoStop(t *testing.T) {
 	}
 }
 
-// Guards of earlier releases only bind during an attempt, and have a queue with one place.
+// A guard that only binds is making an attempt, and does not work yet.
 func TestAHolderOfTheOwnUserIsAGuard(t *testing.T) {
 	for _, manner := range manners {
 		t.Run(string(manner), func(t *testing.T) {

@@ -264,7 +264,7 @@ func scheduleText(j once.Job) string {
 	return cli.Plain(j.Schedule + " (" + j.Zone + ")")
 }
 
-// hostOf returns the host of a run. It falls back to the member ID, because older releases did not record the host.
+// hostOf returns the host of a run. It falls back to the member ID for a record without a host.
 func hostOf(r once.Record) string { return orDash(cmp.Or(r.Host, r.Member)) }
 
 func tookText(r once.Record) string {

@@ -221,7 +221,7 @@ func (f *shardsFlags) set(cmd *cobra.Command, st store.Store, s *shardhealth.Gro
 	case len(f.spec.Names) > 0:
 		same = same && !s.Slots
 		effect = "The commands of removed shards will stop"
-	case s.Slots && s.Spec.Count == 0: // Count is set if an older release runs the slots; then all of them stop
+	case s.Slots && s.Spec.Count == 0: // if the slots are stored as a count, all of them stop
 		same, effect = s.Spec.Len() == f.spec.Count, "Commands stop only if more are running than the new count allows"
 	}
 	if same {

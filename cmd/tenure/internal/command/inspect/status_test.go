@@ -25,12 +25,12 @@ func TestARepeatedOrderKeepsItsTime(t *testing.T) {
 		for _, why := range []string{"first", "second"} {
 			time.Sleep(time.Hour) // of virtual time
 			testenv.Check(t, tenure.NewView(st, "web").Pause(t.Context(), tenure.Reason{Why: why}))
-			testenv.Check(t, tenure.NewView(st, "old").Pause(t.Context(), tenure.Reason{Why: "of an older release"}))
+			testenv.Check(t, tenure.NewView(st, "old").Pause(t.Context(), tenure.Reason{Why: "without a time"}))
 			testenv.Check(t, tenure.Drain(t.Context(), st, "a", tenure.Reason{Why: why}))
 		}
 		var out strings.Builder
 		testenv.Check(t, showAll(&cli.Flags{}, printing(t, &out), st, "mem:"))
-		expectWords(t, &out, "paused: second (since 2000-01-01 01:00:00Z)", "drained: second (since 2000-01-01 01:00:00Z)", "older release\n")
+		expectWords(t, &out, "paused: second (since 2000-01-01 01:00:00Z)", "drained: second (since 2000-01-01 01:00:00Z)", "without a time\n")
 		testenv.Check(t, showAll(&cli.Flags{JSON: true}, printing(t, &out), st, "mem:"))
 		expectWords(t, &out, `"paused_since":"2000-01-01T01:00:00Z"`)
 	})
