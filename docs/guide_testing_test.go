@@ -17,7 +17,7 @@ import (
 	"github.com/tenure-go/tenure/tenuretest"
 )
 
-// guide/testing.md tells users to copy failOver, quotes TestService, and links to TestLostReply.
+// guide/testing.md tells users to copy failOver and TestService, and names TestLostReply.
 
 // counter is the program under test. The leader adds one to a number in the store each second.
 type counter struct{ st store.Store }
